@@ -477,11 +477,10 @@
         <configuration>
           <java>
             <includes><include>src/*/java/**/*.java</include></includes>
-            <googleJavaFormat>
-              <version>2.0.0</version>
-              <style>AOSP</style>
+            <palantirJavaFormat>
+              <version>2.103.0</version>
               <formatJavadoc>false</formatJavadoc>
-            </googleJavaFormat>
+            </palantirJavaFormat>
           </java>
         </configuration>
         <executions>

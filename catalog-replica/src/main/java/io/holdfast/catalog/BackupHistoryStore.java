@@ -44,10 +44,9 @@ public interface BackupHistoryStore {
 
     /** Returns the daily totals of one or a few clients. */
     default List<HistorySum> sums(List<String> clients, long firstDay) throws RemoteException {
-        return readHistory(
-                        queryForDay(firstDay)
-                                .setSumsOfClient(clients.getFirst())
-                                .addAllOnly(clients.subList(1, clients.size())))
+        return readHistory(queryForDay(firstDay)
+                        .setSumsOfClient(clients.getFirst())
+                        .addAllOnly(clients.subList(1, clients.size())))
                 .getSumsList();
     }
 
@@ -59,7 +58,8 @@ public interface BackupHistoryStore {
 
     /** Returns the next page of runs, in the order in which this database recorded them. An empty {@code clients} means all. */
     default List<HistoryRun> runsAfter(long seq, List<String> clients) throws RemoteException {
-        return readHistory(queryForDay(0).setRunsAfterSeq(seq).addAllOnly(clients)).getRunsList();
+        return readHistory(queryForDay(0).setRunsAfterSeq(seq).addAllOnly(clients))
+                .getRunsList();
     }
 
     /** Returns the next page of a day's runs. Pass an empty run for the first page; an empty page marks the end. */

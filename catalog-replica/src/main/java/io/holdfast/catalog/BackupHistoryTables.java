@@ -32,8 +32,7 @@ final class BackupHistoryTables {
             "SUM(outcome BETWEEN 3 AND 6), SUM(outcome IN (5, 6)), SUM(outcome IN (3, 5)), SUM(outcome = 2),"
                     + " SUM(outcome = 0), SUM(outcome = 1), SUM(stored_bytes)";
 
-    private static final String PIECE_COUNTS_SQL =
-            """
+    private static final String PIECE_COUNTS_SQL = """
             SELECT c.client_id, c.pieces, n.piece_id, n.backup_time, n.size_bytes, c.bytes
             FROM (SELECT client_id, COUNT(*) AS pieces, SUM(size_bytes * 1.0) AS bytes FROM piece p
               WHERE @ AND NOT EXISTS (SELECT 1 FROM piece_tombstone t WHERE t.piece_id = p.piece_id) GROUP BY client_id) c
@@ -55,17 +54,13 @@ final class BackupHistoryTables {
 
     /** Refuses a request that is too large, or whose values do not fit the tables. */
     static void check(AddHistoryRequest request) throws CatalogException.Refused {
-        boolean fits =
-                Math.max(request.getRunsCount(), request.getFillsCount())
-                                <= CatalogDatabase.MAX_BATCH
-                        && request.getRunsList().stream()
-                                .allMatch(run ->
-                                        isUuid(run.getClient())
-                                                && isUuid(run.getJob())
-                                                && run.getOutcome()
-                                                        != HistoryRun.Outcome.UNRECOGNIZED)
-                        && request.getFillsList().stream()
-                                .allMatch(fill -> fill.getStore().length() <= 300);
+        boolean fits = Math.max(request.getRunsCount(), request.getFillsCount()) <= CatalogDatabase.MAX_BATCH
+                && request.getRunsList().stream()
+                        .allMatch(run -> isUuid(run.getClient())
+                                && isUuid(run.getJob())
+                                && run.getOutcome() != HistoryRun.Outcome.UNRECOGNIZED)
+                && request.getFillsList().stream()
+                        .allMatch(fill -> fill.getStore().length() <= 300);
         if (!fits) {
             throw new CatalogException.Refused(
                     "History with too many entries, or with a wrong id, outcome or store",
@@ -80,7 +75,8 @@ final class BackupHistoryTables {
     /** Stores new or updated runs and fill levels, and recomputes the totals of the affected days. */
     AddHistoryReply add(AddHistoryRequest request) {
         Set<List<Object>> changed = new HashSet<>();
-        long seq = query("SELECT MAX(seq) FROM history_run", row -> row.getLong(1)).getFirst();
+        long seq =
+                query("SELECT MAX(seq) FROM history_run", row -> row.getLong(1)).getFirst();
         for (HistoryRun run : request.getRunsList()) {
             long day = BackupHistoryStore.epochDay(run.getMicros());
             if (!exists(
@@ -131,8 +127,8 @@ final class BackupHistoryTables {
     }
 
     private static long digest(HistoryRun run) {
-        return Integer.toUnsignedLong(
-                ByteBuffer.wrap(CatalogCodec.hash(run.getJob() + run.getOutcomeValue())).getInt());
+        return Integer.toUnsignedLong(ByteBuffer.wrap(CatalogCodec.hash(run.getJob() + run.getOutcomeValue()))
+                .getInt());
     }
 
     /** Answers every query except piece counts, which {@link PieceCountCache} serves. */
@@ -142,28 +138,18 @@ final class BackupHistoryTables {
         return switch (request.getQuestionCase()) {
             case QUESTION_NOT_SET, PIECES -> reply;
             case DIGESTS ->
-                    reply.putAllDigests(
-                            queryLongsByKey(
-                                    "SELECT epoch_day, SUM(digest) FROM history_day WHERE epoch_day >= ?"
-                                            + " GROUP BY epoch_day",
-                                    row -> row.getLong(1),
-                                    day));
-            case SUMS ->
-                    reply.addAllSums(
-                            querySums("SELECT * FROM history_day WHERE epoch_day = ?", day));
+                reply.putAllDigests(queryLongsByKey(
+                        "SELECT epoch_day, SUM(digest) FROM history_day WHERE epoch_day >= ?" + " GROUP BY epoch_day",
+                        row -> row.getLong(1),
+                        day));
+            case SUMS -> reply.addAllSums(querySums("SELECT * FROM history_day WHERE epoch_day = ?", day));
             case SUMS_OF_CLIENT ->
-                    reply.addAllSums(
-                            sumsOfClients(
-                                    day,
-                                    Stream.concat(
-                                                    Stream.of(request.getSumsOfClient()),
-                                                    request.getOnlyList().stream())
-                                            .toList()));
-            case SUMS_SINCE_MICROS ->
-                    reply.addAllSums(
-                            sumsSince(request.getSumsSinceMicros(), request.getOnlyList()));
-            case RUNS_AFTER_SEQ ->
-                    reply.addAllRuns(runsAfter(request.getRunsAfterSeq(), request.getOnlyList()));
+                reply.addAllSums(sumsOfClients(
+                        day,
+                        Stream.concat(Stream.of(request.getSumsOfClient()), request.getOnlyList().stream())
+                                .toList()));
+            case SUMS_SINCE_MICROS -> reply.addAllSums(sumsSince(request.getSumsSinceMicros(), request.getOnlyList()));
+            case RUNS_AFTER_SEQ -> reply.addAllRuns(runsAfter(request.getRunsAfterSeq(), request.getOnlyList()));
             case RUNS_AFTER -> reply.addAllRuns(runs(day, request.getRunsAfter()));
             case FILLS -> reply.addAllFills(fills(day));
         };
@@ -171,8 +157,7 @@ final class BackupHistoryTables {
 
     private List<HistorySum> sumsOfClients(long firstDay, List<String> clients) {
         return querySums(
-                "SELECT * FROM history_day WHERE epoch_day >= ? AND client_id IN "
-                        + placeholders(clients),
+                "SELECT * FROM history_day WHERE epoch_day >= ? AND client_id IN " + placeholders(clients),
                 parameters(clients, firstDay));
     }
 
@@ -184,10 +169,7 @@ final class BackupHistoryTables {
                         + (clients.isEmpty() ? "" : " AND client_id IN " + placeholders(clients))
                         + " GROUP BY client_id",
                 parameters(
-                        clients,
-                        BackupHistoryStore.epochDay(micros),
-                        BackupHistoryStore.epochDay(micros) + 1,
-                        micros));
+                        clients, BackupHistoryStore.epochDay(micros), BackupHistoryStore.epochDay(micros) + 1, micros));
     }
 
     /** Finds a client's runs through {@code history_day}, because runs have no index by client. */
@@ -226,18 +208,17 @@ final class BackupHistoryTables {
     private List<HistorySum> querySums(String sql, Object... values) {
         return query(
                 sql,
-                row ->
-                        HistorySum.newBuilder()
-                                .setDay(row.getLong(1))
-                                .setClient(row.getString(2))
-                                .setGood(row.getLong(3))
-                                .setAtBoth(row.getLong(4))
-                                .setWarned(row.getLong(5))
-                                .setFailed(row.getLong(6))
-                                .setMissed(row.getLong(7))
-                                .setCancelled(row.getLong(8))
-                                .setStoredBytes(row.getLong(9))
-                                .build(),
+                row -> HistorySum.newBuilder()
+                        .setDay(row.getLong(1))
+                        .setClient(row.getString(2))
+                        .setGood(row.getLong(3))
+                        .setAtBoth(row.getLong(4))
+                        .setWarned(row.getLong(5))
+                        .setFailed(row.getLong(6))
+                        .setMissed(row.getLong(7))
+                        .setCancelled(row.getLong(8))
+                        .setStoredBytes(row.getLong(9))
+                        .build(),
                 values);
     }
 
@@ -256,12 +237,11 @@ final class BackupHistoryTables {
     private List<StoreFill> fills(long day) {
         return query(
                 "SELECT * FROM history_store WHERE epoch_day >= ? ORDER BY epoch_day, store",
-                row ->
-                        StoreFill.newBuilder()
-                                .setStore(row.getString(2))
-                                .setMicros(row.getLong(3))
-                                .setUsedBytes(row.getLong(4))
-                                .build(),
+                row -> StoreFill.newBuilder()
+                        .setStore(row.getString(2))
+                        .setMicros(row.getLong(3))
+                        .setUsedBytes(row.getLong(4))
+                        .build(),
                 day);
     }
 
@@ -272,15 +252,14 @@ final class BackupHistoryTables {
 
         return query(
                 PIECE_COUNTS_SQL.replace("@", clientCondition),
-                row ->
-                        ClientPieces.newBuilder()
-                                .setClient(row.getString(1))
-                                .setPieces(row.getLong(2))
-                                .setNewestId(row.getString(3))
-                                .setNewestMicros(row.getLong(4))
-                                .setNewestBytes(row.getLong(5))
-                                .setTotalBytes((long) row.getDouble(6))
-                                .build(),
+                row -> ClientPieces.newBuilder()
+                        .setClient(row.getString(1))
+                        .setPieces(row.getLong(2))
+                        .setNewestId(row.getString(3))
+                        .setNewestMicros(row.getLong(4))
+                        .setNewestBytes(row.getLong(5))
+                        .setTotalBytes((long) row.getDouble(6))
+                        .build(),
                 values);
     }
 
@@ -308,16 +287,14 @@ final class BackupHistoryTables {
     }
 
     private void update(String sql, Object... values) {
-        var _ =
-                jdbc.execute(connection -> {
-                    try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                        return bind(statement, values).executeUpdate();
-                    }
-                });
+        var _ = jdbc.execute(connection -> {
+            try (PreparedStatement statement = connection.prepareStatement(sql)) {
+                return bind(statement, values).executeUpdate();
+            }
+        });
     }
 
-    private static PreparedStatement bind(PreparedStatement statement, Object... values)
-            throws SQLException {
+    private static PreparedStatement bind(PreparedStatement statement, Object... values) throws SQLException {
         for (int i = 0; i < values.length; i++) {
             statement.setObject(i + 1, values[i]);
         }

@@ -22,8 +22,7 @@ final class CatalogBeanContext {
     /**
      * A commit is an fsync of the write-ahead log; readers and the writer do not wait for each other.
      */
-    private static final String SQLITE_SETTINGS =
-            "?journal_mode=WAL&synchronous=FULL&foreign_keys=true&busy_timeout=";
+    private static final String SQLITE_SETTINGS = "?journal_mode=WAL&synchronous=FULL&foreign_keys=true&busy_timeout=";
 
     /** Bounds a call to a server that has died or moved, which TCP alone would notice after hours. */
     private static final Duration MAX_STATEMENT_TIME = Duration.ofMinutes(10);
@@ -35,17 +34,15 @@ final class CatalogBeanContext {
      *
      * @throws IOException as {@link CatalogDatabase#open}
      */
-    static ApplicationContext start(CatalogDatabaseConfig config, String settings)
-            throws IOException {
-        ApplicationContext context =
-                ApplicationContext.builder()
-                        .deduceEnvironment(false)
-                        .deduceCloudEnvironment(false)
-                        .enableDefaultPropertySources(false)
-                        .environmentPropertySource(false)
-                        .banner(false)
-                        .properties(properties(config, settings))
-                        .build();
+    static ApplicationContext start(CatalogDatabaseConfig config, String settings) throws IOException {
+        ApplicationContext context = ApplicationContext.builder()
+                .deduceEnvironment(false)
+                .deduceCloudEnvironment(false)
+                .enableDefaultPropertySources(false)
+                .environmentPropertySource(false)
+                .banner(false)
+                .properties(properties(config, settings))
+                .build();
         try {
             context.start();
             Flyway.configure()
@@ -67,9 +64,7 @@ final class CatalogBeanContext {
         all.put(prefix + "url", url(config, settings));
         all.put(prefix + "username", config.user());
         all.put(prefix + "password", config.password());
-        all.put(
-                prefix + "driver-class-name",
-                config.isMariaDb() ? "org.mariadb.jdbc.Driver" : "org.sqlite.JDBC");
+        all.put(prefix + "driver-class-name", config.isMariaDb() ? "org.mariadb.jdbc.Driver" : "org.sqlite.JDBC");
         all.put(prefix + "dialect", "MYSQL");
         all.put(prefix + "maximum-pool-size", config.connections());
         all.put(prefix + "minimum-idle", 1);
@@ -78,7 +73,9 @@ final class CatalogBeanContext {
         all.put(
                 prefix + "transaction-isolation",
                 config.isMariaDb() ? "TRANSACTION_READ_COMMITTED" : "TRANSACTION_SERIALIZABLE");
-        all.put(prefix + "connection-timeout", Math.max(1000, config.lockTimeout().toMillis()));
+        all.put(
+                prefix + "connection-timeout",
+                Math.max(1000, config.lockTimeout().toMillis()));
         return all;
     }
 
@@ -90,7 +87,9 @@ final class CatalogBeanContext {
                     + (url.contains("socketTimeout=")
                             ? ""
                             : "socketTimeout="
-                                    + config.lockTimeout().plus(MAX_STATEMENT_TIME).toMillis()
+                                    + config.lockTimeout()
+                                            .plus(MAX_STATEMENT_TIME)
+                                            .toMillis()
                                     + "&")
                     + "sessionVariables=innodb_lock_wait_timeout="
                     + Math.max(1, config.lockTimeout().toSeconds());
@@ -105,11 +104,9 @@ final class CatalogBeanContext {
     }
 
     @SuppressWarnings("unchecked")
-    static SynchronousTransactionManager<Connection> transactionManager(
-            ApplicationContext context) {
-        return (SynchronousTransactionManager<Connection>)
-                context.getBean(
-                        Argument.of(SynchronousTransactionManager.class, Connection.class),
-                        Qualifiers.byName(DATA_SOURCE_NAME));
+    static SynchronousTransactionManager<Connection> transactionManager(ApplicationContext context) {
+        return (SynchronousTransactionManager<Connection>) context.getBean(
+                Argument.of(SynchronousTransactionManager.class, Connection.class),
+                Qualifiers.byName(DATA_SOURCE_NAME));
     }
 }

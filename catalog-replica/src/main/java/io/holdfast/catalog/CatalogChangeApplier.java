@@ -135,9 +135,8 @@ final class CatalogChangeApplier {
                     }
                 }
                 if (!entries.isEmpty()) {
-                    saveCursor(
-                            new ReplicationCursorEntity(
-                                    origin.toString(), moved, entries.getLast().epoch().encoded()));
+                    saveCursor(new ReplicationCursorEntity(
+                            origin.toString(), moved, entries.getLast().epoch().encoded()));
                 }
                 yield moved;
             }
@@ -179,14 +178,10 @@ final class CatalogChangeApplier {
 
     private void defer(UUID origin, long seq, UUID piece, String reason) {
         tables.deferred()
-                .save(
-                        new DeferredChangeEntity(
-                                new DeferredChangeEntity.Key(origin.toString(), seq),
-                                piece.toString(),
-                                reason.substring(
-                                        0,
-                                        Math.min(
-                                                reason.length(), CatalogColumnLimits.MAX_REASON))));
+                .save(new DeferredChangeEntity(
+                        new DeferredChangeEntity.Key(origin.toString(), seq),
+                        piece.toString(),
+                        reason.substring(0, Math.min(reason.length(), CatalogColumnLimits.MAX_REASON))));
     }
 
     /** Inserts a row, or replaces a rebuilt one. Returns false if the row is already there. */
@@ -197,12 +192,7 @@ final class CatalogChangeApplier {
         if (existing == null) {
             changedClients.add(row.record().client().toString());
             tables.pieces()
-                    .save(
-                            CatalogCodec.toEntity(
-                                    row,
-                                    rebuilt
-                                            ? CatalogCodec.KIND_REBUILT
-                                            : CatalogCodec.KIND_RECORDED));
+                    .save(CatalogCodec.toEntity(row, rebuilt ? CatalogCodec.KIND_REBUILT : CatalogCodec.KIND_RECORDED));
             tables.fields().saveAll(CatalogCodec.optionalFields(row));
             return true;
         }
@@ -214,7 +204,8 @@ final class CatalogChangeApplier {
             return false;
         }
         if (existing.rowSource().equals(CatalogCodec.KIND_REBUILT)) {
-            changedClients.addAll(List.of(existing.clientId(), row.record().client().toString()));
+            changedClients.addAll(
+                    List.of(existing.clientId(), row.record().client().toString()));
             tables.pieces().update(CatalogCodec.toEntity(row, CatalogCodec.KIND_RECORDED));
             tables.fields().deleteOf(id);
             tables.fields().saveAll(CatalogCodec.optionalFields(row));
@@ -240,11 +231,10 @@ final class CatalogChangeApplier {
                     .findById(tombstone.piece().toString())
                     .ifPresent(piece -> changedClients.add(piece.clientId()));
             tables.tombstones()
-                    .save(
-                            new TombstoneEntity(
-                                    tombstone.piece().toString(),
-                                    tombstone.reason(),
-                                    tombstone.epoch().encoded()));
+                    .save(new TombstoneEntity(
+                            tombstone.piece().toString(),
+                            tombstone.reason(),
+                            tombstone.epoch().encoded()));
         }
     }
 

@@ -82,21 +82,19 @@ public final class CatalogClient implements BackupHistoryStore {
 
     /** Calls {@link CatalogDatabase#record} remotely. */
     public long record(CatalogRow row) throws RemoteException {
-        RecordRequest request =
-                RecordRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setRow(CatalogCodec.row(row))
-                        .build();
+        RecordRequest request = RecordRequest.newBuilder()
+                .setContext(contexts.get())
+                .setRow(CatalogCodec.row(row))
+                .build();
         return call(() -> stub().record(request)).getSeq();
     }
 
     /** Calls {@link CatalogDatabase#get} remotely. */
     public Optional<CatalogPiece> get(UUID piece) throws RemoteException {
-        GetRequest request =
-                GetRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setPiece(WireCodec.bytes(piece))
-                        .build();
+        GetRequest request = GetRequest.newBuilder()
+                .setContext(contexts.get())
+                .setPiece(WireCodec.bytes(piece))
+                .build();
         GetReply reply;
         try {
             reply = call(() -> stub().get(request));
@@ -106,23 +104,17 @@ public final class CatalogClient implements BackupHistoryStore {
             }
             throw e;
         }
-        return decode(() ->
-                Optional.of(
-                        new CatalogPiece(
-                                CatalogCodec.row(reply.getRow()),
-                                reply.hasForgotten()
-                                        ? Optional.of(CatalogCodec.tombstone(reply.getForgotten()))
-                                        : Optional.empty())));
+        return decode(() -> Optional.of(new CatalogPiece(
+                CatalogCodec.row(reply.getRow()),
+                reply.hasForgotten() ? Optional.of(CatalogCodec.tombstone(reply.getForgotten())) : Optional.empty())));
     }
 
     /** Calls {@link CatalogDatabase#list} remotely. */
-    public CatalogPage list(CatalogFilter filter, Optional<PageToken> after, int limit)
-            throws RemoteException {
-        ListRequest.Builder request =
-                ListRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setLimit(limit)
-                        .setIncludeForgotten(filter.includeForgotten());
+    public CatalogPage list(CatalogFilter filter, Optional<PageToken> after, int limit) throws RemoteException {
+        ListRequest.Builder request = ListRequest.newBuilder()
+                .setContext(contexts.get())
+                .setLimit(limit)
+                .setIncludeForgotten(filter.includeForgotten());
         filter.client().ifPresent(id -> request.setClient(WireCodec.bytes(id)));
         filter.dataPiece().ifPresent(request::setDataPiece);
         filter.fromMicros().ifPresent(request::setFromMicros);
@@ -143,8 +135,7 @@ public final class CatalogClient implements BackupHistoryStore {
         List<CatalogPiece> all = new ArrayList<>();
         Optional<PageToken> next = Optional.empty();
         do {
-            CatalogPage page =
-                    list(filter, next, Math.min(limit - all.size(), CatalogDatabase.MAX_BATCH));
+            CatalogPage page = list(filter, next, Math.min(limit - all.size(), CatalogDatabase.MAX_BATCH));
             all.addAll(page.pieces());
             next = page.next();
         } while (next.isPresent() && all.size() < limit);
@@ -153,29 +144,26 @@ public final class CatalogClient implements BackupHistoryStore {
 
     /** Calls {@link CatalogDatabase#forget} remotely. */
     public long forget(UUID piece, String reason) throws RemoteException {
-        ForgetRequest request =
-                ForgetRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setPiece(WireCodec.bytes(piece))
-                        .setReason(reason)
-                        .build();
+        ForgetRequest request = ForgetRequest.newBuilder()
+                .setContext(contexts.get())
+                .setPiece(WireCodec.bytes(piece))
+                .setReason(reason)
+                .build();
         return call(() -> stub().forget(request)).getSeq();
     }
 
     /** Calls {@link CatalogDatabase#readOutbox} remotely. Returns fewer than {@code limit} entries if they exceed 4 MiB. */
     public OutboxPage readOutbox(long after, int limit) throws RemoteException {
-        ReadOutboxRequest request =
-                ReadOutboxRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setAfterSeq(after)
-                        .setLimit(limit)
-                        .build();
+        ReadOutboxRequest request = ReadOutboxRequest.newBuilder()
+                .setContext(contexts.get())
+                .setAfterSeq(after)
+                .setLimit(limit)
+                .build();
         ReadOutboxReply reply = call(() -> stub().readOutbox(request));
-        return decode(() ->
-                new OutboxPage(
-                        WireCodec.uuid(reply.getDatabase(), "database id"),
-                        reply.getEntriesList().stream().map(CatalogCodec::entry).toList(),
-                        reply.getLastSeq()));
+        return decode(() -> new OutboxPage(
+                WireCodec.uuid(reply.getDatabase(), "database id"),
+                reply.getEntriesList().stream().map(CatalogCodec::entry).toList(),
+                reply.getLastSeq()));
     }
 
     /**
@@ -186,9 +174,7 @@ public final class CatalogClient implements BackupHistoryStore {
      */
     public long apply(UUID origin, List<OutboxEntry> batch) throws RemoteException {
         ApplyRequest.Builder request =
-                ApplyRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setOrigin(WireCodec.bytes(origin));
+                ApplyRequest.newBuilder().setContext(contexts.get()).setOrigin(WireCodec.bytes(origin));
         batch.forEach(entry -> request.addEntries(CatalogCodec.entry(entry)));
         return call(() -> stub().apply(request.build())).getAppliedSeq();
     }
@@ -208,12 +194,9 @@ public final class CatalogClient implements BackupHistoryStore {
     }
 
     /** Calls {@link CatalogDatabase#copy} remotely, for at most {@link CatalogDatabase#MAX_BATCH} pieces. */
-    public int copy(UUID origin, List<CatalogPiece> pieces, OptionalLong upTo)
-            throws RemoteException {
+    public int copy(UUID origin, List<CatalogPiece> pieces, OptionalLong upTo) throws RemoteException {
         CopyRequest.Builder request =
-                CopyRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setOrigin(WireCodec.bytes(origin));
+                CopyRequest.newBuilder().setContext(contexts.get()).setOrigin(WireCodec.bytes(origin));
         for (CatalogPiece piece : pieces) {
             request.addRows(CatalogCodec.row(piece.row()));
             piece.forgotten().ifPresent(t -> request.addForgotten(CatalogCodec.tombstone(t)));
@@ -223,34 +206,32 @@ public final class CatalogClient implements BackupHistoryStore {
     }
 
     /** Calls {@link CatalogDatabase#sweep} remotely, for at most {@link CatalogDatabase#MAX_BATCH} pieces. */
-    public List<UUID> sweep(List<UUID> pieces, long outboxUpTo, Optional<UUID> after)
-            throws RemoteException {
+    public List<UUID> sweep(List<UUID> pieces, long outboxUpTo, Optional<UUID> after) throws RemoteException {
         SweepRequest.Builder request =
                 SweepRequest.newBuilder().setContext(contexts.get()).setOutboxUpToSeq(outboxUpTo);
         pieces.forEach(piece -> request.addPieces(WireCodec.bytes(piece)));
         after.ifPresent(piece -> request.setAfter(WireCodec.bytes(piece)));
         SweepReply reply = call(() -> stub().sweep(request.build()));
-        return decode(() ->
-                reply.getForgottenList().stream()
-                        .map(id -> WireCodec.uuid(id, "piece id"))
-                        .toList());
+        return decode(() -> reply.getForgottenList().stream()
+                .map(id -> WireCodec.uuid(id, "piece id"))
+                .toList());
     }
 
     /** Calls {@link CatalogDatabase#status} remotely. */
     public CatalogStatus status() throws RemoteException {
-        StatusRequest request = StatusRequest.newBuilder().setContext(contexts.get()).build();
+        StatusRequest request =
+                StatusRequest.newBuilder().setContext(contexts.get()).build();
         StatusReply reply = call(() -> stub().status(request));
         return decode(() -> toStatus(reply));
     }
 
     @Override
     public void addHistory(List<HistoryRun> runs, List<StoreFill> fills) throws RemoteException {
-        AddHistoryRequest request =
-                AddHistoryRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .addAllRuns(runs)
-                        .addAllFills(fills)
-                        .build();
+        AddHistoryRequest request = AddHistoryRequest.newBuilder()
+                .setContext(contexts.get())
+                .addAllRuns(runs)
+                .addAllFills(fills)
+                .build();
         var _ = call(() -> stub().addHistory(request));
     }
 
@@ -278,18 +259,15 @@ public final class CatalogClient implements BackupHistoryStore {
                 WireCodec.uuid(reply.getDatabase(), "database id"),
                 reply.getFirstSeq(),
                 reply.getLastSeq(),
-                reply.getMaxEpoch() == 0
-                        ? Optional.empty()
-                        : Optional.of(Epoch.decode(reply.getMaxEpoch())),
+                reply.getMaxEpoch() == 0 ? Optional.empty() : Optional.of(Epoch.decode(reply.getMaxEpoch())),
                 reply.getPieces(),
                 applied,
                 reply.getAsideList().stream()
-                        .map(a ->
-                                new CatalogStatus.DeferredChange(
-                                        WireCodec.uuid(a.getOrigin(), "origin database id"),
-                                        a.getSeq(),
-                                        WireCodec.uuid(a.getPiece(), "piece id"),
-                                        a.getReason()))
+                        .map(a -> new CatalogStatus.DeferredChange(
+                                WireCodec.uuid(a.getOrigin(), "origin database id"),
+                                a.getSeq(),
+                                WireCodec.uuid(a.getPiece(), "piece id"),
+                                a.getReason()))
                         .toList(),
                 reply.getProduct());
     }

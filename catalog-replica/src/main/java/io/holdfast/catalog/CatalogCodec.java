@@ -75,14 +75,11 @@ final class CatalogCodec {
 
     static Tombstone tombstone(io.holdfast.catalog.proto.v1.Tombstone tombstone) {
         return new Tombstone(
-                uuid(tombstone.getPiece(), "piece id"),
-                tombstone.getReason(),
-                Epoch.decode(tombstone.getEpoch()));
+                uuid(tombstone.getPiece(), "piece id"), tombstone.getReason(), Epoch.decode(tombstone.getEpoch()));
     }
 
     /** Pairs each row with its tombstone, if any. */
-    static List<CatalogPiece> pieces(
-            List<PieceRow> rows, List<io.holdfast.catalog.proto.v1.Tombstone> forgotten) {
+    static List<CatalogPiece> pieces(List<PieceRow> rows, List<io.holdfast.catalog.proto.v1.Tombstone> forgotten) {
         Map<UUID, Tombstone> tombstones = new HashMap<>();
         forgotten.stream().map(CatalogCodec::tombstone).forEach(t -> tombstones.put(t.piece(), t));
         return rows.stream()
@@ -92,15 +89,13 @@ final class CatalogCodec {
     }
 
     static io.holdfast.catalog.proto.v1.OutboxEntry entry(OutboxEntry entry) {
-        var message =
-                io.holdfast.catalog.proto.v1.OutboxEntry.newBuilder()
-                        .setSeq(entry.seq())
-                        .setEpoch(entry.epoch().encoded());
+        var message = io.holdfast.catalog.proto.v1.OutboxEntry.newBuilder()
+                .setSeq(entry.seq())
+                .setEpoch(entry.epoch().encoded());
         switch (entry.change()) {
             case CatalogChange.Recorded(CatalogRow row) -> message.setRecorded(row(row));
             case CatalogChange.Rebuilt(CatalogRow row) -> message.setRebuilt(row(row));
-            case CatalogChange.Forgotten(Tombstone tombstone) ->
-                    message.setForgotten(tombstone(tombstone));
+            case CatalogChange.Forgotten(Tombstone tombstone) -> message.setForgotten(tombstone(tombstone));
             case CatalogChange.Elsewhere(UUID piece) -> message.setElsewhere(bytes(piece));
         }
         return message.build();
@@ -109,22 +104,19 @@ final class CatalogCodec {
     /** @throws FormatException when it is malformed, or of a kind that this version does not know */
     static OutboxEntry entry(io.holdfast.catalog.proto.v1.OutboxEntry entry) {
         if (entry.getSeq() < 1) {
-            throw new FormatException(
-                    "outbox sequence number", Long.toString(entry.getSeq()), "1 or more");
+            throw new FormatException("outbox sequence number", Long.toString(entry.getSeq()), "1 or more");
         }
-        CatalogChange change =
-                switch (entry.getChangeCase()) {
-                    case RECORDED -> new CatalogChange.Recorded(row(entry.getRecorded()));
-                    case REBUILT -> new CatalogChange.Rebuilt(row(entry.getRebuilt()));
-                    case FORGOTTEN -> new CatalogChange.Forgotten(tombstone(entry.getForgotten()));
-                    case ELSEWHERE ->
-                            new CatalogChange.Elsewhere(uuid(entry.getElsewhere(), "piece id"));
-                    case CHANGE_NOT_SET ->
-                            throw new FormatException(
-                                    "outbox entry " + entry.getSeq(),
-                                    "no change that this version knows",
-                                    "recorded, forgotten or rebuilt");
-                };
+        CatalogChange change = switch (entry.getChangeCase()) {
+            case RECORDED -> new CatalogChange.Recorded(row(entry.getRecorded()));
+            case REBUILT -> new CatalogChange.Rebuilt(row(entry.getRebuilt()));
+            case FORGOTTEN -> new CatalogChange.Forgotten(tombstone(entry.getForgotten()));
+            case ELSEWHERE -> new CatalogChange.Elsewhere(uuid(entry.getElsewhere(), "piece id"));
+            case CHANGE_NOT_SET ->
+                throw new FormatException(
+                        "outbox entry " + entry.getSeq(),
+                        "no change that this version knows",
+                        "recorded, forgotten or rebuilt");
+        };
         return new OutboxEntry(entry.getSeq(), Epoch.decode(entry.getEpoch()), change);
     }
 
@@ -139,8 +131,7 @@ final class CatalogCodec {
 
     static OutboxEntry fromEntity(OutboxEntity row) throws CatalogException.Corrupt {
         try {
-            OutboxEntry entry =
-                    entry(io.holdfast.catalog.proto.v1.OutboxEntry.parseFrom(row.payload()));
+            OutboxEntry entry = entry(io.holdfast.catalog.proto.v1.OutboxEntry.parseFrom(row.payload()));
             if (entry.seq() == row.seq()) {
                 return entry;
             }
@@ -206,9 +197,7 @@ final class CatalogCodec {
         String piece = row.piece().toString();
         return row.record().optional().entrySet().stream()
                 .map(field ->
-                        new OptionalFieldEntity(
-                                new OptionalFieldEntity.Key(piece, field.getKey()),
-                                field.getValue()))
+                        new OptionalFieldEntity(new OptionalFieldEntity.Key(piece, field.getKey()), field.getValue()))
                 .toList();
     }
 

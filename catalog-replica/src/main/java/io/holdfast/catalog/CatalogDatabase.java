@@ -108,20 +108,14 @@ public final class CatalogDatabase implements AutoCloseable {
         this.tables = CatalogTables.of(context);
         this.pieceCounts =
                 new PieceCountCache(client -> read(() -> tables.history().countPieces(client)));
-        EpochFenceEntity row =
-                transactions.executeWrite(status -> {
-                    if (tables.fence().lock() == 0) {
-                        tables.fence()
-                                .save(
-                                        new EpochFenceEntity(
-                                                EpochFenceEntity.ID,
-                                                UUID.randomUUID().toString(),
-                                                NO_EPOCH,
-                                                0,
-                                                1));
-                    }
-                    return tables.fence().findById(EpochFenceEntity.ID).orElseThrow();
-                });
+        EpochFenceEntity row = transactions.executeWrite(status -> {
+            if (tables.fence().lock() == 0) {
+                tables.fence()
+                        .save(new EpochFenceEntity(
+                                EpochFenceEntity.ID, UUID.randomUUID().toString(), NO_EPOCH, 0, 1));
+            }
+            return tables.fence().findById(EpochFenceEntity.ID).orElseThrow();
+        });
         this.databaseId = UUID.fromString(row.databaseId());
         this.durableSeq.set(row.lastSeq());
     }
@@ -142,8 +136,7 @@ public final class CatalogDatabase implements AutoCloseable {
         ApplicationContext context = null;
         try {
             context = CatalogBeanContext.start(config, hooks.settings());
-            String product =
-                    DurableCommitConfigCheck.check(config, CatalogBeanContext.dataSource(context));
+            String product = DurableCommitConfigCheck.check(config, CatalogBeanContext.dataSource(context));
             return new CatalogDatabase(config, context, lock, product, hooks);
         } catch (RuntimeException | IOException e) {
             if (context != null) {
@@ -171,21 +164,19 @@ public final class CatalogDatabase implements AutoCloseable {
      */
     public void guardAgainstRollback(Path file) {
         HighWaterMark found = new HighWaterMark(file);
-        databaseId =
-                transactions.executeWrite(_ -> {
-                    if (!found.isAheadOf(
-                            tables.fence().findById(EpochFenceEntity.ID).orElseThrow())) {
-                        return databaseId;
-                    }
-                    LOG.warn(
-                            "Catalog database {} has lost its newest rows. They are copied from the other site; without one, see: holdfast catalog rebuild --help",
-                            databaseId);
-                    UUID next = UUID.randomUUID();
-                    tables.fence().rename(next.toString());
-                    tables.cursors().deleteAll();
-                    tables.deferred().deleteAll();
-                    return next;
-                });
+        databaseId = transactions.executeWrite(_ -> {
+            if (!found.isAheadOf(tables.fence().findById(EpochFenceEntity.ID).orElseThrow())) {
+                return databaseId;
+            }
+            LOG.warn(
+                    "Catalog database {} has lost its newest rows. They are copied from the other site; without one, see: holdfast catalog rebuild --help",
+                    databaseId);
+            UUID next = UUID.randomUUID();
+            tables.fence().rename(next.toString());
+            tables.cursors().deleteAll();
+            tables.deferred().deleteAll();
+            return next;
+        });
         found.raise(databaseId, durableSeq.get());
         mark = Optional.of(found);
     }
@@ -229,8 +220,7 @@ public final class CatalogDatabase implements AutoCloseable {
      * @throws CatalogException.Refused if the batch has a gap or is out of order; nothing is applied
      * @throws CatalogException.Parked if a piece is not durable here; earlier entries are applied
      */
-    public long apply(
-            Epoch epoch, UUID origin, List<OutboxEntry> batch, PiecePresenceCheck presenceCheck)
+    public long apply(Epoch epoch, UUID origin, List<OutboxEntry> batch, PiecePresenceCheck presenceCheck)
             throws CatalogException {
         if (origin.equals(databaseId)) {
             throw new CatalogException.Refused(
@@ -241,11 +231,7 @@ public final class CatalogDatabase implements AutoCloseable {
         long cursor = write(epoch, tx -> tx.apply(origin, gated));
         if (gated.waiting() != null) {
             throw new CatalogException.Parked(
-                    origin,
-                    gated.waiting().change().piece(),
-                    gated.waiting().seq(),
-                    cursor,
-                    gated.reason());
+                    origin, gated.waiting().change().piece(), gated.waiting().seq(), cursor, gated.reason());
         }
         return cursor;
     }
@@ -293,13 +279,10 @@ public final class CatalogDatabase implements AutoCloseable {
      *     and the whole copy must be repeated later
      */
     public int copy(
-            Epoch epoch,
-            UUID origin,
-            List<CatalogPiece> pieces,
-            OptionalLong upTo,
-            PiecePresenceCheck presenceCheck)
+            Epoch epoch, UUID origin, List<CatalogPiece> pieces, OptionalLong upTo, PiecePresenceCheck presenceCheck)
             throws CatalogException {
-        Set<String> known = knownPieces(pieces.stream().map(p -> p.row().piece()).toList());
+        Set<String> known =
+                knownPieces(pieces.stream().map(p -> p.row().piece()).toList());
         List<CatalogPiece> taken = new ArrayList<>();
         for (CatalogPiece piece : pieces) {
             if (piece.forgotten().isPresent()
@@ -309,17 +292,13 @@ public final class CatalogDatabase implements AutoCloseable {
             }
         }
         int waiting = pieces.size() - taken.size();
-        return write(
-                epoch,
-                tx -> {
-                    tx.copy(origin, taken);
-                    if (waiting == 0 && upTo.isPresent()) {
-                        tx.saveCursor(
-                                new ReplicationCursorEntity(
-                                        origin.toString(), upTo.getAsLong(), epoch.encoded()));
-                    }
-                    return waiting;
-                });
+        return write(epoch, tx -> {
+            tx.copy(origin, taken);
+            if (waiting == 0 && upTo.isPresent()) {
+                tx.saveCursor(new ReplicationCursorEntity(origin.toString(), upTo.getAsLong(), epoch.encoded()));
+            }
+            return waiting;
+        });
     }
 
     /**
@@ -333,38 +312,28 @@ public final class CatalogDatabase implements AutoCloseable {
      */
     public List<UUID> sweep(Epoch epoch, List<UUID> swept, long outboxUpTo, Optional<UUID> after)
             throws CatalogException {
-        return write(
-                epoch,
-                tx -> {
-                    List<String> ids = swept.stream().map(UUID::toString).toList();
-                    if (!ids.isEmpty()) {
-                        for (TombstoneEntity row : tables.tombstones().ofPieces(ids)) {
-                            tables.fields().deleteOf(row.pieceId());
-                            tables.pieces().deleteById(row.pieceId());
-                            tables.deferred().deleteAbout(row.pieceId());
-                            tables.tombstones().deleteById(row.pieceId());
-                        }
-                    }
-                    long first = tables.outbox().firstSeq().orElse(Long.MAX_VALUE);
-                    if (first <= outboxUpTo) {
-                        tables.outbox()
-                                .deleteUpTo(
-                                        Math.min(
-                                                Math.min(outboxUpTo, durableSeq.get()),
-                                                first + MAX_SWEPT_ENTRIES));
-                    }
-                    return tables
-                            .tombstones()
-                            .after(after.map(UUID::toString).orElse(""), MAX_BATCH)
-                            .stream()
-                            .map(UUID::fromString)
-                            .toList();
-                });
+        return write(epoch, tx -> {
+            List<String> ids = swept.stream().map(UUID::toString).toList();
+            if (!ids.isEmpty()) {
+                for (TombstoneEntity row : tables.tombstones().ofPieces(ids)) {
+                    tables.fields().deleteOf(row.pieceId());
+                    tables.pieces().deleteById(row.pieceId());
+                    tables.deferred().deleteAbout(row.pieceId());
+                    tables.tombstones().deleteById(row.pieceId());
+                }
+            }
+            long first = tables.outbox().firstSeq().orElse(Long.MAX_VALUE);
+            if (first <= outboxUpTo) {
+                tables.outbox().deleteUpTo(Math.min(Math.min(outboxUpTo, durableSeq.get()), first + MAX_SWEPT_ENTRIES));
+            }
+            return tables.tombstones().after(after.map(UUID::toString).orElse(""), MAX_BATCH).stream()
+                    .map(UUID::fromString)
+                    .toList();
+        });
     }
 
     /** Durably records backup outcomes; see {@link BackupHistoryStore}. */
-    public AddHistoryReply addHistory(Epoch epoch, AddHistoryRequest request)
-            throws CatalogException {
+    public AddHistoryReply addHistory(Epoch epoch, AddHistoryRequest request) throws CatalogException {
         BackupHistoryTables.check(request);
         return write(epoch, _ -> tables.history().add(request));
     }
@@ -379,10 +348,9 @@ public final class CatalogDatabase implements AutoCloseable {
 
     /** Returns a piece, even if it has a tombstone. */
     public Optional<CatalogPiece> get(UUID piece) throws CatalogException {
-        return read(() ->
-                tables.pieces()
-                        .findById(piece.toString())
-                        .map(row -> tables.loadPieces(List.of(row)).getFirst()));
+        return read(() -> tables.pieces()
+                .findById(piece.toString())
+                .map(row -> tables.loadPieces(List.of(row)).getFirst()));
     }
 
     /**
@@ -391,15 +359,13 @@ public final class CatalogDatabase implements AutoCloseable {
      * @param after {@link CatalogPage#next()} of the page before
      * @param limit 1 to {@link #MAX_BATCH}
      */
-    public CatalogPage list(CatalogFilter filter, Optional<PageToken> after, int limit)
-            throws CatalogException {
+    public CatalogPage list(CatalogFilter filter, Optional<PageToken> after, int limit) throws CatalogException {
         int rows = checkLimit(limit);
         return read(() -> {
             List<PieceEntity> found = tables.pieces().page(filter, after, rows + 1);
             boolean more = found.size() > rows;
             List<CatalogPiece> page = tables.loadPieces(more ? found.subList(0, rows) : found);
-            return new CatalogPage(
-                    page, more ? Optional.of(PageToken.after(page.getLast())) : Optional.empty());
+            return new CatalogPage(page, more ? Optional.of(PageToken.after(page.getLast())) : Optional.empty());
         });
     }
 
@@ -413,11 +379,9 @@ public final class CatalogDatabase implements AutoCloseable {
     public List<OutboxEntry> readOutbox(long after, int limit) throws CatalogException {
         int rows = checkLimit(limit);
         if (after < 0) {
-            throw new CatalogException.Refused(
-                    "Outbox position " + after, "Give 0 or an entry's sequence number");
+            throw new CatalogException.Refused("Outbox position " + after, "Give 0 or an entry's sequence number");
         }
-        long upTo =
-                Math.min(durableSeq.get(), after > Long.MAX_VALUE - rows ? after : after + rows);
+        long upTo = Math.min(durableSeq.get(), after > Long.MAX_VALUE - rows ? after : after + rows);
         if (upTo <= after) {
             return List.of();
         }
@@ -451,7 +415,9 @@ public final class CatalogDatabase implements AutoCloseable {
 
     /** Returns the database's identity and replication progress. */
     public CatalogStatus status() throws CatalogException {
-        long pieces = pieceCounts.get(List.of()).stream().mapToLong(ClientPieces::getPieces).sum();
+        long pieces = pieceCounts.get(List.of()).stream()
+                .mapToLong(ClientPieces::getPieces)
+                .sum();
         return read(() -> {
             Map<UUID, CatalogStatus.Cursor> cursors = new HashMap<>();
             for (ReplicationCursorEntity row : tables.cursors().findAll()) {
@@ -488,37 +454,31 @@ public final class CatalogDatabase implements AutoCloseable {
                     mariaDb
                             ? TransactionDefinition.Isolation.REPEATABLE_READ
                             : TransactionDefinition.Isolation.SERIALIZABLE);
-            inTransaction(
-                    snapshot,
-                    status -> {
-                        Optional<PageToken> after = Optional.empty();
-                        do {
-                            CatalogPage page = list(CatalogFilter.all(), after, MAX_BATCH);
-                            List<CatalogRow> rows =
-                                    page.pieces().stream().map(CatalogPiece::row).toList();
-                            var _ = writer.submit(() -> copy.insertRows(rows)).get();
-                            after = page.next();
-                        } while (after.isPresent());
-                        return null;
-                    });
+            inTransaction(snapshot, status -> {
+                Optional<PageToken> after = Optional.empty();
+                do {
+                    CatalogPage page = list(CatalogFilter.all(), after, MAX_BATCH);
+                    List<CatalogRow> rows =
+                            page.pieces().stream().map(CatalogPiece::row).toList();
+                    var _ = writer.submit(() -> copy.insertRows(rows)).get();
+                    after = page.next();
+                } while (after.isPresent());
+                return null;
+            });
             return copy;
         } catch (RuntimeException e) {
             copy.close();
-            throw new IOException(
-                    "Catalog database " + databaseId + " could not be copied: " + e.getMessage(),
-                    e);
+            throw new IOException("Catalog database " + databaseId + " could not be copied: " + e.getMessage(), e);
         }
     }
 
     private long insertRows(List<CatalogRow> rows) throws CatalogException {
-        return write(
-                new Epoch(0, Site.LOCAL),
-                tx -> {
-                    for (CatalogRow row : rows) {
-                        var _ = tx.putRow(row, false);
-                    }
-                    return (long) rows.size();
-                });
+        return write(new Epoch(0, Site.LOCAL), tx -> {
+            for (CatalogRow row : rows) {
+                var _ = tx.putRow(row, false);
+            }
+            return (long) rows.size();
+        });
     }
 
     /** A connection of the pool, outside of any transaction; the caller closes it. */
@@ -529,10 +489,7 @@ public final class CatalogDatabase implements AutoCloseable {
     /** Closes the connections; an embedded database, too. Waits for its transactions, because SQLite's driver cannot abort them. */
     @Override
     public void close() {
-        boolean idle =
-                !mariaDb
-                        && Uninterruptibles.tryLockUninterruptibly(
-                                inUse.writeLock(), CLOSE_TIMEOUT);
+        boolean idle = !mariaDb && Uninterruptibles.tryLockUninterruptibly(inUse.writeLock(), CLOSE_TIMEOUT);
         try {
             context.close();
             lock.close();
@@ -545,8 +502,7 @@ public final class CatalogDatabase implements AutoCloseable {
 
     // Transactions
 
-    private <T> T inTransaction(
-            TransactionDefinition definition, TransactionCallback<Connection, T> work) {
+    private <T> T inTransaction(TransactionDefinition definition, TransactionCallback<Connection, T> work) {
         inUse.readLock().lock();
         try {
             return transactions.execute(definition, work);
@@ -575,29 +531,26 @@ public final class CatalogDatabase implements AutoCloseable {
         long committedBefore = durableSeq.get();
         T result;
         try {
-            result =
-                    inTransaction(
-                            TransactionDefinition.DEFAULT,
-                            status -> {
-                                try {
-                                    transaction.begin(epoch);
-                                    if (transaction.lastSeq() < committedBefore) {
-                                        String why = "its database has lost committed rows";
-                                        brokenListener.accept(why);
-                                        throw new IllegalStateException(why);
-                                    }
-                                    hooks.step().accept("locked");
-                                    T done = work.run(transaction);
-                                    transaction.end();
-                                    hooks.step().accept("written");
-                                    return done;
-                                } catch (CatalogException e) {
-                                    throw new Abort(e);
-                                } catch (RuntimeException e) {
-                                    transaction.recordFailure(e);
-                                    throw e;
-                                }
-                            });
+            result = inTransaction(TransactionDefinition.DEFAULT, status -> {
+                try {
+                    transaction.begin(epoch);
+                    if (transaction.lastSeq() < committedBefore) {
+                        String why = "its database has lost committed rows";
+                        brokenListener.accept(why);
+                        throw new IllegalStateException(why);
+                    }
+                    hooks.step().accept("locked");
+                    T done = work.run(transaction);
+                    transaction.end();
+                    hooks.step().accept("written");
+                    return done;
+                } catch (CatalogException e) {
+                    throw new Abort(e);
+                } catch (RuntimeException e) {
+                    transaction.recordFailure(e);
+                    throw e;
+                }
+            });
         } catch (Abort abort) {
             throw abort.reason;
         } catch (RuntimeException thrown) {
@@ -638,8 +591,7 @@ public final class CatalogDatabase implements AutoCloseable {
 
     private static int checkLimit(int limit) throws CatalogException {
         if (limit < 1 || limit > MAX_BATCH) {
-            throw new CatalogException.Refused(
-                    "Limit " + limit, "Give a limit from 1 to " + MAX_BATCH);
+            throw new CatalogException.Refused("Limit " + limit, "Give a limit from 1 to " + MAX_BATCH);
         }
         return limit;
     }
@@ -649,17 +601,15 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     /** Runs the presence check before the transaction, because it may be slow and all writers share one lock. */
-    private CheckedOutboxBatch gated(
-            UUID origin, List<OutboxEntry> batch, PiecePresenceCheck presenceCheck)
+    private CheckedOutboxBatch gated(UUID origin, List<OutboxEntry> batch, PiecePresenceCheck presenceCheck)
             throws CatalogException {
         long cursor = read(() -> tables.cursor(origin));
-        List<OutboxEntry> fresh =
-                switch (OutboxApplyPlanner.plan(cursor, batch)) {
-                    case OutboxApplyPlanner.Refuse(String message) ->
-                            throw CatalogChangeApplier.batchRefused(origin, message);
-                    case OutboxApplyPlanner.Apply(List<OutboxEntry> entries, long moved) -> entries;
-                };
-        Set<String> known = knownPieces(batch.stream().map(e -> e.change().piece()).toList());
+        List<OutboxEntry> fresh = switch (OutboxApplyPlanner.plan(cursor, batch)) {
+            case OutboxApplyPlanner.Refuse(String message) -> throw CatalogChangeApplier.batchRefused(origin, message);
+            case OutboxApplyPlanner.Apply(List<OutboxEntry> entries, long moved) -> entries;
+        };
+        Set<String> known =
+                knownPieces(batch.stream().map(e -> e.change().piece()).toList());
         Set<Long> before = read(() -> tables.deferredSeqs(origin));
         return CheckedOutboxBatch.of(batch, cursor, fresh, known, before, presenceCheck);
     }

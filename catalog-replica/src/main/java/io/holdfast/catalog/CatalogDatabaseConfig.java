@@ -30,15 +30,13 @@ public record CatalogDatabaseConfig(
                             .formatted(jdbcUrl));
         }
         if (connections < 2 || connections > 64) {
-            throw new IllegalArgumentException(
-                    "Catalog database connections " + connections + "; expected 2 to 64");
+            throw new IllegalArgumentException("Catalog database connections " + connections + "; expected 2 to 64");
         }
     }
 
     /** The default: an embedded database in {@code folder/catalog.db}. One process at a time. */
     public static CatalogDatabaseConfig embedded(Path folder) {
-        return of(
-                SQLITE_PREFIX + folder.toAbsolutePath().normalize().resolve("catalog.db"), "", "");
+        return of(SQLITE_PREFIX + folder.toAbsolutePath().normalize().resolve("catalog.db"), "", "");
     }
 
     /** A database by its URL, with the default limits. */
@@ -58,8 +56,6 @@ public record CatalogDatabaseConfig(
     /** Omits the URL's parameters, which can hold the password of a key store. */
     @Override
     public String toString() {
-        return "catalog database "
-                + jdbcUrl.split("\\?", 2)[0]
-                + (user.isEmpty() ? "" : " as " + user);
+        return "catalog database " + jdbcUrl.split("\\?", 2)[0] + (user.isEmpty() ? "" : " as " + user);
     }
 }

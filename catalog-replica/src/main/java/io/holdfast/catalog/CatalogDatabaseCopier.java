@@ -29,18 +29,17 @@ import java.util.function.Consumer;
  */
 public final class CatalogDatabaseCopier {
     /** All tables of the schema, each before those that refer to it. */
-    static final List<String> TABLES =
-            List.of(
-                    "piece",
-                    "piece_optional",
-                    "piece_tombstone",
-                    "outbox",
-                    "repl_applied",
-                    "repl_aside",
-                    "history_run",
-                    "history_day",
-                    "history_store",
-                    "fence");
+    static final List<String> TABLES = List.of(
+            "piece",
+            "piece_optional",
+            "piece_tombstone",
+            "outbox",
+            "repl_applied",
+            "repl_aside",
+            "history_run",
+            "history_day",
+            "history_store",
+            "fence");
 
     private static final int BATCH_SIZE = 1_000;
 
@@ -69,10 +68,7 @@ public final class CatalogDatabaseCopier {
      * @throws IOException with a message that says which database is in use
      */
     public static Map<String, Long> move(
-            CatalogDatabaseConfig from,
-            CatalogDatabaseConfig to,
-            Consumer<String> progress,
-            Turn cutover)
+            CatalogDatabaseConfig from, CatalogDatabaseConfig to, Consumer<String> progress, Turn cutover)
             throws IOException {
         String next = "The old database is intact, and still in use; repeat the move.";
         try (CatalogDatabase old = CatalogDatabase.open(from);
@@ -86,19 +82,16 @@ public final class CatalogDatabaseCopier {
             }
             Map<String, Long> rows = copyAllTables(source, target, progress);
             cutover.switchOver();
-            next =
-                    "The new database has every row, and is in use. Delete the old one: it must not be used again.";
+            next = "The new database has every row, and is in use. Delete the old one: it must not be used again.";
             update(source, "UPDATE fence SET database_id = '" + UUID.randomUUID() + "'");
             return rows;
         } catch (SQLException e) {
-            throw new IOException(
-                    "Moving " + from + " to " + to + " failed: " + e.getMessage() + ". " + next, e);
+            throw new IOException("Moving " + from + " to " + to + " failed: " + e.getMessage() + ". " + next, e);
         }
     }
 
     /** Fails if both URLs lead to the same database, which a write to one and a read from the other reveals. */
-    private static void requireDistinct(
-            Connection source, Connection target, CatalogDatabaseConfig to)
+    private static void requireDistinct(Connection source, Connection target, CatalogDatabaseConfig to)
             throws SQLException, IOException {
         Checksum before = scanTable(source, "fence", _ -> {});
         update(target, "UPDATE fence SET transactions = transactions + 1");
@@ -107,19 +100,17 @@ public final class CatalogDatabaseCopier {
         }
     }
 
-    private static void requireEmpty(Connection target, CatalogDatabaseConfig to)
-            throws SQLException, IOException {
+    private static void requireEmpty(Connection target, CatalogDatabaseConfig to) throws SQLException, IOException {
         for (String table : TABLES) {
             if (!table.equals("fence") && scanTable(target, table, _ -> {}).rows() > 0) {
                 throw new IOException(
-                        "Nothing was moved: %s has rows in table %s. Name an empty database."
-                                .formatted(to, table));
+                        "Nothing was moved: %s has rows in table %s. Name an empty database.".formatted(to, table));
             }
         }
     }
 
-    private static Map<String, Long> copyAllTables(
-            Connection source, Connection target, Consumer<String> progress) throws SQLException {
+    private static Map<String, Long> copyAllTables(Connection source, Connection target, Consumer<String> progress)
+            throws SQLException {
         Map<String, Long> rows = new LinkedHashMap<>();
         target.setAutoCommit(false); // closing without a commit rolls back
         for (String table : TABLES.reversed()) {
@@ -137,42 +128,33 @@ public final class CatalogDatabaseCopier {
         return rows;
     }
 
-    private static Checksum copyTable(
-            Connection source, Connection target, String table, Consumer<String> progress)
+    private static Checksum copyTable(Connection source, Connection target, String table, Consumer<String> progress)
             throws SQLException {
         String placeholders;
         try (Statement query = source.createStatement();
                 ResultSet none = query.executeQuery("SELECT * FROM " + table + " LIMIT 0")) {
             placeholders =
-                    String.join(
-                            ", ", Collections.nCopies(none.getMetaData().getColumnCount(), "?"));
+                    String.join(", ", Collections.nCopies(none.getMetaData().getColumnCount(), "?"));
         }
         try (PreparedStatement insert =
-                target.prepareStatement(
-                        "INSERT INTO " + table + " VALUES (" + placeholders + ")")) {
+                target.prepareStatement("INSERT INTO " + table + " VALUES (" + placeholders + ")")) {
             AtomicLong count = new AtomicLong();
-            Checksum sum =
-                    scanTable(
-                            source,
-                            table,
-                            row -> {
-                                for (int i = 0; i < row.size(); i++) {
-                                    insert.setObject(i + 1, row.get(i));
-                                }
-                                insert.addBatch();
-                                if (count.incrementAndGet() % BATCH_SIZE == 0) {
-                                    insert.executeBatch();
-                                    progress.accept(
-                                            "Table " + table + ": " + count + " rows copied");
-                                }
-                            });
+            Checksum sum = scanTable(source, table, row -> {
+                for (int i = 0; i < row.size(); i++) {
+                    insert.setObject(i + 1, row.get(i));
+                }
+                insert.addBatch();
+                if (count.incrementAndGet() % BATCH_SIZE == 0) {
+                    insert.executeBatch();
+                    progress.accept("Table " + table + ": " + count + " rows copied");
+                }
+            });
             insert.executeBatch();
             return sum;
         }
     }
 
-    private static Checksum scanTable(Connection database, String table, RowConsumer consumer)
-            throws SQLException {
+    private static Checksum scanTable(Connection database, String table, RowConsumer consumer) throws SQLException {
         long rows = 0;
         BigInteger hashes = BigInteger.ZERO;
         try (Statement query = database.createStatement()) {
@@ -201,11 +183,9 @@ public final class CatalogDatabaseCopier {
     private static BigInteger hash(List<Object> row) {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         for (Object value : row) {
-            byte[] bytes =
-                    value instanceof byte[] raw
-                            ? raw
-                            : value.toString().getBytes(StandardCharsets.UTF_8);
-            all.writeBytes(ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array());
+            byte[] bytes = value instanceof byte[] raw ? raw : value.toString().getBytes(StandardCharsets.UTF_8);
+            all.writeBytes(
+                    ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array());
             all.writeBytes(bytes);
         }
         return new BigInteger(Frame.id(all.toByteArray()).bytes());

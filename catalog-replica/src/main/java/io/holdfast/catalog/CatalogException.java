@@ -26,8 +26,7 @@ public abstract sealed class CatalogException extends Exception {
 
         public StaleEpoch(UUID database, Epoch given, Epoch maxEpoch) {
             super(
-                    "Catalog database %s has obeyed epoch %s and refuses epoch %s"
-                            .formatted(database, maxEpoch, given),
+                    "Catalog database %s has obeyed epoch %s and refuses epoch %s".formatted(database, maxEpoch, given),
                     "Find the active site (holdfast status) and send the request there");
             this.maxEpoch = maxEpoch;
         }
@@ -100,8 +99,7 @@ public abstract sealed class CatalogException extends Exception {
     public static final class Unknown extends CatalogException {
         public Unknown(UUID database, Throwable cause) {
             super(
-                    "Catalog database %s did not say whether it committed: %s"
-                            .formatted(database, cause.getMessage()),
+                    "Catalog database %s did not say whether it committed: %s".formatted(database, cause.getMessage()),
                     "Repeat the request");
             initCause(cause);
         }

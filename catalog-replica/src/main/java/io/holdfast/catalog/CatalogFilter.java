@@ -22,14 +22,8 @@ public record CatalogFilter(
         OptionalLong toMicros,
         Optional<String> originCatalog,
         boolean includeForgotten) {
-    private static final CatalogFilter ALL =
-            new CatalogFilter(
-                    Optional.empty(),
-                    Optional.empty(),
-                    OptionalLong.empty(),
-                    OptionalLong.empty(),
-                    Optional.empty(),
-                    false);
+    private static final CatalogFilter ALL = new CatalogFilter(
+            Optional.empty(), Optional.empty(), OptionalLong.empty(), OptionalLong.empty(), Optional.empty(), false);
 
     /** Every piece that is not forgotten. */
     public static CatalogFilter all() {
@@ -38,31 +32,23 @@ public record CatalogFilter(
 
     /** Returns a copy restricted to one client. */
     public CatalogFilter withClient(UUID id) {
-        return new CatalogFilter(
-                Optional.of(id), dataPiece, fromMicros, toMicros, originCatalog, includeForgotten);
+        return new CatalogFilter(Optional.of(id), dataPiece, fromMicros, toMicros, originCatalog, includeForgotten);
     }
 
     /** Returns a copy restricted to one source. */
     public CatalogFilter withDataPiece(String source) {
-        return new CatalogFilter(
-                client, Optional.of(source), fromMicros, toMicros, originCatalog, includeForgotten);
+        return new CatalogFilter(client, Optional.of(source), fromMicros, toMicros, originCatalog, includeForgotten);
     }
 
     /** Returns a copy restricted to backup times in {@code [from, to)}, in epoch microseconds. */
     public CatalogFilter between(long from, long to) {
         return new CatalogFilter(
-                client,
-                dataPiece,
-                OptionalLong.of(from),
-                OptionalLong.of(to),
-                originCatalog,
-                includeForgotten);
+                client, dataPiece, OptionalLong.of(from), OptionalLong.of(to), originCatalog, includeForgotten);
     }
 
     /** Returns a copy restricted to one origin catalog. */
     public CatalogFilter withOrigin(String catalog) {
-        return new CatalogFilter(
-                client, dataPiece, fromMicros, toMicros, Optional.of(catalog), includeForgotten);
+        return new CatalogFilter(client, dataPiece, fromMicros, toMicros, Optional.of(catalog), includeForgotten);
     }
 
     /** Whether a row without a tombstone would be listed. */

@@ -44,8 +44,7 @@ public record CatalogStatus(
 
     /** Whether this database can continue with an origin's outbox: it has a cursor, and the next entry was not swept. */
     public boolean canFollow(CatalogStatus origin) {
-        return applied.containsKey(origin.database())
-                && appliedSeq(origin.database()) + 1 >= origin.firstSeq();
+        return applied.containsKey(origin.database()) && appliedSeq(origin.database()) + 1 >= origin.firstSeq();
     }
 
     /**

@@ -39,7 +39,9 @@ record CatalogTables(
 
     /** Returns the last entry of another database's outbox that is applied or deferred here; 0 for none. */
     long cursor(UUID origin) {
-        return cursors.findById(origin.toString()).map(ReplicationCursorEntity::seq).orElse(0L);
+        return cursors.findById(origin.toString())
+                .map(ReplicationCursorEntity::seq)
+                .orElse(0L);
     }
 
     /** Returns the oldest deferred entries of each origin, for a {@link CatalogStatus}. */
@@ -47,15 +49,13 @@ record CatalogTables(
         Map<String, Integer> countByOrigin = new HashMap<>();
         return deferred.findAll().stream()
                 .sorted((a, b) -> Long.compareUnsigned(a.key().seq(), b.key().seq()))
-                .filter(row ->
-                        countByOrigin.merge(row.key().originDatabase(), 1, Integer::sum)
-                                <= CatalogStatus.MAX_REPORTED_DEFERRED)
-                .map(row ->
-                        new CatalogStatus.DeferredChange(
-                                UUID.fromString(row.key().originDatabase()),
-                                row.key().seq(),
-                                UUID.fromString(row.pieceId()),
-                                row.reason()))
+                .filter(row -> countByOrigin.merge(row.key().originDatabase(), 1, Integer::sum)
+                        <= CatalogStatus.MAX_REPORTED_DEFERRED)
+                .map(row -> new CatalogStatus.DeferredChange(
+                        UUID.fromString(row.key().originDatabase()),
+                        row.key().seq(),
+                        UUID.fromString(row.pieceId()),
+                        row.reason()))
                 .toList();
     }
 
@@ -88,18 +88,14 @@ record CatalogTables(
         for (TombstoneEntity row : tombstones.ofPieces(ids)) {
             forgotten.put(
                     row.pieceId(),
-                    new Tombstone(
-                            UUID.fromString(row.pieceId()),
-                            row.reason(),
-                            Epoch.decode(row.epoch())));
+                    new Tombstone(UUID.fromString(row.pieceId()), row.reason(), Epoch.decode(row.epoch())));
         }
         List<CatalogPiece> found = new ArrayList<>(rows.size());
         for (PieceEntity row : rows) {
             Map<String, String> of = optional.get(row.pieceId());
-            found.add(
-                    new CatalogPiece(
-                            CatalogCodec.row(row, of == null ? Map.of() : of),
-                            Optional.ofNullable(forgotten.get(row.pieceId()))));
+            found.add(new CatalogPiece(
+                    CatalogCodec.row(row, of == null ? Map.of() : of),
+                    Optional.ofNullable(forgotten.get(row.pieceId()))));
         }
         return List.copyOf(found);
     }

@@ -51,11 +51,10 @@ record CheckedOutboxBatch(
             Set<String> known,
             Set<Long> deferredSeqs,
             PiecePresenceCheck presenceCheck) {
-        List<OutboxEntry> again =
-                batch.stream()
-                        .filter(e -> e.seq() <= cursor && deferredSeqs.contains(e.seq()))
-                        .filter(e -> waitReason(e.change(), known, presenceCheck) == null)
-                        .toList();
+        List<OutboxEntry> again = batch.stream()
+                .filter(e -> e.seq() <= cursor && deferredSeqs.contains(e.seq()))
+                .filter(e -> waitReason(e.change(), known, presenceCheck) == null)
+                .toList();
         Map<Long, String> held = new TreeMap<>();
         int end = batch.size() - fresh.size();
         int at = end;
@@ -63,15 +62,13 @@ record CheckedOutboxBatch(
         int ofFirst = 0;
         for (OutboxEntry entry : fresh) {
             at++;
-            Optional<UUID> client =
-                    entry.change()
-                            .writtenRow()
-                            .filter(_ -> isNewRow(entry.change(), known))
-                            .map(row -> row.record().client());
-            String reason =
-                    ofFirst > MAX_LOOK_AHEAD && client.equals(first)
-                            ? "an earlier piece of its client" + NOT_DURABLE_SUFFIX
-                            : waitReason(entry.change(), known, presenceCheck);
+            Optional<UUID> client = entry.change()
+                    .writtenRow()
+                    .filter(_ -> isNewRow(entry.change(), known))
+                    .map(row -> row.record().client());
+            String reason = ofFirst > MAX_LOOK_AHEAD && client.equals(first)
+                    ? "an earlier piece of its client" + NOT_DURABLE_SUFFIX
+                    : waitReason(entry.change(), known, presenceCheck);
             if (reason != null) {
                 held.put(entry.seq(), reason);
                 first = first.or(() -> client);
@@ -94,7 +91,9 @@ record CheckedOutboxBatch(
     }
 
     private static long serializedSize(List<OutboxEntry> entries) {
-        return entries.stream().mapToLong(e -> CatalogCodec.entry(e).getSerializedSize()).sum();
+        return entries.stream()
+                .mapToLong(e -> CatalogCodec.entry(e).getSerializedSize())
+                .sum();
     }
 
     private static boolean isNewRow(CatalogChange change, Set<String> known) {

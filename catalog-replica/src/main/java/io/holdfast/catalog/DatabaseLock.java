@@ -25,8 +25,7 @@ final class DatabaseLock implements AutoCloseable {
             return new DatabaseLock(null);
         }
         Path file = Path.of(config.file() + ".lock");
-        FileChannel channel =
-                FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         boolean taken = false;
         try {
             @Nullable FileLock lock = channel.tryLock();

@@ -7,8 +7,7 @@ import io.micronaut.data.repository.CrudRepository;
 
 /** Access to table {@code repl_aside}. */
 @JdbcRepository(dialect = Dialect.MYSQL)
-interface DeferredChangeRepository
-        extends CrudRepository<DeferredChangeEntity, DeferredChangeEntity.Key> {
+interface DeferredChangeRepository extends CrudRepository<DeferredChangeEntity, DeferredChangeEntity.Key> {
     /** Deletes the deferred changes of a swept piece. */
     @Query("DELETE FROM repl_aside WHERE piece_id = :piece")
     void deleteAbout(String piece);

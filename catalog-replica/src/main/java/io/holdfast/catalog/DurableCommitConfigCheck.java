@@ -45,11 +45,7 @@ final class DurableCommitConfigCheck {
             } else {
                 requireSetting(config, connection, "PRAGMA journal_mode", "journal_mode", "wal");
                 requireSetting(
-                        config,
-                        connection,
-                        "PRAGMA synchronous",
-                        "synchronous",
-                        Integer.toString(SYNCHRONOUS_FULL));
+                        config, connection, "PRAGMA synchronous", "synchronous", Integer.toString(SYNCHRONOUS_FULL));
                 syncFolders(config.file());
             }
             DatabaseMetaData meta = connection.getMetaData();
@@ -77,11 +73,7 @@ final class DurableCommitConfigCheck {
     }
 
     private static void requireSetting(
-            CatalogDatabaseConfig config,
-            Connection connection,
-            String query,
-            String setting,
-            String wanted)
+            CatalogDatabaseConfig config, Connection connection, String query, String setting, String wanted)
             throws SQLException, IOException {
         try (Statement statement = connection.createStatement();
                 ResultSet row = statement.executeQuery(query)) {

@@ -5,7 +5,6 @@ import io.micronaut.data.annotation.MappedEntity;
 
 /** The one row of table {@code fence}: the database's id, its epoch, and its last sequence number. */
 @MappedEntity("fence")
-record EpochFenceEntity(
-        @Id int id, String databaseId, long epoch, long lastSeq, long transactions) {
+record EpochFenceEntity(@Id int id, String databaseId, long epoch, long lastSeq, long transactions) {
     static final int ID = 1;
 }

@@ -9,11 +9,9 @@ import java.util.List;
 
 /** Table {@code piece_optional}. */
 @JdbcRepository(dialect = Dialect.MYSQL)
-interface OptionalFieldRepository
-        extends CrudRepository<OptionalFieldEntity, OptionalFieldEntity.Key> {
+interface OptionalFieldRepository extends CrudRepository<OptionalFieldEntity, OptionalFieldEntity.Key> {
     /** The fields of some pieces, in no order. */
-    @Query(
-            "SELECT piece_id, field_name, field_value FROM piece_optional WHERE piece_id IN (:pieces)")
+    @Query("SELECT piece_id, field_name, field_value FROM piece_optional WHERE piece_id IN (:pieces)")
     List<OptionalFieldEntity> ofPieces(Collection<String> pieces);
 
     /** Drops a piece's fields. */

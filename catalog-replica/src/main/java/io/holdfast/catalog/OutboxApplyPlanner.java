@@ -54,9 +54,8 @@ public final class OutboxApplyPlanner {
                 return new Refuse("entry " + before.seq() + " is followed by entry " + entry.seq());
             }
             if (entry.epoch().compareTo(before.epoch()) < 0) {
-                return new Refuse(
-                        "entry %s of epoch %s follows one of epoch %s"
-                                .formatted(entry.seq(), entry.epoch(), before.epoch()));
+                return new Refuse("entry %s of epoch %s follows one of epoch %s"
+                        .formatted(entry.seq(), entry.epoch(), before.epoch()));
             }
         }
         long first = batch.getFirst().seq();

@@ -11,8 +11,7 @@ import io.holdfast.standard.Epoch;
 public record OutboxEntry(long seq, Epoch epoch, CatalogChange change) {
     public OutboxEntry {
         if (seq < 1) {
-            throw new IllegalArgumentException(
-                    "Outbox sequence number " + seq + "; expected 1 or more");
+            throw new IllegalArgumentException("Outbox sequence number " + seq + "; expected 1 or more");
         }
     }
 }

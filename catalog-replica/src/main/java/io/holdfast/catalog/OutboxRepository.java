@@ -11,9 +11,8 @@ import java.util.Optional;
 @JdbcRepository(dialect = Dialect.MYSQL)
 interface OutboxRepository extends CrudRepository<OutboxEntity, Long> {
     /** Entries in {@code (after, upTo]}, in order. */
-    @Query(
-            "SELECT seq, epoch, piece_id, change_kind, payload FROM outbox"
-                    + " WHERE seq > :after AND seq <= :upTo ORDER BY seq")
+    @Query("SELECT seq, epoch, piece_id, change_kind, payload FROM outbox"
+            + " WHERE seq > :after AND seq <= :upTo ORDER BY seq")
     List<OutboxEntity> between(long after, long upTo);
 
     /** The oldest entry that is still there. */

@@ -29,9 +29,7 @@ public record PageToken(long backupTimeMicros, UUID piece) {
     public static PageToken decode(byte[] bytes) {
         if (bytes.length != BYTES || bytes[0] != VERSION) {
             throw new FormatException(
-                    "page token",
-                    HexFormat.of().formatHex(bytes),
-                    "the next_page_token of an earlier answer");
+                    "page token", HexFormat.of().formatHex(bytes), "the next_page_token of an earlier answer");
         }
         ByteBuffer in = ByteBuffer.wrap(bytes, 1, BYTES - 1);
         return new PageToken(in.getLong(), new UUID(in.getLong(), in.getLong()));

@@ -62,8 +62,7 @@ final class PieceCountCache {
                 : clients.stream().map(known::get).filter(Objects::nonNull).toList();
     }
 
-    private void count(Optional<String> client, Map<String, ClientPieces> into)
-            throws CatalogException {
+    private void count(Optional<String> client, Map<String, ClientPieces> into) throws CatalogException {
         counter.count(client).forEach(pieces -> into.put(pieces.getClient(), pieces));
     }
 }

@@ -28,15 +28,12 @@ abstract class PieceRepository implements CrudRepository<PieceEntity, String> {
     List<PieceEntity> page(CatalogFilter filter, Optional<PageToken> after, int limit) {
         List<Object> values = new ArrayList<>();
         StringBuilder sql = new StringBuilder("SELECT p.* FROM piece p WHERE 1 = 1");
-        BiConsumer<String, Object> where =
-                (condition, value) -> {
-                    sql.append(" AND ").append(condition);
-                    values.add(value);
-                };
+        BiConsumer<String, Object> where = (condition, value) -> {
+            sql.append(" AND ").append(condition);
+            values.add(value);
+        };
         filter.client().ifPresent(id -> where.accept("p.client_id = ?", id.toString()));
-        filter.dataPiece()
-                .map(CatalogCodec::hash)
-                .ifPresent(hash -> where.accept("p.data_piece_hash = ?", hash));
+        filter.dataPiece().map(CatalogCodec::hash).ifPresent(hash -> where.accept("p.data_piece_hash = ?", hash));
         filter.fromMicros().ifPresent(from -> where.accept("p.backup_time >= ?", from));
         filter.toMicros().ifPresent(to -> where.accept("p.backup_time < ?", to));
         filter.originCatalog().ifPresent(origin -> where.accept("p.origin_catalog = ?", origin));
@@ -47,20 +44,16 @@ abstract class PieceRepository implements CrudRepository<PieceEntity, String> {
             values.add(token.piece().toString());
         });
         if (!filter.includeForgotten()) {
-            sql.append(
-                    " AND NOT EXISTS (SELECT 1 FROM piece_tombstone t"
-                            + " WHERE t.piece_id = p.piece_id)");
+            sql.append(" AND NOT EXISTS (SELECT 1 FROM piece_tombstone t" + " WHERE t.piece_id = p.piece_id)");
         }
         sql.append(" ORDER BY p.backup_time DESC, p.piece_id DESC LIMIT ").append(limit);
-        return operations.prepareStatement(
-                sql.toString(),
-                statement -> {
-                    for (int i = 0; i < values.size(); i++) {
-                        statement.setObject(i + 1, values.get(i));
-                    }
-                    return operations
-                            .entityStream(statement.executeQuery(), PieceEntity.class)
-                            .toList();
-                });
+        return operations.prepareStatement(sql.toString(), statement -> {
+            for (int i = 0; i < values.size(); i++) {
+                statement.setObject(i + 1, values.get(i));
+            }
+            return operations
+                    .entityStream(statement.executeQuery(), PieceEntity.class)
+                    .toList();
+        });
     }
 }

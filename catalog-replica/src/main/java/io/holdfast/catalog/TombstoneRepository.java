@@ -15,8 +15,6 @@ interface TombstoneRepository extends CrudRepository<TombstoneEntity, String> {
     List<TombstoneEntity> ofPieces(Collection<String> pieces);
 
     /** Returns a sorted page of the ids of pieces with a tombstone. */
-    @Query(
-            "SELECT piece_id FROM piece_tombstone WHERE piece_id > :after ORDER BY piece_id"
-                    + " LIMIT :limit")
+    @Query("SELECT piece_id FROM piece_tombstone WHERE piece_id > :after ORDER BY piece_id" + " LIMIT :limit")
     List<String> after(String after, int limit);
 }

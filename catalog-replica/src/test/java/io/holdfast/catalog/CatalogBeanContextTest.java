@@ -8,14 +8,14 @@ import org.mariadb.jdbc.Configuration;
 
 class CatalogBeanContextTest {
     private static int socketTimeoutMillis(String url) throws SQLException {
-        return Configuration.parse(
-                        CatalogBeanContext.url(CatalogDatabaseConfig.of(url, "u", "p"), ""))
+        return Configuration.parse(CatalogBeanContext.url(CatalogDatabaseConfig.of(url, "u", "p"), ""))
                 .socketTimeout();
     }
 
     @Test
     void theDriverGivesUpOnASilentServer() throws SQLException {
         assertThat(socketTimeoutMillis("jdbc:mariadb://localhost/c")).isBetween(600_000, 900_000);
-        assertThat(socketTimeoutMillis("jdbc:mariadb://localhost/c?socketTimeout=7")).isEqualTo(7);
+        assertThat(socketTimeoutMillis("jdbc:mariadb://localhost/c?socketTimeout=7"))
+                .isEqualTo(7);
     }
 }

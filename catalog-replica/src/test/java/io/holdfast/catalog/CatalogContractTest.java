@@ -108,8 +108,8 @@ abstract class CatalogContractTest {
     }
 
     @Test
-    void aCopyIsOfOneMomentAndChangesNothing(
-            @org.junit.jupiter.api.io.TempDir java.nio.file.Path folder) throws Exception {
+    void aCopyIsOfOneMomentAndChangesNothing(@org.junit.jupiter.api.io.TempDir java.nio.file.Path folder)
+            throws Exception {
         for (int i = 1; i <= 1203; i++) {
             catalog.record(FIRST, row(i));
         }
@@ -118,8 +118,7 @@ abstract class CatalogContractTest {
         try (CatalogDatabase copy = catalog.copyTo(folder)) {
             catalog.record(FIRST, row(2000));
             assertThat(copy.incarnation()).isNotEqualTo(catalog.incarnation());
-            assertThat(copy.get(piece(1203)))
-                    .contains(new CatalogPiece(row(1203), Optional.empty()));
+            assertThat(copy.get(piece(1203))).contains(new CatalogPiece(row(1203), Optional.empty()));
             assertThat(copy.get(piece(7))).isEmpty();
             assertThat(copy.get(piece(2000))).isEmpty();
             assertThat(copy.status().pieces()).isEqualTo(1202);
@@ -133,27 +132,14 @@ abstract class CatalogContractTest {
 
     @Test
     void textsAreComparedByteByByte() throws Exception {
-        List<String> sources =
-                List.of(
-                        "/a",
-                        "/a ",
-                        "/A",
-                        "/ä",
-                        "/a\u0308",
-                        "/\uD83D\uDE00",
-                        "/" + "x".repeat(4000));
+        List<String> sources = List.of("/a", "/a ", "/A", "/ä", "/a\u0308", "/\uD83D\uDE00", "/" + "x".repeat(4000));
         for (int n = 0; n < sources.size(); n++) {
             catalog.record(FIRST, row(n, CLIENT, sources.get(n), "main"));
         }
         for (int n = 0; n < sources.size(); n++) {
-            CatalogPage page =
-                    catalog.list(
-                            CatalogFilter.all().withDataPiece(sources.get(n)),
-                            Optional.empty(),
-                            10);
+            CatalogPage page = catalog.list(CatalogFilter.all().withDataPiece(sources.get(n)), Optional.empty(), 10);
             assertThat(ids(page.pieces())).containsExactly(piece(n));
-            assertThat(page.pieces().getFirst().row().record().dataPiece())
-                    .isEqualTo(sources.get(n));
+            assertThat(page.pieces().getFirst().row().record().dataPiece()).isEqualTo(sources.get(n));
         }
         catalog.record(FIRST, row(50, CLIENT, "/b", "main "));
         assertThat(list(CatalogFilter.all().withOrigin("main "))).containsExactly(piece(50));
@@ -169,12 +155,7 @@ abstract class CatalogContractTest {
         assertThat(list(CatalogFilter.all().withDataPiece("/s1"))).containsExactly(pieces(4, 1));
         assertThat(list(CatalogFilter.all().withClient(CLIENT).withDataPiece("/s1")))
                 .containsExactly(pieces(4));
-        assertThat(
-                        list(
-                                CatalogFilter.all()
-                                        .between(
-                                                SampleRows.START + 2_000_000,
-                                                SampleRows.START + 5_000_000)))
+        assertThat(list(CatalogFilter.all().between(SampleRows.START + 2_000_000, SampleRows.START + 5_000_000)))
                 .containsExactly(pieces(4, 3, 2));
     }
 
@@ -238,9 +219,9 @@ abstract class CatalogContractTest {
         assertThat(catalog.forget(SECOND, piece(1), "again")).isEqualTo(2);
         assertThat(list(CatalogFilter.all())).isEmpty();
         Tombstone tombstone = new Tombstone(piece(1), "expired", FIRST);
-        assertThat(catalog.get(piece(1)))
-                .contains(new CatalogPiece(row(1), Optional.of(tombstone)));
-        assertThat(catalog.list(CatalogFilter.all().withForgotten(), Optional.empty(), 5).pieces())
+        assertThat(catalog.get(piece(1))).contains(new CatalogPiece(row(1), Optional.of(tombstone)));
+        assertThat(catalog.list(CatalogFilter.all().withForgotten(), Optional.empty(), 5)
+                        .pieces())
                 .containsExactly(new CatalogPiece(row(1), Optional.of(tombstone)));
         assertThat(catalog.status().pieces()).isZero();
         assertThat(catalog.record(SECOND, row(1))).isEqualTo(1);
@@ -256,10 +237,7 @@ abstract class CatalogContractTest {
     @Test
     void tombstoneThatCameBeforeItsRowWins() throws Exception {
         OutboxEntry forgotten =
-                new OutboxEntry(
-                        1,
-                        FIRST,
-                        new CatalogChange.Forgotten(new Tombstone(piece(1), "expired", FIRST)));
+                new OutboxEntry(1, FIRST, new CatalogChange.Forgotten(new Tombstone(piece(1), "expired", FIRST)));
         catalog.apply(FIRST, ORIGIN, List.of(forgotten), PiecePresenceCheck.ACCEPT_ALL);
         catalog.apply(FIRST, new UUID(9, 2), entries(1, 1), header -> false);
         assertThat(list(CatalogFilter.all())).isEmpty();
@@ -278,10 +256,7 @@ abstract class CatalogContractTest {
                         new OutboxEntry(1, FIRST, new CatalogChange.Recorded(row(1))),
                         new OutboxEntry(2, FIRST, new CatalogChange.Recorded(row(2))),
                         new OutboxEntry(
-                                3,
-                                SECOND,
-                                new CatalogChange.Forgotten(
-                                        new Tombstone(piece(1), "expired", SECOND))));
+                                3, SECOND, new CatalogChange.Forgotten(new Tombstone(piece(1), "expired", SECOND))));
         assertThat(catalog.readOutbox(1, 1)).extracting(OutboxEntry::seq).containsExactly(2L);
         assertThat(catalog.readOutbox(3, 10)).isEmpty();
         assertThat(catalog.readOutbox(Long.MAX_VALUE, 10)).isEmpty();
@@ -294,28 +269,25 @@ abstract class CatalogContractTest {
         AtomicBoolean writing = new AtomicBoolean(true);
         AtomicReference<Throwable> gap = new AtomicReference<>();
         try (ExecutorService pool = Executors.newFixedThreadPool(writers + 1)) {
-            Future<?> reader =
-                    pool.submit(() -> {
-                        long after = 0;
-                        while (writing.get() || after < (long) writers * each) {
-                            try {
-                                for (OutboxEntry entry : catalog.readOutbox(after, 7)) {
-                                    if (entry.seq() != after + 1) {
-                                        throw new IllegalStateException(
-                                                after + " then " + entry.seq());
-                                    }
-                                    after++;
-                                }
-                            } catch (Exception e) {
-                                gap.set(e);
-                                return;
+            Future<?> reader = pool.submit(() -> {
+                long after = 0;
+                while (writing.get() || after < (long) writers * each) {
+                    try {
+                        for (OutboxEntry entry : catalog.readOutbox(after, 7)) {
+                            if (entry.seq() != after + 1) {
+                                throw new IllegalStateException(after + " then " + entry.seq());
                             }
+                            after++;
                         }
-                    });
-            List<Callable<Long>> tasks =
-                    IntStream.range(0, writers * each)
-                            .mapToObj(n -> (Callable<Long>) () -> catalog.record(FIRST, row(n)))
-                            .toList();
+                    } catch (Exception e) {
+                        gap.set(e);
+                        return;
+                    }
+                }
+            });
+            List<Callable<Long>> tasks = IntStream.range(0, writers * each)
+                    .mapToObj(n -> (Callable<Long>) () -> catalog.record(FIRST, row(n)))
+                    .toList();
             List<Long> seqs = new ArrayList<>();
             for (Future<Long> done : pool.invokeAll(tasks)) {
                 seqs.add(done.get());
@@ -323,7 +295,8 @@ abstract class CatalogContractTest {
             writing.set(false);
             reader.get(30, TimeUnit.SECONDS);
             Collections.sort(seqs);
-            assertThat(seqs).isEqualTo(LongStream.rangeClosed(1, writers * each).boxed().toList());
+            assertThat(seqs)
+                    .isEqualTo(LongStream.rangeClosed(1, writers * each).boxed().toList());
         }
         assertThat(gap.get()).isNull();
     }
@@ -331,18 +304,12 @@ abstract class CatalogContractTest {
     @Test
     void lowerEpochIsRefusedByEveryWriteAndLeavesNoTrace() throws Exception {
         catalog.record(SECOND, row(1));
-        List<ThrowingWrite> writes =
-                List.of(
-                        () -> catalog.record(FIRST, row(2)),
-                        () -> catalog.record(FIRST, row(1)),
-                        () -> catalog.forget(FIRST, piece(1), "expired"),
-                        () ->
-                                catalog.apply(
-                                        FIRST,
-                                        ORIGIN,
-                                        entries(1, 1),
-                                        PiecePresenceCheck.ACCEPT_ALL),
-                        () -> catalog.rebuildFrom(FIRST, Stream.of(row(3))));
+        List<ThrowingWrite> writes = List.of(
+                () -> catalog.record(FIRST, row(2)),
+                () -> catalog.record(FIRST, row(1)),
+                () -> catalog.forget(FIRST, piece(1), "expired"),
+                () -> catalog.apply(FIRST, ORIGIN, entries(1, 1), PiecePresenceCheck.ACCEPT_ALL),
+                () -> catalog.rebuildFrom(FIRST, Stream.of(row(3))));
         for (ThrowingWrite write : writes) {
             assertThatThrownBy(write::run)
                     .isInstanceOfSatisfying(
@@ -365,8 +332,7 @@ abstract class CatalogContractTest {
         assertThat(again.lastSeq()).isEqualTo(1);
         assertThat(again.status().appliedSeq(ORIGIN)).isEqualTo(1);
         assertThat(again.record(SECOND, row(2))).isEqualTo(2);
-        assertThatThrownBy(() -> again.record(FIRST, row(3)))
-                .isInstanceOf(CatalogException.StaleEpoch.class);
+        assertThatThrownBy(() -> again.record(FIRST, row(3))).isInstanceOf(CatalogException.StaleEpoch.class);
     }
 
     @Test
@@ -407,8 +373,7 @@ abstract class CatalogContractTest {
     @Test
     void gapIsRefusedAndAppliesNothing() throws Exception {
         catalog.apply(FIRST, ORIGIN, entries(1, 1), PiecePresenceCheck.ACCEPT_ALL);
-        assertThatThrownBy(() ->
-                        catalog.apply(FIRST, ORIGIN, entries(3, 4), PiecePresenceCheck.ACCEPT_ALL))
+        assertThatThrownBy(() -> catalog.apply(FIRST, ORIGIN, entries(3, 4), PiecePresenceCheck.ACCEPT_ALL))
                 .isInstanceOf(CatalogException.Refused.class)
                 .hasMessageContaining("starts at 3, applied is 1");
         assertThat(catalog.status().appliedSeq(ORIGIN)).isEqualTo(1);
@@ -419,9 +384,7 @@ abstract class CatalogContractTest {
     void ownOutboxIsRefused() throws Exception {
         catalog.record(FIRST, row(1));
         List<OutboxEntry> own = catalog.readOutbox(0, 10);
-        assertThatThrownBy(() ->
-                        catalog.apply(
-                                FIRST, catalog.incarnation(), own, PiecePresenceCheck.ACCEPT_ALL))
+        assertThatThrownBy(() -> catalog.apply(FIRST, catalog.incarnation(), own, PiecePresenceCheck.ACCEPT_ALL))
                 .isInstanceOf(CatalogException.Refused.class);
     }
 
@@ -429,12 +392,10 @@ abstract class CatalogContractTest {
     void pieceIsParkedUntilItsBytesAreDurable() throws Exception {
         PiecePresenceCheck gate = id -> !id.equals(header(3)) && !id.equals(header(4));
         assertThatThrownBy(() -> catalog.apply(FIRST, ORIGIN, entries(1, 4), gate))
-                .isInstanceOfSatisfying(
-                        CatalogException.Parked.class,
-                        e -> {
-                            assertThat(e.piece()).isEqualTo(piece(3));
-                            assertThat(e.appliedSeq()).isEqualTo(2);
-                        })
+                .isInstanceOfSatisfying(CatalogException.Parked.class, e -> {
+                    assertThat(e.piece()).isEqualTo(piece(3));
+                    assertThat(e.appliedSeq()).isEqualTo(2);
+                })
                 .hasMessageContaining(piece(3).toString());
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(2, 1));
         assertThat(catalog.status().appliedSeq(ORIGIN)).isEqualTo(2);
@@ -445,10 +406,9 @@ abstract class CatalogContractTest {
 
     @Test
     void gateThatCannotBeAskedParksToo() {
-        PiecePresenceCheck broken =
-                id -> {
-                    throw new IOException("disk gone");
-                };
+        PiecePresenceCheck broken = id -> {
+            throw new IOException("disk gone");
+        };
         assertThatThrownBy(() -> catalog.apply(FIRST, ORIGIN, entries(1, 1), broken))
                 .isInstanceOf(CatalogException.Parked.class)
                 .hasMessageContaining("disk gone");
@@ -461,12 +421,10 @@ abstract class CatalogContractTest {
                 .isEqualTo(3);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(3, 2, 1));
         assertThat(catalog.get(piece(2)).orElseThrow().row().record().owner()).isEqualTo("eve");
-        assertThat(catalog.status().aside())
-                .singleElement()
-                .satisfies(aside -> {
-                    assertThat(aside.piece()).isEqualTo(piece(2));
-                    assertThat(aside.reason()).contains("recorded with another content");
-                });
+        assertThat(catalog.status().aside()).singleElement().satisfies(aside -> {
+            assertThat(aside.piece()).isEqualTo(piece(2));
+            assertThat(aside.reason()).contains("recorded with another content");
+        });
     }
 
     @Test
@@ -474,13 +432,11 @@ abstract class CatalogContractTest {
         PiecePresenceCheck gate = id -> !id.equals(header(2));
         assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 4), gate)).isEqualTo(4);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(4, 3, 1));
-        assertThat(catalog.status().aside())
-                .singleElement()
-                .satisfies(aside -> {
-                    assertThat(aside.origin()).isEqualTo(ORIGIN);
-                    assertThat(aside.seq()).isEqualTo(2);
-                    assertThat(aside.reason()).contains("not durable");
-                });
+        assertThat(catalog.status().aside()).singleElement().satisfies(aside -> {
+            assertThat(aside.origin()).isEqualTo(ORIGIN);
+            assertThat(aside.seq()).isEqualTo(2);
+            assertThat(aside.reason()).contains("not durable");
+        });
         assertThat(catalog.apply(FIRST, ORIGIN, entries(2, 2), gate)).isEqualTo(4);
         assertThat(catalog.status().aside()).hasSize(1);
 
@@ -518,7 +474,8 @@ abstract class CatalogContractTest {
         ship(dr, local);
         ship(local, dr);
         for (CatalogDatabase either : List.of(local, dr)) {
-            assertThat(ids(either.list(CatalogFilter.all(), Optional.empty(), 10).pieces()))
+            assertThat(ids(either.list(CatalogFilter.all(), Optional.empty(), 10)
+                            .pieces()))
                     .containsExactly(pieces(3, 2));
         }
         assertThat(local.lastSeq()).isEqualTo(2);
@@ -592,18 +549,22 @@ abstract class CatalogContractTest {
         lost.forget(FIRST, piece(2), "expired");
         ship(lost, dr);
         dr.record(SECOND, row(3));
-        assertThat(catalog.status().canFollow(dr.status())).as("never heard of it").isFalse();
+        assertThat(catalog.status().canFollow(dr.status()))
+                .as("never heard of it")
+                .isFalse();
 
         // What came from the lost database is in no outbox any more.
         CatalogStatus source = dr.status();
-        List<CatalogPiece> listed =
-                dr.list(CatalogFilter.all().withForgotten(), Optional.empty(), 10).pieces();
+        List<CatalogPiece> listed = dr.list(CatalogFilter.all().withForgotten(), Optional.empty(), 10)
+                .pieces();
         dr.record(SECOND, row(4));
         OptionalLong upTo = OptionalLong.of(source.lastSeq());
         UUID origin = dr.incarnation();
         PiecePresenceCheck twoOnly = header -> header.equals(row(2).header());
         assertThat(catalog.copy(SECOND, origin, listed, upTo, twoOnly)).isEqualTo(2);
-        assertThat(catalog.status().canFollow(source)).as("not all of it is here").isFalse();
+        assertThat(catalog.status().canFollow(source))
+                .as("not all of it is here")
+                .isFalse();
         assertThat(catalog.copy(SECOND, origin, listed, upTo, PiecePresenceCheck.ACCEPT_ALL))
                 .isZero();
         assertThat(catalog.copy(SECOND, origin, listed, upTo, PiecePresenceCheck.ACCEPT_ALL))
@@ -620,9 +581,7 @@ abstract class CatalogContractTest {
         catalog.record(FIRST, row(1));
         CatalogRow other = new CatalogRow(row(1).record(), header(99));
         List<CatalogPiece> listed =
-                List.of(
-                        new CatalogPiece(other, Optional.empty()),
-                        new CatalogPiece(row(2), Optional.empty()));
+                List.of(new CatalogPiece(other, Optional.empty()), new CatalogPiece(row(2), Optional.empty()));
         for (int i = 0; i < 2; i++) {
             catalog.copy(SECOND, ORIGIN, listed, OptionalLong.of(7), PiecePresenceCheck.ACCEPT_ALL);
             assertThat(catalog.status().aside())
@@ -641,8 +600,7 @@ abstract class CatalogContractTest {
         }
         catalog.forget(FIRST, piece(1), "expired");
         catalog.forget(FIRST, piece(2), "expired");
-        assertThat(catalog.sweep(SECOND, List.of(), 0, Optional.empty()))
-                .containsExactlyInAnyOrder(piece(1), piece(2));
+        assertThat(catalog.sweep(SECOND, List.of(), 0, Optional.empty())).containsExactlyInAnyOrder(piece(1), piece(2));
         // Piece 3 is wanted; piece 2 is not over yet.
         assertThat(catalog.sweep(SECOND, List.of(piece(1), piece(3)), 5, Optional.empty()))
                 .containsExactly(piece(2));
@@ -659,7 +617,9 @@ abstract class CatalogContractTest {
         assertThat(other(1).status().canFollow(status)).isFalse();
         assertThat(catalog.sweep(SECOND, List.of(), 100, Optional.empty())).isNotEmpty();
         assertThat(catalog.status().firstSeq()).isEqualTo(7);
-        assertThat(catalog.record(SECOND, row(5))).as("numbers are never used again").isEqualTo(7);
+        assertThat(catalog.record(SECOND, row(5)))
+                .as("numbers are never used again")
+                .isEqualTo(7);
     }
 
     @Test
@@ -677,11 +637,7 @@ abstract class CatalogContractTest {
 
     private static void ship(CatalogDatabase from, CatalogDatabase to) throws Exception {
         long applied = to.status().appliedSeq(from.incarnation());
-        to.apply(
-                SECOND,
-                from.incarnation(),
-                from.readOutbox(applied, 100),
-                PiecePresenceCheck.ACCEPT_ALL);
+        to.apply(SECOND, from.incarnation(), from.readOutbox(applied, 100), PiecePresenceCheck.ACCEPT_ALL);
     }
 
     private List<UUID> list(CatalogFilter filter) throws Exception {
@@ -705,40 +661,40 @@ abstract class CatalogContractTest {
     }
 
     private static ReadHistoryRequest.Builder today() {
-        return ReadHistoryRequest.newBuilder()
-                .setDay(BackupHistoryStore.epochDay(SampleRows.START));
+        return ReadHistoryRequest.newBuilder().setDay(BackupHistoryStore.epochDay(SampleRows.START));
     }
 
     @Test
     void runsAreToldInTheOrderInWhichTheyWereLearntAndRestoresAreNoBackups() throws Exception {
-        HistoryRun restore =
-                run(1, HistoryRun.Outcome.RESTORED).toBuilder().setMillis(7).setBytes(9).build();
+        HistoryRun restore = run(1, HistoryRun.Outcome.RESTORED).toBuilder()
+                .setMillis(7)
+                .setBytes(9)
+                .build();
         HistoryRun good = run(2, HistoryRun.Outcome.GOOD);
         HistoryRun proven = run(2, HistoryRun.Outcome.GOOD_AT_BOTH);
         for (HistoryRun run : List.of(good, restore, good, proven)) {
-            catalog.addHistory(FIRST, AddHistoryRequest.newBuilder().addRuns(run).build());
+            catalog.addHistory(
+                    FIRST, AddHistoryRequest.newBuilder().addRuns(run).build());
         }
-        for (List<String> only :
-                List.of(List.<String>of(), List.of(SampleRows.CLIENT.toString()))) {
-            assertThat(
-                            catalog.readHistory(today().setRunsAfterSeq(0).addAllOnly(only).build())
-                                    .getRunsList())
+        for (List<String> only : List.of(List.<String>of(), List.of(SampleRows.CLIENT.toString()))) {
+            assertThat(catalog.readHistory(
+                                    today().setRunsAfterSeq(0).addAllOnly(only).build())
+                            .getRunsList())
                     .containsExactly(
                             restore.toBuilder().setSeq(2).build(),
                             proven.toBuilder().setSeq(3).build());
-            assertThat(
-                            catalog.readHistory(today().setRunsAfterSeq(2).addAllOnly(only).build())
-                                    .getRunsList())
+            assertThat(catalog.readHistory(
+                                    today().setRunsAfterSeq(2).addAllOnly(only).build())
+                            .getRunsList())
                     .hasSize(1);
         }
-        assertThat(
-                        catalog.readHistory(
-                                        today().setRunsAfterSeq(0)
-                                                .addOnly(new UUID(1, 1).toString())
-                                                .build())
-                                .getRunsList())
+        assertThat(catalog.readHistory(today().setRunsAfterSeq(0)
+                                .addOnly(new UUID(1, 1).toString())
+                                .build())
+                        .getRunsList())
                 .isEmpty();
-        assertThat(catalog.readHistory(today().setSums(true).build()).getSums(0).getGood()).isOne();
+        assertThat(catalog.readHistory(today().setSums(true).build()).getSums(0).getGood())
+                .isOne();
     }
 
     @Test
@@ -749,11 +705,16 @@ abstract class CatalogContractTest {
                 runs.add(run(job, HistoryRun.Outcome.forNumber(outcome)));
             }
         }
-        StoreFill first =
-                StoreFill.newBuilder().setStore("a:1").setMicros(SampleRows.START).build();
+        StoreFill first = StoreFill.newBuilder()
+                .setStore("a:1")
+                .setMicros(SampleRows.START)
+                .build();
         List<StoreFill> fills =
                 List.of(first, first.toBuilder().setMicros(SampleRows.START + 1).build());
-        var news = AddHistoryRequest.newBuilder().addAllRuns(runs).addAllFills(fills).build();
+        var news = AddHistoryRequest.newBuilder()
+                .addAllRuns(runs)
+                .addAllFills(fills)
+                .build();
         CatalogDatabase other = other(1);
         catalog.addHistory(FIRST, news);
         catalog.addHistory(SECOND, news);
@@ -764,45 +725,41 @@ abstract class CatalogContractTest {
                         .addAllFills(fills.reversed())
                         .build());
 
-        HistorySum sum =
-                HistorySum.newBuilder()
-                        .setDay(today().getDay())
-                        .setClient(SampleRows.CLIENT.toString())
-                        .setGood(4)
-                        .setAtBoth(2)
-                        .setWarned(2)
-                        .setFailed(1)
-                        .setMissed(1)
-                        .setCancelled(1)
-                        .setStoredBytes(70)
-                        .build();
+        HistorySum sum = HistorySum.newBuilder()
+                .setDay(today().getDay())
+                .setClient(SampleRows.CLIENT.toString())
+                .setGood(4)
+                .setAtBoth(2)
+                .setWarned(2)
+                .setFailed(1)
+                .setMissed(1)
+                .setCancelled(1)
+                .setStoredBytes(70)
+                .build();
         for (CatalogDatabase one : List.of(catalog, other)) {
-            for (var question :
-                    List.of(
-                            today().setSums(true),
-                            today().setSumsOfClient(sum.getClient()),
-                            today().setSumsSinceMicros(SampleRows.START))) {
+            for (var question : List.of(
+                    today().setSums(true),
+                    today().setSumsOfClient(sum.getClient()),
+                    today().setSumsSinceMicros(SampleRows.START))) {
                 assertThat(one.readHistory(question.build()).getSumsList()).containsExactly(sum);
             }
             assertThat(one.readHistory(today().setFills(true).build()).getFillsList())
                     .containsExactly(first);
-            assertThat(
-                            one.readHistory(
-                                            today().setRunsAfter(run(5, HistoryRun.Outcome.GOOD))
-                                                    .build())
-                                    .getRunsList())
+            assertThat(one.readHistory(today().setRunsAfter(run(5, HistoryRun.Outcome.GOOD))
+                                    .build())
+                            .getRunsList())
                     .containsExactly(runs.getLast());
         }
         ReadHistoryRequest digests = today().setDigests(true).build();
         assertThat(catalog.readHistory(digests).getDigestsMap())
                 .hasSize(1)
                 .isEqualTo(other.readHistory(digests).getDigestsMap());
-        assertThatThrownBy(() -> catalog.addHistory(FIRST, news))
-                .isInstanceOf(CatalogException.StaleEpoch.class);
-        assertThatThrownBy(() ->
-                        catalog.addHistory(
-                                SECOND,
-                                news.toBuilder().addRuns(HistoryRun.getDefaultInstance()).build()))
+        assertThatThrownBy(() -> catalog.addHistory(FIRST, news)).isInstanceOf(CatalogException.StaleEpoch.class);
+        assertThatThrownBy(() -> catalog.addHistory(
+                        SECOND,
+                        news.toBuilder()
+                                .addRuns(HistoryRun.getDefaultInstance())
+                                .build()))
                 .isInstanceOf(CatalogException.Refused.class);
     }
 
@@ -819,14 +776,13 @@ abstract class CatalogContractTest {
 
         assertThat(catalog.status().pieces()).isEqualTo(2);
         assertThat(catalog.readHistory(today().setPieces(true).build()).getPiecesList())
-                .containsExactly(
-                        ClientPieces.newBuilder()
-                                .setClient(SampleRows.CLIENT.toString())
-                                .setPieces(2)
-                                .setNewestId(piece(2).toString())
-                                .setNewestMicros(row(2).record().backupTimeMicros())
-                                .setTotalBytes(4096 + 8192)
-                                .setNewestBytes(8192)
-                                .build());
+                .containsExactly(ClientPieces.newBuilder()
+                        .setClient(SampleRows.CLIENT.toString())
+                        .setPieces(2)
+                        .setNewestId(piece(2).toString())
+                        .setNewestMicros(row(2).record().backupTimeMicros())
+                        .setTotalBytes(4096 + 8192)
+                        .setNewestBytes(8192)
+                        .build());
     }
 }

@@ -47,7 +47,9 @@ final class CatalogServiceTest {
     private static final UUID CLUSTER = new UUID(1, 1);
     private static CertificateAuthority authority;
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private CatalogDatabase database;
     private EpochGuard guard;
     private GrpcServerHost host;
@@ -56,31 +58,25 @@ final class CatalogServiceTest {
 
     @BeforeAll
     static void certify() {
-        authority =
-                CertificateAuthority.createRoot(
-                                CLUSTER,
-                                Duration.ofDays(2),
-                                InstantSource.system(),
-                                new SecureRandom())
-                        .createMemberIssuer("local", Duration.ofDays(1));
+        authority = CertificateAuthority.createRoot(
+                        CLUSTER, Duration.ofDays(2), InstantSource.system(), new SecureRandom())
+                .createMemberIssuer("local", Duration.ofDays(1));
     }
 
     @BeforeEach
     void serve() throws Exception {
         database = CatalogDatabase.open(CatalogDatabaseConfig.embedded(folder));
         guard = EpochGuard.create(folder.resolve("epoch"), FIRST);
-        CatalogService service =
-                new CatalogService(
-                        database,
-                        CLUSTER,
-                        guard,
-                        header -> missing.stream().noneMatch(id -> header.equals(headerOf(id))),
-                        (_, _, _) -> {});
-        host =
-                GrpcServerHost.builder(material(PeerIdentity.NODE_ROLE))
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(service)
-                        .start();
+        CatalogService service = new CatalogService(
+                database,
+                CLUSTER,
+                guard,
+                header -> missing.stream().noneMatch(id -> header.equals(headerOf(id))),
+                (_, _, _) -> {});
+        host = GrpcServerHost.builder(material(PeerIdentity.NODE_ROLE))
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(service)
+                .start();
     }
 
     private static io.holdfast.chunk.ChunkId headerOf(UUID piece) {
@@ -96,16 +92,12 @@ final class CatalogServiceTest {
 
     private static TlsMaterial material(String role) throws Exception {
         return TlsMaterial.of(
-                authority.enrol(role, "l1", Duration.ofHours(1), List.of("127.0.0.1")),
-                InstantSource.system());
+                authority.enrol(role, "l1", Duration.ofHours(1), List.of("127.0.0.1")), InstantSource.system());
     }
 
     private CatalogClient client(String role, UUID cluster, Epoch epoch) throws Exception {
         ManagedChannel channel =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", host.port()),
-                        material(role),
-                        Set.of(PeerIdentity.NODE_ROLE));
+                GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), material(role), Set.of(PeerIdentity.NODE_ROLE));
         channels.add(channel);
         return new CatalogClient(channel, WireCodec.contexts(cluster, () -> epoch));
     }
@@ -119,10 +111,7 @@ final class CatalogServiceTest {
         String text = "\u20ac".repeat(4000);
         List<CatalogRow> rows = new ArrayList<>(List.of(row(1)));
         for (int n = 2; n <= 400; n++) {
-            rows.add(
-                    new CatalogRow(
-                            row(n).record().with(1, Map.of("mounted", text, "lacks", text)),
-                            row(n).header()));
+            rows.add(new CatalogRow(row(n).record().with(1, Map.of("mounted", text, "lacks", text)), row(n).header()));
         }
         assertThat(node(FIRST).rebuild(rows)).isEqualTo(400);
     }
@@ -141,13 +130,10 @@ final class CatalogServiceTest {
                 .containsExactly(new CatalogPiece(row(2), Optional.empty()));
         assertThat(node.listAll(CatalogFilter.all().withForgotten()))
                 .containsExactly(
-                        new CatalogPiece(row(2), Optional.empty()),
-                        new CatalogPiece(row(1), Optional.of(tombstone)));
+                        new CatalogPiece(row(2), Optional.empty()), new CatalogPiece(row(1), Optional.of(tombstone)));
         CatalogPage page = node.list(CatalogFilter.all().withForgotten(), Optional.empty(), 1);
-        assertThat(
-                        SampleRows.ids(
-                                node.list(CatalogFilter.all().withForgotten(), page.next(), 1)
-                                        .pieces()))
+        assertThat(SampleRows.ids(node.list(CatalogFilter.all().withForgotten(), page.next(), 1)
+                        .pieces()))
                 .containsExactly(piece(1));
 
         CatalogClient.OutboxPage outbox = node.readOutbox(0, 2);
@@ -157,11 +143,9 @@ final class CatalogServiceTest {
 
         assertThat(node.apply(SampleRows.ORIGIN, SampleRows.entries(1, 4))).isEqualTo(4);
         assertThat(node.rebuild(List.of(row(1), row(30)))).isEqualTo(1);
-        List<CatalogPiece> copied =
-                List.of(
-                        new CatalogPiece(row(31), Optional.empty()),
-                        new CatalogPiece(
-                                row(32), Optional.of(new Tombstone(piece(32), "x", FIRST))));
+        List<CatalogPiece> copied = List.of(
+                new CatalogPiece(row(31), Optional.empty()),
+                new CatalogPiece(row(32), Optional.of(new Tombstone(piece(32), "x", FIRST))));
         UUID other = UUID.randomUUID();
         assertThat(node.copy(other, copied, OptionalLong.of(9))).isZero();
         assertThat(database.get(piece(32))).contains(copied.getLast());
@@ -199,19 +183,14 @@ final class CatalogServiceTest {
     void refusalsSayWhy() throws Exception {
         CatalogClient node = node(FIRST);
         node.record(row(1));
+        assertRefused(() -> node.record(SampleRows.withOwner(row(1), "eve")), ErrorDetail.Code.CORRUPT);
         assertRefused(
-                () -> node.record(SampleRows.withOwner(row(1), "eve")), ErrorDetail.Code.CORRUPT);
-        assertRefused(
-                () -> node.record(row(2, SampleRows.CLIENT, "/" + "x".repeat(4096), "main")),
-                ErrorDetail.Code.REFUSED);
+                () -> node.record(row(2, SampleRows.CLIENT, "/" + "x".repeat(4096), "main")), ErrorDetail.Code.REFUSED);
         assertRefused(() -> node.forget(piece(5), "expired"), ErrorDetail.Code.NOT_FOUND);
-        assertRefused(
-                () -> node.apply(SampleRows.ORIGIN, SampleRows.entries(2, 3)),
-                ErrorDetail.Code.REFUSED);
+        assertRefused(() -> node.apply(SampleRows.ORIGIN, SampleRows.entries(2, 3)), ErrorDetail.Code.REFUSED);
         assertRefused(() -> node.readOutbox(0, 5000), ErrorDetail.Code.REFUSED);
         assertRefused(
-                () -> client(PeerIdentity.NODE_ROLE, new UUID(1, 2), FIRST).status(),
-                ErrorDetail.Code.UNAUTHORIZED);
+                () -> client(PeerIdentity.NODE_ROLE, new UUID(1, 2), FIRST).status(), ErrorDetail.Code.UNAUTHORIZED);
     }
 
     @Test
@@ -219,12 +198,10 @@ final class CatalogServiceTest {
         node(SECOND).record(row(1));
         assertThat(guard.max()).isEqualTo(SECOND);
         assertThatThrownBy(() -> node(FIRST).record(row(2)))
-                .isInstanceOfSatisfying(
-                        RemoteException.Refused.class,
-                        e -> {
-                            assertThat(e.isStaleEpoch()).isTrue();
-                            assertThat(e.maxEpoch()).contains(SECOND);
-                        });
+                .isInstanceOfSatisfying(RemoteException.Refused.class, e -> {
+                    assertThat(e.isStaleEpoch()).isTrue();
+                    assertThat(e.maxEpoch()).contains(SECOND);
+                });
         // The same database behind a process that knows nothing yet.
         database.record(SampleRows.THIRD, row(3));
         assertThatThrownBy(() -> node(SECOND).record(row(4)))
@@ -243,9 +220,7 @@ final class CatalogServiceTest {
         assertThat(operator.status().pieces()).isEqualTo(1);
         assertRefused(() -> operator.record(row(2)), ErrorDetail.Code.UNAUTHORIZED);
         assertRefused(() -> operator.readOutbox(0, 1), ErrorDetail.Code.UNAUTHORIZED);
-        assertRefused(
-                () -> client(PeerIdentity.AGENT_ROLE, CLUSTER, FIRST).status(),
-                ErrorDetail.Code.UNAUTHORIZED);
+        assertRefused(() -> client(PeerIdentity.AGENT_ROLE, CLUSTER, FIRST).status(), ErrorDetail.Code.UNAUTHORIZED);
     }
 
     @Test
@@ -257,24 +232,24 @@ final class CatalogServiceTest {
         }
         for (int n = 1; n <= 5; n++) {
             CatalogRecord r = row(n).record();
-            node.record(
-                    new CatalogRow(
-                            new CatalogRecord(
-                                    r.piece(),
-                                    r.client(),
-                                    r.clientName(),
-                                    r.dataPiece(),
-                                    r.type(),
-                                    r.owner(),
-                                    r.location(),
-                                    r.backupTimeMicros(),
-                                    r.expiryMicros(),
-                                    r.sizeBytes(),
-                                    r.originCatalog(),
-                                    fields),
-                            row(n).header()));
+            node.record(new CatalogRow(
+                    new CatalogRecord(
+                            r.piece(),
+                            r.client(),
+                            r.clientName(),
+                            r.dataPiece(),
+                            r.type(),
+                            r.owner(),
+                            r.location(),
+                            r.backupTimeMicros(),
+                            r.expiryMicros(),
+                            r.sizeBytes(),
+                            r.originCatalog(),
+                            fields),
+                    row(n).header()));
         }
-        assertThat(node.list(CatalogFilter.all(), Optional.empty(), 100).pieces()).hasSize(3);
+        assertThat(node.list(CatalogFilter.all(), Optional.empty(), 100).pieces())
+                .hasSize(3);
         assertThat(node.listAll(CatalogFilter.all())).hasSize(5);
         assertThat(node.listNewest(CatalogFilter.all(), 4)).hasSize(4);
         assertThat(node.readOutbox(0, 100).entries()).hasSize(3);

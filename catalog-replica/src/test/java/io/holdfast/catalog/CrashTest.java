@@ -22,7 +22,8 @@ class CrashTest {
     private static final int ROUNDS = 12;
     private static final String ACKNOWLEDGED = "acknowledged ";
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     /** The files as they are after each acknowledgement are what a crash would leave just then. */
     @Test
@@ -39,9 +40,10 @@ class CrashTest {
         }
         for (int n = 1; n <= ROUNDS; n++) {
             try (CatalogDatabase found =
-                    CatalogDatabase.open(
-                            CatalogDatabaseConfig.embedded(folder.resolve("crash-" + n)))) {
-                assertThat(found.lastSeq()).as("acknowledged before crash %d", n).isEqualTo(n);
+                    CatalogDatabase.open(CatalogDatabaseConfig.embedded(folder.resolve("crash-" + n)))) {
+                assertThat(found.lastSeq())
+                        .as("acknowledged before crash %d", n)
+                        .isEqualTo(n);
             }
         }
     }
@@ -68,8 +70,7 @@ class CrashTest {
                 process.destroyForcibly().waitFor();
             }
             acknowledged = Math.max(acknowledged, last(told));
-            try (CatalogDatabase found =
-                    CatalogDatabase.open(CatalogDatabaseConfig.embedded(folder))) {
+            try (CatalogDatabase found = CatalogDatabase.open(CatalogDatabaseConfig.embedded(folder))) {
                 assertThat(found.lastSeq())
                         .as("seed %d, round %d", seed, round)
                         .isBetween((long) acknowledged, acknowledged + 1L);
@@ -103,8 +104,7 @@ class CrashTest {
                         "-XX:TieredStopAtLevel=1",
                         "--enable-native-access=ALL-UNNAMED",
                         "-cp",
-                        System.getProperty(
-                                "surefire.test.class.path", System.getProperty("java.class.path")),
+                        System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                         Writer.class.getName(),
                         folder.toString())
                 .redirectInput(new File("/dev/null"))
@@ -116,8 +116,7 @@ class CrashTest {
     /** Records one piece after the other and prints the number of each that is acknowledged. */
     static final class Writer {
         public static void main(String[] args) throws Exception {
-            try (CatalogDatabase catalog =
-                    CatalogDatabase.open(CatalogDatabaseConfig.embedded(Path.of(args[0])))) {
+            try (CatalogDatabase catalog = CatalogDatabase.open(CatalogDatabaseConfig.embedded(Path.of(args[0])))) {
                 for (int n = (int) catalog.lastSeq() + 1; ; n++) {
                     catalog.record(SampleRows.FIRST, SampleRows.row(n));
                     System.out.println(ACKNOWLEDGED + n);

@@ -33,7 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Tag("seldom")
 final class MariaDbCatalogTest extends CatalogContractTest {
-    @TempDir static Path folder;
+    @TempDir
+    static Path folder;
+
     private static MariaDbServer server;
     private static int tests;
     private final int test = tests++;
@@ -42,8 +44,7 @@ final class MariaDbCatalogTest extends CatalogContractTest {
     static void start() throws Exception {
         if (MariaDbServer.installed().isEmpty()) {
             String reason =
-                    "no mariadbd with mariadb-install-db on this machine (Debian: apt-get install"
-                            + " mariadb-server)";
+                    "no mariadbd with mariadb-install-db on this machine (Debian: apt-get install" + " mariadb-server)";
             if ("1".equals(System.getenv("HOLDFAST_REQUIRE_MARIADB"))) {
                 throw new AssertionError("HOLDFAST_REQUIRE_MARIADB=1, but " + reason);
             }
@@ -73,21 +74,20 @@ final class MariaDbCatalogTest extends CatalogContractTest {
             }
             server.kill();
             assertThatThrownBy(() -> catalog.record(FIRST, row(6)))
-                    .isInstanceOfAny(
-                            CatalogException.Unavailable.class, CatalogException.Unknown.class);
+                    .isInstanceOfAny(CatalogException.Unavailable.class, CatalogException.Unknown.class);
         } finally {
             server.start();
         }
         try (CatalogDatabase catalog = CatalogDatabase.open(config(5))) {
             assertThat(catalog.lastSeq()).isEqualTo(last);
             assertThat(catalog.record(FIRST, row(6))).isEqualTo(last + 1);
-            assertThat(catalog.list(CatalogFilter.all(), Optional.empty(), 10).pieces()).hasSize(6);
+            assertThat(catalog.list(CatalogFilter.all(), Optional.empty(), 10).pieces())
+                    .hasSize(6);
         }
     }
 
     @Test
-    void aCatalogMovedThereAndBackKeepsEveryRow(@TempDir Path first, @TempDir Path last)
-            throws Exception {
+    void aCatalogMovedThereAndBackKeepsEveryRow(@TempDir Path first, @TempDir Path last) throws Exception {
         CatalogDatabaseConfig start = CatalogDatabaseConfig.embedded(first);
         CatalogDatabaseConfig there = config(6);
         CatalogDatabaseConfig back = CatalogDatabaseConfig.embedded(last);
@@ -101,38 +101,26 @@ final class MariaDbCatalogTest extends CatalogContractTest {
                     SampleRows.ORIGIN,
                     SampleRows.entries(1, 3),
                     id -> !id.equals(SampleRows.header(2)));
-            catalog.rebuildFrom(
-                    SampleRows.SECOND, IntStream.range(10, 410).mapToObj(SampleRows::row));
+            catalog.rebuildFrom(SampleRows.SECOND, IntStream.range(10, 410).mapToObj(SampleRows::row));
             catalog.addHistory(
                     SampleRows.SECOND,
                     AddHistoryRequest.newBuilder()
                             .addRuns(run(1, HistoryRun.Outcome.GOOD))
-                            .addFills(
-                                    StoreFill.newBuilder()
-                                            .setStore("a:1")
-                                            .setMicros(SampleRows.START))
+                            .addFills(StoreFill.newBuilder().setStore("a:1").setMicros(SampleRows.START))
                             .build());
-            assertThat(tables(catalog))
-                    .containsExactlyInAnyOrderElementsOf(CatalogDatabaseCopier.TABLES);
+            assertThat(tables(catalog)).containsExactlyInAnyOrderElementsOf(CatalogDatabaseCopier.TABLES);
         }
         List<Object> all = everything(start);
 
-        assertThatThrownBy(() ->
-                        CatalogDatabaseCopier.move(
-                                start,
-                                there,
-                                _ -> {},
-                                () -> {
-                                    throw new IOException("broke off");
-                                }))
+        assertThatThrownBy(() -> CatalogDatabaseCopier.move(start, there, _ -> {}, () -> {
+                    throw new IOException("broke off");
+                }))
                 .hasMessage("broke off");
         assertThat(CatalogDatabaseCopier.move(start, there, _ -> {}, () -> {}))
                 .containsEntry("piece_optional", 1206L)
                 .doesNotContainValue(0L);
         assertThat(everything(there)).isEqualTo(all);
-        assertThat(everything(start))
-                .as("the old one has another identity")
-                .doesNotContain(identity);
+        assertThat(everything(start)).as("the old one has another identity").doesNotContain(identity);
 
         assertThatThrownBy(() -> CatalogDatabaseCopier.move(there, there, _ -> {}, () -> {}))
                 .hasMessageContaining("already");
@@ -146,9 +134,8 @@ final class MariaDbCatalogTest extends CatalogContractTest {
         List<String> names = new ArrayList<>();
         try (Connection connection = sqlite.connection();
                 Statement query = connection.createStatement();
-                ResultSet found =
-                        query.executeQuery(
-                                "SELECT name FROM sqlite_master WHERE type = 'table' AND name <> 'catalog_schema_history'")) {
+                ResultSet found = query.executeQuery(
+                        "SELECT name FROM sqlite_master WHERE type = 'table' AND name <> 'catalog_schema_history'")) {
             while (found.next()) {
                 names.add(found.getString(1));
             }
@@ -165,7 +152,8 @@ final class MariaDbCatalogTest extends CatalogContractTest {
                     status.maxEpoch(),
                     status.applied(),
                     status.aside(),
-                    catalog.readHistory(ReadHistoryRequest.newBuilder().setDigests(true).build()),
+                    catalog.readHistory(
+                            ReadHistoryRequest.newBuilder().setDigests(true).build()),
                     catalog.readOutbox(0, 1000),
                     catalog.list(CatalogFilter.all().withForgotten(), Optional.empty(), 1000));
         }
@@ -183,18 +171,11 @@ final class MariaDbCatalogTest extends CatalogContractTest {
 
     @Test
     void unreachableServerIsNamedWithoutItsPassword() {
-        CatalogDatabaseConfig config =
-                new CatalogDatabaseConfig(
-                        "jdbc:mariadb://127.0.0.1:1/catalog",
-                        "root",
-                        "secret-password",
-                        2,
-                        java.time.Duration.ofSeconds(1));
+        CatalogDatabaseConfig config = new CatalogDatabaseConfig(
+                "jdbc:mariadb://127.0.0.1:1/catalog", "root", "secret-password", 2, java.time.Duration.ofSeconds(1));
         assertThatThrownBy(() -> CatalogDatabase.open(config))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("127.0.0.1:1")
-                .satisfies(e ->
-                        assertThat(List.of(e.getMessage()).toString())
-                                .doesNotContain("secret-password"));
+                .satisfies(e -> assertThat(List.of(e.getMessage()).toString()).doesNotContain("secret-password"));
     }
 }

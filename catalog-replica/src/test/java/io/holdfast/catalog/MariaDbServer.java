@@ -54,23 +54,20 @@ final class MariaDbServer implements AutoCloseable {
     /** Makes an empty server in {@code folder} and starts it. */
     static MariaDbServer start(Path folder, String... extra) throws Exception {
         MariaDbServer server = new MariaDbServer(folder, List.of(extra));
-        Process install =
-                new ProcessBuilder(
-                                program("mariadb-install-db").orElseThrow().toString(),
-                                "--no-defaults",
-                                "--datadir=" + folder.resolve("data"),
-                                "--user=" + System.getProperty("user.name"),
-                                "--auth-root-authentication-method=normal",
-                                "--skip-test-db")
-                        .redirectErrorStream(true)
-                        .redirectOutput(folder.resolve("install.log").toFile())
-                        .redirectInput(new File("/dev/null"))
-                        .start();
+        Process install = new ProcessBuilder(
+                        program("mariadb-install-db").orElseThrow().toString(),
+                        "--no-defaults",
+                        "--datadir=" + folder.resolve("data"),
+                        "--user=" + System.getProperty("user.name"),
+                        "--auth-root-authentication-method=normal",
+                        "--skip-test-db")
+                .redirectErrorStream(true)
+                .redirectOutput(folder.resolve("install.log").toFile())
+                .redirectInput(new File("/dev/null"))
+                .start();
         if (!install.waitFor(START.toSeconds(), TimeUnit.SECONDS) || install.exitValue() != 0) {
             install.destroyForcibly();
-            throw new IOException(
-                    "mariadb-install-db failed: "
-                            + Files.readString(folder.resolve("install.log")));
+            throw new IOException("mariadb-install-db failed: " + Files.readString(folder.resolve("install.log")));
         }
         server.start();
         return server;
@@ -83,33 +80,29 @@ final class MariaDbServer implements AutoCloseable {
             try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
                 port = free.getLocalPort();
             }
-            List<String> command =
-                    new ArrayList<>(
-                            List.of(
-                                    program("mariadbd").orElseThrow().toString(),
-                                    "--no-defaults",
-                                    "--datadir=" + folder.resolve("data"),
-                                    "--user=" + System.getProperty("user.name"),
-                                    "--port=" + port,
-                                    "--bind-address=127.0.0.1",
-                                    "--socket=" + folder.resolve("s.sock"),
-                                    "--pid-file=" + folder.resolve("pid"),
-                                    "--log-error=" + folder.resolve("err.log"),
-                                    "--innodb-buffer-pool-size=32M"));
+            List<String> command = new ArrayList<>(List.of(
+                    program("mariadbd").orElseThrow().toString(),
+                    "--no-defaults",
+                    "--datadir=" + folder.resolve("data"),
+                    "--user=" + System.getProperty("user.name"),
+                    "--port=" + port,
+                    "--bind-address=127.0.0.1",
+                    "--socket=" + folder.resolve("s.sock"),
+                    "--pid-file=" + folder.resolve("pid"),
+                    "--log-error=" + folder.resolve("err.log"),
+                    "--innodb-buffer-pool-size=32M"));
             command.addAll(extra);
-            process =
-                    new ProcessBuilder(command)
-                            .redirectErrorStream(true)
-                            .redirectOutput(folder.resolve("out.log").toFile())
-                            .redirectInput(new File("/dev/null"))
-                            .start();
+            process = new ProcessBuilder(command)
+                    .redirectErrorStream(true)
+                    .redirectOutput(folder.resolve("out.log").toFile())
+                    .redirectInput(new File("/dev/null"))
+                    .start();
             if (answers() || attempt == 3) {
                 break;
             }
         }
         if (!process.isAlive()) {
-            throw new IOException(
-                    "mariadbd did not start: " + Files.readString(folder.resolve("err.log")));
+            throw new IOException("mariadbd did not start: " + Files.readString(folder.resolve("err.log")));
         }
     }
 
@@ -132,8 +125,7 @@ final class MariaDbServer implements AutoCloseable {
     }
 
     private Connection connect() throws SQLException {
-        return DriverManager.getConnection(
-                "jdbc:mariadb://127.0.0.1:" + port + "/?sslMode=disable", "root", "");
+        return DriverManager.getConnection("jdbc:mariadb://127.0.0.1:" + port + "/?sslMode=disable", "root", "");
     }
 
     /** A database of this server, made when it is not there. */
@@ -142,8 +134,7 @@ final class MariaDbServer implements AutoCloseable {
                 Statement statement = connection.createStatement()) {
             statement.execute("CREATE DATABASE IF NOT EXISTS " + name);
         }
-        return CatalogDatabaseConfig.of(
-                "jdbc:mariadb://127.0.0.1:" + port + "/" + name, "root", "");
+        return CatalogDatabaseConfig.of("jdbc:mariadb://127.0.0.1:" + port + "/" + name, "root", "");
     }
 
     /** SIGKILL. */

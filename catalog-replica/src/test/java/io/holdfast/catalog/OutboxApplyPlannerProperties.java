@@ -31,7 +31,9 @@ final class OutboxApplyPlannerProperties {
         for (int call = 0; call < 40; call++) {
             List<OutboxEntry> batch = batch(random, origin);
             OutboxApplyPlanner.Plan plan = OutboxApplyPlanner.plan(applied, batch);
-            assertThat(OutboxApplyPlanner.plan(applied, batch)).as("seed %d", seed).isEqualTo(plan);
+            assertThat(OutboxApplyPlanner.plan(applied, batch))
+                    .as("seed %d", seed)
+                    .isEqualTo(plan);
             if (plan instanceof OutboxApplyPlanner.Apply(List<OutboxEntry> entries, long cursor)) {
                 assertThat(cursor).as("seed %d", seed).isGreaterThanOrEqualTo(applied);
                 received.addAll(entries);
@@ -86,11 +88,9 @@ final class OutboxApplyPlannerProperties {
     @Test
     void fallingEpochsAreRefused() {
         List<OutboxEntry> entries = SampleRows.entries(1, 2);
-        List<OutboxEntry> falling =
-                List.of(
-                        new OutboxEntry(1, SampleRows.SECOND, entries.get(0).change()),
-                        new OutboxEntry(2, SampleRows.FIRST, entries.get(1).change()));
-        assertThat(OutboxApplyPlanner.plan(0, falling))
-                .isInstanceOf(OutboxApplyPlanner.Refuse.class);
+        List<OutboxEntry> falling = List.of(
+                new OutboxEntry(1, SampleRows.SECOND, entries.get(0).change()),
+                new OutboxEntry(2, SampleRows.FIRST, entries.get(1).change()));
+        assertThat(OutboxApplyPlanner.plan(0, falling)).isInstanceOf(OutboxApplyPlanner.Refuse.class);
     }
 }

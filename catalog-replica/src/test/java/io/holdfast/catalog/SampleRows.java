@@ -43,8 +43,7 @@ final class SampleRows {
                         dataPiece,
                         "files/full",
                         "ada",
-                        "127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe,catalog:main?/mtree/backup/"
-                                + client,
+                        "127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe,catalog:main?/mtree/backup/" + client,
                         START + n * 1_000_000L,
                         Long.MAX_VALUE,
                         4096L * n,

@@ -29,12 +29,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** The contract on the embedded database, and what only an embedded one can meet. */
 @Tag("slow")
 final class SqliteCatalogTest extends CatalogContractTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     @Override
     CatalogDatabaseConfig config(int number) throws IOException {
-        return CatalogDatabaseConfig.embedded(
-                Files.createDirectories(folder.resolve("catalog-" + number)));
+        return CatalogDatabaseConfig.embedded(Files.createDirectories(folder.resolve("catalog-" + number)));
     }
 
     private CatalogDatabase guarded() throws IOException {
@@ -83,8 +83,7 @@ final class SqliteCatalogTest extends CatalogContractTest {
                     var statement = other.createStatement()) {
                 statement.execute("UPDATE fence SET last_seq = 0");
             }
-            assertThatThrownBy(() -> open.record(FIRST, row(2)))
-                    .isInstanceOf(CatalogException.Unavailable.class);
+            assertThatThrownBy(() -> open.record(FIRST, row(2))).isInstanceOf(CatalogException.Unavailable.class);
             assertThat(broken).isCompleted();
         }
     }
@@ -106,22 +105,16 @@ final class SqliteCatalogTest extends CatalogContractTest {
     void closingWaitsForARunningTransactionAndLeavesNoConnection() throws Exception {
         CompletableFuture<Void> running = new CompletableFuture<>();
         CompletableFuture<Void> resumed = new CompletableFuture<>();
-        CatalogDatabase busy =
-                CatalogDatabase.open(
-                        config(9),
-                        new CatalogDatabase.TestHooks(
-                                "",
-                                step -> {
-                                    running.complete(null);
-                                    resumed.join();
-                                }));
+        CatalogDatabase busy = CatalogDatabase.open(config(9), new CatalogDatabase.TestHooks("", step -> {
+            running.complete(null);
+            resumed.join();
+        }));
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
             Future<Long> written = threads.submit(() -> busy.record(FIRST, row(1)));
             running.join();
             Future<?> closed = threads.submit(busy::close);
             try {
-                assertThatThrownBy(() -> closed.get(1, TimeUnit.SECONDS))
-                        .isInstanceOf(TimeoutException.class);
+                assertThatThrownBy(() -> closed.get(1, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
             } finally {
                 resumed.complete(null);
             }
@@ -129,8 +122,7 @@ final class SqliteCatalogTest extends CatalogContractTest {
         }
         // SQLite removes this file when the last connection is closed.
         assertThat(folder.resolve("catalog-9/catalog.db-wal")).doesNotExist();
-        assertThatThrownBy(() -> busy.get(piece(1)))
-                .isInstanceOf(CatalogException.Unavailable.class);
+        assertThatThrownBy(() -> busy.get(piece(1))).isInstanceOf(CatalogException.Unavailable.class);
     }
 
     @Test
@@ -138,9 +130,7 @@ final class SqliteCatalogTest extends CatalogContractTest {
         int written = 0;
         List<String> broken = new CopyOnWriteArrayList<>();
         try (CatalogDatabase full =
-                CatalogDatabase.open(
-                        config(8),
-                        new CatalogDatabase.TestHooks("&max_page_count=45", step -> {}))) {
+                CatalogDatabase.open(config(8), new CatalogDatabase.TestHooks("&max_page_count=45", step -> {}))) {
             full.onBroken(broken::add);
             CatalogException refused = null;
             while (refused == null) {
@@ -181,9 +171,7 @@ final class SqliteCatalogTest extends CatalogContractTest {
 
     @Test
     void aDatabaseIsNamedWithoutTheParametersOfItsUrl() {
-        assertThat(
-                        CatalogDatabaseConfig.of(
-                                "jdbc:mariadb://db/rows?keyStorePassword=x", "ada", "y"))
+        assertThat(CatalogDatabaseConfig.of("jdbc:mariadb://db/rows?keyStorePassword=x", "ada", "y"))
                 .hasToString("catalog database jdbc:mariadb://db/rows as ada");
     }
 
@@ -204,12 +192,11 @@ final class SqliteCatalogTest extends CatalogContractTest {
         List<String> broken = new CopyOnWriteArrayList<>();
         try (CatalogDatabase catalog = CatalogDatabase.open(config)) {
             catalog.onBroken(broken::add);
-            assertThatThrownBy(
-                            () -> {
-                                for (int n = 1; n <= 300; n++) {
-                                    catalog.get(piece(n));
-                                }
-                            })
+            assertThatThrownBy(() -> {
+                        for (int n = 1; n <= 300; n++) {
+                            catalog.get(piece(n));
+                        }
+                    })
                     .isInstanceOf(CatalogException.Unavailable.class);
         }
         assertThat(broken).isNotEmpty();

@@ -38,80 +38,71 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Which modules, packages and libraries may depend on which. Maven itself refuses cycles between modules. */
 class LayeringTest {
     /** The packages of the server, in order: each uses only those before it. */
-    private static final List<String> SERVER_PACKAGES =
-            List.of(
-                    "state",
-                    "jobs",
-                    "schedule",
-                    "grouprestore",
-                    "plans",
-                    "methods",
-                    "view",
-                    "health",
-                    "site",
-                    "stores",
-                    "retention",
-                    "wal",
-                    "roaming",
-                    "history",
-                    "rehearsal",
-                    "alerts",
-                    "recovery",
-                    "merge",
-                    "service",
-                    "access",
-                    "audit",
-                    "server");
+    private static final List<String> SERVER_PACKAGES = List.of(
+            "state",
+            "jobs",
+            "schedule",
+            "grouprestore",
+            "plans",
+            "methods",
+            "view",
+            "health",
+            "site",
+            "stores",
+            "retention",
+            "wal",
+            "roaming",
+            "history",
+            "rehearsal",
+            "alerts",
+            "recovery",
+            "merge",
+            "service",
+            "access",
+            "audit",
+            "server");
 
     /** The top-level folders, in order: each uses only those before it. CONTRIBUTING.md has the same map. */
-    private static final List<String> FOLDERS =
-            List.of(
-                    "standard mode-switch node-api libs media-agent replication catalog-replica owner-portal cli server cluster-node chaos-tests"
-                            .split(" "));
+    private static final List<String> FOLDERS = List.of(
+            "standard mode-switch node-api libs media-agent replication catalog-replica owner-portal cli server cluster-node chaos-tests"
+                    .split(" "));
 
     /** The packages in the agent's jar. */
     private static final String[] AGENT = {
-        in("standard"),
-        in("common"),
-        "io.holdfast.chunk",
-        in("transport"),
-        in("storage.client"),
-        in("agent")
+        in("standard"), in("common"), "io.holdfast.chunk", in("transport"), in("storage.client"), in("agent")
     };
 
     /** What a pure value or decision must not name: the world is at the edges. */
-    private static final Set<String> WORLD =
-            Set.of(
-                    "java.time.Clock#systemUTC",
-                    "java.time.Clock#systemDefaultZone",
-                    "java.time.Clock#system",
-                    "java.time.InstantSource#system",
-                    "java.time.Instant#now",
-                    "java.time.LocalDate#now",
-                    "java.time.LocalTime#now",
-                    "java.time.LocalDateTime#now",
-                    "java.time.ZonedDateTime#now",
-                    "java.time.OffsetDateTime#now",
-                    "java.time.ZoneId#systemDefault",
-                    "java.lang.System#currentTimeMillis",
-                    "java.lang.System#nanoTime",
-                    "java.lang.System#getenv",
-                    "java.lang.System#getProperty",
-                    "java.lang.Math#random",
-                    "java.util.UUID#randomUUID",
-                    "java.util.concurrent.ThreadLocalRandom#current",
-                    "java.util.random.RandomGenerator#getDefault",
-                    "java.util.random.RandomGenerator#of");
+    private static final Set<String> WORLD = Set.of(
+            "java.time.Clock#systemUTC",
+            "java.time.Clock#systemDefaultZone",
+            "java.time.Clock#system",
+            "java.time.InstantSource#system",
+            "java.time.Instant#now",
+            "java.time.LocalDate#now",
+            "java.time.LocalTime#now",
+            "java.time.LocalDateTime#now",
+            "java.time.ZonedDateTime#now",
+            "java.time.OffsetDateTime#now",
+            "java.time.ZoneId#systemDefault",
+            "java.lang.System#currentTimeMillis",
+            "java.lang.System#nanoTime",
+            "java.lang.System#getenv",
+            "java.lang.System#getProperty",
+            "java.lang.Math#random",
+            "java.util.UUID#randomUUID",
+            "java.util.concurrent.ThreadLocalRandom#current",
+            "java.util.random.RandomGenerator#getDefault",
+            "java.util.random.RandomGenerator#of");
 
     private static JavaClasses product;
 
     @BeforeAll
     static void readTheClasses() {
-        product =
-                new ClassFileImporter()
-                        .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-                        .withImportOption(location -> !location.contains("/target/test-jar/"))
-                        .importPackages("io.holdfast", "gg.jte.generated.portal");
+        product = new ClassFileImporter()
+                .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+                .withImportOption(location -> !location.contains("/target/test-jar/"))
+                .importPackages("io.holdfast", "gg.jte.generated.portal");
     }
 
     private static String in(String module) {
@@ -120,9 +111,7 @@ class LayeringTest {
 
     @Test
     void theRulesSeeEveryModule() throws IOException {
-        assertThat(classNames())
-                .as("a rule about no classes always holds")
-                .allMatch(product::contain);
+        assertThat(classNames()).as("a rule about no classes always holds").allMatch(product::contain);
     }
 
     @Test
@@ -164,8 +153,7 @@ class LayeringTest {
     void theCommandDependsOnNoServerAndNoAgent() throws IOException {
         assertThat(MavenModule.named("cli").runtimeDependencies())
                 .contains("picocli", "grpc-api")
-                .noneMatch(name ->
-                        name.matches("(ratis|micronaut|ignite).*|storage-service|media-agent"));
+                .noneMatch(name -> name.matches("(ratis|micronaut|ignite).*|storage-service|media-agent"));
     }
 
     @Test
@@ -185,23 +173,13 @@ class LayeringTest {
                 .that()
                 .resideInAnyPackage(AGENT)
                 .should()
-                .dependOnClassesThat(
-                        resideInAnyPackage(in("chunk.folder"), in("chunk.bucket"), in("chunk.gc")))
+                .dependOnClassesThat(resideInAnyPackage(in("chunk.folder"), in("chunk.bucket"), in("chunk.gc")))
                 .because("the agent's jar leaves these packages out")
                 .check(product);
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "catalog-replica",
-                "replication",
-                "site-grid",
-                "jobs",
-                "health",
-                "coordinator",
-                "rest-api"
-            })
+    @ValueSource(strings = {"catalog-replica", "replication", "site-grid", "jobs", "health", "coordinator", "rest-api"})
     void theServersPartsNeedNeitherTheAgentNorAFrontEnd(String module) throws IOException {
         assertThat(MavenModule.named(module).runtimeModules())
                 .doesNotContain("media-agent", "methods", "cli", "console");
@@ -212,10 +190,9 @@ class LayeringTest {
         for (int i = 0; i < SERVER_PACKAGES.size(); i++) {
             String room = in("node." + SERVER_PACKAGES.get(i));
             assertThat(product.stream().filter(resideInAPackage(room))).as(room).isNotEmpty();
-            String[] later =
-                    SERVER_PACKAGES.subList(i + 1, SERVER_PACKAGES.size()).stream()
-                            .map(r -> in("node." + r))
-                            .toArray(String[]::new);
+            String[] later = SERVER_PACKAGES.subList(i + 1, SERVER_PACKAGES.size()).stream()
+                    .map(r -> in("node." + r))
+                    .toArray(String[]::new);
             noClasses()
                     .that()
                     .resideInAPackage(room)
@@ -234,41 +211,32 @@ class LayeringTest {
                 .resideOutsideOfPackages(
                         SERVER_PACKAGES.stream().map(r -> in("node." + r)).toArray(String[]::new))
                 .should()
-                .dependOnClassesThat(
-                        resideInAnyPackage(
-                                SERVER_PACKAGES.stream()
-                                        .map(r -> in("node." + r))
-                                        .toArray(String[]::new)))
+                .dependOnClassesThat(resideInAnyPackage(
+                        SERVER_PACKAGES.stream().map(r -> in("node." + r)).toArray(String[]::new)))
                 .because("commands and integrations know a node by its API alone")
                 .check(product);
     }
 
     @Test
     void aCommandThatAsksAClusterNamesNothingOfItsMachine() {
-        Set<String> machine =
-                Set.of(
-                        "Path#of",
-                        "Paths#get",
-                        "File#<init>",
-                        "System#in",
-                        "System#getenv",
-                        "System#console",
-                        "System#exit",
-                        "ProcessBuilder#<init>");
+        Set<String> machine = Set.of(
+                "Path#of",
+                "Paths#get",
+                "File#<init>",
+                "System#in",
+                "System#getenv",
+                "System#console",
+                "System#exit",
+                "ProcessBuilder#<init>");
         noClasses()
                 .that()
                 .areAssignableTo("io.holdfast.node.cli.support.ApiCommand")
                 .and() // the console always gives the first a file, and does not offer the second
                 .haveNameNotMatching(".*\\.(Apply|Readmit)Command")
                 .should()
-                .accessTargetWhere(
-                        DescribedPredicate.describe(
-                                "it is one of " + machine,
-                                access ->
-                                        machine.contains(
-                                                access.getTargetOwner().getSimpleName()
-                                                        + "#"
-                                                        + access.getName())))
+                .accessTargetWhere(DescribedPredicate.describe(
+                        "it is one of " + machine,
+                        access -> machine.contains(access.getTargetOwner().getSimpleName() + "#" + access.getName())))
                 .because("the console runs it inside a node, for people who must not read that")
                 .check(product);
     }
@@ -283,14 +251,7 @@ class LayeringTest {
     @Test
     void theApiAndItsClientStayLight() {
         for (String part : List.of("node.api", "node.client")) {
-            onlyNeeds(
-                            part,
-                            "java..",
-                            "javax..",
-                            "org.jspecify..",
-                            "com.fasterxml..",
-                            in("standard"),
-                            in("node.api"))
+            onlyNeeds(part, "java..", "javax..", "org.jspecify..", "com.fasterxml..", in("standard"), in("node.api"))
                     .because("whoever only asks a node must not need the jars of a server")
                     .check(product);
         }
@@ -299,8 +260,7 @@ class LayeringTest {
     @Test
     void thePortalNeedsOnlyTheApiAndTheWebKit() throws IOException {
         Set<String> allowed = new HashSet<>(MavenModule.named("web-kit").runtimeModules());
-        assertThat(allowed)
-                .containsOnly("node-api", "standard", "common", "transport", "chunk-store");
+        assertThat(allowed).containsOnly("node-api", "standard", "common", "transport", "chunk-store");
         allowed.add("web-kit");
         assertThat(MavenModule.named("owner-portal").runtimeModules()).hasSameElementsAs(allowed);
     }
@@ -313,15 +273,12 @@ class LayeringTest {
     }
 
     private static com.tngtech.archunit.lang.ArchRule onlyNeeds(String module, String... more) {
-        DescribedPredicate<JavaClass> allowed =
-                resideInAnyPackage(more).or(resideInAPackage(in(module)));
+        DescribedPredicate<JavaClass> allowed = resideInAnyPackage(more).or(resideInAPackage(in(module)));
         return classes()
                 .that()
                 .resideInAPackage(in(module))
                 .should()
-                .onlyDependOnClassesThat(
-                        allowed.or(
-                                DescribedPredicate.describe("primitive", JavaClass::isPrimitive)));
+                .onlyDependOnClassesThat(allowed.or(DescribedPredicate.describe("primitive", JavaClass::isPrimitive)));
     }
 
     @Test
@@ -335,8 +292,7 @@ class LayeringTest {
                 .check(product);
         noClasses()
                 .that()
-                .resideInAnyPackage(
-                        in("replication.ship"), in("replication.state"), in("replication.site"))
+                .resideInAnyPackage(in("replication.ship"), in("replication.state"), in("replication.site"))
                 .should()
                 .dependOnClassesThat(resideInAPackage("org.apache.ratis.."))
                 .allowEmptyShould(true)
@@ -350,16 +306,14 @@ class LayeringTest {
                 .that()
                 .resideOutsideOfPackages(in("catalog"), in("portal.ledger"))
                 .should()
-                .dependOnClassesThat(
-                        resideInAnyPackage(
-                                "io.micronaut.data..",
-                                "org.mariadb..",
-                                "org.sqlite..",
-                                "org.flywaydb..",
-                                "com.zaxxer.hikari..",
-                                "java.sql.."))
-                .because(
-                        "the catalog and the portal's ledger are the two homes of Micronaut Data and of the databases")
+                .dependOnClassesThat(resideInAnyPackage(
+                        "io.micronaut.data..",
+                        "org.mariadb..",
+                        "org.sqlite..",
+                        "org.flywaydb..",
+                        "com.zaxxer.hikari..",
+                        "java.sql.."))
+                .because("the catalog and the portal's ledger are the two homes of Micronaut Data and of the databases")
                 .check(product);
     }
 
@@ -370,8 +324,7 @@ class LayeringTest {
                 .resideOutsideOfPackage(in("objectstore"))
                 .should()
                 .dependOnClassesThat(resideInAnyPackage("software.amazon..", in("objectstore")))
-                .because(
-                        "agents do not get the SDK, and a server without a bucket loads none of it")
+                .because("agents do not get the SDK, and a server without a bucket loads none of it")
                 .check(product);
     }
 
@@ -402,8 +355,7 @@ class LayeringTest {
         noClasses()
                 .should()
                 .dependOnClassesThat(
-                        resideInAnyPackage(
-                                "org.apache.ignite..internal..", "sun.misc..", "jdk.internal.."))
+                        resideInAnyPackage("org.apache.ignite..internal..", "sun.misc..", "jdk.internal.."))
                 .check(product);
         // Nor by name.
         try (Stream<Path> files =
@@ -422,13 +374,8 @@ class LayeringTest {
                 .that()
                 .resideInAnyPackage(AGENT)
                 .should()
-                .dependOnClassesThat(
-                        resideInAnyPackage(
-                                "org.apache.ratis..",
-                                "org.apache.ignite..",
-                                "io.micronaut..",
-                                "com.fasterxml..",
-                                "java.sql.."))
+                .dependOnClassesThat(resideInAnyPackage(
+                        "org.apache.ratis..", "org.apache.ignite..", "io.micronaut..", "com.fasterxml..", "java.sql.."))
                 .because("the agent's jar runs on every client, which may have little memory")
                 .check(product);
     }
@@ -463,30 +410,25 @@ class LayeringTest {
                 .and() // they know Unix sockets alone
                 .haveNameNotMatching(".*[.]Nbd(Client|Server|Connection)([$].*)?")
                 .should()
-                .dependOnClassesThat(
-                        DescribedPredicate.describe(
-                                "open a connection, or wake by themselves",
-                                c ->
-                                        Set.of(
-                                                        "io.holdfast.transport.tls.ChannelCache",
-                                                        "io.grpc.ManagedChannelBuilder",
-                                                        "java.net.Socket",
-                                                        "java.net.http.HttpClient",
-                                                        "java.nio.channels.SocketChannel",
-                                                        "java.util.Timer",
-                                                        "java.util.concurrent"
-                                                                + ".ScheduledExecutorService")
-                                                .contains(c.getName())))
+                .dependOnClassesThat(DescribedPredicate.describe(
+                        "open a connection, or wake by themselves",
+                        c -> Set.of(
+                                        "io.holdfast.transport.tls.ChannelCache",
+                                        "io.grpc.ManagedChannelBuilder",
+                                        "java.net.Socket",
+                                        "java.net.http.HttpClient",
+                                        "java.nio.channels.SocketChannel",
+                                        "java.util.Timer",
+                                        "java.util.concurrent" + ".ScheduledExecutorService")
+                                .contains(c.getName())))
                 .because("an agent that lost its server must not choose another by itself")
                 .check(product);
         classes()
                 .that()
                 .resideInAPackage(in("agent"))
-                .should(
-                        askForAStorageOnlyIn(
-                                Set.of(
-                                        "io.holdfast.agent.service.JobTaskFactory#storageClient",
-                                        "io.holdfast.agent.service.RehearsalService$Sample#run")))
+                .should(askForAStorageOnlyIn(Set.of(
+                        "io.holdfast.agent.service.JobTaskFactory#storageClient",
+                        "io.holdfast.agent.service.RehearsalService$Sample#run")))
                 .because("these run an order, and dial the storage that it names")
                 .check(product);
     }
@@ -515,25 +457,22 @@ class LayeringTest {
                 .that()
                 .resideInAnyPackage(in("standard"), in("modeswitch"))
                 .should()
-                .dependOnClassesThat(
-                        resideInAnyPackage(
-                                        "java.io..",
-                                        "java.nio.file..",
-                                        "java.nio.channels..",
-                                        "java.net..",
-                                        "java.util.concurrent..")
-                                .and(not(harmless())))
+                .dependOnClassesThat(resideInAnyPackage(
+                                "java.io..",
+                                "java.nio.file..",
+                                "java.nio.channels..",
+                                "java.net..",
+                                "java.util.concurrent..")
+                        .and(not(harmless())))
                 .orShould()
-                .dependOnClassesThat(
-                        DescribedPredicate.describe(
-                                "are a source of chance or a thread",
-                                c ->
-                                        Set.of(
-                                                        "java.util.Random",
-                                                        "java.util.SplittableRandom",
-                                                        "java.security.SecureRandom",
-                                                        "java.lang.Thread")
-                                                .contains(c.getName())))
+                .dependOnClassesThat(DescribedPredicate.describe(
+                        "are a source of chance or a thread",
+                        c -> Set.of(
+                                        "java.util.Random",
+                                        "java.util.SplittableRandom",
+                                        "java.security.SecureRandom",
+                                        "java.lang.Thread")
+                                .contains(c.getName())))
                 .because("what decides must give the same answer in a simulation and in a disaster")
                 .check(product);
         classes()
@@ -545,14 +484,13 @@ class LayeringTest {
     }
 
     private static DescribedPredicate<JavaClass> harmless() {
-        Set<String> names =
-                Set.of(
-                        "java.io.Serializable",
-                        "java.io.IOException",
-                        "java.io.UncheckedIOException",
-                        "java.io.ByteArrayOutputStream",
-                        "java.io.ByteArrayInputStream",
-                        "java.util.concurrent.TimeUnit");
+        Set<String> names = Set.of(
+                "java.io.Serializable",
+                "java.io.IOException",
+                "java.io.UncheckedIOException",
+                "java.io.ByteArrayOutputStream",
+                "java.io.ByteArrayInputStream",
+                "java.util.concurrent.TimeUnit");
         return DescribedPredicate.describe("harmless", c -> names.contains(c.getName()));
     }
 
@@ -562,8 +500,8 @@ class LayeringTest {
             public void check(JavaClass item, ConditionEvents events) {
                 for (JavaCodeUnit unit : item.getCodeUnits()) {
                     for (JavaCall<?> call : unit.getCallsFromSelf()) {
-                        String target =
-                                call.getTargetOwner().getName() + "#" + call.getTarget().getName();
+                        String target = call.getTargetOwner().getName() + "#"
+                                + call.getTarget().getName();
                         if (WORLD.contains(target)) {
                             events.add(SimpleConditionEvent.violated(item, call.getDescription()));
                         }
@@ -579,10 +517,9 @@ class LayeringTest {
                 .that()
                 .resideInAnyPackage(in("drill.tree"), in("chaos.fault"))
                 .should()
-                .dependOnClassesThat(
-                        resideInAPackage("io.holdfast..")
-                                .and(not(resideInAnyPackage(in("drill.tree"), in("chaos.fault"))))
-                                .and(not(belongToAnyOf(SystemCommand.class))))
+                .dependOnClassesThat(resideInAPackage("io.holdfast..")
+                        .and(not(resideInAnyPackage(in("drill.tree"), in("chaos.fault"))))
+                        .and(not(belongToAnyOf(SystemCommand.class))))
                 .because("a mistake made twice by the same code would compare as equal")
                 .check(product);
     }
@@ -593,17 +530,14 @@ class LayeringTest {
                 .that()
                 .resideInAnyPackage(in("drill"), in("chaos"))
                 .should()
-                .dependOnClassesThat(
-                        resideInAPackage("io.holdfast..")
-                                .and(
-                                        not(
-                                                resideInAnyPackage(
-                                                        in("chaos"),
-                                                        in("drill"),
-                                                        in("node.cli"),
-                                                        "io.holdfast.node.api",
-                                                        in("standard"),
-                                                        in("chunk")))))
+                .dependOnClassesThat(resideInAPackage("io.holdfast..")
+                        .and(not(resideInAnyPackage(
+                                in("chaos"),
+                                in("drill"),
+                                in("node.cli"),
+                                "io.holdfast.node.api",
+                                in("standard"),
+                                in("chunk")))))
                 .because("the drill is only the script of commands that a person could type")
                 .check(product);
 
@@ -662,8 +596,7 @@ class LayeringTest {
                 .should()
                 .dependOnClassesThat()
                 .haveSimpleName("X509EncodedKeySpec")
-                .because(
-                        "the JDK can parse one for ever; the chunk store reads only bare points and sealed keys")
+                .because("the JDK can parse one for ever; the chunk store reads only bare points and sealed keys")
                 .check(product);
     }
 
@@ -679,12 +612,11 @@ class LayeringTest {
     /** Nobody can tell at a glance which text a thief has chosen. The name of an enum's constant is none. */
     @Test
     void noTextIsLoweredOrNormalisedInQuadraticTime() throws IOException {
-        Pattern slow =
-                Pattern.compile(
-                        "(?<!name\\(\\)|Ascii|Character)(\\.|::)toLowerCase|Normalizer\\.normalize");
+        Pattern slow = Pattern.compile("(?<!name\\(\\)|Ascii|Character)(\\.|::)toLowerCase|Normalizer\\.normalize");
         for (Path source : sources()) {
             if (!source.endsWith("standard/Letters.java")) {
-                assertThat(slow.matcher(Files.readString(source).replaceAll("\\s", "")).find())
+                assertThat(slow.matcher(Files.readString(source).replaceAll("\\s", ""))
+                                .find())
                         .as("%s does without Letters", source)
                         .isFalse();
             }
@@ -700,15 +632,16 @@ class LayeringTest {
                 unexplained.add(source);
             }
         }
-        assertThat(unexplained).as("split them, or say in their Javadoc why not").isEmpty();
+        assertThat(unexplained)
+                .as("split them, or say in their Javadoc why not")
+                .isEmpty();
     }
 
     private static List<String> classNames() throws IOException {
         return sources().stream()
-                .map(file ->
-                        file.toString()
-                                .replaceAll(".*/src/main/java/|[.]java$", "")
-                                .replace('/', '.'))
+                .map(file -> file.toString()
+                        .replaceAll(".*/src/main/java/|[.]java$", "")
+                        .replace('/', '.'))
                 .filter(name -> !name.endsWith("package-info"))
                 .toList();
     }

@@ -51,13 +51,10 @@ record MavenModule(Path folder) {
     /** The artifact ids that this module, and the modules below it, declare for run time. */
     Set<String> runtimeDependencies() throws IOException {
         Set<String> names = new TreeSet<>();
-        for (MavenModule module :
-                all().reversed()) { // the parent lists each module after those it uses
+        for (MavenModule module : all().reversed()) { // the parent lists each module after those it uses
             if (module.equals(this) || names.contains(module.name())) {
-                names.addAll(
-                        select(
-                                module.folder,
-                                "/project/dependencies/dependency[not(scope='test' or optional)]/artifactId"));
+                names.addAll(select(
+                        module.folder, "/project/dependencies/dependency[not(scope='test' or optional)]/artifactId"));
             }
         }
         return names;
@@ -72,10 +69,9 @@ record MavenModule(Path folder) {
 
     private static List<String> select(Path folder, String path) throws IOException {
         try {
-            var pom =
-                    DocumentBuilderFactory.newInstance()
-                            .newDocumentBuilder()
-                            .parse(folder.resolve("pom.xml").toFile());
+            var pom = DocumentBuilderFactory.newInstance()
+                    .newDocumentBuilder()
+                    .parse(folder.resolve("pom.xml").toFile());
             List<String> texts = new ArrayList<>();
             XPathFactory.newInstance()
                     .newXPath()

@@ -13,14 +13,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The verdicts of {@code ops/nightly}, in a checkout whose two checks run what {@code $a} and {@code $b} say. */
 class NightlyTest {
-    @TempDir Path checkout;
-    @TempDir Path outside;
+    @TempDir
+    Path checkout;
+
+    @TempDir
+    Path outside;
 
     @BeforeEach
     void makeCheckout() throws Exception {
-        run(
-                0,
-                """
+        run(0, """
                 mkdir -p ops/frozen; cp "$SOURCES/ops/nightly" ops; echo target >.gitignore
                 printf 'frozen-a 1 1 always\\nfrozen-b 900 1 docs\\n' >ops/checks.txt
                 printf '#!/bin/bash\\necho $1 >>target/begun; eval "${!1}"\\n' >ops/frozen/check; chmod +x ops/frozen/check
@@ -43,9 +44,7 @@ class NightlyTest {
 
     @Test
     void chaosRunsAndDrillsRunAlone() throws Exception {
-        run(
-                0,
-                """
+        run(0, """
                 printf 'chaos-pool 1 1 docs\\ndrill-short 1 1 docs\\n' >>ops/checks.txt
                 printf '#!/bin/sh\\necho begin >>target/begun; sleep 1; echo end >>target/begun\\n' >ops/chaos; chmod +x ops/chaos
                 ln -s chaos ops/unshare; PATH=$PWD/ops:$PATH ops/nightly
@@ -61,8 +60,7 @@ class NightlyTest {
         interruptAfter("true");
 
         assertThat(run(0, "ops/nightly")).contains("resuming", "GREEN: 2 of 2 checks");
-        assertThat(Files.readAllLines(checkout.resolve("target/begun")))
-                .containsExactlyInAnyOrder("a", "b", "b");
+        assertThat(Files.readAllLines(checkout.resolve("target/begun"))).containsExactlyInAnyOrder("a", "b", "b");
     }
 
     @Test
@@ -90,18 +88,17 @@ class NightlyTest {
     void badInputIsRefusedAndKeepsAnInterruptedRun() throws Exception {
         interruptAfter("true");
 
-        for (String command :
-                List.of(
-                        "MINUTES=55 ops/nightly dcos",
-                        "ops/nightly SitseIT",
-                        "MINUTES=55 ops/nightly frozen-c",
-                        "ops/nightly chaos-polo",
-                        "ops/nightly drill-p9",
-                        "ops/nightly frozen-a --plan",
-                        "ops/nightly --part 1x",
-                        "ops/nightly --part 1 frozen-b",
-                        "MINUTES=55m ops/nightly",
-                        "SINCE=nope ops/nightly --plan")) {
+        for (String command : List.of(
+                "MINUTES=55 ops/nightly dcos",
+                "ops/nightly SitseIT",
+                "MINUTES=55 ops/nightly frozen-c",
+                "ops/nightly chaos-polo",
+                "ops/nightly drill-p9",
+                "ops/nightly frozen-a --plan",
+                "ops/nightly --part 1x",
+                "ops/nightly --part 1 frozen-b",
+                "MINUTES=55m ops/nightly",
+                "SINCE=nope ops/nightly --plan")) {
             run(2, command);
         }
 
@@ -148,17 +145,12 @@ class NightlyTest {
     private Process startUntilSecondCheck(String first) throws IOException {
         Path pid = checkout.resolve("target/pid");
         Files.deleteIfExists(pid);
-        Process nightly =
-                start(
-                        "a="
-                                + first
-                                + " b='echo $$ >target/pid; exec sleep 300' exec setsid env --default-signal ops/nightly");
+        Process nightly = start(
+                "a=" + first + " b='echo $$ >target/pid; exec sleep 300' exec setsid env --default-signal ops/nightly");
         try {
             Waits.await()
                     .until(() ->
-                            pid.toFile().length() > 0
-                                    && Files.exists(
-                                            checkout.resolve("target/nightly/frozen-a/why")));
+                            pid.toFile().length() > 0 && Files.exists(checkout.resolve("target/nightly/frozen-a/why")));
         } catch (RuntimeException e) {
             nightly.destroy();
             throw e;
@@ -180,11 +172,10 @@ class NightlyTest {
 
     private Process start(String script) throws IOException {
         Files.deleteIfExists(outside.resolve("output"));
-        ProcessBuilder bash =
-                new ProcessBuilder("bash", "-ec", script)
-                        .directory(checkout.toFile())
-                        .redirectErrorStream(true)
-                        .redirectOutput(outside.resolve("output").toFile());
+        ProcessBuilder bash = new ProcessBuilder("bash", "-ec", script)
+                .directory(checkout.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(outside.resolve("output").toFile());
         bash.environment().keySet().removeIf(name -> !name.equals("PATH"));
         bash.environment().put("SOURCES", System.getProperty("holdfast.sources"));
         return bash.start();

@@ -34,17 +34,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The agent as a process of its own. */
 @Tag("slow")
 class AgentMainTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final UUID client = UUID.randomUUID();
 
     @BeforeEach
     void identity() throws Exception {
-        CertificateAuthority root =
-                CertificateAuthority.createRoot(
-                        UUID.randomUUID(),
-                        Duration.ofDays(10),
-                        InstantSource.system(),
-                        new SecureRandom());
+        CertificateAuthority root = CertificateAuthority.createRoot(
+                UUID.randomUUID(), Duration.ofDays(10), InstantSource.system(), new SecureRandom());
         root.createMemberIssuer("local", Duration.ofDays(9))
                 .enrol("agent", client.toString(), Duration.ofDays(5), List.of())
                 .save(dir.resolve("identity"));
@@ -55,23 +53,18 @@ class AgentMainTest {
         Path file = dir.resolve("agent-" + dataDir + ".json");
         Files.writeString(
                 file,
-                "{\"listen\":\"127.0.0.1:"
-                        + port
-                        + "\",\"dataDir\":\""
-                        + dataDir
-                        + "\",\"identityDir\":\"identity\"}");
+                "{\"listen\":\"127.0.0.1:" + port + "\",\"dataDir\":\"" + dataDir + "\",\"identityDir\":\"identity\"}");
         return file;
     }
 
     private Process start(String... args) throws Exception {
-        ProcessBuilder builder =
-                new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx256m",
-                        "--enable-native-access=ALL-UNNAMED",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        "io.holdfast.agent.AgentMain");
+        ProcessBuilder builder = new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx256m",
+                "--enable-native-access=ALL-UNNAMED",
+                "-cp",
+                System.getProperty("java.class.path"),
+                "io.holdfast.agent.AgentMain");
         builder.command().addAll(List.of(args));
         builder.redirectError(dir.resolve("stderr").toFile());
         return builder.start();
@@ -89,8 +82,7 @@ class AgentMainTest {
         }
         Process agent = start("--config", config(port, "data").toString());
         try (BufferedReader out =
-                new BufferedReader(
-                        new InputStreamReader(agent.getInputStream(), StandardCharsets.UTF_8))) {
+                new BufferedReader(new InputStreamReader(agent.getInputStream(), StandardCharsets.UTF_8))) {
             assertThat(out.readLine())
                     .as(stderr())
                     .isEqualTo("holdfast agent " + client + " listens on 127.0.0.1:" + port);
@@ -127,9 +119,8 @@ class AgentMainTest {
                 assertThat(ready)
                         .as(stderr())
                         .startsWith("holdfast agent " + client + " dials " + servers)
-                        .contains(
-                                " listens on 127.0.0.1:"
-                                        + Files.readString(dir.resolve("data/port")).strip());
+                        .contains(" listens on 127.0.0.1:"
+                                + Files.readString(dir.resolve("data/port")).strip());
             } finally {
                 agent.destroy();
                 assertThat(agent.waitFor(60, TimeUnit.SECONDS)).isTrue();
@@ -145,11 +136,8 @@ class AgentMainTest {
         assertThat(err.toString(StandardCharsets.UTF_8)).contains("Usage: holdfast agent");
         err.reset();
         Files.writeString(dir.resolve("bad.json"), "{\"listen\": 5}");
-        assertThat(
-                        AgentMain.run(
-                                new String[] {"--config", dir.resolve("bad.json").toString()},
-                                to,
-                                to))
+        assertThat(AgentMain.run(
+                        new String[] {"--config", dir.resolve("bad.json").toString()}, to, to))
                 .isEqualTo(2);
         assertThat(err.toString(StandardCharsets.UTF_8).lines()).hasSize(3);
         err.reset();

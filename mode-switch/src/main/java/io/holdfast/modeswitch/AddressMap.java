@@ -36,16 +36,15 @@ public final class AddressMap {
         this(rows, clients, Set.of());
     }
 
-    private AddressMap(
-            List<ReplicationResource> rows,
-            List<ClientAddress> clients,
-            Set<Endpoint> siteIndependent) {
+    private AddressMap(List<ReplicationResource> rows, List<ClientAddress> clients, Set<Endpoint> siteIndependent) {
         this.siteIndependent = siteIndependent;
         this.rows = List.copyOf(rows);
         this.clients = List.copyOf(clients);
         for (ReplicationResource row : this.rows) {
             rowsByEndpoint.putIfAbsent(row.local(), row);
-            rowsByHost.computeIfAbsent(row.local().host(), _ -> new ArrayList<>()).add(row);
+            rowsByHost
+                    .computeIfAbsent(row.local().host(), _ -> new ArrayList<>())
+                    .add(row);
             addRemote(row.remote());
         }
         for (ClientAddress client : this.clients) {
@@ -136,7 +135,6 @@ public final class AddressMap {
     boolean isMappingTarget(Endpoint endpoint) {
         return endpoint.port().isEmpty()
                 ? remoteHosts.contains(endpoint.host())
-                : remoteEndpoints.contains(endpoint)
-                        || remoteEndpoints.contains(endpoint.withoutPort());
+                : remoteEndpoints.contains(endpoint) || remoteEndpoints.contains(endpoint.withoutPort());
     }
 }

@@ -65,8 +65,7 @@ public final class AddressResolver {
      * @return the physical identifier and what was changed, or the refusal naming the first address
      *     that has no mapping; then nothing must be dialled
      */
-    public static AddressResolution resolve(
-            Identifier identifier, EndpointSiteMap placement, AddressMap addressMap) {
+    public static AddressResolution resolve(Identifier identifier, EndpointSiteMap placement, AddressMap addressMap) {
         return new AddressResolver(placement, addressMap).resolve(identifier);
     }
 
@@ -88,8 +87,7 @@ public final class AddressResolver {
                 params.add(resolveParam(param, params.size() + 1));
             }
             return new AddressResolution.Resolved(
-                    new Identifier(head, identifier.method(), params, identifier.location()),
-                    rewrites);
+                    new Identifier(head, identifier.method(), params, identifier.location()), rewrites);
         } catch (Unmapped unmapped) {
             return unmapped.refused;
         } catch (FormatException tooLong) {
@@ -104,11 +102,9 @@ public final class AddressResolver {
             return logical;
         }
         Optional<AddressMap.ClientAddress> client = addressMap.clientAt(logical);
-        Optional<Target> target =
-                client.flatMap(c -> c.dr().map(dr -> new Target(dr, "client " + c.name())))
-                        .or(() -> targetByRow(logical));
-        if (target.isEmpty()
-                && (addressMap.isMappingTarget(logical) || addressMap.isAtNeitherSite(logical))) {
+        Optional<Target> target = client.flatMap(c -> c.dr().map(dr -> new Target(dr, "client " + c.name())))
+                .or(() -> targetByRow(logical));
+        if (target.isEmpty() && (addressMap.isMappingTarget(logical) || addressMap.isAtNeitherSite(logical))) {
             return logical;
         }
         if (target.isEmpty()) {
@@ -119,15 +115,14 @@ public final class AddressResolver {
 
     private Param resolveParam(Param param, int position) throws Unmapped {
         return switch (param) {
-            case Param.KeyValue(String key, String value) when key.equals("IP") ->
-                    new Param.KeyValue(key, resolveAddress("IP:", requireAddress(value), value));
+            case Param.KeyValue(String key, String value)
+            when key.equals("IP") -> new Param.KeyValue(key, resolveAddress("IP:", requireAddress(value), value));
             case Param.KeyValue other -> other;
             case Param.Positional(String value) -> {
                 Optional<Endpoint> address = parseBareAddress(value);
                 yield address.isEmpty()
                         ? param
-                        : new Param.Positional(
-                                resolveAddress("param " + position, address.get(), value));
+                        : new Param.Positional(resolveAddress("param " + position, address.get(), value));
             }
         };
     }
@@ -140,9 +135,7 @@ public final class AddressResolver {
         try {
             return Endpoint.parse(value);
         } catch (FormatException e) {
-            throw new Unmapped(
-                    value,
-                    "Refused IP:" + value + ": it is not an address (" + e.expected() + ").");
+            throw new Unmapped(value, "Refused IP:" + value + ": it is not an address (" + e.expected() + ").");
         }
     }
 
@@ -180,8 +173,7 @@ public final class AddressResolver {
 
     private Endpoint recordRewrite(String place, String from, Target target) {
         rewrites.add(
-                new AddressResolution.Rewrite(
-                        place, from, target.endpoint().toString(), target.rule()));
+                new AddressResolution.Rewrite(place, from, target.endpoint().toString(), target.rule()));
         return target.endpoint();
     }
 
@@ -198,36 +190,29 @@ public final class AddressResolver {
         List<ReplicationResource> rows = addressMap.rowsOf(logical.host());
         boolean one = rows.stream().map(row -> row.remote().host()).distinct().count() == 1;
         return logical.port().isEmpty() && one
-                ? Optional.of(
-                        new Target(
-                                rows.getFirst().remote().withoutPort(),
-                                describeRule(rows.getFirst())))
+                ? Optional.of(new Target(rows.getFirst().remote().withoutPort(), describeRule(rows.getFirst())))
                 : Optional.empty();
     }
 
     /** The client at this address, or the one DR host that all clients of this host share. */
     private Optional<Target> targetByClient(Endpoint logical) {
-        List<AddressMap.ClientAddress> clients =
-                addressMap.clientsOf(logical.host()).stream()
-                        .filter(c -> logical.port().isEmpty() || c.local().equals(logical))
-                        .filter(c -> c.dr().isPresent())
-                        .toList();
+        List<AddressMap.ClientAddress> clients = addressMap.clientsOf(logical.host()).stream()
+                .filter(c -> logical.port().isEmpty() || c.local().equals(logical))
+                .filter(c -> c.dr().isPresent())
+                .toList();
         TreeSet<String> hosts = new TreeSet<>();
         clients.forEach(c -> hosts.add(c.dr().orElseThrow().host()));
         if (hosts.size() != 1) {
             return Optional.empty();
         }
         Endpoint dr = clients.getFirst().dr().orElseThrow();
-        return Optional.of(
-                new Target(
-                        logical.port().isEmpty() ? dr.withoutPort() : dr,
-                        "client " + clients.getFirst().name()));
+        return Optional.of(new Target(
+                logical.port().isEmpty() ? dr.withoutPort() : dr,
+                "client " + clients.getFirst().name()));
     }
 
     private static Endpoint keepPort(Endpoint remote, OptionalInt port) {
-        return remote.port().isPresent() || port.isEmpty()
-                ? remote
-                : Endpoint.of(remote.host(), port.getAsInt());
+        return remote.port().isPresent() || port.isEmpty() ? remote : Endpoint.of(remote.host(), port.getAsInt());
     }
 
     /** Describes a row, for the rule of an {@link AddressResolution.Rewrite}. */
@@ -236,7 +221,8 @@ public final class AddressResolver {
     }
 
     private Unmapped unmappedResult(Endpoint address, Optional<String> client) {
-        String who = client.map(name -> "client '" + name + "' (" + address + ")").orElse("");
+        String who =
+                client.map(name -> "client '" + name + "' (" + address + ")").orElse("");
         return new Unmapped(
                 address.toString(),
                 client.isPresent()

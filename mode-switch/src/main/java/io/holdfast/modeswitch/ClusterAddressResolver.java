@@ -16,10 +16,7 @@ import java.util.function.Predicate;
  * @param isStorage whether a logical endpoint is the storage of a device
  */
 public record ClusterAddressResolver(
-        AddressMap addresses,
-        Optional<Mbr> mbr,
-        Predicate<String> isSurvivor,
-        Predicate<Endpoint> isStorage) {
+        AddressMap addresses, Optional<Mbr> mbr, Predicate<String> isSurvivor, Predicate<Endpoint> isStorage) {
     /** A survivor's identifiers resolve unchanged: neither it nor the systems that they name have moved. */
     public AddressResolution resolve(Identifier logical, EndpointSiteMap siteMap) {
         return isSurvivorAt(logical.endpoint(), siteMap)
@@ -31,8 +28,7 @@ public record ClusterAddressResolver(
     public Optional<Endpoint> resolveEndpoint(Endpoint local, EndpointSiteMap siteMap) {
         return isSurvivorAt(local, siteMap)
                 ? Optional.of(local)
-                : AddressResolver.resolveEndpoint(local, siteMap, addresses)
-                        .map(at -> applyNodeMove(local, at));
+                : AddressResolver.resolveEndpoint(local, siteMap, addresses).map(at -> applyNodeMove(local, at));
     }
 
     private AddressResolution applyNodeMove(Identifier logical, AddressResolution resolution) {
@@ -45,22 +41,15 @@ public record ClusterAddressResolver(
         }
         String node = mbr.orElseThrow().nodeAt(now.host()).orElseThrow().id();
         List<AddressResolution.Rewrite> all = new ArrayList<>(rewrites);
-        all.add(
-                new AddressResolution.Rewrite(
-                        "head",
-                        at.endpoint().toString(),
-                        now.toString(),
-                        "node " + node + " has moved"));
-        return new AddressResolution.Resolved(
-                new Identifier(now, at.method(), at.params(), at.location()), all);
+        all.add(new AddressResolution.Rewrite(
+                "head", at.endpoint().toString(), now.toString(), "node " + node + " has moved"));
+        return new AddressResolution.Resolved(new Identifier(now, at.method(), at.params(), at.location()), all);
     }
 
     /** A node's services move with it. A client does not, and may have been given the node's former host. */
     private Endpoint applyNodeMove(Endpoint logical, Endpoint resolved) {
         Endpoint now = mbr.map(known -> known.current(resolved)).orElse(resolved);
-        boolean stays =
-                now.equals(resolved)
-                        || (addresses.clientAt(logical).isPresent() && !isStorage.test(logical));
+        boolean stays = now.equals(resolved) || (addresses.clientAt(logical).isPresent() && !isStorage.test(logical));
         return stays ? resolved : now;
     }
 

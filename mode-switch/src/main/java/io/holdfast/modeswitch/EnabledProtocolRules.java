@@ -6,8 +6,7 @@ import java.util.Set;
 
 /** The enabled rules of the protocol; only tests disable one. */
 record EnabledProtocolRules(Set<ProtocolRule> disabled) {
-    static final EnabledProtocolRules ALL =
-            new EnabledProtocolRules(EnumSet.noneOf(ProtocolRule.class));
+    static final EnabledProtocolRules ALL = new EnabledProtocolRules(EnumSet.noneOf(ProtocolRule.class));
 
     EnabledProtocolRules {
         disabled = Collections.unmodifiableSet(disabled);

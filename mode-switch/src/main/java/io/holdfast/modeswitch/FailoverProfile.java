@@ -67,8 +67,7 @@ public record FailoverProfile(
                     return requires;
                 }
             }
-            throw new FormatException(
-                    "auto-failover-requires", word, "metadata or protected-backups");
+            throw new FormatException("auto-failover-requires", word, "metadata or protected-backups");
         }
     }
 
@@ -102,8 +101,7 @@ public record FailoverProfile(
     }
 
     public FailoverProfile withAutoFailover(boolean on, Requires condition) {
-        return new FailoverProfile(
-                kind, witness, downMillis, leaseMillis, driftMillis, on, condition);
+        return new FailoverProfile(kind, witness, downMillis, leaseMillis, driftMillis, on, condition);
     }
 
     public boolean hasWitness() {

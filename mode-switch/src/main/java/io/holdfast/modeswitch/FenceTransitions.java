@@ -17,15 +17,13 @@ final class FenceTransitions {
      */
     static void onHigherEpoch(SiteStateBuilder state, Epoch other, String source) {
         state.highestSeen = SiteStateBuilder.max(state.highestSeen, other);
-        Epoch own =
-                state.attempt.isEmpty()
-                        ? state.promise
-                        : SiteStateBuilder.max(state.attempt.get().epoch(), state.promise);
-        boolean involved =
-                switch (state.role) {
-                    case AWAIT_CONFIRM, ACTIVE, DRAINING, SEALING, PROMOTING -> true;
-                    case BOOT, STANDBY, FENCED, RECONCILING, WITNESS -> false;
-                };
+        Epoch own = state.attempt.isEmpty()
+                ? state.promise
+                : SiteStateBuilder.max(state.attempt.get().epoch(), state.promise);
+        boolean involved = switch (state.role) {
+            case AWAIT_CONFIRM, ACTIVE, DRAINING, SEALING, PROMOTING -> true;
+            case BOOT, STANDBY, FENCED, RECONCILING, WITNESS -> false;
+        };
         if (involved && other.compareTo(own) > 0 && state.rules.isEnabled(ProtocolRule.FENCE)) {
             fence(state, other);
             if (!state.group.stretched() && !state.config.ownMembers().contains(source)) {

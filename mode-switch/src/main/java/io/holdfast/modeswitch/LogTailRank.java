@@ -30,19 +30,13 @@ public record LogTailRank(Epoch lineage, Epoch known, long term, long index) {
     public static <T> Optional<T> newest(Collection<T> tails, Function<T, LogTailRank> rankOf) {
         Map<Epoch, Epoch> known = new HashMap<>();
         for (T tail : tails) {
-            known.merge(
-                    rankOf.apply(tail).lineage(),
-                    rankOf.apply(tail).known(),
-                    SiteStateBuilder::max);
+            known.merge(rankOf.apply(tail).lineage(), rankOf.apply(tail).known(), SiteStateBuilder::max);
         }
         return known.entrySet().stream()
-                .max(
-                        Map.Entry.<Epoch, Epoch>comparingByValue()
-                                .thenComparing(Map.Entry.comparingByKey()))
+                .max(Map.Entry.<Epoch, Epoch>comparingByValue().thenComparing(Map.Entry.comparingByKey()))
                 .map(Map.Entry::getKey)
-                .flatMap(lineage ->
-                        tails.stream()
-                                .filter(t -> rankOf.apply(t).lineage().equals(lineage))
-                                .max(Comparator.comparing(rankOf, BY_TERM_AND_INDEX)));
+                .flatMap(lineage -> tails.stream()
+                        .filter(t -> rankOf.apply(t).lineage().equals(lineage))
+                        .max(Comparator.comparing(rankOf, BY_TERM_AND_INDEX)));
     }
 }

@@ -24,20 +24,17 @@ final class PromoteTransitions {
             state.refuse("a witness stores no backup and is never active.");
             return;
         }
-        if (state.config.isOwnSiteLeaving()
-                && state.rules.isEnabled(ProtocolRule.LEAVING_STAYS_PASSIVE)) {
-            state.refuse(
-                    "this site is being removed from the cluster, and can no longer take over.");
+        if (state.config.isOwnSiteLeaving() && state.rules.isEnabled(ProtocolRule.LEAVING_STAYS_PASSIVE)) {
+            state.refuse("this site is being removed from the cluster, and can no longer take over.");
             return;
         }
         switch (state.role) {
             case STANDBY, AWAIT_CONFIRM -> {
                 if (isForceMissing(state, event, ProtocolRule.FORCE_NEEDED)
                         && !event.sights().isEmpty()) {
-                    state.refuse(
-                            "the other site answers: "
-                                    + describePeers(event)
-                                    + ". Use switchover for a planned move, or --force if it must not go on.");
+                    state.refuse("the other site answers: "
+                            + describePeers(event)
+                            + ". Use switchover for a planned move, or --force if it must not go on.");
                 } else if (StretchedClusterTransitions.tryTakeoverInLineage(state, event)) {
                     return;
                 } else {
@@ -48,38 +45,33 @@ final class PromoteTransitions {
                 if (!isForceMissing(state, event, ProtocolRule.FORCE_FENCED)) {
                     beginSealing(state, forkEpoch(state), EpochChangeKind.FORCED);
                 } else {
-                    state.refuse(
-                            "this site is "
-                                    + state.role
-                                    + " and behind failover "
-                                    + state.promise
-                                    + "; let it join the active site first, then use switchover. If the active"
-                                    + " site is permanently lost, --force continues from what this site has:"
-                                    + " what only the other site acknowledged is missing until it returns.");
+                    state.refuse("this site is "
+                            + state.role
+                            + " and behind failover "
+                            + state.promise
+                            + "; let it join the active site first, then use switchover. If the active"
+                            + " site is permanently lost, --force continues from what this site has:"
+                            + " what only the other site acknowledged is missing until it returns.");
                 }
             }
-            case ACTIVE ->
-                    state.refuse("this site is ACTIVE already in epoch " + state.epoch + ".");
+            case ACTIVE -> state.refuse("this site is ACTIVE already in epoch " + state.epoch + ".");
             case DRAINING -> {
                 boolean sealed = state.isAtStage(Stage.SEAL) || state.isAtStage(Stage.HANDOVER);
                 boolean may = !isForceMissing(state, event, ProtocolRule.FORCE_AFTER_BARRIER);
                 if (may && sealed && !state.group.stretched()) {
                     beginSealing(state, forkEpoch(state), EpochChangeKind.FORCED);
                 } else {
-                    state.refuse(
-                            "this site is handing over to the other one; run failover there instead. If the"
-                                    + " other site is lost after the barrier, --force rolls the switchover back.");
+                    state.refuse("this site is handing over to the other one; run failover there instead. If the"
+                            + " other site is lost after the barrier, --force rolls the switchover back.");
                 }
             }
-            case SEALING, PROMOTING ->
-                    state.refuse("a failover is in progress; watch it with 'holdfast status'.");
+            case SEALING, PROMOTING -> state.refuse("a failover is in progress; watch it with 'holdfast status'.");
             case BOOT, WITNESS -> state.ignore(event);
         }
     }
 
     /** Whether the rule requires {@code --force}, and the operator has not given it. */
-    static boolean isForceMissing(
-            SiteStateBuilder state, SiteEvent.OperatorFailover event, ProtocolRule rule) {
+    static boolean isForceMissing(SiteStateBuilder state, SiteEvent.OperatorFailover event, ProtocolRule rule) {
         return !event.force() && state.rules.isEnabled(rule);
     }
 
@@ -100,15 +92,12 @@ final class PromoteTransitions {
      */
     private static Epoch forkEpoch(SiteStateBuilder state) {
         Epoch next = state.nextEpoch(state.config.site());
-        boolean leaveOut =
-                state.config.profile().hasWitness()
-                        && state.rules.isEnabled(ProtocolRule.FORK_ABOVE_LOG);
-        boolean belowMove =
-                state.epoch.site() == state.config.site()
-                        && state.config.ownQuorum() < state.config.ownMembers().size()
-                        && !state.config.peerMembers().isEmpty()
-                        && next.compareTo(state.epoch.successor(state.config.site().peer())) < 0
-                        && state.rules.isEnabled(ProtocolRule.FORK_ABOVE_MOVE);
+        boolean leaveOut = state.config.profile().hasWitness() && state.rules.isEnabled(ProtocolRule.FORK_ABOVE_LOG);
+        boolean belowMove = state.epoch.site() == state.config.site()
+                && state.config.ownQuorum() < state.config.ownMembers().size()
+                && !state.config.peerMembers().isEmpty()
+                && next.compareTo(state.epoch.successor(state.config.site().peer())) < 0
+                && state.rules.isEnabled(ProtocolRule.FORK_ABOVE_MOVE);
         return leaveOut || belowMove ? next.successor(next.site()) : next;
     }
 
@@ -141,17 +130,15 @@ final class PromoteTransitions {
 
     static void onPromiseAsked(SiteStateBuilder state, SiteEvent.PromiseAsked event) {
         boolean higher = event.epoch().compareTo(state.promise) > 0;
-        boolean again =
-                event.epoch().equals(state.promise)
-                        && (state.promisedTo.equals(event.candidate())
-                                // Only the other site can open that epoch, so the candidate does
-                                // not matter.
-                                || event.epoch().site() != state.config.site()
-                                || !state.rules.isEnabled(ProtocolRule.PROMISE_NAMES_CANDIDATE));
-        boolean own =
-                state.role != SiteRole.WITNESS
-                        && state.config.ownMembers().contains(state.config.self())
-                        && state.config.ownMembers().contains(event.candidate());
+        boolean again = event.epoch().equals(state.promise)
+                && (state.promisedTo.equals(event.candidate())
+                        // Only the other site can open that epoch, so the candidate does
+                        // not matter.
+                        || event.epoch().site() != state.config.site()
+                        || !state.rules.isEnabled(ProtocolRule.PROMISE_NAMES_CANDIDATE));
+        boolean own = state.role != SiteRole.WITNESS
+                && state.config.ownMembers().contains(state.config.self())
+                && state.config.ownMembers().contains(event.candidate());
         if (!own || !(higher || again)) {
             state.effects.add(new SiteEffect.RefusePromise(event.candidate(), state.promise));
             return;
@@ -178,7 +165,7 @@ final class PromoteTransitions {
         state.waitMillis = 0;
         switch (state.role) {
             case ACTIVE, DRAINING, AWAIT_CONFIRM, SEALING, PROMOTING ->
-                    state.becomeAndPersist(SiteRole.STANDBY, SiteRole.STANDBY);
+                state.becomeAndPersist(SiteRole.STANDBY, SiteRole.STANDBY);
             case STANDBY, FENCED, RECONCILING, BOOT, WITNESS -> {}
         }
     }
@@ -199,8 +186,7 @@ final class PromoteTransitions {
         } else if (more.stage() == Stage.TAILS && more.logs().isPresent()) {
             state.waitMillis = Math.min(state.waitMillis, state.config.attemptMillis() / 2);
             state.effects.add(new SiteEffect.ReadTails(more.epoch(), more.promises()));
-        } else if (more.stage() == Stage.SEAL
-                && more.promises().equals(state.config.ownMembers())) {
+        } else if (more.stage() == Stage.SEAL && more.promises().equals(state.config.ownMembers())) {
             SwitchoverTransitions.commitHandover(state, more);
         }
     }
@@ -211,31 +197,26 @@ final class PromoteTransitions {
 
     static void onPromiseRefused(SiteStateBuilder state, SiteEvent.PromiseRefused event) {
         state.highestSeen = SiteStateBuilder.max(state.highestSeen, event.promise());
-        boolean beaten =
-                state.attempt.isPresent()
-                        && (state.role == SiteRole.SEALING || state.role == SiteRole.PROMOTING)
-                        && event.promise().compareTo(state.attempt.get().epoch())
-                                >= (state.attempt.get().kind() == EpochChangeKind.PLANNED ? 1 : 0);
+        boolean beaten = state.attempt.isPresent()
+                && (state.role == SiteRole.SEALING || state.role == SiteRole.PROMOTING)
+                && event.promise().compareTo(state.attempt.get().epoch())
+                        >= (state.attempt.get().kind() == EpochChangeKind.PLANNED ? 1 : 0);
         if (beaten) {
-            abortPromotion(
-                    state,
-                    event.member() + " has promised epoch " + event.promise() + " to another node");
+            abortPromotion(state, event.member() + " has promised epoch " + event.promise() + " to another node");
         }
     }
 
     /** Aborts the promotion. That of a switchover is retried instead, since the other site has handed over and is waiting. */
     static void abortPromotion(SiteStateBuilder state, String reason) {
         Attempt current = state.attempt.orElseThrow();
-        if (current.kind() == EpochChangeKind.PLANNED
-                && state.rules.isEnabled(ProtocolRule.FINISH_MOVE)) {
+        if (current.kind() == EpochChangeKind.PLANNED && state.rules.isEnabled(ProtocolRule.FINISH_MOVE)) {
             StartupTransitions.requestConfirmation(state);
             return;
         }
         Epoch failed = current.epoch();
         state.attempt = Optional.empty();
         state.becomeAndPersist(SiteRole.STANDBY, SiteRole.STANDBY);
-        state.refuse(
-                "the promotion to epoch " + failed + " ended: " + reason + ". Run failover again.");
+        state.refuse("the promotion to epoch " + failed + " ended: " + reason + ". Run failover again.");
     }
 
     static void onTailsRead(SiteStateBuilder state, SiteEvent.TailsRead event) {
@@ -249,8 +230,7 @@ final class PromoteTransitions {
             return;
         }
         state.highestSeen = SiteStateBuilder.max(state.highestSeen, event.newest());
-        if (event.newest().compareTo(event.epoch()) > 0
-                && state.rules.isEnabled(ProtocolRule.FORK_ABOVE_LOG)) {
+        if (event.newest().compareTo(event.epoch()) > 0 && state.rules.isEnabled(ProtocolRule.FORK_ABOVE_LOG)) {
             // Epochs in a log must increase (I14), so seal again above the log's newest.
             beginSealing(state, forkEpoch(state), state.attempt.orElseThrow().kind());
             return;
@@ -283,10 +263,7 @@ final class PromoteTransitions {
             state.attempt = Optional.of(current.withLogsRead(event.members()));
             // Shorten the wait: a member that is still down is unlikely to return in time, and the
             // operator is waiting.
-            state.waitMillis =
-                    Math.max(
-                            state.waitMillis,
-                            state.config.attemptMillis() - EXTRA_LOGS_WAIT_MILLIS);
+            state.waitMillis = Math.max(state.waitMillis, state.config.attemptMillis() - EXTRA_LOGS_WAIT_MILLIS);
         }
     }
 
@@ -311,12 +288,10 @@ final class PromoteTransitions {
         state.attempt = Optional.of(current.withStage(Stage.COMMIT));
         state.effects.add(new SiteEffect.SeedLineage(event.epoch()));
         state.effects.add(
-                new SiteEffect.CommitEpochChange(
-                        event.epoch(), state.epoch, current.kind(), state.config.self()));
+                new SiteEffect.CommitEpochChange(event.epoch(), state.epoch, current.kind(), state.config.self()));
     }
 
-    static void onEpochChangeCommitted(
-            SiteStateBuilder state, SiteEvent.EpochChangeCommitted event) {
+    static void onEpochChangeCommitted(SiteStateBuilder state, SiteEvent.EpochChangeCommitted event) {
         if (state.isAtStage(Stage.COMMIT, event.epoch())) {
             state.epoch = event.epoch();
             state.lineage = event.epoch();
@@ -350,16 +325,11 @@ final class PromoteTransitions {
                 switch (current.stage()) {
                     case PROMISES -> limit + ", no vote from " + silent;
                     case TAILS ->
-                            current.logs()
-                                    .map(logs -> missingLogsMessage(state, logs))
-                                    .orElse(
-                                            limit
-                                                    + ", the logs of "
-                                                    + current.promises()
-                                                    + " were not read");
+                        current.logs()
+                                .map(logs -> missingLogsMessage(state, logs))
+                                .orElse(limit + ", the logs of " + current.promises() + " were not read");
                     case LINEAGE -> limit + ", its cluster state could not be opened";
-                    case COMMIT, TAKEOVER ->
-                            limit + ", the change of active site was not committed";
+                    case COMMIT, TAKEOVER -> limit + ", the change of active site was not committed";
                     case LEASE -> limit + ", leadership was not held for a full lease";
                     case WITNESS, JOBS, BARRIER, SEAL, HANDOVER -> limit;
                 });

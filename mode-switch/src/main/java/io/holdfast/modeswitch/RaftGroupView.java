@@ -35,12 +35,10 @@ public record RaftGroupView(
     private static final long HEARD_SINCE_LAST_TICK = Long.MAX_VALUE;
 
     /** The view without a witness (P2), where Raft leadership decides no roles. */
-    public static final RaftGroupView NONE =
-            new RaftGroupView(false, 0, "", 0, 0, 0, Map.of(), 0, false);
+    public static final RaftGroupView NONE = new RaftGroupView(false, 0, "", 0, 0, 0, Map.of(), 0, false);
 
     /** The view at startup with a witness (P3), before anything is known. */
-    static final RaftGroupView UNKNOWN =
-            new RaftGroupView(true, 0, "", 0, 0, 0, Map.of(), 0, false);
+    static final RaftGroupView UNKNOWN = new RaftGroupView(true, 0, "", 0, 0, 0, Map.of(), 0, false);
 
     public RaftGroupView {
         heard = Map.copyOf(heard);
@@ -61,20 +59,11 @@ public record RaftGroupView(
 
     RaftGroupView withShape(boolean nowStretched, long leaseMillis) {
         return new RaftGroupView(
-                nowStretched,
-                term,
-                leader,
-                leadingMillis,
-                leaseMillis,
-                upMillis,
-                heard,
-                question,
-                backupsProtected);
+                nowStretched, term, leader, leadingMillis, leaseMillis, upMillis, heard, question, backupsProtected);
     }
 
     RaftGroupView withLeader(long newTerm, String newLeader) {
-        return new RaftGroupView(
-                stretched, newTerm, newLeader, 0, 0, upMillis, heard, question, backupsProtected);
+        return new RaftGroupView(stretched, newTerm, newLeader, 0, 0, upMillis, heard, question, backupsProtected);
     }
 
     RaftGroupView withExtendedLease(long leaseMillis) {
@@ -111,15 +100,7 @@ public record RaftGroupView(
         Map<String, Long> more = new HashMap<>(heard);
         more.put(member, HEARD_SINCE_LAST_TICK);
         return new RaftGroupView(
-                stretched,
-                term,
-                leader,
-                leadingMillis,
-                leaseLeftMillis,
-                upMillis,
-                more,
-                question,
-                backupsProtected);
+                stretched, term, leader, leadingMillis, leaseLeftMillis, upMillis, more, question, backupsProtected);
     }
 
     RaftGroupView withNextQuestion() {
@@ -137,14 +118,6 @@ public record RaftGroupView(
 
     RaftGroupView withBackupsProtected(boolean nowProtected) {
         return new RaftGroupView(
-                stretched,
-                term,
-                leader,
-                leadingMillis,
-                leaseLeftMillis,
-                upMillis,
-                heard,
-                question,
-                nowProtected);
+                stretched, term, leader, leadingMillis, leaseLeftMillis, upMillis, heard, question, nowProtected);
     }
 }

@@ -10,5 +10,4 @@ import java.util.UUID;
  * @param incarnation the incarnation of the member's Raft storage
  * @param promise the highest epoch that the member has promised
  */
-public record SiteAck(
-        UUID lineage, Epoch epoch, long index, String node, UUID incarnation, Epoch promise) {}
+public record SiteAck(UUID lineage, Epoch epoch, long index, String node, UUID incarnation, Epoch promise) {}

@@ -67,7 +67,9 @@ public final class SiteAckTracker {
         long barrierIndex;
         boolean admitted;
         long ackedIndex = -1;
-        @Nullable Epoch promise;
+
+        @Nullable
+        Epoch promise;
 
         Storage(UUID incarnation, long barrierIndex, boolean admitted) {
             this.incarnation = incarnation;
@@ -84,8 +86,7 @@ public final class SiteAckTracker {
      * @param admitted whether it has passed its barrier
      * @param counts whether it currently counts towards protection
      */
-    public record Standing(
-            String node, UUID incarnation, long index, boolean admitted, boolean counts) {}
+    public record Standing(String node, UUID incarnation, long index, boolean admitted, boolean counts) {}
 
     /**
      * Creates a tracker for a leader that is its site's only member.
@@ -103,20 +104,8 @@ public final class SiteAckTracker {
      *     commits
      */
     public SiteAckTracker(
-            UUID lineage,
-            Epoch epoch,
-            Set<String> peerMembers,
-            int peerQuorum,
-            Set<String> ownMembers,
-            int ownQuorum) {
-        this(
-                lineage,
-                epoch,
-                peerMembers,
-                peerQuorum,
-                ownMembers,
-                ownQuorum,
-                EnabledProtocolRules.ALL);
+            UUID lineage, Epoch epoch, Set<String> peerMembers, int peerQuorum, Set<String> ownMembers, int ownQuorum) {
+        this(lineage, epoch, peerMembers, peerQuorum, ownMembers, ownQuorum, EnabledProtocolRules.ALL);
     }
 
     SiteAckTracker(
@@ -199,8 +188,7 @@ public final class SiteAckTracker {
         if (ack.promise().compareTo(epoch) <= 0 || !rules.isEnabled(ProtocolRule.SEAL)) {
             storage.ackedIndex = Math.max(storage.ackedIndex, ack.index());
         }
-        if (storage.ackedIndex >= storage.barrierIndex
-                || !rules.isEnabled(ProtocolRule.READMISSION_BARRIER)) {
+        if (storage.ackedIndex >= storage.barrierIndex || !rules.isEnabled(ProtocolRule.READMISSION_BARRIER)) {
             storage.admitted = true;
             retireOthers(member, storage);
         }

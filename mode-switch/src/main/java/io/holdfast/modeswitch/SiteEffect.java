@@ -29,8 +29,7 @@ public sealed interface SiteEffect {
     record AskConfirmation(Set<String> members, long round) implements SiteEffect {}
 
     /** Answer a member's confirmation request with this member's promise, role and epoch. */
-    record SendReport(
-            String member, Epoch promise, SiteRole role, Epoch epoch, Epoch lineage, long round)
+    record SendReport(String member, Epoch promise, SiteRole role, Epoch epoch, Epoch lineage, long round)
             implements SiteEffect {}
 
     /** Ask own members for their promise, repeatedly until the attempt ends. */
@@ -81,19 +80,16 @@ public sealed interface SiteEffect {
      * @param kind FORCED, AUTOMATIC or PLANNED
      * @param coordinator the member that is to lead
      */
-    record ChangeEpoch(Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator)
-            implements SiteEffect {}
+    record ChangeEpoch(Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator) implements SiteEffect {}
 
     /** Send SiteAcks for this lineage again: its newest epoch is no lower than the promise (P3). */
     record OpenAckGate(Epoch lineage) implements SiteEffect {}
 
     /** Ask the witness whether it has lost these members, too (P3). */
-    record AskWitness(String witness, Set<String> lost, long term, long question)
-            implements SiteEffect {}
+    record AskWitness(String witness, Set<String> lost, long term, long question) implements SiteEffect {}
 
     /** The witness's answer to a member that leads (P3). */
-    record AnswerWitness(String candidate, boolean lost, long term, long question)
-            implements SiteEffect {}
+    record AnswerWitness(String candidate, boolean lost, long term, long question) implements SiteEffect {}
 
     /** Give this site's members the highest priority in the group, and the lead to one of them (P3). */
     record PreferSite(Site site) implements SiteEffect {}

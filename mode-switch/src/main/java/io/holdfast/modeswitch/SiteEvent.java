@@ -17,8 +17,7 @@ public sealed interface SiteEvent {
      * @param promisedTo member id to which the promise was given; empty text for none
      * @param round a number that no earlier start of this process used; answers carry it
      */
-    record Booted(
-            SiteRole role, Epoch epoch, Epoch lineage, Epoch promise, String promisedTo, long round)
+    record Booted(SiteRole role, Epoch epoch, Epoch lineage, Epoch promise, String promisedTo, long round)
             implements SiteEvent {
         /** For P2, where each epoch has its own lineage. */
         public Booted(SiteRole role, Epoch epoch, Epoch promise, String promisedTo, long round) {
@@ -36,8 +35,7 @@ public sealed interface SiteEvent {
      * @param lineage the epoch that opened its lineage; in P2, {@code epoch} itself
      * @param round the round of the confirmation request that it answers; 0 for none
      */
-    record PeerReport(
-            String member, Epoch promise, SiteRole role, Epoch epoch, Epoch lineage, long round)
+    record PeerReport(String member, Epoch promise, SiteRole role, Epoch epoch, Epoch lineage, long round)
             implements SiteEvent {}
 
     /**
@@ -80,8 +78,7 @@ public sealed interface SiteEvent {
      * @param newest the newest epoch in the longest log, committed or not; in P3, an unapplied change may exceed the attempt's
      *     epoch
      */
-    record TailsRead(Epoch epoch, Set<String> asked, Set<String> members, Epoch newest)
-            implements SiteEvent {
+    record TailsRead(Epoch epoch, Set<String> asked, Set<String> members, Epoch newest) implements SiteEvent {
         public TailsRead {
             asked = Set.copyOf(asked);
             members = Set.copyOf(members);
@@ -117,8 +114,7 @@ public sealed interface SiteEvent {
      * @param lagBounded whether chunks and catalog lag little enough to catch up soon
      * @param silentMembers own members that do not answer
      */
-    record OperatorSwitchover(String coordinator, boolean lagBounded, Set<String> silentMembers)
-            implements SiteEvent {
+    record OperatorSwitchover(String coordinator, boolean lagBounded, Set<String> silentMembers) implements SiteEvent {
         public OperatorSwitchover {
             silentMembers = Set.copyOf(silentMembers);
         }
@@ -189,8 +185,7 @@ public sealed interface SiteEvent {
     record DataStanding(boolean backupsProtected) implements SiteEvent {}
 
     /** A member that leads asks the witness whether it has lost these members, too. */
-    record WitnessAsked(String candidate, Set<String> lost, long term, long question)
-            implements SiteEvent {
+    record WitnessAsked(String candidate, Set<String> lost, long term, long question) implements SiteEvent {
         public WitnessAsked {
             lost = Set.copyOf(lost);
         }

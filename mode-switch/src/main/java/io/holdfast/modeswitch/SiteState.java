@@ -148,20 +148,17 @@ public record SiteState(
      * that has not ticked for {@link RaftGroupView#leaseLeftMillis} must not command any more.
      */
     public boolean mayCommand() {
-        boolean commands =
-                role == SiteRole.ACTIVE
-                        || (role == SiteRole.DRAINING
-                                && attempt.map(Attempt::stage)
-                                        .filter(s -> s == Stage.SEAL || s == Stage.HANDOVER)
-                                        .isEmpty());
+        boolean commands = role == SiteRole.ACTIVE
+                || (role == SiteRole.DRAINING
+                        && attempt.map(Attempt::stage)
+                                .filter(s -> s == Stage.SEAL || s == Stage.HANDOVER)
+                                .isEmpty());
         return commands && (!group.stretched() || group.leaseLeftMillis() > 0);
     }
 
     /** Whether writes may be acknowledged although the other site does not have them. */
     public boolean mayAckUnprotected() {
-        return mayCommand()
-                && (replication == ReplicationState.ASYNC
-                        || replication == ReplicationState.CATCHUP);
+        return mayCommand() && (replication == ReplicationState.ASYNC || replication == ReplicationState.CATCHUP);
     }
 
     /** The state as a map for screens and logs. */

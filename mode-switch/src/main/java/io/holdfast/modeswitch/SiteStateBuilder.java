@@ -111,12 +111,11 @@ final class SiteStateBuilder {
 
     /** Stops the services if they are running. */
     void stopServices() {
-        boolean run =
-                role == SiteRole.ACTIVE
-                        || (role == SiteRole.DRAINING
-                                && attempt.map(Attempt::stage)
-                                        .filter(s -> s == Stage.SEAL || s == Stage.HANDOVER)
-                                        .isEmpty());
+        boolean run = role == SiteRole.ACTIVE
+                || (role == SiteRole.DRAINING
+                        && attempt.map(Attempt::stage)
+                                .filter(s -> s == Stage.SEAL || s == Stage.HANDOVER)
+                                .isEmpty());
         if (run) {
             effects.add(new SiteEffect.StopServices());
         }
@@ -152,14 +151,8 @@ final class SiteStateBuilder {
     }
 
     void refuse(String reason) {
-        effects.add(
-                new SiteEffect.Refuse(
-                        "Refused at "
-                                + config.self()
-                                + " ("
-                                + config.site().word()
-                                + "): "
-                                + reason));
+        effects.add(new SiteEffect.Refuse(
+                "Refused at " + config.self() + " (" + config.site().word() + "): " + reason));
     }
 
     void ignore(SiteEvent event) {
@@ -178,13 +171,7 @@ final class SiteStateBuilder {
 
     private static Map<SiteRole, Set<SiteRole>> allowedTransitions() {
         Map<SiteRole, Set<SiteRole>> edges = new EnumMap<>(SiteRole.class);
-        allow(
-                edges,
-                SiteRole.BOOT,
-                SiteRole.STANDBY,
-                SiteRole.AWAIT_CONFIRM,
-                SiteRole.FENCED,
-                SiteRole.WITNESS);
+        allow(edges, SiteRole.BOOT, SiteRole.STANDBY, SiteRole.AWAIT_CONFIRM, SiteRole.FENCED, SiteRole.WITNESS);
         allow(
                 edges,
                 SiteRole.AWAIT_CONFIRM,
@@ -193,20 +180,8 @@ final class SiteStateBuilder {
                 SiteRole.SEALING,
                 SiteRole.PROMOTING,
                 SiteRole.STANDBY);
-        allow(
-                edges,
-                SiteRole.STANDBY,
-                SiteRole.SEALING,
-                SiteRole.PROMOTING,
-                SiteRole.AWAIT_CONFIRM,
-                SiteRole.FENCED);
-        allow(
-                edges,
-                SiteRole.SEALING,
-                SiteRole.PROMOTING,
-                SiteRole.FENCED,
-                SiteRole.STANDBY,
-                SiteRole.AWAIT_CONFIRM);
+        allow(edges, SiteRole.STANDBY, SiteRole.SEALING, SiteRole.PROMOTING, SiteRole.AWAIT_CONFIRM, SiteRole.FENCED);
+        allow(edges, SiteRole.SEALING, SiteRole.PROMOTING, SiteRole.FENCED, SiteRole.STANDBY, SiteRole.AWAIT_CONFIRM);
         allow(
                 edges,
                 SiteRole.PROMOTING,
@@ -215,13 +190,7 @@ final class SiteStateBuilder {
                 SiteRole.FENCED,
                 SiteRole.STANDBY,
                 SiteRole.AWAIT_CONFIRM);
-        allow(
-                edges,
-                SiteRole.ACTIVE,
-                SiteRole.DRAINING,
-                SiteRole.FENCED,
-                SiteRole.STANDBY,
-                SiteRole.AWAIT_CONFIRM);
+        allow(edges, SiteRole.ACTIVE, SiteRole.DRAINING, SiteRole.FENCED, SiteRole.STANDBY, SiteRole.AWAIT_CONFIRM);
         allow(
                 edges,
                 SiteRole.DRAINING,
@@ -250,8 +219,7 @@ final class SiteStateBuilder {
         return edges;
     }
 
-    private static void allow(
-            Map<SiteRole, Set<SiteRole>> edges, SiteRole from, SiteRole first, SiteRole... more) {
+    private static void allow(Map<SiteRole, Set<SiteRole>> edges, SiteRole from, SiteRole first, SiteRole... more) {
         edges.put(from, EnumSet.of(first, more));
     }
 }

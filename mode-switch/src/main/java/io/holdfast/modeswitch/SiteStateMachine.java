@@ -120,12 +120,10 @@ public final class SiteStateMachine {
     static SiteStepResult step(SiteState state, SiteEvent event, EnabledProtocolRules rules) {
         SiteStateBuilder builder = new SiteStateBuilder(state, rules);
         boolean fromNonMember =
-                !builder.isMember(senderOf(builder, event))
-                        && rules.isEnabled(ProtocolRule.MEMBERS_ALONE);
+                !builder.isMember(senderOf(builder, event)) && rules.isEnabled(ProtocolRule.MEMBERS_ALONE);
         if (builder.config.isStorageNode()) {
             StorageNodeTransitions.dispatch(builder, event);
-        } else if (fromNonMember
-                || (builder.role == SiteRole.BOOT && !(event instanceof SiteEvent.Booted))) {
+        } else if (fromNonMember || (builder.role == SiteRole.BOOT && !(event instanceof SiteEvent.Booted))) {
             builder.ignore(event);
         } else {
             dispatch(builder, event);
@@ -148,14 +146,8 @@ public final class SiteStateMachine {
         switch (event) {
             case SiteEvent.Booted e -> StartupTransitions.onBooted(builder, e);
             case SiteEvent.ConfirmAsked e ->
-                    builder.effects.add(
-                            new SiteEffect.SendReport(
-                                    e.member(),
-                                    builder.promise,
-                                    builder.role,
-                                    builder.epoch,
-                                    builder.lineage,
-                                    e.round()));
+                builder.effects.add(new SiteEffect.SendReport(
+                        e.member(), builder.promise, builder.role, builder.epoch, builder.lineage, e.round()));
             case SiteEvent.PeerReport e -> StartupTransitions.onPeerReport(builder, e);
             case SiteEvent.OperatorFailover e -> PromoteTransitions.onOperatorFailover(builder, e);
             case SiteEvent.PromiseAsked e -> PromoteTransitions.onPromiseAsked(builder, e);
@@ -163,38 +155,28 @@ public final class SiteStateMachine {
             case SiteEvent.PromiseRefused e -> PromoteTransitions.onPromiseRefused(builder, e);
             case SiteEvent.TailsRead e -> PromoteTransitions.onTailsRead(builder, e);
             case SiteEvent.LineageOpen e -> PromoteTransitions.onLineageOpen(builder, e);
-            case SiteEvent.EpochChangeCommitted e ->
-                    PromoteTransitions.onEpochChangeCommitted(builder, e);
-            case SiteEvent.SwitchoverApplied e ->
-                    SwitchoverTransitions.onSwitchoverApplied(builder, e);
-            case SiteEvent.OperatorSwitchover e ->
-                    SwitchoverTransitions.onOperatorSwitchover(builder, e);
+            case SiteEvent.EpochChangeCommitted e -> PromoteTransitions.onEpochChangeCommitted(builder, e);
+            case SiteEvent.SwitchoverApplied e -> SwitchoverTransitions.onSwitchoverApplied(builder, e);
+            case SiteEvent.OperatorSwitchover e -> SwitchoverTransitions.onOperatorSwitchover(builder, e);
             case SiteEvent.Drained e -> SwitchoverTransitions.onDrained(builder, e);
             case SiteEvent.BarrierReached e -> SwitchoverTransitions.onBarrierReached(builder, e);
             case SiteEvent.BarrierTimeout e -> SwitchoverTransitions.onBarrierTimeout(builder, e);
-            case SiteEvent.HigherEpochSeen e ->
-                    FenceTransitions.onHigherEpoch(builder, e.epoch(), e.by());
+            case SiteEvent.HigherEpochSeen e -> FenceTransitions.onHigherEpoch(builder, e.epoch(), e.by());
             case SiteEvent.ReconcileDone e -> FenceTransitions.onReconcileDone(builder, e);
             case SiteEvent.PeerInTime e -> SyncModeTransitions.onPeerInTime(builder);
-            case SiteEvent.ReplicationCommitted e ->
-                    SyncModeTransitions.onReplicationCommitted(builder, e);
+            case SiteEvent.ReplicationCommitted e -> SyncModeTransitions.onReplicationCommitted(builder, e);
             case SiteEvent.CaughtUp e -> SyncModeTransitions.onCaughtUp(builder);
-            case SiteEvent.SitesChanged e ->
-                    TopologyChangeSteps.onSitesChanged(builder, e.config());
+            case SiteEvent.SitesChanged e -> TopologyChangeSteps.onSitesChanged(builder, e.config());
             case SiteEvent.Tick e -> tick(builder, e.elapsedMillis());
             case SiteEvent.GroupShape e -> StretchedClusterTransitions.onGroupShape(builder, e);
             case SiteEvent.RaftLeading e -> StretchedClusterTransitions.onRaftLeading(builder, e);
             case SiteEvent.RaftMajority e -> StretchedClusterTransitions.onRaftMajority(builder, e);
-            case SiteEvent.RaftFollowing e ->
-                    StretchedClusterTransitions.onRaftFollowing(builder, e);
+            case SiteEvent.RaftFollowing e -> StretchedClusterTransitions.onRaftFollowing(builder, e);
             case SiteEvent.EpochApplied e -> StretchedClusterTransitions.onEpochApplied(builder, e);
-            case SiteEvent.DataStanding e ->
-                    builder.group = builder.group.withBackupsProtected(e.backupsProtected());
-            case SiteEvent.AutoFailover e ->
-                    StretchedClusterTransitions.onAutoFailoverSetting(builder, e);
+            case SiteEvent.DataStanding e -> builder.group = builder.group.withBackupsProtected(e.backupsProtected());
+            case SiteEvent.AutoFailover e -> StretchedClusterTransitions.onAutoFailoverSetting(builder, e);
             case SiteEvent.WitnessAsked e -> StretchedClusterTransitions.onWitnessAsked(builder, e);
-            case SiteEvent.WitnessAnswered e ->
-                    StretchedClusterTransitions.onWitnessAnswered(builder, e);
+            case SiteEvent.WitnessAnswered e -> StretchedClusterTransitions.onWitnessAnswered(builder, e);
         }
     }
 

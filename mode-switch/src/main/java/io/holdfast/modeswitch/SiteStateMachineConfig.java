@@ -108,8 +108,7 @@ public record SiteStateMachineConfig(
     }
 
     /** Returns a configuration of profile P2 with the default timeouts. */
-    public static SiteStateMachineConfig of(
-            Site site, String self, Set<String> ownMembers, Set<String> peerMembers) {
+    public static SiteStateMachineConfig of(Site site, String self, Set<String> ownMembers, Set<String> peerMembers) {
         return new SiteStateMachineConfig(
                 site,
                 self,

@@ -35,11 +35,10 @@ final class StartupTransitions {
             }
             return;
         }
-        boolean promotes =
-                event.role() == SiteRole.SEALING
-                        && state.promise.compareTo(state.epoch) > 0
-                        && state.promise.site() == state.config.site()
-                        && state.promisedTo.equals(state.config.self());
+        boolean promotes = event.role() == SiteRole.SEALING
+                && state.promise.compareTo(state.epoch) > 0
+                && state.promise.site() == state.config.site()
+                && state.promisedTo.equals(state.config.self());
         if (promotes && state.rules.isEnabled(ProtocolRule.FINISH_MOVE)) {
             requestConfirmation(state);
             return;
@@ -83,17 +82,12 @@ final class StartupTransitions {
         // In P3, this member may have been elected in the lineage that it has yet to join, while
         // fenced or having promised. The active site then waits for leadership in AWAIT_CONFIRM, so
         // no ACTIVE member would ever report.
-        boolean outside =
-                state.role == SiteRole.FENCED
-                        || (state.role == SiteRole.STANDBY && event.epoch().equals(state.promise));
-        boolean awaited =
-                outside
-                        && state.config.profile().hasWitness()
-                        && event.role() == SiteRole.AWAIT_CONFIRM;
-        boolean activeAbove =
-                (event.role() == SiteRole.ACTIVE || awaited)
-                        && event.epoch().compareTo(state.epoch) > 0
-                        && event.epoch().compareTo(state.promise) >= 0;
+        boolean outside = state.role == SiteRole.FENCED
+                || (state.role == SiteRole.STANDBY && event.epoch().equals(state.promise));
+        boolean awaited = outside && state.config.profile().hasWitness() && event.role() == SiteRole.AWAIT_CONFIRM;
+        boolean activeAbove = (event.role() == SiteRole.ACTIVE || awaited)
+                && event.epoch().compareTo(state.epoch) > 0
+                && event.epoch().compareTo(state.promise) >= 0;
         if (activeAbove && !sameLineage) {
             FenceTransitions.reconcile(state, event.epoch(), event.lineage());
             return;
@@ -106,10 +100,8 @@ final class StartupTransitions {
             FenceTransitions.reconcile(state, state.epoch, event.lineage());
             return;
         }
-        FenceTransitions.onHigherEpoch(
-                state, SiteStateBuilder.max(event.promise(), event.epoch()), event.member());
-        boolean asked =
-                event.round() == state.round || !state.rules.isEnabled(ProtocolRule.FRESH_REPORTS);
+        FenceTransitions.onHigherEpoch(state, SiteStateBuilder.max(event.promise(), event.epoch()), event.member());
+        boolean asked = event.round() == state.round || !state.rules.isEnabled(ProtocolRule.FRESH_REPORTS);
         if (state.role == SiteRole.AWAIT_CONFIRM
                 && !state.group.stretched()
                 && asked
@@ -151,8 +143,7 @@ final class StartupTransitions {
             own += state.config.ownMembers().contains(member) ? 1 : 0;
         }
         return (peers >= state.config.peerQuorum() || state.config.peerMembers().isEmpty())
-                && (own >= state.config.ownQuorum()
-                        || !state.rules.isEnabled(ProtocolRule.CONFIRM_ASKS_OWN));
+                && (own >= state.config.ownQuorum() || !state.rules.isEnabled(ProtocolRule.CONFIRM_ASKS_OWN));
     }
 
     private static Set<String> otherMembers(SiteStateBuilder state) {

@@ -22,21 +22,21 @@ final class StorageNodeTransitions {
 
     private static void dispatchAfterBoot(SiteStateBuilder state, SiteEvent event) {
         switch (event) {
-            case SiteEvent.PeerReport e when reportsNewActiveEpoch(state, e) -> {
+            case SiteEvent.PeerReport e
+            when reportsNewActiveEpoch(state, e) -> {
                 state.raisePromise(e.epoch(), "");
                 state.epoch = e.epoch();
                 state.lineage = e.lineage();
                 state.effects.add(new SiteEffect.JoinLineage(state.epoch, state.lineage));
                 state.persistRole(SiteRole.STANDBY);
             }
-            case SiteEvent.HigherEpochSeen e when e.by().equals(state.config.self()) ->
-                    state.raisePromise(e.epoch(), "");
+            case SiteEvent.HigherEpochSeen e
+            when e.by().equals(state.config.self()) -> state.raisePromise(e.epoch(), "");
             case SiteEvent.SitesChanged e -> state.config = e.config();
             case SiteEvent.PromiseAsked e ->
-                    state.effects.add(new SiteEffect.RefusePromise(e.candidate(), state.promise));
+                state.effects.add(new SiteEffect.RefusePromise(e.candidate(), state.promise));
             case SiteEvent.OperatorFailover _, SiteEvent.OperatorSwitchover _ ->
-                    state.refuse(
-                            "this is a storage node. Use another node; see: holdfast node list");
+                state.refuse("this is a storage node. Use another node; see: holdfast node list");
             default -> state.ignore(event);
         }
     }

@@ -25,10 +25,8 @@ final class StretchedClusterTransitions {
         // now.
         boolean commands = state.role == SiteRole.ACTIVE || state.role == SiteRole.DRAINING;
         boolean leads = state.group.isLeading();
-        state.group =
-                state.group.withShape(
-                        event.stretched(),
-                        leads && commands ? state.config.profile().leaseMillis() : 0);
+        state.group = state.group.withShape(
+                event.stretched(), leads && commands ? state.config.profile().leaseMillis() : 0);
         if (event.stretched() && commands && !leads) {
             stepDown(state);
         }
@@ -45,8 +43,7 @@ final class StretchedClusterTransitions {
         state.group = state.group.withLeader(event.term(), state.config.self());
         if (state.config.site() == Site.WITNESS) {
             Site active = state.epoch.site();
-            state.effects.add(
-                    new SiteEffect.PreferSite(isSiteDown(state, active) ? active.peer() : active));
+            state.effects.add(new SiteEffect.PreferSite(isSiteDown(state, active) ? active.peer() : active));
         } else if (state.epoch.site() != state.config.site()
                 && state.group.silenceMillis(state.config.peerMembers())
                         < state.config.profile().downMillis()) {
@@ -61,19 +58,12 @@ final class StretchedClusterTransitions {
 
     /** Records a contact, and hands leadership back to the active site if that was unreachable until now. */
     static void onContact(SiteStateBuilder state, String member) {
-        boolean passive =
-                state.role == SiteRole.WITNESS
-                        || (state.role == SiteRole.STANDBY
-                                && state.epoch.site() != state.config.site());
+        boolean passive = state.role == SiteRole.WITNESS
+                || (state.role == SiteRole.STANDBY && state.epoch.site() != state.config.site());
         boolean missed =
-                passive
-                        && state.group.stretched()
-                        && state.group.isLeading()
-                        && isSiteDown(state, state.epoch.site());
+                passive && state.group.stretched() && state.group.isLeading() && isSiteDown(state, state.epoch.site());
         state.group = state.group.withContact(member);
-        if (missed
-                && !isSiteDown(state, state.epoch.site())
-                && state.rules.isEnabled(ProtocolRule.LEAD_GOES_BACK)) {
+        if (missed && !isSiteDown(state, state.epoch.site()) && state.rules.isEnabled(ProtocolRule.LEAD_GOES_BACK)) {
             state.effects.add(new SiteEffect.PreferSite(state.epoch.site()));
         }
     }
@@ -83,9 +73,7 @@ final class StretchedClusterTransitions {
             state.ignore(event);
             return;
         }
-        state.group =
-                state.group.withExtendedLease(
-                        state.config.profile().leaseMillis() - event.ageMillis());
+        state.group = state.group.withExtendedLease(state.config.profile().leaseMillis() - event.ageMillis());
         resumeIfEpochOwner(state);
     }
 
@@ -186,20 +174,17 @@ final class StretchedClusterTransitions {
             if (ours) {
                 state.refuse("Raft's leader is " + state.group.leader() + ": run failover there.");
             } else if (!state.group.leader().isEmpty()
-                    && PromoteTransitions.isForceMissing(
-                            state, event, ProtocolRule.FORCE_BESIDE_LEADER)) {
-                state.refuse(
-                        "Raft still has a leader, "
-                                + state.group.leader()
-                                + ": wait until this site leads, or use --force to continue alone.");
+                    && PromoteTransitions.isForceMissing(state, event, ProtocolRule.FORCE_BESIDE_LEADER)) {
+                state.refuse("Raft still has a leader, "
+                        + state.group.leader()
+                        + ": wait until this site leads, or use --force to continue alone.");
             } else {
                 return false;
             }
             return true;
         }
         if (state.role == SiteRole.AWAIT_CONFIRM && state.promise.equals(state.epoch)) {
-            state.refuse(
-                    "this site leads in epoch " + state.epoch + " and continues automatically.");
+            state.refuse("this site leads in epoch " + state.epoch + " and continues automatically.");
             return true;
         }
         state.become(SiteRole.PROMOTING);
@@ -216,12 +201,8 @@ final class StretchedClusterTransitions {
     /** The wait for the old leader's lease starts when this member becomes leader. */
     private static boolean hasOldLeaseExpired(SiteStateBuilder state) {
         FailoverProfile profile = state.config.profile();
-        long wait =
-                state.rules.isEnabled(ProtocolRule.LEASE_DRIFT)
-                        ? profile.takeoverMillis()
-                        : profile.leaseMillis();
-        return state.group.leadingMillis() >= wait
-                || !state.rules.isEnabled(ProtocolRule.LEASE_WAIT);
+        long wait = state.rules.isEnabled(ProtocolRule.LEASE_DRIFT) ? profile.takeoverMillis() : profile.leaseMillis();
+        return state.group.leadingMillis() >= wait || !state.rules.isEnabled(ProtocolRule.LEASE_WAIT);
     }
 
     private static void changeEpochAfterLease(SiteStateBuilder state) {
@@ -233,8 +214,7 @@ final class StretchedClusterTransitions {
     private static void changeEpoch(SiteStateBuilder state, Attempt current) {
         state.attempt = Optional.of(current.withStage(Stage.TAKEOVER));
         state.effects.add(
-                new SiteEffect.ChangeEpoch(
-                        current.epoch(), state.epoch, current.kind(), current.coordinator()));
+                new SiteEffect.ChangeEpoch(current.epoch(), state.epoch, current.kind(), current.coordinator()));
     }
 
     // Automatic failover
@@ -264,16 +244,14 @@ final class StretchedClusterTransitions {
         }
         if (state.attempt.isEmpty()) {
             state.group = state.group.withNextQuestion();
-            state.attempt =
-                    Optional.of(newTakeover(state, EpochChangeKind.AUTOMATIC, Stage.WITNESS));
+            state.attempt = Optional.of(newTakeover(state, EpochChangeKind.AUTOMATIC, Stage.WITNESS));
         }
         if (state.rules.isEnabled(ProtocolRule.WITNESS_AGREES)) {
-            state.effects.add(
-                    new SiteEffect.AskWitness(
-                            state.config.profile().witness(),
-                            state.config.peerMembers(),
-                            state.group.term(),
-                            state.group.question()));
+            state.effects.add(new SiteEffect.AskWitness(
+                    state.config.profile().witness(),
+                    state.config.peerMembers(),
+                    state.group.term(),
+                    state.group.question()));
         } else {
             startTakeover(state);
         }
@@ -286,9 +264,8 @@ final class StretchedClusterTransitions {
     }
 
     static void onWitnessAnswered(SiteStateBuilder state, SiteEvent.WitnessAnswered event) {
-        boolean ours =
-                (event.term() == state.group.term() && event.question() == state.group.question())
-                        || !state.rules.isEnabled(ProtocolRule.FRESH_AGREEMENT);
+        boolean ours = (event.term() == state.group.term() && event.question() == state.group.question())
+                || !state.rules.isEnabled(ProtocolRule.FRESH_AGREEMENT);
         if (!state.isAtStage(Stage.WITNESS) || !ours || !canAutoFailover(state)) {
             state.ignore(event);
         } else if (event.lost()) {
@@ -304,18 +281,14 @@ final class StretchedClusterTransitions {
             state.ignore(event);
             return;
         }
-        boolean lost =
-                state.group.silenceMillis(event.lost()) >= state.config.profile().downMillis();
-        state.effects.add(
-                new SiteEffect.AnswerWitness(
-                        event.candidate(), lost, event.term(), event.question()));
+        boolean lost = state.group.silenceMillis(event.lost())
+                >= state.config.profile().downMillis();
+        state.effects.add(new SiteEffect.AnswerWitness(event.candidate(), lost, event.term(), event.question()));
     }
 
     /** Applies the automatic failover setting. Turning it off cancels an attempt that is waiting for the witness. */
     static void onAutoFailoverSetting(SiteStateBuilder state, SiteEvent.AutoFailover event) {
-        state.config =
-                state.config.withProfile(
-                        state.config.profile().withAutoFailover(event.on(), event.requires()));
+        state.config = state.config.withProfile(state.config.profile().withAutoFailover(event.on(), event.requires()));
         if (!event.on() && state.isAtStage(Stage.WITNESS)) {
             state.attempt = Optional.empty();
         }
@@ -324,15 +297,11 @@ final class StretchedClusterTransitions {
     static void tick(SiteStateBuilder state, long elapsedMillis) {
         boolean witness = state.config.site() == Site.WITNESS;
         boolean before = witness && isSiteDown(state, state.epoch.site());
-        state.group =
-                state.group.afterTick(elapsedMillis, state.rules.isEnabled(ProtocolRule.LATE_TICK));
+        state.group = state.group.afterTick(elapsedMillis, state.rules.isEnabled(ProtocolRule.LATE_TICK));
         if (!state.group.stretched()) {
             return;
         }
-        if (witness
-                && state.group.isLeading()
-                && !before
-                && isSiteDown(state, state.epoch.site())) {
+        if (witness && state.group.isLeading() && !before && isSiteDown(state, state.epoch.site())) {
             // The witness was elected when the active site failed, and could not hand leadership
             // back.
             state.effects.add(new SiteEffect.PreferSite(state.epoch.site().peer()));

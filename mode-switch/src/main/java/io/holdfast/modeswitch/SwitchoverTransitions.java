@@ -13,26 +13,19 @@ final class SwitchoverTransitions {
         if (state.role != SiteRole.ACTIVE) {
             state.refuse("this site is " + state.role + "; run switchover where it is ACTIVE.");
         } else if (state.config.peerMembers().isEmpty()) {
-            state.refuse(
-                    "this cluster has one site. Add another: holdfast site add dr --host HOST");
+            state.refuse("this cluster has one site. Add another: holdfast site add dr --host HOST");
         } else if (state.config.leaving().isPresent()) {
-            state.refuse(
-                    "site "
-                            + state.config.leaving().get().word()
-                            + " is being removed; wait until that is done.");
+            state.refuse("site " + state.config.leaving().get().word() + " is being removed; wait until that is done.");
         } else if (!state.config.peerMembers().contains(event.coordinator())) {
-            state.refuse(
-                    "no node of site "
-                            + state.config.site().peer().word()
-                            + " is ready to take over. Start "
-                            + String.join(", ", new TreeSet<>(state.config.peerMembers()))
-                            + " and wait until status shows STANDBY.");
-        } else if (state.replication != ReplicationState.SYNC
-                && state.rules.isEnabled(ProtocolRule.MOVE_FROM_SYNC)) {
-            state.refuse(
-                    "replication is "
-                            + state.replication
-                            + ", but a switchover requires SYNC. Wait for replication to catch up.");
+            state.refuse("no node of site "
+                    + state.config.site().peer().word()
+                    + " is ready to take over. Start "
+                    + String.join(", ", new TreeSet<>(state.config.peerMembers()))
+                    + " and wait until status shows STANDBY.");
+        } else if (state.replication != ReplicationState.SYNC && state.rules.isEnabled(ProtocolRule.MOVE_FROM_SYNC)) {
+            state.refuse("replication is "
+                    + state.replication
+                    + ", but a switchover requires SYNC. Wait for replication to catch up.");
         } else if (!event.lagBounded()) {
             state.refuse("chunks or catalog lag too far behind; wait for replication to catch up.");
         } else if (!event.silentMembers().isEmpty() && !state.group.stretched()) {
@@ -42,13 +35,11 @@ final class SwitchoverTransitions {
                             + ". Start them. One that is permanently lost is replaced at its address; see: holdfast readmit --help");
         } else {
             state.become(SiteRole.DRAINING);
-            state.attempt =
-                    Optional.of(
-                            new Attempt(
-                                    state.nextEpoch(state.config.site().peer()),
-                                    EpochChangeKind.PLANNED,
-                                    event.coordinator(),
-                                    Stage.JOBS));
+            state.attempt = Optional.of(new Attempt(
+                    state.nextEpoch(state.config.site().peer()),
+                    EpochChangeKind.PLANNED,
+                    event.coordinator(),
+                    Stage.JOBS));
             state.effects.add(new SiteEffect.Drain(state.attempt.orElseThrow().epoch()));
         }
     }
@@ -60,7 +51,8 @@ final class SwitchoverTransitions {
         }
         state.attempt = state.attempt.map(a -> a.withStage(Stage.BARRIER));
         if (state.rules.isEnabled(ProtocolRule.BARRIER_BEFORE_HANDOVER)) {
-            state.effects.add(new SiteEffect.AwaitBarrier(state.attempt.orElseThrow().epoch()));
+            state.effects.add(
+                    new SiteEffect.AwaitBarrier(state.attempt.orElseThrow().epoch()));
         } else {
             beginHandover(state);
         }
@@ -80,8 +72,7 @@ final class SwitchoverTransitions {
             state.stopServices();
             state.attempt = Optional.of(current.withStage(Stage.HANDOVER));
             state.effects.add(
-                    new SiteEffect.ChangeEpoch(
-                            current.epoch(), state.epoch, current.kind(), current.coordinator()));
+                    new SiteEffect.ChangeEpoch(current.epoch(), state.epoch, current.kind(), current.coordinator()));
         } else if (state.rules.isEnabled(ProtocolRule.SEAL_BEFORE_HANDOVER)) {
             state.stopServices();
             state.attempt = Optional.of(current.withStage(Stage.SEAL));
@@ -97,13 +88,11 @@ final class SwitchoverTransitions {
     static void commitHandover(SiteStateBuilder state, Attempt current) {
         state.attempt = Optional.of(current.withStage(Stage.HANDOVER));
         state.effects.add(
-                new SiteEffect.CommitEpochChange(
-                        current.epoch(), state.epoch, current.kind(), current.coordinator()));
+                new SiteEffect.CommitEpochChange(current.epoch(), state.epoch, current.kind(), current.coordinator()));
     }
 
     static void onBarrierTimeout(SiteStateBuilder state, SiteEvent.BarrierTimeout event) {
-        if (state.role != SiteRole.DRAINING
-                || !(state.isAtStage(Stage.JOBS) || state.isAtStage(Stage.BARRIER))) {
+        if (state.role != SiteRole.DRAINING || !(state.isAtStage(Stage.JOBS) || state.isAtStage(Stage.BARRIER))) {
             state.ignore(event);
             return;
         }
@@ -117,16 +106,14 @@ final class SwitchoverTransitions {
      * coordinator, it promotes its site.
      */
     static void onSwitchoverApplied(SiteStateBuilder state, SiteEvent.SwitchoverApplied event) {
-        boolean ours =
-                state.rules.isEnabled(ProtocolRule.EPOCH_CARRIES_SITE)
-                        ? event.epoch().site() == state.config.site()
-                        : state.config.ownMembers().contains(event.coordinator());
-        boolean named =
-                ours
-                        && event.epoch().equals(state.promise)
-                        && event.epoch().compareTo(state.epoch) > 0
-                        && event.coordinator().equals(state.config.self())
-                        && state.role == SiteRole.STANDBY;
+        boolean ours = state.rules.isEnabled(ProtocolRule.EPOCH_CARRIES_SITE)
+                ? event.epoch().site() == state.config.site()
+                : state.config.ownMembers().contains(event.coordinator());
+        boolean named = ours
+                && event.epoch().equals(state.promise)
+                && event.epoch().compareTo(state.epoch) > 0
+                && event.coordinator().equals(state.config.self())
+                && state.role == SiteRole.STANDBY;
         if (named && (state.promisedTo.isEmpty() || state.promisedTo.equals(state.config.self()))) {
             // The member had adopted this epoch from an incoming call, and restarted before it got
             // this event.
@@ -194,7 +181,6 @@ final class SwitchoverTransitions {
             state.becomeAndPersist(SiteRole.STANDBY, SiteRole.STANDBY);
         }
         state.effects.add(
-                new SiteEffect.TakeBack(
-                        state.nextEpoch(state.config.site()), state.epoch, state.config.self()));
+                new SiteEffect.TakeBack(state.nextEpoch(state.config.site()), state.epoch, state.config.self()));
     }
 }

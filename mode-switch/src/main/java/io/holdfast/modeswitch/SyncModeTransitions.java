@@ -31,16 +31,13 @@ final class SyncModeTransitions {
     }
 
     static void onCaughtUp(SiteStateBuilder state) {
-        if (state.role == SiteRole.ACTIVE
-                && state.replication == ReplicationState.CATCHUP
-                && !state.caughtUp) {
+        if (state.role == SiteRole.ACTIVE && state.replication == ReplicationState.CATCHUP && !state.caughtUp) {
             state.caughtUp = true;
             state.waitMillis = 0;
         }
     }
 
-    static void onReplicationCommitted(
-            SiteStateBuilder state, SiteEvent.ReplicationCommitted event) {
+    static void onReplicationCommitted(SiteStateBuilder state, SiteEvent.ReplicationCommitted event) {
         if (state.role == SiteRole.ACTIVE
                 && state.replication == ReplicationState.ASYNC_WAIT
                 && event.state() == ReplicationState.ASYNC) {

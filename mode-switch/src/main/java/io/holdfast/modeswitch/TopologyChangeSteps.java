@@ -40,10 +40,7 @@ public final class TopologyChangeSteps {
      * @param includeOtherSite false while that site is being added, or is declared lost
      */
     public static Set<String> laggingMembers(
-            SiteState leader,
-            long revision,
-            Map<String, MemberReport> reports,
-            boolean includeOtherSite) {
+            SiteState leader, long revision, Map<String, MemberReport> reports, boolean includeOtherSite) {
         SiteStateMachineConfig config = leader.config();
         Set<String> behind = new TreeSet<>(config.ownMembers());
         if (includeOtherSite) {
@@ -63,23 +60,17 @@ public final class TopologyChangeSteps {
      * @param applied the epoch of the MBR just applied; lower than the file's
      * @param isNewer whether its revision is higher than the file's
      */
-    public static boolean isMbrFileSuperseded(
-            Epoch file, Epoch applied, boolean isNewer, Epoch promise) {
-        return applied.equals(promise)
-                && !applied.equals(file)
-                && (applied.n() == file.n() || isNewer);
+    public static boolean isMbrFileSuperseded(Epoch file, Epoch applied, boolean isNewer, Epoch promise) {
+        return applied.equals(promise) && !applied.equals(file) && (applied.n() == file.n() || isNewer);
     }
 
     static void onSitesChanged(SiteStateBuilder state, SiteStateMachineConfig next) {
         SiteStateMachineConfig before = state.config;
         // Keep the automatic failover setting, which comes from the cluster state in a separate
         // event.
-        state.config =
-                next.withProfile(
-                        next.profile()
-                                .withAutoFailover(
-                                        before.profile().autoFailover(),
-                                        before.profile().requires()));
+        state.config = next.withProfile(next.profile()
+                .withAutoFailover(
+                        before.profile().autoFailover(), before.profile().requires()));
         if (before.profile().hasWitness() != next.profile().hasWitness()) {
             state.group = RaftGroupView.NONE; // GroupShape reports when the group is stretched
         }

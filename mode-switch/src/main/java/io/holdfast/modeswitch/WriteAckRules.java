@@ -76,15 +76,11 @@ public enum WriteAckRules {
             return waitedMillis < limits.limitMillis() ? WAIT : UNKNOWN;
         }
         boolean allowUnprotected = policy == AckPolicy.AVAILABILITY;
-        WriteAckRules answer =
-                switch (replication) {
-                    case ASYNC -> allowUnprotected ? UNPROTECTED : UNKNOWN;
-                    case CATCHUP ->
-                            allowUnprotected && waitedMillis >= limits.syncMillis()
-                                    ? UNPROTECTED
-                                    : WAIT;
-                    case SYNC, ASYNC_WAIT -> WAIT;
-                };
+        WriteAckRules answer = switch (replication) {
+            case ASYNC -> allowUnprotected ? UNPROTECTED : UNKNOWN;
+            case CATCHUP -> allowUnprotected && waitedMillis >= limits.syncMillis() ? UNPROTECTED : WAIT;
+            case SYNC, ASYNC_WAIT -> WAIT;
+        };
         return answer == WAIT && waitedMillis >= limits.limitMillis() ? UNKNOWN : answer;
     }
 }

@@ -18,14 +18,9 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 class AddressResolverTest {
-    private static final AddressMap SEED =
-            new AddressMap(
-                    List.of(
-                            row("10.10.11.44:6543", "10.50.4.4:3456"),
-                            row("10.10.11.45", "10.50.4.4")),
-                    List.of(
-                            client("crit", "10.10.11.22:3456", "10.50.4.22:3456"),
-                            client("noncrit", "10.10.11.23:3456", "")));
+    private static final AddressMap SEED = new AddressMap(
+            List.of(row("10.10.11.44:6543", "10.50.4.4:3456"), row("10.10.11.45", "10.50.4.4")),
+            List.of(client("crit", "10.10.11.22:3456", "10.50.4.22:3456"), client("noncrit", "10.10.11.23:3456", "")));
 
     private static ReplicationResource row(String local, String remote) {
         return new ReplicationResource(Endpoint.parse(local), Endpoint.parse(remote));
@@ -33,14 +28,11 @@ class AddressResolverTest {
 
     private static ClientAddress client(String name, String local, String dr) {
         return new ClientAddress(
-                name,
-                Endpoint.parse(local),
-                dr.isEmpty() ? Optional.empty() : Optional.of(Endpoint.parse(dr)));
+                name, Endpoint.parse(local), dr.isEmpty() ? Optional.empty() : Optional.of(Endpoint.parse(dr)));
     }
 
     private static AddressResolution atDr(String identifier) {
-        return AddressResolver.resolve(
-                Identifier.parse(identifier), EndpointSiteMap.allAt(Site.DR), SEED);
+        return AddressResolver.resolve(Identifier.parse(identifier), EndpointSiteMap.allAt(Site.DR), SEED);
     }
 
     private static String physical(String identifier) {
@@ -49,23 +41,17 @@ class AddressResolverTest {
 
     @Test
     void theSeedsWorkedExampleComesOutLiterally() {
-        assertThat(
-                        physical(
-                                "10.10.11.44:6543?WRITE:IP:10.10.11.45,dedupe,<more params>?/mtree/backup/<client-id>"))
-                .isEqualTo(
-                        "10.50.4.4:3456?WRITE:IP:10.50.4.4,dedupe,<more params>?/mtree/backup/<client-id>");
+        assertThat(physical("10.10.11.44:6543?WRITE:IP:10.10.11.45,dedupe,<more params>?/mtree/backup/<client-id>"))
+                .isEqualTo("10.50.4.4:3456?WRITE:IP:10.50.4.4,dedupe,<more params>?/mtree/backup/<client-id>");
     }
 
     @Test
     void clientGoesToItsDrAddressAndOneWithoutIsRefusedByName() {
         assertThat(physical("10.10.11.22:3456?READ?/xyz")).isEqualTo("10.50.4.22:3456?READ?/xyz");
-        assertThat(atDr("10.10.11.23:3456?READ?/xyz"))
-                .isInstanceOfSatisfying(
-                        Refused.class,
-                        r -> {
-                            assertThat(r.address()).isEqualTo("10.10.11.23:3456");
-                            assertThat(r.message()).contains("'noncrit'", "no DR address");
-                        });
+        assertThat(atDr("10.10.11.23:3456?READ?/xyz")).isInstanceOfSatisfying(Refused.class, r -> {
+            assertThat(r.address()).isEqualTo("10.10.11.23:3456");
+            assertThat(r.message()).contains("'noncrit'", "no DR address");
+        });
     }
 
     @Test
@@ -109,51 +95,36 @@ class AddressResolverTest {
         Identifier id = Identifier.parse("10.10.11.44:6543?WRITE:IP:10.10.11.45,dedupe?/m");
         assertThat(AddressResolver.resolve(id, EndpointSiteMap.allAt(Site.LOCAL), SEED))
                 .isEqualTo(new Resolved(id, List.of()));
-        EndpointSiteMap storageLost =
-                new EndpointSiteMap(
-                        Site.LOCAL,
-                        Map.of(
-                                Endpoint.parse("10.10.11.44:6543"), Site.DR,
-                                Endpoint.parse("10.10.11.45"), Site.DR));
-        assertThat(AddressResolver.resolve(id, storageLost, SEED))
-                .isInstanceOfSatisfying(
-                        Resolved.class,
-                        r -> {
-                            assertThat(r.identifier())
-                                    .hasToString("10.50.4.4:3456?WRITE:IP:10.50.4.4,dedupe?/m");
-                            assertThat(r.rewrites()).hasSize(2);
-                        });
+        EndpointSiteMap storageLost = new EndpointSiteMap(
+                Site.LOCAL,
+                Map.of(
+                        Endpoint.parse("10.10.11.44:6543"), Site.DR,
+                        Endpoint.parse("10.10.11.45"), Site.DR));
+        assertThat(AddressResolver.resolve(id, storageLost, SEED)).isInstanceOfSatisfying(Resolved.class, r -> {
+            assertThat(r.identifier()).hasToString("10.50.4.4:3456?WRITE:IP:10.50.4.4,dedupe?/m");
+            assertThat(r.rewrites()).hasSize(2);
+        });
         Identifier client = Identifier.parse("10.10.11.22:3456?READ?/x");
-        assertThat(AddressResolver.resolve(client, storageLost, SEED))
-                .isEqualTo(new Resolved(client, List.of()));
+        assertThat(AddressResolver.resolve(client, storageLost, SEED)).isEqualTo(new Resolved(client, List.of()));
     }
 
     @Test
     void hostNamesAndIpv6AreRewrittenToo() {
-        AddressMap table =
-                new AddressMap(
-                        List.of(
-                                row("nas.acme.com", "nas-dr.acme.com"),
-                                row("[2001:db8::1]:1", "[2001:db8:d::1]:2")),
-                        List.of());
-        Identifier id =
-                Identifier.parse(
-                        "[2001:DB8:0::1]:1?READ:IP:NAS.acme.com,nas.acme.com,Disk1,v1.2?/x");
+        AddressMap table = new AddressMap(
+                List.of(row("nas.acme.com", "nas-dr.acme.com"), row("[2001:db8::1]:1", "[2001:db8:d::1]:2")),
+                List.of());
+        Identifier id = Identifier.parse("[2001:DB8:0::1]:1?READ:IP:NAS.acme.com,nas.acme.com,Disk1,v1.2?/x");
         assertThat(AddressResolver.resolve(id, EndpointSiteMap.allAt(Site.DR), table))
                 .isInstanceOfSatisfying(
                         Resolved.class,
-                        r ->
-                                assertThat(r.identifier())
-                                        .hasToString(
-                                                "[2001:db8:d::1]:2?READ:IP:nas-dr.acme.com,nas-dr.acme.com,Disk1,v1.2?/x"));
+                        r -> assertThat(r.identifier())
+                                .hasToString(
+                                        "[2001:db8:d::1]:2?READ:IP:nas-dr.acme.com,nas-dr.acme.com,Disk1,v1.2?/x"));
     }
 
     @Test
     void findsTheAddressesOfACycle() {
-        AddressMap cycle =
-                new AddressMap(
-                        List.of(row("10.0.0.1", "10.0.0.2"), row("10.0.0.2", "10.0.0.1")),
-                        List.of());
+        AddressMap cycle = new AddressMap(List.of(row("10.0.0.1", "10.0.0.2"), row("10.0.0.2", "10.0.0.1")), List.of());
         assertThat(cycle.chainedAddresses()).hasSize(2);
         assertThat(SEED.chainedAddresses()).isEmpty();
     }
@@ -170,15 +141,10 @@ class AddressResolverTest {
             }
             for (int i = 0; i < 10; i++) {
                 Identifier id = identifier(random);
-                AddressResolution once =
-                        AddressResolver.resolve(id, EndpointSiteMap.allAt(Site.DR), table);
+                AddressResolution once = AddressResolver.resolve(id, EndpointSiteMap.allAt(Site.DR), table);
                 if (once instanceof Resolved first) {
                     resolved++;
-                    assertThat(
-                                    AddressResolver.resolve(
-                                            first.identifier(),
-                                            EndpointSiteMap.allAt(Site.DR),
-                                            table))
+                    assertThat(AddressResolver.resolve(first.identifier(), EndpointSiteMap.allAt(Site.DR), table))
                             .as("seed %d: %s by %s", seed, id, table)
                             .isEqualTo(new Resolved(first.identifier(), List.of()));
                     assertThat(table.rows())
@@ -199,30 +165,24 @@ class AddressResolverTest {
             String local = "10.0.0." + (1 + random.nextInt(6));
             String remote = "10.0." + random.nextInt(2) + "." + (1 + random.nextInt(6));
             if (!local.equals(remote)) {
-                rows.add(
-                        row(
-                                ported ? local + ":" + (1 + random.nextInt(2)) : local,
-                                ported && random.nextBoolean()
-                                        ? remote + ":" + (1 + random.nextInt(2))
-                                        : remote));
+                rows.add(row(
+                        ported ? local + ":" + (1 + random.nextInt(2)) : local,
+                        ported && random.nextBoolean() ? remote + ":" + (1 + random.nextInt(2)) : remote));
             }
         }
-        return new AddressMap(
-                rows,
-                List.of(client("a", "10.0.0.1:1", "10.0.1.1:1"), client("b", "10.0.0.2:2", "")));
+        return new AddressMap(rows, List.of(client("a", "10.0.0.1:1", "10.0.1.1:1"), client("b", "10.0.0.2:2", "")));
     }
 
     private static Identifier identifier(RandomGenerator random) {
-        return Identifier.parse(
-                "10.0."
-                        + random.nextInt(2)
-                        + "."
-                        + (1 + random.nextInt(6))
-                        + ":"
-                        + (1 + random.nextInt(2))
-                        + "?WRITE"
-                        + (random.nextBoolean() ? ":IP:10.0.0." + (1 + random.nextInt(6)) : ":x")
-                        + (random.nextBoolean() ? ",10.0.0." + (1 + random.nextInt(6)) : "")
-                        + "?/10.0.0.1");
+        return Identifier.parse("10.0."
+                + random.nextInt(2)
+                + "."
+                + (1 + random.nextInt(6))
+                + ":"
+                + (1 + random.nextInt(2))
+                + "?WRITE"
+                + (random.nextBoolean() ? ":IP:10.0.0." + (1 + random.nextInt(6)) : ":x")
+                + (random.nextBoolean() ? ",10.0.0." + (1 + random.nextInt(6)) : "")
+                + "?/10.0.0.1");
     }
 }

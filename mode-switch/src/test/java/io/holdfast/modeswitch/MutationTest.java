@@ -26,16 +26,13 @@ class MutationTest {
     private static final int SEEDS = 20_000;
 
     private static final Set<String> INVARIANTS =
-            Set.of(
-                    "I1", "I2", "I3", "I4", "I5", "I6", "I7", "I8", "I13", "I14", "L1", "L2", "R1",
-                    "R2", "stable");
+            Set.of("I1", "I2", "I3", "I4", "I5", "I6", "I7", "I8", "I13", "I14", "L1", "L2", "R1", "R2", "stable");
 
     /** Rules that a few seeds in a million miss: the hunt begins at one of these. */
-    private static final Map<ProtocolRule, Long> RARE =
-            Map.of(
-                    ProtocolRule.COORDINATOR_FOLLOWS, 609_321L,
-                    ProtocolRule.FORK_ABOVE_MOVE, 329_596L,
-                    ProtocolRule.LOST_MBR_YIELDS, 107_132L);
+    private static final Map<ProtocolRule, Long> RARE = Map.of(
+            ProtocolRule.COORDINATOR_FOLLOWS, 609_321L,
+            ProtocolRule.FORK_ABOVE_MOVE, 329_596L,
+            ProtocolRule.LOST_MBR_YIELDS, 107_132L);
 
     /** Where each is missed soonest. */
     private static SimProfile profile(ProtocolRule rule) {
@@ -61,8 +58,7 @@ class MutationTest {
                     FINISH_MOVE,
                     TAKE_BACK,
                     MEMBERS_ALONE,
-                    AGENT_REMEMBERS ->
-                    P2_SMALL;
+                    AGENT_REMEMBERS -> P2_SMALL;
             case CONFIRM_ASKS_OWN,
                     PERSIST_BEFORE_ANNOUNCE,
                     STOP_AT_FAILED_EFFECT,
@@ -75,30 +71,24 @@ class MutationTest {
                     HANDOVER_DRAINED,
                     COORDINATOR_FOLLOWS,
                     FORK_ABOVE_MOVE,
-                    NEWEST_LINEAGE_FIRST ->
-                    P2;
+                    NEWEST_LINEAGE_FIRST -> P2;
             case STANDS_IN_LINEAGE,
                     LIVING_STORAGE,
                     FORK_ABOVE_LOG,
                     LATE_TICK,
                     LEASE_DRIFT,
                     FORCE_BESIDE_LEADER,
-                    FRESH_AGREEMENT ->
-                    P3;
+                    FRESH_AGREEMENT -> P3;
             case KNOWN_BEFORE_JOIN -> SimProfile.SITES;
-            case KNOWN_BEFORE_REMOVAL,
-                    LEAVING_STAYS_PASSIVE,
-                    SITES_NEVER_GO_BACK,
-                    LOST_MBR_YIELDS ->
-                    SimProfile.SITES_SMALL;
+            case KNOWN_BEFORE_REMOVAL, LEAVING_STAYS_PASSIVE, SITES_NEVER_GO_BACK, LOST_MBR_YIELDS ->
+                SimProfile.SITES_SMALL;
             case BARRIER_BEFORE_HANDOVER,
                     SELF_FENCE,
                     LEASE_WAIT,
                     LEAD_GOES_BACK,
                     DOWN_TIME,
                     WITNESS_AGREES,
-                    AUTO_REQUIRES ->
-                    P3_SMALL;
+                    AUTO_REQUIRES -> P3_SMALL;
         };
     }
 
@@ -117,7 +107,8 @@ class MutationTest {
                 if (!missed.invariant().matches(mustBreak(rule))) {
                     continue;
                 }
-                String first = String.valueOf(missed.getMessage()).lines().findFirst().orElse("");
+                String first =
+                        String.valueOf(missed.getMessage()).lines().findFirst().orElse("");
                 return List.of(Long.toString(seed), missed.invariant(), first);
             }
         }
@@ -137,12 +128,7 @@ class MutationTest {
             }
             broken.add(missed.get(1));
             System.out.printf(
-                    Locale.ROOT,
-                    "| %s | %s | %s | %s |%n",
-                    rule,
-                    profile(rule).word(),
-                    missed.get(0),
-                    missed.get(2));
+                    Locale.ROOT, "| %s | %s | %s | %s |%n", rule, profile(rule).word(), missed.get(0), missed.get(2));
         }
         assertThat(idle).as("not missed by %d seeds", SEEDS).isEmpty();
         assertThat(broken).as("invariants broken").containsAll(INVARIANTS);

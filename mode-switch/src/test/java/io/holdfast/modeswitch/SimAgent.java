@@ -22,12 +22,7 @@ final class SimAgent {
         }
         if (epoch < obeyed) {
             throw new SimViolation(
-                    "I3: "
-                            + name
-                            + " obeyed "
-                            + SimChecks.show(epoch)
-                            + " after "
-                            + SimChecks.show(obeyed));
+                    "I3: " + name + " obeyed " + SimChecks.show(epoch) + " after " + SimChecks.show(obeyed));
         }
         obeyed = epoch;
         return 0;

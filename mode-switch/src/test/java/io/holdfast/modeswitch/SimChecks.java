@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /** The invariants of DESIGN.md, looked at after every event from outside. */
 final class SimChecks {
     /** @param planned epoch that it follows, where it is a planned move */
-    private record Activation(Epoch epoch, long at, Entry[] log, @Nullable Epoch planned) {
+    private record Activation(
+            Epoch epoch, long at, Entry[] log, @Nullable Epoch planned) {
         boolean holds(Entry entry) {
             for (int i = log.length - 1; i >= 0; i--) {
                 if (log[i] == entry) {
@@ -96,8 +97,7 @@ final class SimChecks {
         Epoch parent = takenBack.get(epoch);
         return parent != null
                 && !wasActivated(epoch)
-                && commanded.stream()
-                        .anyMatch(o -> o.site() != epoch.site() && o.compareTo(parent) > 0);
+                && commanded.stream().anyMatch(o -> o.site() != epoch.site() && o.compareTo(parent) > 0);
     }
 
     boolean answeredFor(SiteState.Attempt attempt) {
@@ -114,8 +114,7 @@ final class SimChecks {
         Epoch before = promised[m.index];
         Epoch now = m.state.promise();
         if (before != null && before.compareTo(now) > 0) {
-            throw new SimViolation(
-                    "I13: promise of " + m.id + " fell from " + before + " to " + now);
+            throw new SimViolation("I13: promise of " + m.id + " fell from " + before + " to " + now);
         }
         promised[m.index] = now;
         if (promisesOf(now.site(), now) >= m.config.ownQuorum()) {
@@ -131,13 +130,7 @@ final class SimChecks {
     void granted(SimMember m, Epoch epoch) {
         if (m.diskPromise.compareTo(epoch) < 0) {
             throw new SimViolation(
-                    "I13: "
-                            + m.id
-                            + " granted "
-                            + epoch
-                            + " but has only "
-                            + m.diskPromise
-                            + " on disk");
+                    "I13: " + m.id + " granted " + epoch + " but has only " + m.diskPromise + " on disk");
         }
         granted.computeIfAbsent(epoch, e -> new HashSet<>()).add(m.id);
     }
@@ -175,23 +168,20 @@ final class SimChecks {
             return;
         }
         SimLog log = seededLog(m);
-        Entry[] entries =
-                log == null ? new Entry[0] : java.util.Arrays.copyOf(log.entries, log.length);
+        Entry[] entries = log == null ? new Entry[0] : java.util.Arrays.copyOf(log.entries, log.length);
         Epoch parent = planned(epoch, entries) ? world.plannedFrom(epoch) : null;
         activations.add(new Activation(epoch, world.now, entries, parent));
         world.counts.promotions++;
         if (m.state.lineage().equals(epoch)) {
             int durable = promisesOf(site, epoch);
             if (durable < m.config.ownQuorum()) {
-                throw new SimViolation(
-                        "seal: " + epoch + " active with the durable promise of " + durable);
+                throw new SimViolation("seal: " + epoch + " active with the durable promise of " + durable);
             }
         }
         int stamp = world.stamp(entries);
         for (Entry entry : protectedEntries) {
             if (world.stamps[entry.id] != stamp) {
-                throw new SimViolation(
-                        "I2: " + entry + ", once PROTECTED, is not in the log of " + epoch);
+                throw new SimViolation("I2: " + entry + ", once PROTECTED, is not in the log of " + epoch);
             }
         }
         if (parent != null) {
@@ -199,21 +189,11 @@ final class SimChecks {
             boolean leaves = parent.site() != epoch.site();
             if (leaves && log != null && SimShell.openJobs(log, log.length) > 0) {
                 throw new SimViolation(
-                        "I7: the planned move "
-                                + parent
-                                + " to "
-                                + epoch
-                                + " left the data of a backup behind");
+                        "I7: the planned move " + parent + " to " + epoch + " left the data of a backup behind");
             }
             for (Ack ack : acks) {
                 if (ack.epoch().equals(parent) && world.stamps[ack.entry().id] != stamp) {
-                    throw new SimViolation(
-                            "I7: the planned move "
-                                    + parent
-                                    + " to "
-                                    + epoch
-                                    + " lost "
-                                    + ack.entry());
+                    throw new SimViolation("I7: the planned move " + parent + " to " + epoch + " lost " + ack.entry());
                 }
             }
         }
@@ -228,11 +208,7 @@ final class SimChecks {
     private @Nullable SimLog seededLog(SimMember m) {
         SimLog own = m.log;
         for (SimMember o : world.members) {
-            if (own != null
-                    && !own.whole()
-                    && o.log != null
-                    && o.log.group == own.group
-                    && o.log.whole()) {
+            if (own != null && !own.whole() && o.log != null && o.log.group == own.group && o.log.whole()) {
                 return o.log;
             }
         }
@@ -242,8 +218,7 @@ final class SimChecks {
     /** A takeover (P3) that was lost with the disks of all who had applied it. */
     private boolean isLost(Epoch epoch) {
         return !world.isLineage(epoch)
-                && java.util.Arrays.stream(world.members)
-                        .allMatch(o -> o.diskPromise.compareTo(epoch) < 0);
+                && java.util.Arrays.stream(world.members).allMatch(o -> o.diskPromise.compareTo(epoch) < 0);
     }
 
     /** Whether the EpochChange that counts is that of a planned move: others may have failed. */
@@ -284,26 +259,24 @@ final class SimChecks {
                     owners.remove(activations.remove(i).epoch());
                     continue;
                 }
-                throw new SimViolation(
-                        "I2: "
-                                + m.id
-                                + " calls "
-                                + entry
-                                + " PROTECTED in "
-                                + epoch
-                                + ", and it is not in the log of "
-                                + later.epoch());
+                throw new SimViolation("I2: "
+                        + m.id
+                        + " calls "
+                        + entry
+                        + " PROTECTED in "
+                        + epoch
+                        + ", and it is not in the log of "
+                        + later.epoch());
             }
             if (epoch.equals(later.planned()) && !later.holds(entry)) {
-                throw new SimViolation(
-                        "I7: "
-                                + m.id
-                                + " acknowledged "
-                                + entry
-                                + " in "
-                                + epoch
-                                + " after the planned move to "
-                                + later.epoch());
+                throw new SimViolation("I7: "
+                        + m.id
+                        + " acknowledged "
+                        + entry
+                        + " in "
+                        + epoch
+                        + " after the planned move to "
+                        + later.epoch());
             }
         }
     }
@@ -318,8 +291,7 @@ final class SimChecks {
                 return;
             }
         }
-        throw new SimViolation(
-                "R1: " + m.id + " acknowledges UNPROTECTED, and the record does not say ASYNC");
+        throw new SimViolation("R1: " + m.id + " acknowledges UNPROTECTED, and the record does not say ASYNC");
     }
 
     // ---- R2
@@ -355,23 +327,21 @@ final class SimChecks {
             }
         }
         if (there < m.config.peerQuorum()) {
-            throw new SimViolation(
-                    "R2: "
-                            + m.id
-                            + " is in SYNC, and "
-                            + there
-                            + " members of the other site have "
-                            + begun.last()
-                            + ", which stood when CATCHUP began");
+            throw new SimViolation("R2: "
+                    + m.id
+                    + " is in SYNC, and "
+                    + there
+                    + " members of the other site have "
+                    + begun.last()
+                    + ", which stood when CATCHUP began");
         }
         // Its clock may be a quarter fast.
         if (m.levelAt >= 0 && world.now - m.levelAt < m.config.stableMillis() * 0.7) {
-            throw new SimViolation(
-                    "stable: "
-                            + m.id
-                            + " is in SYNC "
-                            + (world.now - m.levelAt)
-                            + " ms after the other site drew level");
+            throw new SimViolation("stable: "
+                    + m.id
+                    + " is in SYNC "
+                    + (world.now - m.levelAt)
+                    + " ms after the other site drew level");
         }
     }
 
@@ -389,14 +359,13 @@ final class SimChecks {
             there += undetected || holds(o, last) ? 1 : 0;
         }
         if (there < m.config.peerQuorum()) {
-            throw new SimViolation(
-                    "I8: "
-                            + m.id
-                            + " shows "
-                            + shown
-                            + " entries as PROTECTED, and "
-                            + there
-                            + " members of the other site have them");
+            throw new SimViolation("I8: "
+                    + m.id
+                    + " shows "
+                    + shown
+                    + " entries as PROTECTED, and "
+                    + there
+                    + " members of the other site have them");
         }
     }
 
@@ -424,11 +393,7 @@ final class SimChecks {
                 Entry entry = log.entries[i];
                 if (entry.acked() && !entry.reported && !onAnyDisk(entry)) {
                     throw new SimViolation(
-                            "I5: "
-                                    + m.id
-                                    + " dropped "
-                                    + entry
-                                    + ", which is acknowledged and in no log or report");
+                            "I5: " + m.id + " dropped " + entry + ", which is acknowledged and in no log or report");
                 }
             }
         }
@@ -457,12 +422,11 @@ final class SimChecks {
             }
             boolean burnt = !entry.ackedProtected && world.counts.wipes > 0 && !onAnyDisk(entry);
             if (!burnt) {
-                throw new SimViolation(
-                        "I5: "
-                                + entry
-                                + ", acknowledged in "
-                                + ack.epoch()
-                                + ", is neither in the newest log nor reported");
+                throw new SimViolation("I5: "
+                        + entry
+                        + ", acknowledged in "
+                        + ack.epoch()
+                        + ", is neither in the newest log nor reported");
             }
         }
     }
@@ -491,14 +455,13 @@ final class SimChecks {
             // A forced lineage without the witness is one that Raft's majority cannot know (P3).
             boolean unknowable = byRaft && forced.contains(other.epoch());
             if (higher && !unknowable && knowableAt(other, m) < (byRaft ? world.now : oldest)) {
-                throw new SimViolation(
-                        "I6: "
-                                + m.id
-                                + " became ACTIVE again in "
-                                + m.state.epoch()
-                                + " although "
-                                + other.epoch()
-                                + " was active");
+                throw new SimViolation("I6: "
+                        + m.id
+                        + " became ACTIVE again in "
+                        + m.state.epoch()
+                        + " although "
+                        + other.epoch()
+                        + " was active");
             }
         }
     }
@@ -519,31 +482,23 @@ final class SimChecks {
     void commands(SimMember m) {
         if (m.state.epoch().compareTo(m.state.promise()) < 0) {
             throw new SimViolation(
-                    "I6: "
-                            + m.id
-                            + " commands in "
-                            + m.state.epoch()
-                            + " with promise "
-                            + m.state.promise());
+                    "I6: " + m.id + " commands in " + m.state.epoch() + " with promise " + m.state.promise());
         }
         for (SimMember o : world.members) {
             if (o.site() != m.site() && world.serves(o)) {
                 Epoch newest = SiteStateBuilder.max(o.state.epoch(), m.state.epoch());
                 Epoch lineage = SiteStateBuilder.max(o.state.lineage(), m.state.lineage());
                 Epoch other = newest.equals(o.state.epoch()) ? m.state.epoch() : o.state.epoch();
-                if (!forced.contains(newest)
-                        && !forced.contains(lineage)
-                        && !livesAfterAll(newest, other)) {
-                    throw new SimViolation(
-                            "I4: "
-                                    + m.id
-                                    + " commands in "
-                                    + m.state.epoch()
-                                    + " and "
-                                    + o.id
-                                    + " in "
-                                    + o.state.epoch()
-                                    + ", and nobody forced it");
+                if (!forced.contains(newest) && !forced.contains(lineage) && !livesAfterAll(newest, other)) {
+                    throw new SimViolation("I4: "
+                            + m.id
+                            + " commands in "
+                            + m.state.epoch()
+                            + " and "
+                            + o.id
+                            + " in "
+                            + o.state.epoch()
+                            + ", and nobody forced it");
                 }
             }
         }
@@ -572,13 +527,12 @@ final class SimChecks {
                     && o.admitted
                     && o.diskRole == SiteRole.ACTIVE
                     && o.diskPromise.compareTo(epoch) < 0) {
-                throw new SimViolation(
-                        "handover: "
-                                + o.id
-                                + " could be confirmed in "
-                                + o.diskEpoch
-                                + " after the EpochChange "
-                                + epoch);
+                throw new SimViolation("handover: "
+                        + o.id
+                        + " could be confirmed in "
+                        + o.diskEpoch
+                        + " after the EpochChange "
+                        + epoch);
             }
         }
     }
@@ -593,12 +547,7 @@ final class SimChecks {
                         && dr.enrolled
                         && !dr.config.isOwnSiteLeaving()
                         && m.config.peerMembers().isEmpty()) {
-                    throw new SimViolation(
-                            "sites: "
-                                    + dr.id
-                                    + " may take over, and "
-                                    + m.id
-                                    + " knows no site dr");
+                    throw new SimViolation("sites: " + dr.id + " may take over, and " + m.id + " knows no site dr");
                 }
             }
         }
@@ -610,13 +559,11 @@ final class SimChecks {
         FailoverProfile profile = m.config.profile();
         if (profile.requires() == FailoverProfile.Requires.PROTECTED_BACKUPS
                 && !SimShell.backupsProtected(log, log.applied)) {
-            throw new SimViolation(
-                    "policy: " + m.id + " takes over by itself, and backups are not protected");
+            throw new SimViolation("policy: " + m.id + " takes over by itself, and backups are not protected");
         }
         SimMember witness = world.member(profile.witness());
         if (witness.agreedAt[m.index] < m.attemptSince) {
-            throw new SimViolation(
-                    "witness: " + m.id + " takes over by itself without the witness's word");
+            throw new SimViolation("witness: " + m.id + " takes over by itself without the witness's word");
         }
         long heard = Long.MIN_VALUE;
         for (SimMember o : world.members) {
@@ -625,12 +572,11 @@ final class SimChecks {
             }
         }
         if (world.now - Math.max(heard, m.bootedAt) < profile.downMillis() * 0.7) {
-            throw new SimViolation(
-                    "down: "
-                            + m.id
-                            + " takes over by itself, and heard of the other site "
-                            + (world.now - heard)
-                            + " ms ago");
+            throw new SimViolation("down: "
+                    + m.id
+                    + " takes over by itself, and heard of the other site "
+                    + (world.now - heard)
+                    + " ms ago");
         }
     }
 
@@ -645,10 +591,7 @@ final class SimChecks {
             if (!m.enrolled && m.site() == Site.DR) {
                 return m.id + " is listed, and has no keys yet";
             }
-            boolean votes =
-                    m.log == null
-                            || !m.log.group.stretched
-                            || m.log.group.voter[m.index] == m.incarnation;
+            boolean votes = m.log == null || !m.log.group.stretched || m.log.group.voter[m.index] == m.incarnation;
             if (!m.admitted || !votes) {
                 return m.id + " has lost its storage, and takes no part yet";
             }
@@ -656,8 +599,7 @@ final class SimChecks {
                 return "the forced failover to " + m.diskPromise + " was not finished";
             }
             if (isDisputed(m.diskPromise)) {
-                return "the other site was forced in the midst of a move that was taken back to "
-                        + m.diskPromise;
+                return "the other site was forced in the midst of a move that was taken back to " + m.diskPromise;
             }
             if (commanded.contains(m.diskPromise) && isDeserted(m)) {
                 return "the members of the forced epoch "
@@ -691,7 +633,8 @@ final class SimChecks {
         return 2 * there <= world.members.length;
     }
 
-    @Nullable Epoch newest() {
+    @Nullable
+    Epoch newest() {
         Epoch newest = null;
         for (Activation a : activations) {
             newest = newest == null ? a.epoch() : SiteStateBuilder.max(newest, a.epoch());

@@ -16,10 +16,9 @@ final class SimDisks {
 
     /** Decides whether this effect fails, and leaves on the disk what a failure leaves. */
     boolean fail(SimMember m, SiteEffect effect) {
-        boolean writes =
-                effect instanceof SiteEffect.PersistPromise
-                        || effect instanceof SiteEffect.PersistRole
-                        || effect instanceof SiteEffect.CloseLineage;
+        boolean writes = effect instanceof SiteEffect.PersistPromise
+                || effect instanceof SiteEffect.PersistRole
+                || effect instanceof SiteEffect.CloseLineage;
         if (!failing || !writes || random.nextInt(6) != 0) {
             return false;
         }

@@ -38,14 +38,19 @@ final class SimLog {
         final Kind kind;
         final SimGroup group;
         final long term;
-        @Nullable Epoch epoch;
+
+        @Nullable
+        Epoch epoch;
+
         String coordinator = "";
         EpochChangeKind change = EpochChangeKind.FIRST;
 
         /** An EpochChange that opens another lineage: the last of a drained one. */
         boolean handsOver;
 
-        @Nullable ReplicationState replication;
+        @Nullable
+        ReplicationState replication;
+
         SimSites.@Nullable Listed sites;
         boolean ackedProtected;
         boolean ackedUnprotected;
@@ -184,13 +189,15 @@ final class SimLog {
     }
 
     /** The newest epoch below a length. */
-    @Nullable Epoch epochAt(int upTo) {
+    @Nullable
+    Epoch epochAt(int upTo) {
         Entry newest = newestEpoch(upTo);
         return newest == null ? null : newest.epoch;
     }
 
     /** The newest EpochChange below a length. */
-    @Nullable Entry newestEpoch(int upTo) {
+    @Nullable
+    Entry newestEpoch(int upTo) {
         for (int i = upTo - 1; i >= 0; i--) {
             if (entries[i].kind == Kind.EPOCH) {
                 return entries[i];

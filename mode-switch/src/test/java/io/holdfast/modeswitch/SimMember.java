@@ -29,7 +29,10 @@ final class SimMember {
     Epoch diskLineage;
     Epoch diskPromise;
     String diskPromisedTo = "";
-    @Nullable SimLog log;
+
+    @Nullable
+    SimLog log;
+
     final List<SimLog> closed = new ArrayList<>();
     int incarnation;
     boolean admitted = true;
@@ -58,7 +61,9 @@ final class SimMember {
     long heardLeaderAt;
 
     // The active site's leader
-    @Nullable SiteAckTracker book;
+    @Nullable
+    SiteAckTracker book;
+
     final long[] siteAckAt;
     int protectedAcked;
     int unprotectedAcked;
@@ -73,10 +78,17 @@ final class SimMember {
     /** When the other site had what it waited for in CATCHUP; -1 before. */
     long levelAt = -1;
 
-    @Nullable Entry pendingReplication;
-    @Nullable ReplicationState wantedReplication;
-    @Nullable Entry pendingEpoch;
-    @Nullable Entry pendingPrepare;
+    @Nullable
+    Entry pendingReplication;
+
+    @Nullable
+    ReplicationState wantedReplication;
+
+    @Nullable
+    Entry pendingEpoch;
+
+    @Nullable
+    Entry pendingPrepare;
 
     /** Leads an old term: the voters that it knows. A newer leader's changes are not its own. */
     int @Nullable [] oldVoters;
@@ -93,8 +105,7 @@ final class SimMember {
 
     long acceptedAnswersFrom;
 
-    SimMember(
-            int index, SiteStateMachineConfig config, double clockRate, int members, Epoch first) {
+    SimMember(int index, SiteStateMachineConfig config, double clockRate, int members, Epoch first) {
         this.index = index;
         this.config = config;
         this.id = config.self();

@@ -127,12 +127,11 @@ final class SimOperator {
      * its promise, and before its role.
      */
     boolean strikes(SimMember m) {
-        boolean moves =
-                striking
-                        && m.state
-                                .attempt()
-                                .filter(a -> a.kind() == EpochChangeKind.PLANNED)
-                                .isPresent();
+        boolean moves = striking
+                && m.state
+                        .attempt()
+                        .filter(a -> a.kind() == EpochChangeKind.PLANNED)
+                        .isPresent();
         if (!moves || malice.nextInt(4) != 0) {
             return false;
         }
@@ -157,13 +156,8 @@ final class SimOperator {
                     case 1 -> new SiteEvent.PromiseRefused(agent, invented);
                     case 2 -> new SiteEvent.PromiseDurable(agent, to.state.promise());
                     default ->
-                            new SiteEvent.PeerReport(
-                                    agent,
-                                    invented,
-                                    SiteRole.ACTIVE,
-                                    invented,
-                                    invented,
-                                    to.state.round());
+                        new SiteEvent.PeerReport(
+                                agent, invented, SiteRole.ACTIVE, invented, invented, to.state.round());
                 });
     }
 
@@ -203,8 +197,7 @@ final class SimOperator {
     /** A DR site that is being removed is no second site: without one, only {@code recover} helps, which is not simulated. */
     private boolean wholeElsewhere(Site site) {
         for (SimMember m : world.members) {
-            if (m.site() != site
-                    && (!m.admitted || (m.site() == Site.DR && m.config.isOwnSiteLeaving()))) {
+            if (m.site() != site && (!m.admitted || (m.site() == Site.DR && m.config.isOwnSiteLeaving()))) {
                 return false;
             }
         }
@@ -291,9 +284,7 @@ final class SimOperator {
     private boolean standsBy(String id, SimMember mover) {
         SimMember o = world.member(id);
         SimMember judge = world.rules.isEnabled(ProtocolRule.COORDINATOR_FOLLOWS) ? mover : o;
-        return o.running()
-                && new SiteEvent.Sight(id, o.state.role(), o.state.epoch())
-                        .isStandbyIn(judge.state.epoch());
+        return o.running() && new SiteEvent.Sight(id, o.state.role(), o.state.epoch()).isStandbyIn(judge.state.epoch());
     }
 
     private SiteEvent switchover(SimMember m, String coordinator) {
@@ -334,8 +325,7 @@ final class SimOperator {
         SiteRole before = m.state.role();
         world.counts.forcedFailovers += force ? 1 : 0;
         failover(m, new SiteEvent.OperatorFailover(force, sights(m)));
-        if (m.state.role() == SiteRole.SEALING
-                && (before == SiteRole.FENCED || before == SiteRole.RECONCILING)) {
+        if (m.state.role() == SiteRole.SEALING && (before == SiteRole.FENCED || before == SiteRole.RECONCILING)) {
             world.counts.fencedForces++;
         }
     }
@@ -375,8 +365,7 @@ final class SimOperator {
         }
         SiteEvent.OperatorFailover failover = new SiteEvent.OperatorFailover(false, sights(m));
         List<String> peers = List.copyOf(m.config.peerMembers());
-        SiteEvent asked =
-                moves ? switchover(m, peers.isEmpty() ? "nobody" : peers.get(0)) : failover;
+        SiteEvent asked = moves ? switchover(m, peers.isEmpty() ? "nobody" : peers.get(0)) : failover;
         if (!refused(m, asked, EnabledProtocolRules.ALL)) {
             return;
         }
@@ -406,13 +395,14 @@ final class SimOperator {
     void rescue(int attempt) {
         List<SimMember> may = new ArrayList<>();
         for (SimMember m : world.members) {
-            if (m.site() != Site.WITNESS && m.running() && m.leads && m.state.group().stretched()) {
+            if (m.site() != Site.WITNESS
+                    && m.running()
+                    && m.leads
+                    && m.state.group().stretched()) {
                 may.add(m);
             }
         }
-        SiteRole[] order = {
-            SiteRole.STANDBY, SiteRole.AWAIT_CONFIRM, SiteRole.FENCED, SiteRole.DRAINING
-        };
+        SiteRole[] order = {SiteRole.STANDBY, SiteRole.AWAIT_CONFIRM, SiteRole.FENCED, SiteRole.DRAINING};
         for (SiteRole role : order) {
             for (SimMember m : world.members) {
                 if (m.running() && m.state.role() == role && !may.contains(m)) {

@@ -108,240 +108,196 @@ final class SimPlan {
     private void committedElsewhere() {
         named("committed elsewhere");
         act(30, 80, () -> cast() && isolate(true, others()));
-        act(
-                10,
-                () -> {
-                    cut(true);
-                    down(LONG, lead());
-                    isolate(false, others());
-                    down(0, others());
-                    return true;
-                });
+        act(10, () -> {
+            cut(true);
+            down(LONG, lead());
+            isolate(false, others());
+            down(0, others());
+            return true;
+        });
         act(0, () -> force(others()));
     }
 
     /** A member is down while its site seals a higher epoch, and the other site has not heard of it. */
     private void sealedBehindItsBack() {
         named("sealed behind its back");
-        act(
-                5,
-                () -> {
-                    if (!cast()) {
-                        return false;
-                    }
-                    cut(true);
-                    down(LONG, lead());
-                    down(0, others());
-                    return true;
-                });
+        act(5, () -> {
+            if (!cast()) {
+                return false;
+            }
+            cut(true);
+            down(LONG, lead());
+            down(0, others());
+            return true;
+        });
         act(0, () -> force(others()));
-        act(
-                0,
-                () -> {
-                    for (SimMember m : others()) {
-                        if (m.state.role() == SiteRole.ACTIVE) {
-                            isolate(true, others());
-                            cut(false);
-                            lead().downUntil = 0;
-                            return true;
-                        }
-                    }
-                    return false;
-                });
+        act(0, () -> {
+            for (SimMember m : others()) {
+                if (m.state.role() == SiteRole.ACTIVE) {
+                    isolate(true, others());
+                    cut(false);
+                    lead().downUntil = 0;
+                    return true;
+                }
+            }
+            return false;
+        });
     }
 
     /** A storage is lost, the active site after it, and the operator promotes those that were behind. */
     private void readAfterALoss() {
         named("read after a loss");
         boolean late = world.random(2) == 0;
-        act(
-                10,
-                60,
-                () -> {
-                    if (!cast()) {
-                        return false;
-                    }
-                    if (late) {
-                        world.net.crawls = Set.of(SimShell.Acknowledge.class);
-                    }
-                    return isolate(true, last());
-                });
-        act(
-                0,
-                () -> {
-                    operator.wipe(peers[0]);
-                    world.net.crawls = Set.of();
-                    return true;
-                });
-        act(
-                5,
-                () -> {
-                    if (!peers[0].admitted && asked < PATIENCE / 2) {
-                        return false;
-                    }
-                    down(LONG, own);
-                    witnessAlone(true);
-                    isolate(false, last());
-                    if (peers.length == 3) {
-                        isolate(true, peers[1]);
-                    }
-                    return true;
-                });
+        act(10, 60, () -> {
+            if (!cast()) {
+                return false;
+            }
+            if (late) {
+                world.net.crawls = Set.of(SimShell.Acknowledge.class);
+            }
+            return isolate(true, last());
+        });
+        act(0, () -> {
+            operator.wipe(peers[0]);
+            world.net.crawls = Set.of();
+            return true;
+        });
+        act(5, () -> {
+            if (!peers[0].admitted && asked < PATIENCE / 2) {
+                return false;
+            }
+            down(LONG, own);
+            witnessAlone(true);
+            isolate(false, last());
+            if (peers.length == 3) {
+                isolate(true, peers[1]);
+            }
+            return true;
+        });
         act(0, () -> force(peers[0], peers[peers.length - 1]));
     }
 
     /** The site that was left writes on; it comes back, and is promoted with one log of each kind. */
     private void longerButOlder() {
         named("longer but older");
-        act(
-                40,
-                () -> {
-                    boolean ready = cast();
-                    cut(ready);
-                    witnessAlone(ready);
-                    return ready;
-                });
+        act(40, () -> {
+            boolean ready = cast();
+            cut(ready);
+            witnessAlone(ready);
+            return ready;
+        });
         act(0, () -> force(peers));
-        act(
-                100,
-                () -> {
-                    if (!active(peers)) {
-                        return false;
-                    }
-                    cut(false);
-                    witnessAlone(false);
-                    return own.length == 1 || isolate(true, own[own.length - 1]);
-                });
-        act(
-                10,
-                () -> {
-                    isolate(false, own);
-                    down(LONG, peers);
-                    if (own.length == 3) {
-                        down(LONG, own[0]);
-                    }
-                    witnessAlone(true);
-                    return true;
-                });
+        act(100, () -> {
+            if (!active(peers)) {
+                return false;
+            }
+            cut(false);
+            witnessAlone(false);
+            return own.length == 1 || isolate(true, own[own.length - 1]);
+        });
+        act(10, () -> {
+            isolate(false, own);
+            down(LONG, peers);
+            if (own.length == 3) {
+                down(LONG, own[0]);
+            }
+            witnessAlone(true);
+            return true;
+        });
         act(0, () -> force(own));
     }
 
     /** A planned move has passed its barrier; then another leads for a while, and takes backups. */
     private void deposedBehindTheBarrier() {
         named("deposed behind the barrier");
-        act(
-                0,
-                () -> {
-                    if (!cast() || lead().state.replication() != ReplicationState.SYNC) {
-                        return false;
-                    }
-                    world.net.crawls = Set.of(SiteEvent.PromiseAsked.class);
-                    operator.switchover(lead());
-                    return true;
-                });
+        act(0, () -> {
+            if (!cast() || lead().state.replication() != ReplicationState.SYNC) {
+                return false;
+            }
+            world.net.crawls = Set.of(SiteEvent.PromiseAsked.class);
+            operator.switchover(lead());
+            return true;
+        });
         act(
                 60,
                 120,
-                () ->
-                        lead().state.role() == SiteRole.DRAINING
-                                && !lead().state.mayCommand()
-                                && isolate(true, lead()));
-        act(
-                0,
-                () -> {
-                    world.net.crawls = Set.of();
-                    return isolate(false, lead());
-                });
+                () -> lead().state.role() == SiteRole.DRAINING && !lead().state.mayCommand() && isolate(true, lead()));
+        act(0, () -> {
+            world.net.crawls = Set.of();
+            return isolate(false, lead());
+        });
     }
 
     private void forcedTwiceAtOnce() {
         named("forced twice at once");
-        act(
-                0,
-                () -> {
-                    if (!cast()) {
-                        return false;
-                    }
-                    for (SimMember m : peers) {
-                        force(m);
-                    }
-                    return true;
-                });
+        act(0, () -> {
+            if (!cast()) {
+                return false;
+            }
+            for (SimMember m : peers) {
+                force(m);
+            }
+            return true;
+        });
     }
 
     /** The operator forces while the other site lives, and the new one's members lose each other. */
     private void forcedWhileAlive() {
         named("forced while alive");
-        act(
-                0,
-                () -> {
-                    if (!cast() || lead().state.replication() != ReplicationState.SYNC) {
-                        return false;
-                    }
-                    world.net.crawls = Set.of(SiteEvent.PeerReport.class, SimShell.OpenHere.class);
-                    return force(peers);
-                });
-        act(
-                60,
-                () -> {
-                    for (SimMember m : peers) {
-                        Stage stage =
-                                m.state.attempt().map(SiteState.Attempt::stage).orElse(Stage.JOBS);
-                        if (stage == Stage.LINEAGE || stage == Stage.COMMIT) {
-                            return isolate(true, m);
-                        }
-                    }
-                    return false;
-                });
-        act(
-                0,
-                () -> {
-                    world.net.crawls = Set.of();
-                    return isolate(false, peers);
-                });
+        act(0, () -> {
+            if (!cast() || lead().state.replication() != ReplicationState.SYNC) {
+                return false;
+            }
+            world.net.crawls = Set.of(SiteEvent.PeerReport.class, SimShell.OpenHere.class);
+            return force(peers);
+        });
+        act(60, () -> {
+            for (SimMember m : peers) {
+                Stage stage = m.state.attempt().map(SiteState.Attempt::stage).orElse(Stage.JOBS);
+                if (stage == Stage.LINEAGE || stage == Stage.COMMIT) {
+                    return isolate(true, m);
+                }
+            }
+            return false;
+        });
+        act(0, () -> {
+            world.net.crawls = Set.of();
+            return isolate(false, peers);
+        });
     }
 
     /** P3: the leader is cut off in the moment in which another is elected, which takes over at once. */
     private void leaderAlone() {
         named("leader alone");
-        act(
-                0,
-                () -> {
-                    if (!cast()) {
-                        return false;
-                    }
-                    world.net.cut[lead().site().code()][peers[0].site().code()] = true;
-                    quiet = true;
-                    return true;
-                });
-        act(
-                0,
-                () -> {
-                    for (SimMember m : peers) {
-                        if (m.leads) {
-                            quiet = false;
-                            return isolate(true, lead());
-                        }
-                    }
-                    return false;
-                });
-        act(
-                120,
-                160,
-                () -> {
-                    for (SimMember m : peers) {
-                        if (m.running() && m.state.group().isLeading()) {
-                            return force(m);
-                        }
-                    }
-                    return false;
-                });
-        act(
-                0,
-                () -> {
-                    cut(false);
-                    return isolate(false, lead());
-                });
+        act(0, () -> {
+            if (!cast()) {
+                return false;
+            }
+            world.net.cut[lead().site().code()][peers[0].site().code()] = true;
+            quiet = true;
+            return true;
+        });
+        act(0, () -> {
+            for (SimMember m : peers) {
+                if (m.leads) {
+                    quiet = false;
+                    return isolate(true, lead());
+                }
+            }
+            return false;
+        });
+        act(120, 160, () -> {
+            for (SimMember m : peers) {
+                if (m.running() && m.state.group().isLeading()) {
+                    return force(m);
+                }
+            }
+            return false;
+        });
+        act(0, () -> {
+            cut(false);
+            return isolate(false, lead());
+        });
     }
 
     /**
@@ -350,54 +306,43 @@ final class SimPlan {
      */
     private void backFromAFork() {
         named("back from a fork");
-        act(
-                0,
-                () -> {
-                    if (!cast()) {
-                        return false;
-                    }
-                    cutOff(own[0].site(), true);
-                    world.net.crawls = Set.of(SimShell.OpenHere.class, SiteEvent.PeerReport.class);
-                    return true;
-                });
-        act(
-                0,
-                () -> {
-                    if (lead().leads || !force(own)) {
-                        return false;
-                    }
-                    world.net.cut[own[0].site().code()][peers[0].site().code()] = false;
-                    return true;
-                });
-        act(
-                0,
-                () -> {
-                    for (SimMember m : peers) {
-                        boolean heard = m.state.highestSeen().compareTo(m.state.promise()) > 0;
-                        if (heard && m.running() && m.state.group().isLeading()) {
-                            return force(m);
-                        }
-                    }
-                    return false;
-                });
-        act(
-                80,
-                160,
-                () -> {
-                    if (!active(peers)) {
-                        return false;
-                    }
-                    cutOff(own[0].site(), false);
-                    world.net.crawls = Set.of();
-                    return true;
-                });
-        act(
-                0,
-                () -> {
-                    down(LONG, peers);
-                    witnessAlone(true);
-                    return true;
-                });
+        act(0, () -> {
+            if (!cast()) {
+                return false;
+            }
+            cutOff(own[0].site(), true);
+            world.net.crawls = Set.of(SimShell.OpenHere.class, SiteEvent.PeerReport.class);
+            return true;
+        });
+        act(0, () -> {
+            if (lead().leads || !force(own)) {
+                return false;
+            }
+            world.net.cut[own[0].site().code()][peers[0].site().code()] = false;
+            return true;
+        });
+        act(0, () -> {
+            for (SimMember m : peers) {
+                boolean heard = m.state.highestSeen().compareTo(m.state.promise()) > 0;
+                if (heard && m.running() && m.state.group().isLeading()) {
+                    return force(m);
+                }
+            }
+            return false;
+        });
+        act(80, 160, () -> {
+            if (!active(peers)) {
+                return false;
+            }
+            cutOff(own[0].site(), false);
+            world.net.crawls = Set.of();
+            return true;
+        });
+        act(0, () -> {
+            down(LONG, peers);
+            witnessAlone(true);
+            return true;
+        });
         act(0, () -> force(own));
     }
 
@@ -407,49 +352,38 @@ final class SimPlan {
      */
     private void comingAndGoing(boolean stopped) {
         named(stopped ? "stopped meanwhile" : "coming and going");
-        act(
-                100,
-                120,
-                () -> {
-                    if (!cast()) {
-                        return false;
+        act(100, 120, () -> {
+            if (!cast()) {
+                return false;
+            }
+            world.net.crawls = Set.of(SiteEvent.WitnessAnswered.class);
+            return isolate(true, own);
+        });
+        act(10, 20, () -> {
+            for (SimMember m : peers) {
+                boolean asks = m.state
+                        .attempt()
+                        .filter(a -> a.stage() == Stage.WITNESS)
+                        .isPresent();
+                if (asks) {
+                    if (stopped) {
+                        m.pausedUntil = world.now + 100 + world.random(45);
+                        world.counts.stops++;
                     }
-                    world.net.crawls = Set.of(SiteEvent.WitnessAnswered.class);
-                    return isolate(true, own);
-                });
-        act(
-                10,
-                20,
-                () -> {
-                    for (SimMember m : peers) {
-                        boolean asks =
-                                m.state
-                                        .attempt()
-                                        .filter(a -> a.stage() == Stage.WITNESS)
-                                        .isPresent();
-                        if (asks) {
-                            if (stopped) {
-                                m.pausedUntil = world.now + 100 + world.random(45);
-                                world.counts.stops++;
-                            }
-                            return isolate(false, own);
-                        }
-                    }
-                    return false;
-                });
-        act(
-                100,
-                () -> {
-                    world.net.cut[own[0].site().code()][peers[0].site().code()] = !stopped;
-                    return true;
-                });
-        act(
-                0,
-                () -> {
-                    cut(false);
-                    world.net.crawls = Set.of();
-                    return true;
-                });
+                    return isolate(false, own);
+                }
+            }
+            return false;
+        });
+        act(100, () -> {
+            world.net.cut[own[0].site().code()][peers[0].site().code()] = !stopped;
+            return true;
+        });
+        act(0, () -> {
+            cut(false);
+            world.net.crawls = Set.of();
+            return true;
+        });
     }
 
     // ---- what they are made of
@@ -541,12 +475,11 @@ final class SimPlan {
         int first = which.length == 0 ? 0 : world.random(which.length);
         for (int i = 0; i < which.length; i++) {
             SimMember m = which[(first + i) % which.length];
-            boolean may =
-                    m.running()
-                            && switch (m.state.role()) {
-                                case STANDBY, AWAIT_CONFIRM, FENCED, RECONCILING -> true;
-                                case BOOT, ACTIVE, DRAINING, SEALING, PROMOTING, WITNESS -> false;
-                            };
+            boolean may = m.running()
+                    && switch (m.state.role()) {
+                        case STANDBY, AWAIT_CONFIRM, FENCED, RECONCILING -> true;
+                        case BOOT, ACTIVE, DRAINING, SEALING, PROMOTING, WITNESS -> false;
+                    };
             if (may) {
                 operator.force(m);
                 return true;

@@ -41,8 +41,6 @@ enum SimProfile {
             }
         }
         throw new IllegalArgumentException(
-                "No profile "
-                        + word
-                        + "; expected p2, p2-small, p3, p3-small, sites or sites-small");
+                "No profile " + word + "; expected p2, p2-small, p3, p3-small, sites or sites-small");
     }
 }

@@ -22,22 +22,9 @@ final class SimRaft {
     private static final Entry[] NOTHING = new Entry[0];
 
     record Append(
-            SimGroup group,
-            long term,
-            int prev,
-            @Nullable Entry prevEntry,
-            Entry[] entries,
-            int commit,
-            long sent) {}
+            SimGroup group, long term, int prev, @Nullable Entry prevEntry, Entry[] entries, int commit, long sent) {}
 
-    record Appended(
-            SimGroup group,
-            long term,
-            boolean ok,
-            int match,
-            int incarnation,
-            long sent,
-            long memberTerm) {}
+    record Appended(SimGroup group, long term, boolean ok, int match, int incarnation, long sent, long memberTerm) {}
 
     private final Simulation world;
     private final int[][] next;
@@ -97,11 +84,7 @@ final class SimRaft {
         }
         for (SimMember o : world.members) {
             if (o != m && SimSites.lists(m, o)) {
-                if (m.ready
-                        && world.sites.hasNewest(m, log)
-                        && world.serves(m)
-                        && o.up
-                        && world.net.bothWays(m, o)) {
+                if (m.ready && world.sites.hasNewest(m, log) && world.serves(m) && o.up && world.net.bothWays(m, o)) {
                     adopt(m, o, log.group);
                 }
                 if (in(o, log.group)) {
@@ -192,10 +175,7 @@ final class SimRaft {
     }
 
     private boolean grants(SimMember v, SimMember m, SimLog log) {
-        if (!v.running()
-                || v.pausedUntil > world.now
-                || !votes(v, log.group)
-                || !world.net.bothWays(v, m)) {
+        if (!v.running() || v.pausedUntil > world.now || !votes(v, log.group) || !world.net.bothWays(v, m)) {
             return false;
         }
         SimLog theirs = log(v);
@@ -335,8 +315,7 @@ final class SimRaft {
                     if (log.entries[i].ackedInGroup
                             && log.entries[i].group == log.group
                             && a.term() == log.group.terms) {
-                        throw new SimViolation(
-                                "Raft: " + m.id + " truncates acknowledged " + log.entries[i]);
+                        throw new SimViolation("Raft: " + m.id + " truncates acknowledged " + log.entries[i]);
                     }
                 }
                 log.truncate(at);
@@ -357,9 +336,7 @@ final class SimRaft {
 
     private void reply(SimMember m, int to, Append a, boolean ok, int match, SimLog log) {
         world.net.send(
-                m,
-                world.members[to],
-                new Appended(a.group(), a.term(), ok, match, m.incarnation, a.sent(), log.term));
+                m, world.members[to], new Appended(a.group(), a.term(), ok, match, m.incarnation, a.sent(), log.term));
     }
 
     void appendedCame(SimMember m, int from, Appended r) {
@@ -402,10 +379,7 @@ final class SimRaft {
         int count = 0;
         for (int i = 0; i < voter.length; i++) {
             if (voter[i] >= 0) {
-                match[count++] =
-                        i == m.index
-                                ? log.durable
-                                : m.matchIncarnation[i] == voter[i] ? m.match[i] : 0;
+                match[count++] = i == m.index ? log.durable : m.matchIncarnation[i] == voter[i] ? m.match[i] : 0;
             }
         }
         int commit = (int) kthLargest(match, count, SimGroup.majority(voter));
@@ -432,10 +406,7 @@ final class SimRaft {
                 world.sites.applied(m, log);
             }
             Epoch epoch = entry.epoch;
-            if (entry.kind == Kind.EPOCH
-                    && epoch != null
-                    && log.applied > log.group.seedLength
-                    && m.running()) {
+            if (entry.kind == Kind.EPOCH && epoch != null && log.applied > log.group.seedLength && m.running()) {
                 if (log.group.stretched) {
                     world.shell.tellShape(m);
                 }
@@ -463,10 +434,9 @@ final class SimRaft {
         if (!newest || !in(o, group) || group.voter[o.index] == o.incarnation || !o.admitted) {
             return;
         }
-        boolean level =
-                m.matchIncarnation[o.index] == o.incarnation
-                        && m.match[o.index] >= log(m).commit
-                        && m.match[o.index] >= group.seedLength;
+        boolean level = m.matchIncarnation[o.index] == o.incarnation
+                && m.match[o.index] >= log(m).commit
+                && m.match[o.index] >= group.seedLength;
         if (!level) {
             return;
         }
@@ -492,12 +462,11 @@ final class SimRaft {
     /** All places at once, so that no place has the majority on the way. */
     private void stretch(SimMember m, SimGroup group) {
         for (SimMember o : world.members) {
-            boolean level =
-                    o == m
-                            || (o.admitted
-                                    && in(o, group)
-                                    && m.matchIncarnation[o.index] == o.incarnation
-                                    && m.match[o.index] >= log(m).commit);
+            boolean level = o == m
+                    || (o.admitted
+                            && in(o, group)
+                            && m.matchIncarnation[o.index] == o.incarnation
+                            && m.match[o.index] >= log(m).commit);
             if (!level) {
                 return;
             }
@@ -519,8 +488,7 @@ final class SimRaft {
         for (SimMember o : world.members) {
             if (votes(o, group)
                     && (o == m
-                            || (m.matchIncarnation[o.index] == o.incarnation
-                                    && m.match[o.index] >= log(m).commit))) {
+                            || (m.matchIncarnation[o.index] == o.incarnation && m.match[o.index] >= log(m).commit))) {
                 own += o.site() == m.site() ? 1 : 0;
                 all++;
             }

@@ -58,34 +58,20 @@ final class SimShell {
             }
             case SiteEffect.CloseAckGate e -> m.gate = SiteStateBuilder.max(m.gate, e.epoch());
             case SiteEffect.OpenAckGate e -> m.gate = e.lineage();
-            case SiteEffect.AskConfirmation e ->
-                    toAll(m, e.members(), new SiteEvent.ConfirmAsked(m.id, e.round()));
+            case SiteEffect.AskConfirmation e -> toAll(m, e.members(), new SiteEvent.ConfirmAsked(m.id, e.round()));
             case SiteEffect.SendReport e ->
-                    world.net.send(
-                            m,
-                            world.member(e.member()),
-                            new SiteEvent.PeerReport(
-                                    m.id,
-                                    e.promise(),
-                                    e.role(),
-                                    e.epoch(),
-                                    e.lineage(),
-                                    e.round()));
+                world.net.send(
+                        m,
+                        world.member(e.member()),
+                        new SiteEvent.PeerReport(m.id, e.promise(), e.role(), e.epoch(), e.lineage(), e.round()));
             case SiteEffect.AskPromises e -> askPromises(m, e);
             case SiteEffect.GrantPromise e -> {
                 world.checks.granted(m, e.epoch());
-                world.net.send(
-                        m,
-                        world.member(e.candidate()),
-                        new SiteEvent.PromiseDurable(m.id, e.epoch()));
+                world.net.send(m, world.member(e.candidate()), new SiteEvent.PromiseDurable(m.id, e.epoch()));
             }
             case SiteEffect.RefusePromise e ->
-                    world.net.send(
-                            m,
-                            world.member(e.candidate()),
-                            new SiteEvent.PromiseRefused(m.id, e.promise()));
-            case SiteEffect.ReadTails e ->
-                    world.net.self(m, new ReadTailsNow(e.epoch(), e.members(), 1), 15);
+                world.net.send(m, world.member(e.candidate()), new SiteEvent.PromiseRefused(m.id, e.promise()));
+            case SiteEffect.ReadTails e -> world.net.self(m, new ReadTailsNow(e.epoch(), e.members(), 1), 15);
             case SiteEffect.CloseLineage e -> close(m, e.but());
             case SiteEffect.OpenLineage e -> open(m, e.epoch());
             // The seed itself and the EpochChange are one step: see CommitEpochChange.
@@ -117,19 +103,16 @@ final class SimShell {
                 world.checks.catchUpBegins(m);
             }
             case SiteEffect.AskWitness e ->
-                    world.net.send(
-                            m,
-                            world.member(e.witness()),
-                            new SiteEvent.WitnessAsked(m.id, e.lost(), e.term(), e.question()));
+                world.net.send(
+                        m,
+                        world.member(e.witness()),
+                        new SiteEvent.WitnessAsked(m.id, e.lost(), e.term(), e.question()));
             case SiteEffect.AnswerWitness e -> {
                 SimMember candidate = world.member(e.candidate());
                 if (e.lost()) {
                     m.agreedAt[candidate.index] = world.now;
                 }
-                world.net.send(
-                        m,
-                        candidate,
-                        new SiteEvent.WitnessAnswered(e.lost(), e.term(), e.question()));
+                world.net.send(m, candidate, new SiteEvent.WitnessAnswered(e.lost(), e.term(), e.question()));
             }
             case SiteEffect.TakeBack e -> takeBack(m, e);
             case SiteEffect.PreferSite e -> {
@@ -184,7 +167,8 @@ final class SimShell {
     }
 
     /** The tail with which a member takes part in a promotion; null when it has nothing whole. */
-    @Nullable Read tail(SimMember m) {
+    @Nullable
+    Read tail(SimMember m) {
         SimLog now = m.log;
         if (now != null && !world.rules.isEnabled(ProtocolRule.READ_ADMITTED)) {
             return read(m, now);
@@ -212,29 +196,25 @@ final class SimShell {
         Epoch known = log.group.fork;
         if (world.rules.isEnabled(ProtocolRule.STANDS_IN_LINEAGE)) {
             known = log.known();
-            known =
-                    log.group.fork.equals(m.diskLineage)
-                            ? SiteStateBuilder.max(known, m.diskEpoch)
-                            : known;
+            known = log.group.fork.equals(m.diskLineage) ? SiteStateBuilder.max(known, m.diskEpoch) : known;
         }
         return new Read(log, log.key(known));
     }
 
     private @Nullable Read newest(List<Read> reads) {
         if (!world.rules.isEnabled(ProtocolRule.NEWEST_LINEAGE_FIRST)) {
-            return reads.stream().max(Comparator.comparingLong(r -> r.key().index())).orElse(null);
+            return reads.stream()
+                    .max(Comparator.comparingLong(r -> r.key().index()))
+                    .orElse(null);
         }
         return LogTailRank.newest(reads, Read::key).orElse(null);
     }
 
     void readTails(SimMember m, ReadTailsNow read) {
-        boolean wanted =
-                m.state
-                        .attempt()
-                        .filter(a ->
-                                a.epoch().equals(read.epoch())
-                                        && a.stage() == SiteState.Stage.TAILS)
-                        .isPresent();
+        boolean wanted = m.state
+                .attempt()
+                .filter(a -> a.epoch().equals(read.epoch()) && a.stage() == SiteState.Stage.TAILS)
+                .isPresent();
         if (!wanted) {
             return;
         }
@@ -269,9 +249,7 @@ final class SimShell {
         world.trace(m, "reads %s, the longest is %s", got, best.key());
         Epoch newest = log.epochAt(log.durable);
         world.step(
-                m,
-                new SiteEvent.TailsRead(
-                        read.epoch(), read.members(), got, newest == null ? read.epoch() : newest));
+                m, new SiteEvent.TailsRead(read.epoch(), read.members(), got, newest == null ? read.epoch() : newest));
     }
 
     /** Harmless when a crash has interrupted it: what is open goes on. */
@@ -306,8 +284,7 @@ final class SimShell {
 
     void openHere(SimMember m, OpenHere offer) {
         SimGroup group = offer.group();
-        boolean promised =
-                m.diskPromise.equals(group.fork) && m.diskPromisedTo.equals(offer.candidate());
+        boolean promised = m.diskPromise.equals(group.fork) && m.diskPromisedTo.equals(offer.candidate());
         if (promised && (m.log == null || m.log.group.fork.compareTo(group.fork) < 0)) {
             close(m, group.fork);
             m.log = new SimLog(group);
@@ -383,13 +360,7 @@ final class SimShell {
         if (leader == null || log == null || !e.parent().equals(log.epochAt(log.length))) {
             return;
         }
-        Entry entry =
-                world.epochEntry(
-                        log.group,
-                        leader.leadTerm,
-                        e.epoch(),
-                        EpochChangeKind.PLANNED,
-                        e.coordinator());
+        Entry entry = world.epochEntry(log.group, leader.leadTerm, e.epoch(), EpochChangeKind.PLANNED, e.coordinator());
         entry.handsOver = true;
         world.counts.takenBack++;
         world.trace(m, "takes the move back: %s", entry);
@@ -400,13 +371,10 @@ final class SimShell {
 
     /** The lineage that this member opened before a crash: its first epoch is committed. */
     private void opened(SimMember m, SimLog log) {
-        boolean waits =
-                m.state
-                        .attempt()
-                        .filter(a ->
-                                a.stage() == SiteState.Stage.COMMIT
-                                        && a.epoch().equals(log.group.fork))
-                        .isPresent();
+        boolean waits = m.state
+                .attempt()
+                .filter(a -> a.stage() == SiteState.Stage.COMMIT && a.epoch().equals(log.group.fork))
+                .isPresent();
         if (waits && m.pendingEpoch == null && log.whole() && log.commit >= log.group.seedLength) {
             world.step(m, new SiteEvent.EpochChangeCommitted(log.group.fork));
         }
@@ -449,8 +417,7 @@ final class SimShell {
         } else {
             world.planned(e.epoch(), e.parent());
         }
-        world.raft.append(
-                m, world.epochEntry(log.group, m.leadTerm, e.epoch(), e.kind(), e.coordinator()));
+        world.raft.append(m, world.epochEntry(log.group, m.leadTerm, e.epoch(), e.kind(), e.coordinator()));
     }
 
     // ---- return
@@ -493,8 +460,7 @@ final class SimShell {
     void tellShape(SimMember m) {
         SimLog log = m.log;
         if (m.config.profile().hasWitness() && m.running()) {
-            boolean stretched =
-                    log != null && log.group.stretched && log.group.fork.equals(m.state.lineage());
+            boolean stretched = log != null && log.group.stretched && log.group.fork.equals(m.state.lineage());
             if (m.state.group().stretched() != stretched) {
                 world.step(m, new SiteEvent.GroupShape(stretched));
             }
@@ -535,11 +501,7 @@ final class SimShell {
 
     void acknowledge(SimMember m) {
         SimLog log = m.log;
-        if (log == null
-                || m.leads
-                || m.leader < 0
-                || log.group.fork.compareTo(m.gate) < 0
-                || !log.whole()) {
+        if (log == null || m.leads || m.leader < 0 || log.group.fork.compareTo(m.gate) < 0 || !log.whole()) {
             return;
         }
         Epoch of = log.epochAt(log.applied);
@@ -550,9 +512,7 @@ final class SimShell {
                 m,
                 world.members[m.leader],
                 new Acknowledge(
-                        new SiteAck(
-                                log.group.uuid, of, log.applied, m.id, m.storage(), m.diskPromise),
-                        m.incarnation));
+                        new SiteAck(log.group.uuid, of, log.applied, m.id, m.storage(), m.diskPromise), m.incarnation));
     }
 
     void acknowledged(SimMember m, int from, Acknowledge a) {
@@ -587,15 +547,14 @@ final class SimShell {
             SiteStateMachineConfig c = m.config;
             Set<String> own = new TreeSet<>(c.ownMembers());
             own.remove(m.id);
-            book =
-                    new SiteAckTracker(
-                            m.log.group.uuid,
-                            m.state.epoch(),
-                            c.peerMembers(),
-                            c.peerQuorum(),
-                            own,
-                            c.ownQuorum() - 1,
-                            world.rules);
+            book = new SiteAckTracker(
+                    m.log.group.uuid,
+                    m.state.epoch(),
+                    c.peerMembers(),
+                    c.peerQuorum(),
+                    own,
+                    c.ownQuorum() - 1,
+                    world.rules);
             m.book = book;
         }
         return book;
@@ -627,10 +586,7 @@ final class SimShell {
         m.admitted = true;
         world.burnt[m.site().code()] &= world.unadmitted(m.site()) > 0;
         boolean active = epoch.site() == m.site() && m.site() != Site.WITNESS;
-        m.diskRole =
-                m.site() == Site.WITNESS
-                        ? SiteRole.WITNESS
-                        : active ? SiteRole.ACTIVE : SiteRole.STANDBY;
+        m.diskRole = m.site() == Site.WITNESS ? SiteRole.WITNESS : active ? SiteRole.ACTIVE : SiteRole.STANDBY;
         m.diskEpoch = epoch;
         m.diskLineage = lineage;
         m.diskPromise = SiteStateBuilder.max(m.diskPromise, epoch);
@@ -657,13 +613,8 @@ final class SimShell {
             world.net.self(m, new SiteEvent.Drained(), 80);
         }
         Entry epoch = m.pendingEpoch;
-        if (m.log == log
-                && m.leads
-                && epoch != null
-                && epoch.epoch != null
-                && log.holds(epoch, log.commit)) {
-            boolean there =
-                    m.state.role() != SiteRole.DRAINING || protectedUpTo(m, log) >= log.commit;
+        if (m.log == log && m.leads && epoch != null && epoch.epoch != null && log.holds(epoch, log.commit)) {
+            boolean there = m.state.role() != SiteRole.DRAINING || protectedUpTo(m, log) >= log.commit;
             if (there) {
                 m.pendingEpoch = null;
                 world.step(m, new SiteEvent.EpochChangeCommitted(epoch.epoch));
@@ -707,9 +658,7 @@ final class SimShell {
     }
 
     private static boolean client(Entry entry) {
-        return entry.kind == Kind.WRITE
-                || entry.kind == Kind.JOB
-                || entry.kind == Kind.JOB_PROTECTED;
+        return entry.kind == Kind.WRITE || entry.kind == Kind.JOB || entry.kind == Kind.JOB_PROTECTED;
     }
 
     /** Each tick of a member: what a shell does by the clock. */
@@ -734,8 +683,7 @@ final class SimShell {
             if (m.leads
                     && m.config.profile().hasWitness()
                     && m.state.role() == SiteRole.STANDBY
-                    && m.config.profile().requires()
-                            == FailoverProfile.Requires.PROTECTED_BACKUPS) {
+                    && m.config.profile().requires() == FailoverProfile.Requires.PROTECTED_BACKUPS) {
                 world.step(m, new SiteEvent.DataStanding(backupsProtected(log, log.applied)));
             }
         } else {
@@ -770,32 +718,25 @@ final class SimShell {
                 world.step(m, new SiteEvent.ReplicationCommitted(wanted));
             }
         }
-        boolean waits =
-                m.state.role() == SiteRole.PROMOTING
-                        && m.state
-                                .attempt()
-                                .filter(a -> a.stage() == SiteState.Stage.COMMIT)
-                                .isPresent();
+        boolean waits = m.state.role() == SiteRole.PROMOTING
+                && m.state
+                        .attempt()
+                        .filter(a -> a.stage() == SiteState.Stage.COMMIT)
+                        .isPresent();
         if (waits) {
             offer(m);
         }
         m.state
                 .attempt()
-                .filter(a ->
-                        a.stage() == SiteState.Stage.PROMISES || a.stage() == SiteState.Stage.SEAL)
-                .ifPresent(a ->
-                        askPromises(
-                                m, new SiteEffect.AskPromises(m.config.ownMembers(), a.epoch())));
+                .filter(a -> a.stage() == SiteState.Stage.PROMISES || a.stage() == SiteState.Stage.SEAL)
+                .ifPresent(a -> askPromises(m, new SiteEffect.AskPromises(m.config.ownMembers(), a.epoch())));
     }
 
     private void watchPeer(SimMember m, SimLog log, SiteAckTracker book) {
         int inTime = 0;
         for (SimMember o : world.members) {
             inTime +=
-                    m.config.peerMembers().contains(o.id)
-                                    && world.now - m.siteAckAt[o.index] < IN_TIME_MILLIS
-                            ? 1
-                            : 0;
+                    m.config.peerMembers().contains(o.id) && world.now - m.siteAckAt[o.index] < IN_TIME_MILLIS ? 1 : 0;
         }
         if (inTime >= m.config.peerQuorum()) {
             world.step(m, new SiteEvent.PeerInTime());
@@ -820,9 +761,7 @@ final class SimShell {
             return;
         }
         boolean late = world.now - m.drainSince > BARRIER_MILLIS;
-        boolean waits =
-                attempt.stage() == SiteState.Stage.JOBS
-                        || attempt.stage() == SiteState.Stage.BARRIER;
+        boolean waits = attempt.stage() == SiteState.Stage.JOBS || attempt.stage() == SiteState.Stage.BARRIER;
         if (waits && late) {
             m.barrier = -1;
             world.step(m, new SiteEvent.BarrierTimeout());
@@ -833,10 +772,7 @@ final class SimShell {
                     m,
                     log.group,
                     new SiteEffect.CommitEpochChange(
-                            attempt.epoch(),
-                            m.state.epoch(),
-                            attempt.kind(),
-                            attempt.coordinator()));
+                            attempt.epoch(), m.state.epoch(), attempt.kind(), attempt.coordinator()));
         }
     }
 

@@ -74,8 +74,7 @@ final class SimSites {
                 c.attemptMillis(),
                 sites.places() == 3
                         ? witnessed
-                        : FailoverProfile.twoSites()
-                                .withAutoFailover(witnessed.autoFailover(), witnessed.requires()),
+                        : FailoverProfile.twoSites().withAutoFailover(witnessed.autoFailover(), witnessed.requires()),
                 sites.revision(),
                 Optional.of(sites.last()).filter(_ -> sites.leaving()));
     }
@@ -94,8 +93,7 @@ final class SimSites {
 
     /** Whether no revision is on its way to a leader's machine: only then it adopts. */
     boolean hasNewest(SimMember m, SimLog log) {
-        return !world.profile.changes()
-                || listed(log, log.length).revision() == m.config.revision();
+        return !world.profile.changes() || listed(log, log.length).revision() == m.config.revision();
     }
 
     /** What a member has applied reaches its MBR file, and then its machine. */
@@ -111,10 +109,8 @@ final class SimSites {
         int order = epoch.compareTo(m.configEpoch);
         boolean older = order < 0 || (order == 0 && sites.revision() < m.config.revision());
         boolean isNewer = sites.revision() > m.config.revision();
-        boolean yields =
-                world.rules.isEnabled(ProtocolRule.LOST_MBR_YIELDS)
-                        && TopologyChangeSteps.isMbrFileSuperseded(
-                                m.configEpoch, epoch, isNewer, m.diskPromise);
+        boolean yields = world.rules.isEnabled(ProtocolRule.LOST_MBR_YIELDS)
+                && TopologyChangeSteps.isMbrFileSuperseded(m.configEpoch, epoch, isNewer, m.diskPromise);
         if (older && world.rules.isEnabled(ProtocolRule.SITES_NEVER_GO_BACK) && !yields) {
             return;
         }
@@ -146,19 +142,16 @@ final class SimSites {
             return;
         }
         Listed now = listed(log, log.applied);
-        if (!now.equals(listed(log, log.length))
-                || !m.state.epoch().equals(log.epochAt(log.length))) {
+        if (!now.equals(listed(log, log.length)) || !m.state.epoch().equals(log.epochAt(log.length))) {
             return;
         }
 
         if (now.leaving()) {
-            if (isKnown(m, now, true)
-                    || !world.rules.isEnabled(ProtocolRule.KNOWN_BEFORE_REMOVAL)) {
+            if (isKnown(m, now, true) || !world.rules.isEnabled(ProtocolRule.KNOWN_BEFORE_REMOVAL)) {
                 remove(m, log, now);
             }
         } else if (Arrays.stream(world.members).anyMatch(o -> now.has(o) && !o.enrolled)) {
-            if (isKnown(m, now, now.last() == Site.WITNESS)
-                    || !world.rules.isEnabled(ProtocolRule.KNOWN_BEFORE_JOIN)) {
+            if (isKnown(m, now, now.last() == Site.WITNESS) || !world.rules.isEnabled(ProtocolRule.KNOWN_BEFORE_JOIN)) {
                 enrol(m, now);
                 world.checks.drIsKnown();
             }
@@ -181,8 +174,7 @@ final class SimSites {
             if (o.running() && o.pausedUntil <= world.now && world.net.bothWays(m, o)) {
                 heard.put(
                         o.id,
-                        new TopologyChangeSteps.MemberReport(
-                                o.state.config().revision(), o.diskPromise));
+                        new TopologyChangeSteps.MemberReport(o.state.config().revision(), o.diskPromise));
             }
         }
         return TopologyChangeSteps.laggingMembers(m.state, now.revision(), heard, otherSiteToo)

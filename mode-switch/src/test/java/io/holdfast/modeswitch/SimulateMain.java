@@ -54,8 +54,7 @@ final class SimulateMain {
                     case "--trace" -> trace = true;
                     case "--json" -> json = true;
                     case "--profile" -> profiles.add(SimProfile.of(args[++i]));
-                    case "--without" ->
-                            rules = new EnabledProtocolRules(EnumSet.of(rule(args[++i])));
+                    case "--without" -> rules = new EnabledProtocolRules(EnumSet.of(rule(args[++i])));
                     default -> throw new IllegalArgumentException("Unknown option " + args[i]);
                 }
             }
@@ -69,10 +68,9 @@ final class SimulateMain {
         }
         boolean held = true;
         for (SimProfile profile : profiles) {
-            held &=
-                    seed >= 0
-                            ? one(seed, profile, rules, trace, json)
-                            : new SimulateMain(profile, rules, from, seeds).all(threads, json);
+            held &= seed >= 0
+                    ? one(seed, profile, rules, trace, json)
+                    : new SimulateMain(profile, rules, from, seeds).all(threads, json);
         }
         System.exit(held ? 0 : 1);
     }
@@ -100,16 +98,10 @@ final class SimulateMain {
                 return rule;
             }
         }
-        throw new IllegalArgumentException(
-                "No rule '" + word + "'; expected one of " + List.of(ProtocolRule.values()));
+        throw new IllegalArgumentException("No rule '" + word + "'; expected one of " + List.of(ProtocolRule.values()));
     }
 
-    private static boolean one(
-            long seed,
-            SimProfile profile,
-            EnabledProtocolRules rules,
-            boolean trace,
-            boolean json) {
+    private static boolean one(long seed, SimProfile profile, EnabledProtocolRules rules, boolean trace, boolean json) {
         List<String> lines = Simulation.replay(seed, profile, rules);
         boolean held = lines.getLast().startsWith("held");
         int shownLines = trace ? lines.size() : held ? 1 : Simulation.TOLD_LINES;

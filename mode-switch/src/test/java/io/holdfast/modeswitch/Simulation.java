@@ -116,9 +116,7 @@ final class Simulation {
                 400,
                 270,
                 random.nextInt(8) != 0,
-                random.nextBoolean()
-                        ? FailoverProfile.Requires.METADATA
-                        : FailoverProfile.Requires.PROTECTED_BACKUPS);
+                random.nextBoolean() ? FailoverProfile.Requires.METADATA : FailoverProfile.Requires.PROTECTED_BACKUPS);
     }
 
     private Set<String> names(String prefix) {
@@ -130,15 +128,8 @@ final class Simulation {
     }
 
     private SimMember member(
-            int index,
-            Site site,
-            String id,
-            Set<String> own,
-            Set<String> peer,
-            FailoverProfile decides,
-            Epoch first) {
-        SiteStateMachineConfig config =
-                new SiteStateMachineConfig(site, id, own, peer, 300, 60, 900, decides);
+            int index, Site site, String id, Set<String> own, Set<String> peer, FailoverProfile decides, Epoch first) {
+        SiteStateMachineConfig config = new SiteStateMachineConfig(site, id, own, peer, 300, 60, 900, decides);
         double rate = profile.witness ? 0.75 + random.nextInt(3) * 0.25 : 1;
         return new SimMember(index, config, rate, 2 * profile.size + 1, first);
     }
@@ -234,14 +225,12 @@ final class Simulation {
     }
 
     private SimViolation told(RuntimeException broken) {
-        SimViolation told =
-                new SimViolation(
-                        what(broken)
-                                + end(replay(seed, profile, rules))
-                                + "\n  seed "
-                                + seed
-                                + "; replay: "
-                                + command(seed, profile, rules));
+        SimViolation told = new SimViolation(what(broken)
+                + end(replay(seed, profile, rules))
+                + "\n  seed "
+                + seed
+                + "; replay: "
+                + command(seed, profile, rules));
         told.initCause(broken);
         return told;
     }
@@ -275,11 +264,10 @@ final class Simulation {
                 continue;
             }
             if (!active && excuse.isEmpty() && now - healed > LIVE_MILLIS) {
-                throw new SimViolation(
-                        "L2: nobody is active "
-                                + (now - healed)
-                                + " ms after everything healed, and no operator is to blame: "
-                                + roles());
+                throw new SimViolation("L2: nobody is active "
+                        + (now - healed)
+                        + " ms after everything healed, and no operator is to blame: "
+                        + roles());
             }
             if (!excuse.isEmpty()) {
                 trace("an operator is needed: %s", excuse);
@@ -331,25 +319,19 @@ final class Simulation {
                 || leader.log == null
                 || leader.config.leaving().isPresent()
                 || leader.state.replication()
-                        != (leader.config.peerMembers().isEmpty()
-                                ? ReplicationState.ASYNC
-                                : ReplicationState.SYNC)) {
+                        != (leader.config.peerMembers().isEmpty() ? ReplicationState.ASYNC : ReplicationState.SYNC)) {
             return false;
         }
         for (SimMember m : members) {
-            boolean rests =
-                    m.running()
-                            && m.log != null
-                            && m.log.group == leader.log.group
-                            && m.log.applied == leader.log.length
-                            && switch (m.state.role()) {
-                                case ACTIVE, STANDBY, WITNESS -> true;
-                                case AWAIT_CONFIRM ->
-                                        m.config.profile().hasWitness()
-                                                && m.site() == leader.site();
-                                case BOOT, DRAINING, SEALING, PROMOTING, FENCED, RECONCILING ->
-                                        false;
-                            };
+            boolean rests = m.running()
+                    && m.log != null
+                    && m.log.group == leader.log.group
+                    && m.log.applied == leader.log.length
+                    && switch (m.state.role()) {
+                        case ACTIVE, STANDBY, WITNESS -> true;
+                        case AWAIT_CONFIRM -> m.config.profile().hasWitness() && m.site() == leader.site();
+                        case BOOT, DRAINING, SEALING, PROMOTING, FENCED, RECONCILING -> false;
+                    };
             if ((!rests && SimSites.lists(leader, m)) || (m.site() != leader.site() && serves(m))) {
                 return false;
             }
@@ -372,11 +354,7 @@ final class Simulation {
                             m.log == null
                                     ? " -"
                                     : " in %s %d/%d/%d"
-                                            .formatted(
-                                                    m.log.group.fork,
-                                                    m.log.applied,
-                                                    m.log.durable,
-                                                    m.log.length))
+                                            .formatted(m.log.group.fork, m.log.applied, m.log.durable, m.log.length))
                     .append(' ')
                     .append(m.state.replication())
                     .append("; ");
@@ -411,12 +389,7 @@ final class Simulation {
         step(
                 m,
                 new SiteEvent.Booted(
-                        m.diskRole,
-                        m.diskEpoch,
-                        m.diskLineage,
-                        m.diskPromise,
-                        m.diskPromisedTo,
-                        ++rounds));
+                        m.diskRole, m.diskEpoch, m.diskLineage, m.diskPromise, m.diskPromisedTo, ++rounds));
         if (m.running()) {
             shell.tellShape(m);
         }
@@ -509,8 +482,7 @@ final class Simulation {
 
     private void gossip(SimMember m) {
         SiteState s = m.state;
-        SiteEvent report =
-                new SiteEvent.PeerReport(m.id, s.promise(), s.role(), s.epoch(), s.lineage(), 0);
+        SiteEvent report = new SiteEvent.PeerReport(m.id, s.promise(), s.role(), s.epoch(), s.lineage(), 0);
         for (SimMember o : members) {
             if (o != m) {
                 net.send(m, o, report);
@@ -585,9 +557,7 @@ final class Simulation {
     private SimNetwork.@Nullable Mail answering;
 
     private void obey(SimMember from, SimShell.Command command) {
-        long stands =
-                agents[command.agent()].command(
-                        command.epoch(), rules.isEnabled(ProtocolRule.AGENT_REMEMBERS));
+        long stands = agents[command.agent()].command(command.epoch(), rules.isEnabled(ProtocolRule.AGENT_REMEMBERS));
         if (stands == 0) {
             counts.commandsObeyed++;
         } else {
@@ -677,10 +647,8 @@ final class Simulation {
         if (after.role() == SiteRole.FENCED) {
             counts.fencings++;
         }
-        boolean resumed =
-                after.role() == SiteRole.ACTIVE
-                        && (before.role() == SiteRole.AWAIT_CONFIRM
-                                || event instanceof SiteEvent.Booted);
+        boolean resumed = after.role() == SiteRole.ACTIVE
+                && (before.role() == SiteRole.AWAIT_CONFIRM || event instanceof SiteEvent.Booted);
         if (resumed) {
             if (answering != null) {
                 checks.answered(m, members[answering.from], answering.sentAt);
@@ -697,8 +665,7 @@ final class Simulation {
     SimGroup open(Epoch epoch, SimMember opener) {
         String other = openers.putIfAbsent(epoch, opener.id);
         if (other != null && !other.equals(opener.id)) {
-            throw new SimViolation(
-                    "I1: " + other + " and " + opener.id + " both opened lineage " + epoch);
+            throw new SimViolation("I1: " + other + " and " + opener.id + " both opened lineage " + epoch);
         }
         return groups.computeIfAbsent(epoch, e -> new SimGroup(e, members.length));
     }
@@ -723,7 +690,8 @@ final class Simulation {
         return planned.containsKey(epoch);
     }
 
-    @Nullable Epoch plannedFrom(Epoch epoch) {
+    @Nullable
+    Epoch plannedFrom(Epoch epoch) {
         return planned.get(epoch);
     }
 
@@ -735,8 +703,7 @@ final class Simulation {
         return new Entry(id, kind, group, term);
     }
 
-    Entry epochEntry(
-            SimGroup group, long term, Epoch epoch, EpochChangeKind change, String coordinator) {
+    Entry epochEntry(SimGroup group, long term, Epoch epoch, EpochChangeKind change, String coordinator) {
         Entry entry = entry(Kind.EPOCH, group, term);
         entry.epoch = epoch;
         entry.change = change;
@@ -774,18 +741,14 @@ final class Simulation {
     @SuppressWarnings("AnnotateFormatMethod") // the module has no Error Prone annotations
     void trace(SimMember m, String format, Object... words) {
         if (trace != null) {
-            trace.add(
-                    String.format(Locale.ROOT, "%6d %-3s ", now, m.id)
-                            + String.format(Locale.ROOT, format, words));
+            trace.add(String.format(Locale.ROOT, "%6d %-3s ", now, m.id) + String.format(Locale.ROOT, format, words));
         }
     }
 
     @SuppressWarnings("AnnotateFormatMethod") // the module has no Error Prone annotations
     void trace(String format, Object... words) {
         if (trace != null) {
-            trace.add(
-                    String.format(Locale.ROOT, "%6d     ", now)
-                            + String.format(Locale.ROOT, format, words));
+            trace.add(String.format(Locale.ROOT, "%6d     ", now) + String.format(Locale.ROOT, format, words));
         }
     }
 }

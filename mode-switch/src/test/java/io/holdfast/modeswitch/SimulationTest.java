@@ -159,32 +159,26 @@ class SimulationTest {
     @Test
     void goingOnAfterAFailedEffectGrantsAnUnsavedPromise() {
         var rules = new EnabledProtocolRules(EnumSet.of(ProtocolRule.STOP_AT_FAILED_EFFECT));
-        SimViolation broken =
-                catchThrowableOfType(
-                        SimViolation.class,
-                        () -> {
-                            for (long seed = 1; seed <= 200; seed++) {
-                                var _ = Simulation.run(seed, SimProfile.P2, rules);
-                            }
-                        });
+        SimViolation broken = catchThrowableOfType(SimViolation.class, () -> {
+            for (long seed = 1; seed <= 200; seed++) {
+                var _ = Simulation.run(seed, SimProfile.P2, rules);
+            }
+        });
         assertThat(broken.invariant()).isEqualTo("I13");
     }
 
     /** What a failing seed prints: the violation, how it came to it, and the command that shows all. */
     @Test
     void aViolationEndsWithItsTraceAndTheCommand() {
-        EnabledProtocolRules rules =
-                new EnabledProtocolRules(EnumSet.of(ProtocolRule.CONFIRM_ASKS_OWN));
+        EnabledProtocolRules rules = new EnabledProtocolRules(EnumSet.of(ProtocolRule.CONFIRM_ASKS_OWN));
         long seed = 448;
         SimViolation broken =
-                catchThrowableOfType(
-                        SimViolation.class, () -> Simulation.run(seed, SimProfile.P2, rules));
+                catchThrowableOfType(SimViolation.class, () -> Simulation.run(seed, SimProfile.P2, rules));
         List<String> lines = String.valueOf(broken.getMessage()).lines().toList();
         assertThat(broken.invariant()).isEqualTo("I6");
         assertThat(lines.getLast())
-                .isEqualTo(
-                        "  seed 448; replay: ops/bench/simulate --profile p2 --seed 448 --trace"
-                                + " --without CONFIRM_ASKS_OWN");
+                .isEqualTo("  seed 448; replay: ops/bench/simulate --profile p2 --seed 448 --trace"
+                        + " --without CONFIRM_ASKS_OWN");
         List<String> trace = Simulation.replay(seed, SimProfile.P2, rules);
         int told = Math.min(trace.size(), Simulation.TOLD_LINES);
         assertThat(trace.getLast()).isEqualTo("VIOLATION " + lines.getFirst());
@@ -192,13 +186,9 @@ class SimulationTest {
                 .allSatisfy(line -> assertThat(line).hasSizeLessThan(250))
                 .zipSatisfy(
                         trace.subList(trace.size() - told, trace.size()),
-                        (line, traced) ->
-                                assertThat("  " + traced)
-                                        .startsWith(line.replaceAll("[.]{3}$", "")))
-                .anyMatch(
-                        line -> line.matches(" +[0-9]+ [ld][123] .*-> SEALING.*OperatorFailover.*"))
-                .anyMatch(
-                        line -> line.matches(" +[0-9]+ [ld][123] .*-> ACTIVE, epoch.*PeerReport.*"))
+                        (line, traced) -> assertThat("  " + traced).startsWith(line.replaceAll("[.]{3}$", "")))
+                .anyMatch(line -> line.matches(" +[0-9]+ [ld][123] .*-> SEALING.*OperatorFailover.*"))
+                .anyMatch(line -> line.matches(" +[0-9]+ [ld][123] .*-> ACTIVE, epoch.*PeerReport.*"))
                 .anyMatch(line -> line.matches(" +[0-9]+ [ld][123] +crashes"));
     }
 

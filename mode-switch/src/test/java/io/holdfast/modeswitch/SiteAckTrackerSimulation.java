@@ -71,17 +71,10 @@ class SiteAckTrackerSimulation {
                 case 5, 6 -> {
                     if (!m.promised || lie == Lie.NO_GATE) {
                         int shown = lie == Lie.WIPED_MEMBER_COUNTS ? 0 : m.incarnation;
-                        network.add(
-                                new Message(
-                                        new SiteAck(
-                                                LINEAGE,
-                                                OLD,
-                                                m.durable,
-                                                m.node,
-                                                new UUID(0, shown),
-                                                OLD),
-                                        m,
-                                        m.incarnation));
+                        network.add(new Message(
+                                new SiteAck(LINEAGE, OLD, m.durable, m.node, new UUID(0, shown), OLD),
+                                m,
+                                m.incarnation));
                     }
                 }
                 case 7, 8, 9 -> {
@@ -90,9 +83,7 @@ class SiteAckTrackerSimulation {
                         if (random.nextInt(4) != 0) {
                             network.remove(message);
                         }
-                        boolean counts =
-                                book.recordAck(
-                                        message.ack(), lie == Lie.NO_BARRIER ? -1 : leaderLast);
+                        boolean counts = book.recordAck(message.ack(), lie == Lie.NO_BARRIER ? -1 : leaderLast);
                         if (counts && message.incarnation() == message.from().incarnation) {
                             message.from().admitted = true;
                         }
@@ -108,8 +99,8 @@ class SiteAckTrackerSimulation {
                 }
                 default -> {
                     int quorum = lie == Lie.READS_ONE ? 1 : 2;
-                    List<Member> ready =
-                            new ArrayList<>(members.stream().filter(x -> x.admitted).toList());
+                    List<Member> ready = new ArrayList<>(
+                            members.stream().filter(x -> x.admitted).toList());
                     if (!promoted && step > 75 && ready.size() >= quorum) {
                         java.util.Collections.shuffle(ready, random);
                         for (Member reader : ready.subList(0, quorum)) {

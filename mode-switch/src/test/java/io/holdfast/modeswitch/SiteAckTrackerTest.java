@@ -49,9 +49,7 @@ class SiteAckTrackerTest {
         SiteAckTracker book = new SiteAckTracker(LINEAGE, E1, Set.of("d1"), 1);
         book.admit("d1", incarnation(1));
         assertThat(book.recordAck(ack("x", 1, 10), 10)).isFalse();
-        assertThat(
-                        book.recordAck(
-                                new SiteAck(new UUID(5, 5), E1, 10, "d1", incarnation(1), E1), 10))
+        assertThat(book.recordAck(new SiteAck(new UUID(5, 5), E1, 10, "d1", incarnation(1), E1), 10))
                 .isFalse();
         assertThat(book.protectedIndex()).isEqualTo(-1);
     }
@@ -90,7 +88,9 @@ class SiteAckTrackerTest {
         SiteAckTracker book = new SiteAckTracker(LINEAGE, E1, Set.of("d1"), 1);
         assertThat(book.recordAck(ack("d1", 2, 10), 10)).as("the living one").isTrue();
         assertThat(book.needsNoOpEntry(10)).isFalse();
-        assertThat(book.recordAck(ack("d1", 1, 10), 10)).as("the lost one, late").isFalse();
+        assertThat(book.recordAck(ack("d1", 1, 10), 10))
+                .as("the lost one, late")
+                .isFalse();
         assertThat(book.protectedIndex()).isEqualTo(-1);
         assertThat(book.needsNoOpEntry(10)).as("nobody writes").isTrue();
         assertThat(book.needsNoOpEntry(11)).isFalse();
@@ -122,8 +122,7 @@ class SiteAckTrackerTest {
 
     @Test
     void theOwnSiteNeedsAQuorumToo() {
-        SiteAckTracker book =
-                new SiteAckTracker(LINEAGE, E1, Set.of("d1"), 1, Set.of("l2", "l3"), 1);
+        SiteAckTracker book = new SiteAckTracker(LINEAGE, E1, Set.of("d1"), 1, Set.of("l2", "l3"), 1);
         book.recordAck(ack("d1", 1, 9), -1);
         assertThat(book.protectedIndex()).isEqualTo(-1);
         book.recordAck(ack("l3", 1, 4), -1);

@@ -20,8 +20,7 @@ class SiteStateMachineTest {
     private static final SiteStateMachineConfig SMALL_DR =
             SiteStateMachineConfig.of(Site.DR, "d1", Set.of("d1"), Set.of("l1"));
     private static final SiteStateMachineConfig DR =
-            SiteStateMachineConfig.of(
-                    Site.DR, "d1", Set.of("d1", "d2", "d3"), Set.of("l1", "l2", "l3"));
+            SiteStateMachineConfig.of(Site.DR, "d1", Set.of("d1", "d2", "d3"), Set.of("l1", "l2", "l3"));
 
     /** Steps one machine and keeps what it did last. */
     private static final class Driver {
@@ -143,32 +142,18 @@ class SiteStateMachineTest {
         new Driver(SMALL_LOCAL)
                 .booted(SiteRole.ACTIVE, E1, E1)
                 .on(report("d1", E2, 7))
-                .expect(
-                        SiteRole.FENCED,
-                        "PersistPromise",
-                        "CloseAckGate",
-                        "PersistRole",
-                        "CloseLineage");
+                .expect(SiteRole.FENCED, "PersistPromise", "CloseAckGate", "PersistRole", "CloseLineage");
     }
 
     @Test
     void t5RefusesWithoutForceWhileThePeerAnswers() {
-        Driver dr =
-                standbyDr()
-                        .on(
-                                new SiteEvent.OperatorFailover(
-                                        false,
-                                        List.of(new SiteEvent.Sight("l1", SiteRole.ACTIVE, E1))))
-                        .expect(SiteRole.STANDBY, "Refuse");
-        assertThat(dr.last.getFirst().toString())
-                .contains("l1 is ACTIVE in epoch 1.local", "--force");
-        dr.on(
-                        new SiteEvent.OperatorFailover(
-                                true, List.of(new SiteEvent.Sight("l1", SiteRole.ACTIVE, E1))))
+        Driver dr = standbyDr()
+                .on(new SiteEvent.OperatorFailover(false, List.of(new SiteEvent.Sight("l1", SiteRole.ACTIVE, E1))))
+                .expect(SiteRole.STANDBY, "Refuse");
+        assertThat(dr.last.getFirst().toString()).contains("l1 is ACTIVE in epoch 1.local", "--force");
+        dr.on(new SiteEvent.OperatorFailover(true, List.of(new SiteEvent.Sight("l1", SiteRole.ACTIVE, E1))))
                 .expect(SiteRole.SEALING, "PersistPromise", "CloseAckGate");
-        activeLocal()
-                .on(new SiteEvent.OperatorFailover(true, List.of()))
-                .expect(SiteRole.ACTIVE, "Refuse");
+        activeLocal().on(new SiteEvent.OperatorFailover(true, List.of())).expect(SiteRole.ACTIVE, "Refuse");
         new Driver(SMALL_LOCAL)
                 .booted(SiteRole.ACTIVE, E1, E1)
                 .on(new SiteEvent.OperatorFailover(false, List.of()))
@@ -177,22 +162,17 @@ class SiteStateMachineTest {
 
     @Test
     void t5ToT7PromotesWithoutTheOtherSite() {
-        Driver dr =
-                standbyDr()
-                        .on(new SiteEvent.OperatorFailover(false, List.of()))
-                        .expect(SiteRole.SEALING, "PersistPromise", "CloseAckGate")
-                        .on(new SiteEvent.PromiseDurable("d1", E2))
-                        .expect(SiteRole.PROMOTING, "ReadTails")
-                        .on(new SiteEvent.TailsRead(E2, Set.of("d1")))
-                        .expect(SiteRole.PROMOTING, "CloseLineage", "OpenLineage")
-                        .on(new SiteEvent.LineageOpen(E2))
-                        .expect(SiteRole.PROMOTING, "SeedLineage", "CommitEpochChange")
-                        .on(new SiteEvent.EpochChangeCommitted(E2))
-                        .expect(
-                                SiteRole.ACTIVE,
-                                "PersistRole",
-                                "StartServices",
-                                "CommitReplication");
+        Driver dr = standbyDr()
+                .on(new SiteEvent.OperatorFailover(false, List.of()))
+                .expect(SiteRole.SEALING, "PersistPromise", "CloseAckGate")
+                .on(new SiteEvent.PromiseDurable("d1", E2))
+                .expect(SiteRole.PROMOTING, "ReadTails")
+                .on(new SiteEvent.TailsRead(E2, Set.of("d1")))
+                .expect(SiteRole.PROMOTING, "CloseLineage", "OpenLineage")
+                .on(new SiteEvent.LineageOpen(E2))
+                .expect(SiteRole.PROMOTING, "SeedLineage", "CommitEpochChange")
+                .on(new SiteEvent.EpochChangeCommitted(E2))
+                .expect(SiteRole.ACTIVE, "PersistRole", "StartServices", "CommitReplication");
         assertThat(dr.state.epoch()).isEqualTo(E2);
     }
 
@@ -230,25 +210,23 @@ class SiteStateMachineTest {
     void t6TheLogOfOneThatPromisesLaterCountsToo() {
         Set<String> two = Set.of("d1", "d3");
         Set<String> all = Set.of("d1", "d2", "d3");
-        Driver after =
-                oneLogOfTwo()
-                        .on(logs(two, Set.of("d1")))
-                        .expect(SiteRole.PROMOTING)
-                        .on(new SiteEvent.Tick(4_900))
-                        .on(new SiteEvent.PromiseDurable("d2", E2))
-                        .expect(SiteRole.PROMOTING, "ReadTails");
+        Driver after = oneLogOfTwo()
+                .on(logs(two, Set.of("d1")))
+                .expect(SiteRole.PROMOTING)
+                .on(new SiteEvent.Tick(4_900))
+                .on(new SiteEvent.PromiseDurable("d2", E2))
+                .expect(SiteRole.PROMOTING, "ReadTails");
         assertThat(after.last).contains(new SiteEffect.ReadTails(E2, all));
         after.on(new SiteEvent.Tick(SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS / 3))
                 .expect(SiteRole.PROMOTING) // it takes as long as any log
                 .on(logs(all, Set.of("d1", "d2")))
                 .expect(SiteRole.PROMOTING, "CloseLineage", "OpenLineage");
         // It promised while the logs of the others were read.
-        Driver meanwhile =
-                oneLogOfTwo()
-                        .on(new SiteEvent.PromiseDurable("d2", E2))
-                        .expect(SiteRole.PROMOTING)
-                        .on(logs(two, Set.of("d1")))
-                        .expect(SiteRole.PROMOTING, "ReadTails");
+        Driver meanwhile = oneLogOfTwo()
+                .on(new SiteEvent.PromiseDurable("d2", E2))
+                .expect(SiteRole.PROMOTING)
+                .on(logs(two, Set.of("d1")))
+                .expect(SiteRole.PROMOTING, "ReadTails");
         assertThat(meanwhile.last).contains(new SiteEffect.ReadTails(E2, all));
         meanwhile.on(logs(two, Set.of("d1"))).expect(SiteRole.PROMOTING);
     }
@@ -265,39 +243,31 @@ class SiteStateMachineTest {
                 .contains("promotion to epoch 2.dr")
                 .contains("needs the logs of 2 members of site dr")
                 .contains("those that voted (d1, d3) only d1 can give its log");
-        Driver nobody =
-                oneLogOfTwo().on(new SiteEvent.PromiseDurable("d2", E2)).on(logs(all, Set.of()));
+        Driver nobody = oneLogOfTwo().on(new SiteEvent.PromiseDurable("d2", E2)).on(logs(all, Set.of()));
         nobody.expect(SiteRole.STANDBY, "PersistRole", "Refuse");
         assertThat(nobody.refusal()).contains("(d1, d2, d3) none can give its log");
     }
 
     @Test
     void aPromotionThatTakesTooLongSaysWhatItWaitedFor() {
-        assertThat(
-                        oneLogOfTwo()
-                                .on(
-                                        new SiteEvent.Tick(
-                                                SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS))
-                                .refusal())
+        assertThat(oneLogOfTwo()
+                        .on(new SiteEvent.Tick(SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS))
+                        .refusal())
                 .contains("the logs of [d1, d3] were not read");
-        assertThat(
-                        oneLogOfTwo()
-                                .on(new SiteEvent.TailsRead(E2, Set.of("d1", "d3")))
-                                .on(
-                                        new SiteEvent.Tick(
-                                                SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS))
-                                .refusal())
+        assertThat(oneLogOfTwo()
+                        .on(new SiteEvent.TailsRead(E2, Set.of("d1", "d3")))
+                        .on(new SiteEvent.Tick(SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS))
+                        .refusal())
                 .contains("its cluster state could not be opened");
     }
 
     @Test
     void promotionGivesUpAfterItsTimeOrWhenBeaten() {
-        Driver dr =
-                new Driver(DR)
-                        .booted(SiteRole.STANDBY, E1, E1)
-                        .on(new SiteEvent.OperatorFailover(true, List.of()))
-                        .on(new SiteEvent.Tick(SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS))
-                        .expect(SiteRole.STANDBY, "PersistRole", "Refuse");
+        Driver dr = new Driver(DR)
+                .booted(SiteRole.STANDBY, E1, E1)
+                .on(new SiteEvent.OperatorFailover(true, List.of()))
+                .on(new SiteEvent.Tick(SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS))
+                .expect(SiteRole.STANDBY, "PersistRole", "Refuse");
         assertThat(dr.state.promise()).isEqualTo(E2);
         dr.on(new SiteEvent.OperatorFailover(true, List.of()))
                 .on(new SiteEvent.PromiseRefused("d2", Epoch.parse("9.dr")))
@@ -324,9 +294,8 @@ class SiteStateMachineTest {
     void t8HandsOverFromSyncOnly() {
         SiteEvent move = new SiteEvent.OperatorSwitchover("d1", true, Set.of());
         activeLocal().on(move).expect(SiteRole.ACTIVE, "Refuse");
-        assertThat(
-                        synced().on(new SiteEvent.OperatorSwitchover("nobody", true, Set.of()))
-                                .refusal())
+        assertThat(synced().on(new SiteEvent.OperatorSwitchover("nobody", true, Set.of()))
+                        .refusal())
                 .contains("no node of site dr is ready to take over. Start d1 ");
         synced().on(new SiteEvent.OperatorSwitchover("d1", false, Set.of()))
                 .expect(SiteRole.ACTIVE, "Refuse")
@@ -351,42 +320,42 @@ class SiteStateMachineTest {
 
     @Test
     void t8fTheMoveIsTakenBackWhenItsTargetIsLost() {
-        Driver local =
-                synced().on(new SiteEvent.OperatorSwitchover("d1", true, Set.of()))
-                        .on(new SiteEvent.Drained())
-                        .on(new SiteEvent.OperatorFailover(true, List.of()))
-                        .expect(SiteRole.DRAINING, "Refuse")
-                        .on(new SiteEvent.BarrierReached())
-                        .on(new SiteEvent.OperatorFailover(true, List.of()))
-                        .expect(SiteRole.SEALING, "PersistPromise", "CloseAckGate");
+        Driver local = synced().on(new SiteEvent.OperatorSwitchover("d1", true, Set.of()))
+                .on(new SiteEvent.Drained())
+                .on(new SiteEvent.OperatorFailover(true, List.of()))
+                .expect(SiteRole.DRAINING, "Refuse")
+                .on(new SiteEvent.BarrierReached())
+                .on(new SiteEvent.OperatorFailover(true, List.of()))
+                .expect(SiteRole.SEALING, "PersistPromise", "CloseAckGate");
         assertThat(local.state.promise()).isEqualTo(E3);
         local.on(new SiteEvent.EpochChangeCommitted(E2)).expect(SiteRole.SEALING, "Ignore");
     }
 
     @Test
     void t5GoesAboveAMoveThatAnAbsentMemberMayHavePromised() {
-        SiteStateMachineConfig three =
-                SiteStateMachineConfig.of(Site.LOCAL, "l1", DR.peerMembers(), DR.ownMembers());
+        SiteStateMachineConfig three = SiteStateMachineConfig.of(Site.LOCAL, "l1", DR.peerMembers(), DR.ownMembers());
         SiteEvent force = new SiteEvent.OperatorFailover(true, List.of());
-        assertThat(new Driver(three).booted(SiteRole.ACTIVE, E1, E1).on(force).state.promise())
+        assertThat(new Driver(three)
+                        .booted(SiteRole.ACTIVE, E1, E1)
+                        .on(force)
+                        .state
+                        .promise())
                 .isEqualTo(E3);
-        assertThat(
-                        new Driver(SMALL_LOCAL)
-                                .booted(SiteRole.ACTIVE, E1, E1)
-                                .on(force)
-                                .state
-                                .promise())
+        assertThat(new Driver(SMALL_LOCAL)
+                        .booted(SiteRole.ACTIVE, E1, E1)
+                        .on(force)
+                        .state
+                        .promise())
                 .as("the only member knows of every move")
                 .isEqualTo(Epoch.parse("2.local"));
     }
 
     @Test
     void t8aAbortsBeforeTheBarrier() {
-        Driver local =
-                synced().on(new SiteEvent.OperatorSwitchover("d1", true, Set.of()))
-                        .on(new SiteEvent.Drained())
-                        .on(new SiteEvent.BarrierTimeout())
-                        .expect(SiteRole.ACTIVE, "AbortDrain");
+        Driver local = synced().on(new SiteEvent.OperatorSwitchover("d1", true, Set.of()))
+                .on(new SiteEvent.Drained())
+                .on(new SiteEvent.BarrierTimeout())
+                .expect(SiteRole.ACTIVE, "AbortDrain");
         assertThat(local.state.epoch()).isEqualTo(E1);
         assertThat(local.state.promise()).isEqualTo(E1);
     }
@@ -404,12 +373,7 @@ class SiteStateMachineTest {
                 .expect(SiteRole.STANDBY, "Ignore");
         activeLocal()
                 .on(new SiteEvent.SwitchoverApplied(E2, "d1"))
-                .expect(
-                        SiteRole.STANDBY,
-                        "StopServices",
-                        "PersistPromise",
-                        "CloseAckGate",
-                        "PersistRole");
+                .expect(SiteRole.STANDBY, "StopServices", "PersistPromise", "CloseAckGate", "PersistRole");
     }
 
     /** It died after its promise, which nobody else can take over. */
@@ -445,12 +409,7 @@ class SiteStateMachineTest {
         new Driver(SMALL_DR)
                 .on(new SiteEvent.Booted(SiteRole.SEALING, E1, E2, "d1", 7))
                 .on(report("l1", E3, 7))
-                .expect(
-                        SiteRole.FENCED,
-                        "PersistPromise",
-                        "CloseAckGate",
-                        "PersistRole",
-                        "CloseLineage");
+                .expect(SiteRole.FENCED, "PersistPromise", "CloseAckGate", "PersistRole", "CloseLineage");
         // The promise was not on disk yet: the record tells of the move once more.
         new Driver(SMALL_DR)
                 .on(new SiteEvent.Booted(SiteRole.SEALING, E1, E1, "", 7))
@@ -486,19 +445,13 @@ class SiteStateMachineTest {
                 .expect(SiteRole.STANDBY, "PersistRole", "TakeBack");
         // Another member of the site was faster.
         synced().on(new SiteEvent.SwitchoverApplied(E3, "l2"))
-                .expect(
-                        SiteRole.STANDBY,
-                        "StopServices",
-                        "PersistPromise",
-                        "CloseAckGate",
-                        "PersistRole");
+                .expect(SiteRole.STANDBY, "StopServices", "PersistPromise", "CloseAckGate", "PersistRole");
     }
 
     /** It heard of the promise from the one that hands over, before it was asked itself. */
     @Test
     void t8bAFencedMemberPromisesTheOtherSitesEpochToWhoeverAsks() {
-        SiteStateMachineConfig two =
-                SiteStateMachineConfig.of(Site.LOCAL, "l1", Set.of("l1", "l2"), Set.of("d1"));
+        SiteStateMachineConfig two = SiteStateMachineConfig.of(Site.LOCAL, "l1", Set.of("l1", "l2"), Set.of("d1"));
         new Driver(two)
                 .booted(SiteRole.ACTIVE, E1, E1)
                 .on(report("l2", E2, 7))
@@ -513,13 +466,12 @@ class SiteStateMachineTest {
         Epoch invented = Epoch.parse("900.dr");
         Driver local = activeLocal();
         SiteState before = local.state;
-        for (SiteEvent lie :
-                List.of(
-                        new SiteEvent.HigherEpochSeen("c1", invented),
-                        new SiteEvent.HigherEpochSeen("", invented),
-                        new SiteEvent.PromiseRefused("c1", invented),
-                        new SiteEvent.PromiseDurable("c1", invented),
-                        active("c1", invented))) {
+        for (SiteEvent lie : List.of(
+                new SiteEvent.HigherEpochSeen("c1", invented),
+                new SiteEvent.HigherEpochSeen("", invented),
+                new SiteEvent.PromiseRefused("c1", invented),
+                new SiteEvent.PromiseDurable("c1", invented),
+                active("c1", invented))) {
             local.on(lie).expect(SiteRole.ACTIVE, "Ignore");
             assertThat(local.state).isEqualTo(before);
         }
@@ -563,12 +515,7 @@ class SiteStateMachineTest {
                 .booted(SiteRole.STANDBY, E1, E1)
                 .on(active("d2", E2))
                 .on(new SiteEvent.ReconcileDone(E2))
-                .expect(
-                        SiteRole.ACTIVE,
-                        "JoinLineage",
-                        "PersistRole",
-                        "StartServices",
-                        "CommitReplication");
+                .expect(SiteRole.ACTIVE, "JoinLineage", "PersistRole", "StartServices", "CommitReplication");
         new Driver(DR)
                 .booted(SiteRole.STANDBY, E1, E1)
                 .on(active("l2", E3))
@@ -580,10 +527,8 @@ class SiteStateMachineTest {
     @Test
     void t5AFencedSiteGoesOnOnlyWhenForced() {
         Driver local = activeLocal().on(new SiteEvent.HigherEpochSeen("d1", E2));
-        local.on(new SiteEvent.OperatorFailover(false, List.of()))
-                .expect(SiteRole.FENCED, "Refuse");
-        assertThat(local.last.getFirst().toString())
-                .contains("and behind failover 2.dr", "--force");
+        local.on(new SiteEvent.OperatorFailover(false, List.of())).expect(SiteRole.FENCED, "Refuse");
+        assertThat(local.last.getFirst().toString()).contains("and behind failover 2.dr", "--force");
         local.on(new SiteEvent.OperatorFailover(true, List.of()))
                 .expect(SiteRole.SEALING, "PersistPromise", "CloseAckGate");
         assertThat(local.state.promise()).isEqualTo(E3);

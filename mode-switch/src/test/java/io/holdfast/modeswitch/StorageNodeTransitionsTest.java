@@ -15,8 +15,7 @@ class StorageNodeTransitionsTest {
     private static final Epoch HOME = new Epoch(3, Site.LOCAL);
 
     private SiteState state =
-            SiteState.booting(
-                    SiteStateMachineConfig.of(Site.LOCAL, "l4", Set.of("l1"), Set.of("d1")));
+            SiteState.booting(SiteStateMachineConfig.of(Site.LOCAL, "l4", Set.of("l1"), Set.of("d1")));
 
     StorageNodeTransitionsTest() {
         step(new SiteEvent.Booted(SiteRole.STANDBY, FIRST, FIRST, FIRST, "", 0));

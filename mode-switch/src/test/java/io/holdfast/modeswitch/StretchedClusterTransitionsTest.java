@@ -41,8 +41,7 @@ class StretchedClusterTransitionsTest {
 
         Driver expect(SiteRole role, String... effects) {
             assertThat(state.role()).isEqualTo(role);
-            assertThat(last.stream().map(e -> e.getClass().getSimpleName()))
-                    .containsExactly(effects);
+            assertThat(last.stream().map(e -> e.getClass().getSimpleName())).containsExactly(effects);
             return this;
         }
 
@@ -52,20 +51,18 @@ class StretchedClusterTransitionsTest {
     }
 
     private static Driver local() {
-        return new Driver(SiteStateMachineConfig.of(Site.LOCAL, "l1", LOCALS, DRS).withProfile(P3))
+        return new Driver(
+                        SiteStateMachineConfig.of(Site.LOCAL, "l1", LOCALS, DRS).withProfile(P3))
                 .on(new SiteEvent.Booted(SiteRole.ACTIVE, E1, E1, E1, "", 7));
     }
 
     private static Driver dr(FailoverProfile profile) {
-        return new Driver(
-                        SiteStateMachineConfig.of(Site.DR, "d1", DRS, LOCALS).withProfile(profile))
+        return new Driver(SiteStateMachineConfig.of(Site.DR, "d1", DRS, LOCALS).withProfile(profile))
                 .on(new SiteEvent.Booted(SiteRole.STANDBY, E1, E1, E1, "", 7));
     }
 
     private static Driver witness() {
-        return new Driver(
-                        new SiteStateMachineConfig(
-                                Site.WITNESS, "w1", LOCALS, DRS, 1, 1, 60_000, P3))
+        return new Driver(new SiteStateMachineConfig(Site.WITNESS, "w1", LOCALS, DRS, 1, 1, 60_000, P3))
                 .on(new SiteEvent.Booted(SiteRole.WITNESS, E1, E1, E1, "", 7));
     }
 
@@ -74,10 +71,9 @@ class StretchedClusterTransitionsTest {
     }
 
     private static Driver synced() {
-        Driver local =
-                active().on(new SiteEvent.ReplicationCommitted(ReplicationState.ASYNC))
-                        .on(new SiteEvent.PeerInTime())
-                        .on(new SiteEvent.CaughtUp());
+        Driver local = active().on(new SiteEvent.ReplicationCommitted(ReplicationState.ASYNC))
+                .on(new SiteEvent.PeerInTime())
+                .on(new SiteEvent.CaughtUp());
         for (int i = 0; i < 6; i++) {
             local.tick(5_000).on(new SiteEvent.PeerInTime()).on(new SiteEvent.RaftMajority(4, 0));
         }
@@ -111,8 +107,7 @@ class StretchedClusterTransitionsTest {
     @Test
     void nobodyTakesOverByItselfWhileTheWitnessLeaves() {
         SiteStateMachineConfig leaving =
-                new SiteStateMachineConfig(
-                        Site.DR, "d1", DRS, LOCALS, 1, 1, 60_000, P3, 2, Optional.of(Site.WITNESS));
+                new SiteStateMachineConfig(Site.DR, "d1", DRS, LOCALS, 1, 1, 60_000, P3, 2, Optional.of(Site.WITNESS));
         leads(dr(P3)).tick(15_000).expect(SiteRole.STANDBY, "AskWitness");
         leads(dr(P3).on(new SiteEvent.SitesChanged(leaving))).tick(15_000).expect(SiteRole.STANDBY);
     }
@@ -125,8 +120,7 @@ class StretchedClusterTransitionsTest {
         local.on(new SiteEvent.RaftMajority(4, 0)).tick(7_999).expect(SiteRole.ACTIVE);
         local.tick(1).expect(SiteRole.AWAIT_CONFIRM, "StopServices", "AskConfirmation");
         assertThat(local.state.mayCommand()).isFalse();
-        local.on(new SiteEvent.RaftMajority(4, 100))
-                .expect(SiteRole.ACTIVE, "StartServices", "CommitReplication");
+        local.on(new SiteEvent.RaftMajority(4, 100)).expect(SiteRole.ACTIVE, "StartServices", "CommitReplication");
         local.on(new SiteEvent.RaftFollowing("l2"))
                 .expect(SiteRole.AWAIT_CONFIRM, "StopServices")
                 .on(new SiteEvent.RaftMajority(4, 100))
@@ -145,8 +139,7 @@ class StretchedClusterTransitionsTest {
                 .expect(SiteRole.STANDBY, "Ignore")
                 .on(new SiteEvent.WitnessAnswered(true, 5, question))
                 .expect(SiteRole.PROMOTING, "ChangeEpoch");
-        assertThat(dr.last)
-                .contains(new SiteEffect.ChangeEpoch(E2, E1, EpochChangeKind.AUTOMATIC, "d1"));
+        assertThat(dr.last).contains(new SiteEffect.ChangeEpoch(E2, E1, EpochChangeKind.AUTOMATIC, "d1"));
         assertThat(dr.state.promise()).as("a failed takeover must fence nobody").isEqualTo(E1);
         dr.on(new SiteEvent.RaftMajority(5, 0))
                 .on(new SiteEvent.EpochApplied(E2, "d1"))
@@ -184,21 +177,17 @@ class StretchedClusterTransitionsTest {
         leads(dr(P3.withAutoFailover(false, FailoverProfile.Requires.METADATA)))
                 .tick(60_000)
                 .expect(SiteRole.STANDBY);
-        Driver careful =
-                leads(dr(P3.withAutoFailover(true, FailoverProfile.Requires.PROTECTED_BACKUPS)));
+        Driver careful = leads(dr(P3.withAutoFailover(true, FailoverProfile.Requires.PROTECTED_BACKUPS)));
         careful.tick(60_000).expect(SiteRole.STANDBY);
-        careful.on(new SiteEvent.DataStanding(true))
-                .tick(300)
-                .expect(SiteRole.STANDBY, "AskWitness");
+        careful.on(new SiteEvent.DataStanding(true)).tick(300).expect(SiteRole.STANDBY, "AskWitness");
         careful.on(new SiteEvent.DataStanding(false)).tick(300).expect(SiteRole.STANDBY);
     }
 
     @Test
     void theOperatorTakesOverInTheSameLineageWhereRaftLeads() {
-        Driver dr =
-                leads(dr(P3))
-                        .on(new SiteEvent.OperatorFailover(false, List.of()))
-                        .expect(SiteRole.PROMOTING);
+        Driver dr = leads(dr(P3))
+                .on(new SiteEvent.OperatorFailover(false, List.of()))
+                .expect(SiteRole.PROMOTING);
         dr.tick(9_999).expect(SiteRole.PROMOTING);
         dr.tick(1).expect(SiteRole.PROMOTING, "ChangeEpoch");
         dr.on(new SiteEvent.RaftFollowing("d2")).expect(SiteRole.STANDBY, "PersistRole", "Refuse");
@@ -208,19 +197,14 @@ class StretchedClusterTransitionsTest {
 
     @Test
     void withoutWitnessTheOperatorForksAsInP2() {
-        Driver dr =
-                dr(P3).on(new SiteEvent.OperatorFailover(false, List.of()))
-                        .expect(SiteRole.SEALING, "PersistPromise", "CloseAckGate", "AskPromises")
-                        .on(new SiteEvent.PromiseDurable("d1", FORK))
-                        .on(new SiteEvent.PromiseDurable("d2", FORK))
-                        .on(new SiteEvent.TailsRead(FORK, Set.of("d1", "d2"), E2))
-                        .on(new SiteEvent.LineageOpen(FORK))
-                        .on(new SiteEvent.EpochChangeCommitted(FORK))
-                        .expect(
-                                SiteRole.ACTIVE,
-                                "PersistRole",
-                                "StartServices",
-                                "CommitReplication");
+        Driver dr = dr(P3).on(new SiteEvent.OperatorFailover(false, List.of()))
+                .expect(SiteRole.SEALING, "PersistPromise", "CloseAckGate", "AskPromises")
+                .on(new SiteEvent.PromiseDurable("d1", FORK))
+                .on(new SiteEvent.PromiseDurable("d2", FORK))
+                .on(new SiteEvent.TailsRead(FORK, Set.of("d1", "d2"), E2))
+                .on(new SiteEvent.LineageOpen(FORK))
+                .on(new SiteEvent.EpochChangeCommitted(FORK))
+                .expect(SiteRole.ACTIVE, "PersistRole", "StartServices", "CommitReplication");
         assertThat(dr.state.lineage()).isEqualTo(FORK);
         assertThat(dr.state.mayCommand()).isTrue();
         dr.on(new SiteEvent.GroupShape(true)).expect(SiteRole.AWAIT_CONFIRM, "StopServices");
@@ -228,20 +212,14 @@ class StretchedClusterTransitionsTest {
 
     @Test
     void t8MovesWithoutANewLineage() {
-        Driver local =
-                synced().on(new SiteEvent.OperatorSwitchover("d1", true, Set.of("l2")))
-                        .expect(SiteRole.DRAINING, "Drain")
-                        .on(new SiteEvent.Drained())
-                        .on(new SiteEvent.BarrierReached())
-                        .expect(SiteRole.DRAINING, "StopServices", "ChangeEpoch");
+        Driver local = synced().on(new SiteEvent.OperatorSwitchover("d1", true, Set.of("l2")))
+                .expect(SiteRole.DRAINING, "Drain")
+                .on(new SiteEvent.Drained())
+                .on(new SiteEvent.BarrierReached())
+                .expect(SiteRole.DRAINING, "StopServices", "ChangeEpoch");
         assertThat(local.state.mayCommand()).isFalse();
         local.on(new SiteEvent.EpochApplied(E2, "d1"))
-                .expect(
-                        SiteRole.STANDBY,
-                        "PersistPromise",
-                        "OpenAckGate",
-                        "PersistRole",
-                        "PreferSite");
+                .expect(SiteRole.STANDBY, "PersistPromise", "OpenAckGate", "PersistRole", "PreferSite");
         dr(P3).on(new SiteEvent.EpochApplied(E2, "d1"))
                 .expect(SiteRole.AWAIT_CONFIRM, "PersistPromise", "OpenAckGate", "PersistRole")
                 .on(new SiteEvent.RaftLeading(6))
@@ -273,20 +251,14 @@ class StretchedClusterTransitionsTest {
                 .on(new SiteEvent.RaftLeading(9))
                 .expect(SiteRole.RECONCILING)
                 .on(new SiteEvent.ReconcileDone(E2))
-                .expect(
-                        SiteRole.STANDBY,
-                        "JoinLineage",
-                        "OpenAckGate",
-                        "PersistRole",
-                        "PreferSite");
+                .expect(SiteRole.STANDBY, "JoinLineage", "OpenAckGate", "PersistRole", "PreferSite");
     }
 
     /** A crash between joining and its note on disk: the others wait for the lead that this one has. */
     @Test
     void t10AFencedMemberJoinsWhoeverWaitsForItsLead() {
-        Driver local =
-                new Driver(
-                        SiteStateMachineConfig.of(Site.LOCAL, "l1", LOCALS, DRS).withProfile(P3));
+        Driver local = new Driver(
+                SiteStateMachineConfig.of(Site.LOCAL, "l1", LOCALS, DRS).withProfile(P3));
         local.on(new SiteEvent.Booted(SiteRole.FENCED, E1, E1, E3, "", 7))
                 .on(new SiteEvent.PeerReport("l2", E3, SiteRole.STANDBY, E3, E3, 0))
                 .expect(SiteRole.FENCED)
@@ -297,9 +269,8 @@ class StretchedClusterTransitionsTest {
     /** It promised, heard nothing more, and was elected there when the new epoch's leader was cut off. */
     @Test
     void t10AMemberThatOnlyPromisedJoinsWhoeverWaitsForItsLead() {
-        Driver local =
-                new Driver(
-                        SiteStateMachineConfig.of(Site.LOCAL, "l1", LOCALS, DRS).withProfile(P3));
+        Driver local = new Driver(
+                SiteStateMachineConfig.of(Site.LOCAL, "l1", LOCALS, DRS).withProfile(P3));
         local.on(new SiteEvent.Booted(SiteRole.STANDBY, E1, E1, E3, "l2", 7))
                 .on(new SiteEvent.PeerReport("d1", E3, SiteRole.STANDBY, E3, E3, 0))
                 .expect(SiteRole.STANDBY)
@@ -329,9 +300,8 @@ class StretchedClusterTransitionsTest {
     @Test
     void t10JoinsALineageWhoseEpochHasMovedOn() {
         Epoch e4 = Epoch.parse("4.dr");
-        Driver local =
-                active().on(new SiteEvent.PeerReport("d1", e4, SiteRole.ACTIVE, e4, E2, 0))
-                        .on(new SiteEvent.ReconcileDone(e4));
+        Driver local = active().on(new SiteEvent.PeerReport("d1", e4, SiteRole.ACTIVE, e4, E2, 0))
+                .on(new SiteEvent.ReconcileDone(e4));
         assertThat(local.last)
                 .containsExactly(
                         new SiteEffect.JoinLineage(e4, E2),
@@ -343,45 +313,35 @@ class StretchedClusterTransitionsTest {
     @Test
     void t10ReturnsFromAForkThatFailed() {
         Epoch e5 = Epoch.parse("5.local");
-        Driver dr =
-                dr(P3).on(new SiteEvent.OperatorFailover(false, List.of()))
-                        .on(new SiteEvent.PromiseDurable("d1", FORK))
-                        .on(new SiteEvent.PromiseDurable("d2", FORK))
-                        .on(new SiteEvent.TailsRead(FORK, Set.of("d1", "d2"), E1))
-                        .on(new SiteEvent.Tick(SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS))
-                        .expect(SiteRole.STANDBY, "PersistRole", "Refuse")
-                        .on(new SiteEvent.PeerReport("l1", e5, SiteRole.ACTIVE, e5, E1, 0));
+        Driver dr = dr(P3).on(new SiteEvent.OperatorFailover(false, List.of()))
+                .on(new SiteEvent.PromiseDurable("d1", FORK))
+                .on(new SiteEvent.PromiseDurable("d2", FORK))
+                .on(new SiteEvent.TailsRead(FORK, Set.of("d1", "d2"), E1))
+                .on(new SiteEvent.Tick(SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS))
+                .expect(SiteRole.STANDBY, "PersistRole", "Refuse")
+                .on(new SiteEvent.PeerReport("l1", e5, SiteRole.ACTIVE, e5, E1, 0));
         assertThat(dr.last).contains(new SiteEffect.CloseLineage(E1));
-        dr.on(new SiteEvent.ReconcileDone(e5))
-                .expect(SiteRole.STANDBY, "JoinLineage", "OpenAckGate", "PersistRole");
+        dr.on(new SiteEvent.ReconcileDone(e5)).expect(SiteRole.STANDBY, "JoinLineage", "OpenAckGate", "PersistRole");
     }
 
     /** What it was about to join is a fork of its own site, open here, and has entries of its own. */
     @Test
     void t10ClosesAForkThatIsOvertakenWhileItIsJoined() {
         Epoch e5 = Epoch.parse("5.local");
-        Driver dr =
-                dr(P3).on(new SiteEvent.PromiseAsked("d2", FORK))
-                        .on(new SiteEvent.PeerReport("d2", FORK, SiteRole.ACTIVE, FORK, FORK, 0))
-                        .on(new SiteEvent.PeerReport("l1", e5, SiteRole.ACTIVE, e5, E1, 0))
-                        .expect(
-                                SiteRole.RECONCILING,
-                                "PersistPromise",
-                                "CloseLineage",
-                                "BeginReconcile");
+        Driver dr = dr(P3).on(new SiteEvent.PromiseAsked("d2", FORK))
+                .on(new SiteEvent.PeerReport("d2", FORK, SiteRole.ACTIVE, FORK, FORK, 0))
+                .on(new SiteEvent.PeerReport("l1", e5, SiteRole.ACTIVE, e5, E1, 0))
+                .expect(SiteRole.RECONCILING, "PersistPromise", "CloseLineage", "BeginReconcile");
         assertThat(dr.last).contains(new SiteEffect.CloseLineage(E1));
     }
 
     @Test
     void aForkIsSealedOnceMoreAboveAnEpochThatNobodyApplied() {
-        Driver dr =
-                dr(P3).on(new SiteEvent.OperatorFailover(false, List.of()))
-                        .on(new SiteEvent.PromiseDurable("d1", FORK))
-                        .on(new SiteEvent.PromiseDurable("d2", FORK))
-                        .on(
-                                new SiteEvent.TailsRead(
-                                        FORK, Set.of("d1", "d2"), Epoch.parse("4.local")))
-                        .expect(SiteRole.SEALING, "PersistPromise", "CloseAckGate", "AskPromises");
+        Driver dr = dr(P3).on(new SiteEvent.OperatorFailover(false, List.of()))
+                .on(new SiteEvent.PromiseDurable("d1", FORK))
+                .on(new SiteEvent.PromiseDurable("d2", FORK))
+                .on(new SiteEvent.TailsRead(FORK, Set.of("d1", "d2"), Epoch.parse("4.local")))
+                .expect(SiteRole.SEALING, "PersistPromise", "CloseAckGate", "AskPromises");
         assertThat(dr.state.attempt().orElseThrow().epoch()).isEqualTo(Epoch.parse("6.dr"));
     }
 
@@ -398,7 +358,8 @@ class StretchedClusterTransitionsTest {
 
     @Test
     void theWitnessVotesAndIsNeverActive() {
-        Driver witness = witness().expect(SiteRole.WITNESS).on(alive("l1")).tick(0).tick(14_999);
+        Driver witness =
+                witness().expect(SiteRole.WITNESS).on(alive("l1")).tick(0).tick(14_999);
         SiteEvent asked = new SiteEvent.WitnessAsked("d1", LOCALS, 5, 1);
         witness.on(asked);
         assertThat(witness.last).containsExactly(new SiteEffect.AnswerWitness("d1", false, 5, 1));
@@ -450,7 +411,8 @@ class StretchedClusterTransitionsTest {
         dr.on(new SiteEvent.AutoFailover(false, FailoverProfile.Requires.METADATA));
         assertThat(dr.state.attempt()).isEmpty();
         dr.tick(P3.downMillis()).expect(SiteRole.STANDBY);
-        dr.on(new SiteEvent.AutoFailover(true, FailoverProfile.Requires.METADATA)).tick(1);
+        dr.on(new SiteEvent.AutoFailover(true, FailoverProfile.Requires.METADATA))
+                .tick(1);
         assertThat(dr.last).hasSize(1).first().isInstanceOf(SiteEffect.AskWitness.class);
     }
 }

@@ -13,8 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class WriteAckRulesTest {
     private static final WriteAckRules.Limits LIMITS = new WriteAckRules.Limits(2_000, 20_000);
 
-    private static WriteAckRules unacknowledged(
-            ReplicationState replication, AckPolicy policy, long waited) {
+    private static WriteAckRules unacknowledged(ReplicationState replication, AckPolicy policy, long waited) {
         return WriteAckRules.decide(false, Lead.COMMANDS, replication, policy, waited, LIMITS);
     }
 
@@ -23,17 +22,12 @@ class WriteAckRulesTest {
     void onlyAnAcknowledgementMakesAWriteProtected(ReplicationState replication) {
         for (AckPolicy policy : AckPolicy.values()) {
             for (long waited : new long[] {0, 1_999, 2_000, 19_999, 20_000, 1_000_000}) {
-                assertThat(
-                                WriteAckRules.decide(
-                                        true, Lead.COMMANDS, replication, policy, waited, LIMITS))
+                assertThat(WriteAckRules.decide(true, Lead.COMMANDS, replication, policy, waited, LIMITS))
                         .isEqualTo(WriteAckRules.PROTECTED);
-                assertThat(
-                                WriteAckRules.decide(
-                                        true, Lead.LOST, replication, policy, waited, LIMITS))
+                assertThat(WriteAckRules.decide(true, Lead.LOST, replication, policy, waited, LIMITS))
                         .as("whoever leads now: the index is at both sites")
                         .isEqualTo(WriteAckRules.PROTECTED);
-                assertThat(unacknowledged(replication, policy, waited))
-                        .isNotEqualTo(WriteAckRules.PROTECTED);
+                assertThat(unacknowledged(replication, policy, waited)).isNotEqualTo(WriteAckRules.PROTECTED);
             }
         }
     }
@@ -62,8 +56,7 @@ class WriteAckRulesTest {
         "ASYNC_WAIT,19999,WAIT", "ASYNC,0,UNKNOWN",
         "CATCHUP,2000,WAIT", "CATCHUP,20000,UNKNOWN"
     })
-    void protectionNeverAnswersUnprotected(
-            ReplicationState replication, long waited, WriteAckRules expected) {
+    void protectionNeverAnswersUnprotected(ReplicationState replication, long waited, WriteAckRules expected) {
         assertThat(unacknowledged(replication, AckPolicy.PROTECTION, waited)).isEqualTo(expected);
     }
 
@@ -81,13 +74,9 @@ class WriteAckRulesTest {
     @EnumSource
     void aLeaderWhoseLeaseHasRunOutWaitsForItsMajority(ReplicationState replication) {
         for (AckPolicy policy : AckPolicy.values()) {
-            assertThat(
-                            WriteAckRules.decide(
-                                    false, Lead.LAPSED, replication, policy, 19_999, LIMITS))
+            assertThat(WriteAckRules.decide(false, Lead.LAPSED, replication, policy, 19_999, LIMITS))
                     .isEqualTo(WriteAckRules.WAIT);
-            assertThat(
-                            WriteAckRules.decide(
-                                    false, Lead.LAPSED, replication, policy, 20_000, LIMITS))
+            assertThat(WriteAckRules.decide(false, Lead.LAPSED, replication, policy, 20_000, LIMITS))
                     .isEqualTo(WriteAckRules.UNKNOWN);
         }
     }

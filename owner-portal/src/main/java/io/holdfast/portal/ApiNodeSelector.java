@@ -112,28 +112,20 @@ final class ApiNodeSelector {
      * @param origin the browser's address, for the audit log
      */
     <T> T proxy(Class<T> api, String session, Origin origin) {
-        return api.cast(
-                Proxy.newProxyInstance(
-                        api.getClassLoader(),
-                        new Class<?>[] {api},
-                        (_, method, args) -> {
-                            var call = new Apis.Call(method, args == null ? null : args[0]);
-                            try (var _ = acquireCallerPermit(call, session);
-                                    var _ = acquire(callPermits)) {
-                                return origin.during(() ->
-                                        callFirstAvailable(node ->
-                                                call.on(nodeClient.apiAt(node, api, session))));
-                            }
-                        }));
+        return api.cast(Proxy.newProxyInstance(api.getClassLoader(), new Class<?>[] {api}, (_, method, args) -> {
+            var call = new Apis.Call(method, args == null ? null : args[0]);
+            try (var _ = acquireCallerPermit(call, session);
+                    var _ = acquire(callPermits)) {
+                return origin.during(() -> callFirstAvailable(node -> call.on(nodeClient.apiAt(node, api, session))));
+            }
+        }));
     }
 
     private LargeResponseLimiter.Permit acquireCallerPermit(Apis.Call call, String session) {
         if (session.isEmpty()) {
             return acquire(anonymousPermits);
         }
-        return call.name().equals("self")
-                ? acquire(sessionCheckPermits)
-                : responseLimiter.acquire(session);
+        return call.name().equals("self") ? acquire(sessionCheckPermits) : responseLimiter.acquire(session);
     }
 
     private static LargeResponseLimiter.Permit acquire(Semaphore permits) {
@@ -171,9 +163,7 @@ final class ApiNodeSelector {
         synchronized (this) {
             long age = nanoClock.getAsLong() - lastRefreshNanos;
             if (age >= REFRESH_INTERVAL.toNanos() && pendingRefresh.isDone()) {
-                pendingRefresh =
-                        CompletableFuture.runAsync(
-                                this::refreshRanking, Thread::startVirtualThread);
+                pendingRefresh = CompletableFuture.runAsync(this::refreshRanking, Thread::startVirtualThread);
             }
             if (age >= MAX_RANKING_AGE.toNanos()) {
                 needed = pendingRefresh;
@@ -185,40 +175,29 @@ final class ApiNodeSelector {
 
     /** The result of probing a node; the epoch is -1 if the node did not answer. */
     private record NodeStatus(
-            Endpoint node,
-            long epoch,
-            boolean isLeader,
-            String cluster,
-            String ssoHost,
-            List<Endpoint> clusterNodes) {}
+            Endpoint node, long epoch, boolean isLeader, String cluster, String ssoHost, List<Endpoint> clusterNodes) {}
 
     private void refreshRanking() {
-        List<NodeStatus> seen =
-                rankedNodes.stream()
-                        .map(node ->
-                                CompletableFuture.supplyAsync(
-                                        () -> probe(node), Thread::startVirtualThread))
-                        .toList()
-                        .stream()
-                        .map(CompletableFuture::join)
-                        .sorted(
-                                Comparator.comparingLong(NodeStatus::epoch)
-                                        .thenComparing(NodeStatus::isLeader)
-                                        .reversed())
-                        .toList();
+        List<NodeStatus> seen = rankedNodes.stream()
+                .map(node -> CompletableFuture.supplyAsync(() -> probe(node), Thread::startVirtualThread))
+                .toList()
+                .stream()
+                .map(CompletableFuture::join)
+                .sorted(Comparator.comparingLong(NodeStatus::epoch)
+                        .thenComparing(NodeStatus::isLeader)
+                        .reversed())
+                .toList();
         NodeStatus best = seen.getFirst();
         if (best.epoch() >= 0) {
             clusterName = best.cluster();
             ssoHost = best.ssoHost();
             Set<Endpoint> known = new LinkedHashSet<>(configuredNodes);
             known.addAll(best.clusterNodes());
-            rankedNodes =
-                    Stream.concat(
-                                    seen.stream().filter(s -> s.epoch() >= 0).map(NodeStatus::node),
-                                    known.stream())
-                            .filter(known::contains)
-                            .distinct()
-                            .toList();
+            rankedNodes = Stream.concat(
+                            seen.stream().filter(s -> s.epoch() >= 0).map(NodeStatus::node), known.stream())
+                    .filter(known::contains)
+                    .distinct()
+                    .toList();
         }
         synchronized (this) {
             lastRefreshNanos = nanoClock.getAsLong();
@@ -227,14 +206,18 @@ final class ApiNodeSelector {
 
     private NodeStatus probe(Endpoint node) {
         try {
-            PortalApi.Greeting greeting = nodeClient.apiAt(node, PortalApi.class, "").greet();
+            PortalApi.Greeting greeting =
+                    nodeClient.apiAt(node, PortalApi.class, "").greet();
             return new NodeStatus(
                     node,
                     Epoch.parse(greeting.epoch()).encoded(),
                     greeting.leads(),
                     greeting.cluster(),
                     Objects.requireNonNullElse(greeting.provider(), ""),
-                    greeting.nodes().stream().limit(MAX_NODES).map(Endpoint::parse).toList());
+                    greeting.nodes().stream()
+                            .limit(MAX_NODES)
+                            .map(Endpoint::parse)
+                            .toList());
         } catch (ApiException | FormatException e) {
             if (node.equals(rankedNodes.getFirst())
                     && !Objects.equals(lastWarning.getAndSet(e.getMessage()), e.getMessage())) {

@@ -30,8 +30,7 @@ public class AuditEvidenceController {
     }
 
     /** One system, and the verdicts on it, newest first. */
-    public record Evidence(
-            OwnerApi.Owned system, HistoryView.Client history, List<OwnerApi.Verdict> verdicts) {}
+    public record Evidence(OwnerApi.Owned system, HistoryView.Client history, List<OwnerApi.Verdict> verdicts) {}
 
     @Get("/tests")
     HttpResponse<?> listRestoreTests(PortalRequest request) {
@@ -41,14 +40,10 @@ public class AuditEvidenceController {
     @Get("/systems/{id}")
     HttpResponse<?> showEvidence(PortalRequest request, UUID id) {
         OwnerApi.Owned system = request.system(id);
-        HistoryView history =
-                request.api().history(new HistoryApi.Period(id.toString(), DailyStatusChart.DAYS));
+        HistoryView history = request.api().history(new HistoryApi.Period(id.toString(), DailyStatusChart.DAYS));
         return request.render(
                 "evidence",
-                new Evidence(
-                        system,
-                        history.clients().getFirst(),
-                        request.api().verdicts(id.toString())));
+                new Evidence(system, history.clients().getFirst(), request.api().verdicts(id.toString())));
     }
 
     @Get("/systems/{id}/evidence.json")
@@ -65,19 +60,12 @@ public class AuditEvidenceController {
      */
     private BackupReport buildReport(PortalRequest request) {
         String chosen = request.field("system");
-        int days =
-                Math.clamp(
-                        request.numberField("days", 365),
-                        1,
-                        BackupReport.PERIOD_CHOICES_DAYS.getLast());
+        int days = Math.clamp(request.numberField("days", 365), 1, BackupReport.PERIOD_CHOICES_DAYS.getLast());
         LocalDate first = LocalDate.ofInstant(request.now(), ZoneOffset.UTC).minusDays(days - 1L);
-        List<OwnerApi.Owned> shown =
-                chosen.isEmpty() ? request.systems() : List.of(request.system(chosen));
+        List<OwnerApi.Owned> shown = chosen.isEmpty() ? request.systems() : List.of(request.system(chosen));
         List<Long> ids = shown.stream().map(OwnerApi.Owned::ledger).toList();
         boolean complete = feedConsumer.isComplete(ids);
-        boolean drawn =
-                days <= BackupReport.MAX_CHART_DAYS
-                        && shown.size() <= BackupReport.MAX_CHART_SYSTEMS;
+        boolean drawn = days <= BackupReport.MAX_CHART_DAYS && shown.size() <= BackupReport.MAX_CHART_SYSTEMS;
         Map<Long, JobStats> sums = statsStore.totalsBySystem(ids, first.toEpochDay());
         return new BackupReport(
                 request.systems(),
@@ -85,14 +73,10 @@ public class AuditEvidenceController {
                 first,
                 days,
                 shown.stream()
-                        .map(system ->
-                                new BackupReport.Line(
-                                        system,
-                                        sums.getOrDefault(system.ledger(), JobStats.NONE),
-                                        drawn
-                                                ? statsStore.dailyStatusLetters(
-                                                        system.ledger(), first.toEpochDay(), days)
-                                                : ""))
+                        .map(system -> new BackupReport.Line(
+                                system,
+                                sums.getOrDefault(system.ledger(), JobStats.NONE),
+                                drawn ? statsStore.dailyStatusLetters(system.ledger(), first.toEpochDay(), days) : ""))
                         .toList(),
                 statsStore.totalsByDay(ids, first.toEpochDay()),
                 chosen.isEmpty()

@@ -61,14 +61,10 @@ public record BackupReport(
     /** Returns the totals of each month ({@code 2026-12}) or year that has jobs, oldest first. */
     public Map<String, JobStats> statsByPeriod() {
         return byDay.stream()
-                .collect(
-                        Collectors.groupingBy(
-                                day ->
-                                        LocalDate.ofEpochDay(day.about())
-                                                .toString()
-                                                .substring(0, isGroupedByYear() ? 4 : 7),
-                                TreeMap::new,
-                                Collectors.reducing(JobStats.NONE, JobStats::plus)));
+                .collect(Collectors.groupingBy(
+                        day -> LocalDate.ofEpochDay(day.about()).toString().substring(0, isGroupedByYear() ? 4 : 7),
+                        TreeMap::new,
+                        Collectors.reducing(JobStats.NONE, JobStats::plus)));
     }
 
     /** Formats the average duration of jobs; a dash if there are none. */
@@ -99,10 +95,9 @@ public record BackupReport(
                             .mapToObj(Long::toString)
                             .collect(Collectors.joining(",", date + ",", "\r\n"));
                 })
-                .collect(
-                        Collectors.joining(
-                                "",
-                                "day,good,at_both_sites,with_warnings,failed,missed,cancelled,stored_bytes,largest_backup_bytes,backup_millis,restores,failed_restores,restored_bytes,restore_millis\r\n",
-                                ""));
+                .collect(Collectors.joining(
+                        "",
+                        "day,good,at_both_sites,with_warnings,failed,missed,cancelled,stored_bytes,largest_backup_bytes,backup_millis,restores,failed_restores,restored_bytes,restore_millis\r\n",
+                        ""));
     }
 }

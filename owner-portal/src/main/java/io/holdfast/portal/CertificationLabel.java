@@ -9,8 +9,7 @@ import java.time.Instant;
 import java.util.function.Function;
 
 /** The display text for a system's certification status. Pure. */
-public record CertificationLabel(
-        OwnerApi.Owned system, Instant now, Function<Moment, String> dateFormat) {
+public record CertificationLabel(OwnerApi.Owned system, Instant now, Function<Moment, String> dateFormat) {
     public String badgeTone() {
         return switch (system.certification()) {
             case CERTIFIED -> "good";
@@ -37,15 +36,13 @@ public record CertificationLabel(
         if (verdict.flaw() != null) {
             return "The last verdict on " + system.name() + " is void";
         }
-        String tested =
-                verdict.by()
-                        + " tested it on "
-                        + dateFormat.apply(verdict.judgement().test().began());
+        String tested = verdict.by()
+                + " tested it on "
+                + dateFormat.apply(verdict.judgement().test().began());
         return system.name()
                 + switch (system.certification()) {
                     case CERTIFIED -> " is certified: " + tested;
-                    case NOT_CERTIFIED ->
-                            " is not certified: " + tested + ", and was not satisfied";
+                    case NOT_CERTIFIED -> " is not certified: " + tested + ", and was not satisfied";
                     case UNKNOWN -> " is no longer certified: " + tested;
                 };
     }
@@ -58,7 +55,8 @@ public record CertificationLabel(
                 : Math.max(
                         0,
                         Math.ceilDiv(
-                                Duration.between(now, PageFormat.toInstant(until)).toSeconds(),
+                                Duration.between(now, PageFormat.toInstant(until))
+                                        .toSeconds(),
                                 86_400));
     }
 
@@ -80,8 +78,6 @@ public record CertificationLabel(
     }
 
     public static String verdictText(OwnerApi.Verdict verdict) {
-        return verdict.flaw() != null
-                ? "void"
-                : verdict.judgement().satisfied() ? "satisfied" : "not satisfied";
+        return verdict.flaw() != null ? "void" : verdict.judgement().satisfied() ? "satisfied" : "not satisfied";
     }
 }

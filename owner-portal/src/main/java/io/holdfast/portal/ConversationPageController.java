@@ -32,12 +32,9 @@ public class ConversationPageController {
             if (!messages.getLast().ofOwner()) {
                 return "The backup team has answered";
             }
-            boolean solved =
-                    system.certification() == OwnerApi.Certification.CERTIFIED
-                            && !messages.getLast().equals(system.message());
-            return solved
-                    ? "Nothing is open about " + system.name()
-                    : "The backup team knows about " + system.name();
+            boolean solved = system.certification() == OwnerApi.Certification.CERTIFIED
+                    && !messages.getLast().equals(system.message());
+            return solved ? "Nothing is open about " + system.name() : "The backup team knows about " + system.name();
         }
     }
 
@@ -60,7 +57,8 @@ public class ConversationPageController {
                                         request.api().verdicts(id.toString()).stream()
                                                 .flatMap(verdict -> verdict.asMessage().stream()),
                                         request.api().messages(id.toString()).stream())
-                                .sorted(Comparator.comparingLong(message -> message.at().micros()))
+                                .sorted(Comparator.comparingLong(
+                                        message -> message.at().micros()))
                                 .toList()));
     }
 
@@ -69,8 +67,7 @@ public class ConversationPageController {
         return request.redirectAfterSave(
                 "/systems/" + id + "/messages",
                 "Your message is saved",
-                request.api()
-                        .writeMessage(new OwnerApi.Writing(id.toString(), request.field("text"))));
+                request.api().writeMessage(new OwnerApi.Writing(id.toString(), request.field("text"))));
     }
 
     @Get("/settings")
@@ -81,28 +78,22 @@ public class ConversationPageController {
 
     @Post("/settings")
     HttpResponse<?> saveSettings(PortalRequest request) {
-        var submitted =
-                new OwnerApi.Settings(
-                        parseEnum(OwnerApi.Tell.class, request.field("tell")),
-                        request.field("to").strip(),
-                        request.numberField("remind", -1),
-                        parseEnum(Dates.class, request.field("dates")),
-                        request.numberField("keep", -1));
+        var submitted = new OwnerApi.Settings(
+                parseEnum(OwnerApi.Tell.class, request.field("tell")),
+                request.field("to").strip(),
+                request.numberField("remind", -1),
+                parseEnum(Dates.class, request.field("dates")),
+                request.numberField("keep", -1));
         try {
             return request.redirectAfterSave(
-                    "/settings",
-                    "Your settings are saved",
-                    request.api().changeSettings(submitted));
+                    "/settings", "Your settings are saved", request.api().changeSettings(submitted));
         } catch (ApiException e) {
             if (e.kind() != ApiException.Kind.USAGE) {
                 throw e;
             }
             return request.render(
                             "settings",
-                            new Form(
-                                    submitted,
-                                    request.api().settings(),
-                                    e.getMessage() + ". " + e.next() + "."))
+                            new Form(submitted, request.api().settings(), e.getMessage() + ". " + e.next() + "."))
                     .status(HttpStatus.BAD_REQUEST);
         }
     }

@@ -27,73 +27,51 @@ public record JobFailureHint(String message, String advice) {
     }
 
     /** The first matching rule applies. */
-    private static final List<Rule> RULES =
-            List.of(
-                    new Rule(
-                            "permission denied|may not be read",
-                            "Give the agent's user permission to access it."),
-                    new Rule("no space left|quota exceeded", "Free up space on that disk."),
-                    new Rule("folder for copies", "Ask the backup team to create it."),
-                    new Rule(
-                            "does not exist on this system|is not there|is missing, or|disk was mounted|disk not mounted",
-                            "Mount what should be there. If it has moved, or is gone on purpose, tell the backup team."),
-                    new Rule(
-                            "vanished|changed while",
-                            "It was in use. If that happens each time, ask the backup team for snapshots."),
-                    new Rule(
-                            "agent.{0,200}(not answer|not reach|unreachable|said nothing|not reported)",
-                            "Switch the system on, and see that its agent runs."),
-                    new Rule(
-                            "^the program|program (before|after)",
-                            "Check the program that runs before or after this backup."));
+    private static final List<Rule> RULES = List.of(
+            new Rule("permission denied|may not be read", "Give the agent's user permission to access it."),
+            new Rule("no space left|quota exceeded", "Free up space on that disk."),
+            new Rule("folder for copies", "Ask the backup team to create it."),
+            new Rule(
+                    "does not exist on this system|is not there|is missing, or|disk was mounted|disk not mounted",
+                    "Mount what should be there. If it has moved, or is gone on purpose, tell the backup team."),
+            new Rule(
+                    "vanished|changed while",
+                    "It was in use. If that happens each time, ask the backup team for snapshots."),
+            new Rule(
+                    "agent.{0,200}(not answer|not reach|unreachable|said nothing|not reported)",
+                    "Switch the system on, and see that its agent runs."),
+            new Rule(
+                    "^the program|program (before|after)", "Check the program that runs before or after this backup."));
 
     private static final String DEFAULT_ADVICE = "Tell the backup team; they see this job, too.";
 
     /** Returns hints for the job's result message, then for the warnings and errors in its log. */
     public static List<JobFailureHint> of(JobView job) {
-        if (job.state() != JobView.State.FAILED
-                && job.state() != JobView.State.COMPLETE_WITH_WARNINGS) {
+        if (job.state() != JobView.State.FAILED && job.state() != JobView.State.COMPLETE_WITH_WARNINGS) {
             return List.of();
         }
-        String root =
-                job.identifiers().stream()
-                        .findFirst()
-                        .map(pair ->
-                                Identifier.parse(
-                                                (job.jobKind().writesBackup()
-                                                                ? pair.input()
-                                                                : pair.output())
-                                                        .logical())
-                                        .location())
-                        .orElse("");
-        List<JobFailureHint> lines =
-                job.log().stream()
-                        .filter(line ->
-                                !line.level().equals("INFO")
-                                        && !line.message().equals(job.message()))
-                        .map(line ->
-                                of(
-                                        line.path().isEmpty()
-                                                ? ""
-                                                : absolutePath(root, line.path()) + ": ",
-                                        line.message()))
-                        .distinct()
-                        .limit(MAX_HINTS_PER_JOB)
-                        .toList();
+        String root = job.identifiers().stream()
+                .findFirst()
+                .map(pair -> Identifier.parse((job.jobKind().writesBackup() ? pair.input() : pair.output()).logical())
+                        .location())
+                .orElse("");
+        List<JobFailureHint> lines = job.log().stream()
+                .filter(line -> !line.level().equals("INFO") && !line.message().equals(job.message()))
+                .map(line -> of(line.path().isEmpty() ? "" : absolutePath(root, line.path()) + ": ", line.message()))
+                .distinct()
+                .limit(MAX_HINTS_PER_JOB)
+                .toList();
         // A generic "with warnings" message adds nothing to the warnings themselves.
-        Stream<JobFailureHint> whole =
-                Stream.of(job.message())
-                        .filter(message -> !message.isEmpty())
-                        .map(message ->
-                                of(
-                                        EndReason.ofWord(
-                                                Objects.requireNonNullElse(job.reason(), "")),
-                                        message))
-                        .filter(hint ->
-                                lines.isEmpty()
-                                        || job.state() == JobView.State.FAILED
-                                        || !hint.advice().equals(DEFAULT_ADVICE));
-        return Stream.concat(whole, lines.stream()).distinct().limit(MAX_HINTS_PER_JOB).toList();
+        Stream<JobFailureHint> whole = Stream.of(job.message())
+                .filter(message -> !message.isEmpty())
+                .map(message -> of(EndReason.ofWord(Objects.requireNonNullElse(job.reason(), "")), message))
+                .filter(hint -> lines.isEmpty()
+                        || job.state() == JobView.State.FAILED
+                        || !hint.advice().equals(DEFAULT_ADVICE));
+        return Stream.concat(whole, lines.stream())
+                .distinct()
+                .limit(MAX_HINTS_PER_JOB)
+                .toList();
     }
 
     private static String absolutePath(String root, String path) {
@@ -104,9 +82,7 @@ public record JobFailureHint(String message, String advice) {
     static JobFailureHint of(EndReason reason, String message) {
         return reason == EndReason.STORAGE_UNREACHABLE
                 ? new JobFailureHint(
-                        message,
-                        "The backup storage does not answer; your system is not the cause. "
-                                + DEFAULT_ADVICE)
+                        message, "The backup storage does not answer; your system is not the cause. " + DEFAULT_ADVICE)
                 : of("", message);
     }
 

@@ -31,9 +31,7 @@ public record MyDataPage(List<Card> cards, Map<UUID, Row> jobs, int offset) {
         /** Summarizes the daily outcomes, without the days on which no backup was due. */
         public String dailySummary() {
             String days = history.strip();
-            return days.matches("n*")
-                    ? ""
-                    : DailyStatusChart.label(days).replaceAll(", \\d+ none planned", "");
+            return days.matches("n*") ? "" : DailyStatusChart.label(days).replaceAll(", \\d+ none planned", "");
         }
 
         /** Whether the system is in use, and has a backup problem, no backup at all, or a rejected test. */
@@ -53,16 +51,14 @@ public record MyDataPage(List<Card> cards, Map<UUID, Row> jobs, int offset) {
 
         return api.systems().stream()
                 .flatMap(system ->
-                        Stream.ofNullable(histories.get(system.id()))
-                                .map(history -> new Card(system, history)))
+                        Stream.ofNullable(histories.get(system.id())).map(history -> new Card(system, history)))
                 .toList();
     }
 
     static MyDataPage fetch(NodeApi api, int offset) {
-        List<Card> cards =
-                fetchCards(api).stream()
-                        .sorted(Comparator.comparing(card -> !card.needsAttention()))
-                        .toList();
+        List<Card> cards = fetchCards(api).stream()
+                .sorted(Comparator.comparing(card -> !card.needsAttention()))
+                .toList();
         Map<UUID, Row> jobs = new HashMap<>();
         for (Card card : new MyDataPage(cards, Map.of(), offset).currentPage()) {
             Stream.concat(
@@ -81,8 +77,7 @@ public record MyDataPage(List<Card> cards, Map<UUID, Row> jobs, int offset) {
     public List<OwnerApi.Owned> pendingHandovers() {
         return cards.stream()
                 .map(Card::system)
-                .filter(system ->
-                        system.handover() != null && system.handover().declinedBy() == null)
+                .filter(system -> system.handover() != null && system.handover().declinedBy() == null)
                 .limit(OwnerApi.Acknowledgement.MOST)
                 .toList();
     }
@@ -116,19 +111,16 @@ public record MyDataPage(List<Card> cards, Map<UUID, Row> jobs, int offset) {
         if (cards.isEmpty()) {
             return "The backup team assigns systems to owners. Tell them which are yours.";
         }
-        long restorable = cards.stream().filter(card -> card.history().newest() != null).count();
-        long open =
-                activeCards().stream()
-                        .filter(card -> card.history().newest() != null)
-                        .filter(card ->
-                                card.system().certification() != OwnerApi.Certification.CERTIFIED)
-                        .count();
+        long restorable =
+                cards.stream().filter(card -> card.history().newest() != null).count();
+        long open = activeCards().stream()
+                .filter(card -> card.history().newest() != null)
+                .filter(card -> card.system().certification() != OwnerApi.Certification.CERTIFIED)
+                .count();
         return "%s of %s can be restored.%s"
                 .formatted(
                         restorable,
                         PageFormat.count(cards.size(), "system"),
-                        open == 0
-                                ? ""
-                                : " " + Counts.of(open, "is", "are") + " not certified yet.");
+                        open == 0 ? "" : " " + Counts.of(open, "is", "are") + " not certified yet.");
     }
 }

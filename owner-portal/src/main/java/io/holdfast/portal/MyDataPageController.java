@@ -20,19 +20,18 @@ public class MyDataPageController {
 
     @Get("/")
     HttpResponse<?> showMyData(PortalRequest request) {
-        return request.render(
-                "data", MyDataPage.fetch(request.api(), request.numberField("skip", 0)));
+        return request.render("data", MyDataPage.fetch(request.api(), request.numberField("skip", 0)));
     }
 
     @Post("/handover")
     HttpResponse<?> answerHandover(PortalRequest request) {
         String answer = request.field("answer");
         if (!answer.matches("yes|no") || request.fields("system").isEmpty()) {
-            throw ApiException.usage(
-                    "Choose an answer and at least one system.", "Go back, and choose.");
+            throw ApiException.usage("Choose an answer and at least one system.", "Go back, and choose.");
         }
-        List<UUID> ids =
-                request.fields("system").stream().map(id -> request.system(id).id()).toList();
+        List<UUID> ids = request.fields("system").stream()
+                .map(id -> request.system(id).id())
+                .toList();
         return request.redirectAfterSave(
                 "/",
                 answer.equals("yes")
@@ -43,11 +42,10 @@ public class MyDataPageController {
 
     @Post("/systems/{id}/backup")
     HttpResponse<?> backUp(PortalRequest request, UUID id) {
-        return request.redirect(
-                "/jobs/"
-                        + request.api()
-                                .startBackup(new Requests.Backup(id.toString(), null, "full", null))
-                                .id());
+        return request.redirect("/jobs/"
+                + request.api()
+                        .startBackup(new Requests.Backup(id.toString(), null, "full", null))
+                        .id());
     }
 
     @Get("/jobs/{id}")
@@ -70,8 +68,7 @@ public class MyDataPageController {
                 switch (request.api().cancelJob(id).state()) {
                     case OPEN -> "Cancellation requested";
                     case CANCELLED -> "Cancelled";
-                    case COMPLETE, COMPLETE_WITH_WARNINGS, FAILED, CHECKPOINTED ->
-                            "It had ended already";
+                    case COMPLETE, COMPLETE_WITH_WARNINGS, FAILED, CHECKPOINTED -> "It had ended already";
                 });
     }
 }

@@ -72,19 +72,12 @@ public class OwnerRestoreController {
             RestoreFormValues values) {
         public String versionsLink(EntryView file) {
             return PageLinks.to(
-                    "/systems/" + system.id() + "/versions",
-                    "file",
-                    RestoreSelection.join(backup.root(), file.path()));
+                    "/systems/" + system.id() + "/versions", "file", RestoreSelection.join(backup.root(), file.path()));
         }
 
         /** Returns the link to a folder in the same backup. */
         public String folderLink(String folder) {
-            return PageLinks.to(
-                    "/systems/" + system.id() + "/restore",
-                    "point",
-                    backup.piece(),
-                    "path",
-                    folder);
+            return PageLinks.to("/systems/" + system.id() + "/restore", "point", backup.piece(), "path", folder);
         }
 
         public String parentFolder() {
@@ -142,9 +135,7 @@ public class OwnerRestoreController {
                     : PageLinks.to(
                             "/systems/"
                                     + system.id()
-                                    + (isTest()
-                                            ? "/test"
-                                            : file.isEmpty() ? "/restore" : "/versions"),
+                                    + (isTest() ? "/test" : file.isEmpty() ? "/restore" : "/versions"),
                             "again",
                             jobModel.job().id(),
                             "file",
@@ -208,8 +199,7 @@ public class OwnerRestoreController {
 
     private static String newFolder(PortalRequest request, OwnerApi.Owned system, String prefix) {
         if (system.testFolder() == null) {
-            throw ApiException.refused(
-                    system.name() + " has no folder for copies.", "Ask the backup team for one.");
+            throw ApiException.refused(system.name() + " has no folder for copies.", "Ask the backup team for one.");
         }
         return system.testFolder() + "/" + prefix + FOLDER_TIMESTAMP.format(request.zonedNow());
     }
@@ -217,29 +207,25 @@ public class OwnerRestoreController {
     /** Returns the same owner's other systems that are permitted to receive a copy of this system's backup. */
     private static List<OwnerApi.Owned> otherTargets(PortalRequest request, OwnerApi.Owned system) {
         return request.systems().stream()
-                .filter(other ->
-                        system.lends()
-                                && other.lends()
-                                && system.testFolder() != null
-                                && other.owner().equals(system.owner())
-                                && !other.id().equals(system.id()))
+                .filter(other -> system.lends()
+                        && other.lends()
+                        && system.testFolder() != null
+                        && other.owner().equals(system.owner())
+                        && !other.id().equals(system.id()))
                 .toList();
     }
 
     /** Lists the backups to choose from. After ransomware the last clean one is preselected, as owners cannot ask for it. */
     private static RestorePointChoices backupChoices(PortalRequest request, UUID client) {
         var filter = new Requests.PieceFilter(client.toString(), MAX_BACKUPS);
-        return RestorePointChoices.fetch(
-                request.api()::listPieces, filter, "", Unclean.REFUSE, request.now());
+        return RestorePointChoices.fetch(request.api()::listPieces, filter, "", Unclean.REFUSE, request.now());
     }
 
     /** Reads the form's fields; after Back, those of the dry run that the field {@code again} names. */
     private static RestoreFormValues formValues(PortalRequest request) {
         return Uuids.parse(request.field("again"))
                 .map(request.api()::job)
-                .map(job ->
-                        RestoreFormValues.of(
-                                planOf(request, job), Objects.requireNonNull(job.client())))
+                .map(job -> RestoreFormValues.of(planOf(request, job), Objects.requireNonNull(job.client())))
                 .orElseGet(() -> RestoreFormValues.submitted(request, null));
     }
 
@@ -249,21 +235,18 @@ public class OwnerRestoreController {
         RestorePointChoices known = backupChoices(request, id);
         String wanted = values.point();
         // A version of a file may be older than all that are listed.
-        Optional<PieceView> found =
-                wanted.isEmpty()
-                        ? known.initialBackup()
-                        : Optional.of(wanted)
-                                .filter(text ->
-                                        text.matches("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"))
-                                .map(text -> request.api().piece(UUID.fromString(text)))
-                                .filter(piece -> piece.client().equals(id));
+        Optional<PieceView> found = wanted.isEmpty()
+                ? known.initialBackup()
+                : Optional.of(wanted)
+                        .filter(text -> text.matches("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"))
+                        .map(text -> request.api().piece(UUID.fromString(text)))
+                        .filter(piece -> piece.client().equals(id));
         if (found.isEmpty()) {
-            String why =
-                    !wanted.isEmpty()
-                            ? " has no such backup."
-                            : known.silent().isEmpty()
-                                    ? " has no backup yet."
-                                    : " has no backup that can be listed now: a part of the backup system does not answer.";
+            String why = !wanted.isEmpty()
+                    ? " has no such backup."
+                    : known.silent().isEmpty()
+                            ? " has no backup yet."
+                            : " has no backup that can be listed now: a part of the backup system does not answer.";
             throw ApiException.notFound(system.name() + why, "Go back to your data.");
         }
         PieceView backup = found.get();
@@ -283,9 +266,7 @@ public class OwnerRestoreController {
 
     /** Returns the system in the field {@code to}, or by default the backup's own system. */
     private static OwnerApi.Owned targetSystem(PortalRequest request, Choice choice) {
-        return request.field("to").isEmpty()
-                ? choice.system()
-                : request.system(request.field("to"));
+        return request.field("to").isEmpty() ? choice.system() : request.system(request.field("to"));
     }
 
     @Get("/systems/{id}/test")
@@ -305,34 +286,25 @@ public class OwnerRestoreController {
         return renderFolder(request, choice, choice.values());
     }
 
-    private static HttpResponse<?> renderFolder(
-            PortalRequest request, Choice c, RestoreFormValues values) {
+    private static HttpResponse<?> renderFolder(PortalRequest request, Choice c, RestoreFormValues values) {
         List<EntryView> entries = List.of();
         String listingError = "";
         try {
-            entries =
-                    request
-                            .api()
-                            .ls(
-                                    new Requests.Listing(
-                                            c.backup().piece(), c.path(), false, null, null))
-                            .stream()
-                            .filter(entry -> !entry.tellsOfMore())
-                            .skip(c.offset())
-                            .limit(PAGE_SIZE + 1)
-                            .toList();
+            entries = request.api().ls(new Requests.Listing(c.backup().piece(), c.path(), false, null, null)).stream()
+                    .filter(entry -> !entry.tellsOfMore())
+                    .skip(c.offset())
+                    .limit(PAGE_SIZE + 1)
+                    .toList();
         } catch (ApiException e) {
-            listingError =
-                    switch (e.kind()) {
-                        case NOT_FOUND ->
-                                "This backup does not have that folder. Choose another backup, or go one folder up.";
-                        // The whole backup may still be restorable to another system, through the
-                        // stand-in.
-                        case UNAVAILABLE ->
-                                "Only the agent of %s can read the names of its files, and it does not answer."
-                                        .formatted(c.system().name());
-                        default -> throw e;
-                    };
+            listingError = switch (e.kind()) {
+                case NOT_FOUND -> "This backup does not have that folder. Choose another backup, or go one folder up.";
+                // The whole backup may still be restorable to another system, through the
+                // stand-in.
+                case UNAVAILABLE ->
+                    "Only the agent of %s can read the names of its files, and it does not answer."
+                            .formatted(c.system().name());
+                default -> throw e;
+            };
         }
         return request.render(
                 "browse",
@@ -347,7 +319,8 @@ public class OwnerRestoreController {
                         listingError,
                         c.offset(),
                         listingError.isEmpty()
-                                && DownloadResponse.isOffered(request.api(), c.backup().piece()),
+                                && DownloadResponse.isOffered(
+                                        request.api(), c.backup().piece()),
                         values));
     }
 
@@ -370,11 +343,9 @@ public class OwnerRestoreController {
         List<String> names = selectedPaths(request, choice);
         if (names.size() > 1) {
             throw ApiException.usage(
-                    "A download is of one file or one folder.",
-                    "Go back, and tick one, or none for the whole folder.");
+                    "A download is of one file or one folder.", "Go back, and tick one, or none for the whole folder.");
         }
-        return DownloadResponse.of(
-                request.api(), choice.backup().piece(), names.isEmpty() ? "" : names.getFirst());
+        return DownloadResponse.of(request.api(), choice.backup().piece(), names.isEmpty() ? "" : names.getFirst());
     }
 
     @Get("/systems/{id}/versions")
@@ -382,8 +353,7 @@ public class OwnerRestoreController {
         return renderVersions(request, id, formValues(request));
     }
 
-    private static HttpResponse<?> renderVersions(
-            PortalRequest request, UUID id, RestoreFormValues values) {
+    private static HttpResponse<?> renderVersions(PortalRequest request, UUID id, RestoreFormValues values) {
         OwnerApi.Owned system = request.system(id);
         String file = request.field("file");
         return request.render(
@@ -405,13 +375,9 @@ public class OwnerRestoreController {
         List<String> names = selectedPaths(request, choice);
         String root = choice.backup().root();
         return switch (request.field("where")) {
-            case "missing" ->
-                    dryRun(request, choice, names, choice.system(), root, Overwrite.NEVER);
-            case "replace" ->
-                    dryRun(request, choice, names, choice.system(), root, Overwrite.ALWAYS);
-            case "other" ->
-                    dryRunCopy(
-                            request, choice, names, targetSystem(request, choice), OwnerApi.COPY);
+            case "missing" -> dryRun(request, choice, names, choice.system(), root, Overwrite.NEVER);
+            case "replace" -> dryRun(request, choice, names, choice.system(), root, Overwrite.ALWAYS);
+            case "other" -> dryRunCopy(request, choice, names, targetSystem(request, choice), OwnerApi.COPY);
             default -> dryRunCopy(request, choice, names, choice.system(), OwnerApi.COPY);
         };
     }
@@ -426,18 +392,13 @@ public class OwnerRestoreController {
         }
         String root = RestoreSelection.join(choice.backup().root(), "");
         if (!file.startsWith(root)) {
-            throw ApiException.usage(
-                    "That backup is of another folder.", "Go back, and choose another version.");
+            throw ApiException.usage("That backup is of another folder.", "Go back, and choose another version.");
         }
         return List.of(file.substring(root.length()));
     }
 
     private static HttpResponse<?> dryRunCopy(
-            PortalRequest request,
-            Choice choice,
-            List<String> names,
-            OwnerApi.Owned to,
-            String prefix) {
+            PortalRequest request, Choice choice, List<String> names, OwnerApi.Owned to, String prefix) {
         return dryRun(request, choice, names, to, newFolder(request, to, prefix), Overwrite.REFUSE);
     }
 
@@ -452,30 +413,21 @@ public class OwnerRestoreController {
         var plan = new RestorePlan(chosen, to.id().toString(), target, overwrite);
         String file = request.field("file");
         if (plan.sharesMore() && !choice.values().shares()) {
-            var refused =
-                    RestoreFormValues.submitted(
-                            request,
-                            BackupSharing.refusal(
-                                    to.name(), "“" + RestoreFormValues.SHARE_LABEL + "”"));
+            var refused = RestoreFormValues.submitted(
+                    request, BackupSharing.refusal(to.name(), "“" + RestoreFormValues.SHARE_LABEL + "”"));
             return file.isEmpty()
                     ? renderFolder(request, choice, refused)
                     : renderVersions(request, choice.system().id(), refused);
         }
         // A job does not record where its form stood.
-        return request.redirect(
-                PageLinks.to(
-                        start(request, plan, true),
-                        "file",
-                        file,
-                        "path",
-                        choice.path(),
-                        "skip",
-                        request.field("skip")));
+        return request.redirect(PageLinks.to(
+                start(request, plan, true), "file", file, "path", choice.path(), "skip", request.field("skip")));
     }
 
     /** Starts a job, and returns the address of its page. */
     private static String start(PortalRequest request, RestorePlan plan, boolean dryRun) {
-        return "/jobs/" + request.api().startRestore(plan.toRequest(dryRun, null, null)).id();
+        return "/jobs/"
+                + request.api().startRestore(plan.toRequest(dryRun, null, null)).id();
     }
 
     private static RestorePlan planOf(PortalRequest request, JobView job) {
@@ -487,8 +439,7 @@ public class OwnerRestoreController {
     }
 
     private static Restore fetchRestore(PortalRequest request, JobView job) {
-        RestoreJobPageModel jobModel =
-                new RestoreJobPageModel(job, planOf(request, job), job.id(), false, 0, null);
+        RestoreJobPageModel jobModel = new RestoreJobPageModel(job, planOf(request, job), job.id(), false, 0, null);
         return new Restore(
                 request.system(jobModel.plan().selection().piece().client()),
                 jobModel,
@@ -506,15 +457,13 @@ public class OwnerRestoreController {
         if (restore.jobModel().isDryRun()) {
             return request.render("review", restore);
         }
-        if (!restore.isTest()
-                || !(job.state().succeeded() || job.state() == JobView.State.FAILED)) {
+        if (!restore.isTest() || !(job.state().succeeded() || job.state() == JobView.State.FAILED)) {
             return request.render("restore", restore);
         }
-        OwnerApi.Verdict verdict =
-                request.api().verdicts(restore.system().id().toString()).stream()
-                        .filter(v -> v.judgement().test().job().equals(job.id()))
-                        .findFirst()
-                        .orElse(null);
+        OwnerApi.Verdict verdict = request.api().verdicts(restore.system().id().toString()).stream()
+                .filter(v -> v.judgement().test().job().equals(job.id()))
+                .findFirst()
+                .orElse(null);
         return request.render(
                 "decide",
                 new Restore(
@@ -530,7 +479,8 @@ public class OwnerRestoreController {
     HttpResponse<?> start(PortalRequest request, UUID id) {
         Restore tried = fetchRestore(request, request.api().job(id));
         if (!tried.canStart()
-                || (tried.jobModel().overwritesFiles() && request.field("overwrite").isEmpty())) {
+                || (tried.jobModel().overwritesFiles()
+                        && request.field("overwrite").isEmpty())) {
             throw ApiException.refused(
                     "The check has not passed, or you have not agreed that files are overwritten.",
                     "Go back, and look at it.");
@@ -541,20 +491,16 @@ public class OwnerRestoreController {
                     request, UndoCopy.of(plan.selection().piece().optional()).restore(), false);
         }
         // A copy gets a new folder, so that a resubmitted form does not fail on the existing one.
-        return request.redirect(
-                start(
-                        request,
-                        tried.isCopy()
-                                ? new RestorePlan(
-                                        plan.selection(),
-                                        plan.client(),
-                                        newFolder(
-                                                request,
-                                                tried.system(),
-                                                folderPrefix(tried.system(), plan)),
-                                        Overwrite.REFUSE)
-                                : tried.jobModel().confirmedPlan(true),
-                        false));
+        return request.redirect(start(
+                request,
+                tried.isCopy()
+                        ? new RestorePlan(
+                                plan.selection(),
+                                plan.client(),
+                                newFolder(request, tried.system(), folderPrefix(tried.system(), plan)),
+                                Overwrite.REFUSE)
+                        : tried.jobModel().confirmedPlan(true),
+                false));
     }
 
     @Post("/jobs/{id}/undo")
@@ -573,13 +519,11 @@ public class OwnerRestoreController {
         if (!answer.matches("yes|no")) {
             throw ApiException.usage("No answer was selected.", "Go back, and choose one.");
         }
-        Saved<OwnerApi.Verdict> saved =
-                request.api()
-                        .judge(
-                                new OwnerApi.Judgement(
-                                        request.api().restoreTest(id),
-                                        answer.equals("yes"),
-                                        OwnerApi.Writing.plain(request.field("comment"))));
+        Saved<OwnerApi.Verdict> saved = request.api()
+                .judge(new OwnerApi.Judgement(
+                        request.api().restoreTest(id),
+                        answer.equals("yes"),
+                        OwnerApi.Writing.plain(request.field("comment"))));
         return request.redirectAfterSave("/jobs/" + id, "Your verdict is saved", saved);
     }
 }

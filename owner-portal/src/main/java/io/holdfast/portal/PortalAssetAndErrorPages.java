@@ -23,8 +23,7 @@ class PortalAssetAndErrorPages {
     @Error(global = true)
     HttpResponse<?> handleException(HttpRequest<?> request, Throwable thrown) {
         return AuthFilter.exchange(request, PortalRequest.class)
-                .<HttpResponse<?>>map(
-                        exchange -> ErrorPages.forException(exchange, thrown, "the portal"))
+                .<HttpResponse<?>>map(exchange -> ErrorPages.forException(exchange, thrown, "the portal"))
                 .orElse(HttpResponse.badRequest());
     }
 

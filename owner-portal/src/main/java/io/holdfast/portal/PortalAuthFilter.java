@@ -46,12 +46,11 @@ final class PortalAuthFilter extends AuthFilter<PortalRequest> {
         }
         request.markAuthenticated(request.user().name());
         return httpRequest.getContentLength() > MAX_FORM_BYTES
-                ? Optional.of(
-                        request.errorPage(
-                                HttpStatus.REQUEST_ENTITY_TOO_LARGE,
-                                "Nothing was done",
-                                "This form is too large.",
-                                "Choose fewer things at once."))
+                ? Optional.of(request.errorPage(
+                        HttpStatus.REQUEST_ENTITY_TOO_LARGE,
+                        "Nothing was done",
+                        "This form is too large.",
+                        "Choose fewer things at once."))
                 : Optional.empty();
     }
 

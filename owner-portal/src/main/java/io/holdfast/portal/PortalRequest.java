@@ -42,12 +42,8 @@ public final class PortalRequest extends WebExchange {
     static final String BROWSER_COOKIE = "__Host-owners-browser";
 
     private static final Pattern SESSION_COOKIE_PATTERN = Pattern.compile("[\\w-]{1,1000}");
-    private static final TemplateEngine TEMPLATES =
-            TemplateEngine.createPrecompiled(
-                    null,
-                    ContentType.Html,
-                    PortalRequest.class.getClassLoader(),
-                    "gg.jte.generated.portal");
+    private static final TemplateEngine TEMPLATES = TemplateEngine.createPrecompiled(
+            null, ContentType.Html, PortalRequest.class.getClassLoader(), "gg.jte.generated.portal");
 
     private final ApiNodeSelector nodeSelector;
     private final Instant now;
@@ -71,7 +67,8 @@ public final class PortalRequest extends WebExchange {
         String cookie = SignInForms.cookieValue(httpRequest(), SESSION_COOKIE);
         if (SESSION_COOKIE_PATTERN.matcher(cookie).matches()) {
             try {
-                user = Optional.of(nodeSelector.proxy(PortalApi.class, cookie, origin()).self());
+                user = Optional.of(
+                        nodeSelector.proxy(PortalApi.class, cookie, origin()).self());
                 session = cookie;
             } catch (ApiException e) {
                 if (!e.isForbidden()) {
@@ -110,10 +107,8 @@ public final class PortalRequest extends WebExchange {
         return systems().stream()
                 .filter(system -> system.id().toString().equals(id.toString()))
                 .findFirst()
-                .orElseThrow(() ->
-                        ApiException.notFound(
-                                "You have no such system",
-                                "If it should be yours, tell the backup team"));
+                .orElseThrow(() -> ApiException.notFound(
+                        "You have no such system", "If it should be yours, tell the backup team"));
     }
 
     public PortalApi.Self user() {
@@ -161,9 +156,7 @@ public final class PortalRequest extends WebExchange {
 
     /** Returns the portal's display name. */
     public String portalName() {
-        return nodeSelector.clusterName().isEmpty()
-                ? "Backups"
-                : "Backups at " + nodeSelector.clusterName();
+        return nodeSelector.clusterName().isEmpty() ? "Backups" : "Backups at " + nodeSelector.clusterName();
     }
 
     /** The banner above the page while the sites are not in their normal state. */
@@ -206,39 +199,26 @@ public final class PortalRequest extends WebExchange {
 
     private MutableHttpResponse<?> renderTemplate(String template, Object model) {
         return html(out ->
-                TEMPLATES.render(
-                        template + ".jte",
-                        Map.of("stay", this, "model", model),
-                        new WriterOutput(out)));
+                TEMPLATES.render(template + ".jte", Map.of("stay", this, "model", model), new WriterOutput(out)));
     }
 
     /** Redirects after a write, with a message that says whether it is saved at both sites. */
     HttpResponse<?> redirectAfterSave(String path, String message, Saved<?> saved) {
         return redirectWithToast(
-                path,
-                message
-                        + (saved.level() == Level.PROTECTED
-                                ? " at both sites"
-                                : ", for now at one site only"));
+                path, message + (saved.level() == Level.PROTECTED ? " at both sites" : ", for now at one site only"));
     }
 
     static HttpResponse<?> textAttachment(String name, String contentType, String text) {
         return HttpResponse.ok(text.getBytes(StandardCharsets.UTF_8))
                 .contentType(contentType + "; charset=utf-8")
-                .header(
-                        "Content-Disposition",
-                        "attachment; filename=" + name.replaceAll("[^\\w.-]", "_"));
+                .header("Content-Disposition", "attachment; filename=" + name.replaceAll("[^\\w.-]", "_"));
     }
 
     /** Owners have no command line, so advice that names a command is replaced by a referral to the backup team. */
     @Override
-    public MutableHttpResponse<?> errorPage(
-            HttpStatus code, String title, String message, String next) {
-        String advice =
-                PageText.namesCommand(next) ? "If this persists, tell the backup team." : next;
-        return renderTemplate(
-                        "problem",
-                        new ErrorPages.Shown(title, plain(message), advice, isSignedIn()))
+    public MutableHttpResponse<?> errorPage(HttpStatus code, String title, String message, String next) {
+        String advice = PageText.namesCommand(next) ? "If this persists, tell the backup team." : next;
+        return renderTemplate("problem", new ErrorPages.Shown(title, plain(message), advice, isSignedIn()))
                 .status(code);
     }
 }

@@ -36,44 +36,34 @@ public final class PortalServer implements PortalRunner {
     public void run(PortalConfig config) throws IOException, InterruptedException {
         TlsMaterial tls = TlsMaterial.load(config.identity());
         if (!tls.identity().role().equals(PeerIdentity.PORTAL_ROLE)) {
-            throw new IOException(
-                    "%s has the keys of %s. A portal must have none but its own"
-                            .formatted(config.identity(), tls.identity().subject()));
+            throw new IOException("%s has the keys of %s. A portal must have none but its own"
+                    .formatted(config.identity(), tls.identity().subject()));
         }
         Instant expiry = tls.chain().getFirst().getNotAfter().toInstant();
-        (expiry.isBefore(InstantSource.system().instant().plus(CERT_EXPIRY_WARNING))
-                        ? LOG.atWarn()
-                        : LOG.atInfo())
-                .log("The certificate of portal {} expires at {}", tls.identity().id(), expiry);
+        (expiry.isBefore(InstantSource.system().instant().plus(CERT_EXPIRY_WARNING)) ? LOG.atWarn() : LOG.atInfo())
+                .log(
+                        "The certificate of portal {} expires at {}",
+                        tls.identity().id(),
+                        expiry);
         HttpClient pool = TlsIdentity.newHttpClient(tls);
         ApiNodeSelector nodeSelector =
-                ApiNodeSelector.of(
-                        config.nodes(), node -> RestClient.of(pool, new TlsIdentity(tls), node));
+                ApiNodeSelector.of(config.nodes(), node -> RestClient.of(pool, new TlsIdentity(tls), node));
         JobStatsStore stats = JobStatsStore.open(config);
-        JobFeedConsumer feedConsumer =
-                new JobFeedConsumer(
-                        stats,
-                        nodeSelector.proxy(PortalApi.class, "", Origin.NONE),
-                        InstantSource.system());
+        JobFeedConsumer feedConsumer = new JobFeedConsumer(
+                stats, nodeSelector.proxy(PortalApi.class, "", Origin.NONE), InstantSource.system());
         Thread.ofPlatform().name("feed").daemon().start(feedConsumer::run);
-        PageServer server =
-                start(
-                        config.listen(),
-                        nodeSelector,
-                        stats,
-                        feedConsumer,
-                        HttpsCertificate.of(
-                                config.https(),
-                                tls,
-                                why ->
-                                        LOG.error(
-                                                "{}",
-                                                why.replace("console", "portal")
-                                                        .replace("node", "portal"))),
-                        InstantSource.system());
+        PageServer server = start(
+                config.listen(),
+                nodeSelector,
+                stats,
+                feedConsumer,
+                HttpsCertificate.of(
+                        config.https(),
+                        tls,
+                        why -> LOG.error("{}", why.replace("console", "portal").replace("node", "portal"))),
+                InstantSource.system());
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(server::close));
-        System.out.println(
-                "Portal " + tls.identity().id() + " listens on https://" + config.listen());
+        System.out.println("Portal " + tls.identity().id() + " listens on https://" + config.listen());
         System.out.flush();
         new CountDownLatch(1).await();
     }

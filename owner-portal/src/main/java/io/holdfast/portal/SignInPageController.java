@@ -49,8 +49,7 @@ public class SignInPageController {
 
     /** Runs a form's action. If it is denied, {@code renderError} shows the form with the reason. */
     private static HttpResponse<?> handleForm(
-            Supplier<HttpResponse<?>> attempt,
-            Function<String, MutableHttpResponse<?>> renderError) {
+            Supplier<HttpResponse<?>> attempt, Function<String, MutableHttpResponse<?>> renderError) {
         try {
             return attempt.get();
         } catch (ApiException e) {
@@ -65,13 +64,9 @@ public class SignInPageController {
             PortalRequest request, PortalApi.Entry entry, MutableHttpResponse<?> redirect) {
         return entry.session().isEmpty()
                 ? request.render("code", new Form(entry.ticket(), ""))
-                : redirect.cookie(
-                                SignInForms.secureCookie(
-                                        PortalRequest.SESSION_COOKIE, entry.session()))
-                        .cookie(
-                                SignInForms.secureCookie(
-                                                PortalRequest.BROWSER_COOKIE, entry.browser())
-                                        .maxAge(BROWSER_COOKIE_TTL));
+                : redirect.cookie(SignInForms.secureCookie(PortalRequest.SESSION_COOKIE, entry.session()))
+                        .cookie(SignInForms.secureCookie(PortalRequest.BROWSER_COOKIE, entry.browser())
+                                .maxAge(BROWSER_COOKIE_TTL));
     }
 
     private static MutableHttpResponse<?> renderLogin(PortalRequest request, String error) {
@@ -81,20 +76,17 @@ public class SignInPageController {
     @PublicRoute
     @Get("/login")
     HttpResponse<?> show(PortalRequest request) {
-        return request.isSignedIn()
-                ? request.redirect(request.field("back"))
-                : renderLogin(request, "");
+        return request.isSignedIn() ? request.redirect(request.field("back")) : renderLogin(request, "");
     }
 
     @PublicRoute
     @Post("/login")
     HttpResponse<?> submitPassword(PortalRequest request) {
         return handleForm(
-                () ->
-                        continueSignIn(
-                                request,
-                                request.signInApi().password(readCredentials(request)),
-                                request.redirect(request.field("back"))),
+                () -> continueSignIn(
+                        request,
+                        request.signInApi().password(readCredentials(request)),
+                        request.redirect(request.field("back"))),
                 error -> renderLogin(request, error));
     }
 
@@ -102,11 +94,10 @@ public class SignInPageController {
     @Post("/login/code")
     HttpResponse<?> submitCode(PortalRequest request) {
         return handleForm(
-                () ->
-                        continueSignIn(
-                                request,
-                                request.signInApi().code(readCredentials(request)),
-                                request.redirect(request.field("back"))),
+                () -> continueSignIn(
+                        request,
+                        request.signInApi().code(readCredentials(request)),
+                        request.redirect(request.field("back"))),
                 error -> request.render("code", new Form(request.field("ticket"), error)));
     }
 
@@ -136,32 +127,25 @@ public class SignInPageController {
     @Post("/login/first")
     HttpResponse<?> setFirstPassword(PortalRequest request) {
         return handleForm(
-                () ->
-                        continueSignIn(
-                                request,
-                                request.signInApi().choose(readCredentials(request)),
-                                request.redirectWithToast("/", "Your password is set")),
+                () -> continueSignIn(
+                        request,
+                        request.signInApi().choose(readCredentials(request)),
+                        request.redirectWithToast("/", "Your password is set")),
                 error -> renderInvitation(request, error));
     }
 
     @PublicRoute
     @Get("/login/sso")
     HttpResponse<?> startSso(PortalRequest request) {
-        var trip =
-                new PortalApi.Trip(
-                        "https://" + request.httpRequest().getHeaders().get("Host"),
-                        request.field("back"),
-                        "",
-                        "",
-                        "");
+        var trip = new PortalApi.Trip(
+                "https://" + request.httpRequest().getHeaders().get("Host"), request.field("back"), "", "", "");
         return handleForm(
                 () -> {
                     PortalApi.Departure to = request.signInApi().leave(trip);
                     return HttpResponse.status(HttpStatus.SEE_OTHER)
                             .header("Location", to.address())
-                            .cookie(
-                                    SignInForms.secureCookie(SSO_STATE_COOKIE, to.ticket())
-                                            .maxAge(SSO_TIMEOUT));
+                            .cookie(SignInForms.secureCookie(SSO_STATE_COOKIE, to.ticket())
+                                    .maxAge(SSO_TIMEOUT));
                 },
                 error -> renderLogin(request, error));
     }
@@ -169,13 +153,12 @@ public class SignInPageController {
     @PublicRoute
     @Get(PortalApi.Trip.WAY_BACK)
     HttpResponse<?> finishSso(PortalRequest request) {
-        var trip =
-                new PortalApi.Trip(
-                        "",
-                        "",
-                        SignInForms.cookieValue(request.httpRequest(), SSO_STATE_COOKIE),
-                        request.field("state"),
-                        request.field("code"));
+        var trip = new PortalApi.Trip(
+                "",
+                "",
+                SignInForms.cookieValue(request.httpRequest(), SSO_STATE_COOKIE),
+                request.field("state"),
+                request.field("code"));
         return handleForm(
                 () -> {
                     PortalApi.Arrival arrival = request.signInApi().arrive(trip);
@@ -183,9 +166,8 @@ public class SignInPageController {
                             request,
                             arrival.entry(),
                             request.redirect(arrival.back())
-                                    .cookie(
-                                            SignInForms.secureCookie(SSO_STATE_COOKIE, "")
-                                                    .maxAge(0)));
+                                    .cookie(SignInForms.secureCookie(SSO_STATE_COOKIE, "")
+                                            .maxAge(0)));
                 },
                 error -> renderLogin(request, error));
     }
@@ -194,7 +176,8 @@ public class SignInPageController {
     HttpResponse<?> signOut(PortalRequest request) {
         var _ = request.signInApi().signOut();
         return request.redirectWithToast("/login", "You are signed out")
-                .cookie(SignInForms.secureCookie(PortalRequest.SESSION_COOKIE, "").maxAge(0));
+                .cookie(SignInForms.secureCookie(PortalRequest.SESSION_COOKIE, "")
+                        .maxAge(0));
     }
 
     @Get("/account")
@@ -206,23 +189,18 @@ public class SignInPageController {
         return request.render("account", new Form("", error));
     }
 
-    private static HttpResponse<?> redirectAfterChange(
-            PortalRequest request, String message, PortalApi.Entry entry) {
+    private static HttpResponse<?> redirectAfterChange(PortalRequest request, String message, PortalApi.Entry entry) {
         return continueSignIn(
-                request,
-                entry,
-                request.redirectWithToast(
-                        "/account", message + " Your other sessions have ended."));
+                request, entry, request.redirectWithToast("/account", message + " Your other sessions have ended."));
     }
 
     @Post("/account/password")
     HttpResponse<?> changePassword(PortalRequest request) {
         return handleForm(
-                () ->
-                        redirectAfterChange(
-                                request,
-                                "Your password is changed.",
-                                request.signInApi().changePassword(readCredentials(request))),
+                () -> redirectAfterChange(
+                        request,
+                        "Your password is changed.",
+                        request.signInApi().changePassword(readCredentials(request))),
                 error -> renderAccount(request, error));
     }
 
@@ -235,29 +213,24 @@ public class SignInPageController {
 
     private static MutableHttpResponse<?> renderFactorSetup(PortalRequest request, String error) {
         return request.render(
-                "factor",
-                new SignInForms.Scan(request.signInApi().draft(readCredentials(request)), error));
+                "factor", new SignInForms.Scan(request.signInApi().draft(readCredentials(request)), error));
     }
 
     @Post("/account/factor")
     HttpResponse<?> addFactor(PortalRequest request) {
         return handleForm(
-                () ->
-                        redirectAfterChange(
-                                request,
-                                "The second factor is on.",
-                                request.signInApi().addFactor(readCredentials(request))),
+                () -> redirectAfterChange(
+                        request, "The second factor is on.", request.signInApi().addFactor(readCredentials(request))),
                 error -> renderFactorSetup(request, error));
     }
 
     @Post("/account/factor/off")
     HttpResponse<?> removeFactor(PortalRequest request) {
         return handleForm(
-                () ->
-                        redirectAfterChange(
-                                request,
-                                "The second factor is off.",
-                                request.signInApi().removeFactor(readCredentials(request))),
+                () -> redirectAfterChange(
+                        request,
+                        "The second factor is off.",
+                        request.signInApi().removeFactor(readCredentials(request))),
                 error -> renderAccount(request, error));
     }
 }

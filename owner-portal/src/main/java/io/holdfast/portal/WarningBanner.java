@@ -13,19 +13,14 @@ import java.util.function.Function;
  */
 public record WarningBanner(String lead, String text) {
     /** Returns the banner for the sites' state; empty in normal operation. */
-    static Optional<WarningBanner> of(
-            SiteStatusSummary sites, Function<Moment, String> dateFormat) {
+    static Optional<WarningBanner> of(SiteStatusSummary sites, Function<Moment, String> dateFormat) {
         if (sites.phase() == SiteStatusSummary.Phase.MOVING) {
-            return Optional.of(
-                    new WarningBanner(
-                            "The backup system is moving to its other site.",
-                            "Backups and restores wait for a moment."));
+            return Optional.of(new WarningBanner(
+                    "The backup system is moving to its other site.", "Backups and restores wait for a moment."));
         }
         if (!sites.hasLeader()) {
-            return Optional.of(
-                    new WarningBanner(
-                            "No backup or restore can start at the moment.",
-                            "These pages show the last known state."));
+            return Optional.of(new WarningBanner(
+                    "No backup or restore can start at the moment.", "These pages show the last known state."));
         }
         if (!sites.isDrActive()) {
             return Optional.empty();
@@ -34,9 +29,7 @@ public record WarningBanner(String lead, String text) {
         return Optional.of(
                 new WarningBanner(
                         "Your data is served from the DR site"
-                                + (change == null
-                                        ? "."
-                                        : " since " + dateFormat.apply(change.at()) + "."),
+                                + (change == null ? "." : " since " + dateFormat.apply(change.at()) + "."),
                         "Systems that still run, or have a stand-in (a replacement machine) there, are backed up and restored. My data shows which ones wait for the main site."));
     }
 }

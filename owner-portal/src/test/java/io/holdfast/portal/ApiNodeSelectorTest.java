@@ -25,49 +25,28 @@ class ApiNodeSelectorTest {
     private static final Endpoint NEW = Endpoint.parse("10.0.0.3:8443");
 
     /** Of those that answer: the epoch, with a star behind it at the leader. */
-    private final Map<Endpoint, String> says =
-            new ConcurrentHashMap<>(Map.of(LOCAL, "1.local*", DR, "1.local"));
+    private final Map<Endpoint, String> says = new ConcurrentHashMap<>(Map.of(LOCAL, "1.local*", DR, "1.local"));
 
     private final Map<Endpoint, ApiException.Kind> fails = new ConcurrentHashMap<>();
     private final AtomicLong nanos = new AtomicLong();
     private final PortalApi desk =
-            new ApiNodeSelector(List.of(DR, LOCAL), this::node, nanos::get)
-                    .proxy(PortalApi.class, "s", Origin.NONE);
+            new ApiNodeSelector(List.of(DR, LOCAL), this::node, nanos::get).proxy(PortalApi.class, "s", Origin.NONE);
 
     private <T> T node(Endpoint node, Class<T> api, String session) {
-        return api.cast(
-                Proxy.newProxyInstance(
-                        api.getClassLoader(),
-                        new Class<?>[] {api},
-                        (_, method, _) -> {
-                            String epoch = says.get(node);
-                            if (epoch == null) {
-                                throw new ApiException(
-                                        ApiException.Kind.UNAVAILABLE,
-                                        "at " + node,
-                                        "",
-                                        null,
-                                        null,
-                                        new IOException());
-                            }
-                            if (method.getName().equals("greet")) {
-                                return new PortalApi.Greeting(
-                                        "acme",
-                                        epoch.replace("*", ""),
-                                        epoch.endsWith("*"),
-                                        List.of(NEW.toString()),
-                                        null);
-                            }
-                            if (fails.containsKey(node)) {
-                                throw new ApiException(fails.get(node), "at " + node, "");
-                            }
-                            return new PortalApi.Self(
-                                    node.toString(),
-                                    session,
-                                    AccountView.Way.PASSWORD,
-                                    0,
-                                    Dates.ENGLISH);
-                        }));
+        return api.cast(Proxy.newProxyInstance(api.getClassLoader(), new Class<?>[] {api}, (_, method, _) -> {
+            String epoch = says.get(node);
+            if (epoch == null) {
+                throw new ApiException(ApiException.Kind.UNAVAILABLE, "at " + node, "", null, null, new IOException());
+            }
+            if (method.getName().equals("greet")) {
+                return new PortalApi.Greeting(
+                        "acme", epoch.replace("*", ""), epoch.endsWith("*"), List.of(NEW.toString()), null);
+            }
+            if (fails.containsKey(node)) {
+                throw new ApiException(fails.get(node), "at " + node, "");
+            }
+            return new PortalApi.Self(node.toString(), session, AccountView.Way.PASSWORD, 0, Dates.ENGLISH);
+        }));
     }
 
     private Endpoint asked() {
@@ -88,9 +67,7 @@ class ApiNodeSelectorTest {
         says.remove(LOCAL);
         assertThat(asked()).isEqualTo(DR);
         says.remove(DR);
-        assertThatThrownBy(this::asked)
-                .hasMessageContaining("cannot reach")
-                .hasMessageNotContaining("10.0.0");
+        assertThatThrownBy(this::asked).hasMessageContaining("cannot reach").hasMessageNotContaining("10.0.0");
         says.put(NEW, "2.dr*");
         assertThat(asked()).isEqualTo(NEW);
     }

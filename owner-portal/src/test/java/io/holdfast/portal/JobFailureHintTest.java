@@ -9,10 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class JobFailureHintTest {
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     cannot be read, skipped: permission denied | permission to access
                     Source /srv does not exist on this system; nothing was backed up | Mount
                     this source is not there, or behind a symlink | Mount
@@ -28,11 +25,8 @@ class JobFailureHintTest {
 
     @Test
     void aSilentStorageIsNotTheOwnersSystem() {
-        assertThat(
-                        JobFailureHint.of(
-                                        EndReason.STORAGE_UNREACHABLE,
-                                        "The storage media agent does not answer")
-                                .advice())
+        assertThat(JobFailureHint.of(EndReason.STORAGE_UNREACHABLE, "The storage media agent does not answer")
+                        .advice())
                 .contains("backup storage")
                 .doesNotContain("Switch");
     }

@@ -88,40 +88,27 @@ class PortalPagesTest {
         try (ServerSocket free = new ServerSocket(0)) {
             address = Endpoint.of("127.0.0.1", free.getLocalPort());
         }
-        var nodes =
-                new ApiNodeSelector(
-                        List.of(address),
-                        new ApiNodeSelector.NodeClient() {
-                            @Override
-                            public <T> T apiAt(Endpoint node, Class<T> api, String session) {
-                                return api.cast(
-                                        Proxy.newProxyInstance(
-                                                api.getClassLoader(),
-                                                new Class<?>[] {api},
-                                                (_, method, args) ->
-                                                        answer(
-                                                                new Apis.Call(
-                                                                        method,
-                                                                        args == null
-                                                                                ? null
-                                                                                : args[0]))));
-                            }
-                        },
-                        () -> 0);
+        var nodes = new ApiNodeSelector(
+                List.of(address),
+                new ApiNodeSelector.NodeClient() {
+                    @Override
+                    public <T> T apiAt(Endpoint node, Class<T> api, String session) {
+                        return api.cast(Proxy.newProxyInstance(
+                                api.getClassLoader(),
+                                new Class<?>[] {api},
+                                (_, method, args) -> answer(new Apis.Call(method, args == null ? null : args[0]))));
+                    }
+                },
+                () -> 0);
         InstantSource clock = InstantSource.fixed(NOW.toInstant());
-        stats =
-                JobStatsStore.open(
-                        new PortalConfig(
-                                address, temp, temp, List.of(address), temp, Optional.empty()));
-        portal =
-                PortalServer.start(
-                        address,
-                        nodes,
-                        stats,
-                        new JobFeedConsumer(
-                                stats, nodes.proxy(PortalApi.class, "", Origin.NONE), clock),
-                        HttpsCertificate.of(temp.resolve("none"), tls, _ -> {}),
-                        clock);
+        stats = JobStatsStore.open(new PortalConfig(address, temp, temp, List.of(address), temp, Optional.empty()));
+        portal = PortalServer.start(
+                address,
+                nodes,
+                stats,
+                new JobFeedConsumer(stats, nodes.proxy(PortalApi.class, "", Origin.NONE), clock),
+                HttpsCertificate.of(temp.resolve("none"), tls, _ -> {}),
+                clock);
     }
 
     @AfterAll
@@ -134,13 +121,11 @@ class PortalPagesTest {
     private static Object answer(Apis.Call call) {
         return switch (call.name()) {
             case "greet" -> new PortalApi.Greeting("acme", "1.local", true, List.of(), null);
-            case "self" ->
-                    new PortalApi.Self("ada", csrf, AccountView.Way.PASSWORD, 0, Dates.ENGLISH);
+            case "self" -> new PortalApi.Self("ada", csrf, AccountView.Way.PASSWORD, 0, Dates.ENGLISH);
             case "piece" -> backup((UUID) call.argument());
             default -> {
                 CALLS.add(call);
-                Object answer =
-                        ANSWERS.getOrDefault(call.name(), ApiException.unknown("No answer.", ""));
+                Object answer = ANSWERS.getOrDefault(call.name(), ApiException.unknown("No answer.", ""));
                 if (answer instanceof ApiException refusal) {
                     throw refusal;
                 }
@@ -162,15 +147,11 @@ class PortalPagesTest {
                         system(OTHER, null, OwnerApi.Certification.UNKNOWN, null, null)));
         ANSWERS.put("history", history(2, null));
         ANSWERS.put("verdicts", List.of());
-        ANSWERS.put(
-                "listPieces",
-                new CatalogApi.PieceList(List.of(backup(NEW), backup(OLD)), List.of()));
+        ANSWERS.put("listPieces", new CatalogApi.PieceList(List.of(backup(NEW), backup(OLD)), List.of()));
         ANSWERS.put(
                 "ls",
                 IntStream.range(0, 150)
-                        .mapToObj(n ->
-                                new EntryView(
-                                        "docs/f" + n, "file", 0, 0, 0, 0, 0, null, null, null))
+                        .mapToObj(n -> new EntryView("docs/f" + n, "file", 0, 0, 0, 0, 0, null, null, null))
                         .toList());
     }
 
@@ -183,13 +164,8 @@ class PortalPagesTest {
                 "1." + active,
                 true,
                 new StandingView.Side(
-                        active,
-                        List.of(new StandingView.Node("n", "n:8443", "ACTIVE", true)),
-                        null,
-                        true,
-                        List.of()),
-                new StandingView.Side(
-                        active.equals("dr") ? "local" : "dr", List.of(), null, true, List.of()),
+                        active, List.of(new StandingView.Node("n", "n:8443", "ACTIVE", true)), null, true, List.of()),
+                new StandingView.Side(active.equals("dr") ? "local" : "dr", List.of(), null, true, List.of()),
                 null,
                 false,
                 0,
@@ -202,11 +178,7 @@ class PortalPagesTest {
     }
 
     private static OwnerApi.Owned system(
-            UUID id,
-            String idle,
-            OwnerApi.Certification certification,
-            UUID undecided,
-            String backupRefusal) {
+            UUID id, String idle, OwnerApi.Certification certification, UUID undecided, String backupRefusal) {
         return new OwnerApi.Owned(
                 id,
                 id.equals(SYSTEM) ? "crit" : "lab",
@@ -234,38 +206,33 @@ class PortalPagesTest {
     }
 
     private static void setSystem(
-            String idle,
-            OwnerApi.Certification certification,
-            UUID undecided,
-            String backupRefusal) {
-        ANSWERS.put(
-                "systems", List.of(system(SYSTEM, idle, certification, undecided, backupRefusal)));
+            String idle, OwnerApi.Certification certification, UUID undecided, String backupRefusal) {
+        ANSWERS.put("systems", List.of(system(SYSTEM, idle, certification, undecided, backupRefusal)));
     }
 
     private static HistoryView history(int backups, String trouble) {
         return new HistoryView(
                 null,
-                List.of(
-                        new HistoryView.Client(
-                                SYSTEM,
-                                "crit",
-                                "g",
-                                "p",
-                                false,
-                                false,
-                                backups == 0 ? null : NOW,
-                                true,
-                                trouble,
-                                backups,
-                                0,
-                                1,
-                                null,
-                                Outcomes.NONE,
-                                Outcomes.NONE,
-                                Outcomes.NONE,
-                                "",
-                                null,
-                                null)),
+                List.of(new HistoryView.Client(
+                        SYSTEM,
+                        "crit",
+                        "g",
+                        "p",
+                        false,
+                        false,
+                        backups == 0 ? null : NOW,
+                        true,
+                        trouble,
+                        backups,
+                        0,
+                        1,
+                        null,
+                        Outcomes.NONE,
+                        Outcomes.NONE,
+                        Outcomes.NONE,
+                        "",
+                        null,
+                        null)),
                 List.of());
     }
 
@@ -293,40 +260,36 @@ class PortalPagesTest {
 
     /** Makes this restore of the older backup the job that the cluster starts and shows. */
     private static void setRestore(UUID to, JobView.State state, RestoreSpec spec) {
-        var output =
-                new IdentifierView(
-                        spec.toIdentifier(Endpoint.of("h", 1)).toString(), null, null, List.of());
-        var job =
-                new JobView(
-                        JOB,
-                        "restore",
-                        state,
-                        null,
-                        to,
-                        "crit",
-                        OLD,
-                        "1.local",
-                        NOW,
-                        null,
-                        "",
-                        null,
-                        null,
-                        0,
-                        JobView.Progress.NONE,
-                        null,
-                        null,
-                        null,
-                        null,
-                        List.of(new JobView.Pair(output, output)),
-                        List.of(),
-                        null);
+        var output = new IdentifierView(spec.toIdentifier(Endpoint.of("h", 1)).toString(), null, null, List.of());
+        var job = new JobView(
+                JOB,
+                "restore",
+                state,
+                null,
+                to,
+                "crit",
+                OLD,
+                "1.local",
+                NOW,
+                null,
+                "",
+                null,
+                null,
+                0,
+                JobView.Progress.NONE,
+                null,
+                null,
+                null,
+                null,
+                List.of(new JobView.Pair(output, output)),
+                List.of(),
+                null);
         ANSWERS.put("job", job);
         ANSWERS.put("startRestore", job);
         ANSWERS.put(
                 "jobCourse",
                 new JobSearchApi.Course(
-                        new JobSearchApi.Row(
-                                JOB, "restore", "", "crit", "running", NOW, "", 0, null, null),
+                        new JobSearchApi.Row(JOB, "restore", "", "crit", "running", NOW, "", 0, null, null),
                         0,
                         List.of()));
     }
@@ -337,8 +300,7 @@ class PortalPagesTest {
     }
 
     private static String page(String path) throws Exception {
-        HttpResponse<String> answer =
-                http.send(request(path).build(), HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> answer = http.send(request(path).build(), HttpResponse.BodyHandlers.ofString());
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
         return answer.body().replace("&amp;", "&");
     }
@@ -368,20 +330,17 @@ class PortalPagesTest {
     @Test
     void everyFormThatIsSentTwiceIsCarriedOutOnce() throws Exception {
         ANSWERS.clear();
-        List<String> routes =
-                portal.protectedRoutes().stream()
-                        .filter(route -> !route.matches("(GET|HEAD) .*"))
-                        .toList();
+        List<String> routes = portal.protectedRoutes().stream()
+                .filter(route -> !route.matches("(GET|HEAD) .*"))
+                .toList();
         assertThat(routes).contains("POST /jobs/{id}/start", "POST /systems/{id}/backup");
         for (String route : routes) {
             CALLS.clear();
             for (int click = 0; click < 2; click++) {
-                assertThat(
-                                send(
-                                                route.substring("POST ".length())
-                                                        .replace("{id}", JOB.toString()),
-                                                "answer=yes&system=x&satisfied=no&tell=NEVER&dates=ISO")
-                                        .statusCode())
+                assertThat(send(
+                                        route.substring("POST ".length()).replace("{id}", JOB.toString()),
+                                        "answer=yes&system=x&satisfied=no&tell=NEVER&dates=ISO")
+                                .statusCode())
                         .as(route)
                         .isEqualTo(504);
             }
@@ -391,9 +350,7 @@ class PortalPagesTest {
 
     @Test
     void continueTakesTheSelectedBackupAndBackKeepsEveryChoice() throws Exception {
-        assertThat(
-                        page(AT + "/restore")
-                                .replaceFirst("(?s).*?<form class=\"stack\"(.*?)</form>.*", "$1"))
+        assertThat(page(AT + "/restore").replaceFirst("(?s).*?<form class=\"stack\"(.*?)</form>.*", "$1"))
                 .contains("name=\"point\"", "name=\"name\"", "Continue");
         setRestore(
                 SYSTEM,
@@ -402,12 +359,8 @@ class PortalPagesTest {
                         .withPaths("", List.of("docs/f101"))
                         .withOverwrite(Overwrite.ALWAYS)
                         .with(RestoreSpec.Flag.DRY_RUN));
-        assertThat(
-                        pageBeforeTheCheck(
-                                AT + "/restore",
-                                "point="
-                                        + OLD
-                                        + "&path=docs&skip=100&name=docs/f101&where=replace"))
+        assertThat(pageBeforeTheCheck(
+                        AT + "/restore", "point=" + OLD + "&path=docs&skip=100&name=docs/f101&where=replace"))
                 .contains(
                         OLD + "\" selected",
                         "/srv/docs",
@@ -421,9 +374,7 @@ class PortalPagesTest {
     @Test
     void backFromATestKeepsItsBackupAndSystem() throws Exception {
         setRestore(
-                OTHER,
-                JobView.State.COMPLETE,
-                RestoreSpec.to("/tests/test-1").with(RestoreSpec.Flag.DRY_RUN));
+                OTHER, JobView.State.COMPLETE, RestoreSpec.to("/tests/test-1").with(RestoreSpec.Flag.DRY_RUN));
         assertThat(pageBeforeTheCheck(AT + "/test", "point=" + OLD + "&to=" + OTHER))
                 .contains(OLD + "\" selected", OTHER + "\" selected");
     }
@@ -440,10 +391,7 @@ class PortalPagesTest {
         setRestore(OTHER, JobView.State.OPEN, RestoreSpec.to("/tests/copy-1"));
         String form = "point=" + OLD + "&where=other&to=" + OTHER;
         assertThat(send(AT + "/restore", form + "&name=docs/f1").body())
-                .contains(
-                        "lab would get the key to all",
-                        "value=\"docs/f1\" checked",
-                        "id=\"other\" checked");
+                .contains("lab would get the key to all", "value=\"docs/f1\" checked", "id=\"other\" checked");
         assertThat(restores()).isEmpty();
         assertThat(send(AT + "/restore", form + "&name=docs/f1&share=1").statusCode())
                 .isEqualTo(303);
@@ -453,9 +401,7 @@ class PortalPagesTest {
 
     @Test
     void theReportsFileIsOfTheSelectedPeriod() throws Exception {
-        assertThat(
-                        page("/report")
-                                .replaceFirst("(?s).*?<form class=\"filters\"(.*?)</form>.*", "$1"))
+        assertThat(page("/report").replaceFirst("(?s).*?<form class=\"filters\"(.*?)</form>.*", "$1"))
                 .contains("name=\"days\"", "formaction=\"/report.csv\"");
         assertThat(page("/report.csv?days=30").lines()).hasSize(31);
     }
@@ -466,11 +412,7 @@ class PortalPagesTest {
         assertThat(page("/"))
                 .contains("Systems that still run", "Back up now", AT + "/restore", AT + "/test")
                 .doesNotContain("wait until the main site");
-        setSystem(
-                "SUSPENDED_IN_DR: client crit has no DR address",
-                OwnerApi.Certification.UNKNOWN,
-                null,
-                null);
+        setSystem("SUSPENDED_IN_DR: client crit has no DR address", OwnerApi.Certification.UNKNOWN, null, null);
         assertThat(page("/"))
                 .contains("wait until the main site")
                 .doesNotContain("Back up now", AT + "/restore", AT + "/test");
@@ -535,9 +477,7 @@ class PortalPagesTest {
                 "history",
                 history(
                         2,
-                        "It has no good backup since "
-                                + NOW
-                                + ". Accept that: holdfast backup crit --accept-missing"));
+                        "It has no good backup since " + NOW + ". Accept that: holdfast backup crit --accept-missing"));
         assertThat(page("/"))
                 .containsPattern("since \\d Dec 2026, \\d\\d:\\d\\d [A-Z]{3}")
                 .doesNotContain("holdfast backup", "--accept");

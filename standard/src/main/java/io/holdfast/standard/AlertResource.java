@@ -33,38 +33,28 @@ public record AlertResource(
         Optional<String> group,
         Duration gather,
         List<String> ownersAt) {
-    static final List<String> FIELDS =
-            List.of(
-                    "via",
-                    "to",
-                    "from",
-                    "smtp",
-                    "tls",
-                    "user",
-                    "oauthTokenUrl",
-                    "oauthClientId",
-                    "oauthScope",
-                    "program",
-                    "severity",
-                    "owner",
-                    "group",
-                    "gather",
-                    "ownersAt",
-                    "remind",
-                    "report",
-                    "reportAt");
+    static final List<String> FIELDS = List.of(
+            "via",
+            "to",
+            "from",
+            "smtp",
+            "tls",
+            "user",
+            "oauthTokenUrl",
+            "oauthClientId",
+            "oauthScope",
+            "program",
+            "severity",
+            "owner",
+            "group",
+            "gather",
+            "ownersAt",
+            "remind",
+            "report",
+            "reportAt");
     private static final List<String> MAIL_FIELDS =
-            List.of(
-                    "to",
-                    "from",
-                    "smtp",
-                    "tls",
-                    "user",
-                    "oauthTokenUrl",
-                    "oauthClientId",
-                    "oauthScope");
-    private static final Pattern MAIL_ADDRESS_PATTERN =
-            Pattern.compile("[\\w.+=&'/-]{1,64}@[A-Za-z0-9.-]{1,253}");
+            List.of("to", "from", "smtp", "tls", "user", "oauthTokenUrl", "oauthClientId", "oauthScope");
+    private static final Pattern MAIL_ADDRESS_PATTERN = Pattern.compile("[\\w.+=&'/-]{1,64}@[A-Za-z0-9.-]{1,253}");
     private static final Pattern DOMAIN = Pattern.compile("[a-z0-9-]+(\\.[a-z0-9-]+)+");
 
     /** A URL prefix must end with a slash, so that what follows cannot change the host. */
@@ -72,9 +62,8 @@ public record AlertResource(
             Pattern.compile("https?://[a-z0-9.-]{1,253}(:\\d{1,5})?/([\\w.~-]+/){0,20}");
 
     /** Rejects path traversal, whether written as ".." or percent-encoded. */
-    private static final Pattern URL_SUFFIX_PATTERN =
-            Pattern.compile(
-                    "(?![^?]*\\.\\.)[\\w~=:@+,/.-]{1,400}(\\?(?!.*%(?!\\p{XDigit}{2}))[\\w~=&:@+,/.%-]{1,600})?");
+    private static final Pattern URL_SUFFIX_PATTERN = Pattern.compile(
+            "(?![^?]*\\.\\.)[\\w~=:@+,/.-]{1,400}(\\?(?!.*%(?!\\p{XDigit}{2}))[\\w~=&:@+,/.%-]{1,600})?");
 
     private static final Pattern TOKEN_URL =
             Pattern.compile("https://[A-Za-z0-9.-]{1,253}(:\\d{1,5})?/[\\w.~/?=&-]{0,500}");
@@ -89,14 +78,13 @@ public record AlertResource(
     /** Returns the entry of {@link #ownersAt} that permits a data owner's mail address or URL, if any. */
     public Optional<String> allowing(String to) {
         return ownersAt.stream()
-                .filter(place ->
-                        place.endsWith("/")
-                                ? to.startsWith(place)
-                                        && URL_SUFFIX_PATTERN
-                                                .matcher(to.substring(place.length()))
-                                                .matches()
-                                : MAIL_ADDRESS_PATTERN.matcher(to).matches()
-                                        && Letters.lower(to).endsWith("@" + place))
+                .filter(place -> place.endsWith("/")
+                        ? to.startsWith(place)
+                                && URL_SUFFIX_PATTERN
+                                        .matcher(to.substring(place.length()))
+                                        .matches()
+                        : MAIL_ADDRESS_PATTERN.matcher(to).matches()
+                                && Letters.lower(to).endsWith("@" + place))
                 .findFirst();
     }
 
@@ -138,12 +126,7 @@ public record AlertResource(
      * @param oauth present if the user logs in with an access token instead of a password
      */
     public record Mail(
-            List<String> to,
-            String from,
-            Endpoint smtp,
-            Tls tls,
-            Optional<String> user,
-            Optional<OAuth> oauth) {
+            List<String> to, String from, Endpoint smtp, Tls tls, Optional<String> user, Optional<OAuth> oauth) {
         public Mail {
             to = List.copyOf(to);
         }
@@ -167,9 +150,7 @@ public record AlertResource(
         Via via = parseEnum(info, "via", info.required("via"), Via.values());
         for (String key : FIELDS) {
             boolean inapplicable =
-                    MAIL_FIELDS.contains(key)
-                            ? via != Via.MAIL
-                            : key.equals("program") && via != Via.PROGRAM;
+                    MAIL_FIELDS.contains(key) ? via != Via.MAIL : key.equals("program") && via != Via.PROGRAM;
             if (inapplicable && info.optional(key).isPresent()) {
                 throw new FormatException(
                         "Leave '%s' empty for an alert via %s%s"
@@ -182,8 +163,7 @@ public record AlertResource(
                         "no '" + key + "'");
             }
         }
-        Duration gather =
-                info.parse("gather", info.optional("gather").orElse("1m"), TimeSpan::parse);
+        Duration gather = info.parse("gather", info.optional("gather").orElse("1m"), TimeSpan::parse);
         if (gather.isZero() || gather.compareTo(Duration.ofHours(1)) > 0) {
             throw info.invalidField("gather", info.required("gather"), 0, "1s to 1h");
         }
@@ -192,11 +172,7 @@ public record AlertResource(
                 via,
                 via == Via.MAIL ? Optional.of(parseMail(info)) : Optional.empty(),
                 via == Via.PROGRAM ? Optional.of(parseProgram(info)) : Optional.empty(),
-                parseEnum(
-                        info,
-                        "severity",
-                        info.optional("severity").orElse("warning"),
-                        Severity.values()),
+                parseEnum(info, "severity", info.optional("severity").orElse("warning"), Severity.values()),
                 info.optional("owner"),
                 info.optional("group"),
                 gather,
@@ -234,31 +210,19 @@ public record AlertResource(
 
     private static Mail parseMail(ResourceInfo info) {
         Endpoint smtp = info.parse("smtp", Endpoint::parse);
-        int port =
-                smtp.port()
-                        .orElseThrow(() ->
-                                info.invalidField(
-                                        "smtp",
-                                        smtp.toString(),
-                                        0,
-                                        "HOST:PORT, as in mail.example.org:587"));
-        Tls tls =
-                parseEnum(
-                        info,
-                        "tls",
-                        info.optional("tls").orElse(port == SMTPS_PORT ? "implicit" : "starttls"),
-                        Tls.values());
+        int port = smtp.port()
+                .orElseThrow(
+                        () -> info.invalidField("smtp", smtp.toString(), 0, "HOST:PORT, as in mail.example.org:587"));
+        Tls tls = parseEnum(
+                info, "tls", info.optional("tls").orElse(port == SMTPS_PORT ? "implicit" : "starttls"), Tls.values());
         if (tls == Tls.NONE && info.optional("user").isPresent()) {
-            throw info.invalidField(
-                    "tls", "none", 0, "starttls or implicit: no password is sent in clear");
+            throw info.invalidField("tls", "none", 0, "starttls or implicit: no password is sent in clear");
         }
-        List<String> to =
-                MailAddressParser.split(info.required("to")).stream()
-                        .map(one -> info.parse("to", one, AlertResource::requireMailAddress))
-                        .toList();
+        List<String> to = MailAddressParser.split(info.required("to")).stream()
+                .map(one -> info.parse("to", one, AlertResource::requireMailAddress))
+                .toList();
         if (to.isEmpty() || to.size() > MAX_RECIPIENTS) {
-            throw info.invalidField(
-                    "to", to.size() + " addresses", 0, "at least 1 and at most " + MAX_RECIPIENTS);
+            throw info.invalidField("to", to.size() + " addresses", 0, "at least 1 and at most " + MAX_RECIPIENTS);
         }
         String from = String.join(", ", MailAddressParser.split(info.required("from")));
         return new Mail(
@@ -282,25 +246,19 @@ public record AlertResource(
         if (info.optional("user").isEmpty()) {
             throw info.invalidField("user", "", 0, "the mailbox that logs in with OAuth");
         }
-        return Optional.of(
-                new OAuth(
-                        url,
-                        info.required("oauthClientId"),
-                        info.optional("oauthScope").orElse(EXCHANGE_SCOPE)));
+        return Optional.of(new OAuth(
+                url, info.required("oauthClientId"), info.optional("oauthScope").orElse(EXCHANGE_SCOPE)));
     }
 
     private static String requireMailAddress(String text) {
         if (!MAIL_ADDRESS_PATTERN.matcher(text).matches()) {
             throw new FormatException(
-                    "mail address",
-                    text,
-                    "an address, as in ops@example.org or Ops <ops@example.org>");
+                    "mail address", text, "an address, as in ops@example.org or Ops <ops@example.org>");
         }
         return text;
     }
 
-    private static <E extends Enum<E>> E parseEnum(
-            ResourceInfo info, String key, String text, E[] all) {
+    private static <E extends Enum<E>> E parseEnum(ResourceInfo info, String key, String text, E[] all) {
         List<String> words = Arrays.stream(all).map(AlertResource::word).toList();
         if (!words.contains(text)) {
             throw info.invalidField(key, text, 0, "one of " + String.join(", ", words));
@@ -319,11 +277,10 @@ public record AlertResource(
         var _ = AlertTimes.of(resource);
         Map<String, String> info = new TreeMap<>(resource.info());
         info.replace("gather", TimeSpan.of(alert.gather()));
-        alert.mail()
-                .ifPresent(mail -> {
-                    info.put("to", String.join("\n", mail.to()));
-                    info.put("from", mail.from());
-                });
+        alert.mail().ifPresent(mail -> {
+            info.put("to", String.join("\n", mail.to()));
+            info.put("from", mail.from());
+        });
         return ResourceInfo.newResource(resource.id(), resource.type(), resource.name(), info);
     }
 }

@@ -21,16 +21,13 @@ import java.util.regex.Pattern;
  * @param report how often the administrator's report is sent; empty for never
  * @param at the time of day of a report
  */
-public record AlertTimes(
-        Optional<Duration> remind, Optional<Report> report, LocalTime at, ZoneId zone) {
+public record AlertTimes(Optional<Duration> remind, Optional<Report> report, LocalTime at, ZoneId zone) {
     /** The resource fields that hold these settings. */
     public static final List<String> FIELDS = List.of("remind", "report", "reportAt");
 
     private static final String OFF = "off";
-    private static final Pattern REPORT_TIME_PATTERN =
-            Pattern.compile("([01]?\\d|2[0-3]):([0-5]\\d)(?: +(\\S+))?");
-    private static final String REPORT_TIME_HINT =
-            "a time and an optional zone, as in 07:00 Europe/Berlin";
+    private static final Pattern REPORT_TIME_PATTERN = Pattern.compile("([01]?\\d|2[0-3]):([0-5]\\d)(?: +(\\S+))?");
+    private static final String REPORT_TIME_HINT = "a time and an optional zone, as in 07:00 Europe/Berlin";
 
     /** How often a report is sent. */
     public enum Report {
@@ -63,8 +60,7 @@ public record AlertTimes(
             return Optional.empty();
         }
         Duration remind = info.parse("remind", text, TimeSpan::parse);
-        if (remind.compareTo(Duration.ofHours(1)) < 0
-                || remind.compareTo(Duration.ofDays(365)) > 0) {
+        if (remind.compareTo(Duration.ofHours(1)) < 0 || remind.compareTo(Duration.ofDays(365)) > 0) {
             throw info.invalidField("remind", text, 0, "1h to 365d, or off");
         }
         return Optional.of(remind);
@@ -83,13 +79,8 @@ public record AlertTimes(
     /** Returns the date of the latest report due by {@code now}; empty if reports are off. */
     public Optional<LocalDate> reportDue(Instant now) {
         LocalDate today = LocalDate.ofInstant(now, zone);
-        LocalDate day =
-                ZonedDateTime.of(today, at, zone).toInstant().isAfter(now)
-                        ? today.minusDays(1)
-                        : today;
-        return report.map(every ->
-                every == Report.DAILY
-                        ? day
-                        : day.with(TemporalAdjusters.previousOrSame(DayOfWeek.MONDAY)));
+        LocalDate day = ZonedDateTime.of(today, at, zone).toInstant().isAfter(now) ? today.minusDays(1) : today;
+        return report.map(
+                every -> every == Report.DAILY ? day : day.with(TemporalAdjusters.previousOrSame(DayOfWeek.MONDAY)));
     }
 }

@@ -16,12 +16,7 @@ import java.util.Optional;
  * @param noted the audited action
  */
 public record AuditEntry(
-        long number,
-        String previous,
-        Instant entered,
-        String epoch,
-        String carriedBy,
-        NotedDeed noted) {
+        long number, String previous, Instant entered, String epoch, String carriedBy, NotedDeed noted) {
     /** The {@code previous} hash of the first entry. */
     public static final String START = "0".repeat(64);
 
@@ -37,15 +32,14 @@ public record AuditEntry(
 
     /** Returns the entry as one line of JSON, including its hash. */
     public String line() {
-        String body =
-                noted.toJsonBuilder()
-                        .put("number", number)
-                        .put("previous", previous)
-                        .put("entered", entered.toString())
-                        .put("epoch", epoch)
-                        .put("carriedBy", carriedBy)
-                        .build()
-                        .print();
+        String body = noted.toJsonBuilder()
+                .put("number", number)
+                .put("previous", previous)
+                .put("entered", entered.toString())
+                .put("epoch", epoch)
+                .put("carriedBy", carriedBy)
+                .build()
+                .print();
         return body.substring(0, body.length() - 1) + end(Sha256.hex(body));
     }
 
@@ -64,23 +58,18 @@ public record AuditEntry(
     /** Parses the output of {@link #line}; empty if it is malformed or does not match its hash. */
     public static Optional<AuditEntry> read(String line) {
         if (line.length() <= HASH_SUFFIX_LENGTH
-                || !line.endsWith(
-                        end(
-                                Sha256.hex(
-                                        line.substring(0, line.length() - HASH_SUFFIX_LENGTH)
-                                                + "}")))) {
+                || !line.endsWith(end(Sha256.hex(line.substring(0, line.length() - HASH_SUFFIX_LENGTH) + "}")))) {
             return Optional.empty();
         }
         try {
             Json json = Json.parse(line, NotedDeed.MOST_CHARS);
-            return Optional.of(
-                    new AuditEntry(
-                            json.longValue("number"),
-                            json.string("previous"),
-                            NotedDeed.parseInstant(json.get("entered")),
-                            json.string("epoch"),
-                            json.string("carriedBy"),
-                            NotedDeed.of(json)));
+            return Optional.of(new AuditEntry(
+                    json.longValue("number"),
+                    json.string("previous"),
+                    NotedDeed.parseInstant(json.get("entered")),
+                    json.string("epoch"),
+                    json.string("carriedBy"),
+                    NotedDeed.of(json)));
         } catch (FormatException e) {
             return Optional.empty();
         }
@@ -93,13 +82,11 @@ public record AuditEntry(
             return Optional.of("entry " + number + " was changed: it is not what its hash says");
         }
         if (entry.get().number() != number) {
-            return Optional.of(
-                    "entry " + entry.get().number() + " stands in the place of entry " + number);
+            return Optional.of("entry " + entry.get().number() + " stands in the place of entry " + number);
         }
         return entry.get().previous().equals(previous)
                 ? Optional.empty()
                 : Optional.of(
-                        "entry %s does not follow the one before it: one of the two was replaced"
-                                .formatted(number));
+                        "entry %s does not follow the one before it: one of the two was replaced".formatted(number));
     }
 }

@@ -48,8 +48,7 @@ public record BackupRules(
     public static final Duration RUN_LIMIT = Duration.ofHours(1);
 
     private static final int MAX_PATTERNS = 500;
-    private static final Pattern PROGRAM_NAME_PATTERN =
-            Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,99}");
+    private static final Pattern PROGRAM_NAME_PATTERN = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,99}");
     private static final Duration MAX_RUN_LIMIT = Duration.ofDays(1);
 
     private static final String EXCLUDE_KEY = "exclude";
@@ -63,34 +62,32 @@ public record BackupRules(
     private static final String BANDWIDTH_KEY = "bandwidth";
 
     /** The resource fields that hold the rules. */
-    static final List<String> FIELDS =
-            List.of(
-                    EXCLUDE_KEY,
-                    ONE_FILE_SYSTEM,
-                    EXCLUDE_CACHES,
-                    EXCLUDE_LARGER,
-                    SNAPSHOT_KEY,
-                    SYSTEM_KEY,
-                    RUN_BEFORE,
-                    RUN_AFTER,
-                    RUN_LIMIT_KEY,
-                    BANDWIDTH_KEY,
-                    PolicyResource.QUOTA);
+    static final List<String> FIELDS = List.of(
+            EXCLUDE_KEY,
+            ONE_FILE_SYSTEM,
+            EXCLUDE_CACHES,
+            EXCLUDE_LARGER,
+            SNAPSHOT_KEY,
+            SYSTEM_KEY,
+            RUN_BEFORE,
+            RUN_AFTER,
+            RUN_LIMIT_KEY,
+            BANDWIDTH_KEY,
+            PolicyResource.QUOTA);
 
     /** The defaults: no exclusions, hooks or limits. */
-    public static final BackupRules NONE =
-            new BackupRules(
-                    List.of(),
-                    false,
-                    false,
-                    Optional.empty(),
-                    Snapshots.WHERE_POSSIBLE,
-                    Optional.empty(),
-                    Optional.empty(),
-                    RUN_LIMIT,
-                    Optional.empty(),
-                    Optional.empty(),
-                    false);
+    public static final BackupRules NONE = new BackupRules(
+            List.of(),
+            false,
+            false,
+            Optional.empty(),
+            Snapshots.WHERE_POSSIBLE,
+            Optional.empty(),
+            Optional.empty(),
+            RUN_LIMIT,
+            Optional.empty(),
+            Optional.empty(),
+            false);
 
     public BackupRules {
         exclude = List.copyOf(exclude);
@@ -102,10 +99,7 @@ public record BackupRules(
                     "at least 1kB; a size with its unit, such as 10MB");
         }
         if (system && oneFileSystem) {
-            throw new FormatException(
-                    "client system",
-                    "true",
-                    "no oneFileSystem, which would omit all disks but one");
+            throw new FormatException("client system", "true", "no oneFileSystem, which would omit all disks but one");
         }
         runBefore.ifPresent(BackupRules::requireProgram);
         runAfter.ifPresent(BackupRules::requireProgram);
@@ -113,8 +107,7 @@ public record BackupRules(
             throw new FormatException("client runLimit", runLimit.toString(), "1s to 24h");
         }
         if (bandwidth.isPresent() && bandwidth.get() < 1000) {
-            throw new FormatException(
-                    "client bandwidth", bandwidth.get().toString(), "at least 1kB in a second");
+            throw new FormatException("client bandwidth", bandwidth.get().toString(), "at least 1kB in a second");
         }
     }
 
@@ -133,21 +126,16 @@ public record BackupRules(
                 info.optional(EXCLUDE_KEY).map(text -> text.lines().toList()).orElse(List.of()),
                 parseFlag(info, ONE_FILE_SYSTEM),
                 parseFlag(info, EXCLUDE_CACHES),
-                info.optional(EXCLUDE_LARGER)
-                        .map(text -> info.parse(EXCLUDE_LARGER, text, ByteSize::parse)),
+                info.optional(EXCLUDE_LARGER).map(text -> info.parse(EXCLUDE_LARGER, text, ByteSize::parse)),
                 info.optional(SNAPSHOT_KEY)
-                        .map(_ ->
-                                parseFlag(info, SNAPSHOT_KEY)
-                                        ? Snapshots.REQUIRED
-                                        : Snapshots.NEVER)
+                        .map(_ -> parseFlag(info, SNAPSHOT_KEY) ? Snapshots.REQUIRED : Snapshots.NEVER)
                         .orElse(Snapshots.WHERE_POSSIBLE),
                 info.optional(RUN_BEFORE),
                 info.optional(RUN_AFTER),
                 info.optional(RUN_LIMIT_KEY)
                         .map(text -> info.parse(RUN_LIMIT_KEY, text, TimeSpan::parse))
                         .orElse(RUN_LIMIT),
-                info.optional(BANDWIDTH_KEY)
-                        .map(text -> info.parse(BANDWIDTH_KEY, text, ByteSize::parseRate)),
+                info.optional(BANDWIDTH_KEY).map(text -> info.parse(BANDWIDTH_KEY, text, ByteSize::parseRate)),
                 PolicyResource.parseQuota(info),
                 parseFlag(info, SYSTEM_KEY));
     }
@@ -189,8 +177,7 @@ public record BackupRules(
 
     static void requirePatterns(String field, List<String> patterns) {
         if (patterns.size() > MAX_PATTERNS) {
-            throw new FormatException(
-                    field, patterns.size() + " patterns", "at most " + MAX_PATTERNS);
+            throw new FormatException(field, patterns.size() + " patterns", "at most " + MAX_PATTERNS);
         }
         patterns.forEach(pattern -> ResourceInfo.requireText(field, pattern));
     }

@@ -20,8 +20,7 @@ public record BackupWindow(LocalTime opens, LocalTime closes) {
         if (ends.length == 2 && hasAmOrPm(ends[0]) == hasAmOrPm(ends[1])) {
             LocalTime opens = TimeParser.timeOfDay(ends[0]);
             LocalTime closes = TimeParser.timeOfDay(ends[1]);
-            if (Stream.of(opens, closes)
-                    .allMatch(time -> time.equals(time.truncatedTo(ChronoUnit.MINUTES)))) {
+            if (Stream.of(opens, closes).allMatch(time -> time.equals(time.truncatedTo(ChronoUnit.MINUTES)))) {
                 return new BackupWindow(opens, closes);
             }
         }

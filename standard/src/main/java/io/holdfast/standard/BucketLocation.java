@@ -24,19 +24,17 @@ public record BucketLocation(String bucket, String prefix, String account) {
 
     public BucketLocation {
         if (!account.isEmpty() && !account.matches("[a-z0-9]{3,24}")) {
-            throw new FormatException(
-                    "storage account", account, "3 to 24 lower-case letters and digits");
+            throw new FormatException("storage account", account, "3 to 24 lower-case letters and digits");
         }
         if (!account.isEmpty() && !bucket.matches("(?=.{3,63}$)[a-z0-9]+(-[a-z0-9]+)*")) {
-            throw new FormatException(
-                    "container name", bucket, "3 to 63 lower-case letters, digits and single '-'");
+            throw new FormatException("container name", bucket, "3 to 63 lower-case letters, digits and single '-'");
         }
         if (!BUCKET.matcher(bucket).matches()) {
-            throw new FormatException(
-                    "bucket name", bucket, "3 to 63 lower-case letters, digits, '.' and '-'");
+            throw new FormatException("bucket name", bucket, "3 to 63 lower-case letters, digits, '.' and '-'");
         }
         for (String word : prefix.isEmpty() ? new String[0] : prefix.split("/", -1)) {
-            if (prefix.length() > MAX_PREFIX_LENGTH || !SEGMENT_PATTERN.matcher(word).matches()) {
+            if (prefix.length() > MAX_PREFIX_LENGTH
+                    || !SEGMENT_PATTERN.matcher(word).matches()) {
                 throw new FormatException(
                         "prefix",
                         prefix,
@@ -56,9 +54,7 @@ public record BucketLocation(String bucket, String prefix, String account) {
         Matcher parts = LOCATION_PATTERN.matcher(text);
         if (!parts.matches()) {
             throw new FormatException(
-                    "place in object storage",
-                    text,
-                    "s3://BUCKET/PREFIX or azure://ACCOUNT/CONTAINER/PREFIX");
+                    "place in object storage", text, "s3://BUCKET/PREFIX or azure://ACCOUNT/CONTAINER/PREFIX");
         }
         return new BucketLocation(
                 parts.group(2),
@@ -77,8 +73,6 @@ public record BucketLocation(String bucket, String prefix, String account) {
 
     @Override
     public String toString() {
-        return (isAzure() ? AZURE_SCHEME + account + "/" : SCHEME)
-                + bucket
-                + (prefix.isEmpty() ? "" : "/" + prefix);
+        return (isAzure() ? AZURE_SCHEME + account + "/" : SCHEME) + bucket + (prefix.isEmpty() ? "" : "/" + prefix);
     }
 }

@@ -8,8 +8,7 @@ import java.util.regex.Pattern;
 public final class ByteSize {
     private static final Pattern SIZE =
             Pattern.compile("(?i)(" + ParserSupport.NUMBER + ") ?(?:([kmgtp])(i?))?(?:b|bytes?)?");
-    private static final Pattern BIT_RATE_PATTERN =
-            Pattern.compile("(.*?)(?:(?i:bits?(?:/s|/sec)?)|bps)");
+    private static final Pattern BIT_RATE_PATTERN = Pattern.compile("(.*?)(?:(?i:bits?(?:/s|/sec)?)|bps)");
     private static final BigDecimal MAX_BYTES = BigDecimal.TEN.pow(15);
     private static final String UNITS = "KMGT";
 
@@ -33,8 +32,7 @@ public final class ByteSize {
         }
         String size = rate.replaceFirst("(?i) ?/ ?s(ec)?$|(?<=b)ps$", "");
         if (size.matches(".*[KMGT]i?b")) {
-            throw new FormatException(
-                    "rate", text, "B for bytes or bit for bits, as in 20MB/s or 100Mbit/s");
+            throw new FormatException("rate", text, "B for bytes or bit for bits, as in 20MB/s or 100Mbit/s");
         }
         return parseBytes(text, size, 1);
     }
@@ -45,22 +43,15 @@ public final class ByteSize {
             BigDecimal value = ParserSupport.number(form.group(1));
             if (form.group(2) != null) {
                 int power = 1 + "kmgtp".indexOf(Letters.lower(form.group(2)));
-                value =
-                        value.multiply(
-                                BigDecimal.valueOf(form.group(3).isEmpty() ? 1000 : 1024)
-                                        .pow(power));
+                value = value.multiply(BigDecimal.valueOf(form.group(3).isEmpty() ? 1000 : 1024)
+                        .pow(power));
             }
             boolean fractionOfByte = form.group(2) == null && value.scale() > 0;
-            if (!fractionOfByte
-                    && value.compareTo(MAX_BYTES) <= 0
-                    && value.longValue() >= unitsPerByte) {
+            if (!fractionOfByte && value.compareTo(MAX_BYTES) <= 0 && value.longValue() >= unitsPerByte) {
                 return value.longValue() / unitsPerByte;
             }
         }
-        throw new FormatException(
-                "size",
-                text,
-                "a number of bytes such as 500MB or 2GB, without thousands separators");
+        throw new FormatException("size", text, "a number of bytes such as 500MB or 2GB, without thousands separators");
     }
 
     /** The shortest text that {@link #parse} reads as this number. */
@@ -76,12 +67,9 @@ public final class ByteSize {
             }
             if (unit > largestUnit) {
                 largestUnit = unit;
-                shortest =
-                        rest
-                                + (unit == 1 && base == 1000
-                                        ? "k"
-                                        : UNITS.substring(unit - 1, unit))
-                                + (base == 1000 ? "B" : "iB");
+                shortest = rest
+                        + (unit == 1 && base == 1000 ? "k" : UNITS.substring(unit - 1, unit))
+                        + (base == 1000 ? "B" : "iB");
             }
         }
         return shortest;

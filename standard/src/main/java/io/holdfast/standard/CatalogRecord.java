@@ -101,15 +101,12 @@ public record CatalogRecord(
     /** Returns the key that groups imported backups by job. A backup with unknown job and paths is its own group. */
     public static String importSeries(UUID piece, String dataPiece, Map<String, String> optional) {
         return optional.getOrDefault(
-                IMPORT_SERIES,
-                optional.getOrDefault(
-                        SOURCES, dataPiece.equals("/") ? piece.toString() : dataPiece));
+                IMPORT_SERIES, optional.getOrDefault(SOURCES, dataPiece.equals("/") ? piece.toString() : dataPiece));
     }
 
     public boolean hasSameSources(CatalogRecord other) {
         return dataPiece.equals(other.dataPiece)
-                && optional.getOrDefault(SOURCES, "")
-                        .equals(other.optional.getOrDefault(SOURCES, ""));
+                && optional.getOrDefault(SOURCES, "").equals(other.optional.getOrDefault(SOURCES, ""));
     }
 
     /**
@@ -120,8 +117,6 @@ public record CatalogRecord(
     public Duration lock() {
         String logLock = optional.get(WalSource.LOCK);
         return PolicyResource.lock(
-                logLock != null && WalSource.isLockable(this)
-                        ? Map.of(PolicyResource.LOCK, logLock)
-                        : optional);
+                logLock != null && WalSource.isLockable(this) ? Map.of(PolicyResource.LOCK, logLock) : optional);
     }
 }

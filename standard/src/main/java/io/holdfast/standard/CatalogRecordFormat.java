@@ -9,37 +9,35 @@ import java.util.Set;
  * expires. Unknown keys are refused.
  */
 public final class CatalogRecordFormat {
-    private static final Set<String> KEYS =
-            Set.of(
-                    "piece",
-                    "client",
-                    "clientName",
-                    "dataPiece",
-                    "type",
-                    "owner",
-                    "location",
-                    "backupTimeMicros",
-                    "expiryMicros",
-                    "sizeBytes",
-                    "originCatalog",
-                    "optional");
+    private static final Set<String> KEYS = Set.of(
+            "piece",
+            "client",
+            "clientName",
+            "dataPiece",
+            "type",
+            "owner",
+            "location",
+            "backupTimeMicros",
+            "expiryMicros",
+            "sizeBytes",
+            "originCatalog",
+            "optional");
 
     private CatalogRecordFormat() {}
 
     public static Json toJson(CatalogRecord row) {
-        Json.Builder out =
-                Json.object()
-                        .put("piece", row.piece())
-                        .put("client", row.client())
-                        .put("clientName", row.clientName())
-                        .put("dataPiece", row.dataPiece())
-                        .put("type", row.type())
-                        .put("owner", row.owner())
-                        .put("location", row.location())
-                        .put("backupTimeMicros", row.backupTimeMicros())
-                        .put("sizeBytes", row.sizeBytes())
-                        .put("originCatalog", row.originCatalog())
-                        .put("optional", Json.strings(row.optional()));
+        Json.Builder out = Json.object()
+                .put("piece", row.piece())
+                .put("client", row.client())
+                .put("clientName", row.clientName())
+                .put("dataPiece", row.dataPiece())
+                .put("type", row.type())
+                .put("owner", row.owner())
+                .put("location", row.location())
+                .put("backupTimeMicros", row.backupTimeMicros())
+                .put("sizeBytes", row.sizeBytes())
+                .put("originCatalog", row.originCatalog())
+                .put("optional", Json.strings(row.optional()));
         if (row.expiryMicros() != Long.MAX_VALUE) {
             out.put("expiryMicros", row.expiryMicros());
         }

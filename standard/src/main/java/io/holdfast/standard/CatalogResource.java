@@ -24,10 +24,7 @@ public record CatalogResource(String name, Endpoint address, boolean combined) {
         return new CatalogResource(
                 resource.name(),
                 info.parse("address", Endpoint::parse),
-                info.parse(
-                        "combined",
-                        info.optional("combined").orElse("false"),
-                        BooleanParser::parse));
+                info.parse("combined", info.optional("combined").orElse("false"), BooleanParser::parse));
     }
 
     public Resource toResource(UUID id) {

@@ -119,8 +119,7 @@ public record ClientResource(
             throw new FormatException(
                     "client sources",
                     sources.size() + " paths",
-                    "1 to %s, of %s characters together"
-                            .formatted(MOST_SOURCES, MAX_TOTAL_SOURCE_CHARS));
+                    "1 to %s, of %s characters together".formatted(MOST_SOURCES, MAX_TOTAL_SOURCE_CHARS));
         }
         tag.ifPresent(TagRule::requireTag);
         boolean device = sources.equals(List.of(SETTINGS));
@@ -134,18 +133,14 @@ public record ClientResource(
                             .formatted(SETTINGS));
         }
         if (drAddress.isPresent() && drAddress.get().equals(address)) {
-            throw new FormatException(
-                    "client DR address", address.toString(), "another one than at local");
+            throw new FormatException("client DR address", address.toString(), "another one than at local");
         }
         if (shipWal && sources.stream().noneMatch(WalSource::isBase)) {
-            throw new FormatException(
-                    "client", name, "a source such as pgbase://main, or no shipWal");
+            throw new FormatException("client", name, "a source such as pgbase://main, or no shipWal");
         }
         if (warm && (drAddress.isEmpty() || device)) {
             throw new FormatException(
-                    "client",
-                    name,
-                    "a stand-in (--dr-address) and sources other than settings, or no --warm");
+                    "client", name, "a stand-in (--dr-address) and sources other than settings, or no --warm");
         }
     }
 
@@ -170,22 +165,19 @@ public record ClientResource(
                     "a name without a password: that belongs in a file on the client");
         }
         if (named.isTree() && !alone) {
-            throw new FormatException(
-                    "client source", source, "no other source beside files of another system");
+            throw new FormatException("client source", source, "no other source beside files of another system");
         }
         String folder = Source.path(source).substring(named.method().length() + 3);
         if (folder.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
-            throw new FormatException(
-                    "client source", source, "a name of at most " + MAX_NAME_BYTES + " bytes");
+            throw new FormatException("client source", source, "a name of at most " + MAX_NAME_BYTES + " bytes");
         }
     }
 
     private static boolean hasPassword(Source named) {
         return named.params().stream()
-                .anyMatch(p ->
-                        p instanceof Identifier.Param.KeyValue(String key, String _)
-                                ? key.equalsIgnoreCase("password")
-                                : p.value().startsWith("password="));
+                .anyMatch(p -> p instanceof Identifier.Param.KeyValue(String key, String _)
+                        ? key.equalsIgnoreCase("password")
+                        : p.value().startsWith("password="));
     }
 
     private static void requirePort(String what, Endpoint endpoint) {
@@ -239,8 +231,7 @@ public record ClientResource(
     /** Whether {@code path} equals or is below {@code folder}. A named source contains only itself. */
     public static boolean isIn(String path, String folder) {
         return path.equals(folder)
-                || path.startsWith(folder.endsWith("/") ? folder : folder + "/")
-                        && !Source.isNamed(folder);
+                || path.startsWith(folder.endsWith("/") ? folder : folder + "/") && !Source.isNamed(folder);
     }
 
     /** Whether either path or source contains the other. */
@@ -295,28 +286,24 @@ public record ClientResource(
     /** Returns the sources, with those that {@link BackupRules#system} adds. */
     public List<String> allSources() {
         return rules.system()
-                ? Stream.concat(sources.stream(), Stream.of("/", RESCUE_SOURCE)).distinct().toList()
+                ? Stream.concat(sources.stream(), Stream.of("/", RESCUE_SOURCE))
+                        .distinct()
+                        .toList()
                 : sources;
     }
 
     public static ClientResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.CLIENT);
-        boolean critical =
-                switch (resource.category()) {
-                    case CRITICAL_KEY -> true;
-                    case NON_CRITICAL -> false;
-                    default ->
-                            throw info.invalidField(
-                                    "category",
-                                    resource.category(),
-                                    0,
-                                    CRITICAL_KEY + " or " + NON_CRITICAL);
-                };
+        boolean critical = switch (resource.category()) {
+            case CRITICAL_KEY -> true;
+            case NON_CRITICAL -> false;
+            default ->
+                throw info.invalidField("category", resource.category(), 0, CRITICAL_KEY + " or " + NON_CRITICAL);
+        };
         return new ClientResource(
                 resource.name(),
                 info.parse("address", Endpoint::parse),
-                info.optional("drAddress")
-                        .map(value -> info.parse("drAddress", value, Endpoint::parse)),
+                info.optional("drAddress").map(value -> info.parse("drAddress", value, Endpoint::parse)),
                 info.required("sourcePath").lines().toList(),
                 critical,
                 info.required("owner"),

@@ -19,8 +19,7 @@ public record ContactResource(String name, String phone, Optional<Site> site) {
     public ContactResource {
         ResourceInfo.requireText("contact name", name);
         if (!PHONE.matcher(phone).matches()) {
-            throw new FormatException(
-                    "phone of contact '" + name + "'", phone, "a number, as in +90 262 555 01 19");
+            throw new FormatException("phone of contact '" + name + "'", phone, "a number, as in +90 262 555 01 19");
         }
         if (site.equals(Optional.of(Site.WITNESS))) {
             throw new FormatException("site of contact '" + name + "'", "witness", "local or dr");

@@ -28,17 +28,11 @@ import java.util.List;
  */
 public final class CronSchedule {
     private static final String ERROR_SUBJECT = "cron schedule";
-    private static final String EXPECTED_FORMAT =
-            "five fields: minute hour day-of-month month day-of-week";
+    private static final String EXPECTED_FORMAT = "five fields: minute hour day-of-month month day-of-week";
     private static final List<String> MONTHS =
-            List.of(
-                    "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov",
-                    "dec");
-    private static final List<String> DAYS =
-            List.of("sun", "mon", "tue", "wed", "thu", "fri", "sat");
-    private static final int[] MAX_DAYS_BY_MONTH = {
-        0, 31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31
-    };
+            List.of("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec");
+    private static final List<String> DAYS = List.of("sun", "mon", "tue", "wed", "thu", "fri", "sat");
+    private static final int[] MAX_DAYS_BY_MONTH = {0, 31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
     private static final int MAX_SEARCH_DAYS = 366 * 9;
 
     private final String text;
@@ -83,18 +77,16 @@ public final class CronSchedule {
             int end = expanded.indexOf(' ', at);
             end = end < 0 ? expanded.length() : end;
             if (at == end) {
-                throw new FormatException(
-                        ERROR_SUBJECT, text, Math.min(at, text.length()), EXPECTED_FORMAT);
+                throw new FormatException(ERROR_SUBJECT, text, Math.min(at, text.length()), EXPECTED_FORMAT);
             }
             star[i] = expanded.charAt(at) == '*';
-            fields[i] =
-                    switch (i) {
-                        case 0 -> parseField(expanded, at, end, 0, 59, List.of());
-                        case 1 -> parseField(expanded, at, end, 0, 23, List.of());
-                        case 2 -> parseField(expanded, at, end, 1, 31, List.of());
-                        case 3 -> parseField(expanded, at, end, 1, 12, MONTHS);
-                        default -> parseField(expanded, at, end, 0, 7, DAYS);
-                    };
+            fields[i] = switch (i) {
+                case 0 -> parseField(expanded, at, end, 0, 59, List.of());
+                case 1 -> parseField(expanded, at, end, 0, 23, List.of());
+                case 2 -> parseField(expanded, at, end, 1, 31, List.of());
+                case 3 -> parseField(expanded, at, end, 1, 12, MONTHS);
+                default -> parseField(expanded, at, end, 0, 7, DAYS);
+            };
             at = end;
         }
         if (!expanded.substring(at).isBlank()) {
@@ -121,16 +113,14 @@ public final class CronSchedule {
 
     private static boolean dayExists(long days, long months) {
         for (int month = 1; month <= 12; month++) {
-            if ((months >> month & 1) != 0
-                    && (days & ((1L << (MAX_DAYS_BY_MONTH[month] + 1)) - 1)) != 0) {
+            if ((months >> month & 1) != 0 && (days & ((1L << (MAX_DAYS_BY_MONTH[month] + 1)) - 1)) != 0) {
                 return true;
             }
         }
         return false;
     }
 
-    private static long parseField(
-            String text, int from, int to, int min, int max, List<String> names) {
+    private static long parseField(String text, int from, int to, int min, int max, List<String> names) {
         long bits = 0;
         int at = from;
         while (at <= to) {
@@ -142,8 +132,7 @@ public final class CronSchedule {
         return bits;
     }
 
-    private static long parseRange(
-            String text, int from, int to, int min, int max, List<String> names) {
+    private static long parseRange(String text, int from, int to, int min, int max, List<String> names) {
         int slash = text.indexOf('/', from);
         int rangeTo = slash < 0 || slash > to ? to : slash;
         int step = 1;
@@ -164,8 +153,7 @@ public final class CronSchedule {
                 high = max;
             }
             if (high < low) {
-                throw new FormatException(
-                        ERROR_SUBJECT, text, from, "a range whose end is not before its beginning");
+                throw new FormatException(ERROR_SUBJECT, text, from, "a range whose end is not before its beginning");
             }
         }
         long bits = 0;
@@ -175,16 +163,13 @@ public final class CronSchedule {
         return bits;
     }
 
-    private static int parseValue(
-            String text, int from, int to, int min, int max, List<String> names) {
+    private static int parseValue(String text, int from, int to, int min, int max, List<String> names) {
         String word = text.substring(from, to);
         int name = names.indexOf(Letters.lower(word));
         if (name >= 0) {
             return name + min;
         }
-        if (!word.isEmpty()
-                && word.length() <= 2
-                && word.chars().allMatch(c -> c >= '0' && c <= '9')) {
+        if (!word.isEmpty() && word.length() <= 2 && word.chars().allMatch(c -> c >= '0' && c <= '9')) {
             int value = Integer.parseInt(word);
             if (value >= min && value <= max) {
                 return value;
@@ -195,10 +180,7 @@ public final class CronSchedule {
                 text,
                 from,
                 "*, or a number from %s to %s%s"
-                        .formatted(
-                                min,
-                                max,
-                                names.isEmpty() ? "" : " or a name such as " + names.get(1)));
+                        .formatted(min, max, names.isEmpty() ? "" : " or a name such as " + names.get(1)));
     }
 
     /** Whether the schedule fires at most once a day. */
@@ -208,12 +190,11 @@ public final class CronSchedule {
 
     /** Returns a schedule that fires once, at {@code time}, on the same days as this one. */
     public CronSchedule at(LocalTime time) {
-        return parse(
-                time.getMinute()
-                        + " "
-                        + time.getHour()
-                        + " "
-                        + expandAlias(text).strip().split(" +", 3)[2]);
+        return parse(time.getMinute()
+                + " "
+                + time.getHour()
+                + " "
+                + expandAlias(text).strip().split(" +", 3)[2]);
     }
 
     public String text() {
@@ -280,8 +261,7 @@ public final class CronSchedule {
         }
         LocalDateTime skipped = transition.getDateTimeBefore();
         while (skipped.isBefore(transition.getDateTimeAfter())) {
-            if (matchesDay(skipped.toLocalDate())
-                    && matchesTime(skipped.getHour(), skipped.getMinute())) {
+            if (matchesDay(skipped.toLocalDate()) && matchesTime(skipped.getHour(), skipped.getMinute())) {
                 return true;
             }
             skipped = skipped.plusMinutes(1);

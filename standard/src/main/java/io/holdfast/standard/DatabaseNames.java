@@ -41,16 +41,12 @@ public final class DatabaseNames {
     public static Optional<String> correction(Source source) {
         boolean hasPositional =
                 SourceKind.of(source.method()).filter(SourceKind::isDatabase).isPresent()
-                        && source.params().stream()
-                                .anyMatch(Identifier.Param.Positional.class::isInstance);
+                        && source.params().stream().anyMatch(Identifier.Param.Positional.class::isInstance);
         return correction(source.method(), source.what())
-                .or(() ->
-                        SourcePattern.in(List.of(source.toString()))
-                                .flatMap(SourcePattern::correction))
-                .or(() ->
-                        adviceUnless(
-                                !hasPositional,
-                                "Write a '?' in a name as %3F, and choose a server with ?server:NAME or ?IP:HOST"));
+                .or(() -> SourcePattern.in(List.of(source.toString())).flatMap(SourcePattern::correction))
+                .or(() -> adviceUnless(
+                        !hasPositional,
+                        "Write a '?' in a name as %3F, and choose a server with ?server:NAME or ?IP:HOST"));
     }
 
     private static Optional<String> adviceUnless(boolean valid, String correction) {

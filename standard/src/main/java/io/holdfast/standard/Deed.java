@@ -72,22 +72,14 @@ public record Deed(String who, String action, String subject, Result result, Str
         StringBuilder line = new StringBuilder();
         (text.length() > maxChars ? text.substring(0, maxChars - 3) + "..." : text)
                 .codePoints()
-                .forEach(c ->
-                        line.appendCodePoint(
-                                switch (Character.getType(c)) {
-                                    case Character.CONTROL,
-                                            Character.LINE_SEPARATOR,
-                                            Character.PARAGRAPH_SEPARATOR ->
-                                            ' ';
-                                    case Character.SURROGATE -> '?';
-                                    // Bidi controls are listed by code point: hashed text must not
-                                    // depend on the JDK's Unicode version.
-                                    default ->
-                                            (c >= 0x202a && c <= 0x202e)
-                                                            || (c >= 0x2066 && c <= 0x2069)
-                                                    ? '?'
-                                                    : c;
-                                }));
+                .forEach(c -> line.appendCodePoint(
+                        switch (Character.getType(c)) {
+                            case Character.CONTROL, Character.LINE_SEPARATOR, Character.PARAGRAPH_SEPARATOR -> ' ';
+                            case Character.SURROGATE -> '?';
+                            // Bidi controls are listed by code point: hashed text must not
+                            // depend on the JDK's Unicode version.
+                            default -> (c >= 0x202a && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069) ? '?' : c;
+                        }));
         return line.toString();
     }
 }

@@ -50,13 +50,10 @@ public record DeviceResource(
         storages = List.copyOf(storages);
         if (Set.copyOf(storages).size() != storages.size() || storages.contains("")) {
             throw new FormatException(
-                    "device storages",
-                    String.join(",", storages),
-                    "nodes with commas between, each once");
+                    "device storages", String.join(",", storages), "nodes with commas between, each once");
         }
         if (!storages.isEmpty() && BucketLocation.isLocation(location)) {
-            throw new FormatException(
-                    "device location", location, "a path: a pool keeps nothing in a bucket");
+            throw new FormatException("device location", location, "a path: a pool keeps nothing in a bucket");
         }
         var _ = Endpoint.ofHost(ip);
         if (storage.port().isEmpty()) {
@@ -75,9 +72,7 @@ public record DeviceResource(
 
     /** The bucket that the location names; empty for a path. */
     public Optional<BucketLocation> bucket() {
-        return location.startsWith("/")
-                ? Optional.empty()
-                : Optional.of(BucketLocation.parse(location));
+        return location.startsWith("/") ? Optional.empty() : Optional.of(BucketLocation.parse(location));
     }
 
     /** The location as it appears in identifiers: a path, for a bucket {@code /bucket/prefix}. */
@@ -99,11 +94,7 @@ public record DeviceResource(
                         .map(text -> info.parse("moveRate", text, ByteSize::parseRate))
                         .orElse(MOVE_RATE),
                 info.optional(REBUILD_AFTER_FIELD)
-                        .map(text ->
-                                info.parse(
-                                        REBUILD_AFTER_FIELD,
-                                        text,
-                                        DeviceResource::parseRebuildDelay))
+                        .map(text -> info.parse(REBUILD_AFTER_FIELD, text, DeviceResource::parseRebuildDelay))
                         .orElse(Optional.of(REBUILD_AFTER)));
     }
 
@@ -111,9 +102,7 @@ public record DeviceResource(
         if (text.strip().equalsIgnoreCase(NEVER)) {
             return Optional.empty();
         }
-        var refusal =
-                new FormatException(
-                        "time", text, "a time of at least 10s, as in 12h or 3d; or never");
+        var refusal = new FormatException("time", text, "a time of at least 10s, as in 12h or 3d; or never");
         Duration time;
         try {
             time = TimeSpan.parse(text);
@@ -127,9 +116,7 @@ public record DeviceResource(
     }
 
     public Resource toResource(UUID id) {
-        Map<String, String> info =
-                new TreeMap<>(
-                        Map.of("ip", ip, "storage", storage.toString(), "location", location));
+        Map<String, String> info = new TreeMap<>(Map.of("ip", ip, "storage", storage.toString(), "location", location));
         if (!storages.isEmpty()) {
             info.put("storages", String.join(",", storages));
         }

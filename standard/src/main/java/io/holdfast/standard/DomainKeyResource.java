@@ -18,8 +18,7 @@ import java.util.UUID;
  *     {@code secret} is the clients' shared secret, encrypted for the recovery key ({@code standard/KEYS.md}); the
  *     arrays are not copied and must not be changed
  */
-public record DomainKeyResource(
-        String name, UUID domain, int keyEpoch, SortedMap<String, byte[]> slots) {
+public record DomainKeyResource(String name, UUID domain, int keyEpoch, SortedMap<String, byte[]> slots) {
     private static final String SLOT_KEY_PREFIX = "slot.";
     private static final int MAX_SLOT_BYTES = 1 << 16;
 
@@ -35,21 +34,18 @@ public record DomainKeyResource(
         slots.forEach((slot, bytes) -> {
             ResourceInfo.requireText("key slot name", slot);
             if (bytes.length == 0 || bytes.length > MAX_SLOT_BYTES) {
-                throw new FormatException(
-                        "key slot", slot, "1 to " + MAX_SLOT_BYTES + " sealed bytes");
+                throw new FormatException("key slot", slot, "1 to " + MAX_SLOT_BYTES + " sealed bytes");
             }
         });
     }
 
-    public static DomainKeyResource of(
-            String name, UUID domain, int keyEpoch, Map<String, byte[]> slots) {
+    public static DomainKeyResource of(String name, UUID domain, int keyEpoch, Map<String, byte[]> slots) {
         return new DomainKeyResource(name, domain, keyEpoch, new TreeMap<>(slots));
     }
 
     /** Whether a resource is a domain key that carries a {@link #SIGNATURE}, valid or not. */
     public static boolean hasSignature(Resource resource) {
-        return resource.type() == Resource.Type.DOMAIN_KEY
-                && resource.info().containsKey(SLOT_KEY_PREFIX + SIGNATURE);
+        return resource.type() == Resource.Type.DOMAIN_KEY && resource.info().containsKey(SLOT_KEY_PREFIX + SIGNATURE);
     }
 
     /** Returns a copy with the slot added or replaced. */
@@ -110,7 +106,6 @@ public record DomainKeyResource(
     /** Lists the slot names only, so that key material is never logged. */
     @Override
     public String toString() {
-        return "DomainKeyResource[%s, %s, %s, %s]"
-                .formatted(name, domain, keyEpoch, slots.keySet());
+        return "DomainKeyResource[%s, %s, %s, %s]".formatted(name, domain, keyEpoch, slots.keySet());
     }
 }

@@ -17,12 +17,10 @@ public final class DurationParser {
     private static final Pattern AMOUNT_WITH_UNIT =
             Pattern.compile("\\G(" + ParserSupport.NUMBER + ") ?([a-z]+)(?:,? (?:and )?)?");
     private static final Pattern ISO_CALENDAR = Pattern.compile("p(?:[0-9]+[ymwd]){1,4}");
-    private static final Pattern AMBIGUOUS_M_UNIT =
-            Pattern.compile("(?i)[^ph]*[0-9] ?m(?![a-z]).*");
+    private static final Pattern AMBIGUOUS_M_UNIT = Pattern.compile("(?i)[^ph]*[0-9] ?m(?![a-z]).*");
 
     /** The form in which resources store durations. A fast path, because the scheduler parses these on every tick. */
-    private static final Pattern STORED_FORM_PATTERN =
-            Pattern.compile("P[0-9]{1,5}D|PT[0-9]{1,6}[HMS]");
+    private static final Pattern STORED_FORM_PATTERN = Pattern.compile("P[0-9]{1,5}D|PT[0-9]{1,6}[HMS]");
 
     private DurationParser() {}
 
@@ -36,12 +34,9 @@ public final class DurationParser {
         }
         String lower = Letters.lower(ParserSupport.trim(text));
         try {
-            Duration duration =
-                    ISO_CALENDAR.matcher(lower).matches()
-                            ? sumParts(text, lower.substring(1).replace("m", "mo"))
-                            : lower.matches("[-+]?p.*")
-                                    ? Duration.parse(lower)
-                                    : sumParts(text, lower);
+            Duration duration = ISO_CALENDAR.matcher(lower).matches()
+                    ? sumParts(text, lower.substring(1).replace("m", "mo"))
+                    : lower.matches("[-+]?p.*") ? Duration.parse(lower) : sumParts(text, lower);
             if (duration.isNegative() || duration.compareTo(MAX_DURATION) > 0) {
                 throw invalid(text);
             }
@@ -71,8 +66,7 @@ public final class DurationParser {
 
     private static void rejectAmbiguousUnit(String text) {
         if (AMBIGUOUS_M_UNIT.matcher(ParserSupport.trim(text)).matches()) {
-            throw new FormatException(
-                    "duration", text, "'min' for minutes or 'mo' for months: m could be either");
+            throw new FormatException("duration", text, "'min' for minutes or 'mo' for months: m could be either");
         }
     }
 
@@ -80,10 +74,8 @@ public final class DurationParser {
         Matcher part = AMOUNT_WITH_UNIT.matcher(parts.replaceFirst("^an? ", "1 "));
         BigDecimal seconds = BigDecimal.ZERO;
         while (part.find()) {
-            seconds =
-                    seconds.add(
-                            ParserSupport.number(part.group(1))
-                                    .multiply(BigDecimal.valueOf(secondsOf(text, part.group(2)))));
+            seconds = seconds.add(
+                    ParserSupport.number(part.group(1)).multiply(BigDecimal.valueOf(secondsOf(text, part.group(2)))));
             if (part.end() == part.regionEnd()) {
                 return Duration.ofMillis(seconds.movePointRight(3).longValueExact());
             }
@@ -105,7 +97,6 @@ public final class DurationParser {
     }
 
     private static FormatException invalid(String text) {
-        return new FormatException(
-                "duration", text, "a number with s, m, h or d, as in 90s; or 1h30m, 4 weeks, P30D");
+        return new FormatException("duration", text, "a number with s, m, h or d, as in 90s; or 1h30m, 4 weeks, P30D");
     }
 }

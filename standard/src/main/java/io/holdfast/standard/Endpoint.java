@@ -23,10 +23,7 @@ public record Endpoint(String host, OptionalInt port) {
         }
         if (port.isPresent() && (port.getAsInt() < 1 || port.getAsInt() > 65535)) {
             throw new FormatException(
-                    ERROR_SUBJECT,
-                    host + ":" + port.getAsInt(),
-                    host.length() + 1,
-                    "a port from 1 to 65535");
+                    ERROR_SUBJECT, host + ":" + port.getAsInt(), host.length() + 1, "a port from 1 to 65535");
         }
     }
 
@@ -62,8 +59,7 @@ public record Endpoint(String host, OptionalInt port) {
             }
             host = text.substring(from + 1, close);
             if (host.indexOf(':') < 0) {
-                throw new FormatException(
-                        subject, text, from + 1, "an IPv6 address in the brackets");
+                throw new FormatException(subject, text, from + 1, "an IPv6 address in the brackets");
             }
             hostTo = close + 1;
             if (hostTo < to && text.charAt(hostTo) != ':') {
@@ -127,8 +123,7 @@ public record Endpoint(String host, OptionalInt port) {
     }
 
     public int requirePort() {
-        return port.orElseThrow(
-                () -> new IllegalStateException("endpoint " + this + " has no port"));
+        return port.orElseThrow(() -> new IllegalStateException("endpoint " + this + " has no port"));
     }
 
     /** {@code host:port}, {@code [v6]:port}, {@code [v6]}, or the host alone. */

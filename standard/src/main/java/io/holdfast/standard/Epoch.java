@@ -39,8 +39,7 @@ public record Epoch(long n, Site site) implements Comparable<Epoch> {
         if (dot < 1 || !text.chars().limit(dot).allMatch(c -> c >= '0' && c <= '9') || dot > 17) {
             throw new FormatException("epoch", text, "NUMBER.SITE, for example 3.dr");
         }
-        return new Epoch(
-                Long.parseLong(text.substring(0, dot)), Site.ofWord(text.substring(dot + 1)));
+        return new Epoch(Long.parseLong(text.substring(0, dot)), Site.ofWord(text.substring(dot + 1)));
     }
 
     /** Returns the epoch with the next counter value, owned by {@code owner}. */

@@ -10,9 +10,8 @@ public final class FormatException extends IllegalArgumentException {
     private final String expected;
 
     public FormatException(String subject, String text, int position, String expected) {
-        super(
-                "Not a valid %s: '%s' at position %s; expected %s"
-                        .formatted(subject, abbreviate(text), position, expected));
+        super("Not a valid %s: '%s' at position %s; expected %s"
+                .formatted(subject, abbreviate(text), position, expected));
         this.text = text;
         this.position = position;
         this.expected = expected;
@@ -20,14 +19,13 @@ public final class FormatException extends IllegalArgumentException {
 
     /** Combines several problems in one text. The position and expected form come from the first. */
     FormatException(String subject, String text, java.util.List<FormatException> problems) {
-        super(
-                "Not a valid %s, %s problems:\n  - %s"
-                        .formatted(
-                                subject,
-                                problems.size(),
-                                problems.stream()
-                                        .map(FormatException::getMessage)
-                                        .collect(java.util.stream.Collectors.joining("\n  - "))));
+        super("Not a valid %s, %s problems:\n  - %s"
+                .formatted(
+                        subject,
+                        problems.size(),
+                        problems.stream()
+                                .map(FormatException::getMessage)
+                                .collect(java.util.stream.Collectors.joining("\n  - "))));
         this.text = text;
         this.position = problems.getFirst().position();
         this.expected = problems.getFirst().expected();

@@ -16,12 +16,7 @@ import java.util.UUID;
  * @param exclude patterns that apply to each of its clients, before the client's own
  */
 public record GroupResource(
-        String name,
-        String schedule,
-        String policy,
-        String device,
-        boolean standInsOnly,
-        List<String> exclude) {
+        String name, String schedule, String policy, String device, boolean standInsOnly, List<String> exclude) {
     public static final String EXCLUDE_KEY = "exclude";
 
     private static final String STAND_INS_ONLY_KEY = "standInsOnly";
@@ -46,16 +41,12 @@ public record GroupResource(
                 info.required("schedule"),
                 info.required("policy"),
                 info.required("device"),
-                info.parse(
-                        STAND_INS_ONLY_KEY,
-                        info.optional(STAND_INS_ONLY_KEY).orElse("false"),
-                        BooleanParser::parse),
+                info.parse(STAND_INS_ONLY_KEY, info.optional(STAND_INS_ONLY_KEY).orElse("false"), BooleanParser::parse),
                 info.optional(EXCLUDE_KEY).map(text -> text.lines().toList()).orElse(List.of()));
     }
 
     public Resource toResource(UUID id) {
-        Map<String, String> info =
-                new TreeMap<>(Map.of("schedule", schedule, "policy", policy, "device", device));
+        Map<String, String> info = new TreeMap<>(Map.of("schedule", schedule, "policy", policy, "device", device));
         if (standInsOnly) {
             info.put(STAND_INS_ONLY_KEY, "true");
         }

@@ -31,12 +31,10 @@ final class HostNames {
         if (host.indexOf(':') >= 0) {
             int[] groups = parseIpv6(host);
             if (groups == null) {
-                throw new FormatException(
-                        subject, text, position, "an IPv6 address without zone, in brackets");
+                throw new FormatException(subject, text, position, "an IPv6 address without zone, in brackets");
             }
             if (isV4Mapped(groups)) {
-                throw new FormatException(
-                        subject, text, position, "the plain IPv4 address instead of ::ffff:x");
+                throw new FormatException(subject, text, position, "the plain IPv4 address instead of ::ffff:x");
             }
             return formatIpv6(groups);
         }

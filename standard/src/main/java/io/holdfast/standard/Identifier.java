@@ -70,10 +70,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         params = List.copyOf(params);
         if (endpoint.port().isEmpty()) {
             throw new FormatException(
-                    ERROR_SUBJECT,
-                    endpoint.toString(),
-                    endpoint.toString().length(),
-                    "':' and a port");
+                    ERROR_SUBJECT, endpoint.toString(), endpoint.toString().length(), "':' and a port");
         }
         if (!METHOD.matcher(method).matches()) {
             throw new FormatException(ERROR_SUBJECT, method, METHOD_HINT);
@@ -81,8 +78,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         requirePairedSurrogates(location);
         String printed = print(endpoint, method, params, location);
         if (printed.length() > MAX_CHARS) {
-            throw new FormatException(
-                    ERROR_SUBJECT, printed, MAX_CHARS, "at most " + MAX_CHARS + " characters");
+            throw new FormatException(ERROR_SUBJECT, printed, MAX_CHARS, "at most " + MAX_CHARS + " characters");
         }
     }
 
@@ -120,9 +116,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
                 requirePairedSurrogates(value);
                 if (!KEY.matcher(key).matches()) {
                     throw new FormatException(
-                            "parameter key",
-                            key,
-                            "a letter, then letters, digits, '_' or '-', at most 64");
+                            "parameter key", key, "a letter, then letters, digits, '_' or '-', at most 64");
                 }
             }
         }
@@ -156,14 +150,12 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
      */
     public static Identifier parse(String text) {
         if (text.length() > MAX_CHARS) {
-            throw new FormatException(
-                    ERROR_SUBJECT, text, MAX_CHARS, "at most " + MAX_CHARS + " characters");
+            throw new FormatException(ERROR_SUBJECT, text, MAX_CHARS, "at most " + MAX_CHARS + " characters");
         }
         requirePrintable(text);
         int head = text.indexOf('?');
         if (head < 0) {
-            throw new FormatException(
-                    ERROR_SUBJECT, text, text.length(), "host:port?METHOD:params?location");
+            throw new FormatException(ERROR_SUBJECT, text, text.length(), "host:port?METHOD:params?location");
         }
         Endpoint endpoint = Endpoint.parse(ERROR_SUBJECT, text, 0, head);
         if (endpoint.port().isEmpty()) {
@@ -186,12 +178,10 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
                 locationFrom = before + 1;
             }
         }
-        List<Param> params =
-                methodTo < bodyTo ? parseParams(text, methodTo + 1, paramsTo) : List.of();
+        List<Param> params = methodTo < bodyTo ? parseParams(text, methodTo + 1, paramsTo) : List.of();
         int third = text.indexOf('?', locationFrom);
         if (third >= 0) {
-            throw new FormatException(
-                    ERROR_SUBJECT, text, third, "the escape of a '?' in the location");
+            throw new FormatException(ERROR_SUBJECT, text, third, "the escape of a '?' in the location");
         }
         String location = decode(text, locationFrom, text.length());
         return new Identifier(endpoint, method, params, location);
@@ -243,14 +233,11 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
             throw new FormatException(ERROR_SUBJECT, text, from, "a parameter that is not empty");
         }
         if (HostNames.isIpv6(text.substring(from, to))) {
-            throw new FormatException(
-                    ERROR_SUBJECT, text, from, "brackets around the IPv6 address");
+            throw new FormatException(ERROR_SUBJECT, text, from, "brackets around the IPv6 address");
         }
         int colon = text.indexOf(':', from, to);
         return colon >= 0 && KEY.matcher(text.substring(from, colon)).matches()
-                ? new Param.KeyValue(
-                        text.substring(from, colon),
-                        decode(text, skipSpaces(text, colon + 1, to), to))
+                ? new Param.KeyValue(text.substring(from, colon), decode(text, skipSpaces(text, colon + 1, to), to))
                 : new Param.Positional(decode(text, from, to));
     }
 
@@ -281,8 +268,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
                 int high = run + 1 < to ? hexValue(text.charAt(run + 1)) : -1;
                 int low = run + 2 < to ? hexValue(text.charAt(run + 2)) : -1;
                 if (high < 0 || low < 0) {
-                    throw new FormatException(
-                            ERROR_SUBJECT, text, run, "two hexadecimal digits after '%'");
+                    throw new FormatException(ERROR_SUBJECT, text, run, "two hexadecimal digits after '%'");
                 }
                 bytes.put((byte) (high << 4 | low));
                 run += 3;
@@ -305,8 +291,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         requirePairedSurrogates(text);
         for (int i = 0; i < text.length(); i++) {
             if (Character.isISOControl(text.charAt(i))) {
-                throw new FormatException(
-                        ERROR_SUBJECT, text, i, "no control character (or its escape)");
+                throw new FormatException(ERROR_SUBJECT, text, i, "no control character (or its escape)");
             }
         }
     }
@@ -318,8 +303,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
                 if (Character.isLowSurrogate(c)
                         || i + 1 == text.length()
                         || !Character.isLowSurrogate(text.charAt(i + 1))) {
-                    throw new FormatException(
-                            ERROR_SUBJECT, text, i, "no half of a surrogate pair");
+                    throw new FormatException(ERROR_SUBJECT, text, i, "no half of a surrogate pair");
                 }
                 i++;
             }
@@ -332,8 +316,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         return print(endpoint, method, params, location);
     }
 
-    private static String print(
-            Endpoint endpoint, String method, List<Param> params, String location) {
+    private static String print(Endpoint endpoint, String method, List<Param> params, String location) {
         StringBuilder out = new StringBuilder();
         out.append(endpoint).append('?').append(method);
         int bodyFrom = out.length();
@@ -354,9 +337,8 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
             case Param.Positional(String value) -> {
                 String raw = escape(value, PARAM_RESERVED);
                 int colon = raw.indexOf(':');
-                boolean misread =
-                        HostNames.isIpv6(raw)
-                                || (colon > 0 && KEY.matcher(raw.substring(0, colon)).matches());
+                boolean misread = HostNames.isIpv6(raw)
+                        || (colon > 0 && KEY.matcher(raw.substring(0, colon)).matches());
                 yield misread ? escape(value, ":" + PARAM_RESERVED) : raw;
             }
             case Param.KeyValue(String key, String value) -> {
@@ -373,9 +355,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
             boolean edge = c == ' ' && (i == 0 || i == value.length() - 1);
             if (edge || reserved.indexOf(c) >= 0 || Character.isISOControl(c)) {
                 for (byte b : String.valueOf(c).getBytes(StandardCharsets.UTF_8)) {
-                    out.append('%')
-                            .append(HEX_DIGITS.charAt(b >> 4 & 15))
-                            .append(HEX_DIGITS.charAt(b & 15));
+                    out.append('%').append(HEX_DIGITS.charAt(b >> 4 & 15)).append(HEX_DIGITS.charAt(b & 15));
                 }
             } else {
                 out.append(c);

@@ -25,11 +25,9 @@ public enum JobKind {
     public static JobKind of(String kind, @Nullable String level) {
         return switch (kind) {
             case "backup" ->
-                    WalSource.LEVEL.equals(level)
-                            ? LOG
-                            : IMPORT_LEVEL.equals(level)
-                                    ? IMPORT
-                                    : UndoCopy.LEVEL.equals(level) ? UNDO_COPY : BACKUP;
+                WalSource.LEVEL.equals(level)
+                        ? LOG
+                        : IMPORT_LEVEL.equals(level) ? IMPORT : UndoCopy.LEVEL.equals(level) ? UNDO_COPY : BACKUP;
             case "restore" -> RESTORE;
             default -> UNKNOWN;
         };

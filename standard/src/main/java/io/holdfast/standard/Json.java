@@ -50,12 +50,9 @@ public sealed interface Json {
 
         public Num {
             value = value.signum() == 0 ? BigDecimal.ZERO : value.stripTrailingZeros();
-            if (value.scale() > MAX_DIGITS
-                    || (long) value.precision() - value.scale() > MAX_DIGITS) {
+            if (value.scale() > MAX_DIGITS || (long) value.precision() - value.scale() > MAX_DIGITS) {
                 throw new FormatException(
-                        "JSON number",
-                        value.toString(),
-                        "at most " + MAX_DIGITS + " digits on each side of the point");
+                        "JSON number", value.toString(), "at most " + MAX_DIGITS + " digits on each side of the point");
             }
             if (value.scale() < 0) {
                 value = value.setScale(0);

@@ -18,8 +18,7 @@ final class JsonParser {
         this.text = text;
         this.keyOffsets = keyOffsets;
         if (text.length() > maxChars) {
-            throw new FormatException(
-                    ERROR_SUBJECT, text, maxChars, "at most " + maxChars + " characters");
+            throw new FormatException(ERROR_SUBJECT, text, maxChars, "at most " + maxChars + " characters");
         }
     }
 

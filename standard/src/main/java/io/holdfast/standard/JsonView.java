@@ -23,8 +23,7 @@ public record JsonView(Json value, String path) {
 
     /** Returns a required field of this object. */
     public JsonView get(String key) {
-        return optional(key)
-                .orElseThrow(() -> formatError(childPath(key), "a value here; it is missing"));
+        return optional(key).orElseThrow(() -> formatError(childPath(key), "a value here; it is missing"));
     }
 
     /** Returns a field of this object; empty if it is missing or {@code null}. */

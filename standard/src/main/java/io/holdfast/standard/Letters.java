@@ -6,8 +6,7 @@ import java.util.regex.Pattern;
 /** Character handling for text from external sources. Pure. */
 public final class Letters {
     /** Matches more combining marks than any language uses (UAX #15). U+FF9E and U+FF9F decompose to marks. */
-    private static final Pattern EXCESS_COMBINING_MARKS =
-            Pattern.compile("[\\p{M}\\x{ff9e}\\x{ff9f}]{31}");
+    private static final Pattern EXCESS_COMBINING_MARKS = Pattern.compile("[\\p{M}\\x{ff9e}\\x{ff9f}]{31}");
 
     private static final Pattern ACCENTS = Pattern.compile("\\p{InCombiningDiacriticalMarks}");
 
@@ -15,9 +14,7 @@ public final class Letters {
 
     /** Normalizes the text, unless a letter has over 30 combining marks, which the JDK sorts in quadratic time. */
     public static String normal(String text, Normalizer.Form form) {
-        return EXCESS_COMBINING_MARKS.matcher(text).find()
-                ? text
-                : Normalizer.normalize(text, form);
+        return EXCESS_COMBINING_MARKS.matcher(text).find() ? text : Normalizer.normalize(text, form);
     }
 
     /**

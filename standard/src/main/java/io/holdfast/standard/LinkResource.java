@@ -27,11 +27,9 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
     public static final String NAME = "dr";
 
     /** The default for a cluster without a link resource. */
-    public static final LinkResource UNLIMITED =
-            new LinkResource(Optional.empty(), Optional.empty());
+    public static final LinkResource UNLIMITED = new LinkResource(Optional.empty(), Optional.empty());
 
-    static final List<String> FIELDS =
-            List.of("rate", "officeRate", "officeHours", "officeDays", "zone");
+    static final List<String> FIELDS = List.of("rate", "officeRate", "officeHours", "officeDays", "zone");
 
     /** In bytes per second. A lower rate probably lacks its unit, and one large chunk would outlast the peer's session. */
     private static final long MIN_RATE = 100_000;
@@ -58,9 +56,8 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
 
         private boolean includes(Instant time) {
             return startTimesAround(time)
-                    .anyMatch(start ->
-                            !time.isBefore(start.toInstant())
-                                    && time.isBefore(hours.end(start).toInstant()));
+                    .anyMatch(start -> !time.isBefore(start.toInstant())
+                            && time.isBefore(hours.end(start).toInstant()));
         }
     }
 
@@ -75,12 +72,11 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
 
     /** When office hours next begin or end; empty without them. */
     public Optional<Instant> nextChange(Instant after) {
-        return office.flatMap(hours ->
-                hours.startTimesAround(after)
-                        .flatMap(start -> Stream.of(start, hours.hours().end(start)))
-                        .map(ZonedDateTime::toInstant)
-                        .filter(after::isBefore)
-                        .findFirst());
+        return office.flatMap(hours -> hours.startTimesAround(after)
+                .flatMap(start -> Stream.of(start, hours.hours().end(start)))
+                .map(ZonedDateTime::toInstant)
+                .filter(after::isBefore)
+                .findFirst());
     }
 
     public static LinkResource of(Resource resource) {
@@ -91,9 +87,7 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
                     resource.name(),
                     NAME + ": a cluster has one link, and its rates apply in both directions");
         }
-        Optional<Long> rate =
-                info.optional("rate")
-                        .map(text -> info.parse("rate", text, LinkResource::parseRate));
+        Optional<Long> rate = info.optional("rate").map(text -> info.parse("rate", text, LinkResource::parseRate));
         if (info.optional("officeRate").isEmpty()) {
             for (String key : List.of("officeHours", "officeDays", "zone")) {
                 if (info.optional(key).isPresent()) {
@@ -108,30 +102,19 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
         }
         return new LinkResource(
                 rate,
-                Optional.of(
-                        new OfficeHours(
-                                info.parse("officeRate", LinkResource::parseRate),
-                                info.parse(
-                                        "officeHours",
-                                        info.optional("officeHours").orElse("08:00-18:00"),
-                                        BackupWindow::parse),
-                                info.parse(
-                                        "officeDays",
-                                        info.optional("officeDays").orElse("mon-fri"),
-                                        LinkResource::parseDays),
-                                info.parse(
-                                        "zone",
-                                        info.optional("zone").orElse("UTC"),
-                                        TimeZoneParser::parse))));
+                Optional.of(new OfficeHours(
+                        info.parse("officeRate", LinkResource::parseRate),
+                        info.parse(
+                                "officeHours", info.optional("officeHours").orElse("08:00-18:00"), BackupWindow::parse),
+                        info.parse(
+                                "officeDays", info.optional("officeDays").orElse("mon-fri"), LinkResource::parseDays),
+                        info.parse("zone", info.optional("zone").orElse("UTC"), TimeZoneParser::parse))));
     }
 
     private static long parseRate(String text) {
         long rate = ByteSize.parseRate(text);
         if (rate < MIN_RATE) {
-            throw new FormatException(
-                    "rate",
-                    text,
-                    "at least 100kB per second, with its unit, as in 20MB or 100Mbit");
+            throw new FormatException("rate", text, "at least 100kB per second, with its unit, as in 20MB or 100Mbit");
         }
         return rate;
     }
@@ -155,9 +138,7 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
         return Stream.of(DayOfWeek.values())
                 .filter(day -> start.length() >= 3 && Letters.lower(day.name()).startsWith(start))
                 .findFirst()
-                .orElseThrow(() ->
-                        new FormatException(
-                                "days", text, "days of the week, as in mon-fri or mon,wed,sat"));
+                .orElseThrow(() -> new FormatException("days", text, "days of the week, as in mon-fri or mon,wed,sat"));
     }
 
     private static String formatDays(Set<DayOfWeek> days) {
@@ -168,9 +149,7 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
                 while (last < 7 && days.contains(DayOfWeek.of(last + 1))) {
                     last++;
                 }
-                ranges.add(
-                        dayAbbreviation(first)
-                                + (last == first ? "" : "-" + dayAbbreviation(last)));
+                ranges.add(dayAbbreviation(first) + (last == first ? "" : "-" + dayAbbreviation(last)));
                 first = last;
             }
         }
@@ -188,7 +167,9 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
             info.put("officeRate", ByteSize.of(hours.rate()));
             info.put("officeHours", hours.hours().toString());
             info.put("officeDays", formatDays(hours.days()));
-            info.put("zone", hours.zone().equals(ZoneOffset.UTC) ? "UTC" : hours.zone().getId());
+            info.put(
+                    "zone",
+                    hours.zone().equals(ZoneOffset.UTC) ? "UTC" : hours.zone().getId());
         });
         return ResourceInfo.newResource(id, Resource.Type.LINK, NAME, info);
     }

@@ -17,12 +17,9 @@ public final class MailAddressParser {
 
     /** The addresses without display names; commas, semicolons, spaces and line breaks separate them. */
     public static List<String> split(String text) {
-        String unquoted = COMMENT.matcher(QUOTED_NAME.matcher(text).replaceAll("")).replaceAll(" ");
-        return Stream.of(
-                        ADDRESS_WITH_NAME
-                                .matcher(unquoted)
-                                .replaceAll(" $1 ")
-                                .split("[,;\\s\\p{Z}]+", -1))
+        String unquoted =
+                COMMENT.matcher(QUOTED_NAME.matcher(text).replaceAll("")).replaceAll(" ");
+        return Stream.of(ADDRESS_WITH_NAME.matcher(unquoted).replaceAll(" $1 ").split("[,;\\s\\p{Z}]+", -1))
                 .filter(address -> !address.isEmpty())
                 .map(address -> address.replaceFirst("^mailto:", ""))
                 .distinct()

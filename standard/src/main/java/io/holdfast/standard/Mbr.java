@@ -47,8 +47,7 @@ public record Mbr(
     /** The default method repository: the folder {@code methods} in each node's data directory. */
     public static final String METHODS_ON_NODES = "nodes:methods";
 
-    private static final List<String> PROFILES =
-            List.of(ONE_SITE, "p2-small", "p2", "p3-small", "p3");
+    private static final List<String> PROFILES = List.of(ONE_SITE, "p2-small", "p2", "p3-small", "p3");
 
     public Mbr {
         EnumMap<Site, List<NodeAddress>> copy = new EnumMap<>(Site.class);
@@ -61,8 +60,7 @@ public record Mbr(
                 }
             }
         }
-        if (copy.getOrDefault(Site.LOCAL, List.of()).stream()
-                .allMatch(NodeAddress::isStorageNode)) {
+        if (copy.getOrDefault(Site.LOCAL, List.of()).stream().allMatch(NodeAddress::isStorageNode)) {
             throw new FormatException("MBR", name, "at least one node at the local site");
         }
         if (!PROFILES.contains(profile)) {
@@ -77,9 +75,9 @@ public record Mbr(
         if (revision < 1) {
             throw new FormatException("MBR revision", Long.toString(revision), "1 or more");
         }
-        if (leaving.filter(site -> site == Site.LOCAL || !copy.containsKey(site)).isPresent()) {
-            throw new FormatException(
-                    "site that leaves", leaving.get().word(), "dr or witness, and listed");
+        if (leaving.filter(site -> site == Site.LOCAL || !copy.containsKey(site))
+                .isPresent()) {
+            throw new FormatException("site that leaves", leaving.get().word(), "dr or witness, and listed");
         }
         sites = Collections.unmodifiableMap(copy);
     }
@@ -117,9 +115,7 @@ public record Mbr(
      * the default.
      */
     public String methodFolder() {
-        return (methodRepository.matches("nodes:methods[\\w-]*")
-                        ? methodRepository
-                        : METHODS_ON_NODES)
+        return (methodRepository.matches("nodes:methods[\\w-]*") ? methodRepository : METHODS_ON_NODES)
                 .substring("nodes:".length());
     }
 
@@ -227,9 +223,8 @@ public record Mbr(
     }
 
     private Mbr nextRevision(Map<Site, List<NodeAddress>> next, Optional<Site> leavingSite) {
-        String layout =
-                (next.containsKey(Site.WITNESS) ? "p3" : "p2")
-                        + (nodes(Site.LOCAL).size() == 1 ? "-small" : "");
+        String layout = (next.containsKey(Site.WITNESS) ? "p3" : "p2")
+                + (nodes(Site.LOCAL).size() == 1 ? "-small" : "");
         return new Mbr(
                 cluster,
                 name,

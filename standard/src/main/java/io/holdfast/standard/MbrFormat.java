@@ -40,27 +40,24 @@ public final class MbrFormat {
     private static final String SIGNATURE_PREFIX = "signature ";
     private static final String KEYS_LINE_PREFIX = "keys ";
     private static final int MAX_CHARS = 1 << 20;
-    private static final byte[] SIGNING_CONTEXT =
-            "holdfast-mbr-1\n".getBytes(StandardCharsets.UTF_8);
-    private static final Set<String> TOP_LEVEL_KEYS =
-            Set.of(
-                    VERSION_KEY,
-                    "cluster",
-                    "name",
-                    "profile",
-                    "sites",
-                    "resourceDb",
-                    "defaultCatalog",
-                    "methodRepository",
-                    "epoch",
-                    "lineage",
-                    "chunking",
-                    "revision",
-                    "leaving");
+    private static final byte[] SIGNING_CONTEXT = "holdfast-mbr-1\n".getBytes(StandardCharsets.UTF_8);
+    private static final Set<String> TOP_LEVEL_KEYS = Set.of(
+            VERSION_KEY,
+            "cluster",
+            "name",
+            "profile",
+            "sites",
+            "resourceDb",
+            "defaultCatalog",
+            "methodRepository",
+            "epoch",
+            "lineage",
+            "chunking",
+            "revision",
+            "leaving");
     private static final Set<String> NODE_KEYS =
             Set.of("id", "host", "restPort", "raftPort", "sitePort", "roles", "formerHosts");
-    private static final Set<String> CHUNKING_KEYS =
-            Set.of("minBytes", "averageBytes", "maxBytes", "normalization");
+    private static final Set<String> CHUNKING_KEYS = Set.of("minBytes", "averageBytes", "maxBytes", "normalization");
 
     private MbrFormat() {}
 
@@ -126,10 +123,7 @@ public final class MbrFormat {
         if (from == 0) {
             return Optional.empty();
         }
-        Json keys =
-                Json.parse(
-                        text.substring(text.indexOf(' ', from + KEYS_LINE_PREFIX.length()) + 1),
-                        MAX_CHARS);
+        Json keys = Json.parse(text.substring(text.indexOf(' ', from + KEYS_LINE_PREFIX.length()) + 1), MAX_CHARS);
         if (!text.substring(from).equals(keysLine(keys))) {
             throw new FormatException(ERROR_SUBJECT, text, from, "keys that fit their sha256");
         }
@@ -151,27 +145,19 @@ public final class MbrFormat {
                                 && keys(text).isPresent())) {
             requireSupportedVersion(text, bodyTo < 0 ? text : text.substring(0, bodyTo));
             throw new FormatException(
-                    ERROR_SUBJECT,
-                    text,
-                    end < 0 ? text.length() : end + 1,
-                    "three lines: JSON, sha256, signature");
+                    ERROR_SUBJECT, text, end < 0 ? text.length() : end + 1, "three lines: JSON, sha256, signature");
         }
         String body = text.substring(0, bodyTo);
         requireSupportedVersion(text, body);
         if (!text.substring(bodyTo + 1, sumTo).equals(CHECKSUM_PREFIX + Sha256.hex(body))) {
-            throw new FormatException(
-                    ERROR_SUBJECT, text, bodyTo + 1, "a sha256 line that fits the line above");
+            throw new FormatException(ERROR_SUBJECT, text, bodyTo + 1, "a sha256 line that fits the line above");
         }
         String last = text.substring(sumTo + 1, end);
         int space = last.indexOf(' ', SIGNATURE_PREFIX.length());
         if (!last.startsWith(SIGNATURE_PREFIX) || space < 0) {
             throw new FormatException(ERROR_SUBJECT, text, sumTo + 1, "signature ALGORITHM BASE64");
         }
-        return new Lines(
-                body,
-                last.substring(SIGNATURE_PREFIX.length(), space),
-                last.substring(space + 1),
-                sumTo + 1);
+        return new Lines(body, last.substring(SIGNATURE_PREFIX.length(), space), last.substring(space + 1), sumTo + 1);
     }
 
     /** Reports an unsupported version as such, rather than as corruption, if the JSON is readable. */
@@ -195,8 +181,7 @@ public final class MbrFormat {
     private static void verify(String text, Lines lines, PublicKey key) {
         String algorithm = signatureAlgorithm(key.getAlgorithm());
         if (!algorithm.equals(lines.algorithm())) {
-            throw new FormatException(
-                    ERROR_SUBJECT, text, lines.signatureAt(), "a signature by " + algorithm);
+            throw new FormatException(ERROR_SUBJECT, text, lines.signatureAt(), "a signature by " + algorithm);
         }
         boolean good;
         try {
@@ -205,17 +190,13 @@ public final class MbrFormat {
             verifier.initVerify(key);
             verifier.update(SIGNING_CONTEXT);
             verifier.update(lines.body().getBytes(StandardCharsets.UTF_8));
-            good =
-                    verifier.verify(signature)
-                            && Base64.getEncoder()
-                                    .encodeToString(signature)
-                                    .equals(lines.signature());
+            good = verifier.verify(signature)
+                    && Base64.getEncoder().encodeToString(signature).equals(lines.signature());
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             good = false;
         }
         if (!good) {
-            throw new FormatException(
-                    ERROR_SUBJECT, text, lines.signatureAt(), "a signature by this cluster's key");
+            throw new FormatException(ERROR_SUBJECT, text, lines.signatureAt(), "a signature by this cluster's key");
         }
     }
 
@@ -224,22 +205,19 @@ public final class MbrFormat {
             case "Ed25519", "EdDSA" -> "Ed25519";
             case "EC", "ECDSA" -> "SHA256withECDSA";
             default ->
-                    throw new IllegalArgumentException(
-                            "an MBR is signed by an Ed25519 or EC key, not " + keyAlgorithm);
+                throw new IllegalArgumentException("an MBR is signed by an Ed25519 or EC key, not " + keyAlgorithm);
         };
     }
 
     public static Json toJson(Mbr mbr) {
         Json.Builder sites = Json.object();
         mbr.sites()
-                .forEach((site, nodes) ->
-                        sites.put(
-                                site.word(),
-                                Json.array(nodes.stream().map(MbrFormat::nodeToJson).toList())));
+                .forEach((site, nodes) -> sites.put(
+                        site.word(),
+                        Json.array(nodes.stream().map(MbrFormat::nodeToJson).toList())));
         Chunking chunking = mbr.chunking();
         Json.Builder fields = Json.object();
-        if (mbr.revision()
-                > 1) { // Omitted at revision 1, so that older releases can read the file until the
+        if (mbr.revision() > 1) { // Omitted at revision 1, so that older releases can read the file until the
             // sites change.
             fields.put("revision", mbr.revision());
         }
@@ -282,8 +260,7 @@ public final class MbrFormat {
     private static Mbr parseBody(String text, String body) {
         Json json = Json.parse(body, MAX_CHARS);
         if (!json.print().equals(body)) {
-            throw new FormatException(
-                    ERROR_SUBJECT, text, "canonical JSON: sorted keys and no white space");
+            throw new FormatException(ERROR_SUBJECT, text, "canonical JSON: sorted keys and no white space");
         }
         return fromJson(json);
     }
@@ -306,12 +283,9 @@ public final class MbrFormat {
         var epoch = problems.attempt(() -> readWithPath(view.get("epoch"), Epoch::parse));
         var lineage = problems.attempt(() -> view.uuid("lineage"));
         var chunking = problems.attempt(() -> parseChunking(view.get("chunking")));
-        var revision =
-                problems.attempt(
-                        () -> view.optional("revision").map(JsonView::longValue).orElse(1L));
-        var leaving =
-                problems.attempt(
-                        () -> view.optional("leaving").map(v -> readWithPath(v, Site::ofWord)));
+        var revision = problems.attempt(
+                () -> view.optional("revision").map(JsonView::longValue).orElse(1L));
+        var leaving = problems.attempt(() -> view.optional("leaving").map(v -> readWithPath(v, Site::ofWord)));
         Map<Site, List<NodeAddress>> sites = new EnumMap<>(Site.class);
         problems.attempt(() -> view.get("sites").entries())
                 .orElse(Map.of())
@@ -341,8 +315,7 @@ public final class MbrFormat {
         return version;
     }
 
-    private static void parseSite(
-            Problems problems, Map<Site, List<NodeAddress>> sites, String word, JsonView view) {
+    private static void parseSite(Problems problems, Map<Site, List<NodeAddress>> sites, String word, JsonView view) {
         Optional<Site> site = problems.attempt(() -> Site.ofWord(word));
         List<NodeAddress> nodes = new ArrayList<>();
         for (JsonView node : problems.attempt(view::list).orElse(List.of())) {
@@ -360,12 +333,10 @@ public final class MbrFormat {
         int rest = view.intValue("restPort");
         int raft = view.intValue("raftPort");
         int site = view.intValue("sitePort");
-        List<String> former =
-                view.optional("formerHosts").map(JsonView::list).orElse(List.of()).stream()
-                        .map(JsonView::string)
-                        .toList();
-        return readWithPath(
-                view, all -> new NodeAddress(id, host, rest, raft, site, roles, former));
+        List<String> former = view.optional("formerHosts").map(JsonView::list).orElse(List.of()).stream()
+                .map(JsonView::string)
+                .toList();
+        return readWithPath(view, all -> new NodeAddress(id, host, rest, raft, site, roles, former));
     }
 
     private static Chunking parseChunking(JsonView view) {

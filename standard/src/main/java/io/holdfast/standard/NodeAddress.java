@@ -16,20 +16,12 @@ import java.util.stream.Stream;
  * @param formerHosts the node's previous hosts, oldest first; resources and stored identifiers still name them
  */
 public record NodeAddress(
-        String id,
-        String host,
-        int restPort,
-        int raftPort,
-        int sitePort,
-        Set<String> roles,
-        List<String> formerHosts) {
-    private static final Set<String> ROLES =
-            Set.of("backup-server", "catalog-server", "storage", "witness");
+        String id, String host, int restPort, int raftPort, int sitePort, Set<String> roles, List<String> formerHosts) {
+    private static final Set<String> ROLES = Set.of("backup-server", "catalog-server", "storage", "witness");
 
     public NodeAddress {
         if (!id.matches("[a-z0-9][a-z0-9-]{0,39}")) {
-            throw new FormatException(
-                    "node id", id, "lower-case letters, digits and hyphens, at most 40");
+            throw new FormatException("node id", id, "lower-case letters, digits and hyphens, at most 40");
         }
         Endpoint rest = Endpoint.of(host, restPort);
         Endpoint raft = Endpoint.of(host, raftPort);
@@ -49,24 +41,20 @@ public record NodeAddress(
         for (String role : roles) {
             if (!ROLES.contains(role)) {
                 throw new FormatException(
-                        "role of node " + id,
-                        role,
-                        "backup-server, catalog-server, storage or witness");
+                        "role of node " + id, role, "backup-server, catalog-server, storage or witness");
             }
         }
     }
 
-    public NodeAddress(
-            String id, String host, int restPort, int raftPort, int sitePort, Set<String> roles) {
+    public NodeAddress(String id, String host, int restPort, int raftPort, int sitePort, Set<String> roles) {
         this(id, host, restPort, raftPort, sitePort, roles, List.of());
     }
 
     /** Returns a copy at the new host, with the current host added to the former hosts. */
     public NodeAddress movedTo(String newHost) {
-        List<String> former =
-                Stream.concat(formerHosts.stream(), Stream.of(host))
-                        .filter(one -> !one.equals(newHost))
-                        .toList();
+        List<String> former = Stream.concat(formerHosts.stream(), Stream.of(host))
+                .filter(one -> !one.equals(newHost))
+                .toList();
         return new NodeAddress(id, newHost, restPort, raftPort, sitePort, roles, former);
     }
 

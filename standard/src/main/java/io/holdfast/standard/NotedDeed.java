@@ -15,14 +15,7 @@ import java.time.format.DateTimeParseException;
  * @param times the number of occurrences: a flood of refusals is merged into one event
  */
 public record NotedDeed(
-        String node,
-        String run,
-        long serial,
-        Instant time,
-        String from,
-        String said,
-        long times,
-        Deed deed) {
+        String node, String run, long serial, Instant time, String from, String said, long times, Deed deed) {
     /** The maximum length of an audit log line, in characters. */
     public static final int MOST_CHARS = 16_000;
 

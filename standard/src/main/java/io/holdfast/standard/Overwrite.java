@@ -57,8 +57,7 @@ public enum Overwrite {
         return switch (this) {
             case REFUSE -> Optional.empty();
             case ALWAYS -> Optional.of(new Identifier.Param.Positional(PARAM_NAME));
-            case NEVER, OLDER, CHANGED ->
-                    Optional.of(new Identifier.Param.KeyValue(PARAM_NAME, word()));
+            case NEVER, OLDER, CHANGED -> Optional.of(new Identifier.Param.KeyValue(PARAM_NAME, word()));
         };
     }
 
@@ -71,12 +70,9 @@ public enum Overwrite {
         return Arrays.stream(values())
                 .filter(one -> one.word().equals(Letters.lower(word)))
                 .findFirst()
-                .orElseThrow(() ->
-                        new FormatException(
-                                "what to overwrite",
-                                word,
-                                Arrays.stream(values())
-                                        .map(Overwrite::word)
-                                        .collect(Collectors.joining(", "))));
+                .orElseThrow(() -> new FormatException(
+                        "what to overwrite",
+                        word,
+                        Arrays.stream(values()).map(Overwrite::word).collect(Collectors.joining(", "))));
     }
 }

@@ -17,10 +17,7 @@ import java.util.regex.Pattern;
  * @param testProgram a program in the agents' {@code hooks} folder that turns a test restore into a container or machine
  */
 public record OwnerResource(
-        String name,
-        List<String> people,
-        Optional<String> testFolder,
-        Optional<String> testProgram) {
+        String name, List<String> people, Optional<String> testFolder, Optional<String> testProgram) {
     /** Optional field: the permit that lets this owner's clients restore each other's backups. */
     public static final String PERMIT = "permit";
 
@@ -28,8 +25,7 @@ public record OwnerResource(
     public static final int MOST_PEOPLE = 100;
 
     private static final Pattern USER_NAME_PATTERN = Pattern.compile("[a-z0-9][a-z0-9._@-]{0,99}");
-    private static final Pattern TEST_FOLDER_PATTERN =
-            Pattern.compile("(/(?!\\.\\.?(/|$))[\\w.@+-]{1,100}){1,20}");
+    private static final Pattern TEST_FOLDER_PATTERN = Pattern.compile("(/(?!\\.\\.?(/|$))[\\w.@+-]{1,100}){1,20}");
 
     public OwnerResource {
         ResourceInfo.requireText("owner name", name);

@@ -9,8 +9,7 @@ public final class ParserSupport {
      * A regular expression for a number with a decimal point or comma. It does not match {@code 1,000} or
      * {@code 1.000}, which mean one in some countries and a thousand in others.
      */
-    public static final String NUMBER =
-            "(?![1-9][0-9]{0,2}[.,][0-9]{3}(?![0-9]))[0-9]{1,16}(?:[.,][0-9]{1,9})?";
+    public static final String NUMBER = "(?![1-9][0-9]{0,2}[.,][0-9]{3}(?![0-9]))[0-9]{1,16}(?:[.,][0-9]{1,9})?";
 
     private static final Pattern SPACES = Pattern.compile("[\\s\\p{Z}]+");
 

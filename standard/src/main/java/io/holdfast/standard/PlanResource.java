@@ -15,8 +15,7 @@ import java.util.stream.Collectors;
  * @param trusted whether its dumps, base backups and guests may be loaded on the client's other machine
  * @param testSchedule the name of the schedule on which it is tested
  */
-public record PlanResource(
-        String name, List<PlanStep> steps, boolean trusted, Optional<String> testSchedule) {
+public record PlanResource(String name, List<PlanStep> steps, boolean trusted, Optional<String> testSchedule) {
     /** The plan that covers all critical clients, unless a resource has this name. */
     public static final String CRITICAL = "critical";
 
@@ -37,10 +36,7 @@ public record PlanResource(
         Set<String> clients = new HashSet<>();
         for (PlanStep step : steps) {
             if (!names.add(step.name())) {
-                throw new FormatException(
-                        "step of plan '" + name + "'",
-                        step.name(),
-                        "a name that no other step has");
+                throw new FormatException("step of plan '" + name + "'", step.name(), "a name that no other step has");
             }
             for (PlanStep.Member member : step.members()) {
                 boolean isWhole = member.source().isEmpty();
@@ -48,9 +44,7 @@ public record PlanResource(
                         || (!clients.add(member.client()) && isWhole)
                         || !members.add(member)) {
                     throw new FormatException(
-                            "member of plan '" + name + "'",
-                            member.toString(),
-                            "each source in one step only");
+                            "member of plan '" + name + "'", member.toString(), "each source in one step only");
                 }
             }
         }

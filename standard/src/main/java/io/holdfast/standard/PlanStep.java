@@ -39,18 +39,12 @@ public record PlanStep(
         /** Reads {@code CLIENT} or {@code CLIENT:SOURCE}. */
         public static Member parse(String text) {
             String[] parts = text.strip().split(":", 2);
-            if (parts[0].isEmpty()
-                    || (parts.length == 2
-                            && !parts[1].startsWith("/")
-                            && !Source.isNamed(parts[1]))) {
-                throw new FormatException(
-                        MEMBERS_KEY, text, "CLIENT, CLIENT:/PATH or CLIENT:METHOD://NAME");
+            if (parts[0].isEmpty() || (parts.length == 2 && !parts[1].startsWith("/") && !Source.isNamed(parts[1]))) {
+                throw new FormatException(MEMBERS_KEY, text, "CLIENT, CLIENT:/PATH or CLIENT:METHOD://NAME");
             }
             return new Member(
                     parts[0],
-                    parts.length == 1
-                            ? Optional.empty()
-                            : Optional.of(parts[1].replaceFirst("(?<=[^/])/+$", "")));
+                    parts.length == 1 ? Optional.empty() : Optional.of(parts[1].replaceFirst("(?<=[^/])/+$", "")));
         }
 
         @Override
@@ -77,16 +71,13 @@ public record PlanStep(
                     return new Url(text);
                 }
                 if (text.matches("([^/]*:)?\\d+")) {
-                    return new Port(
-                            Endpoint.parse(text.contains(":") ? text : "localhost:" + text));
+                    return new Port(Endpoint.parse(text.contains(":") ? text : "localhost:" + text));
                 }
                 BackupRules.requireProgram(text);
                 return new Hook(text);
             } catch (FormatException e) {
                 throw new FormatException(
-                        "check",
-                        text,
-                        "a port, HOST:PORT, an http(s) URL without a password, or the name of a hook");
+                        "check", text, "a port, HOST:PORT, an http(s) URL without a password, or the name of a hook");
             }
         }
     }
@@ -95,8 +86,7 @@ public record PlanStep(
         ResourceInfo.requireText("step name", name);
         members = List.copyOf(members);
         if (members.isEmpty()) {
-            throw new FormatException(
-                    "step", name, "'" + MEMBERS_KEY + "' with a client or a source");
+            throw new FormatException("step", name, "'" + MEMBERS_KEY + "' with a client or a source");
         }
         List.of(start, stop, shutdown).forEach(hook -> hook.ifPresent(BackupRules::requireProgram));
         var _ = check.map(Check::parse);
@@ -108,13 +98,7 @@ public record PlanStep(
     /** A step without hooks and without a check. */
     public static PlanStep of(String name, List<Member> members) {
         return new PlanStep(
-                name,
-                members,
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                DEFAULT_TIMEOUT);
+                name, members, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), DEFAULT_TIMEOUT);
     }
 
     /** Reads a JSON object with the {@link #KEYS}. */
@@ -123,7 +107,10 @@ public record PlanStep(
         json.requireOnly(KEYS);
         return new PlanStep(
                 json.string("name"),
-                json.list(MEMBERS_KEY).stream().map(JsonView::string).map(Member::parse).toList(),
+                json.list(MEMBERS_KEY).stream()
+                        .map(JsonView::string)
+                        .map(Member::parse)
+                        .toList(),
                 json.optional("start").map(JsonView::string),
                 json.optional("check").map(JsonView::string),
                 json.optional("stop").map(JsonView::string),
@@ -138,7 +125,8 @@ public record PlanStep(
     public String toJson() {
         SortedMap<String, Json> fields = new TreeMap<>();
         fields.put("name", Json.of(name));
-        fields.put(MEMBERS_KEY, Json.strings(members.stream().map(Member::toString).toList()));
+        fields.put(
+                MEMBERS_KEY, Json.strings(members.stream().map(Member::toString).toList()));
         start.ifPresent(text -> fields.put("start", Json.of(text)));
         check.ifPresent(text -> fields.put("check", Json.of(text)));
         stop.ifPresent(text -> fields.put("stop", Json.of(text)));

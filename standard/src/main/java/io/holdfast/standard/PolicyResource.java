@@ -152,9 +152,7 @@ public record PolicyResource(
         }
         if (drFirst) {
             throw new FormatException(
-                    what,
-                    DR_MAY_EXPIRE_FIRST,
-                    "DR to keep backups as long as local does: a lock holds at both sites");
+                    what, DR_MAY_EXPIRE_FIRST, "DR to keep backups as long as local does: a lock holds at both sites");
         }
     }
 
@@ -205,8 +203,7 @@ public record PolicyResource(
             // Reported below: the parser's message describes retention clauses, which a lock does
             // not accept.
         }
-        throw new FormatException(
-                "lock", text, "a duration such as P30D, at most P3660D; or " + UNTIL_EXPIRY);
+        throw new FormatException("lock", text, "a duration such as P30D, at most P3660D; or " + UNTIL_EXPIRY);
     }
 
     /** Whether the fields of a policy have the lock {@value #UNTIL_EXPIRY}. */
@@ -229,16 +226,13 @@ public record PolicyResource(
     /** Whether this policy is certain to lock every new backup at least as long as {@code other} does. */
     public boolean locksAllOf(PolicyResource other) {
         return other.lockUntilExpiry
-                ? lockUntilExpiry
-                        && withoutLastClause(retention)
-                                .keepsAllOf(withoutLastClause(other.retention))
+                ? lockUntilExpiry && withoutLastClause(retention).keepsAllOf(withoutLastClause(other.retention))
                 : lock.compareTo(other.lock) >= 0;
     }
 
     /** Drops the {@code last} clause, which has no known expiry and so locks nothing. */
     private static Retention withoutLastClause(Retention all) {
-        return new Retention(
-                all.keepFor(), 0, all.daily(), all.weekly(), all.monthly(), all.yearly());
+        return new Retention(all.keepFor(), 0, all.daily(), all.weekly(), all.monthly(), all.yearly());
     }
 
     /** The recovery point objective of a client. */
@@ -256,8 +250,7 @@ public record PolicyResource(
         return new PolicyResource(
                 resource.name(),
                 info.parse(RETENTION, Retention::parse),
-                info.optional(RETENTION_DR)
-                        .map(text -> info.parse(RETENTION_DR, text, Retention::parse)),
+                info.optional(RETENTION_DR).map(text -> info.parse(RETENTION_DR, text, Retention::parse)),
                 info.optional(DR_MAY_EXPIRE_FIRST)
                         .map(text -> info.parse(DR_MAY_EXPIRE_FIRST, text, BooleanParser::parse))
                         .orElse(false),
@@ -273,24 +266,18 @@ public record PolicyResource(
                         .orElse(USUAL_SHRINK),
                 parseQuota(info),
                 untilExpiry,
-                info.optional(CRITICAL_RPO)
-                        .map(text -> info.parse(CRITICAL_RPO, text, TimeSpan::parse)));
+                info.optional(CRITICAL_RPO).map(text -> info.parse(CRITICAL_RPO, text, TimeSpan::parse)));
     }
 
     static Optional<Long> parseQuota(ResourceInfo info) {
-        return info.optional(QUOTA)
-                .map(text -> info.parse(QUOTA, text, PolicyResource::parseQuota));
+        return info.optional(QUOTA).map(text -> info.parse(QUOTA, text, PolicyResource::parseQuota));
     }
 
     /** Rejects quotas below 1 MB: a forgotten unit would stop all backups. */
     private static long parseQuota(String text) {
-        long bytes =
-                ParserSupport.trim(text).equalsIgnoreCase(NO_QUOTA_TEXT)
-                        ? NO_QUOTA
-                        : ByteSize.parse(text);
+        long bytes = ParserSupport.trim(text).equalsIgnoreCase(NO_QUOTA_TEXT) ? NO_QUOTA : ByteSize.parse(text);
         if (bytes < 1_000_000) {
-            throw new FormatException(
-                    QUOTA, text, "at least 1MB; a size with its unit, such as 500GB; or none");
+            throw new FormatException(QUOTA, text, "at least 1MB; a size with its unit, such as 500GB; or none");
         }
         return bytes;
     }

@@ -20,11 +20,9 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
     public static final int MAX_MEMBERS = 16;
 
     /** Rendezvous hashing: each partition goes to the node with the highest score, so data moves only to a new node. */
-    public static final Placer RENDEZVOUS =
-            nodes ->
-                    IntStream.range(0, PARTITIONS)
-                            .mapToObj(partition -> highestScoringNode(nodes, Set.of(), partition))
-                            .toList();
+    public static final Placer RENDEZVOUS = nodes -> IntStream.range(0, PARTITIONS)
+            .mapToObj(partition -> highestScoringNode(nodes, Set.of(), partition))
+            .toList();
 
     /** Assigns partitions to nodes. */
     public interface Placer {
@@ -41,8 +39,7 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
     public record Member(String node, Endpoint endpoint) {
         public Member {
             if (!node.matches("[a-z0-9][a-z0-9-]{0,39}") || endpoint.port().isEmpty()) {
-                throw new FormatException(
-                        "member of a pool", node + "@" + endpoint, "NODE@HOST:PORT");
+                throw new FormatException("member of a pool", node + "@" + endpoint, "NODE@HOST:PORT");
             }
         }
 
@@ -53,8 +50,7 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
                 if (at < 0) {
                     throw new FormatException("member of a pool", one, "NODE@HOST:PORT");
                 }
-                members.add(
-                        new Member(one.substring(0, at), Endpoint.parse(one.substring(at + 1))));
+                members.add(new Member(one.substring(0, at), Endpoint.parse(one.substring(at + 1))));
             }
             return members;
         }
@@ -81,15 +77,15 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
         }
         if (owners.size() != PARTITIONS || owners.stream().anyMatch(o -> o < 0 || o >= count)) {
             throw new FormatException(
-                    "pool map",
-                    owners.size() + " owners",
-                    "a member for each of " + PARTITIONS + " partitions");
+                    "pool map", owners.size() + " owners", "a member for each of " + PARTITIONS + " partitions");
         }
     }
 
     public static PoolMap of(long version, List<Member> members, Placer placer) {
         return new PoolMap(
-                version, members, placer.owners(members.stream().map(Member::node).toList()));
+                version,
+                members,
+                placer.owners(members.stream().map(Member::node).toList()));
     }
 
     /** The partition of an id that begins with these eight bytes. */
@@ -110,9 +106,7 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
     public Member owner(long prefix, Set<String> absent) {
         int partition = partition(prefix);
         Member owner = members.get(owners.get(partition));
-        return absent.contains(owner.node())
-                ? members.get(highestScoringNode(nodes(), absent, partition))
-                : owner;
+        return absent.contains(owner.node()) ? members.get(highestScoringNode(nodes(), absent, partition)) : owner;
     }
 
     /** Whether the node owns chunks with this id prefix when all members are present. */
@@ -167,9 +161,7 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
                 || !words[0].matches("[0-9]{1,18}")
                 || !words[2].chars().allMatch(HexFormat::isHexDigit)) {
             throw new FormatException(
-                    "pool map",
-                    text.substring(0, Math.min(text.length(), 100)),
-                    "VERSION NODE@HOST:PORT,... OWNERS");
+                    "pool map", text.substring(0, Math.min(text.length(), 100)), "VERSION NODE@HOST:PORT,... OWNERS");
         }
         return new PoolMap(
                 Long.parseLong(words[0]),

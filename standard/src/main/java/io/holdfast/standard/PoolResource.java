@@ -19,8 +19,7 @@ import java.util.stream.Stream;
  * @param next the pending map, which replaces {@code map} once members have fetched their shares
  * @param leaving former members that may still hold the only copy of some chunks
  */
-public record PoolResource(
-        Endpoint storage, PoolMap map, Optional<PoolMap> next, List<Member> leaving) {
+public record PoolResource(Endpoint storage, PoolMap map, Optional<PoolMap> next, List<Member> leaving) {
     public PoolResource {
         leaving = List.copyOf(leaving);
     }
@@ -28,10 +27,7 @@ public record PoolResource(
     /** Returns a pool with a single member. */
     public static PoolResource of(Member only) {
         return new PoolResource(
-                only.endpoint(),
-                PoolMap.of(1, List.of(only), PoolMap.RENDEZVOUS),
-                Optional.empty(),
-                List.of());
+                only.endpoint(), PoolMap.of(1, List.of(only), PoolMap.RENDEZVOUS), Optional.empty(), List.of());
     }
 
     /** Returns the target map: the pending one during a rebalance, otherwise the current one. */
@@ -69,10 +65,7 @@ public record PoolResource(
             return this;
         }
         return new PoolResource(
-                storage,
-                map,
-                Optional.of(PoolMap.of(goal().version() + 1, targetMembers, placer)),
-                leaving);
+                storage, map, Optional.of(PoolMap.of(goal().version() + 1, targetMembers, placer)), leaving);
     }
 
     /** Returns a copy with the pending map made current. Call once its members have fetched their shares. */
@@ -82,7 +75,9 @@ public record PoolResource(
                 storage,
                 goal,
                 Optional.empty(),
-                members().stream().filter(member -> !goal.members().contains(member)).toList());
+                members().stream()
+                        .filter(member -> !goal.members().contains(member))
+                        .toList());
     }
 
     /** Returns a copy without the leaving members. Call once their chunks are no longer needed. */

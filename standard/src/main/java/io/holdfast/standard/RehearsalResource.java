@@ -20,26 +20,18 @@ public record RehearsalResource(String name, String verdict, String report, Stri
         ResourceInfo.requireText("rehearsal verdict", verdict);
         if (report.length() + text.length() > MAX_CHARS) {
             throw new FormatException(
-                    "rehearsal report",
-                    report.length() + text.length() + " characters",
-                    "at most " + MAX_CHARS);
+                    "rehearsal report", report.length() + text.length() + " characters", "at most " + MAX_CHARS);
         }
     }
 
     public static RehearsalResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.REHEARSAL);
         return new RehearsalResource(
-                resource.name(),
-                info.required("verdict"),
-                info.required("report"),
-                info.required("text"));
+                resource.name(), info.required("verdict"), info.required("report"), info.required("text"));
     }
 
     public Resource toResource(UUID id) {
         return ResourceInfo.newResource(
-                id,
-                Resource.Type.REHEARSAL,
-                name,
-                Map.of("verdict", verdict, "report", report, "text", text));
+                id, Resource.Type.REHEARSAL, name, Map.of("verdict", verdict, "report", report, "text", text));
     }
 }

@@ -10,8 +10,7 @@ import java.util.regex.Pattern;
  * numbers of their own.
  */
 public record Release(int major, int minor, int patch) implements Comparable<Release> {
-    private static final Pattern VERSION_PATTERN =
-            Pattern.compile("([0-9]{1,6})\\.([0-9]{1,6})(?:\\.([0-9]{1,6}))?");
+    private static final Pattern VERSION_PATTERN = Pattern.compile("([0-9]{1,6})\\.([0-9]{1,6})(?:\\.([0-9]{1,6}))?");
 
     /** This build's version. Must equal the POMs' {@code revision}; packages, images and charts derive theirs from it. */
     public static final Release CURRENT = new Release(0, 5, 0);
@@ -24,11 +23,10 @@ public record Release(int major, int minor, int patch) implements Comparable<Rel
         if (!parts.matches()) {
             return Optional.empty();
         }
-        return Optional.of(
-                new Release(
-                        Integer.parseInt(parts.group(1)),
-                        Integer.parseInt(parts.group(2)),
-                        parts.group(3) == null ? 0 : Integer.parseInt(parts.group(3))));
+        return Optional.of(new Release(
+                Integer.parseInt(parts.group(1)),
+                Integer.parseInt(parts.group(2)),
+                parts.group(3) == null ? 0 : Integer.parseInt(parts.group(3))));
     }
 
     @Override

@@ -16,28 +16,23 @@ public record ReplicationResource(Endpoint local, Endpoint remote) {
     public ReplicationResource {
         if (local.port().isEmpty() && remote.port().isPresent()) {
             throw new FormatException(
-                    "replication row",
-                    local + " -> " + remote,
-                    "a local port too, when there is a remote port");
+                    "replication row", local + " -> " + remote, "a local port too, when there is a remote port");
         }
         if (local.equals(remote)) {
-            throw new FormatException(
-                    "replication row", local + " -> " + remote, "two different endpoints");
+            throw new FormatException("replication row", local + " -> " + remote, "two different endpoints");
         }
     }
 
     public static ReplicationResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.REPLICATION);
         return new ReplicationResource(
-                parseEndpoint(info, "localIp", "localPort"),
-                parseEndpoint(info, "remoteIp", "remotePort"));
+                parseEndpoint(info, "localIp", "localPort"), parseEndpoint(info, "remoteIp", "remotePort"));
     }
 
     private static Endpoint parseEndpoint(ResourceInfo info, String hostKey, String portKey) {
         String host = info.parse(hostKey, ReplicationResource::canonicalHost);
         return info.optional(portKey)
-                .map(port ->
-                        info.parse(portKey, port, p -> Endpoint.parse(formatHost(host) + ":" + p)))
+                .map(port -> info.parse(portKey, port, p -> Endpoint.parse(formatHost(host) + ":" + p)))
                 .orElseGet(() -> Endpoint.ofHost(host));
     }
 

@@ -37,9 +37,7 @@ public record Resource(
     }
 
     private static Map<String, String> sortedCopy(Map<String, String> map) {
-        return map.isEmpty()
-                ? Collections.emptySortedMap()
-                : Collections.unmodifiableSortedMap(new TreeMap<>(map));
+        return map.isEmpty() ? Collections.emptySortedMap() : Collections.unmodifiableSortedMap(new TreeMap<>(map));
     }
 
     public Resource withOptional(String field, String value) {
@@ -133,10 +131,7 @@ public record Resource(
 
         /** Whether the cluster keeps it about one client. Its name begins with that client's id. */
         public boolean isClientRecord() {
-            return this == BACKUP_MARKS
-                    || this == MACHINES_IN_SERVICE
-                    || this == FOUND_GUESTS
-                    || this == LATE_BACKUP;
+            return this == BACKUP_MARKS || this == MACHINES_IN_SERVICE || this == FOUND_GUESTS || this == LATE_BACKUP;
         }
 
         /** The word in commands and the API: {@code domain-key}. The cluster state stores {@link #name()} instead. */

@@ -60,10 +60,9 @@ public final class ResourceFormat {
 
     private static Resource.Type parseType(JsonView view) {
         return typeOf(view.string())
-                .orElseThrow(() ->
-                        view.refuse(
-                                "client, group, device, schedule, policy, catalog, replication, domain-key or rehearsal, not '%s'"
-                                        .formatted(view.string())));
+                .orElseThrow(() -> view.refuse(
+                        "client, group, device, schedule, policy, catalog, replication, domain-key or rehearsal, not '%s'"
+                                .formatted(view.string())));
     }
 
     /** The type of a word such as {@code domain-key}. */

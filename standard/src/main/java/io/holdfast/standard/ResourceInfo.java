@@ -26,8 +26,7 @@ final class ResourceInfo {
     }
 
     String required(String key) {
-        return optional(key)
-                .orElseThrow(() -> invalidField(key, "", 0, "info '" + key + "'; it is missing"));
+        return optional(key).orElseThrow(() -> invalidField(key, "", 0, "info '" + key + "'; it is missing"));
     }
 
     Optional<String> optional(String key) {
@@ -48,17 +47,12 @@ final class ResourceInfo {
 
     FormatException invalidField(String key, String value, int position, String expected) {
         return new FormatException(
-                resource.type().word() + " '" + resource.name() + "', info '" + key + "'",
-                value,
-                position,
-                expected);
+                resource.type().word() + " '" + resource.name() + "', info '" + key + "'", value, position, expected);
     }
 
     /** A resource without region, category and optional fields. */
-    static Resource newResource(
-            UUID id, Resource.Type type, String name, Map<String, String> info) {
-        return new Resource(
-                id, "", "", name, type, new TreeMap<>(info), Optional.empty(), Map.of());
+    static Resource newResource(UUID id, Resource.Type type, String name, Map<String, String> info) {
+        return new Resource(id, "", "", name, type, new TreeMap<>(info), Optional.empty(), Map.of());
     }
 
     /** Refuses a value that is blank or longer than 1000 characters. */

@@ -44,8 +44,7 @@ public record RestoreSpec(
     private static final String WITHOUT_KEY = "without";
     private static final String UNTIL_KEY = "until";
     private static final String GRANT_KEY = "grant";
-    private static final Set<String> TEXT_KEYS =
-            Set.of(OVERWRITE_KEY, FROM_KEY, INCLUDE_KEY, WITHOUT_KEY, GRANT_KEY);
+    private static final Set<String> TEXT_KEYS = Set.of(OVERWRITE_KEY, FROM_KEY, INCLUDE_KEY, WITHOUT_KEY, GRANT_KEY);
 
     /** The options without a value, in the order in which an identifier lists them. */
     public enum Flag {
@@ -106,9 +105,7 @@ public record RestoreSpec(
 
     /** Reads a restore's output. Of a folder's parameters, it ignores those that are no options of a restore. */
     public static RestoreSpec of(Identifier output) {
-        return Source.of(output)
-                .map(RestoreSpec::of)
-                .orElseGet(() -> parse(output.location(), output.params()));
+        return Source.of(output).map(RestoreSpec::of).orElseGet(() -> parse(output.location(), output.params()));
     }
 
     /** Reads the output of a restore job. */
@@ -117,7 +114,8 @@ public record RestoreSpec(
     }
 
     private static RestoreSpec of(Source target) {
-        List<Param> own = target.params().stream().filter(param -> !isOption(param)).toList();
+        List<Param> own =
+                target.params().stream().filter(param -> !isOption(param)).toList();
         return parse(new Source(target.method(), target.what(), own).toString(), target.params());
     }
 
@@ -128,12 +126,13 @@ public record RestoreSpec(
                 values(params, FROM_KEY).findFirst().orElse(""),
                 values(params, INCLUDE_KEY).toList(),
                 values(params, WITHOUT_KEY).toList(),
-                values(params, UNTIL_KEY).flatMap(text -> parseTime(text).stream()).findFirst(),
+                values(params, UNTIL_KEY)
+                        .flatMap(text -> parseTime(text).stream())
+                        .findFirst(),
                 values(params, GRANT_KEY).findFirst(),
-                Set.copyOf(
-                        Stream.of(Flag.values())
-                                .filter(flag -> params.contains(flag.param()))
-                                .toList()));
+                Set.copyOf(Stream.of(Flag.values())
+                        .filter(flag -> params.contains(flag.param()))
+                        .toList()));
     }
 
     private static Stream<String> values(List<Param> params, String key) {
@@ -146,11 +145,11 @@ public record RestoreSpec(
     private static boolean isOption(Param param) {
         return switch (param) {
             case KeyValue(String key, String value) ->
-                    TEXT_KEYS.contains(key)
-                            || (key.equals(UNTIL_KEY) && parseTime(value).isPresent());
+                TEXT_KEYS.contains(key)
+                        || (key.equals(UNTIL_KEY) && parseTime(value).isPresent());
             case Positional(String word) ->
-                    word.equals(OVERWRITE_KEY)
-                            || Stream.of(Flag.values()).anyMatch(flag -> flag.word().equals(word));
+                word.equals(OVERWRITE_KEY)
+                        || Stream.of(Flag.values()).anyMatch(flag -> flag.word().equals(word));
         };
     }
 
@@ -190,16 +189,13 @@ public record RestoreSpec(
         return withParams(
                 output,
                 output.params().stream()
-                        .filter(p ->
-                                !(p instanceof KeyValue pair && pair.key().equals(GRANT_KEY))));
+                        .filter(p -> !(p instanceof KeyValue pair && pair.key().equals(GRANT_KEY))));
     }
 
     /** Returns an output as a method gets it. A method refuses every word that it does not know. */
     public static Identifier forMethod(Identifier output) {
         return withParams(
-                output,
-                withoutGrant(output).params().stream()
-                        .filter(param -> !param.equals(Flag.NO_UNDO.param())));
+                output, withoutGrant(output).params().stream().filter(param -> !param.equals(Flag.NO_UNDO.param())));
     }
 
     private static Identifier withParams(Identifier old, Stream<Param> params) {

@@ -19,8 +19,7 @@ import java.util.regex.Pattern;
  * @param monthly the same for months
  * @param yearly the same for years
  */
-public record Retention(
-        Optional<Duration> keepFor, int last, int daily, int weekly, int monthly, int yearly) {
+public record Retention(Optional<Duration> keepFor, int last, int daily, int weekly, int monthly, int yearly) {
     /** Nothing expires. */
     public static final Retention FOREVER = new Retention(Optional.empty(), 0, 0, 0, 0, 0);
 
@@ -34,8 +33,7 @@ public record Retention(
             "clauses such as 'P30D, last 3, daily 7, weekly 4, monthly 12, yearly 5', or 'forever'";
 
     public Retention {
-        if (keepFor.isPresent()
-                && (!keepFor.get().isPositive() || keepFor.get().compareTo(MAX_KEEP) > 0)) {
+        if (keepFor.isPresent() && (!keepFor.get().isPositive() || keepFor.get().compareTo(MAX_KEEP) > 0)) {
             throw invalid(keepFor.get().toString(), "a positive duration of at most " + MAX_KEEP);
         }
         for (int count : new int[] {last, daily, weekly, monthly, yearly}) {
@@ -99,9 +97,7 @@ public record Retention(
             Matcher counted = COUNT_CLAUSE_PATTERN.matcher(Letters.lower(clause));
             if (!counted.matches()) {
                 if (keepFor.isPresent()) {
-                    throw invalid(
-                            clause,
-                            clause.isEmpty() ? "a clause after each comma" : "one duration only");
+                    throw invalid(clause, clause.isEmpty() ? "a clause after each comma" : "one duration only");
                 }
                 keepFor = Optional.of(parseDuration(clause));
                 continue;
@@ -118,8 +114,7 @@ public record Retention(
         return new Retention(keepFor, counts[0], counts[1], counts[2], counts[3], counts[4]);
     }
 
-    private static final List<String> COUNT_KEYWORDS =
-            List.of("last", "daily", "weekly", "monthly", "yearly");
+    private static final List<String> COUNT_KEYWORDS = List.of("last", "daily", "weekly", "monthly", "yearly");
 
     private static final Pattern SEPARATOR =
             Pattern.compile("(?i)[,;] ?| (?=(?:" + String.join("|", COUNT_KEYWORDS) + ")[ :=])");
@@ -155,11 +150,8 @@ public record Retention(
             return "forever";
         }
         List<String> clauses = new ArrayList<>();
-        keepFor.ifPresent(d ->
-                clauses.add(
-                        d.equals(Duration.ofDays(d.toDays()))
-                                ? "P" + d.toDays() + "D"
-                                : d.toString()));
+        keepFor.ifPresent(
+                d -> clauses.add(d.equals(Duration.ofDays(d.toDays())) ? "P" + d.toDays() + "D" : d.toString()));
         int[] counts = {last, daily, weekly, monthly, yearly};
         for (int i = 0; i < counts.length; i++) {
             if (counts[i] > 0) {

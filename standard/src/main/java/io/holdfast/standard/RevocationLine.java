@@ -11,8 +11,7 @@ import java.util.Optional;
  * @param said the first four words, which are signed
  * @param proof the signature, and then the certificates; in base64
  */
-public record RevocationLine(
-        String said, String cluster, Instant until, List<String> subjects, List<String> proof) {
+public record RevocationLine(String said, String cluster, Instant until, List<String> subjects, List<String> proof) {
     /** The format marker that starts every revocation line. */
     public static final String MAGIC = "holdfast-revocation-1";
 
@@ -24,13 +23,12 @@ public record RevocationLine(
             return Optional.empty();
         }
         try {
-            return Optional.of(
-                    new RevocationLine(
-                            String.join(" ", words.subList(0, 4)),
-                            words.get(1),
-                            Instant.parse(words.get(2)),
-                            List.of(words.get(3).split(",", -1)),
-                            words.subList(4, words.size())));
+            return Optional.of(new RevocationLine(
+                    String.join(" ", words.subList(0, 4)),
+                    words.get(1),
+                    Instant.parse(words.get(2)),
+                    List.of(words.get(3).split(",", -1)),
+                    words.subList(4, words.size())));
         } catch (DateTimeException e) {
             return Optional.empty();
         }

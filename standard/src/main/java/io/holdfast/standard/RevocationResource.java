@@ -18,14 +18,11 @@ public record RevocationResource(String name, String signed, String who, String 
     public RevocationResource {
         ResourceInfo.requireText("revocation name", name);
         ResourceInfo.requireText("who revoked", who);
-        if (signed.isBlank()
-                || signed.length() > RevocationLine.MAX_CHARS
-                || reason.length() > 1000) {
+        if (signed.isBlank() || signed.length() > RevocationLine.MAX_CHARS || reason.length() > 1000) {
             throw new FormatException(
                     "revocation",
                     name,
-                    "a signed line of at most %s and a reason of 1000 characters"
-                            .formatted(RevocationLine.MAX_CHARS));
+                    "a signed line of at most %s and a reason of 1000 characters".formatted(RevocationLine.MAX_CHARS));
         }
     }
 
@@ -45,9 +42,6 @@ public record RevocationResource(String name, String signed, String who, String 
 
     public Resource toResource(UUID id) {
         return ResourceInfo.newResource(
-                id,
-                Resource.Type.REVOCATION,
-                name,
-                Map.of("signed", signed, "who", who, "reason", reason));
+                id, Resource.Type.REVOCATION, name, Map.of("signed", signed, "who", who, "reason", reason));
     }
 }

@@ -51,26 +51,22 @@ public record Rights(List<Held> roles) {
                 case VIEWER -> EnumSet.of(Permission.VIEW);
                 case RESTORE_OPERATOR -> EnumSet.of(Permission.VIEW, Permission.RESTORE);
                 case BACKUP_OPERATOR ->
-                        EnumSet.of(
-                                Permission.VIEW,
-                                Permission.BACK_UP,
-                                Permission.CLIENTS,
-                                Permission.PLAN,
-                                Permission.MAINTAIN);
+                    EnumSet.of(
+                            Permission.VIEW,
+                            Permission.BACK_UP,
+                            Permission.CLIENTS,
+                            Permission.PLAN,
+                            Permission.MAINTAIN);
                 case DR_OPERATOR ->
-                        EnumSet.of(
-                                Permission.VIEW,
-                                Permission.RESTORE,
-                                Permission.BACK_UP,
-                                Permission.MOVE,
-                                Permission.MAINTAIN);
+                    EnumSet.of(
+                            Permission.VIEW,
+                            Permission.RESTORE,
+                            Permission.BACK_UP,
+                            Permission.MOVE,
+                            Permission.MAINTAIN);
                 case SECURITY_OFFICER ->
-                        EnumSet.of(
-                                Permission.VIEW,
-                                Permission.HOLD,
-                                Permission.AUDIT,
-                                Permission.REVOKE,
-                                Permission.APPROVE);
+                    EnumSet.of(
+                            Permission.VIEW, Permission.HOLD, Permission.AUDIT, Permission.REVOKE, Permission.APPROVE);
                 case ADMINISTRATOR -> EnumSet.allOf(Permission.class);
                 case DATA_OWNER -> EnumSet.of(Permission.OWN);
             };
@@ -135,11 +131,7 @@ public record Rights(List<Held> roles) {
                     return new Held(role, scope, name.replace("%2C", ",").replace("%25", "%"));
                 }
             }
-            throw new FormatException(
-                    "role",
-                    text,
-                    parts[0].length() + 1,
-                    "ROLE, ROLE:domain=NAME or ROLE:group=NAME");
+            throw new FormatException("role", text, parts[0].length() + 1, "ROLE, ROLE:domain=NAME or ROLE:group=NAME");
         }
 
         private boolean grants(Permission permission) {
@@ -177,30 +169,24 @@ public record Rights(List<Held> roles) {
     }
 
     public Rights {
-        roles =
-                roles.stream()
-                        .distinct()
-                        .sorted(
-                                Comparator.comparing(Held::role)
-                                        .thenComparing(Held::scope)
-                                        .thenComparing(Held::name))
-                        .toList();
-        if (roles.size() > MOST_ROLES
-                || print(roles).getBytes(StandardCharsets.UTF_8).length > MAX_TEXT_BYTES) {
+        roles = roles.stream()
+                .distinct()
+                .sorted(Comparator.comparing(Held::role)
+                        .thenComparing(Held::scope)
+                        .thenComparing(Held::name))
+                .toList();
+        if (roles.size() > MOST_ROLES || print(roles).getBytes(StandardCharsets.UTF_8).length > MAX_TEXT_BYTES) {
             throw tooManyRoles(print(roles));
         }
         if (roles.stream().anyMatch(h -> h.role() == Role.DATA_OWNER)
                 && (roles.size() > 1 || roles.getFirst().scope() != Scope.EVERYTHING)) {
-            throw new FormatException(
-                    "list of roles", print(roles), "data-owner alone, and without a scope");
+            throw new FormatException("list of roles", print(roles), "data-owner alone, and without a scope");
         }
     }
 
     private static FormatException tooManyRoles(String text) {
         return new FormatException(
-                "list of roles",
-                text,
-                "at most " + MOST_ROLES + " roles, of " + MAX_TEXT_BYTES + " bytes together");
+                "list of roles", text, "at most " + MOST_ROLES + " roles, of " + MAX_TEXT_BYTES + " bytes together");
     }
 
     /** Returns rights that consist of one unscoped role. */
@@ -259,8 +245,7 @@ public record Rights(List<Held> roles) {
     private boolean covers(Held wanted) {
         return Arrays.stream(Permission.values())
                 .filter(wanted::grants)
-                .allMatch(p ->
-                        roles.stream().anyMatch(h -> h.grants(p) && h.includesScopeOf(wanted)));
+                .allMatch(p -> roles.stream().anyMatch(h -> h.grants(p) && h.includesScopeOf(wanted)));
     }
 
     /** Returns the roles for display, such as {@code viewer, restore operator of group web}. */
@@ -271,9 +256,7 @@ public record Rights(List<Held> roles) {
     }
 
     private static String print(List<Held> roles) {
-        return roles.isEmpty()
-                ? NO_ROLE
-                : roles.stream().map(Held::toString).collect(Collectors.joining(","));
+        return roles.isEmpty() ? NO_ROLE : roles.stream().map(Held::toString).collect(Collectors.joining(","));
     }
 
     @Override

@@ -21,12 +21,7 @@ import java.util.UUID;
  * @param atOnce the concurrency limits that apply when one of its clients is due
  */
 public record ScheduleResource(
-        String name,
-        CronSchedule cron,
-        ZoneId zone,
-        String level,
-        Optional<BackupWindow> window,
-        AtOnce atOnce) {
+        String name, CronSchedule cron, ZoneId zone, String level, Optional<BackupWindow> window, AtOnce atOnce) {
     /** The level of a schedule that starts rehearsals instead of a group's backups. */
     public static final String REHEARSAL = "rehearsal";
 
@@ -43,12 +38,9 @@ public record ScheduleResource(
 
     public ScheduleResource {
         ResourceInfo.requireText("schedule name", name);
-        if (requireLevel(level).equals(REHEARSAL)
-                && (window.isPresent() || !atOnce.equals(AtOnce.UNLIMITED))) {
+        if (requireLevel(level).equals(REHEARSAL) && (window.isPresent() || !atOnce.equals(AtOnce.UNLIMITED))) {
             throw new FormatException(
-                    "schedule '" + name + "'",
-                    level,
-                    "a level of backups: rehearsals have no window and no limits");
+                    "schedule '" + name + "'", level, "a level of backups: rehearsals have no window and no limits");
         }
         if (window.isPresent()) {
             if (!cron.isOnceADay()) {
@@ -77,8 +69,9 @@ public record ScheduleResource(
 
     /** Whether this schedule has a shorter window or any lower concurrency limit than {@code other}. */
     public boolean isTighterThan(ScheduleResource other) {
-        return window.filter(own ->
-                        other.window.map(w -> own.length().compareTo(w.length()) < 0).orElse(true))
+        return window.filter(own -> other.window
+                                .map(w -> own.length().compareTo(w.length()) < 0)
+                                .orElse(true))
                         .isPresent()
                 || atOnce.perGroup() < other.atOnce.perGroup()
                 || atOnce.perStorage() < other.atOnce.perStorage()
@@ -88,26 +81,18 @@ public record ScheduleResource(
     public static ScheduleResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.SCHEDULE);
         Optional<BackupWindow> window =
-                info.optional("window")
-                        .map(text -> info.parse("window", text, BackupWindow::parse));
+                info.optional("window").map(text -> info.parse("window", text, BackupWindow::parse));
         return new ScheduleResource(
                 resource.name(),
                 info.parse(
                         "cron",
-                        window.isPresent()
-                                ? info.optional("cron").orElse("@daily")
-                                : info.required("cron"),
+                        window.isPresent() ? info.optional("cron").orElse("@daily") : info.required("cron"),
                         CronSchedule::parse),
                 info.parse("zone", info.optional("zone").orElse("UTC"), TimeZoneParser::parse),
-                info.parse(
-                        "level",
-                        info.optional("level").orElse("incremental"),
-                        ScheduleResource::requireLevel),
+                info.parse("level", info.optional("level").orElse("incremental"), ScheduleResource::requireLevel),
                 window,
                 new AtOnce(
-                        parseLimit(info, "perGroup"),
-                        parseLimit(info, "perStorage"),
-                        parseLimit(info, "perNetwork")));
+                        parseLimit(info, "perGroup"), parseLimit(info, "perStorage"), parseLimit(info, "perNetwork")));
     }
 
     private static int parseLimit(ResourceInfo info, String key) {
@@ -131,13 +116,7 @@ public record ScheduleResource(
         info.put("zone", zone.equals(ZoneOffset.UTC) ? "UTC" : zone.getId());
         info.put("level", level);
         window.ifPresent(hours -> info.put("window", hours.toString()));
-        Map.of(
-                        "perGroup",
-                        atOnce.perGroup(),
-                        "perStorage",
-                        atOnce.perStorage(),
-                        "perNetwork",
-                        atOnce.perNetwork())
+        Map.of("perGroup", atOnce.perGroup(), "perStorage", atOnce.perStorage(), "perNetwork", atOnce.perNetwork())
                 .forEach((key, limit) -> {
                     if (limit != AtOnce.ANY) {
                         info.put(key, Integer.toString(limit));

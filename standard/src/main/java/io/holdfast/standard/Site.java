@@ -42,8 +42,7 @@ public enum Site {
                 return site;
             }
         }
-        throw new FormatException(
-                "site code", Integer.toString(code), "1 (local), 2 (dr) or 3 (witness)");
+        throw new FormatException("site code", Integer.toString(code), "1 (local), 2 (dr) or 3 (witness)");
     }
 
     public static Site ofWord(String word) {

@@ -52,58 +52,50 @@ public record Source(String method, String what, List<Param> params) {
 
     private static final String METHOD_REGEX = "[a-z][a-z0-9_.-]{0,63}";
     private static final Pattern METHOD = Pattern.compile(METHOD_REGEX);
-    private static final Pattern NAMED_SOURCE_PATTERN =
-            Pattern.compile("(" + METHOD_REGEX + ")://([^?]*)(?:\\?(.+))?");
-    private static final Pattern SOURCE_FOLDER_PATTERN =
-            Pattern.compile("/(" + METHOD_REGEX + "):/([^/]+)");
-    private static final Pattern METHOD_FOLDER_PATTERN =
-            Pattern.compile("/" + METHOD_REGEX + ":(/|$)");
+    private static final Pattern NAMED_SOURCE_PATTERN = Pattern.compile("(" + METHOD_REGEX + ")://([^?]*)(?:\\?(.+))?");
+    private static final Pattern SOURCE_FOLDER_PATTERN = Pattern.compile("/(" + METHOD_REGEX + "):/([^/]+)");
+    private static final Pattern METHOD_FOLDER_PATTERN = Pattern.compile("/" + METHOD_REGEX + ":(/|$)");
     private static final String SETTINGS_METHOD = "SETTINGS";
 
     /** Positional parameters of the files method, which must not be mistaken for a method name. */
-    private static final Set<String> FILE_FLAGS =
-            Set.of(
-                    "one-file-system",
-                    LOCAL_FILE_SYSTEMS,
-                    "overwrite",
-                    "dry-run",
-                    "numeric-owners",
-                    "unprivileged",
-                    Flag.NO_UNDO.word(),
-                    Flag.IN_PLACE.word());
+    private static final Set<String> FILE_FLAGS = Set.of(
+            "one-file-system",
+            LOCAL_FILE_SYSTEMS,
+            "overwrite",
+            "dry-run",
+            "numeric-owners",
+            "unprivileged",
+            Flag.NO_UNDO.word(),
+            Flag.IN_PLACE.word());
 
     /** The parameters that a node adds to the output of any restore. A trailing colon marks a key. */
-    private static final Set<String> RESTORE_OPTIONS =
-            Set.of(
-                    "from:",
-                    "include:",
-                    "without:",
-                    "grant:",
-                    Flag.IN_PLACE.word(),
-                    Flag.DELETE.word(),
-                    Flag.WARM.word(),
-                    Flag.GUARDED.word(),
-                    Flag.NO_UNDO.word(),
-                    "overwrite",
-                    "overwrite:",
-                    "dry-run",
-                    "numeric-owners");
+    private static final Set<String> RESTORE_OPTIONS = Set.of(
+            "from:",
+            "include:",
+            "without:",
+            "grant:",
+            Flag.IN_PLACE.word(),
+            Flag.DELETE.word(),
+            Flag.WARM.word(),
+            Flag.GUARDED.word(),
+            Flag.NO_UNDO.word(),
+            "overwrite",
+            "overwrite:",
+            "dry-run",
+            "numeric-owners");
 
     public Source {
         params = List.copyOf(params);
         if (!METHOD.matcher(method).matches()) {
-            throw new FormatException(
-                    "method", method, "a name of lower-case letters, digits, '_', '.' and '-'");
+            throw new FormatException("method", method, "a name of lower-case letters, digits, '_', '.' and '-'");
         }
         if (isLocalFiles(method, params)) {
-            throw new FormatException(
-                    "source", method + "://" + what, "the path alone, for the client's own files");
+            throw new FormatException("source", method + "://" + what, "the path alone, for the client's own files");
         }
     }
 
     private static boolean isLocalFiles(String method, List<Param> params) {
-        return (method.equals(FILES) || method.equals(SNAP))
-                && params.stream().noneMatch(Source::namesOtherSystem);
+        return (method.equals(FILES) || method.equals(SNAP)) && params.stream().noneMatch(Source::namesOtherSystem);
     }
 
     private static boolean namesOtherSystem(Param param) {
@@ -122,16 +114,13 @@ public record Source(String method, String what, List<Param> params) {
     public static Source parse(String text) {
         Matcher parts = NAMED_SOURCE_PATTERN.matcher(text);
         if (!parts.matches() || text.length() > Identifier.MAX_CHARS) {
-            throw new FormatException(
-                    "source", text, "an absolute path, or METHOD://NAME as postgres://orders");
+            throw new FormatException("source", text, "an absolute path, or METHOD://NAME as postgres://orders");
         }
         Identifier.requirePrintable(text);
         return new Source(
                 parts.group(1),
                 Identifier.decode(text, parts.start(2), parts.end(2)),
-                parts.group(3) == null
-                        ? List.of()
-                        : Identifier.parseParams(text, parts.start(3), parts.end(3)));
+                parts.group(3) == null ? List.of() : Identifier.parseParams(text, parts.start(3), parts.end(3)));
     }
 
     /**
@@ -154,10 +143,7 @@ public record Source(String method, String what, List<Param> params) {
             params.addAll(0, words.stream().skip(1).map(Identifier::positional).toList());
         }
         if (method.equals(FILES)) {
-            params.replaceAll(p ->
-                    p instanceof Positional && namesOtherSystem(p)
-                            ? new KeyValue("IP", p.value())
-                            : p);
+            params.replaceAll(p -> p instanceof Positional && namesOtherSystem(p) ? new KeyValue("IP", p.value()) : p);
         }
         return isLocalFiles(method, params)
                 ? Optional.empty()
@@ -168,11 +154,10 @@ public record Source(String method, String what, List<Param> params) {
     public static List<Source> allOf(Identifier input) {
         return of(input)
                 .map(List::of)
-                .orElseGet(() ->
-                        several(input).stream()
-                                .filter(Source::isNamed)
-                                .map(Source::parse)
-                                .toList());
+                .orElseGet(() -> several(input).stream()
+                        .filter(Source::isNamed)
+                        .map(Source::parse)
+                        .toList());
     }
 
     /** Returns the paths and named sources of a multi-source input; empty for a single source. */
@@ -180,8 +165,7 @@ public record Source(String method, String what, List<Param> params) {
         return of(input).isPresent()
                 ? List.of()
                 : input.params().stream()
-                        .filter(param ->
-                                param instanceof KeyValue(String key, String _) && key.equals(PARAM))
+                        .filter(param -> param instanceof KeyValue(String key, String _) && key.equals(PARAM))
                         .map(Param::value)
                         .toList();
     }
@@ -190,8 +174,7 @@ public record Source(String method, String what, List<Param> params) {
     public static List<String> methodsOf(Identifier input) {
         List<String> methods = new ArrayList<>();
         List<String> several = several(input);
-        if (of(input).isEmpty()
-                && (several.isEmpty() || !several.stream().allMatch(Source::isNamed))) {
+        if (of(input).isEmpty() && (several.isEmpty() || !several.stream().allMatch(Source::isNamed))) {
             methods.add(input.has(SNAP) ? SNAP : FILES);
         }
         allOf(input).forEach(source -> methods.add(source.word()));
@@ -211,11 +194,8 @@ public record Source(String method, String what, List<Param> params) {
                 output.endpoint(),
                 output.method(),
                 output.params().stream()
-                        .filter(p ->
-                                !RESTORE_OPTIONS.contains(
-                                        p instanceof KeyValue(String key, String _)
-                                                ? key + ":"
-                                                : p.value()))
+                        .filter(p -> !RESTORE_OPTIONS.contains(
+                                p instanceof KeyValue(String key, String _) ? key + ":" : p.value()))
                         .toList(),
                 output.location());
     }
@@ -257,10 +237,7 @@ public record Source(String method, String what, List<Param> params) {
         }
         int colon = source.indexOf("://");
         String name = source.substring(colon + 3).replace("/", "%2F");
-        return "/"
-                + source.substring(0, colon)
-                + ":/"
-                + (name.matches("\\.{0,2}") ? "%" + name : name);
+        return "/" + source.substring(0, colon) + ":/" + (name.matches("\\.{0,2}") ? "%" + name : name);
     }
 
     /** Whether a path in a backup is under a {@code /METHOD:} folder rather than from the client's file system. */
@@ -272,12 +249,9 @@ public record Source(String method, String what, List<Param> params) {
     public static Optional<String> at(String path) {
         Matcher folder = SOURCE_FOLDER_PATTERN.matcher(path);
         return folder.matches()
-                ? Optional.of(
-                        folder.group(1)
-                                + "://"
-                                + folder.group(2)
-                                        .replaceFirst("^%(\\.{0,2})$", "$1")
-                                        .replace("%2F", "/"))
+                ? Optional.of(folder.group(1)
+                        + "://"
+                        + folder.group(2).replaceFirst("^%(\\.{0,2})$", "$1").replace("%2F", "/"))
                 : Optional.empty();
     }
 
@@ -289,6 +263,9 @@ public record Source(String method, String what, List<Param> params) {
                 + Identifier.escape(what, Identifier.LOCATION_RESERVED)
                 + (params.isEmpty()
                         ? ""
-                        : "?" + String.join(",", params.stream().map(Identifier::print).toList()));
+                        : "?"
+                                + String.join(
+                                        ",",
+                                        params.stream().map(Identifier::print).toList()));
     }
 }

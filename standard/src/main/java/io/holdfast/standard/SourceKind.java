@@ -9,24 +9,12 @@ import java.util.stream.Stream;
 public enum SourceKind {
     FILES(Content.OTHER),
     SNAP(Content.OTHER),
-    POSTGRES(
-            Content.DATABASE,
-            DatabaseNames::isPostgres,
-            "Write postgres://NAME, of at most 63 bytes"),
+    POSTGRES(Content.DATABASE, DatabaseNames::isPostgres, "Write postgres://NAME, of at most 63 bytes"),
     PGBASE(Content.SERVER),
     PGWAL(Content.SERVER, _ -> false, "Write pgbase://NAME, and add --ship-wal"),
-    MARIADB(
-            Content.DATABASE,
-            DatabaseNames::isMariaDb,
-            "Write mariadb://" + DatabaseNames.MARIADB_RULE),
-    MYSQL(
-            Content.DATABASE,
-            DatabaseNames::isMariaDb,
-            "Write mysql://" + DatabaseNames.MARIADB_RULE),
-    SQLITE(
-            Content.DATABASE,
-            DatabaseNames::isPath,
-            "Write it with three slashes: sqlite:///var/lib/app/app.db"),
+    MARIADB(Content.DATABASE, DatabaseNames::isMariaDb, "Write mariadb://" + DatabaseNames.MARIADB_RULE),
+    MYSQL(Content.DATABASE, DatabaseNames::isMariaDb, "Write mysql://" + DatabaseNames.MARIADB_RULE),
+    SQLITE(Content.DATABASE, DatabaseNames::isPath, "Write it with three slashes: sqlite:///var/lib/app/app.db"),
     EXEC(Content.OTHER),
     RMAN(Content.OTHER),
     DISK(Content.OTHER, DatabaseNames::isPath, "Write it with three slashes: disk:///dev/vg0/data"),

@@ -50,13 +50,13 @@ public record SourcePattern(Source source) {
 
     /** Whether no {@code except} leaves out this name. */
     public boolean includes(String name) {
-        return source.params().stream()
-                .noneMatch(param -> isExcept(param) && matches(param.value(), name));
+        return source.params().stream().noneMatch(param -> isExcept(param) && matches(param.value(), name));
     }
 
     /** Returns the source of a name that was found. */
     public String sourceOf(String name) {
-        List<Param> params = source.params().stream().filter(param -> !isExcept(param)).toList();
+        List<Param> params =
+                source.params().stream().filter(param -> !isExcept(param)).toList();
         return new Source(source.method(), name, params).toString();
     }
 

@@ -23,21 +23,18 @@ public record TagRule(String tag, boolean pattern, int reference) {
     /** How many rules one group restore may have. */
     public static final int MOST = 128;
 
-    private static final Pattern TAG =
-            Pattern.compile("(?! )[^\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]{1,200}(?<! )");
+    private static final Pattern TAG = Pattern.compile("(?! )[^\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]{1,200}(?<! )");
 
     public TagRule {
         requireTag(tag);
         if (reference < 0 || reference >= MOST_REFERENCES) {
-            throw new FormatException(
-                    "reference", Integer.toString(reference), "0 to " + (MOST_REFERENCES - 1));
+            throw new FormatException("reference", Integer.toString(reference), "0 to " + (MOST_REFERENCES - 1));
         }
     }
 
     public static String requireTag(String tag) {
         if (!TAG.matcher(tag).matches()) {
-            throw new FormatException(
-                    "tag", tag, "1 to 200 visible characters in one line, no space at an end");
+            throw new FormatException("tag", tag, "1 to 200 visible characters in one line, no space at an end");
         }
         return tag;
     }

@@ -30,11 +30,10 @@ public final class TextFiles {
 
     /** The text without a byte order mark, and with LF for each CRLF and CR. */
     public static String decode(byte[] bytes) {
-        String text =
-                detectWideCharset(bytes)
-                        .map(charset -> new String(bytes, charset))
-                        .or(() -> tryDecodeUtf8(bytes))
-                        .orElseGet(() -> decodeByLine(bytes));
+        String text = detectWideCharset(bytes)
+                .map(charset -> new String(bytes, charset))
+                .or(() -> tryDecodeUtf8(bytes))
+                .orElseGet(() -> decodeByLine(bytes));
         return normalizeLineEnds(text.startsWith(BOM) ? text.substring(1) : text);
     }
 
@@ -101,7 +100,6 @@ public final class TextFiles {
 
     private static boolean startsWithBom(byte[] bytes, Charset charset) {
         byte[] bom = BOM.getBytes(charset);
-        return bytes.length >= bom.length
-                && Arrays.equals(bytes, 0, bom.length, bom, 0, bom.length);
+        return bytes.length >= bom.length && Arrays.equals(bytes, 0, bom.length, bom, 0, bom.length);
     }
 }

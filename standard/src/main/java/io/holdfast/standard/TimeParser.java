@@ -27,23 +27,14 @@ public final class TimeParser {
     private static final int MAX_CHARS = 200;
     private static final Duration MICROSECOND = Duration.ofNanos(1000);
     private static final Pattern TIME_OF_DAY =
-            Pattern.compile(
-                    "(?i)(\\d{1,2})(?:[:.](\\d\\d)(?::(\\d\\d)(?:[.,](\\d{0,9}))?)?)? ?(?:([ap])\\.?m\\.?)?");
-    private static final Pattern DATE_TIME =
-            Pattern.compile(
-                    "(?i)(?:(?<date>.+?)(?:,? (?:at )?|T))??"
-                            + "(?<time>\\d{1,2}(?::\\d\\d(?<seconds>:\\d\\d(?:[.,](?<fraction>\\d{0,9}))?)?(?: ?[ap]m\\b)?| ?[ap]m\\b))"
-                            + "(?: ?(?<zone>[-+−a-z].*?))?(?<year> \\d{4})?");
+            Pattern.compile("(?i)(\\d{1,2})(?:[:.](\\d\\d)(?::(\\d\\d)(?:[.,](\\d{0,9}))?)?)? ?(?:([ap])\\.?m\\.?)?");
+    private static final Pattern DATE_TIME = Pattern.compile("(?i)(?:(?<date>.+?)(?:,? (?:at )?|T))??"
+            + "(?<time>\\d{1,2}(?::\\d\\d(?<seconds>:\\d\\d(?:[.,](?<fraction>\\d{0,9}))?)?(?: ?[ap]m\\b)?| ?[ap]m\\b))"
+            + "(?: ?(?<zone>[-+−a-z].*?))?(?<year> \\d{4})?");
 
     /** Only unambiguous formats: in 01/02/2026, day and month could be confused. */
-    private static final List<String> DATE_PATTERNS =
-            List.of(
-                    "uuuu-M-d",
-                    "uuuu/M/d",
-                    "d.M.uuuu",
-                    "uuuu年M月d日",
-                    "d[.] [MMMM][MMM][ uuuu]",
-                    "[MMMM][MMM] d[[,] uuuu]");
+    private static final List<String> DATE_PATTERNS = List.of(
+            "uuuu-M-d", "uuuu/M/d", "d.M.uuuu", "uuuu年M月d日", "d[.] [MMMM][MMM][ uuuu]", "[MMMM][MMM] d[[,] uuuu]");
 
     /** The languages in which the portal prints months. */
     private static final List<String> LANGUAGES = List.of("en", "de", "es", "fr", "tr");
@@ -91,35 +82,28 @@ public final class TimeParser {
         if (text.length() > MAX_CHARS) {
             throw invalid(text);
         }
-        String typed =
-                ParserSupport.trim(text)
-                        .replaceFirst(
-                                "^(\\d{4})(\\d\\d)(\\d\\d)[-T](\\d\\d)(\\d\\d)(\\d\\d)(Z?)$",
-                                "$1-$2-$3 $4:$5:$6$7");
+        String typed = ParserSupport.trim(text)
+                .replaceFirst("^(\\d{4})(\\d\\d)(\\d\\d)[-T](\\d\\d)(\\d\\d)(\\d\\d)(Z?)$", "$1-$2-$3 $4:$5:$6$7");
         ZonedDateTime here = now.atZone(zone);
         if (typed.matches("(?i)(just )?now")) {
             return new Span(here, MICROSECOND);
         }
         if (typed.matches("@\\d{1,11}")) {
             return new Span(
-                    Instant.ofEpochSecond(Long.parseLong(typed.substring(1))).atZone(zone),
-                    Duration.ofSeconds(1));
+                    Instant.ofEpochSecond(Long.parseLong(typed.substring(1))).atZone(zone), Duration.ofSeconds(1));
         }
         Matcher dateTime = DATE_TIME.matcher(typed);
         if (dateTime.matches()) {
             return parseDateTime(dateTime, here);
         }
         try {
-            return new Span(
-                    here.minus(DurationParser.parse(typed.replaceFirst("(?i) ago$", ""))),
-                    MICROSECOND);
+            return new Span(here.minus(DurationParser.parse(typed.replaceFirst("(?i) ago$", ""))), MICROSECOND);
         } catch (FormatException _) {
             LocalDate day = parseDate(typed, here.toLocalDate());
             ZonedDateTime start = day.atStartOfDay(zone);
-            ZonedDateTime end =
-                    typed.equalsIgnoreCase("today")
-                            ? here.plus(MICROSECOND)
-                            : day.plusDays(1).atStartOfDay(zone);
+            ZonedDateTime end = typed.equalsIgnoreCase("today")
+                    ? here.plus(MICROSECOND)
+                    : day.plusDays(1).atStartOfDay(zone);
             return new Span(start, Duration.between(start, end), true);
         }
     }
@@ -131,14 +115,10 @@ public final class TimeParser {
             int hour = parseOrZero(time.group(1));
             int minute = parseOrZero(time.group(2));
             int second = parseOrZero(time.group(3));
-            int nanos =
-                    parseOrZero(
-                            (Objects.toString(time.group(4), "") + "000000000").substring(0, 9));
+            int nanos = parseOrZero((Objects.toString(time.group(4), "") + "000000000").substring(0, 9));
             String half = time.group(5);
             boolean validHour =
-                    half == null
-                            ? hour < 24 || (hour == 24 && minute + second + nanos == 0)
-                            : hour >= 1 && hour <= 12;
+                    half == null ? hour < 24 || (hour == 24 && minute + second + nanos == 0) : hour >= 1 && hour <= 12;
             if (validHour && minute < 60 && second < 60) {
                 hour = half == null ? hour % 24 : hour % 12 + (half.equalsIgnoreCase("p") ? 12 : 0);
                 return LocalTime.of(hour, minute, second, nanos);
@@ -150,16 +130,12 @@ public final class TimeParser {
     private static Span parseDateTime(Matcher parts, ZonedDateTime now) {
         String date = parts.group("date");
         String year = Objects.toString(parts.group("year"), "");
-        LocalDateTime local =
-                parseDate(Objects.toString(date, "today") + year, now.toLocalDate())
-                        .plusDays(parts.group("time").startsWith("24") ? 1 : 0)
-                        .atTime(timeOfDay(parts.group("time")));
+        LocalDateTime local = parseDate(Objects.toString(date, "today") + year, now.toLocalDate())
+                .plusDays(parts.group("time").startsWith("24") ? 1 : 0)
+                .atTime(timeOfDay(parts.group("time")));
         String zone = parts.group("zone");
         ZonedDateTime start =
-                local.atZone(
-                        zone == null
-                                ? now.getZone()
-                                : TimeZoneParser.parseAt(zone, local, now.getZone()));
+                local.atZone(zone == null ? now.getZone() : TimeZoneParser.parseAt(zone, local, now.getZone()));
         if (date == null) {
             start = start.plusDays(1); // it may already be tomorrow in the named zone
             while (start.isAfter(now)) {
@@ -181,19 +157,16 @@ public final class TimeParser {
         String date = text.replaceFirst("(?i)^(on|mon|tue|wed|thu|fri|sat|sun)([a-z]*day)?,? ", "");
         for (String language : LANGUAGES) {
             for (String pattern : DATE_PATTERNS) {
-                DateTimeFormatter format =
-                        new DateTimeFormatterBuilder()
-                                .parseCaseInsensitive()
-                                .appendPattern(pattern)
-                                .parseDefaulting(ChronoField.YEAR, today.getYear())
-                                .toFormatter(Locale.of(language))
-                                .withResolverStyle(ResolverStyle.STRICT);
+                DateTimeFormatter format = new DateTimeFormatterBuilder()
+                        .parseCaseInsensitive()
+                        .appendPattern(pattern)
+                        .parseDefaulting(ChronoField.YEAR, today.getYear())
+                        .toFormatter(Locale.of(language))
+                        .withResolverStyle(ResolverStyle.STRICT);
                 try {
                     LocalDate day = LocalDate.parse(date, format);
                     if (Math.abs(day.getYear()) <= 9999) {
-                        return day.isAfter(today) && !date.matches(".*\\d{4}.*")
-                                ? day.minusYears(1)
-                                : day;
+                        return day.isAfter(today) && !date.matches(".*\\d{4}.*") ? day.minusYears(1) : day;
                     }
                 } catch (DateTimeParseException _) {
                     // Try the next format.
@@ -209,8 +182,6 @@ public final class TimeParser {
 
     private static FormatException invalid(String text) {
         return new FormatException(
-                "time",
-                text,
-                "yesterday, 2026-12-19, '2026-12-19 14:30', 2026-12-19T14:30:05+01:00 or '2 hours ago'");
+                "time", text, "yesterday, 2026-12-19, '2026-12-19 14:30', 2026-12-19T14:30:05+01:00 or '2 hours ago'");
     }
 }

@@ -13,8 +13,7 @@ public final class TimeSpan {
     public static Duration parse(String text) {
         Duration duration = DurationParser.parse(text);
         if (duration.toNanosPart() != 0 || !isStoredForm(of(duration))) {
-            throw new FormatException(
-                    "duration", text, "at most 99999 whole seconds, minutes, hours or days");
+            throw new FormatException("duration", text, "at most 99999 whole seconds, minutes, hours or days");
         }
         return duration;
     }
@@ -29,8 +28,6 @@ public final class TimeSpan {
         long seconds = time.toSeconds();
         return seconds % 86_400 == 0
                 ? seconds / 86_400 + "d"
-                : seconds % 3600 == 0
-                        ? seconds / 3600 + "h"
-                        : seconds % 60 == 0 ? seconds / 60 + "m" : seconds + "s";
+                : seconds % 3600 == 0 ? seconds / 3600 + "h" : seconds % 60 == 0 ? seconds / 60 + "m" : seconds + "s";
     }
 }

@@ -31,8 +31,7 @@ public final class TimeZoneParser {
     private static ZoneId parseOffset(String text) {
         String compact = ParserSupport.trim(text).replace(" ", "").replace('−', '-');
         try {
-            return ZoneId.of(
-                    compact.replaceFirst("([-+])([0-9]:)", "$10$2").toUpperCase(Locale.ROOT));
+            return ZoneId.of(compact.replaceFirst("([-+])([0-9]:)", "$10$2").toUpperCase(Locale.ROOT));
         } catch (DateTimeException _) {
             throw new FormatException("time zone", text, "a zone such as UTC or Europe/Berlin");
         }
@@ -48,21 +47,17 @@ public final class TimeZoneParser {
         }
         List<ZoneOffset> offsets = offsetsForAbbreviation(text, time, Stream.of(userZone));
         if (offsets.isEmpty()) {
-            offsets =
-                    offsetsForAbbreviation(
-                            text, time, ZoneId.getAvailableZoneIds().stream().map(ZoneId::of));
+            offsets = offsetsForAbbreviation(
+                    text, time, ZoneId.getAvailableZoneIds().stream().map(ZoneId::of));
         }
         if (offsets.size() > 1) {
             throw new FormatException(
-                    "time zone",
-                    text,
-                    "an offset such as +05:30, because several zones are called " + text);
+                    "time zone", text, "an offset such as +05:30, because several zones are called " + text);
         }
         return offsets.isEmpty() ? parse(text) : offsets.getFirst();
     }
 
-    private static List<ZoneOffset> offsetsForAbbreviation(
-            String name, LocalDateTime time, Stream<ZoneId> zones) {
+    private static List<ZoneOffset> offsetsForAbbreviation(String name, LocalDateTime time, Stream<ZoneId> zones) {
         DateTimeFormatter abbreviation = DateTimeFormatter.ofPattern("z", Locale.ENGLISH);
         return zones.map(time::atZone)
                 .flatMap(zoned -> Stream.of(zoned, zoned.withLaterOffsetAtOverlap()))

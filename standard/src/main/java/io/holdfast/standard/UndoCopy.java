@@ -54,8 +54,7 @@ public record UndoCopy(UUID restore, UUID undoId) {
 
     /** The sentence, without its full stop, that ends the report of what can be undone. */
     public static String hint(UUID undoId) {
-        return "To take this back within %d days: holdfast undo %s"
-                .formatted(KEEP.toDays(), shortId(undoId));
+        return "To take this back within %d days: holdfast undo %s".formatted(KEEP.toDays(), shortId(undoId));
     }
 
     public Map<String, String> fields() {

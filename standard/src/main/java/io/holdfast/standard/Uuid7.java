@@ -20,8 +20,7 @@ public final class Uuid7 {
      */
     public static UUID of(long epochMillis, long randomA, long randomB) {
         if (epochMillis < 0 || epochMillis >>> 48 != 0) {
-            throw new FormatException(
-                    "UUIDv7 time", Long.toString(epochMillis), "0 to 2^48-1 milliseconds");
+            throw new FormatException("UUIDv7 time", Long.toString(epochMillis), "0 to 2^48-1 milliseconds");
         }
         long high = epochMillis << 16 | 0x7000L | (randomA & 0xfffL);
         long low = (randomB & 0x3fff_ffff_ffff_ffffL) | 0x8000_0000_0000_0000L;

@@ -37,8 +37,7 @@ public final class WalSource {
 
     /** Orders the checkpoints of one job, which share a backup time. Each contains all WAL of the earlier ones. */
     public static final Comparator<CatalogRecord> BY_EXTENT =
-            Comparator.comparingLong(CatalogRecord::sizeBytes)
-                    .thenComparing(piece -> coveredUntil(piece.optional()));
+            Comparator.comparingLong(CatalogRecord::sizeBytes).thenComparing(piece -> coveredUntil(piece.optional()));
 
     private WalSource() {}
 
@@ -57,10 +56,9 @@ public final class WalSource {
                 return Optional.empty();
             }
             String[] seconds = text.split("-", -1);
-            return Optional.of(
-                    new Coverage(
-                            Instant.ofEpochSecond(Long.parseLong(seconds[0])),
-                            Instant.ofEpochSecond(Long.parseLong(seconds[1]))));
+            return Optional.of(new Coverage(
+                    Instant.ofEpochSecond(Long.parseLong(seconds[0])),
+                    Instant.ofEpochSecond(Long.parseLong(seconds[1]))));
         }
 
         /** Seconds since 1970, as {@code FROM-UNTIL}. */
@@ -80,8 +78,7 @@ public final class WalSource {
      */
     static boolean isLockable(CatalogRecord piece) {
         return piece.location().contains("piece:" + piece.piece())
-                || coveredUntil(piece.optional()).getEpochSecond()
-                                % LOCKED_CHECKPOINT_PERIOD_SECONDS
+                || coveredUntil(piece.optional()).getEpochSecond() % LOCKED_CHECKPOINT_PERIOD_SECONDS
                         < LOCKED_CHECKPOINT_WINDOW_SECONDS;
     }
 
@@ -124,9 +121,6 @@ public final class WalSource {
      */
     public static UUID checkpointId(UUID piece, String root) {
         UUID hash = UUID.nameUUIDFromBytes((piece + "/" + root).getBytes(StandardCharsets.UTF_8));
-        return Uuid7.of(
-                Uuid7.epochMillis(piece),
-                hash.getMostSignificantBits(),
-                hash.getLeastSignificantBits());
+        return Uuid7.of(Uuid7.epochMillis(piece), hash.getMostSignificantBits(), hash.getLeastSignificantBits());
     }
 }

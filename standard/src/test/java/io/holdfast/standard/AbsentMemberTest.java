@@ -17,14 +17,11 @@ class AbsentMemberTest {
 
     @Test
     void absentMembersAreStoredBesideThePoolAndDoNotChangeIt() {
-        PoolResource pool =
-                PoolResource.of(new PoolMap.Member("l1", Endpoint.parse("l1.example:1")));
+        PoolResource pool = PoolResource.of(new PoolMap.Member("l1", Endpoint.parse("l1.example:1")));
         Instant since = Instant.parse("2026-03-01T10:00:00Z");
-        List<AbsentMember> absent =
-                List.of(
-                        new AbsentMember(
-                                "l4", AbsentMember.State.BLOCKED, since, "there is no room"),
-                        new AbsentMember("l5", AbsentMember.State.EVICTED, since, ""));
+        List<AbsentMember> absent = List.of(
+                new AbsentMember("l4", AbsentMember.State.BLOCKED, since, "there is no room"),
+                new AbsentMember("l5", AbsentMember.State.EVICTED, since, ""));
         Resource stored = AbsentMember.addTo(pool.toResource(ID), absent);
         assertThat(stored.info())
                 .containsEntry("absent.l4", "blocked 2026-03-01T10:00:00Z there is no room")
@@ -34,20 +31,11 @@ class AbsentMemberTest {
     }
 
     private static DeviceResource device(String rebuildAfter) {
-        return DeviceResource.of(
-                ResourceInfo.newResource(
-                        ID,
-                        Resource.Type.DEVICE,
-                        "pool",
-                        Map.of(
-                                "ip",
-                                "10.0.0.1",
-                                "storage",
-                                "10.0.0.1:1",
-                                "location",
-                                "/b",
-                                "rebuildAfter",
-                                rebuildAfter)));
+        return DeviceResource.of(ResourceInfo.newResource(
+                ID,
+                Resource.Type.DEVICE,
+                "pool",
+                Map.of("ip", "10.0.0.1", "storage", "10.0.0.1:1", "location", "/b", "rebuildAfter", rebuildAfter)));
     }
 
     @Test
@@ -62,7 +50,6 @@ class AbsentMemberTest {
     @ParameterizedTest
     @ValueSource(strings = {"0", "0s", "9s", "-1h", "soon"})
     void aBadTimeIsRefusedWithTheFormsThatWork(String text) {
-        assertThatThrownBy(() -> device(text))
-                .hasMessageContainingAll("rebuildAfter", "12h", "never");
+        assertThatThrownBy(() -> device(text)).hasMessageContainingAll("rebuildAfter", "12h", "never");
     }
 }

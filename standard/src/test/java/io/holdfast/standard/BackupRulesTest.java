@@ -13,28 +13,9 @@ import org.junit.jupiter.api.Test;
 class BackupRulesTest {
     private static BackupRules read(Map<String, String> fields) {
         Map<String, String> info = new HashMap<>(fields);
-        info.putAll(
-                Map.of(
-                        "address",
-                        "h:1",
-                        "sourcePath",
-                        "/a",
-                        "owner",
-                        "o",
-                        "domainKey",
-                        "d",
-                        "group",
-                        "g"));
-        Resource client =
-                new Resource(
-                        new UUID(1, 1),
-                        "",
-                        "critical",
-                        "c",
-                        Resource.Type.CLIENT,
-                        info,
-                        Optional.empty(),
-                        Map.of());
+        info.putAll(Map.of("address", "h:1", "sourcePath", "/a", "owner", "o", "domainKey", "d", "group", "g"));
+        Resource client = new Resource(
+                new UUID(1, 1), "", "critical", "c", Resource.Type.CLIENT, info, Optional.empty(), Map.of());
         ClientResource parsed = ClientResource.of(client);
         assertThat(parsed.toResource(client.id()).info()).isEqualTo(info);
         return parsed.rules();
@@ -43,29 +24,26 @@ class BackupRulesTest {
     @Test
     void rulesRoundTrip() {
         assertThat(read(Map.of())).isEqualTo(BackupRules.NONE);
-        BackupRules rules =
-                read(
-                        Map.of(
-                                "exclude",
-                                "*.tmp\n!keep.tmp",
-                                "excludeCaches",
-                                "true",
-                                "excludeLarger",
-                                "2GB",
-                                "snapshot",
-                                "true",
-                                "runBefore",
-                                "freeze-db",
-                                "runAfter",
-                                "thaw-db.sh",
-                                "runLimit",
-                                "10m",
-                                "bandwidth",
-                                "500kB"));
+        BackupRules rules = read(Map.of(
+                "exclude",
+                "*.tmp\n!keep.tmp",
+                "excludeCaches",
+                "true",
+                "excludeLarger",
+                "2GB",
+                "snapshot",
+                "true",
+                "runBefore",
+                "freeze-db",
+                "runAfter",
+                "thaw-db.sh",
+                "runLimit",
+                "10m",
+                "bandwidth",
+                "500kB"));
         assertThat(rules.excludeLarger()).contains(2_000_000_000L);
         assertThat(rules.snapshot()).isEqualTo(BackupRules.Snapshots.REQUIRED);
-        assertThat(read(Map.of("snapshot", "false")).snapshot())
-                .isEqualTo(BackupRules.Snapshots.NEVER);
+        assertThat(read(Map.of("snapshot", "false")).snapshot()).isEqualTo(BackupRules.Snapshots.NEVER);
         assertThat(rules.runLimit()).isEqualTo(Duration.ofMinutes(10));
         assertThat(rules.bandwidth()).contains(500_000L);
     }
@@ -75,9 +53,7 @@ class BackupRulesTest {
     void aProgramIsNoPathAndNoCommand() {
         for (String bad : new String[] {"../x", "/bin/sh", "a b", "", ".", "-x", "a;b"}) {
             if (!bad.isEmpty()) {
-                assertThatThrownBy(() -> read(Map.of("runBefore", bad)))
-                        .as(bad)
-                        .hasMessageContaining("hooks");
+                assertThatThrownBy(() -> read(Map.of("runBefore", bad))).as(bad).hasMessageContaining("hooks");
             }
         }
     }

@@ -43,9 +43,7 @@ class ClientResourceTest {
         assertThat(client("/home").parts()).isEmpty();
         assertThat(client("/home/.ssh", "/srv/a..b").sources()).hasSize(2);
         for (String roundabout : List.of("/srv/../etc", "/srv/..", "/srv//a", "/./a", "/a/.")) {
-            assertThatThrownBy(() -> client(roundabout))
-                    .as(roundabout)
-                    .isInstanceOf(FormatException.class);
+            assertThatThrownBy(() -> client(roundabout)).as(roundabout).isInstanceOf(FormatException.class);
         }
     }
 

@@ -28,8 +28,7 @@ class CronScheduleTest {
         "'*/15 * * * *',2026-10-25T02:45+02:00[Europe/Berlin],2026-10-25T02:00+01:00[Europe/Berlin]",
     })
     void computesTheNextStart(String cron, String after, String expected) {
-        assertThat(CronSchedule.parse(cron).next(ZonedDateTime.parse(after)))
-                .isEqualTo(ZonedDateTime.parse(expected));
+        assertThat(CronSchedule.parse(cron).next(ZonedDateTime.parse(after))).isEqualTo(ZonedDateTime.parse(expected));
     }
 
     @ParameterizedTest

@@ -51,20 +51,15 @@ class FormatsTest {
     /** RFC 8032, test 1: a key whose signatures never change. */
     private static PrivateKey fixedKey() throws GeneralSecurityException {
         byte[] seed =
-                java.util.HexFormat.of()
-                        .parseHex(
-                                "9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60");
+                java.util.HexFormat.of().parseHex("9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60");
         return KeyFactory.getInstance("Ed25519")
                 .generatePrivate(new EdECPrivateKeySpec(NamedParameterSpec.ED25519, seed));
     }
 
     private static PublicKey fixedPublicKey() throws GeneralSecurityException {
-        BigInteger y =
-                new BigInteger(
-                        "1a5107f7681a02af2523a6daf372e10e3a0764c9d3fe4bd5b70ab18201985ad7", 16);
+        BigInteger y = new BigInteger("1a5107f7681a02af2523a6daf372e10e3a0764c9d3fe4bd5b70ab18201985ad7", 16);
         return KeyFactory.getInstance("Ed25519")
-                .generatePublic(
-                        new EdECPublicKeySpec(NamedParameterSpec.ED25519, new EdECPoint(false, y)));
+                .generatePublic(new EdECPublicKeySpec(NamedParameterSpec.ED25519, new EdECPoint(false, y)));
     }
 
     @Test
@@ -76,8 +71,7 @@ class FormatsTest {
     }
 
     @Test
-    void mbrWithAMovedNodeIsWrittenAsTheGoldenFileSays()
-            throws IOException, GeneralSecurityException {
+    void mbrWithAMovedNodeIsWrittenAsTheGoldenFileSays() throws IOException, GeneralSecurityException {
         Mbr moved = mbr().withHost("l1", "backup7.example").withHost("l1", "10.7.0.1");
         Golden.check("mbr-moved.txt", MbrFormat.print(moved, fixedKey()));
         assertThat(MbrFormat.parse(Golden.read("mbr-moved.txt"), fixedPublicKey()))
@@ -113,16 +107,13 @@ class FormatsTest {
         }
         for (int length = 0; length < text.length(); length++) {
             String read = text.substring(0, length);
-            assertThatThrownBy(() -> MbrFormat.parse(read, key))
-                    .isInstanceOf(FormatException.class);
+            assertThatThrownBy(() -> MbrFormat.parse(read, key)).isInstanceOf(FormatException.class);
         }
     }
 
     @Test
     void mbrOfAnotherVersionIsToldApart() throws GeneralSecurityException {
-        String text =
-                MbrFormat.print(mbr(), fixedKey())
-                        .replace("\"holdfastMbr\":1", "\"holdfastMbr\":2");
+        String text = MbrFormat.print(mbr(), fixedKey()).replace("\"holdfastMbr\":1", "\"holdfastMbr\":2");
         assertThatThrownBy(() -> MbrFormat.parseUnverified(text))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("version 1, not 2; upgrade");
@@ -130,12 +121,11 @@ class FormatsTest {
 
     @Test
     void mbrTellsAllProblemsAtOnce() {
-        String json =
-                MbrFormat.toJson(mbr())
-                        .print()
-                        .replace("1.local", "1.moon")
-                        .replace("8443", "99999")
-                        .replace("\"name\":\"drill\"", "\"name\":7");
+        String json = MbrFormat.toJson(mbr())
+                .print()
+                .replace("1.local", "1.moon")
+                .replace("8443", "99999")
+                .replace("\"name\":\"drill\"", "\"name\":7");
         assertThatThrownBy(() -> MbrFormat.fromJson(Json.parse(json)))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("4 problems")
@@ -167,20 +157,12 @@ class FormatsTest {
                         .toResource(ID, "North Africa", Map.of("rack", "7")),
                 ResourceInfo.newResource(ID, Resource.Type.ALERT, "ops", Map.of("via", "slack")),
                 new GroupResource("nightly", "night", "month", "dd1").toResource(ID),
-                new ContactResource("the porter", "+90 (262) 555-0119", Optional.of(Site.DR))
-                        .toResource(ID),
-                new DeviceResource("dd1", "10.10.11.45", Endpoint.parse("10.10.11.44:6543"), "/m")
-                        .toResource(ID),
+                new ContactResource("the porter", "+90 (262) 555-0119", Optional.of(Site.DR)).toResource(ID),
+                new DeviceResource("dd1", "10.10.11.45", Endpoint.parse("10.10.11.44:6543"), "/m").toResource(ID),
                 new ScheduleResource(
-                                "night",
-                                CronSchedule.parse("0 2 * * *"),
-                                ZoneId.of("Europe/Berlin"),
-                                "incremental")
+                                "night", CronSchedule.parse("0 2 * * *"), ZoneId.of("Europe/Berlin"), "incremental")
                         .toResource(ID),
-                new PolicyResource(
-                                "month",
-                                Retention.of(Duration.ofDays(30)),
-                                PolicyResource.GreenAt.DR_DATA)
+                new PolicyResource("month", Retention.of(Duration.ofDays(30)), PolicyResource.GreenAt.DR_DATA)
                         .toResource(ID),
                 new PolicyResource(
                                 "longer-at-dr",
@@ -196,82 +178,69 @@ class FormatsTest {
                                 false,
                                 Optional.empty())
                         .toResource(ID),
-                new CatalogResource("main", Endpoint.parse("10.10.11.44:9873"), true)
-                        .toResource(ID),
-                new ReplicationResource(
-                                Endpoint.parse("[2001:db8::1]:1"), Endpoint.parse("10.50.4.4:2"))
+                new CatalogResource("main", Endpoint.parse("10.10.11.44:9873"), true).toResource(ID),
+                new ReplicationResource(Endpoint.parse("[2001:db8::1]:1"), Endpoint.parse("10.50.4.4:2"))
                         .toResource(ID),
                 DomainKeyResource.of("key", ID, 1, Map.of("agent:x", new byte[] {1, 2}))
                         .toResource(ID),
-                new RehearsalResource("2026-11-22T03:00:00Z d1", "GAPS", "{\"a\":1}", "A\npage\n")
-                        .toResource(ID),
-                new OperatorResource("ada", "2028-12-17T19:00:00Z", "bob", Rights.ADMINISTRATOR)
-                        .toResource(ID),
-                new RevocationResource("node/l1 2026-12-17T19:00:00Z", "signed", "ada", "stolen")
-                        .toResource(ID));
+                new RehearsalResource("2026-11-22T03:00:00Z d1", "GAPS", "{\"a\":1}", "A\npage\n").toResource(ID),
+                new OperatorResource("ada", "2028-12-17T19:00:00Z", "bob", Rights.ADMINISTRATOR).toResource(ID),
+                new RevocationResource("node/l1 2026-12-17T19:00:00Z", "signed", "ada", "stolen").toResource(ID));
     }
 
     @Test
     void resourcesAndTheirViewsReadBack() {
-        resources()
-                .forEach(resource -> {
-                    Json json = Json.parse(ResourceFormat.toJson(resource).print());
-                    assertThat(ResourceFormat.fromJson(json)).isEqualTo(resource);
-                    Resource again =
-                            switch (resource.type()) {
-                                case CLIENT ->
-                                        ClientResource.of(resource)
-                                                .toResource(
-                                                        ID, resource.domain(), resource.optional());
-                                case ALERT -> ResourceFields.canonical(resource);
-                                case GROUP -> GroupResource.of(resource).toResource(ID);
-                                case CONTACT -> ContactResource.of(resource).toResource(ID);
-                                case LINK -> LinkResource.of(resource).toResource(ID);
-                                case DEVICE -> DeviceResource.of(resource).toResource(ID);
-                                case SCHEDULE -> ScheduleResource.of(resource).toResource(ID);
-                                case POLICY -> PolicyResource.of(resource).toResource(ID);
-                                case CATALOG -> CatalogResource.of(resource).toResource(ID);
-                                case REPLICATION -> ReplicationResource.of(resource).toResource(ID);
-                                case DOMAIN_KEY -> DomainKeyResource.of(resource).toResource(ID);
-                                case PLAN -> PlanResource.of(resource).toResource(ID);
-                                case GROUP_RESTORE, PLAN_RUN, POOL -> resource;
-                                case APPROVAL, FOUR_EYES -> resource;
-                                case REHEARSAL -> RehearsalResource.of(resource).toResource(ID);
-                                case INVITATION, METHOD, VENDOR -> resource;
-                                case ACCOUNT, SIGN_ON, PORTAL, VERDICT, OWNER_NOTE -> resource;
-                                case BACKUP_MARKS, MACHINES_IN_SERVICE, FOUND_GUESTS, LATE_BACKUP ->
-                                        resource;
-                                case OWNER -> OwnerResource.of(resource).toResource(ID);
-                                case OPERATOR -> OperatorResource.of(resource).toResource(ID);
-                                case REVOCATION -> RevocationResource.of(resource).toResource(ID);
-                            };
-                    assertThat(again).isEqualTo(resource);
-                });
+        resources().forEach(resource -> {
+            Json json = Json.parse(ResourceFormat.toJson(resource).print());
+            assertThat(ResourceFormat.fromJson(json)).isEqualTo(resource);
+            Resource again = switch (resource.type()) {
+                case CLIENT -> ClientResource.of(resource).toResource(ID, resource.domain(), resource.optional());
+                case ALERT -> ResourceFields.canonical(resource);
+                case GROUP -> GroupResource.of(resource).toResource(ID);
+                case CONTACT -> ContactResource.of(resource).toResource(ID);
+                case LINK -> LinkResource.of(resource).toResource(ID);
+                case DEVICE -> DeviceResource.of(resource).toResource(ID);
+                case SCHEDULE -> ScheduleResource.of(resource).toResource(ID);
+                case POLICY -> PolicyResource.of(resource).toResource(ID);
+                case CATALOG -> CatalogResource.of(resource).toResource(ID);
+                case REPLICATION -> ReplicationResource.of(resource).toResource(ID);
+                case DOMAIN_KEY -> DomainKeyResource.of(resource).toResource(ID);
+                case PLAN -> PlanResource.of(resource).toResource(ID);
+                case GROUP_RESTORE, PLAN_RUN, POOL -> resource;
+                case APPROVAL, FOUR_EYES -> resource;
+                case REHEARSAL -> RehearsalResource.of(resource).toResource(ID);
+                case INVITATION, METHOD, VENDOR -> resource;
+                case ACCOUNT, SIGN_ON, PORTAL, VERDICT, OWNER_NOTE -> resource;
+                case BACKUP_MARKS, MACHINES_IN_SERVICE, FOUND_GUESTS, LATE_BACKUP -> resource;
+                case OWNER -> OwnerResource.of(resource).toResource(ID);
+                case OPERATOR -> OperatorResource.of(resource).toResource(ID);
+                case REVOCATION -> RevocationResource.of(resource).toResource(ID);
+            };
+            assertThat(again).isEqualTo(resource);
+        });
     }
 
     @Test
     void badInfoNamesResourceAndKey() {
-        Resource bad =
-                new Resource(
-                        ID,
-                        "",
-                        "critical",
-                        "crit",
-                        Resource.Type.CLIENT,
-                        Map.of("address", "10.10.11.22"),
-                        Optional.empty(),
-                        Map.of());
+        Resource bad = new Resource(
+                ID,
+                "",
+                "critical",
+                "crit",
+                Resource.Type.CLIENT,
+                Map.of("address", "10.10.11.22"),
+                Optional.empty(),
+                Map.of());
         assertThatThrownBy(() -> ClientResource.of(bad)).hasMessageContaining("sourcePath");
-        Resource worse =
-                new Resource(
-                        ID,
-                        "",
-                        "",
-                        "r",
-                        Resource.Type.REPLICATION,
-                        Map.of("localIp", "10.0.0.1", "remoteIp", "10.0.0.2", "remotePort", "x"),
-                        Optional.empty(),
-                        Map.of());
+        Resource worse = new Resource(
+                ID,
+                "",
+                "",
+                "r",
+                Resource.Type.REPLICATION,
+                Map.of("localIp", "10.0.0.1", "remoteIp", "10.0.0.2", "remotePort", "x"),
+                Optional.empty(),
+                Map.of());
         assertThatThrownBy(() -> ReplicationResource.of(worse))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("replication 'r', info 'remotePort'");
@@ -280,20 +249,19 @@ class FormatsTest {
 
     @Test
     void catalogRecordsReadBack() {
-        CatalogRecord row =
-                new CatalogRecord(
-                        ID,
-                        ID,
-                        "crit",
-                        "/home",
-                        "files/full",
-                        "acme",
-                        "h:1?READ?/x",
-                        5,
-                        Long.MAX_VALUE,
-                        7,
-                        "main",
-                        Map.of("job", "j"));
+        CatalogRecord row = new CatalogRecord(
+                ID,
+                ID,
+                "crit",
+                "/home",
+                "files/full",
+                "acme",
+                "h:1?READ?/x",
+                5,
+                Long.MAX_VALUE,
+                7,
+                "main",
+                Map.of("job", "j"));
         Json json = Json.parse(CatalogRecordFormat.toJson(row).print());
         assertThat(CatalogRecordFormat.fromJson(json)).isEqualTo(row);
         assertThat(json.print()).doesNotContain("expiry");
@@ -318,12 +286,8 @@ class FormatsTest {
             assertThat(stored.info()).containsEntry("greenAt", level.word());
             assertThat(PolicyResource.of(stored).greenAt()).isEqualTo(level);
         }
-        Resource old =
-                ResourceInfo.newResource(
-                        ID,
-                        Resource.Type.POLICY,
-                        "p",
-                        Map.of("retention", "forever", "greenAt", "dr"));
+        Resource old = ResourceInfo.newResource(
+                ID, Resource.Type.POLICY, "p", Map.of("retention", "forever", "greenAt", "dr"));
         assertThatThrownBy(() -> PolicyResource.of(old))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("local, dr-log or dr-data");
@@ -365,20 +329,17 @@ class FormatsTest {
 
     @Test
     void aPolicyIsShorterAtDrOnlyWhenItSaysSo() {
-        assertThatThrownBy(
-                        () -> PolicyResource.of(policy("retention", "P30D", "retentionDr", "P29D")))
+        assertThatThrownBy(() -> PolicyResource.of(policy("retention", "P30D", "retentionDr", "P29D")))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("policy 'p', info 'retentionDr'")
                 .hasMessageContaining("'P30D' at local")
                 .hasMessageContaining("drMayExpireFirst");
-        Resource leave =
-                policy("retention", "P30D", "retentionDr", "P29D", "drMayExpireFirst", "true");
+        Resource leave = policy("retention", "P30D", "retentionDr", "P29D", "drMayExpireFirst", "true");
         assertThat(PolicyResource.of(leave).toResource(ID)).isEqualTo(leave);
         // What counts decide is seen to when the pieces are ruled over.
         assertThat(PolicyResource.of(policy("retention", "last 9", "retentionDr", "P1D")))
                 .isNotNull();
-        assertThatThrownBy(() ->
-                        PolicyResource.of(policy("retention", "P1D", "drMayExpireFirst", "maybe")))
+        assertThatThrownBy(() -> PolicyResource.of(policy("retention", "P1D", "drMayExpireFirst", "maybe")))
                 .hasMessageContaining("true or false");
     }
 }

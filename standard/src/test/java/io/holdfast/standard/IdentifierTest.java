@@ -67,13 +67,10 @@ class IdentifierTest {
                 "h:1?READ?/x%C3%28|11|UTF-8",
             })
     void badTextsNamePositionAndForm(String text, int position, String expected) {
-        assertThatThrownBy(() -> Identifier.parse(text))
-                .isInstanceOfSatisfying(
-                        FormatException.class,
-                        e -> {
-                            assertThat(e.expected()).contains(expected);
-                            assertThat(e.position()).isEqualTo(position);
-                        });
+        assertThatThrownBy(() -> Identifier.parse(text)).isInstanceOfSatisfying(FormatException.class, e -> {
+            assertThat(e.expected()).contains(expected);
+            assertThat(e.position()).isEqualTo(position);
+        });
     }
 
     @Test
@@ -81,10 +78,8 @@ class IdentifierTest {
         String head = "h:1?READ?";
         String longest = head + "x".repeat(Identifier.MAX_CHARS - head.length());
         assertThat(Identifier.parse(longest)).hasToString(longest);
-        assertThatThrownBy(() -> Identifier.parse(longest + "x"))
-                .isInstanceOf(FormatException.class);
-        assertThatThrownBy(() ->
-                        new Identifier(Endpoint.of("h", 1), "READ", List.of(), "%".repeat(3000)))
+        assertThatThrownBy(() -> Identifier.parse(longest + "x")).isInstanceOf(FormatException.class);
+        assertThatThrownBy(() -> new Identifier(Endpoint.of("h", 1), "READ", List.of(), "%".repeat(3000)))
                 .isInstanceOf(FormatException.class);
     }
 
@@ -97,15 +92,14 @@ class IdentifierTest {
                 params.add(param(random));
             }
             String location = random.nextInt(3) == 0 ? "" : nasty(random, 0);
-            Identifier id =
-                    new Identifier(
-                            Endpoint.parse(random.nextBoolean() ? "[2001:DB8::1]:7" : "Host.a:9"),
-                            random.nextBoolean()
-                                    ? "READ"
-                                    : "X-1.b_2".toUpperCase(java.util.Locale.ROOT),
-                            params,
-                            location);
-            assertThat(Identifier.parse(id.toString())).as("seed %d: %s", seed, id).isEqualTo(id);
+            Identifier id = new Identifier(
+                    Endpoint.parse(random.nextBoolean() ? "[2001:DB8::1]:7" : "Host.a:9"),
+                    random.nextBoolean() ? "READ" : "X-1.b_2".toUpperCase(java.util.Locale.ROOT),
+                    params,
+                    location);
+            assertThat(Identifier.parse(id.toString()))
+                    .as("seed %d: %s", seed, id)
+                    .isEqualTo(id);
         }
     }
 
@@ -167,11 +161,8 @@ class IdentifierTest {
         assertThatThrownBy(() -> Endpoint.of("NAS", 1)).isInstanceOf(FormatException.class);
         assertThatThrownBy(() -> Endpoint.of("::01", 1)).isInstanceOf(FormatException.class);
         assertThatThrownBy(() -> Endpoint.of("a", 0)).isInstanceOf(FormatException.class);
-        for (String bad :
-                List.of("", "a..b", "-a", "a-", "1.2.3", "0x7f000001", "a:01", "a:", "[a]", "a.")) {
-            assertThatThrownBy(() -> Endpoint.parse(bad))
-                    .as(bad)
-                    .isInstanceOf(FormatException.class);
+        for (String bad : List.of("", "a..b", "-a", "a-", "1.2.3", "0x7f000001", "a:01", "a:", "[a]", "a.")) {
+            assertThatThrownBy(() -> Endpoint.parse(bad)).as(bad).isInstanceOf(FormatException.class);
         }
     }
 }

@@ -15,11 +15,8 @@ class JsonTest {
     @Test
     void canonicalTextIsSortedAndExact() {
         Json json =
-                Json.parse(
-                        " { \"b\" : [1, 9223372036854775807, -0.50, 1e2], \"a\":{\"\\u00e9\":null, \"t\":true}} ");
-        assertThat(json.print())
-                .isEqualTo(
-                        "{\"a\":{\"t\":true,\"é\":null},\"b\":[1,9223372036854775807,-0.5,100]}");
+                Json.parse(" { \"b\" : [1, 9223372036854775807, -0.50, 1e2], \"a\":{\"\\u00e9\":null, \"t\":true}} ");
+        assertThat(json.print()).isEqualTo("{\"a\":{\"t\":true,\"é\":null},\"b\":[1,9223372036854775807,-0.5,100]}");
         assertThat(Json.parse(json.pretty())).isEqualTo(json);
         assertThat(json.pretty()).startsWith("{\n  \"a\": {\n    \"t\": true,");
         assertThat(json.list("b").get(1).longValue()).isEqualTo(Long.MAX_VALUE);
@@ -46,13 +43,10 @@ class JsonTest {
                 "NaN|0|JSON value",
             })
     void badTextsNamePositionAndForm(String text, int position, String expected) {
-        assertThatThrownBy(() -> Json.parse(text))
-                .isInstanceOfSatisfying(
-                        FormatException.class,
-                        e -> {
-                            assertThat(e.expected()).contains(expected);
-                            assertThat(e.position()).isEqualTo(position);
-                        });
+        assertThatThrownBy(() -> Json.parse(text)).isInstanceOfSatisfying(FormatException.class, e -> {
+            assertThat(e.expected()).contains(expected);
+            assertThat(e.position()).isEqualTo(position);
+        });
     }
 
     @Test

@@ -19,7 +19,6 @@ class LettersTest {
 
     @Test
     void aLongWordWithSigmasIsRefusedAsAHost() {
-        assertThatThrownBy(() -> HostNames.canonical(WORD, "host", "", 0))
-                .hasMessageContaining("1 to 253 characters");
+        assertThatThrownBy(() -> HostNames.canonical(WORD, "host", "", 0)).hasMessageContaining("1 to 253 characters");
     }
 }

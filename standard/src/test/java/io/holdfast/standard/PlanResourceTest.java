@@ -31,8 +31,7 @@ class PlanResourceTest {
 
     @Test
     void aSourceIsInOneStepOnly() {
-        for (String[] members :
-                new String[][] {{"a", "a:/srv"}, {"a:/srv", "a"}, {"a:/srv", "a:/srv/"}}) {
+        for (String[] members : new String[][] {{"a", "a:/srv"}, {"a:/srv", "a"}, {"a:/srv", "a:/srv/"}}) {
             assertThatThrownBy(() -> plan(members)).hasMessageContaining("one step only");
         }
     }
@@ -43,13 +42,7 @@ class PlanResourceTest {
         assertThat(Check.parse("web01:22")).isEqualTo(new Check.Port(Endpoint.of("web01", 22)));
         assertThat(Check.parse("http://localhost:8080")).isInstanceOf(Check.Url.class);
         assertThat(Check.parse("is-up.sh")).isEqualTo(new Check.Hook("is-up.sh"));
-        for (String bad :
-                List.of(
-                        "70000",
-                        "/bin/true",
-                        "curl localhost",
-                        "ftp://a/",
-                        "https://u:secret@a/")) {
+        for (String bad : List.of("70000", "/bin/true", "curl localhost", "ftp://a/", "https://u:secret@a/")) {
             assertThatThrownBy(() -> Check.parse(bad)).as(bad).isInstanceOf(FormatException.class);
         }
     }

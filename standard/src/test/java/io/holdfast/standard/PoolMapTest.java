@@ -38,8 +38,7 @@ class PoolMapTest {
     /** Agents and storages of different releases must name the same stand-in. */
     @Test
     void theLotsNeverChange() {
-        assertThat(map("l1", "l2", "l4").print())
-                .contains(" 2111220221102022201222111202000122220022");
+        assertThat(map("l1", "l2", "l4").print()).contains(" 2111220221102022201222111202000122220022");
     }
 
     @Test
@@ -48,12 +47,11 @@ class PoolMapTest {
         PoolResource moving = single.wish(members("l2", "l4"), PoolMap.RENDEZVOUS);
         PoolResource draining = moving.switched();
         List<PoolResource> steps = List.of(single, moving, draining, draining.drained());
-        assertThat(steps)
-                .extracting(PoolResource::state)
-                .containsExactly("steady", "moving", "draining", "steady");
+        assertThat(steps).extracting(PoolResource::state).containsExactly("steady", "moving", "draining", "steady");
         assertThat(steps).extracting(pool -> pool.members().size()).containsExactly(1, 3, 3, 2);
         assertThat(steps)
-                .allMatch(pool -> PoolResource.of(pool.toResource(new UUID(1, 1))).equals(pool));
+                .allMatch(
+                        pool -> PoolResource.of(pool.toResource(new UUID(1, 1))).equals(pool));
         assertThat(moving.wish(members("l4", "l2"), PoolMap.RENDEZVOUS)).isSameAs(moving);
         // Who is wished back may have chunks that nobody else has.
         assertThat(draining.wish(members("l1", "l2"), PoolMap.RENDEZVOUS).isJoining("l1"))

@@ -19,33 +19,29 @@ class RestoreSpecTest {
     @Test
     void storedOutputsKeepTheirMeaning() {
         assertThat(read(":overwrite:changed,from:srv,without:/srv/b,in-place,delete,guarded?/srv"))
-                .isEqualTo(
-                        RestoreSpec.to("/srv")
-                                .withOverwrite(Overwrite.CHANGED)
-                                .withPaths("srv", List.of())
-                                .withMissing(List.of("/srv/b"))
-                                .with(Flag.IN_PLACE)
-                                .with(Flag.DELETE)
-                                .with(Flag.GUARDED));
+                .isEqualTo(RestoreSpec.to("/srv")
+                        .withOverwrite(Overwrite.CHANGED)
+                        .withPaths("srv", List.of())
+                        .withMissing(List.of("/srv/b"))
+                        .with(Flag.IN_PLACE)
+                        .with(Flag.DELETE)
+                        .with(Flag.GUARDED));
         assertThat(read(":mariadb,shared,trusted,until:" + NOON + ",overwrite,dry-run?shop"))
-                .isEqualTo(
-                        RestoreSpec.to("mariadb://shop?shared")
-                                .withOverwrite(Overwrite.ALWAYS)
-                                .withUntil(Optional.of(NOON))
-                                .with(Flag.TRUSTED)
-                                .with(Flag.DRY_RUN));
+                .isEqualTo(RestoreSpec.to("mariadb://shop?shared")
+                        .withOverwrite(Overwrite.ALWAYS)
+                        .withUntil(Optional.of(NOON))
+                        .with(Flag.TRUSTED)
+                        .with(Flag.DRY_RUN));
     }
 
     @Test
     void everyFlagIsReadBackAloneAndWithEverythingElse() {
-        for (String target :
-                List.of("/srv", "pgbase:///srv/pg", "files:///x?device:fc0", "settings://TAG")) {
-            RestoreSpec full =
-                    RestoreSpec.to(target)
-                            .withOverwrite(Overwrite.OLDER)
-                            .withPaths("a,b", List.of("a,b/c?", "a,b/d"))
-                            .withUntil(Optional.of(NOON))
-                            .withGrant(Optional.of("abc"));
+        for (String target : List.of("/srv", "pgbase:///srv/pg", "files:///x?device:fc0", "settings://TAG")) {
+            RestoreSpec full = RestoreSpec.to(target)
+                    .withOverwrite(Overwrite.OLDER)
+                    .withPaths("a,b", List.of("a,b/c?", "a,b/d"))
+                    .withUntil(Optional.of(NOON))
+                    .withGrant(Optional.of("abc"));
             for (Flag flag : Flag.values()) {
                 RestoreSpec alone = RestoreSpec.to(target).with(flag);
                 full = full.with(flag);

@@ -22,8 +22,7 @@ class RetentionTest {
             })
     void itsTextIsReadAsItWasPrinted(String text) {
         assertThat(Retention.parse(text).toString()).isEqualTo(text);
-        assertThat(Retention.parse(Retention.parse(text).toString()))
-                .isEqualTo(Retention.parse(text));
+        assertThat(Retention.parse(Retention.parse(text).toString())).isEqualTo(Retention.parse(text));
     }
 
     @Test

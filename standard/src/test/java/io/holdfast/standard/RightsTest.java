@@ -13,12 +13,7 @@ class RightsTest {
     @Test
     void rightsRoundTripWhateverANameHolds() {
         Rights rights =
-                new Rights(
-                        List.of(
-                                new Rights.Held(
-                                        Rights.Role.VIEWER,
-                                        Rights.Scope.GROUP,
-                                        "a%2C,administrator")));
+                new Rights(List.of(new Rights.Held(Rights.Role.VIEWER, Rights.Scope.GROUP, "a%2C,administrator")));
         assertThat(Rights.parse(rights.toString())).isEqualTo(rights);
         assertThat(Rights.parse(Rights.NONE.toString())).isEqualTo(Rights.NONE);
         assertThat(Rights.parse("dr-operator:domain=North Africa, viewer").title())
@@ -26,16 +21,7 @@ class RightsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "",
-                "root",
-                "viewer,",
-                "viewer:",
-                "viewer:group=",
-                "viewer:client=a",
-                "viewer:group=a\nb"
-            })
+    @ValueSource(strings = {"", "root", "viewer,", "viewer:", "viewer:group=", "viewer:client=a", "viewer:group=a\nb"})
     void whatIsNotUnderstoodIsRefused(String text) {
         assertThatThrownBy(() -> Rights.parse(text)).isInstanceOf(FormatException.class);
     }

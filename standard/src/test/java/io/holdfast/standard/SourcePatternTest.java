@@ -14,10 +14,8 @@ class SourcePatternTest {
 
     @ParameterizedTest
     @CsvSource({
-        "web, web, false", "web, web1, true", "web*, web1, false", "*1, web1, false",
-                "*1, web12, true",
-        "a*b*c, a-b-c, false", "a*b*c, a-c-b, true", "ab*ba, aba, true", "w.b, web, true",
-                "*, web, false"
+        "web, web, false", "web, web1, true", "web*, web1, false", "*1, web1, false", "*1, web12, true",
+        "a*b*c, a-b-c, false", "a*b*c, a-c-b, true", "ab*ba, aba, true", "w.b, web, true", "*, web, false"
     })
     void exceptLeavesOutWholeNames(String except, String name, boolean isIncluded) {
         assertThat(pattern("libvirt://*?except:other,except:" + except).includes(name))
@@ -30,8 +28,7 @@ class SourcePatternTest {
 
         String source = pattern.sourceOf("a?skip:vda,b");
 
-        assertThat(Source.parse(source).params())
-                .containsExactly(Identifier.keyValue("checkpoints", "no"));
+        assertThat(Source.parse(source).params()).containsExactly(Identifier.keyValue("checkpoints", "no"));
         assertThat(pattern.nameIn(source)).contains("a?skip:vda,b");
         assertThat(List.of("libvirt://old", "libvirt://*", "postgres://a", "/a"))
                 .allMatch(other -> pattern.nameIn(other).isEmpty());
@@ -41,7 +38,9 @@ class SourcePatternTest {
     void aMistypedParameterIsRefused() {
         assertThat(DatabaseNames.correction(Source.parse("libvirt://*?except:a,skip:tpm")))
                 .isEmpty();
-        assertThat(DatabaseNames.correction(Source.parse("libvirt://*?exept:a"))).isPresent();
-        assertThat(DatabaseNames.correction(Source.parse("libvirt://*?except:a,b"))).isPresent();
+        assertThat(DatabaseNames.correction(Source.parse("libvirt://*?exept:a")))
+                .isPresent();
+        assertThat(DatabaseNames.correction(Source.parse("libvirt://*?except:a,b")))
+                .isPresent();
     }
 }

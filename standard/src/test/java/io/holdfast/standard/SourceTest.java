@@ -38,18 +38,10 @@ class SourceTest {
     void itsThreeFormsLeadToEachOther() {
         String[][] all = {
             {"postgres://orders", ":postgres?orders", "/postgres:/orders"},
-            {
-                "postgres://a%3Fb?server:two",
-                ":postgres,server:two?a%3Fb",
-                "/postgres:/a%3Fb?server:two"
-            },
+            {"postgres://a%3Fb?server:two", ":postgres,server:two?a%3Fb", "/postgres:/a%3Fb?server:two"},
             {"sqlite:///a%252F.db", ":sqlite?/a%252F.db", "/sqlite:/%2Fa%252F.db"},
             {"files:///xyz?device:fc0", ":device:fc0?/xyz", "/files:/%2Fxyz?device:fc0"},
-            {
-                "snap:///S?10.10.11.99,Disk1",
-                ":snap,10.10.11.99,Disk1?/S",
-                "/snap:/%2FS?10.10.11.99,Disk1"
-            },
+            {"snap:///S?10.10.11.99,Disk1", ":snap,10.10.11.99,Disk1?/S", "/snap:/%2FS?10.10.11.99,Disk1"},
             {"settings://TAG", ":SETTINGS?TAG", "/settings:/TAG"},
             {"exec://..", ":exec?..", "/exec:/%.."},
             {"exec://", ":exec", "/exec:/%"}
@@ -75,14 +67,12 @@ class SourceTest {
 
     @Test
     void aSpaceEndsTheMethodsName() {
-        assertThat(Source.place(read(":rman level=0 tag=a?ORCL")))
-                .isEqualTo("rman://ORCL?level=0,tag=a");
+        assertThat(Source.place(read(":rman level=0 tag=a?ORCL"))).isEqualTo("rman://ORCL?level=0,tag=a");
     }
 
     @Test
     void thePlaceOfARestoreSaysNothingOfHow() {
-        Identifier output =
-                Identifier.parse(AGENT + "?WRITE:postgres,server:b,dry-run,from:x,grant:y?copy");
+        Identifier output = Identifier.parse(AGENT + "?WRITE:postgres,server:b,dry-run,from:x,grant:y?copy");
         assertThat(Source.place(output)).isEqualTo("postgres://copy?server:b");
     }
 
@@ -111,8 +101,7 @@ class SourceTest {
                     .hasMessageContaining("without a password")
                     .hasMessageNotContaining("secret");
         }
-        assertThatThrownBy(() -> client("/etc", "files:///x?device:a"))
-                .hasMessageContaining("no other source");
+        assertThatThrownBy(() -> client("/etc", "files:///x?device:a")).hasMessageContaining("no other source");
         assertThatThrownBy(() -> client("exec://" + "x".repeat(256))).hasMessageContaining("255");
     }
 }

@@ -40,10 +40,7 @@ class TagRuleTest {
     @Test
     void theFirstRuleThatFitsDecides() {
         List<TagRule> rules =
-                List.of(
-                        new TagRule("*North", true, 0),
-                        new TagRule("Acme*", true, 1),
-                        new TagRule(SOUTH, false, 2));
+                List.of(new TagRule("*North", true, 0), new TagRule("Acme*", true, 1), new TagRule(SOUTH, false, 2));
 
         assertThat(TagRule.choose(rules, SOUTH)).contains(rules.get(1));
         assertThat(TagRule.choose(rules, "Other")).isEmpty();
@@ -51,8 +48,7 @@ class TagRuleTest {
 
     @Test
     void aTagIsOneVisibleLine() {
-        for (String wrong :
-                List.of("", " a", "a ", "a\nb", "a\u001b[2J", "a\u202eb", "x".repeat(201))) {
+        for (String wrong : List.of("", " a", "a ", "a\nb", "a\u001b[2J", "a\u202eb", "x".repeat(201))) {
             assertThatThrownBy(() -> TagRule.requireTag(wrong)).isInstanceOf(FormatException.class);
         }
     }
@@ -63,12 +59,10 @@ class TagRuleTest {
 
         assertThat(ClientResource.of(device.toResource(new UUID(1, 1)))).isEqualTo(device);
         assertThat(device.isAtNeitherSite()).isTrue();
-        assertThatThrownBy(() -> client(List.of("/etc"), SOUTH))
-                .isInstanceOf(FormatException.class);
+        assertThatThrownBy(() -> client(List.of("/etc"), SOUTH)).isInstanceOf(FormatException.class);
         assertThatThrownBy(() -> client(List.of(ClientResource.SETTINGS, "/etc"), null))
                 .isInstanceOf(FormatException.class);
-        assertThatThrownBy(() -> client(List.of("settings://other"), null))
-                .isInstanceOf(FormatException.class);
+        assertThatThrownBy(() -> client(List.of("settings://other"), null)).isInstanceOf(FormatException.class);
     }
 
     private static ClientResource client(List<String> sources, String tag) {

@@ -40,8 +40,7 @@ class TextFilesTest {
 
     @Test
     void guessesOnlyTheLinesThatAreNotUtf8AndWarns() {
-        byte[] mixed =
-                (new String("Büro\n".getBytes(UTF_8), ISO_8859_1) + "Küche").getBytes(ISO_8859_1);
+        byte[] mixed = (new String("Büro\n".getBytes(UTF_8), ISO_8859_1) + "Küche").getBytes(ISO_8859_1);
         assertThat(TextFiles.decode(mixed)).isEqualTo("Büro\nKüche");
         assertThat(TextFiles.encodingWarning("a.csv", mixed).orElseThrow()).startsWith("a.csv:2: ");
         assertThat(TextFiles.encodingWarning("a.csv", "Büro".getBytes(UTF_8))).isEmpty();

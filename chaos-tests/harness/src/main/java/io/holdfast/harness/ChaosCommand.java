@@ -52,9 +52,7 @@ public final class ChaosCommand implements Callable<Integer> {
 
     private static final double MAX_MINUTES = 60;
 
-    @Option(
-            names = "--list",
-            description = "List the workloads, faults, layouts, suites and planted bugs.")
+    @Option(names = "--list", description = "List the workloads, faults, layouts, suites and planted bugs.")
     private boolean list;
 
     @Option(
@@ -79,14 +77,10 @@ public final class ChaosCommand implements Callable<Integer> {
     @Option(
             names = "--minutes",
             paramLabel = "N",
-            description =
-                    "How long to inject faults, at most 60; longer until each has had its turn. Default: 2.")
+            description = "How long to inject faults, at most 60; longer until each has had its turn. Default: 2.")
     private double minutes = 2;
 
-    @Option(
-            names = "--layout",
-            paramLabel = "NAME",
-            description = "two-nodes (default), six-nodes, witness or pool.")
+    @Option(names = "--layout", paramLabel = "NAME", description = "two-nodes (default), six-nodes, witness or pool.")
     private Layout layout = Layout.TWO_NODES;
 
     @Option(
@@ -98,10 +92,7 @@ public final class ChaosCommand implements Callable<Integer> {
     @Option(names = "--plant", paramLabel = "BUG", description = "Plant a bug in the servers.")
     private @Nullable PlantedBug bug;
 
-    @Option(
-            names = "--suite",
-            paramLabel = "NAME",
-            description = "A fixed list of runs: ci, layouts, matrix or bugs.")
+    @Option(names = "--suite", paramLabel = "NAME", description = "A fixed list of runs: ci, layouts, matrix or bugs.")
     private @Nullable Suite suite;
 
     @Option(
@@ -115,12 +106,9 @@ public final class ChaosCommand implements Callable<Integer> {
             names = "--out",
             paramLabel = "FOLDER",
             description = "Where each run leaves a folder. Default: target/chaos.")
-    private Path resultsFolder =
-            Path.of(System.getProperty("holdfast.sources", "."), "target", "chaos");
+    private Path resultsFolder = Path.of(System.getProperty("holdfast.sources", "."), "target", "chaos");
 
-    @Option(
-            names = "--json",
-            description = "Print one JSON line for each run. Progress goes to standard error.")
+    @Option(names = "--json", description = "Print one JSON line for each run. Progress goes to standard error.")
     private boolean json;
 
     /** Lets ops/chaos report a usage error before it spends minutes on images. */
@@ -141,13 +129,9 @@ public final class ChaosCommand implements Callable<Integer> {
         registerConverter(PlantedBug.class, name -> EnumNames.parse(PlantedBug.class, name));
         registerConverter(Suite.class, name -> EnumNames.parse(Suite.class, name));
         registerConverter(Duration.class, ChaosCommand::parseDuration);
-        commandLine
-                .setOverwrittenOptionsAllowed(false)
-                .setExitCodeExceptionMapper(_ -> exitCode(Verdict.UNKNOWN));
+        commandLine.setOverwrittenOptionsAllowed(false).setExitCodeExceptionMapper(_ -> exitCode(Verdict.UNKNOWN));
         commandLine.setParameterExceptionHandler((error, _) -> {
-            commandLine
-                    .getErr()
-                    .println("ops/chaos: " + error.getMessage() + "\nSee: ops/chaos --help");
+            commandLine.getErr().println("ops/chaos: " + error.getMessage() + "\nSee: ops/chaos --help");
             return CommandLine.ExitCode.USAGE;
         });
     }
@@ -161,15 +145,13 @@ public final class ChaosCommand implements Callable<Integer> {
     }
 
     private <T> void registerConverter(Class<T> type, Function<String, T> parser) {
-        commandLine.registerConverter(
-                type,
-                text -> {
-                    try {
-                        return parser.apply(text);
-                    } catch (IllegalArgumentException e) {
-                        throw new CommandLine.TypeConversionException(e.getMessage());
-                    }
-                });
+        commandLine.registerConverter(type, text -> {
+            try {
+                return parser.apply(text);
+            } catch (IllegalArgumentException e) {
+                throw new CommandLine.TypeConversionException(e.getMessage());
+            }
+        });
     }
 
     private static Duration parseDuration(String text) {
@@ -183,10 +165,7 @@ public final class ChaosCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         PrintWriter out = commandLine.getOut();
         if (list) {
-            out.print(
-                    json
-                            ? new ObjectMapper().writeValueAsString(OptionListing.json()) + "\n"
-                            : OptionListing.text());
+            out.print(json ? new ObjectMapper().writeValueAsString(OptionListing.json()) + "\n" : OptionListing.text());
             out.flush();
             return 0;
         }
@@ -204,10 +183,7 @@ public final class ChaosCommand implements Callable<Integer> {
                 RunSpec next = runs.hasNext() ? runs.next() : null;
                 RunResult result =
                         series.execute(spec, Optional.ofNullable(next).map(RunSpec::cluster));
-                out.print(
-                        json
-                                ? new ObjectMapper().writeValueAsString(result.toJson()) + "\n"
-                                : result.toText());
+                out.print(json ? new ObjectMapper().writeValueAsString(result.toJson()) + "\n" : result.toText());
                 Verdict verdict = result.verdict();
                 if (suite == Suite.BUGS) {
                     verdict = result.foundPlantedBug() ? Verdict.VALID : Verdict.INVALID;
@@ -222,10 +198,7 @@ public final class ChaosCommand implements Callable<Integer> {
                 worst = verdict.compareTo(worst) > 0 ? verdict : worst;
                 passed += verdict == Verdict.VALID ? 1 : 0;
                 failed += verdict == Verdict.VALID ? 0 : 1;
-                spec =
-                        soak != null && (failed > 0 || System.currentTimeMillis() >= end)
-                                ? null
-                                : next;
+                spec = soak != null && (failed > 0 || System.currentTimeMillis() >= end) ? null : next;
             }
         }
         commandLine.getErr().println("chaos: " + passed + " passed, " + failed + " failed");
@@ -241,28 +214,25 @@ public final class ChaosCommand implements Callable<Integer> {
     }
 
     private Iterator<RunSpec> planRuns() {
-        List<FaultChoice> choices =
-                switch (faults) {
-                    case "none" -> List.of();
-                    case "all" ->
-                            Arrays.stream(Fault.values())
-                                    .filter(fault -> layout == Layout.POOL || !fault.needsPool())
-                                    .map(fault -> new FaultChoice(fault, Optional.empty()))
-                                    .toList();
-                    default -> parseList("--fault", faults, FaultChoice::parse);
-                };
+        List<FaultChoice> choices = switch (faults) {
+            case "none" -> List.of();
+            case "all" ->
+                Arrays.stream(Fault.values())
+                        .filter(fault -> layout == Layout.POOL || !fault.needsPool())
+                        .map(fault -> new FaultChoice(fault, Optional.empty()))
+                        .toList();
+            default -> parseList("--fault", faults, FaultChoice::parse);
+        };
         if (layout != Layout.POOL
                 && choices.stream().anyMatch(choice -> choice.fault().needsPool())) {
-            throw new ParameterException(
-                    commandLine, "task-kill and task-partition need --layout pool");
+            throw new ParameterException(commandLine, "task-kill and task-partition need --layout pool");
         }
         if (suite != null) {
             rejectCombination("--suite", "--workload", "--minutes", "--plant", "--soak");
             if (suite != Suite.MATRIX) {
                 rejectCombination("--suite " + EnumNames.of(suite), "--fault");
             } else if (choices.isEmpty()) {
-                throw new ParameterException(
-                        commandLine, "--suite matrix needs at least one fault");
+                throw new ParameterException(commandLine, "--suite matrix needs at least one fault");
             }
             if (suite == Suite.LAYOUTS || suite == Suite.POOL || suite == Suite.BUGS) {
                 rejectCombination("--suite " + EnumNames.of(suite), "--layout");
@@ -271,34 +241,19 @@ public final class ChaosCommand implements Callable<Integer> {
         }
         if (!(minutes > 0 && minutes <= MAX_MINUTES)) {
             throw new ParameterException(
-                    commandLine,
-                    "--minutes must be above 0 and at most 60; for longer, use --soak");
+                    commandLine, "--minutes must be above 0 and at most 60; for longer, use --soak");
         }
         if (soak != null) {
             rejectCombination("--soak", "--minutes");
         }
-        double length =
-                soak == null ? minutes : Math.min(SOAK_RUN_MINUTES, (double) soak.toMinutes());
+        double length = soak == null ? minutes : Math.min(SOAK_RUN_MINUTES, (double) soak.toMinutes());
         long first = seed == null ? ThreadLocalRandom.current().nextInt(1_000_000) : seed;
-        Set<Workload> chosen =
-                workloads.equals("all")
-                        ? EnumSet.allOf(Workload.class)
-                        : Set.copyOf(
-                                parseList(
-                                        "--workload",
-                                        workloads,
-                                        name -> EnumNames.parse(Workload.class, name)));
+        Set<Workload> chosen = workloads.equals("all")
+                ? EnumSet.allOf(Workload.class)
+                : Set.copyOf(parseList("--workload", workloads, name -> EnumNames.parse(Workload.class, name)));
         return LongStream.iterate(first, n -> n + 1)
                 .limit(soak == null ? 1 : Long.MAX_VALUE)
-                .mapToObj(n ->
-                        new RunSpec(
-                                layout,
-                                backend,
-                                Optional.ofNullable(bug),
-                                chosen,
-                                choices,
-                                n,
-                                length))
+                .mapToObj(n -> new RunSpec(layout, backend, Optional.ofNullable(bug), chosen, choices, n, length))
                 .iterator();
     }
 
@@ -316,10 +271,9 @@ public final class ChaosCommand implements Callable<Integer> {
     }
 
     private void rejectCombination(String option, String... others) {
-        String given =
-                Arrays.stream(others)
-                        .filter(commandLine.getParseResult()::hasMatchedOption)
-                        .collect(Collectors.joining(", "));
+        String given = Arrays.stream(others)
+                .filter(commandLine.getParseResult()::hasMatchedOption)
+                .collect(Collectors.joining(", "));
         if (!given.isEmpty()) {
             throw new ParameterException(commandLine, option + " cannot be combined with " + given);
         }

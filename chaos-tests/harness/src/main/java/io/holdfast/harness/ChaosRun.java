@@ -38,14 +38,10 @@ final class ChaosRun {
         void run() throws OperationFailed, IOException, FaultUnavailable, InterruptedException;
     }
 
-    ChaosRun(RunSpec spec, ClusterUnderTest cluster, History history, Consumer<String> progress)
-            throws IOException {
+    ChaosRun(RunSpec spec, ClusterUnderTest cluster, History history, Consumer<String> progress) throws IOException {
         this.spec = spec;
         this.context = RunContext.of(cluster, history);
-        this.progress =
-                line ->
-                        progress.accept(
-                                "%5.0f s  %s".formatted(history.elapsedMicros() / 1e6, line));
+        this.progress = line -> progress.accept("%5.0f s  %s".formatted(history.elapsedMicros() / 1e6, line));
     }
 
     /** @param cleanUp whether to leave the cluster ready for another run */
@@ -53,11 +49,10 @@ final class ChaosRun {
         ClientThreads monitors = new ClientThreads(spec.seed(), harnessErrors::add);
         ClientThreads clients = new ClientThreads(spec.seed(), harnessErrors::add);
         for (String machine : context.machines().all()) {
-            monitors.start(
-                    new Generator.Client(
-                            "monitor-" + machine,
-                            NodeMonitor.POLL_INTERVAL,
-                            _ -> context.monitor().poll(machine)));
+            monitors.start(new Generator.Client(
+                    "monitor-" + machine,
+                    NodeMonitor.POLL_INTERVAL,
+                    _ -> context.monitor().poll(machine)));
         }
         runPhase(() -> injectFaults(clients));
         clients.stop();
@@ -125,21 +120,18 @@ final class ChaosRun {
     private List<CheckResult> runCheckers(List<Operation> history) {
         List<CheckResult> results = new ArrayList<>();
         spec.workloads().forEach(workload -> results.add(workload.check(history)));
-        List<String> poolFaults =
-                spec.faults().stream()
-                        .filter(choice -> choice.fault().needsPool())
-                        .flatMap(choice -> choice.expandPerTarget().stream())
-                        .map(Object::toString)
-                        .toList();
+        List<String> poolFaults = spec.faults().stream()
+                .filter(choice -> choice.fault().needsPool())
+                .flatMap(choice -> choice.expandPerTarget().stream())
+                .map(Object::toString)
+                .toList();
         if (!poolFaults.isEmpty()) {
             results.add(PoolTaskChecker.check(history, poolFaults));
         }
         results.add(RunChecker.checkFaults(history));
         results.add(RunChecker.checkLiveness(history));
         if (!harnessErrors.isEmpty()) {
-            results.add(
-                    new CheckResult(
-                            "harness", Verdict.UNKNOWN, "the run was cut short", harnessErrors));
+            results.add(new CheckResult("harness", Verdict.UNKNOWN, "the run was cut short", harnessErrors));
         }
         return results;
     }

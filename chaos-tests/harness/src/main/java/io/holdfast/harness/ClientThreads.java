@@ -24,22 +24,17 @@ final class ClientThreads {
     }
 
     void start(Client client) {
-        threads.add(
-                Thread.ofVirtual()
-                        .name(client.name())
-                        .start(() -> {
-                            try {
-                                runUntilStopped(
-                                        client,
-                                        new SplittableRandom(seed * 31 + client.name().hashCode()));
-                            } catch (IOException | InterruptedException | RuntimeException e) {
-                                onCrash.accept("Client " + client.name() + " crashed: " + e);
-                            }
-                        }));
+        threads.add(Thread.ofVirtual().name(client.name()).start(() -> {
+            try {
+                runUntilStopped(
+                        client, new SplittableRandom(seed * 31 + client.name().hashCode()));
+            } catch (IOException | InterruptedException | RuntimeException e) {
+                onCrash.accept("Client " + client.name() + " crashed: " + e);
+            }
+        }));
     }
 
-    private void runUntilStopped(Client client, SplittableRandom random)
-            throws IOException, InterruptedException {
+    private void runUntilStopped(Client client, SplittableRandom random) throws IOException, InterruptedException {
         long pause = client.pause().toMillis();
         do {
             try {

@@ -16,19 +16,13 @@ final class OptionListing {
     static Map<String, Map<String, String>> json() {
         Map<String, Map<String, String>> options = new LinkedHashMap<>();
         Map<String, String> workloads = describe(Workload.values(), Workload::description);
-        workloads.put(
-                "lifecycle",
-                "operations and disasters, judged by a model; runs alone, and has its own --help");
+        workloads.put("lifecycle", "operations and disasters, judged by a model; runs alone, and has its own --help");
         options.put("workload", workloads);
         options.put(
                 "fault",
                 describe(
                         Fault.values(),
-                        fault ->
-                                fault.description()
-                                        + " (targets: "
-                                        + String.join(", ", fault.targets())
-                                        + ")"));
+                        fault -> fault.description() + " (targets: " + String.join(", ", fault.targets()) + ")"));
         options.put("layout", describe(Layout.values(), Layout::description));
         options.put("suite", describe(Suite.values(), Suite::description));
         options.put("plant", describe(PlantedBug.values(), PlantedBug::description));
@@ -40,18 +34,16 @@ final class OptionListing {
         json().forEach((option, values) -> {
             int width = values.keySet().stream().mapToInt(String::length).max().orElse(0);
             text.append(text.isEmpty() ? "--" : "\n--").append(option).append('\n');
-            values.forEach((name, description) ->
-                    text.append("  ")
-                            .append(name)
-                            .append(" ".repeat(width + 2 - name.length()))
-                            .append(description)
-                            .append('\n'));
+            values.forEach((name, description) -> text.append("  ")
+                    .append(name)
+                    .append(" ".repeat(width + 2 - name.length()))
+                    .append(description)
+                    .append('\n'));
         });
         return text.toString();
     }
 
-    private static <E extends Enum<E>> Map<String, String> describe(
-            E[] values, Function<E, String> description) {
+    private static <E extends Enum<E>> Map<String, String> describe(E[] values, Function<E, String> description) {
         Map<String, String> byName = new LinkedHashMap<>();
         for (E value : values) {
             byName.put(EnumNames.of(value), description.apply(value));

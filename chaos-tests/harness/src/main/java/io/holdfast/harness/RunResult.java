@@ -28,41 +28,36 @@ record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
     String toText() {
         StringBuilder text = new StringBuilder();
         for (CheckResult check : checks) {
-            text.append(
-                    "  %-8s %-9s %s%n"
-                            .formatted(
-                                    EnumNames.of(check.verdict()), check.name(), check.summary()));
+            text.append("  %-8s %-9s %s%n".formatted(EnumNames.of(check.verdict()), check.name(), check.summary()));
             check.problems().stream()
                     .limit(MAX_SHOWN_PROBLEMS)
-                    .forEach(problem -> text.append("           ! ").append(problem).append('\n'));
+                    .forEach(problem ->
+                            text.append("           ! ").append(problem).append('\n'));
             if (check.problems().size() > MAX_SHOWN_PROBLEMS) {
-                text.append(
-                        "           ! and %d more, in result.json%n"
-                                .formatted(check.problems().size() - MAX_SHOWN_PROBLEMS));
+                text.append("           ! and %d more, in result.json%n"
+                        .formatted(check.problems().size() - MAX_SHOWN_PROBLEMS));
             }
         }
         return text + EnumNames.of(verdict()) + ": " + folder.resolve("report.html") + "\n";
     }
 
     Map<String, Object> toJson() {
-        return new TreeMap<>(
-                Map.of(
-                        "verdict", EnumNames.of(verdict()),
-                        "command", spec.command(),
-                        "folder", folder.toString(),
-                        "checks", checks.stream().map(RunResult::checkToJson).toList()));
+        return new TreeMap<>(Map.of(
+                "verdict", EnumNames.of(verdict()),
+                "command", spec.command(),
+                "folder", folder.toString(),
+                "checks", checks.stream().map(RunResult::checkToJson).toList()));
     }
 
     private static Map<String, Object> checkToJson(CheckResult check) {
-        return new TreeMap<>(
-                Map.of(
-                        "name",
-                        check.name(),
-                        "verdict",
-                        EnumNames.of(check.verdict()),
-                        "summary",
-                        check.summary(),
-                        "problems",
-                        check.problems()));
+        return new TreeMap<>(Map.of(
+                "name",
+                check.name(),
+                "verdict",
+                EnumNames.of(check.verdict()),
+                "summary",
+                check.summary(),
+                "problems",
+                check.problems()));
     }
 }

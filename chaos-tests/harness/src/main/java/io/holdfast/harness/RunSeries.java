@@ -43,18 +43,12 @@ final class RunSeries implements AutoCloseable {
     }
 
     /** @param nextCluster the cluster that the following run needs, if there is one */
-    RunResult execute(RunSpec spec, Optional<ClusterSpec> nextCluster)
-            throws IOException, InterruptedException {
-        String time =
-                DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss")
-                        .format(LocalDateTime.now(ZoneId.systemDefault()));
-        Path folder =
-                Files.createDirectories(resultsFolder.resolve(time + "-" + spec.folderName()));
-        Path repeat =
-                Files.writeString(
-                        folder.resolve("repeat.sh"),
-                        "#!/bin/sh\n# From the root of the checkout.\nexec %s\n"
-                                .formatted(spec.command()));
+    RunResult execute(RunSpec spec, Optional<ClusterSpec> nextCluster) throws IOException, InterruptedException {
+        String time = DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").format(LocalDateTime.now(ZoneId.systemDefault()));
+        Path folder = Files.createDirectories(resultsFolder.resolve(time + "-" + spec.folderName()));
+        Path repeat = Files.writeString(
+                folder.resolve("repeat.sh"),
+                "#!/bin/sh\n# From the root of the checkout.\nexec %s\n".formatted(spec.command()));
         Files.setPosixFilePermissions(repeat, PosixFilePermissions.fromString("rwxr-xr-x"));
         progress.accept("== " + spec.command());
         boolean reuse = nextCluster.equals(Optional.of(spec.cluster()));
@@ -73,18 +67,12 @@ final class RunSeries implements AutoCloseable {
             }
             cluster.copyLogs(folder.resolve("logs"));
         } catch (IOException | FaultUnavailable e) {
-            checks =
-                    List.of(
-                            new CheckResult(
-                                    "harness",
-                                    Verdict.UNKNOWN,
-                                    "the run could not be made",
-                                    List.of(String.valueOf(e.getMessage()))));
+            checks = List.of(new CheckResult(
+                    "harness", Verdict.UNKNOWN, "the run could not be made", List.of(String.valueOf(e.getMessage()))));
         }
         RunResult result = new RunResult(spec, folder, checks);
         Files.writeString(
-                folder.resolve("report.html"),
-                ReportPage.render(spec.command(), checks, machines, operations));
+                folder.resolve("report.html"), ReportPage.render(spec.command(), checks, machines, operations));
         new ObjectMapper()
                 .writerWithDefaultPrettyPrinter()
                 .writeValue(folder.resolve("result.json").toFile(), result.toJson());

@@ -36,20 +36,12 @@ record RunSpec(
     }
 
     ClusterSpec cluster() {
-        return new ClusterSpec(
-                layout,
-                backend,
-                faults.stream().anyMatch(choice -> choice.fault() == Fault.CLOCK),
-                bug);
+        return new ClusterSpec(layout, backend, faults.stream().anyMatch(choice -> choice.fault() == Fault.CLOCK), bug);
     }
 
     String folderName() {
-        String what =
-                bug.map(EnumNames::of)
-                        .orElse(
-                                faults.size() == 1
-                                        ? EnumNames.of(faults.getFirst().fault())
-                                        : faults.size() + "-faults");
+        String what = bug.map(EnumNames::of)
+                .orElse(faults.size() == 1 ? EnumNames.of(faults.getFirst().fault()) : faults.size() + "-faults");
         return EnumNames.of(layout) + "-" + what + "-" + seed;
     }
 
@@ -59,14 +51,10 @@ record RunSpec(
                 .formatted(
                         workloads.size() == Workload.values().length
                                 ? "all"
-                                : workloads.stream()
-                                        .map(EnumNames::of)
-                                        .collect(Collectors.joining(",")),
+                                : workloads.stream().map(EnumNames::of).collect(Collectors.joining(",")),
                         faults.isEmpty()
                                 ? "none"
-                                : faults.stream()
-                                        .map(FaultChoice::toString)
-                                        .collect(Collectors.joining(",")),
+                                : faults.stream().map(FaultChoice::toString).collect(Collectors.joining(",")),
                         seed,
                         BigDecimal.valueOf(minutes).stripTrailingZeros().toPlainString(),
                         EnumNames.of(layout),

@@ -40,42 +40,35 @@ enum Suite {
         return switch (this) {
             case CI -> List.of(mixedRun(layout, backend, ciFaults(backend), seed));
             case LAYOUTS ->
-                    Stream.of(Layout.SIX_NODES, Layout.WITNESS, Layout.POOL)
-                            .map(shape ->
-                                    mixedRun(
-                                            shape,
-                                            backend,
-                                            "kill,pause,partition,bridge,site-loss",
-                                            seed))
-                            .toList();
+                Stream.of(Layout.SIX_NODES, Layout.WITNESS, Layout.POOL)
+                        .map(shape -> mixedRun(shape, backend, "kill,pause,partition,bridge,site-loss", seed))
+                        .toList();
             case POOL ->
-                    List.of(
-                            new RunSpec(
-                                    Layout.POOL,
-                                    backend,
-                                    Optional.empty(),
-                                    Set.of(Workload.BACKUPS, Workload.GC),
-                                    parseFaults("task-kill,task-partition"),
-                                    seed,
-                                    MIN_MINUTES));
+                List.of(new RunSpec(
+                        Layout.POOL,
+                        backend,
+                        Optional.empty(),
+                        Set.of(Workload.BACKUPS, Workload.GC),
+                        parseFaults("task-kill,task-partition"),
+                        seed,
+                        MIN_MINUTES));
             // The clock fault comes last, because it needs a cluster of its own.
             case MATRIX ->
-                    matrixFaults.stream()
-                            .sorted(Comparator.comparing(choice -> choice.fault() == Fault.CLOCK))
-                            .map(fault ->
-                                    new RunSpec(
-                                            layout,
-                                            backend,
-                                            Optional.empty(),
-                                            EnumSet.allOf(Workload.class),
-                                            List.of(fault),
-                                            seed,
-                                            0.25))
-                            .toList();
+                matrixFaults.stream()
+                        .sorted(Comparator.comparing(choice -> choice.fault() == Fault.CLOCK))
+                        .map(fault -> new RunSpec(
+                                layout,
+                                backend,
+                                Optional.empty(),
+                                EnumSet.allOf(Workload.class),
+                                List.of(fault),
+                                seed,
+                                0.25))
+                        .toList();
             case BUGS ->
-                    Arrays.stream(PlantedBug.values())
-                            .map(bug -> bugRun(bug, backend, seed))
-                            .toList();
+                Arrays.stream(PlantedBug.values())
+                        .map(bug -> bugRun(bug, backend, seed))
+                        .toList();
         };
     }
 
@@ -102,14 +95,13 @@ enum Suite {
     }
 
     private static RunSpec bugRun(PlantedBug bug, Backend backend, long seed) {
-        String fault =
-                switch (bug) {
-                    case NO_FSYNC -> "power-loss:all";
-                    case NO_EPOCH_CHECK -> "switchover";
-                    case ACK_WITHOUT_PROMISE -> "forced-failover:connected";
-                    case SWEEP_AFTER_ONE_MARK -> "kill:agent";
-                    case OUTBOX_OUTSIDE_TRANSACTION -> "kill:leader";
-                };
+        String fault = switch (bug) {
+            case NO_FSYNC -> "power-loss:all";
+            case NO_EPOCH_CHECK -> "switchover";
+            case ACK_WITHOUT_PROMISE -> "forced-failover:connected";
+            case SWEEP_AFTER_ONE_MARK -> "kill:agent";
+            case OUTBOX_OUTSIDE_TRANSACTION -> "kill:leader";
+        };
         // The probe's protected backup and frequent writes give each bug something to lose.
         return new RunSpec(
                 Layout.TWO_NODES,

@@ -49,8 +49,7 @@ class ChaosCommandTest {
     @Test
     void theCommandThatRepeatsARunIsAccepted() {
         for (Suite suite : Suite.values()) {
-            for (RunSpec run :
-                    suite.runs(Layout.TWO_NODES, Backend.NAMESPACES, CLOCK_AND_KILL, 1)) {
+            for (RunSpec run : suite.runs(Layout.TWO_NODES, Backend.NAMESPACES, CLOCK_AND_KILL, 1)) {
                 assertThat(checkUsage(run.command().replace("ops/chaos ", "")))
                         .as("%s", errors)
                         .isZero();
@@ -60,14 +59,11 @@ class ChaosCommandTest {
 
     @Test
     void theManualNamesEverythingThatIsListed() throws Exception {
-        String manual =
-                Files.readString(Path.of(System.getProperty("holdfast.sources"), "docs/chaos.md"));
+        String manual = Files.readString(Path.of(System.getProperty("holdfast.sources"), "docs/chaos.md"));
         OptionListing.json()
                 .values()
                 .forEach(values ->
-                        values.keySet()
-                                .forEach(name ->
-                                        assertThat(manual).containsPattern("[` ]" + name + "`")));
+                        values.keySet().forEach(name -> assertThat(manual).containsPattern("[` ]" + name + "`")));
     }
 
     @Test

@@ -73,8 +73,7 @@ public interface ClusterBackend extends AutoCloseable {
     }
 
     /** Delays every packet between the two groups, in both directions. Bandwidth and all other traffic are unaffected. */
-    void delay(Collection<String> left, Collection<String> right, Duration oneWay)
-            throws IOException, FaultUnavailable;
+    void delay(Collection<String> left, Collection<String> right, Duration oneWay) throws IOException, FaultUnavailable;
 
     /**
      * Removes all cuts and delays.

@@ -15,10 +15,8 @@ import java.util.stream.Stream;
  * @param dr servers of the DR site, likewise
  * @param witness the witness at a third place; empty in P2
  */
-public record ClusterLayout(
-        String name, List<String> local, List<String> dr, List<String> witness) {
-    private static final List<String> LOCAL_HOSTS =
-            List.of("10.10.11.44", "10.10.11.46", "10.10.11.47");
+public record ClusterLayout(String name, List<String> local, List<String> dr, List<String> witness) {
+    private static final List<String> LOCAL_HOSTS = List.of("10.10.11.44", "10.10.11.46", "10.10.11.47");
     private static final List<String> DR_HOSTS = List.of("10.50.4.4", "10.50.4.5", "10.50.4.6");
     public static final String WITNESS_HOST = "10.90.0.9";
 
@@ -55,15 +53,13 @@ public record ClusterLayout(
 
     /** Returns the {@code init} options that select these addresses. */
     public String[] hostOptions() {
-        List<String> options =
-                new ArrayList<>(
-                        List.of(
-                                "--local",
-                                String.join(",", LOCAL_HOSTS.subList(0, local.size())),
-                                "--device",
-                                DEVICE_HOST,
-                                "--dr",
-                                String.join(",", DR_HOSTS.subList(0, dr.size()))));
+        List<String> options = new ArrayList<>(List.of(
+                "--local",
+                String.join(",", LOCAL_HOSTS.subList(0, local.size())),
+                "--device",
+                DEVICE_HOST,
+                "--dr",
+                String.join(",", DR_HOSTS.subList(0, dr.size()))));
         if (!witness.isEmpty()) {
             options.addAll(List.of("--witness", WITNESS_HOST));
         }

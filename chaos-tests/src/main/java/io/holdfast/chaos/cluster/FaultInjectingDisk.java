@@ -47,25 +47,21 @@ public final class FaultInjectingDisk implements AutoCloseable {
 
     /** Deletes everything in the folder. */
     public synchronized void wipe() throws IOException {
-        Files.walkFileTree(
-                folder,
-                new SimpleFileVisitor<>() {
-                    @Override
-                    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-                            throws IOException {
-                        Files.deleteIfExists(file);
-                        return FileVisitResult.CONTINUE;
-                    }
+        Files.walkFileTree(folder, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
+                Files.deleteIfExists(file);
+                return FileVisitResult.CONTINUE;
+            }
 
-                    @Override
-                    public FileVisitResult postVisitDirectory(Path below, @Nullable IOException e)
-                            throws IOException {
-                        if (!below.equals(folder)) {
-                            Files.deleteIfExists(below);
-                        }
-                        return FileVisitResult.CONTINUE;
-                    }
-                });
+            @Override
+            public FileVisitResult postVisitDirectory(Path below, @Nullable IOException e) throws IOException {
+                if (!below.equals(folder)) {
+                    Files.deleteIfExists(below);
+                }
+                return FileVisitResult.CONTINUE;
+            }
+        });
     }
 
     @Override

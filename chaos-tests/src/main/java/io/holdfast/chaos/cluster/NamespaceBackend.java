@@ -26,17 +26,13 @@ public final class NamespaceBackend extends SupervisedBackend {
     private final List<Process> helperProcesses = new ArrayList<>();
     private boolean closed;
 
-    private NamespaceBackend(VirtualNetwork network, Path workFolder, Runnable onShutdown)
-            throws IOException {
+    private NamespaceBackend(VirtualNetwork network, Path workFolder, Runnable onShutdown) throws IOException {
         this.network = network;
         this.workFolder = workFolder;
-        this.processes =
-                new ClusterProcesses(
-                        workFolder.resolve("logs"),
-                        () -> {
-                            tearDown(network, hosts);
-                            onShutdown.run();
-                        });
+        this.processes = new ClusterProcesses(workFolder.resolve("logs"), () -> {
+            tearDown(network, hosts);
+            onShutdown.run();
+        });
     }
 
     /**
@@ -98,11 +94,8 @@ public final class NamespaceBackend extends SupervisedBackend {
         host.shouldRun = true;
         List<String> command = host.clock == null ? program : host.clock.wrap(program);
         String name = host.machine.name();
-        ClusterProcesses.Running running =
-                processes.start(name, network.commandOn(name, command), workFolder);
-        Thread.ofVirtual()
-                .name("supervisor of " + name)
-                .start(() -> supervise(host, program, running));
+        ClusterProcesses.Running running = processes.start(name, network.commandOn(name, command), workFolder);
+        Thread.ofVirtual().name("supervisor of " + name).start(() -> supervise(host, program, running));
     }
 
     /** Waits for the program to exit, and restarts it if it should still run. */
@@ -133,8 +126,7 @@ public final class NamespaceBackend extends SupervisedBackend {
     }
 
     @Override
-    public synchronized void kill(Collection<String> machines)
-            throws IOException, InterruptedException {
+    public synchronized void kill(Collection<String> machines) throws IOException, InterruptedException {
         List<String> running = new ArrayList<>();
         for (String machine : machines) {
             host(machine).shouldRun = false;
@@ -195,13 +187,11 @@ public final class NamespaceBackend extends SupervisedBackend {
         if (closed) {
             throw new IOException("the network is closed");
         }
-        Process helper =
-                new ProcessBuilder(command)
-                        .redirectError(
-                                ProcessBuilder.Redirect.appendTo(
-                                        workFolder.resolve("logs").resolve("guests.log").toFile()))
-                        .directory(new File(workFolder.toString()))
-                        .start();
+        Process helper = new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.appendTo(
+                        workFolder.resolve("logs").resolve("guests.log").toFile()))
+                .directory(new File(workFolder.toString()))
+                .start();
         helperProcesses.removeIf(g -> !g.isAlive());
         helperProcesses.add(helper);
         return helper;

@@ -30,12 +30,8 @@ public final class RemoteCli implements CliDriver.Holdfast, AutoCloseable {
 
     private RemoteCli(Process process) {
         this.process = process;
-        this.requests =
-                new BufferedWriter(
-                        new OutputStreamWriter(process.getOutputStream(), StandardCharsets.UTF_8));
-        this.responses =
-                new BufferedReader(
-                        new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
+        this.requests = new BufferedWriter(new OutputStreamWriter(process.getOutputStream(), StandardCharsets.UTF_8));
+        this.responses = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     }
 
     /** Starts the process on the operator's host, which reaches every machine. */
@@ -45,17 +41,15 @@ public final class RemoteCli implements CliDriver.Holdfast, AutoCloseable {
 
     /** Starts the process with the {@code holdfast} command of another class path. It ends with its backend at the latest. */
     public static RemoteCli of(ClusterBackend backend, String classPath) throws IOException {
-        return new RemoteCli(
-                backend.startOnOperatorHost(
-                        List.of(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                "-Xmx256m",
-                                "-XX:TieredStopAtLevel=1",
-                                "--enable-native-access=ALL-UNNAMED",
-                                "--sun-misc-unsafe-memory-access=allow",
-                                "-cp",
-                                classPath,
-                                RemoteCliMain.class.getName())));
+        return new RemoteCli(backend.startOnOperatorHost(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx256m",
+                "-XX:TieredStopAtLevel=1",
+                "--enable-native-access=ALL-UNNAMED",
+                "--sun-misc-unsafe-memory-access=allow",
+                "-cp",
+                classPath,
+                RemoteCliMain.class.getName())));
     }
 
     /** {@inheritDoc} Returns {@link #KILLED_EXIT_CODE} if the process was killed. */

@@ -23,19 +23,14 @@ public final class RemoteCliMain {
     public static void main(String[] args) throws IOException {
         PrintStream answers = System.out;
         System.setOut(System.err);
-        BufferedReader in =
-                new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             StringWriter out = new StringWriter();
             StringWriter err = new StringWriter();
-            int exit =
-                    HoldfastCommand.run(
-                            new PrintWriter(out, true),
-                            new PrintWriter(err, true),
-                            JSON.readValue(line, String[].class));
+            int exit = HoldfastCommand.run(
+                    new PrintWriter(out, true), new PrintWriter(err, true), JSON.readValue(line, String[].class));
             answers.println(
-                    JSON.writeValueAsString(
-                            Map.of("exit", exit, "out", out.toString(), "err", err.toString())));
+                    JSON.writeValueAsString(Map.of("exit", exit, "out", out.toString(), "err", err.toString())));
             answers.flush();
         }
         System.exit(0);

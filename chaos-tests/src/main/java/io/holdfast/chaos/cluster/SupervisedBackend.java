@@ -27,8 +27,7 @@ public abstract class SupervisedBackend implements ClusterBackend {
     protected abstract Host host(String machine);
 
     @Override
-    public synchronized void limitDisk(String machine, long bytes)
-            throws IOException, FaultUnavailable {
+    public synchronized void limitDisk(String machine, long bytes) throws IOException, FaultUnavailable {
         host(machine).disk.limitSize(bytes);
     }
 

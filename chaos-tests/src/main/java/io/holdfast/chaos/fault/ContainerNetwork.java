@@ -14,8 +14,7 @@ import java.util.Objects;
  * dropped where they enter a bridge, so a cut holds between two networks and within one. Thread-safe.
  */
 public final class ContainerNetwork implements AutoCloseable {
-    private static final String NFT_RULES =
-            """
+    private static final String NFT_RULES = """
             table bridge chaos {
               set cut { type ipv4_addr . ipv4_addr; }
               chain links {
@@ -37,12 +36,10 @@ public final class ContainerNetwork implements AutoCloseable {
     }
 
     /** Registers a machine that already has the first address, and assigns it the others. */
-    public synchronized void attach(String machine, long pid, List<String> addresses)
-            throws IOException {
+    public synchronized void attach(String machine, long pid, List<String> addresses) throws IOException {
         endpointsByMachine.put(machine, new NetworkDelays.End(pid, addresses));
         for (String address : addresses.subList(1, addresses.size())) {
-            SystemCommand.runCheckedInNamespace(
-                    pid, "ip", "addr", "add", address + "/16", "dev", "eth0");
+            SystemCommand.runCheckedInNamespace(pid, "ip", "addr", "add", address + "/16", "dev", "eth0");
         }
     }
 
@@ -65,16 +62,13 @@ public final class ContainerNetwork implements AutoCloseable {
         for (String source : endpointOf(from).addresses()) {
             for (String target : endpointOf(to).addresses()) {
                 SystemCommand.runCheckedInNamespace(
-                        enginePid,
-                        "nft",
-                        "add element bridge chaos cut { " + source + " . " + target + " }");
+                        enginePid, "nft", "add element bridge chaos cut { " + source + " . " + target + " }");
             }
         }
     }
 
     /** As {@link VirtualNetwork#delay}. */
-    public synchronized void delay(
-            Collection<String> left, Collection<String> right, Duration oneWay)
+    public synchronized void delay(Collection<String> left, Collection<String> right, Duration oneWay)
             throws IOException, FaultUnavailable {
         delays.add(
                 left.stream().map(this::endpointOf).toList(),
@@ -86,11 +80,9 @@ public final class ContainerNetwork implements AutoCloseable {
     public synchronized long heal() throws IOException {
         delays.heal();
         SystemCommand.runCheckedInNamespace(enginePid, "nft", "flush set bridge chaos cut");
-        long since =
-                VirtualNetwork.parseDroppedPackets(
-                                SystemCommand.runCheckedInNamespace(
-                                        enginePid, "nft", "list table bridge chaos"))
-                        - droppedAtLastHeal;
+        long since = VirtualNetwork.parseDroppedPackets(
+                        SystemCommand.runCheckedInNamespace(enginePid, "nft", "list table bridge chaos"))
+                - droppedAtLastHeal;
         droppedAtLastHeal += since;
         return since;
     }

@@ -25,8 +25,7 @@ public final class FillableDisk implements AutoCloseable {
         HostCapabilities.requireRoot("a mount");
         Files.createDirectories(folder);
         SystemCommand.Result result =
-                SystemCommand.run(
-                        "mount", "-t", "tmpfs", "-o", "size=" + bytes, "tmpfs", folder.toString());
+                SystemCommand.run("mount", "-t", "tmpfs", "-o", "size=" + bytes, "tmpfs", folder.toString());
         if (!result.succeeded()) {
             throw new FaultUnavailable("tmpfs cannot be mounted: " + result.output());
         }

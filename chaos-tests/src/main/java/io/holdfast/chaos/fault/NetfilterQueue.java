@@ -67,8 +67,7 @@ final class NetfilterQueue implements AutoCloseable {
      */
     static NetfilterQueue open(long pid, int queueNumber) throws IOException {
         NetfilterQueue queue =
-                new NetfilterQueue(
-                        NetlinkSyscalls.netfilterSocket(pid, SOCKET_BUFFER_BYTES), queueNumber);
+                new NetfilterQueue(NetlinkSyscalls.netfilterSocket(pid, SOCKET_BUFFER_BYTES), queueNumber);
         try {
             queue.bind();
             return queue;
@@ -96,11 +95,7 @@ final class NetfilterQueue implements AutoCloseable {
         NetlinkSyscalls.poll(polled, BIND_TIMEOUT_NANOS);
         ByteBuffer answer = receive();
         if (answer.getShort(4) != NLMSG_ERROR || answer.getInt(16) != 0) {
-            throw new IOException(
-                    "queue "
-                            + queueNumber
-                            + ": "
-                            + NetlinkSyscalls.errorMessage(-answer.getInt(16)));
+            throw new IOException("queue " + queueNumber + ": " + NetlinkSyscalls.errorMessage(-answer.getInt(16)));
         }
     }
 
@@ -118,8 +113,7 @@ final class NetfilterQueue implements AutoCloseable {
 
     private void send(int type, int flags, ByteBuffer attributes) throws IOException {
         try (Arena call = Arena.ofConfined()) {
-            MemorySegment message =
-                    call.allocate(HEADER_BYTES + attributes.remaining(), Long.BYTES);
+            MemorySegment message = call.allocate(HEADER_BYTES + attributes.remaining(), Long.BYTES);
             message.asByteBuffer()
                     .order(ByteOrder.nativeOrder())
                     .putInt((int) message.byteSize())

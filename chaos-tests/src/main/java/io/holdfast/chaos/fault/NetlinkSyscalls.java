@@ -36,41 +36,31 @@ final class NetlinkSyscalls {
 
     private static final Linker LINKER = Linker.nativeLinker();
     private static final MemoryLayout CALL_STATE_LAYOUT = Linker.Option.captureStateLayout();
-    private static final VarHandle ERRNO =
-            CALL_STATE_LAYOUT.varHandle(MemoryLayout.PathElement.groupElement("errno"));
+    private static final VarHandle ERRNO = CALL_STATE_LAYOUT.varHandle(MemoryLayout.PathElement.groupElement("errno"));
 
-    private static final MethodHandle OPEN =
-            downcall(
-                    "open",
-                    FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT),
-                    Linker.Option.captureCallState("errno"),
-                    Linker.Option.firstVariadicArg(2));
+    private static final MethodHandle OPEN = downcall(
+            "open",
+            FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT),
+            Linker.Option.captureCallState("errno"),
+            Linker.Option.firstVariadicArg(2));
     private static final MethodHandle CLOSE = errnoDowncall("close", JAVA_INT, JAVA_INT);
     private static final MethodHandle SETNS = errnoDowncall("setns", JAVA_INT, JAVA_INT, JAVA_INT);
-    private static final MethodHandle SOCKET =
-            errnoDowncall("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
+    private static final MethodHandle SOCKET = errnoDowncall("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
     private static final MethodHandle SETSOCKOPT =
             errnoDowncall("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
-    private static final MethodHandle SEND =
-            errnoDowncall("send", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
-    private static final MethodHandle RECV =
-            errnoDowncall("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
-    private static final MethodHandle PPOLL =
-            errnoDowncall("ppoll", JAVA_INT, ADDRESS, JAVA_LONG, ADDRESS, ADDRESS);
-    private static final MethodHandle STRERROR =
-            downcall("strerror", FunctionDescriptor.of(ADDRESS, JAVA_INT));
+    private static final MethodHandle SEND = errnoDowncall("send", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+    private static final MethodHandle RECV = errnoDowncall("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+    private static final MethodHandle PPOLL = errnoDowncall("ppoll", JAVA_INT, ADDRESS, JAVA_LONG, ADDRESS, ADDRESS);
+    private static final MethodHandle STRERROR = downcall("strerror", FunctionDescriptor.of(ADDRESS, JAVA_INT));
 
     private NetlinkSyscalls() {}
 
-    private static MethodHandle errnoDowncall(
-            String name, MemoryLayout result, MemoryLayout... args) {
-        return downcall(
-                name, FunctionDescriptor.of(result, args), Linker.Option.captureCallState("errno"));
+    private static MethodHandle errnoDowncall(String name, MemoryLayout result, MemoryLayout... args) {
+        return downcall(name, FunctionDescriptor.of(result, args), Linker.Option.captureCallState("errno"));
     }
 
     @SuppressWarnings("restricted") // the JDK has no other API for these calls
-    private static MethodHandle downcall(
-            String name, FunctionDescriptor type, Linker.Option... options) {
+    private static MethodHandle downcall(String name, FunctionDescriptor type, Linker.Option... options) {
         return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), type, options);
     }
 
@@ -93,7 +83,9 @@ final class NetlinkSyscalls {
     @SuppressWarnings("restricted") // a C string does not say how long it is
     static String errorMessage(int errno) {
         try {
-            return ((MemorySegment) STRERROR.invokeExact(errno)).reinterpret(256).getString(0);
+            return ((MemorySegment) STRERROR.invokeExact(errno))
+                    .reinterpret(256)
+                    .getString(0);
         } catch (Throwable e) {
             throw new AssertionError(e);
         }
@@ -128,17 +120,16 @@ final class NetlinkSyscalls {
     static int netfilterSocket(long pid, int bufferBytes) throws IOException {
         // setns affects the calling thread, so use a throwaway thread.
         CompletableFuture<Integer> opened = new CompletableFuture<>();
-        Thread visitor =
-                Thread.ofPlatform()
-                        .name("visitor of the namespace of " + pid)
-                        .start(() -> {
-                            try {
-                                enterNamespace(pid);
-                                opened.complete(openSocket(bufferBytes));
-                            } catch (Throwable e) {
-                                opened.completeExceptionally(e);
-                            }
-                        });
+        Thread visitor = Thread.ofPlatform()
+                .name("visitor of the namespace of " + pid)
+                .start(() -> {
+                    try {
+                        enterNamespace(pid);
+                        opened.complete(openSocket(bufferBytes));
+                    } catch (Throwable e) {
+                        opened.completeExceptionally(e);
+                    }
+                });
         try {
             int socket = opened.get();
             visitor.join();
@@ -153,48 +144,26 @@ final class NetlinkSyscalls {
 
     private static void enterNamespace(long pid) throws Refused {
         String path = "/proc/" + pid + "/ns/net";
-        int namespace =
-                (int)
-                        callChecked(
-                                "open " + path,
-                                (state, arena) ->
-                                        (int)
-                                                OPEN.invokeExact(
-                                                        state,
-                                                        arena.allocateFrom(path),
-                                                        O_CLOEXEC));
+        int namespace = (int) callChecked(
+                "open " + path, (state, arena) -> (int) OPEN.invokeExact(state, arena.allocateFrom(path), O_CLOEXEC));
         try {
-            callChecked(
-                    "setns", (state, _) -> (int) SETNS.invokeExact(state, namespace, CLONE_NEWNET));
+            callChecked("setns", (state, _) -> (int) SETNS.invokeExact(state, namespace, CLONE_NEWNET));
         } finally {
             close(namespace);
         }
     }
 
     private static int openSocket(int bufferBytes) throws Refused {
-        int socket =
-                (int)
-                        callChecked(
-                                "socket",
-                                (state, _) ->
-                                        (int)
-                                                SOCKET.invokeExact(
-                                                        state,
-                                                        AF_NETLINK,
-                                                        SOCK_RAW | O_CLOEXEC,
-                                                        NETLINK_NETFILTER));
+        int socket = (int) callChecked("socket", (state, _) ->
+                (int) SOCKET.invokeExact(state, AF_NETLINK, SOCK_RAW | O_CLOEXEC, NETLINK_NETFILTER));
         try {
-            callChecked(
-                    "setsockopt",
-                    (state, arena) ->
-                            (int)
-                                    SETSOCKOPT.invokeExact(
-                                            state,
-                                            socket,
-                                            SOL_SOCKET,
-                                            SO_RCVBUFFORCE,
-                                            arena.allocateFrom(JAVA_INT, bufferBytes),
-                                            Integer.BYTES));
+            callChecked("setsockopt", (state, arena) -> (int) SETSOCKOPT.invokeExact(
+                    state,
+                    socket,
+                    SOL_SOCKET,
+                    SO_RCVBUFFORCE,
+                    arena.allocateFrom(JAVA_INT, bufferBytes),
+                    Integer.BYTES));
             return socket;
         } catch (Refused e) {
             close(socket);
@@ -211,25 +180,13 @@ final class NetlinkSyscalls {
     }
 
     static void send(int socket, MemorySegment message) throws Refused {
-        callChecked(
-                "send",
-                (state, _) ->
-                        (long) SEND.invokeExact(state, socket, message, message.byteSize(), 0));
+        callChecked("send", (state, _) -> (long) SEND.invokeExact(state, socket, message, message.byteSize(), 0));
     }
 
     /** Reads without blocking, and returns the number of bytes read. */
     static int receive(int socket, MemorySegment into) throws Refused {
-        return (int)
-                callChecked(
-                        "recv",
-                        (state, _) ->
-                                (long)
-                                        RECV.invokeExact(
-                                                state,
-                                                socket,
-                                                into,
-                                                into.byteSize(),
-                                                MSG_DONTWAIT));
+        return (int) callChecked(
+                "recv", (state, _) -> (long) RECV.invokeExact(state, socket, into, into.byteSize(), MSG_DONTWAIT));
     }
 
     /**
@@ -238,18 +195,11 @@ final class NetlinkSyscalls {
      * @param pollFds an array of {@code struct pollfd}
      */
     static void poll(MemorySegment pollFds, long timeoutNanos) throws Refused {
-        callChecked(
-                "ppoll",
-                (state, arena) ->
-                        (int)
-                                PPOLL.invokeExact(
-                                        state,
-                                        pollFds,
-                                        pollFds.byteSize() / Long.BYTES,
-                                        arena.allocateFrom(
-                                                JAVA_LONG,
-                                                timeoutNanos / 1_000_000_000,
-                                                timeoutNanos % 1_000_000_000),
-                                        MemorySegment.NULL));
+        callChecked("ppoll", (state, arena) -> (int) PPOLL.invokeExact(
+                state,
+                pollFds,
+                pollFds.byteSize() / Long.BYTES,
+                arena.allocateFrom(JAVA_LONG, timeoutNanos / 1_000_000_000, timeoutNanos % 1_000_000_000),
+                MemorySegment.NULL));
     }
 }

@@ -20,11 +20,11 @@ final class NetworkDelays implements AutoCloseable {
     record End(long pid, List<String> addresses) {}
 
     /** Delays the packets between the two groups, in both directions. */
-    void add(List<End> left, List<End> right, Duration oneWay)
-            throws IOException, FaultUnavailable {
+    void add(List<End> left, List<End> right, Duration oneWay) throws IOException, FaultUnavailable {
         HostCapabilities.requireTool("iptables", "iptables");
         int queue = nextQueueNumber++;
-        List<Long> pids = Stream.concat(left.stream(), right.stream()).map(End::pid).toList();
+        List<Long> pids =
+                Stream.concat(left.stream(), right.stream()).map(End::pid).toList();
         try {
             delayers.add(new PacketDelayer(pids, queue, oneWay));
         } catch (IOException e) {
@@ -36,12 +36,9 @@ final class NetworkDelays implements AutoCloseable {
     }
 
     /** Routes the packets that the receivers get from the senders through a queue. */
-    private static void addQueueRule(List<End> receivers, List<End> senders, int queue)
-            throws IOException {
+    private static void addQueueRule(List<End> receivers, List<End> senders, int queue) throws IOException {
         String sources =
-                senders.stream()
-                        .flatMap(end -> end.addresses().stream())
-                        .collect(Collectors.joining(","));
+                senders.stream().flatMap(end -> end.addresses().stream()).collect(Collectors.joining(","));
         for (End end : receivers) {
             SystemCommand.runCheckedInNamespace(
                     end.pid(),

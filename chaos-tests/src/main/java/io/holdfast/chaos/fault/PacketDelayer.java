@@ -57,8 +57,7 @@ final class PacketDelayer implements AutoCloseable {
             ByteBuffer entries = polled.asByteBuffer();
             links.forEach(line -> line.queue().writePollFd(entries));
             while (!stopping) {
-                NetlinkSyscalls.poll(
-                        polled, Math.clamp(nanosUntilNextRelease(), 0, MAX_POLL_NANOS));
+                NetlinkSyscalls.poll(polled, Math.clamp(nanosUntilNextRelease(), 0, MAX_POLL_NANOS));
                 releaseDuePackets(false);
             }
             releaseDuePackets(true);
@@ -83,13 +82,12 @@ final class PacketDelayer implements AutoCloseable {
     private void releaseDuePackets(boolean releaseAll) throws IOException {
         for (Line line : links) {
             long now = System.nanoTime();
-            line.queue()
-                    .drainArrivals(packetId -> {
-                        // Read the clock again: a packet that arrived after `now` would otherwise
-                        // leave early.
-                        long releaseNanos = System.nanoTime() + oneWayDelay.toNanos();
-                        line.waiting().add(new Waiting(packetId, releaseNanos));
-                    });
+            line.queue().drainArrivals(packetId -> {
+                // Read the clock again: a packet that arrived after `now` would otherwise
+                // leave early.
+                long releaseNanos = System.nanoTime() + oneWayDelay.toNanos();
+                line.waiting().add(new Waiting(packetId, releaseNanos));
+            });
             @Nullable Waiting last = null;
             while (!line.waiting().isEmpty()
                     && (releaseAll || line.waiting().element().releaseNanos() - now <= 0)) {

@@ -43,8 +43,7 @@ public final class PowerLossDisk implements AutoCloseable {
     public static PowerLossDisk mount(Path folder, FileSystem type, int megabytes)
             throws IOException, FaultUnavailable {
         String name = type.name().toLowerCase(Locale.ROOT);
-        return mount(
-                folder.resolve(name + ".image"), folder.resolve(name + ".mount"), type, megabytes);
+        return mount(folder.resolve(name + ".image"), folder.resolve(name + ".mount"), type, megabytes);
     }
 
     /** Creates and mounts an empty file system, with its image and mount point at these paths. */
@@ -53,8 +52,7 @@ public final class PowerLossDisk implements AutoCloseable {
         HostCapabilities.requireRoot("power loss on a loop mount");
         String name = type.name().toLowerCase(Locale.ROOT);
         HostCapabilities.requireTool("xfs_io", "xfsprogs");
-        HostCapabilities.requireTool(
-                "mkfs." + name, type == FileSystem.XFS ? "xfsprogs" : "e2fsprogs");
+        HostCapabilities.requireTool("mkfs." + name, type == FileSystem.XFS ? "xfsprogs" : "e2fsprogs");
         if (!Files.exists(Path.of("/dev/loop-control"))) {
             throw new FaultUnavailable("no loop devices: /dev/loop-control is missing");
         }
@@ -99,7 +97,9 @@ public final class PowerLossDisk implements AutoCloseable {
      * mounting the same file would return that one, with EIO for every call. A copy mounts afresh.
      */
     private void replaceImageIfAttached() throws IOException {
-        if (!SystemCommand.run("losetup", "--associated", image.toString()).output().isBlank()) {
+        if (!SystemCommand.run("losetup", "--associated", image.toString())
+                .output()
+                .isBlank()) {
             String copy = image + ".copy";
             SystemCommand.runChecked("cp", "--sparse=always", image.toString(), copy);
             Files.move(Path.of(copy), image, StandardCopyOption.ATOMIC_MOVE);
@@ -109,8 +109,7 @@ public final class PowerLossDisk implements AutoCloseable {
     private SystemCommand.Result tryMount() throws IOException {
         // XFS refuses a copy of a file system that is still mounted, unless UUIDs are ignored.
         String options = type == FileSystem.XFS ? "loop,nouuid" : "loop";
-        SystemCommand.Result result =
-                SystemCommand.run("mount", "-o", options, image.toString(), folder.toString());
+        SystemCommand.Result result = SystemCommand.run("mount", "-o", options, image.toString(), folder.toString());
         mounted = result.succeeded();
         return result;
     }

@@ -28,10 +28,8 @@ public final class VirtualNetwork implements AutoCloseable {
     public static final String HUB_ADDRESS = "10.255.255.254";
 
     private static final int PREFIX_LENGTH = 8;
-    private static final Pattern PACKET_COUNTER_PATTERN =
-            Pattern.compile("counter packets ([0-9]+)");
-    private static final String NFT_RULES =
-            """
+    private static final Pattern PACKET_COUNTER_PATTERN = Pattern.compile("counter packets ([0-9]+)");
+    private static final String NFT_RULES = """
             table bridge chaos {
               set cut { type ifname . ifname; }
               chain links {
@@ -94,24 +92,21 @@ public final class VirtualNetwork implements AutoCloseable {
         try {
             network.runAtHub("ip", "link", "set", "lo", "up");
             network.runAtHub("ip", "link", "add", "switch", "type", "bridge");
-            network.runAtHub(
-                    "ip", "addr", "add", HUB_ADDRESS + "/" + PREFIX_LENGTH, "dev", "switch");
+            network.runAtHub("ip", "addr", "add", HUB_ADDRESS + "/" + PREFIX_LENGTH, "dev", "switch");
             network.runAtHub("ip", "link", "set", "switch", "up");
             network.runAtHub("nft", NFT_RULES);
         } catch (IOException e) {
             network.close();
-            throw new FaultUnavailable(
-                    "a bridge with nftables cannot be made here: " + e.getMessage());
+            throw new FaultUnavailable("a bridge with nftables cannot be made here: " + e.getMessage());
         }
         return network;
     }
 
     /** A new namespace, held by a process that ends when this JVM closes its standard input. */
     private static Process startNamespaceHolder() throws IOException {
-        Process holder =
-                new ProcessBuilder("unshare", "--net", "sh", "-c", "echo ready; exec cat")
-                        .redirectError(new File("/dev/null"))
-                        .start();
+        Process holder = new ProcessBuilder("unshare", "--net", "sh", "-c", "echo ready; exec cat")
+                .redirectError(new File("/dev/null"))
+                .start();
         if (holder.getInputStream().read() < 0) {
             throw new IOException("unshare --net ended with nothing done");
         }
@@ -173,8 +168,7 @@ public final class VirtualNetwork implements AutoCloseable {
      *
      * @throws FaultUnavailable if this host cannot queue packets
      */
-    public synchronized void delay(
-            Collection<String> left, Collection<String> right, Duration oneWay)
+    public synchronized void delay(Collection<String> left, Collection<String> right, Duration oneWay)
             throws IOException, FaultUnavailable {
         delays.add(endpointsOf(left), endpointsOf(right), oneWay);
     }
@@ -204,10 +198,8 @@ public final class VirtualNetwork implements AutoCloseable {
     public synchronized long heal() throws IOException {
         delays.heal();
         runAtHub("nft", "flush set bridge chaos cut");
-        String rules =
-                SystemCommand.runChecked(
-                        commandAtHub(List.of("nft", "list table bridge chaos"))
-                                .toArray(String[]::new));
+        String rules = SystemCommand.runChecked(
+                commandAtHub(List.of("nft", "list table bridge chaos")).toArray(String[]::new));
         long all = parseDroppedPackets(rules);
         long since = all - droppedAtLastHeal;
         droppedAtLastHeal = all;

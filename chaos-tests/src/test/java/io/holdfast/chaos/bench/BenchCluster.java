@@ -47,19 +47,14 @@ final class BenchCluster implements AutoCloseable {
         Path folder = Files.createTempDirectory("holdfast-bench-");
         try {
             ProgramCommandLines programs = new ProgramCommandLines(folder.resolve("cluster"));
-            BenchEnvironment environment =
-                    oneWay == null
-                            ? new LoopbackEnvironment(
-                                    new ClusterProcesses(
-                                            folder.resolve("logs"), () -> delete(folder)),
-                                    programs,
-                                    options)
-                            : WanEnvironment.lay(
-                                    NamespaceBackend.createInOwnNamespace(
-                                            folder, () -> delete(folder)),
-                                    programs,
-                                    ClusterLayout.of(profile),
-                                    oneWay);
+            BenchEnvironment environment = oneWay == null
+                    ? new LoopbackEnvironment(
+                            new ClusterProcesses(folder.resolve("logs"), () -> delete(folder)), programs, options)
+                    : WanEnvironment.lay(
+                            NamespaceBackend.createInOwnNamespace(folder, () -> delete(folder)),
+                            programs,
+                            ClusterLayout.of(profile),
+                            oneWay);
             try {
                 return new BenchCluster(folder, environment, profile);
             } catch (IOException | CommandFailed | RuntimeException e) {
@@ -72,8 +67,7 @@ final class BenchCluster implements AutoCloseable {
         }
     }
 
-    private BenchCluster(Path folder, BenchEnvironment environment, String profile)
-            throws IOException, CommandFailed {
+    private BenchCluster(Path folder, BenchEnvironment environment, String profile) throws IOException, CommandFailed {
         this.folder = folder;
         this.environment = environment;
         Path cluster = folder.resolve("cluster");
@@ -82,7 +76,8 @@ final class BenchCluster implements AutoCloseable {
         commands.init(profile, passphrase, environment.hosts());
         this.context = OperatorContext.read(commands.contextFile());
         try (Stream<Path> homes = Files.list(cluster.resolve("nodes"))) {
-            this.servers = homes.map(home -> home.getFileName().toString()).sorted().toList();
+            this.servers =
+                    homes.map(home -> home.getFileName().toString()).sorted().toList();
         }
         environment.start(servers);
     }
@@ -118,18 +113,16 @@ final class BenchCluster implements AutoCloseable {
     StatusView awaitWell(Site site) throws BenchFailed, InterruptedException {
         return await(
                 "a well cluster, active at " + site.word(),
-                s ->
-                        s.activeSite().equals(site.word())
-                                && s.site().equals(site.word())
-                                && s.role().equals("ACTIVE")
-                                && s.leader() != null
-                                && s.replication().equals("SYNC")
-                                && s.members().stream().allMatch(StatusView.Member::reachable)
-                                && s.stores().stream().allMatch(StatusView.Store::reachable));
+                s -> s.activeSite().equals(site.word())
+                        && s.site().equals(site.word())
+                        && s.role().equals("ACTIVE")
+                        && s.leader() != null
+                        && s.replication().equals("SYNC")
+                        && s.members().stream().allMatch(StatusView.Member::reachable)
+                        && s.stores().stream().allMatch(StatusView.Store::reachable));
     }
 
-    StatusView await(String what, Predicate<StatusView> wish)
-            throws BenchFailed, InterruptedException {
+    StatusView await(String what, Predicate<StatusView> wish) throws BenchFailed, InterruptedException {
         long end = System.nanoTime() + (long) (PATIENCE_SECONDS * 1e9);
         String last = "no answer";
         while (System.nanoTime() < end) {
@@ -142,21 +135,19 @@ final class BenchCluster implements AutoCloseable {
                 if (wish.test(now)) {
                     return now;
                 }
-                last =
-                        now.node()
-                                + " is "
-                                + now.role()
-                                + " in epoch "
-                                + now.epoch()
-                                + ", replication "
-                                + now.replication();
+                last = now.node()
+                        + " is "
+                        + now.role()
+                        + " in epoch "
+                        + now.epoch()
+                        + ", replication "
+                        + now.replication();
             } catch (CommandFailed notYet) {
                 last = notYet.getMessage();
             }
             Thread.sleep(100);
         }
-        throw new BenchFailed(
-                "Waited " + PATIENCE_SECONDS + " s for " + what + "; last seen: " + last);
+        throw new BenchFailed("Waited " + PATIENCE_SECONDS + " s for " + what + "; last seen: " + last);
     }
 
     /** The last lines of every server. */

@@ -19,8 +19,7 @@ import java.util.Map;
  * @param flaw why the value says nothing, whatever it is; empty for none
  * @param notes how it was measured, and where the time went
  */
-record BenchResultRow(
-        String name, double value, double limit, String unit, String flaw, List<String> notes) {
+record BenchResultRow(String name, double value, double limit, String unit, String flaw, List<String> notes) {
     BenchResultRow {
         notes = List.copyOf(notes);
     }
@@ -35,19 +34,13 @@ record BenchResultRow(
      * @param setting what was measured, in words
      * @param about the same as members of the JSON object
      */
-    static void print(
-            List<BenchResultRow> rows,
-            boolean ok,
-            boolean json,
-            String setting,
-            Map<String, ?> about)
+    static void print(List<BenchResultRow> rows, boolean ok, boolean json, String setting, Map<String, ?> about)
             throws JsonProcessingException {
         int processors = Runtime.getRuntime().availableProcessors();
         List<String> lines = new ArrayList<>(List.of("", heading()));
         rows.forEach(row -> lines.add(row.line()));
         lines.add(setting + "; " + processors + " processors");
-        rows.forEach(
-                row -> row.notes().forEach(note -> lines.add("  " + row.name() + ": " + note)));
+        rows.forEach(row -> row.notes().forEach(note -> lines.add("  " + row.name() + ": " + note)));
         lines.forEach(json ? System.err::println : System.out::println);
         if (json) {
             Map<String, Object> all = new LinkedHashMap<>();
@@ -55,11 +48,10 @@ record BenchResultRow(
             all.putAll(about);
             all.put("processors", processors);
             all.put("rows", rows.stream().map(BenchResultRow::json).toList());
-            System.out.println(
-                    JsonMapper.builder()
-                            .enable(SerializationFeature.INDENT_OUTPUT)
-                            .build()
-                            .writeValueAsString(all));
+            System.out.println(JsonMapper.builder()
+                    .enable(SerializationFeature.INDENT_OUTPUT)
+                    .build()
+                    .writeValueAsString(all));
         }
     }
 

@@ -77,33 +77,29 @@ final class ClientFleet implements AutoCloseable {
      * @param sites at which each client has an agent
      * @param group of each client, or empty; the same for {@code bandwidth}
      */
-    Path table(List<Site> sites, IntFunction<String> group, IntFunction<String> bandwidth)
-            throws IOException {
+    Path table(List<Site> sites, IntFunction<String> group, IntFunction<String> bandwidth) throws IOException {
         StringBuilder table =
-                new StringBuilder(
-                        "name,address,dr-address,source,owner,critical,group,bandwidth,domain-key\n");
+                new StringBuilder("name,address,dr-address,source,owner,critical,group,bandwidth,domain-key\n");
         for (int n = 0; n < size; n++) {
             String host = network(n) + "." + (n % together() + 1) + ":3456";
-            table.append(
-                            String.join(
-                                    ",",
-                                    name(n),
-                                    "127.71." + host,
-                                    sites.contains(Site.DR) ? "127.72." + host : "",
-                                    tree(n).toString(),
-                                    "owner" + owner(n),
-                                    Boolean.toString(group.apply(n).equals(CRITICAL)),
-                                    group.apply(n),
-                                    bandwidth.apply(n),
-                                    "main-key"))
+            table.append(String.join(
+                            ",",
+                            name(n),
+                            "127.71." + host,
+                            sites.contains(Site.DR) ? "127.72." + host : "",
+                            tree(n).toString(),
+                            "owner" + owner(n),
+                            Boolean.toString(group.apply(n).equals(CRITICAL)),
+                            group.apply(n),
+                            bandwidth.apply(n),
+                            "main-key"))
                     .append('\n');
         }
         return Files.writeString(folder.resolve("hosts.csv"), table);
     }
 
     /** Starts every client's agents, and waits until they listen. */
-    void start(List<Site> sites, int heapGigabytes)
-            throws IOException, BenchFailed, InterruptedException {
+    void start(List<Site> sites, int heapGigabytes) throws IOException, BenchFailed, InterruptedException {
         start(sites, heapGigabytes, List.of());
     }
 
@@ -115,12 +111,11 @@ final class ClientFleet implements AutoCloseable {
             for (int from = 0; from < size; from += TOGETHER) {
                 List<String> command = manyAgents(programs, heapGigabytes);
                 command.addAll(0, wrapper);
-                command.addAll(
-                        List.of(
-                                programs.clusterFolder().toString(),
-                                site.word(),
-                                "" + from,
-                                "" + Math.min(size, from + TOGETHER)));
+                command.addAll(List.of(
+                        programs.clusterFolder().toString(),
+                        site.word(),
+                        "" + from,
+                        "" + Math.min(size, from + TOGETHER)));
                 processes.start(site.word() + "-agents-" + from, command, folder);
             }
         }
@@ -128,10 +123,7 @@ final class ClientFleet implements AutoCloseable {
             while (!Files.readString(processes.get(name).log()).contains(FleetAgents.READY)) {
                 if (!processes.isAlive(name)) {
                     throw new BenchFailed(
-                            name
-                                    + " has ended: "
-                                    + String.join(
-                                            "\n", processes.logTail(name, BenchEnvironment.TAIL)));
+                            name + " has ended: " + String.join("\n", processes.logTail(name, BenchEnvironment.TAIL)));
                 }
                 Thread.sleep(500);
             }
@@ -146,7 +138,9 @@ final class ClientFleet implements AutoCloseable {
 
     /** The processes of one site's agents. */
     List<ProcessHandle> processes(Site site) {
-        return at(site).stream().map(name -> processes.get(name).process().toHandle()).toList();
+        return at(site).stream()
+                .map(name -> processes.get(name).process().toHandle())
+                .toList();
     }
 
     void kill(Site site) throws IOException, InterruptedException {
@@ -162,18 +156,17 @@ final class ClientFleet implements AutoCloseable {
     private static List<String> manyAgents(ProgramCommandLines programs, int heapGigabytes) {
         List<String> command = programs.javaCommand(AotCaches.Program.AGENT);
         command.removeIf(option -> option.startsWith("-XX:AOTCache="));
-        command.addAll(
-                List.of(
-                        "-Xmx" + heapGigabytes + "g",
-                        // Growing the heap takes full collections, which pause all agents beyond
-                        // their peers' timeouts.
-                        "-Xms" + heapGigabytes + "g",
-                        "-XX:MaxNewSize=512m",
-                        "-cp",
-                        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-                                .map(entry -> Path.of(entry).toAbsolutePath().toString())
-                                .collect(Collectors.joining(File.pathSeparator)),
-                        FleetAgents.class.getName()));
+        command.addAll(List.of(
+                "-Xmx" + heapGigabytes + "g",
+                // Growing the heap takes full collections, which pause all agents beyond
+                // their peers' timeouts.
+                "-Xms" + heapGigabytes + "g",
+                "-XX:MaxNewSize=512m",
+                "-cp",
+                Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                        .map(entry -> Path.of(entry).toAbsolutePath().toString())
+                        .collect(Collectors.joining(File.pathSeparator)),
+                FleetAgents.class.getName()));
         return command;
     }
 }

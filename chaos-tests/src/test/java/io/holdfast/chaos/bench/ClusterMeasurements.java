@@ -59,37 +59,30 @@ final class ClusterMeasurements {
     }
 
     /** The same, with a long line between the sites. */
-    List<BenchResultRow> writes(int count, int delayMillis)
-            throws BenchFailed, InterruptedException {
+    List<BenchResultRow> writes(int count, int delayMillis) throws BenchFailed, InterruptedException {
         Written written = write(count);
         int roundTrip = 2 * delayMillis;
         double p50 = Percentile.of(written.millis(), 50);
-        String roundTrips =
-                String.format(
-                        Locale.ROOT,
-                        "fastest %.1f ms, p99 %.1f ms; a round trip is %d ms, so p50 has %s of them",
-                        Percentile.of(written.millis(), 1),
-                        Percentile.of(written.millis(), 99),
-                        roundTrip,
-                        delayMillis == 0 ? "none" : Integer.toString((int) (p50 / roundTrip)));
+        String roundTrips = String.format(
+                Locale.ROOT,
+                "fastest %.1f ms, p99 %.1f ms; a round trip is %d ms, so p50 has %s of them",
+                Percentile.of(written.millis(), 1),
+                Percentile.of(written.millis(), 99),
+                roundTrip,
+                delayMillis == 0 ? "none" : Integer.toString((int) (p50 / roundTrip)));
         told.accept(roundTrips);
-        return List.of(
-                written.row(
-                        String.format(
-                                Locale.ROOT,
-                                "metadata write PROTECTED with %d ms each way, p50",
-                                delayMillis),
-                        50,
-                        roundTrip + P50_MILLIS,
-                        written.note(),
-                        roundTrips));
+        return List.of(written.row(
+                String.format(Locale.ROOT, "metadata write PROTECTED with %d ms each way, p50", delayMillis),
+                50,
+                roundTrip + P50_MILLIS,
+                written.note(),
+                roundTrips));
     }
 
     /** What became of writes. */
     private record Written(List<Double> millis, String flaw, String note) {
         BenchResultRow row(String name, int percent, double limit, String... notes) {
-            return new BenchResultRow(
-                    name, Percentile.of(millis, percent), limit, "ms", flaw, List.of(notes));
+            return new BenchResultRow(name, Percentile.of(millis, percent), limit, "ms", flaw, List.of(notes));
         }
     }
 
@@ -108,14 +101,12 @@ final class ClusterMeasurements {
                 unprotected++;
             }
         }
-        String note =
-                String.format(
-                        Locale.ROOT,
-                        "%d writes one after another to the leader, after %d to warm up; slowest"
-                                + " %.1f ms",
-                        count,
-                        WARM_UP,
-                        Percentile.of(millis, 100));
+        String note = String.format(
+                Locale.ROOT,
+                "%d writes one after another to the leader, after %d to warm up; slowest" + " %.1f ms",
+                count,
+                WARM_UP,
+                Percentile.of(millis, 100));
         told.accept(note);
         return new Written(millis, unprotected == 0 ? "" : unprotected + " UNPROTECTED", note);
     }
@@ -128,40 +119,32 @@ final class ClusterMeasurements {
             String leader = leader(cluster.awaitWell(Site.LOCAL));
             List<String> others = new ArrayList<>(cluster.nodes(Site.LOCAL));
             others.remove(leader);
-            String victim =
-                    switch (round % 3) {
-                        case 0 -> leader;
-                        case 1 -> others.getFirst();
-                        default -> cluster.nodes(Site.DR).getFirst();
-                    };
+            String victim = switch (round % 3) {
+                case 0 -> leader;
+                case 1 -> others.getFirst();
+                default -> cluster.nodes(Site.DR).getFirst();
+            };
             List<String> asked = new ArrayList<>(cluster.nodes(Site.LOCAL));
             asked.remove(victim);
             long killed = System.nanoTime();
             cluster.kill(List.of(victim));
-            ResourceWriter.Accepted accepted =
-                    writer.untilAccepted(asked, next(), PATIENCE_SECONDS);
+            ResourceWriter.Accepted accepted = writer.untilAccepted(asked, next(), PATIENCE_SECONDS);
             double took = since(killed);
             seconds.add(took);
-            String note =
-                    String.format(
-                            Locale.ROOT,
-                            "%s %s killed: %.2f s, of that %.2f s in the write that was accepted, %s",
-                            victim.equals(leader) ? "leader" : "follower",
-                            victim,
-                            took,
-                            since(accepted.asked()),
-                            accepted.answer().level());
+            String note = String.format(
+                    Locale.ROOT,
+                    "%s %s killed: %.2f s, of that %.2f s in the write that was accepted, %s",
+                    victim.equals(leader) ? "leader" : "follower",
+                    victim,
+                    took,
+                    since(accepted.asked()),
+                    accepted.answer().level());
             told.accept(note);
             notes.add(note);
             cluster.restart(List.of(victim));
         }
         return new BenchResultRow(
-                "node failure to next write, p99 of " + rounds,
-                Percentile.of(seconds, 99),
-                3,
-                "s",
-                "",
-                notes);
+                "node failure to next write, p99 of " + rounds, Percentile.of(seconds, 99), 3, "s", "", notes);
     }
 
     /** There and home again; the slower of the two counts. No job runs, so nothing is drained. */
@@ -176,25 +159,22 @@ final class ClusterMeasurements {
             var _ = writer.untilAccepted(cluster.nodes(to), next(), PATIENCE_SECONDS);
             double took = since(began);
             slowest = Math.max(slowest, took);
-            String note =
-                    String.format(
-                            Locale.ROOT,
-                            "to %s: %.2f s, the command answered after %.2f s; %s",
-                            to.word(),
-                            took,
-                            answered,
-                            steps(view.steps()));
+            String note = String.format(
+                    Locale.ROOT,
+                    "to %s: %.2f s, the command answered after %.2f s; %s",
+                    to.word(),
+                    took,
+                    answered,
+                    steps(view.steps()));
             told.accept(note);
             notes.add(note);
         }
         cluster.awaitWell(Site.LOCAL);
-        return new BenchResultRow(
-                "switchover to writable, nothing to drain", slowest, 30, "s", "", notes);
+        return new BenchResultRow("switchover to writable, nothing to drain", slowest, 30, "s", "", notes);
     }
 
     /** SIGKILL for the local site, then the command as soon as the pre-flight allows it without force. */
-    BenchResultRow failover(int entries)
-            throws BenchFailed, CommandFailed, IOException, InterruptedException {
+    BenchResultRow failover(int entries) throws BenchFailed, CommandFailed, IOException, InterruptedException {
         String leader = leader(cluster.awaitWell(Site.LOCAL));
         long filled = System.nanoTime();
         new ResourceSeeder(writer, leader)
@@ -209,49 +189,36 @@ final class ClusterMeasurements {
         double answered = since(began);
         var _ = writer.untilAccepted(cluster.nodes(Site.DR), next(), PATIENCE_SECONDS);
         double took = since(began);
-        List<String> notes =
-                List.of(
-                        String.format(
-                                Locale.ROOT,
-                                "entries written in %.0f s, %.0f each second",
-                                filling,
-                                entries / filling),
-                        String.format(
-                                Locale.ROOT,
-                                "allowed without force %.1f s after the kill; the command answered after"
-                                        + " %.2f s",
-                                allowed,
-                                answered),
-                        String.format(
-                                Locale.ROOT,
-                                "at the server writable after %.2f s; %s",
-                                view.writableMillis() / 1000.0,
-                                steps(view.steps())));
+        List<String> notes = List.of(
+                String.format(Locale.ROOT, "entries written in %.0f s, %.0f each second", filling, entries / filling),
+                String.format(
+                        Locale.ROOT,
+                        "allowed without force %.1f s after the kill; the command answered after" + " %.2f s",
+                        allowed,
+                        answered),
+                String.format(
+                        Locale.ROOT,
+                        "at the server writable after %.2f s; %s",
+                        view.writableMillis() / 1000.0,
+                        steps(view.steps())));
         notes.forEach(told);
         return new BenchResultRow(
-                String.format(Locale.ROOT, "failover to writable, %,d entries", entries),
-                took,
-                10,
-                "s",
-                "",
-                notes);
+                String.format(Locale.ROOT, "failover to writable, %,d entries", entries), took, 10, "s", "", notes);
     }
 
-    private double awaitAllowed(long killed)
-            throws BenchFailed, CommandFailed, InterruptedException {
+    private double awaitAllowed(long killed) throws BenchFailed, CommandFailed, InterruptedException {
         while (true) {
             PreflightView view = cluster.commands().preflight();
             if (view.verdict() == PreflightView.Verdict.ALLOWED) {
                 return since(killed);
             }
             if (since(killed) > PATIENCE_SECONDS) {
-                throw new BenchFailed(
-                        "The failover is not allowed "
-                                + PATIENCE_SECONDS
-                                + " s after the kill: "
-                                + view.verdict()
-                                + " "
-                                + view.refusals());
+                throw new BenchFailed("The failover is not allowed "
+                        + PATIENCE_SECONDS
+                        + " s after the kill: "
+                        + view.verdict()
+                        + " "
+                        + view.refusals());
             }
             Thread.sleep(100);
         }
@@ -263,29 +230,24 @@ final class ClusterMeasurements {
         var _ = writer.untilAccepted(cluster.nodes(Site.LOCAL), next(), PATIENCE_SECONDS);
         long killed = System.nanoTime();
         cluster.kill(cluster.nodes(Site.LOCAL));
-        ResourceWriter.Accepted accepted =
-                writer.untilAccepted(cluster.nodes(Site.DR), next(), PATIENCE_SECONDS);
+        ResourceWriter.Accepted accepted = writer.untilAccepted(cluster.nodes(Site.DR), next(), PATIENCE_SECONDS);
         double took = since(killed);
-        String note =
-                String.format(
-                        Locale.ROOT,
-                        "accepted by %s in epoch %s, %.2f s in that write, %s",
-                        accepted.node(),
-                        accepted.answer().epoch(),
-                        since(accepted.asked()),
-                        accepted.answer().level());
+        String note = String.format(
+                Locale.ROOT,
+                "accepted by %s in epoch %s, %.2f s in that write, %s",
+                accepted.node(),
+                accepted.answer().epoch(),
+                since(accepted.asked()),
+                accepted.answer().level());
         told.accept(note);
-        return new BenchResultRow(
-                "witness failover (p3-small), kill to write", took, 45, "s", "", List.of(note));
+        return new BenchResultRow("witness failover (p3-small), kill to write", took, 45, "s", "", List.of(note));
     }
 
     private static String steps(List<StepView> steps) {
         return String.join(
                 ", ",
                 steps.stream()
-                        .map(s ->
-                                String.format(
-                                        Locale.ROOT, "%s %.2f s", s.name(), s.millis() / 1000.0))
+                        .map(s -> String.format(Locale.ROOT, "%s %.2f s", s.name(), s.millis() / 1000.0))
                         .toList());
     }
 }

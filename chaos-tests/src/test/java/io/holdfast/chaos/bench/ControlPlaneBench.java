@@ -59,15 +59,13 @@ public final class ControlPlaneBench implements Callable<Integer> {
 
     /** Runs it. */
     public static void main(String[] args) {
-        System.exit(
-                new CommandLine(new ControlPlaneBench())
-                        .setCaseInsensitiveEnumValuesAllowed(true)
-                        .execute(args));
+        System.exit(new CommandLine(new ControlPlaneBench())
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .execute(args));
     }
 
     private interface Measured {
-        void of(ClusterMeasurements measures)
-                throws BenchFailed, CommandFailed, IOException, InterruptedException;
+        void of(ClusterMeasurements measures) throws BenchFailed, CommandFailed, IOException, InterruptedException;
     }
 
     private static void tell(String line) {
@@ -121,12 +119,9 @@ public final class ControlPlaneBench implements Callable<Integer> {
     }
 
     /** Whether everything could be measured. */
-    private boolean measure(String profile, Measured measured)
-            throws IOException, InterruptedException {
+    private boolean measure(String profile, Measured measured) throws IOException, InterruptedException {
         tell("Starting a cluster, profile " + profile);
-        try (BenchCluster cluster =
-                        BenchCluster.start(
-                                profile, delay == null ? null : Duration.ofMillis(delay));
+        try (BenchCluster cluster = BenchCluster.start(profile, delay == null ? null : Duration.ofMillis(delay));
                 ResourceWriter writer = new ResourceWriter(cluster.context())) {
             try {
                 measured.of(new ClusterMeasurements(cluster, writer, ControlPlaneBench::tell));
@@ -150,9 +145,7 @@ public final class ControlPlaneBench implements Callable<Integer> {
                 rows,
                 ok,
                 json,
-                "profile "
-                        + profile
-                        + (delay == null ? "" : "; " + delay + " ms each way between the sites"),
+                "profile " + profile + (delay == null ? "" : "; " + delay + " ms each way between the sites"),
                 about);
     }
 }

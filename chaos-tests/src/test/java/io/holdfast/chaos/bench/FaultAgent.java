@@ -57,8 +57,7 @@ public final class FaultAgent {
     private FaultAgent() {}
 
     /** Returns the command line of a server with a fault. The jar goes into the node's folder, which a container sees too. */
-    public static List<String> server(ProgramCommandLines programs, String node, String fault)
-            throws IOException {
+    public static List<String> server(ProgramCommandLines programs, String node, String fault) throws IOException {
         Path jar = programs.serverConfig(node).resolveSibling("fault-agent.jar");
         Manifest manifest = new Manifest();
         manifest.getMainAttributes().putValue("Manifest-Version", "1.0");
@@ -80,50 +79,43 @@ public final class FaultAgent {
         argument = parts[1];
         switch (parts[0]) {
             case "site" ->
-                    rewrite(
-                            jvm,
-                            SiteStateMachineDriver.class,
-                            Map.of(
-                                    "perform",
-                                    onReturn(code -> call(code.aload(1), "performed", CD_Object))));
+                rewrite(
+                        jvm,
+                        SiteStateMachineDriver.class,
+                        Map.of("perform", onReturn(code -> call(code.aload(1), "performed", CD_Object))));
             case "catalog" ->
-                    rewrite(
-                            jvm,
-                            CatalogDatabase.class,
-                            Map.of(
-                                    "gated",
-                                    onReturn(code -> call(code.dup(), "gated", CD_Object)),
-                                    ".*write.*",
-                                    (code, element) -> {
-                                        if (element instanceof ConstantInstruction step
-                                                && argument.equals(step.constantValue())) {
-                                            call(code, "reachedStep");
-                                        }
-                                        code.with(element);
-                                    }));
+                rewrite(
+                        jvm,
+                        CatalogDatabase.class,
+                        Map.of(
+                                "gated",
+                                onReturn(code -> call(code.dup(), "gated", CD_Object)),
+                                ".*write.*",
+                                (code, element) -> {
+                                    if (element instanceof ConstantInstruction step
+                                            && argument.equals(step.constantValue())) {
+                                        call(code, "reachedStep");
+                                    }
+                                    code.with(element);
+                                }));
             case "disk" ->
-                    rewrite(
-                            jvm,
-                            Class.forName(
-                                    FolderChunkStore.class.getPackageName()
-                                            + ".DiskIo$RealAppender"),
-                            Map.of(
-                                    "write", onReturn(code -> call(code.iload(3), "wrote", CD_int)),
-                                    "sync", onReturn(code -> call(code, "synced"))));
+                rewrite(
+                        jvm,
+                        Class.forName(FolderChunkStore.class.getPackageName() + ".DiskIo$RealAppender"),
+                        Map.of(
+                                "write", onReturn(code -> call(code.iload(3), "wrote", CD_int)),
+                                "sync", onReturn(code -> call(code, "synced"))));
             default -> throw new IllegalArgumentException("Unknown fault: " + fault);
         }
     }
 
-    private static void rewrite(
-            Instrumentation jvm, Class<?> type, Map<String, CodeTransform> byMethodPattern)
+    private static void rewrite(Instrumentation jvm, Class<?> type, Map<String, CodeTransform> byMethodPattern)
             throws Exception {
         byte[] bytes = bytesOf(type);
         for (var hook : byMethodPattern.entrySet()) {
             hooks = 0;
-            ClassTransform transform =
-                    ClassTransform.transformingMethodBodies(
-                            method -> method.methodName().stringValue().matches(hook.getKey()),
-                            hook.getValue());
+            ClassTransform transform = ClassTransform.transformingMethodBodies(
+                    method -> method.methodName().stringValue().matches(hook.getKey()), hook.getValue());
             bytes = ClassFile.of().transformClass(ClassFile.of().parse(bytes), transform);
             if (hooks == 0) {
                 throw new IllegalStateException("Cannot hook " + hook.getKey() + " of " + type);
@@ -143,10 +135,7 @@ public final class FaultAgent {
 
     private static void call(CodeBuilder code, String hook, ClassDesc... parameters) {
         hooks++;
-        code.invokestatic(
-                ClassDesc.of(FaultAgent.class.getName()),
-                hook,
-                MethodTypeDesc.of(CD_void, parameters));
+        code.invokestatic(ClassDesc.of(FaultAgent.class.getName()), hook, MethodTypeDesc.of(CD_void, parameters));
     }
 
     private static String fileOf(Class<?> type) {

@@ -21,10 +21,7 @@ public final class FleetAgents {
     public static void main(String[] args) throws Exception {
         ProgramCommandLines programs = new ProgramCommandLines(Path.of(args[0]));
         for (int n = Integer.parseInt(args[2]); n < Integer.parseInt(args[3]); n++) {
-            RUNNING.add(
-                    AgentServer.start(
-                            AgentConfig.load(
-                                    programs.agentConfig(ClientFleet.name(n) + "-" + args[1]))));
+            RUNNING.add(AgentServer.start(AgentConfig.load(programs.agentConfig(ClientFleet.name(n) + "-" + args[1]))));
         }
         System.out.println(READY + ": " + RUNNING.size());
         Thread.currentThread().join();

@@ -87,8 +87,7 @@ public final class FleetBench implements Callable<Integer> {
     }
 
     private void tell(String line) {
-        System.err.println(
-                "[" + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began) + " s] " + line);
+        System.err.println("[" + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began) + " s] " + line);
     }
 
     @Override
@@ -144,15 +143,11 @@ public final class FleetBench implements Callable<Integer> {
         return ok ? CommandLine.ExitCode.OK : 1;
     }
 
-    private void night(BenchCluster cluster, ResourceWriter rest, ClientFleet fleet)
-            throws Exception {
+    private void night(BenchCluster cluster, ResourceWriter rest, ClientFleet fleet) throws Exception {
         TestCliDriver holdfast = cluster.commands();
         List<Site> sites = List.of(Site.LOCAL, Site.DR);
-        Path hosts =
-                fleet.table(
-                        sites,
-                        n -> ClientFleet.isCritical(n) ? ClientFleet.CRITICAL : "",
-                        n -> FleetMix.of(n).bandwidth);
+        Path hosts = fleet.table(
+                sites, n -> ClientFleet.isCritical(n) ? ClientFleet.CRITICAL : "", n -> FleetMix.of(n).bandwidth);
         writeDay(fleet, 0);
         var _ = cluster.awaitWell(Site.LOCAL);
         run(holdfast, "schedule", "set", "nightly", "--cron", NEVER, "--yes");
@@ -200,8 +195,7 @@ public final class FleetBench implements Callable<Integer> {
         tell("Backups are due at " + due);
         Thread.sleep(Math.max(0, due.toEpochMilli() - InstantSource.system().millis()));
         StatusView before = local.status();
-        List<List<ProcessHandle>> workers =
-                List.of(List.of(l1), List.of(d1), fleet.processes(Site.LOCAL));
+        List<List<ProcessHandle>> workers = List.of(List.of(l1), List.of(d1), fleet.processes(Site.LOCAL));
         List<Duration> spent = workers.stream().map(FleetBench::processorTime).toList();
         double full = levels ? growth(local, due, d1) : 0;
         await(local, due, clients * 3 / 4);
@@ -213,18 +207,15 @@ public final class FleetBench implements Callable<Integer> {
                 (double) (after.appliedIndex() - before.appliedIndex()) / made,
                 (double) (bytesAtDr(after) - bytesAtDr(before)) / made,
                 IntStream.range(0, workers.size())
-                        .mapToObj(i ->
-                                ""
-                                        + processorTime(workers.get(i))
-                                                        .minus(spent.get(i))
-                                                        .toMillis()
-                                                / made)
+                        .mapToObj(i -> ""
+                                + processorTime(workers.get(i))
+                                                .minus(spent.get(i))
+                                                .toMillis()
+                                        / made)
                         .collect(Collectors.joining(", ")));
         if (levels) {
             rows.add(levelling(filling, full, NodeMemory.heapMegabytes(d1)));
-            figure(
-                    "The leader's heap after a collection, amid its backups: %.0f MB",
-                    NodeMemory.heapMegabytes(l1));
+            figure("The leader's heap after a collection, amid its backups: %.0f MB", NodeMemory.heapMegabytes(l1));
         }
         double peak = NodeMemory.peakMegabytes(l1);
         // The next leader finds that the critical clients have missed this start: they are all due
@@ -244,9 +235,8 @@ public final class FleetBench implements Callable<Integer> {
             Thread.sleep(500); // those that are repeated
         }
 
-        FleetJobStats jobs =
-                new FleetJobStats(dr.jobs(new Requests.JobFilter(null, null, 2 * clients)))
-                        .since(due.toEpochMilli() * 1000);
+        FleetJobStats jobs = new FleetJobStats(dr.jobs(new Requests.JobFilter(null, null, 2 * clients)))
+                .since(due.toEpochMilli() * 1000);
         measure(
                 fleet,
                 jobs,
@@ -259,22 +249,20 @@ public final class FleetBench implements Callable<Integer> {
         rows.add(history(dr, (long) nightsBefore * clients + jobs.good().all().size()));
         rows.add(answer(holdfast, "status"));
         rows.add(answer(holdfast, "client", "list"));
-        rows.add(
-                new BenchResultRow(
-                        "a node's memory, at its peak",
-                        Math.max(peak, NodeMemory.peakMegabytes(d1)),
-                        1280,
-                        "MB",
-                        "",
-                        List.of("resident, with a heap of 512 MB, for a machine of 2 GB")));
-        rows.add(
-                new BenchResultRow(
-                        "the leader's Raft folder",
-                        megabytes(programs.dataFolder("d1").resolve("raft")),
-                        1024,
-                        "MB",
-                        "",
-                        List.of()));
+        rows.add(new BenchResultRow(
+                "a node's memory, at its peak",
+                Math.max(peak, NodeMemory.peakMegabytes(d1)),
+                1280,
+                "MB",
+                "",
+                List.of("resident, with a heap of 512 MB, for a machine of 2 GB")));
+        rows.add(new BenchResultRow(
+                "the leader's Raft folder",
+                megabytes(programs.dataFolder("d1").resolve("raft")),
+                1024,
+                "MB",
+                "",
+                List.of()));
         figure(
                 "The heap of DR's node after a collection: %.0f MB empty, %.0f MB with the clients, %.0f MB after the night",
                 empty, enrolled, NodeMemory.heapMegabytes(d1));
@@ -301,13 +289,12 @@ public final class FleetBench implements Callable<Integer> {
                 20,
                 "%",
                 filling > 0 ? "" : "NO GROWTH AT FIRST",
-                List.of(
-                        String.format(
-                                Locale.ROOT,
-                                "of what it added in the first night: %.0f and %.0f bytes at DR's node, whose heap is %.0f MB before the loss",
-                                full * 1e6,
-                                filling * 1e6,
-                                now)));
+                List.of(String.format(
+                        Locale.ROOT,
+                        "of what it added in the first night: %.0f and %.0f bytes at DR's node, whose heap is %.0f MB before the loss",
+                        full * 1e6,
+                        filling * 1e6,
+                        now)));
     }
 
     /** Copies of a real client, with its keys, at addresses where nobody listens. */
@@ -323,14 +310,13 @@ public final class FleetBench implements Callable<Integer> {
                 .mapToObj(n -> {
                     String host = "." + n / 250 % 250 + "." + (n % 250 + 1) + ":3456";
                     Map<String, String> info = new HashMap<>(real.info());
-                    info.putAll(
-                            Map.of(
-                                    "group",
-                                    "idle",
-                                    "address",
-                                    "127." + (80 + n / 62_500) + host,
-                                    "drAddress",
-                                    "127." + (90 + n / 62_500) + host));
+                    info.putAll(Map.of(
+                            "group",
+                            "idle",
+                            "address",
+                            "127." + (80 + n / 62_500) + host,
+                            "drAddress",
+                            "127." + (90 + n / 62_500) + host));
                     return ResourceView.of(
                             new Resource(
                                     Uuid7.of(InstantSource.system().millis(), random),
@@ -344,26 +330,14 @@ public final class FleetBench implements Callable<Integer> {
                             0);
                 })
                 .gather(Gatherers.windowFixed(50))
-                .gather(
-                        Gatherers.mapConcurrent(
-                                8, some -> api.change(new Requests.Changes(some, List.of()))))
+                .gather(Gatherers.mapConcurrent(8, some -> api.change(new Requests.Changes(some, List.of()))))
                 .forEach(_ -> {});
     }
 
     /** With a schedule of its name, which is not due. */
     static void addGroup(TestCliDriver holdfast, String name) throws BenchFailed {
         run(holdfast, "schedule", "add", name, "--cron", NEVER);
-        run(
-                holdfast,
-                "group",
-                "add",
-                name,
-                "--schedule",
-                name,
-                "--policy",
-                "keep-35-days",
-                "--device",
-                "backup-media");
+        run(holdfast, "group", "add", name, "--schedule", name, "--policy", "keep-35-days", "--device", "backup-media");
     }
 
     @FormatMethod
@@ -413,31 +387,26 @@ public final class FleetBench implements Callable<Integer> {
     }
 
     /** Until so many clients have a good backup since a moment, at the site that is asked. @return how many have */
-    private long await(NodeApi api, Instant since, int wanted)
-            throws BenchFailed, InterruptedException {
+    private long await(NodeApi api, Instant since, int wanted) throws BenchFailed, InterruptedException {
         long done = 0;
         long moved = System.nanoTime();
         long told = moved;
         while (done < wanted) {
             Thread.sleep(Math.max(500, clients / 2));
-            long now =
-                    api.clients().stream()
-                            .filter(client ->
-                                    client.lastBackup() != null
-                                            && client.lastBackup().micros()
-                                                    >= since.toEpochMilli() * 1000)
-                            .count();
+            long now = api.clients().stream()
+                    .filter(client ->
+                            client.lastBackup() != null && client.lastBackup().micros() >= since.toEpochMilli() * 1000)
+                    .count();
             moved = now == done ? moved : System.nanoTime();
             done = now;
             if (System.nanoTime() - moved > STALLED.toNanos()) {
-                throw new BenchFailed(
-                        "No backup has ended for "
-                                + STALLED.toMinutes()
-                                + " minutes; "
-                                + done
-                                + " of "
-                                + clients
-                                + " clients have one");
+                throw new BenchFailed("No backup has ended for "
+                        + STALLED.toMinutes()
+                        + " minutes; "
+                        + done
+                        + " of "
+                        + clients
+                        + " clients have one");
             }
             if (System.nanoTime() - told > TimeUnit.SECONDS.toNanos(10)) {
                 told = System.nanoTime();
@@ -447,82 +416,71 @@ public final class FleetBench implements Callable<Integer> {
         return done;
     }
 
-    private void measure(
-            ClientFleet fleet, FleetJobStats jobs, Instant due, long lostMicros, int streams) {
+    private void measure(ClientFleet fleet, FleetJobStats jobs, Instant due, long lostMicros, int streams) {
         FleetJobStats atDr = jobs.since(lostMicros);
-        List<JobView> failed =
-                jobs.all().stream().filter(job -> job.state() == JobView.State.FAILED).toList();
-        List<Double> durations =
-                jobs.good().all().stream()
-                        .map(job -> (job.ended().micros() - job.started().micros()) / 1e6)
-                        .toList();
-        double longest =
-                Percentile.of(
-                        durations, 100); // a night ends with it once, whatever the fleet's size
+        List<JobView> failed = jobs.all().stream()
+                .filter(job -> job.state() == JobView.State.FAILED)
+                .toList();
+        List<Double> durations = jobs.good().all().stream()
+                .map(job -> (job.ended().micros() - job.started().micros()) / 1e6)
+                .toList();
+        double longest = Percentile.of(durations, 100); // a night ends with it once, whatever the fleet's size
         double seconds = (jobs.good().lastEnd() - due.toEpochMilli() * 1000) / 1e6;
-        rows.add(
-                new BenchResultRow(
-                        window == 0
-                                ? "10,000 backups at this rate, the failover counted in"
-                                : "from the window's opening to the last backup's end",
-                        window == 0 ? (seconds - longest) * 10_000 / clients + longest : seconds,
-                        window == 0 ? 3600 : 60 * window,
-                        "s",
-                        failed.isEmpty()
-                                ? ""
-                                : failed.size() + " FAILED, as: " + failed.getFirst().message(),
-                        List.of(
-                                String.format(
-                                        Locale.ROOT,
-                                        "%d clients in %.1f s; %d jobs, of which %d began at DR",
-                                        clients,
-                                        seconds,
-                                        jobs.all().size(),
-                                        atDr.all().size()))));
+        rows.add(new BenchResultRow(
+                window == 0
+                        ? "10,000 backups at this rate, the failover counted in"
+                        : "from the window's opening to the last backup's end",
+                window == 0 ? (seconds - longest) * 10_000 / clients + longest : seconds,
+                window == 0 ? 3600 : 60 * window,
+                "s",
+                failed.isEmpty()
+                        ? ""
+                        : failed.size() + " FAILED, as: " + failed.getFirst().message(),
+                List.of(String.format(
+                        Locale.ROOT,
+                        "%d clients in %.1f s; %d jobs, of which %d began at DR",
+                        clients,
+                        seconds,
+                        jobs.all().size(),
+                        atDr.all().size()))));
         figure(
                 "A backup of the last night took %.1f s in the median, %.0f s at the 97th percentile and %.0f s at most",
                 Percentile.of(durations, 50), Percentile.of(durations, 97), longest);
         FleetJobStats critical = atDr.good().critical(true);
-        rows.add(
-                new BenchResultRow(
-                        "from 'failover' until every critical client is done",
-                        (critical.lastEnd() - lostMicros) / 1e6,
-                        300,
-                        "s",
-                        critical.clients() == clients / 10 ? "" : "NOT ALL",
-                        List.of(
-                                critical.clients()
-                                        + " clients; "
-                                        + atDr.aheadOfCritical()
-                                        + " others began before the last of them")));
-        rows.add(
-                new BenchResultRow(
-                        "most jobs open at once",
-                        jobs.since(lostMicros).mostAtOnce(_ -> 0),
-                        streams,
-                        "jobs",
-                        "",
-                        List.of("after the failover; the limit is the streams of DR's storage")));
-        rows.add(
-                new BenchResultRow(
-                        "most jobs open at once in one network",
-                        jobs.mostAtOnce(fleet::network),
-                        PER_NETWORK,
-                        "jobs",
-                        "",
-                        List.of()));
+        rows.add(new BenchResultRow(
+                "from 'failover' until every critical client is done",
+                (critical.lastEnd() - lostMicros) / 1e6,
+                300,
+                "s",
+                critical.clients() == clients / 10 ? "" : "NOT ALL",
+                List.of(critical.clients()
+                        + " clients; "
+                        + atDr.aheadOfCritical()
+                        + " others began before the last of them")));
+        rows.add(new BenchResultRow(
+                "most jobs open at once",
+                jobs.since(lostMicros).mostAtOnce(_ -> 0),
+                streams,
+                "jobs",
+                "",
+                List.of("after the failover; the limit is the streams of DR's storage")));
+        rows.add(new BenchResultRow(
+                "most jobs open at once in one network",
+                jobs.mostAtOnce(fleet::network),
+                PER_NETWORK,
+                "jobs",
+                "",
+                List.of()));
         if (window == 0) {
-            rows.add(
-                    new BenchResultRow(
-                            "share of the owner of half of all clients",
-                            jobs.critical(false).shareOfLargeOwner(fleet, clients / 4),
-                            30,
-                            "%",
-                            "",
-                            List.of(
-                                    "in the first quarter of the night; an even one among "
-                                            + ClientFleet.OWNERS
-                                            + " owners is 20 %")));
+            rows.add(new BenchResultRow(
+                    "share of the owner of half of all clients",
+                    jobs.critical(false).shareOfLargeOwner(fleet, clients / 4),
+                    30,
+                    "%",
+                    "",
+                    List.of("in the first quarter of the night; an even one among "
+                            + ClientFleet.OWNERS
+                            + " owners is 20 %")));
         }
     }
 
@@ -539,33 +497,25 @@ public final class FleetBench implements Callable<Integer> {
                 0.5,
                 "jobs",
                 "",
-                List.of(
-                        counted
-                                + " of "
-                                + good
-                                + " are counted; the record keeps the newest 20,000 jobs"));
+                List.of(counted + " of " + good + " are counted; the record keeps the newest 20,000 jobs"));
     }
 
     /** As people run it. */
     private static BenchResultRow answer(TestCliDriver holdfast, String... words) throws Exception {
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                Path.of(System.getProperty("holdfast.home", ""), "holdfast")
-                                        .toAbsolutePath()
-                                        .toString()));
+        List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("holdfast.home", ""), "holdfast")
+                .toAbsolutePath()
+                .toString()));
         command.addAll(List.of(words));
         command.addAll(List.of("--context", holdfast.contextFile().toString()));
         List<Double> whole = new ArrayList<>();
         List<Double> warm = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             long from = System.nanoTime();
-            int exit =
-                    new ProcessBuilder(command)
-                            .redirectOutput(Redirect.DISCARD)
-                            .redirectError(Redirect.INHERIT)
-                            .start()
-                            .waitFor();
+            int exit = new ProcessBuilder(command)
+                    .redirectOutput(Redirect.DISCARD)
+                    .redirectError(Redirect.INHERIT)
+                    .start()
+                    .waitFor();
             if (exit != ExitCode.DONE && exit != ExitCode.NEEDS_ATTENTION) {
                 throw new BenchFailed(String.join(" ", command) + " has ended with " + exit);
             }
@@ -578,11 +528,10 @@ public final class FleetBench implements Callable<Integer> {
                 1000,
                 "ms",
                 "",
-                List.of(
-                        String.format(
-                                Locale.ROOT,
-                                "the whole command; %.0f ms in a JVM that runs already",
-                                Percentile.of(warm, 50))));
+                List.of(String.format(
+                        Locale.ROOT,
+                        "the whole command; %.0f ms in a JVM that runs already",
+                        Percentile.of(warm, 50))));
     }
 
     /** Any command. @return the seconds that it took */

@@ -11,7 +11,9 @@ import java.util.stream.Collectors;
 /** Timing statistics of a {@link ClientFleet}'s jobs, from the cluster state. Pure. */
 record FleetJobStats(List<JobView> all) {
     FleetJobStats {
-        all = all.stream().sorted(Comparator.comparingLong(job -> job.started().micros())).toList();
+        all = all.stream()
+                .sorted(Comparator.comparingLong(job -> job.started().micros()))
+                .toList();
     }
 
     FleetJobStats since(long micros) {
@@ -20,12 +22,14 @@ record FleetJobStats(List<JobView> all) {
     }
 
     FleetJobStats good() {
-        return new FleetJobStats(all.stream().filter(job -> job.state().succeeded()).toList());
+        return new FleetJobStats(
+                all.stream().filter(job -> job.state().succeeded()).toList());
     }
 
     FleetJobStats critical(boolean wanted) {
-        return new FleetJobStats(
-                all.stream().filter(job -> ClientFleet.isCritical(client(job)) == wanted).toList());
+        return new FleetJobStats(all.stream()
+                .filter(job -> ClientFleet.isCritical(client(job)) == wanted)
+                .toList());
     }
 
     private static int client(JobView job) {
@@ -46,10 +50,7 @@ record FleetJobStats(List<JobView> all) {
 
     /** The most that were open at once among the clients that have the same {@code lane}. */
     int mostAtOnce(IntUnaryOperator lane) {
-        return all.stream()
-                .collect(Collectors.groupingBy(job -> lane.applyAsInt(client(job))))
-                .values()
-                .stream()
+        return all.stream().collect(Collectors.groupingBy(job -> lane.applyAsInt(client(job)))).values().stream()
                 .mapToInt(FleetJobStats::mostAtOnce)
                 .max()
                 .orElse(0);
@@ -79,7 +80,10 @@ record FleetJobStats(List<JobView> all) {
     /** The share of the large owner in the first so many backups, in percent. */
     double shareOfLargeOwner(ClientFleet fleet, int first) {
         return 100.0
-                * all.stream().limit(first).filter(job -> fleet.owner(client(job)) == 0).count()
+                * all.stream()
+                        .limit(first)
+                        .filter(job -> fleet.owner(client(job)) == 0)
+                        .count()
                 / first;
     }
 }

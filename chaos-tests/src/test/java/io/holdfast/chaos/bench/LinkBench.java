@@ -53,11 +53,7 @@ public final class LinkBench implements Callable<Integer> {
     private static final List<String> DR = List.of("d1");
     private static final List<String> AGENT = List.of("agent");
 
-    @Option(
-            names = "--round-trips",
-            split = ",",
-            paramLabel = "MILLIS",
-            description = "Default: 0,20,100.")
+    @Option(names = "--round-trips", split = ",", paramLabel = "MILLIS", description = "Default: 0,20,100.")
     private List<Integer> roundTrips = List.of(0, 20, 100);
 
     @Option(names = "--megabits", paramLabel = "N", description = "Per second. Default: 500.")
@@ -128,30 +124,23 @@ public final class LinkBench implements Callable<Integer> {
             this.backend = backend;
             this.source = Files.createDirectory(folder.resolve("source"));
             this.programs = new ProgramCommandLines(folder.resolve("cluster"));
-            this.holdfast =
-                    new TestCliDriver(new InProcessCli(), _ -> {}, programs.clusterFolder());
+            this.holdfast = new TestCliDriver(new InProcessCli(), _ -> {}, programs.clusterFolder());
             ClusterLayout layout = ClusterLayout.of("p2-small");
-            Path passphrase =
-                    Files.writeString(folder.resolve("passphrase"), UUID.randomUUID() + "\n");
+            Path passphrase = Files.writeString(folder.resolve("passphrase"), UUID.randomUUID() + "\n");
             holdfast.init(layout.name(), passphrase, layout.hostOptions());
             for (String node : layout.servers()) {
                 backend.add(
-                        new Machine(
-                                node,
-                                layout.addresses(node),
-                                programs.dataFolder(node),
-                                programs.server(node)));
+                        new Machine(node, layout.addresses(node), programs.dataFolder(node), programs.server(node)));
             }
             backend.start(layout.servers());
             await("both sites in SYNC", () -> holdfast.status().replication().equals("SYNC"));
             holdfast.addClient(CLIENT, source, "--address", "10.10.11.22:3456");
             String agent = CLIENT + "-local";
-            backend.add(
-                    new Machine(
-                            AGENT.getFirst(),
-                            List.of("10.10.11.22"),
-                            programs.agentConfig(agent).resolveSibling("data"),
-                            programs.agent(agent)));
+            backend.add(new Machine(
+                    AGENT.getFirst(),
+                    List.of("10.10.11.22"),
+                    programs.agentConfig(agent).resolveSibling("data"),
+                    programs.agent(agent)));
             backend.start(AGENT);
             await(
                     "the agent",
@@ -163,7 +152,8 @@ public final class LinkBench implements Callable<Integer> {
         List<BenchResultRow> measure(int roundTrip) throws Exception {
             writeSource();
             backend.partition(LOCAL, DR);
-            UUID piece = Objects.requireNonNull(ended(holdfast.startBackup(CLIENT)).piece());
+            UUID piece =
+                    Objects.requireNonNull(ended(holdfast.startBackup(CLIENT)).piece());
             new ProcessBuilder("sync").start().waitFor();
             long before = packBytes();
             var _ = backend.heal();
@@ -179,9 +169,7 @@ public final class LinkBench implements Callable<Integer> {
             BenchResultRow replication = row("replication", roundTrip, began);
             await(
                     "DR_PROTECTED",
-                    () ->
-                            holdfast.pieces().stream()
-                                    .allMatch(one -> one.protection() == Protection.DR_PROTECTED));
+                    () -> holdfast.pieces().stream().allMatch(one -> one.protection() == Protection.DR_PROTECTED));
 
             Path target = folder.resolve("restored");
             began = System.nanoTime();
@@ -217,13 +205,10 @@ public final class LinkBench implements Callable<Integer> {
         }
 
         private JobView ended(JobView started) throws Exception {
-            await(
-                    "the " + started.kind(),
-                    () -> holdfast.job(started.id()).state() != JobView.State.OPEN);
+            await("the " + started.kind(), () -> holdfast.job(started.id()).state() != JobView.State.OPEN);
             JobView job = holdfast.job(started.id());
             if (job.state() != JobView.State.COMPLETE) {
-                throw new BenchFailed(
-                        "The " + job.kind() + " is " + job.state() + ": " + job.message());
+                throw new BenchFailed("The " + job.kind() + " is " + job.state() + ": " + job.message());
             }
             return job;
         }
@@ -238,12 +223,11 @@ public final class LinkBench implements Callable<Integer> {
                 atLinkRate / LEAST_SHARE,
                 "s",
                 "",
-                List.of(
-                        String.format(
-                                Locale.ROOT,
-                                "%.1f MB/s, %.0f %% of the link's rate",
-                                megabytes / seconds,
-                                100 * atLinkRate / seconds)));
+                List.of(String.format(
+                        Locale.ROOT,
+                        "%.1f MB/s, %.0f %% of the link's rate",
+                        megabytes / seconds,
+                        100 * atLinkRate / seconds)));
     }
 
     private static void await(String what, Callable<Boolean> condition) throws Exception {

@@ -14,8 +14,7 @@ final class LoopbackEnvironment implements BenchEnvironment {
     private final ProgramCommandLines programs;
     private final String[] options;
 
-    LoopbackEnvironment(
-            ClusterProcesses processes, ProgramCommandLines programs, String... options) {
+    LoopbackEnvironment(ClusterProcesses processes, ProgramCommandLines programs, String... options) {
         this.options = options;
         this.processes = processes;
         this.programs = programs;

@@ -24,25 +24,23 @@ final class NodeMemory {
 
     /** What is alive in it. */
     static double heapMegabytes(ProcessHandle node) throws IOException, BenchFailed {
-        Process jcmd =
-                new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
-                                "" + node.pid(),
-                                "GC.class_histogram")
-                        .redirectErrorStream(true)
-                        .start();
+        Process jcmd = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
+                        "" + node.pid(),
+                        "GC.class_histogram")
+                .redirectErrorStream(true)
+                .start();
         String said = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         Matcher total = Pattern.compile("Total +\\d+ +(\\d+)").matcher(said);
         if (!total.find()) {
             throw new BenchFailed("jcmd does not tell the heap: " + said);
         }
         // The serial collector leaves up to 5 % of dead space in place, and lists it as fillers.
-        long dead =
-                Pattern.compile("(\\d+) +\\S*jdk.internal.vm.Filler")
-                        .matcher(said)
-                        .results()
-                        .mapToLong(filler -> Long.parseLong(filler.group(1)))
-                        .sum();
+        long dead = Pattern.compile("(\\d+) +\\S*jdk.internal.vm.Filler")
+                .matcher(said)
+                .results()
+                .mapToLong(filler -> Long.parseLong(filler.group(1)))
+                .sum();
         return (Long.parseLong(total.group(1)) - dead) / 1e6;
     }
 

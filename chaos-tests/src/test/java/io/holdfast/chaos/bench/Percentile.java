@@ -13,8 +13,7 @@ final class Percentile {
      */
     static double of(List<Double> values, int percent) {
         if (values.isEmpty() || percent < 1 || percent > 100) {
-            throw new IllegalArgumentException(
-                    "percentile " + percent + " of " + values.size() + " values");
+            throw new IllegalArgumentException("percentile " + percent + " of " + values.size() + " values");
         }
         int rank = Math.ceilDiv(values.size() * percent, 100);
         return values.stream().sorted().skip(rank - 1L).findFirst().orElseThrow();

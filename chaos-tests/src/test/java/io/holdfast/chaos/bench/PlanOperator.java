@@ -58,8 +58,7 @@ final class PlanOperator {
     }
 
     static void tell(String line) {
-        System.err.println(
-                "[" + Duration.ofNanos(System.nanoTime() - BEGAN).toSeconds() + " s] " + line);
+        System.err.println("[" + Duration.ofNanos(System.nanoTime() - BEGAN).toSeconds() + " s] " + line);
     }
 
     @FormatMethod
@@ -73,10 +72,8 @@ final class PlanOperator {
     String holdfast(String... words) throws BenchFailed {
         CliDriver.Result said = commands.execute(words);
         if (said.exit() != 0) {
-            throw new BenchFailed(
-                    "holdfast %s has ended with %d:\n%s%s"
-                            .formatted(
-                                    String.join(" ", words), said.exit(), said.out(), said.err()));
+            throw new BenchFailed("holdfast %s has ended with %d:\n%s%s"
+                    .formatted(String.join(" ", words), said.exit(), said.out(), said.err()));
         }
         return said.out().strip();
     }
@@ -89,16 +86,14 @@ final class PlanOperator {
     /** Runs a script in the cluster's folder. */
     @CanIgnoreReturnValue
     String sh(String script) throws IOException {
-        Process process =
-                new ProcessBuilder("bash", "-ec", script)
-                        .directory(cluster.folder().toFile())
-                        .redirectErrorStream(true)
-                        .start();
+        Process process = new ProcessBuilder("bash", "-ec", script)
+                .directory(cluster.folder().toFile())
+                .redirectErrorStream(true)
+                .start();
         String said = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
         int exit = process.onExit().join().exitValue();
         if (exit != 0) {
-            throw new IOException(
-                    Ascii.truncate(script, 200, "...") + " has ended with " + exit + ":\n" + said);
+            throw new IOException(Ascii.truncate(script, 200, "...") + " has ended with " + exit + ":\n" + said);
         }
         return said;
     }
@@ -125,8 +120,7 @@ final class PlanOperator {
         return seconds();
     }
 
-    private static void poll(
-            String what, Callable<Boolean> wish, Duration interval, Duration patience)
+    private static void poll(String what, Callable<Boolean> wish, Duration interval, Duration patience)
             throws Exception {
         long end = System.nanoTime() + patience.toNanos();
         while (!wish.call()) {
@@ -139,9 +133,7 @@ final class PlanOperator {
 
     void applyPlan(String name, String yaml) throws IOException, BenchFailed {
         Path file =
-                Files.writeString(
-                        cluster.folder().resolve("plan.yaml"),
-                        "plans:\n  " + name + ":\n" + yaml.indent(4));
+                Files.writeString(cluster.folder().resolve("plan.yaml"), "plans:\n  " + name + ":\n" + yaml.indent(4));
         holdfast("apply", "-f", file.toString(), "--yes");
     }
 
@@ -157,48 +149,37 @@ final class PlanOperator {
 
     void awaitJobs(List<UUID> jobs) throws Exception {
         List<UUID> open = new ArrayList<>(jobs);
-        await(
-                jobs.size() + " backups",
-                () -> {
-                    while (!open.isEmpty()) {
-                        JobView job = commands.job(open.getFirst());
-                        if (job.state() == JobView.State.OPEN) {
-                            return false;
-                        }
-                        if (job.state() != JobView.State.COMPLETE) {
-                            throw new BenchFailed(
-                                    "A backup is "
-                                            + job.state()
-                                            + ": "
-                                            + job.message()
-                                            + "\n"
-                                            + job.log());
-                        }
-                        open.removeFirst();
-                    }
-                    return true;
-                });
+        await(jobs.size() + " backups", () -> {
+            while (!open.isEmpty()) {
+                JobView job = commands.job(open.getFirst());
+                if (job.state() == JobView.State.OPEN) {
+                    return false;
+                }
+                if (job.state() != JobView.State.COMPLETE) {
+                    throw new BenchFailed("A backup is " + job.state() + ": " + job.message() + "\n" + job.log());
+                }
+                open.removeFirst();
+            }
+            return true;
+        });
     }
 
     void warm(List<String> clients) throws Exception {
         for (String client : clients) {
             holdfast("client", "set", client, "--warm", "--yes");
         }
-        await(
-                "the warm copies",
-                () -> {
-                    List<WarmCopyView> copies = commands.status().warm();
-                    for (WarmCopyView copy : copies) {
-                        if (copy.state() == WarmCopyView.State.FAILED
-                                || copy.state() == WarmCopyView.State.STOPPED) {
-                            throw new BenchFailed(copy.clientName() + ": " + copy.summary());
-                        }
-                    }
-                    return copies.stream()
-                                    .filter(copy -> copy.state() == WarmCopyView.State.CURRENT)
-                                    .count()
-                            == clients.size();
-                });
+        await("the warm copies", () -> {
+            List<WarmCopyView> copies = commands.status().warm();
+            for (WarmCopyView copy : copies) {
+                if (copy.state() == WarmCopyView.State.FAILED || copy.state() == WarmCopyView.State.STOPPED) {
+                    throw new BenchFailed(copy.clientName() + ": " + copy.summary());
+                }
+            }
+            return copies.stream()
+                            .filter(copy -> copy.state() == WarmCopyView.State.CURRENT)
+                            .count()
+                    == clients.size();
+        });
     }
 
     /** The copies stay as they are. A paused agent would not do: it would find its update waiting, and apply it beside the plan. */
@@ -230,9 +211,7 @@ final class PlanOperator {
     <T> T failOver(String plan, Callable<T> meanwhile) throws Exception {
         cluster.kill(cluster.nodes(Site.LOCAL));
         double allowed =
-                timeOf(
-                        "the pre-flight",
-                        () -> commands.preflight().verdict() == PreflightView.Verdict.ALLOWED);
+                timeOf("the pre-flight", () -> commands.preflight().verdict() == PreflightView.Verdict.ALLOWED);
         try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
             Future<T> pending = beside.submit(meanwhile);
             try {
@@ -241,9 +220,7 @@ final class PlanOperator {
                 tell(report);
                 T result = pending.get();
                 PlanRun run = commands.lastPlanRun(plan);
-                figure(
-                        "%5.1f s: the pre-flight allows the failover, and the command starts",
-                        allowed);
+                figure("%5.1f s: the pre-flight allows the failover, and the command starts", allowed);
                 figure("%5.1f s: DR is active, and the plan starts", seconds(run.started()));
                 tellTasks(run);
                 figure("%5.1f s: the command has ended", ended);
@@ -257,21 +234,18 @@ final class PlanOperator {
     /** A large run gets a line for each kind of task. */
     private void tellTasks(PlanRun run) {
         run.tasks().stream()
-                .collect(
-                        Collectors.groupingBy(
-                                task ->
-                                        run.tasks().size() > MAX_LISTED_TASKS
-                                                ? task.kind().words()
-                                                : task.kind().words() + " " + task.clientName(),
-                                LinkedHashMap::new,
-                                Collectors.mapping(PlanRun.Task::progress, Collectors.toList())))
+                .collect(Collectors.groupingBy(
+                        task -> run.tasks().size() > MAX_LISTED_TASKS
+                                ? task.kind().words()
+                                : task.kind().words() + " " + task.clientName(),
+                        LinkedHashMap::new,
+                        Collectors.mapping(PlanRun.Task::progress, Collectors.toList())))
                 .forEach((title, tasks) -> {
-                    DoubleSummaryStatistics times =
-                            tasks.stream()
-                                    .flatMap(task -> Stream.of(task.started(), task.ended()))
-                                    .filter(Objects::nonNull)
-                                    .mapToDouble(this::seconds)
-                                    .summaryStatistics();
+                    DoubleSummaryStatistics times = tasks.stream()
+                            .flatMap(task -> Stream.of(task.started(), task.ended()))
+                            .filter(Objects::nonNull)
+                            .mapToDouble(this::seconds)
+                            .summaryStatistics();
                     figure("%5.1f s to %.1f s: %s", times.getMin(), times.getMax(), title);
                 });
     }

@@ -52,8 +52,7 @@ public final class PoolBench implements Callable<Integer> {
     private final ClusterProcesses processes =
             new ClusterProcesses(folder.resolve("logs"), () -> BenchCluster.delete(folder));
     private final ProgramCommandLines programs = new ProgramCommandLines(folder.resolve("cluster"));
-    private final TestCliDriver holdfast =
-            new TestCliDriver(new InProcessCli(), _ -> {}, programs.clusterFolder());
+    private final TestCliDriver holdfast = new TestCliDriver(new InProcessCli(), _ -> {}, programs.clusterFolder());
     private final List<String> members = new ArrayList<>();
     private final List<Result> results = new ArrayList<>();
     private long files;
@@ -99,10 +98,9 @@ public final class PoolBench implements Callable<Integer> {
         } catch (BenchFailed | CommandFailed e) {
             processes
                     .names()
-                    .forEach(name ->
-                            processes
-                                    .logTail(name, BenchEnvironment.TAIL)
-                                    .forEach(line -> System.err.println(name + ": " + line)));
+                    .forEach(name -> processes
+                            .logTail(name, BenchEnvironment.TAIL)
+                            .forEach(line -> System.err.println(name + ": " + line)));
             System.err.println("FAILED: " + e.getMessage());
             ok = false;
         }
@@ -114,22 +112,13 @@ public final class PoolBench implements Callable<Integer> {
         Path passphrase = Files.writeString(folder.resolve("passphrase"), UUID.randomUUID() + "\n");
         holdfast.init("one-site", passphrase, "--local", "127.73.1.1");
         start("l1");
-        var _ =
-                await(
-                        "a leader",
-                        holdfast::status,
-                        s -> s.role().equals("ACTIVE") && s.leader() != null);
-        holdfast.addClient(
-                "big",
-                Files.createDirectory(folder.resolve("tree")),
-                "--address",
-                "127.73.2.1:3456");
+        var _ = await("a leader", holdfast::status, s -> s.role().equals("ACTIVE") && s.leader() != null);
+        holdfast.addClient("big", Files.createDirectory(folder.resolve("tree")), "--address", "127.73.2.1:3456");
         var _ = new ProgramLauncher(processes, programs.clusterFolder()).startAgent("big-local");
-        var _ =
-                await(
-                        "the agent",
-                        () -> holdfast.backup("big", true),
-                        job -> job.state().succeeded());
+        var _ = await(
+                "the agent",
+                () -> holdfast.backup("big", true),
+                job -> job.state().succeeded());
         double one = intake();
         results.add(new Result(1, one, 1, 1, 0, 0, resident()));
         for (int size : sizes.stream().sorted().distinct().toList()) {
@@ -139,52 +128,40 @@ public final class PoolBench implements Callable<Integer> {
                 holdfast.addStorageNode(node, "127.73.1." + (members.size() + 1), passphrase);
                 start(node);
             }
-            var _ =
-                    await(
-                            "all nodes",
-                            holdfast::status,
-                            s -> s.members().stream().allMatch(m -> m.appliedIndex() > 0));
+            var _ = await(
+                    "all nodes", holdfast::status, s -> s.members().stream().allMatch(m -> m.appliedIndex() > 0));
             long began = System.nanoTime();
             holdfast.setStorages(members);
-            CliDriver.Pool pool =
-                    await(
-                                    "a steady pool",
-                                    holdfast::pools,
-                                    all ->
-                                            all.stream()
-                                                    .anyMatch(p ->
-                                                            p.isSteadyWith(Set.copyOf(members))))
-                            .getFirst();
+            CliDriver.Pool pool = await(
+                            "a steady pool",
+                            holdfast::pools,
+                            all -> all.stream().anyMatch(p -> p.isSteadyWith(Set.copyOf(members))))
+                    .getFirst();
             double change = (System.nanoTime() - began) / 1e9;
             double now = intake();
-            results.add(
-                    new Result(
-                            size,
-                            now,
-                            now / one,
-                            pool.members().stream()
-                                            .mapToInt(CliDriver.Pool.Member::partitions)
-                                            .max()
-                                            .orElseThrow()
-                                    / (double)
-                                            pool.members().stream()
-                                                    .mapToInt(CliDriver.Pool.Member::partitions)
-                                                    .sum(),
-                            change,
-                            pool.members().stream()
-                                            .filter(m -> !before.contains(m.node()))
-                                            .mapToLong(CliDriver.Pool.Member::bytes)
-                                            .sum()
-                                    / MB,
-                            resident()));
+            results.add(new Result(
+                    size,
+                    now,
+                    now / one,
+                    pool.members().stream()
+                                    .mapToInt(CliDriver.Pool.Member::partitions)
+                                    .max()
+                                    .orElseThrow()
+                            / (double) pool.members().stream()
+                                    .mapToInt(CliDriver.Pool.Member::partitions)
+                                    .sum(),
+                    change,
+                    pool.members().stream()
+                                    .filter(m -> !before.contains(m.node()))
+                                    .mapToLong(CliDriver.Pool.Member::bytes)
+                                    .sum()
+                            / MB,
+                    resident()));
         }
     }
 
     private void start(String node) throws IOException {
-        processes.start(
-                node,
-                FaultAgent.server(programs, node, "disk=" + rate * MB),
-                programs.clusterFolder());
+        processes.start(node, FaultAgent.server(programs, node, "disk=" + rate * MB), programs.clusterFolder());
         members.add(node);
     }
 
@@ -202,22 +179,18 @@ public final class PoolBench implements Callable<Integer> {
         long count = rate * MB * time * members.size() / FILE_BYTES;
         for (long n = 0; n < count; n++) {
             TreeMutator.writeRandom(
-                    Files.createDirectories(tree.resolve("d" + n / 500)).resolve("f" + n),
-                    FILE_BYTES,
-                    files++);
+                    Files.createDirectories(tree.resolve("d" + n / 500)).resolve("f" + n), FILE_BYTES, files++);
         }
         long began = System.nanoTime();
         JobView job = holdfast.backup("big", true);
         double took = (System.nanoTime() - began) / 1e9;
-        if (job.state() != JobView.State.COMPLETE
-                || job.progress().bytesStored() < count * FILE_BYTES) {
-            throw new BenchFailed(
-                    "A backup ended as "
-                            + job.state()
-                            + ", with "
-                            + job.progress().bytesStored()
-                            + " bytes: "
-                            + job.message());
+        if (job.state() != JobView.State.COMPLETE || job.progress().bytesStored() < count * FILE_BYTES) {
+            throw new BenchFailed("A backup ended as "
+                    + job.state()
+                    + ", with "
+                    + job.progress().bytesStored()
+                    + " bytes: "
+                    + job.message());
         }
         return count * FILE_BYTES / took / MB;
     }
@@ -233,9 +206,7 @@ public final class PoolBench implements Callable<Integer> {
 
     private <T> T await(String what, Callable<T> asked, Predicate<T> wish) throws Exception {
         String last = "";
-        for (long end = System.nanoTime() + PATIENCE.toNanos();
-                System.nanoTime() - end < 0;
-                Thread.sleep(500)) {
+        for (long end = System.nanoTime() + PATIENCE.toNanos(); System.nanoTime() - end < 0; Thread.sleep(500)) {
             if (processes.describeFirstExited(processes.names()).isPresent()) {
                 throw new BenchFailed(
                         processes.describeFirstExited(processes.names()).orElseThrow());
@@ -254,9 +225,8 @@ public final class PoolBench implements Callable<Integer> {
     }
 
     private void print(boolean ok) throws IOException {
-        StringBuilder table =
-                new StringBuilder(
-                        "| members | MB/s | times one member | at least | fullest share | the change took | and moved | memory of l1 |\n|---|---|---|---|---|---|---|---|\n");
+        StringBuilder table = new StringBuilder(
+                "| members | MB/s | times one member | at least | fullest share | the change took | and moved | memory of l1 |\n|---|---|---|---|---|---|---|---|\n");
         for (Result r : results) {
             table.append(
                     r.members() == 1
@@ -278,24 +248,15 @@ public final class PoolBench implements Callable<Integer> {
                                     r.residentMegabytes()));
         }
         (json ? System.err : System.out)
-                .println(
-                        table
-                                + "\nEach disk takes "
-                                + rate
-                                + " MB/s; "
-                                + Runtime.getRuntime().availableProcessors()
-                                + " processors.");
+                .println(table
+                        + "\nEach disk takes "
+                        + rate
+                        + " MB/s; "
+                        + Runtime.getRuntime().availableProcessors()
+                        + " processors.");
         if (json) {
-            System.out.println(
-                    new JsonMapper()
-                            .writeValueAsString(
-                                    Map.of(
-                                            "ok",
-                                            ok,
-                                            "diskMegabytesPerSecond",
-                                            rate,
-                                            "pools",
-                                            results)));
+            System.out.println(new JsonMapper()
+                    .writeValueAsString(Map.of("ok", ok, "diskMegabytesPerSecond", rate, "pools", results)));
         }
     }
 }

@@ -53,25 +53,22 @@ public final class RecoverBench implements Callable<Integer> {
 
     /** Runs it. */
     public static void main(String[] args) {
-        System.exit(
-                new CommandLine(new RecoverBench())
-                        .setCaseInsensitiveEnumValuesAllowed(true)
-                        .execute(args));
+        System.exit(new CommandLine(new RecoverBench())
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .execute(args));
     }
 
     @Override
     public Integer call() throws Exception {
         sizes = sizes.stream().sorted().toList();
         if (sizes.getFirst() < 0.01 || clients < 10 || clients > 500) {
-            System.err.println(
-                    "Expected sizes of at least 0.01 GB, and 10 to 500 clients; see --help.");
+            System.err.println("Expected sizes of at least 0.01 GB, and 10 to 500 clients; see --help.");
             return CommandLine.ExitCode.USAGE;
         }
         File scratch = new File(System.getProperty("java.io.tmpdir"));
         double needed = 1 + (cases.contains(Case.SHOP) ? 5 * sizes.getLast() : 0);
         if (scratch.getUsableSpace() < needed * 1e9) {
-            System.err.printf(
-                    "%.0f GB must be free in %s; set TMPDIR, or see --help.%n", needed, scratch);
+            System.err.printf("%.0f GB must be free in %s; set TMPDIR, or see --help.%n", needed, scratch);
             return CommandLine.ExitCode.USAGE;
         }
         AotTraining.prepare(PlanOperator::tell);
@@ -115,37 +112,22 @@ public final class RecoverBench implements Callable<Integer> {
         if (times.size() > 1) {
             double growth = largest.holdfast() / times.getFirst().holdfast();
             addRow(
-                    "time with %s GB, as a share of that with %s GB"
-                            .formatted(sizes.getLast(), sizes.getFirst()),
+                    "time with %s GB, as a share of that with %s GB".formatted(sizes.getLast(), sizes.getFirst()),
                     growth,
                     MAX_GROWTH,
-                    String.format(
-                            Locale.ROOT,
-                            "%.2f times as long, of at most %.1f",
-                            growth,
-                            MAX_GROWTH));
+                    String.format(Locale.ROOT, "%.2f times as long, of at most %.1f", growth, MAX_GROWTH));
         }
         double share = largest.holdfast() / largest.restic();
         addRow(
                 "time with %s GB, as a share of restic's".formatted(sizes.getLast()),
                 share,
                 1 / MIN_SPEEDUP,
-                String.format(
-                        Locale.ROOT,
-                        "%.2f times as fast, of at least %.0f",
-                        1 / share,
-                        MIN_SPEEDUP));
+                String.format(Locale.ROOT, "%.2f times as fast, of at least %.0f", 1 / share, MIN_SPEEDUP));
     }
 
     private void addRow(String name, double share, double limit, String words) {
-        rows.add(
-                new BenchResultRow(
-                        name,
-                        100 * share,
-                        100 * limit,
-                        "%",
-                        "",
-                        List.of(words + (share <= limit ? ": met" : ": MISSED"))));
+        rows.add(new BenchResultRow(
+                name, 100 * share, 100 * limit, "%", "", List.of(words + (share <= limit ? ": met" : ": MISSED"))));
     }
 
     private void many() throws Exception {
@@ -160,40 +142,28 @@ public final class RecoverBench implements Callable<Integer> {
 
     private boolean recoverFleet(PlanOperator operator, ClientFleet fleet) throws Exception {
         List<Site> sites = List.of(Site.LOCAL, Site.DR);
-        List<String> names = IntStream.range(0, clients).mapToObj(ClientFleet::name).toList();
+        List<String> names =
+                IntStream.range(0, clients).mapToObj(ClientFleet::name).toList();
         Path folder = operator.cluster.folder();
         String each = "for name in " + String.join(" ", names) + "; do %s; done";
-        operator.sh(
-                "mkdir trees dr started; "
-                        + each.formatted(
-                                "mkdir trees/$name; head -c 200000 /dev/urandom | split -d -b 2000 - trees/$name/"));
+        operator.sh("mkdir trees dr started; "
+                + each.formatted("mkdir trees/$name; head -c 200000 /dev/urandom | split -d -b 2000 - trees/$name/"));
         PlanOperator.tell("Enrolling the clients, and starting their agents");
         operator.holdfast(
                 "client", "add", "--from", fleet.table(sites, _ -> "", _ -> "").toString());
         // The start hook notes what it finds, which shows that it has run after the restore.
-        Files.writeString(
-                folder.resolve("app"),
-                """
+        Files.writeString(folder.resolve("app"), """
                 #!/bin/sh
                 name=${0%%-dr/data/hooks/app}; name=${name##*/}; cd %s
                 if [ "$HOLDFAST_ACTION" = start ]; then cp trees/$name/00 started/$name; else test -s started/$name; fi
-                """
-                        .formatted(folder));
+                """.formatted(folder));
         operator.sh(each.formatted("install -D app cluster/agents/$name-dr/data/hooks/app"));
         fleet.start(List.of(Site.LOCAL), 1);
         fleet.start(
                 List.of(Site.DR),
                 1,
-                List.of(
-                        "unshare",
-                        "--mount",
-                        "sh",
-                        "-c",
-                        "mount --bind dr trees && exec \"$@\"",
-                        "sh"));
-        operator.applyPlan(
-                "many",
-                "steps: [{name: all, restore: %s, start: app, check: app}]".formatted(names));
+                List.of("unshare", "--mount", "sh", "-c", "mount --bind dr trees && exec \"$@\"", "sh"));
+        operator.applyPlan("many", "steps: [{name: all, restore: %s, start: app, check: app}]".formatted(names));
         operator.backUp(names);
         operator.warm(names);
 

@@ -52,9 +52,7 @@ final class ResourceSeeder {
         }
         String host = (i >> 16 & 255) + "." + (i >> 8 & 255) + "." + (i & 255) + ":7000";
         return ResourceView.of(
-                new ReplicationResource(Endpoint.parse("11." + host), Endpoint.parse("12." + host))
-                        .toResource(id),
-                -1);
+                new ReplicationResource(Endpoint.parse("11." + host), Endpoint.parse("12." + host)).toResource(id), -1);
     }
 
     /**
@@ -64,16 +62,15 @@ final class ResourceSeeder {
      */
     void fill(int count, IntConsumer told) throws BenchFailed, InterruptedException {
         AtomicInteger next = new AtomicInteger();
-        Callable<Integer> work =
-                () -> {
-                    for (int i = next.getAndIncrement(); i < count; i = next.getAndIncrement()) {
-                        write(entry(i));
-                        if ((i + 1) % Math.max(1, count / 10) == 0) {
-                            told.accept(i + 1);
-                        }
-                    }
-                    return next.get();
-                };
+        Callable<Integer> work = () -> {
+            for (int i = next.getAndIncrement(); i < count; i = next.getAndIncrement()) {
+                write(entry(i));
+                if ((i + 1) % Math.max(1, count / 10) == 0) {
+                    told.accept(i + 1);
+                }
+            }
+            return next.get();
+        };
         List<Callable<Integer>> all = new ArrayList<>();
         for (int i = 0; i < WRITERS; i++) {
             all.add(work);
@@ -94,9 +91,7 @@ final class ResourceSeeder {
                 var _ = writer.write(node, entry);
                 return;
             } catch (ApiException e) {
-                boolean again =
-                        e.kind() == ApiException.Kind.UNAVAILABLE
-                                || e.kind() == ApiException.Kind.UNKNOWN;
+                boolean again = e.kind() == ApiException.Kind.UNAVAILABLE || e.kind() == ApiException.Kind.UNKNOWN;
                 if (!again || attempt == ATTEMPTS) {
                     throw e;
                 }

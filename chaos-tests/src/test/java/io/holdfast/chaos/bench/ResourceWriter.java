@@ -26,9 +26,9 @@ final class ResourceWriter implements AutoCloseable {
         TlsMaterial tls = TlsMaterial.load(context.identity());
         this.pool = TlsIdentity.newHttpClient(tls);
         context.nodes()
-                .forEach(n ->
-                        nodes.put(
-                                n.id(), RestClient.of(pool, new TlsIdentity(tls), n.rest()).api()));
+                .forEach(n -> nodes.put(
+                        n.id(),
+                        RestClient.of(pool, new TlsIdentity(tls), n.rest()).api()));
     }
 
     /** Whatever else is to be asked of one node. */

@@ -107,8 +107,9 @@ public final class RoamingBench implements Callable<Integer> {
             Duration before = node.info().totalCpuDuration().orElseThrow();
             Thread.sleep(IDLE);
             Duration spent = node.info().totalCpuDuration().orElseThrow().minus(before);
-            long connected =
-                    api.clients().stream().filter(c -> Boolean.TRUE.equals(c.connected())).count();
+            long connected = api.clients().stream()
+                    .filter(c -> Boolean.TRUE.equals(c.connected()))
+                    .count();
             double heap = NodeMemory.heapMegabytes(node);
             JobView backup = cluster.commands().backup("real", false);
             return List.of(
@@ -117,21 +118,15 @@ public final class RoamingBench implements Callable<Integer> {
                             agents + 1.0 - connected,
                             0.5,
                             "",
-                            backup.state() == JobView.State.COMPLETE
-                                    ? ""
-                                    : "A BACKUP BESIDE THEM FAILED",
-                            List.of(
-                                    "%d connected within %.0f s; one more was backed up"
-                                            .formatted(agents, seconds))),
+                            backup.state() == JobView.State.COMPLETE ? "" : "A BACKUP BESIDE THEM FAILED",
+                            List.of("%d connected within %.0f s; one more was backed up".formatted(agents, seconds))),
                     new BenchResultRow(
                             "heap for each connection",
                             (heap - heapBefore) * 1000 / agents,
                             64,
                             "kB",
                             "",
-                            List.of(
-                                    "the limit is what a node reckons; its heap is %.0f MB in all"
-                                            .formatted(heap))),
+                            List.of("the limit is what a node reckons; its heap is %.0f MB in all".formatted(heap))),
                     new BenchResultRow(
                             "the node's processor time while they idle",
                             100.0 * spent.toMillis() / IDLE.toMillis(),
@@ -154,16 +149,15 @@ public final class RoamingBench implements Callable<Integer> {
     /** A port that closes each connection, for the tunnels by which the node asks for certificates. */
     private static int hangUp() throws IOException {
         ServerSocket port = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
-        Thread.ofVirtual()
-                .start(() -> {
-                    try (port) {
-                        while (true) {
-                            port.accept().close();
-                        }
-                    } catch (IOException e) {
-                        System.err.println("Tunnels are refused from now on: " + e.getMessage());
-                    }
-                });
+        Thread.ofVirtual().start(() -> {
+            try (port) {
+                while (true) {
+                    port.accept().close();
+                }
+            } catch (IOException e) {
+                System.err.println("Tunnels are refused from now on: " + e.getMessage());
+            }
+        });
         return port.getLocalPort();
     }
 
@@ -188,26 +182,21 @@ public final class RoamingBench implements Callable<Integer> {
                             0);
                 })
                 .gather(Gatherers.windowFixed(50))
-                .gather(
-                        Gatherers.mapConcurrent(
-                                4,
-                                some -> {
-                                    var _ = api.change(new Requests.Changes(some, List.of()));
-                                    return some.stream()
-                                            .map(client -> certified(api, client, real))
-                                            .toList();
-                                }))
+                .gather(Gatherers.mapConcurrent(4, some -> {
+                    var _ = api.change(new Requests.Changes(some, List.of()));
+                    return some.stream()
+                            .map(client -> certified(api, client, real))
+                            .toList();
+                }))
                 .flatMap(List::stream)
                 .toList();
     }
 
     private static TlsMaterial certified(NodeApi api, ResourceView client, TlsMaterial real) {
-        String chain =
-                api.certifyAgent(new CertificateApi.AgentToCertify(client.id(), Site.LOCAL.word()));
+        String chain = api.certifyAgent(new CertificateApi.AgentToCertify(client.id(), Site.LOCAL.word()));
         try {
             return TlsMaterial.of(
-                    new MemberCredentials(real.root(), Pem.certificates(chain), real.key()),
-                    InstantSource.system());
+                    new MemberCredentials(real.root(), Pem.certificates(chain), real.key()), InstantSource.system());
         } catch (CertificateException e) {
             throw new IllegalStateException(e);
         }

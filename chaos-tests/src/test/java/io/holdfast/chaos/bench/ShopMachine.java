@@ -20,9 +20,7 @@ final class ShopMachine {
     static final List<String> CLIENTS = List.of("db1", "web1", "host1");
     static final String URL = "http://127.0.0.1:8080/";
     static final Path GUEST =
-            Path.of(
-                    System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test"),
-                    "guest");
+            Path.of(System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test"), "guest");
 
     final PrivateLibvirt libvirt;
     private final String name;
@@ -38,21 +36,12 @@ final class ShopMachine {
         this.libvirt = new PrivateLibvirt(folder.resolve(name));
         processes.start(name, _ -> libvirt.process());
         long init = libvirt.process().children().findFirst().orElseThrow().pid();
-        this.enter =
-                List.of(
-                        "nsenter",
-                        "--target",
-                        "" + init,
-                        "--mount",
-                        "--pid",
-                        "--wdns=" + libvirt.folder());
+        this.enter = List.of("nsenter", "--target", "" + init, "--mount", "--pid", "--wdns=" + libvirt.folder());
         Files.writeString(libvirt.folder().resolve("app"), hookProgram(srv));
-        sh(
-                """
+        sh("""
                 install -d -o postgres disk/pg; mount --bind disk %s; mount -t tmpfs private /dev/shm
                 for client in %s; do install -D app hooks/$client/app; echo $client >hooks/$client/role; done
-                """
-                        .formatted(srv, String.join(" ", CLIENTS)));
+                """.formatted(srv, String.join(" ", CLIENTS)));
     }
 
     /** One program for all hooks. The file {@code role} beside it names the client. */
@@ -68,19 +57,16 @@ final class ShopMachine {
             web1-start) [ -e /run/web ] || { setsid %s/bin/jwebserver -p 8080 -d "$PWD/www" -o none &>/dev/null & echo $! >/run/web; } ;;
             web1-stop) [ ! -e /run/web ] || { kill "$(</run/web)"; rm /run/web; } ;;
         esac
-        """
-                .formatted(srv, System.getProperty("java.home"));
+        """.formatted(srv, System.getProperty("java.home"));
     }
 
     /** Runs a script on the machine, where {@code psql} and {@code virsh} reach its own servers. */
     @CanIgnoreReturnValue
     String sh(String script) throws IOException {
-        return libvirt.sh(
-                String.join(" ", enter)
-                        + " bash -ec "
-                        + CliDriver.shellQuote(
-                                "export PGHOST=%s/pg PGPORT=5432 PGUSER=postgres PGDATABASE=postgres\n%s"
-                                        .formatted(srv, script)));
+        return libvirt.sh(String.join(" ", enter)
+                + " bash -ec "
+                + CliDriver.shellQuote("export PGHOST=%s/pg PGPORT=5432 PGUSER=postgres PGDATABASE=postgres\n%s"
+                        .formatted(srv, script)));
     }
 
     @CanIgnoreReturnValue
@@ -97,12 +83,10 @@ final class ShopMachine {
         for (String client : CLIENTS) {
             String agent = client + "-" + name;
             libvirt.serve(programs.agentConfig(agent));
-            sh(
-                    """
+            sh("""
                     data=%s; mkdir -p $data/hooks; cp hooks/%s/* $data/hooks
                     printf 'socket = %%s\\nscratch = %%s\\n' $PGHOST $PGHOST | install -D -m 600 /dev/stdin $data/databases/postgres.conf
-                    """
-                            .formatted(programs.agentConfig(agent).resolveSibling("data"), client));
+                    """.formatted(programs.agentConfig(agent).resolveSibling("data"), client));
             List<String> command = new ArrayList<>(enter);
             command.addAll(programs.agent(agent));
             processes.start(agent, command, libvirt.folder());
@@ -112,12 +96,7 @@ final class ShopMachine {
     /** Also ends the programs that they have started for a backup. */
     void killAgents() {
         for (String client : CLIENTS) {
-            processes
-                    .get(client + "-" + name)
-                    .process()
-                    .descendants()
-                    .toList()
-                    .forEach(ProcessHandle::destroyForcibly);
+            processes.get(client + "-" + name).process().descendants().toList().forEach(ProcessHandle::destroyForcibly);
         }
     }
 
@@ -133,9 +112,7 @@ final class ShopMachine {
 
     /** The image of one of the guest's disks, or nothing if there is no guest. */
     String image(String disk) throws IOException {
-        return libvirt.sh(
-                "virsh -q domblklist cart 2>/dev/null | awk '$1 == \"%s\" {print $2}'"
-                        .formatted(disk));
+        return libvirt.sh("virsh -q domblklist cart 2>/dev/null | awk '$1 == \"%s\" {print $2}'".formatted(disk));
     }
 
     /** The host name in which the guest reports its boots and its damaged files, or nothing until it has booted. */

@@ -71,15 +71,12 @@ public final class StreamsBench implements Callable<Integer> {
     }
 
     private void tell(String line) {
-        System.err.println(
-                "[" + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began) + " s] " + line);
+        System.err.println("[" + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began) + " s] " + line);
     }
 
     @Override
     public Integer call() throws Exception {
-        if (backups < 10
-                || backups > 2_000
-                || (streams != null && (streams < 1 || streams > 10_000))) {
+        if (backups < 10 || backups > 2_000 || (streams != null && (streams < 1 || streams > 10_000))) {
             tell("Expected 10 to 2000 backups, and 1 to 10000 streams; see --help.");
             return CommandLine.ExitCode.USAGE;
         }
@@ -131,11 +128,10 @@ public final class StreamsBench implements Callable<Integer> {
         for (int n = 0; n <= probe; n++) {
             write(n, 1);
         }
-        Path hosts =
-                fleet.table(
-                        List.of(Site.LOCAL),
-                        n -> n < due() ? "one" : n < probe ? "three" : "",
-                        n -> n < probe ? BYTES_A_SECOND / 1000 + "kB" : "");
+        Path hosts = fleet.table(
+                List.of(Site.LOCAL),
+                n -> n < due() ? "one" : n < probe ? "three" : "",
+                n -> n < probe ? BYTES_A_SECOND / 1000 + "kB" : "");
         holdfast.runEchoed("client", "add", "--from", hosts.toString());
         fleet.start(List.of(Site.LOCAL), 14);
 
@@ -146,13 +142,10 @@ public final class StreamsBench implements Callable<Integer> {
             configure(node);
             cluster.restart(List.of(node));
         }
-        var _ =
-                cluster.await(
-                        "all nodes",
-                        status ->
-                                status.members().size() == 4
-                                        && status.members().stream()
-                                                .allMatch(m -> m.appliedIndex() > 0));
+        var _ = cluster.await(
+                "all nodes",
+                status -> status.members().size() == 4
+                        && status.members().stream().allMatch(m -> m.appliedIndex() > 0));
         holdfast.setStorages(POOL);
         long end = System.nanoTime() + PATIENCE.toNanos();
         while (holdfast.pools().stream().noneMatch(pool -> pool.isSteadyWith(Set.copyOf(POOL)))) {
@@ -168,10 +161,7 @@ public final class StreamsBench implements Callable<Integer> {
 
     private void configure(String node) throws IOException {
         if (streams != null) {
-            Files.writeString(
-                    programs.serverConfig(node),
-                    "streams: " + streams + "\n",
-                    StandardOpenOption.APPEND);
+            Files.writeString(programs.serverConfig(node), "streams: " + streams + "\n", StandardOpenOption.APPEND);
         }
     }
 
@@ -184,25 +174,18 @@ public final class StreamsBench implements Callable<Integer> {
     }
 
     /** Makes the clients of some groups due at once, and waits for their backups. @return the most that were sending at one time */
-    private int crowd(String name, List<String> groups, List<String> nodes, int wanted)
-            throws Exception {
+    private int crowd(String name, List<String> groups, List<String> nodes, int wanted) throws Exception {
         int clients = nodes.size() * due();
         int seconds = 40 + clients / 6; // all must have begun before the first one ends
         for (int n = 0; n < clients; n++) {
             write(n, seconds * BYTES_A_SECOND / FILE_BYTES);
         }
         JobView probe = holdfast.backup(ClientFleet.name(3 * due()), true);
-        Instant due =
-                InstantSource.system().instant().plusSeconds(65).truncatedTo(ChronoUnit.MINUTES);
+        Instant due = InstantSource.system().instant().plusSeconds(65).truncatedTo(ChronoUnit.MINUTES);
         LocalTime at = LocalTime.ofInstant(due, ZoneOffset.UTC);
         for (String group : groups) {
             holdfast.runEchoed(
-                    "schedule",
-                    "set",
-                    group,
-                    "--yes",
-                    "--cron",
-                    at.getMinute() + " " + at.getHour() + " * * *");
+                    "schedule", "set", group, "--yes", "--cron", at.getMinute() + " " + at.getHour() + " * * *");
         }
         tell(clients + " backups of " + seconds + " s are due at " + due);
         int most = 0;
@@ -214,21 +197,13 @@ public final class StreamsBench implements Callable<Integer> {
                 jobs.all().stream().filter(job -> job.ended() != null).count() < clients;
                 round++) {
             pause(end, "the backups");
-            jobs =
-                    new FleetJobStats(
-                                    api
-                                            .jobs(new Requests.JobFilter(null, null, 2 * clients))
-                                            .stream()
-                                            .filter(job -> job.kind().equals("backup"))
-                                            .toList())
-                            .since(due.toEpochMilli() * 1000);
-            int sending =
-                    (int)
-                            jobs.all().stream()
-                                    .filter(job ->
-                                            job.ended() == null
-                                                    && job.progress().bytesDurable() > 0)
-                                    .count();
+            jobs = new FleetJobStats(api.jobs(new Requests.JobFilter(null, null, 2 * clients)).stream()
+                            .filter(job -> job.kind().equals("backup"))
+                            .toList())
+                    .since(due.toEpochMilli() * 1000);
+            int sending = (int) jobs.all().stream()
+                    .filter(job -> job.ended() == null && job.progress().bytesDurable() > 0)
+                    .count();
             long open = jobs.all().stream().filter(job -> job.ended() == null).count();
             boolean level = sending >= wanted && sending == most;
             most = Math.max(most, sending);
@@ -236,12 +211,11 @@ public final class StreamsBench implements Callable<Integer> {
                 tell(open + " backups are open, " + sending + " have data in the store");
             }
             if (waits.isEmpty() && level) {
-                waits =
-                        api.status().waiting().stream()
-                                .filter(some -> some.kind().equals("stream"))
-                                .map(StatusView.Waiting::line)
-                                .findFirst()
-                                .orElse("");
+                waits = api.status().waiting().stream()
+                        .filter(some -> some.kind().equals("stream"))
+                        .map(StatusView.Waiting::line)
+                        .findFirst()
+                        .orElse("");
                 if (!waits.isEmpty()) {
                     rows.add(restore(name, probe, sending));
                     heap = NodeMemory.heapMegabytes(NodeMemory.server(programs, "l1"));
@@ -249,47 +223,37 @@ public final class StreamsBench implements Callable<Integer> {
                 }
             }
         }
-        List<JobView> bad = jobs.all().stream().filter(job -> !job.state().succeeded()).toList();
+        List<JobView> bad =
+                jobs.all().stream().filter(job -> !job.state().succeeded()).toList();
         if (!bad.isEmpty()) {
             bad.stream().limit(10).forEach(job -> tell(job.ended() + ": " + job.message()));
             cluster.explain(this::tell);
         }
-        rows.add(
-                new BenchResultRow(
-                        name + ": backups short of " + wanted + " at once",
-                        Math.max(0, wanted - most),
-                        0.5,
-                        "jobs",
-                        !bad.isEmpty()
-                                ? bad.size() + " FAILED, as: " + bad.getFirst().message()
-                                : waits.isEmpty() ? "NO WAIT SEEN" : "",
-                        List.of(
-                                most
-                                        + " were sending at once, and all "
-                                        + clients
-                                        + " have ended; 'status' said: "
-                                        + waits)));
-        rows.add(
-                new BenchResultRow(
-                        name + ": a node's memory, at its peak",
-                        nodes.stream()
-                                .mapToDouble(node ->
-                                        NodeMemory.peakMegabytes(NodeMemory.server(programs, node)))
-                                .max()
-                                .orElseThrow(),
-                        4_000,
-                        "MB",
-                        "",
-                        List.of(
-                                "resident; the leader's heap held %.0f MB after a collection in the crowd"
-                                        .formatted(heap))));
+        rows.add(new BenchResultRow(
+                name + ": backups short of " + wanted + " at once",
+                Math.max(0, wanted - most),
+                0.5,
+                "jobs",
+                !bad.isEmpty()
+                        ? bad.size() + " FAILED, as: " + bad.getFirst().message()
+                        : waits.isEmpty() ? "NO WAIT SEEN" : "",
+                List.of(most + " were sending at once, and all " + clients + " have ended; 'status' said: " + waits)));
+        rows.add(new BenchResultRow(
+                name + ": a node's memory, at its peak",
+                nodes.stream()
+                        .mapToDouble(node -> NodeMemory.peakMegabytes(NodeMemory.server(programs, node)))
+                        .max()
+                        .orElseThrow(),
+                4_000,
+                "MB",
+                "",
+                List.of("resident; the leader's heap held %.0f MB after a collection in the crowd".formatted(heap))));
         return most;
     }
 
     /** Those that still wait need not be slow. */
     private void shorten(FleetJobStats begun, int clients) throws IOException {
-        Set<String> names =
-                begun.all().stream().map(JobView::clientName).collect(Collectors.toSet());
+        Set<String> names = begun.all().stream().map(JobView::clientName).collect(Collectors.toSet());
         for (int n = 0; n < clients; n++) {
             if (!names.contains(ClientFleet.name(n))) {
                 BenchCluster.delete(fleet.tree(n));
@@ -307,12 +271,8 @@ public final class StreamsBench implements Callable<Integer> {
             job = api.job(job.id());
         }
         double seconds = (System.nanoTime() - from) / 1e9;
-        boolean same =
-                job.state().succeeded()
-                        && Files.mismatch(
-                                        target.resolve("file0"),
-                                        fleet.tree(3 * due()).resolve("file0"))
-                                < 0;
+        boolean same = job.state().succeeded()
+                && Files.mismatch(target.resolve("file0"), fleet.tree(3 * due()).resolve("file0")) < 0;
         return new BenchResultRow(
                 name + ": a restore meanwhile",
                 seconds,

@@ -22,8 +22,7 @@ import picocli.CommandLine.Option;
 @Command(name = "ops/bench/vm")
 public final class VmBench implements Callable<Integer> {
     private static final int EXTENT = 1 << 20;
-    private static final String RESTIC =
-            "RESTIC_PASSWORD=bench restic -q -r restic --cache-dir cache ";
+    private static final String RESTIC = "RESTIC_PASSWORD=bench restic -q -r restic --cache-dir cache ";
 
     @Option(names = "--gb")
     private int gigabytes = 10;
@@ -47,19 +46,11 @@ public final class VmBench implements Callable<Integer> {
         AotTraining.prepare(System.err::println);
         List<BenchResultRow> rows;
         try (BenchCluster cluster = BenchCluster.start("p2-small", null);
-                ClusterProcesses agents =
-                        new ClusterProcesses(cluster.folder().resolve("agent-logs"), () -> {});
+                ClusterProcesses agents = new ClusterProcesses(cluster.folder().resolve("agent-logs"), () -> {});
                 PrivateLibvirt host = new PrivateLibvirt(cluster.folder().resolve("host"))) {
             var _ = cluster.awaitWell(Site.LOCAL);
             cluster.commands()
-                    .runEchoed(
-                            "client",
-                            "add",
-                            "host1",
-                            "--address",
-                            "127.73.1.22:3456",
-                            "--source",
-                            "libvirt://vm");
+                    .runEchoed("client", "add", "host1", "--address", "127.73.1.22:3456", "--source", "libvirt://vm");
             ProgramLauncher launch =
                     new ProgramLauncher(agents, cluster.folder().resolve("cluster"));
             host.serve(launch.programs().agentConfig("host1-local"));
@@ -78,22 +69,18 @@ public final class VmBench implements Callable<Integer> {
         return ok ? CommandLine.ExitCode.OK : 1;
     }
 
-    private List<BenchResultRow> measure(BenchCluster cluster, PrivateLibvirt host)
-            throws Exception {
+    private List<BenchResultRow> measure(BenchCluster cluster, PrivateLibvirt host) throws Exception {
         TestCliDriver holdfast = cluster.commands();
         long bytes = gigabytes * 1_000_000_000L;
         System.err.println("Writing the disk");
-        host.sh(
-                """
+        host.sh("""
                 openssl enc -aes-128-ctr -K 01 -iv 01 </dev/zero 2>/dev/null | head -c %d >vm.raw
                 qemu-img convert -O qcow2 vm.raw vm.qcow2; rm vm.raw\
-                """
-                        .formatted(bytes));
+                """.formatted(bytes));
         host.define("vm", "", "vm.qcow2");
         host.sh("virsh start --paused vm; " + RESTIC + "init");
-        String backup =
-                "%s/holdfast backup host1 --context %s"
-                        .formatted(System.getProperty("holdfast.home"), holdfast.contextFile());
+        String backup = "%s/holdfast backup host1 --context %s"
+                .formatted(System.getProperty("holdfast.home"), holdfast.contextFile());
         System.err.println("The first backups");
         double ourFirst = seconds(host, backup);
         var _ = cluster.await("the copy at DR", status -> status.unprotectedPieces() == 0);
@@ -102,16 +89,9 @@ public final class VmBench implements Callable<Integer> {
         Random random = new Random(1);
         for (long changed = 0; changed < bytes / 100; changed += EXTENT) {
             long offset = random.nextLong((bytes - EXTENT) / 4096) * 4096;
-            host.sh(
-                    "head -c %d /dev/urandom >extent\n".formatted(EXTENT)
-                            + PrivateLibvirt.io(
-                                    "vm",
-                                    0,
-                                    "write -s %s %d %d"
-                                            .formatted(
-                                                    host.folder().resolve("extent"),
-                                                    offset,
-                                                    EXTENT)));
+            host.sh("head -c %d /dev/urandom >extent\n".formatted(EXTENT)
+                    + PrivateLibvirt.io(
+                            "vm", 0, "write -s %s %d %d".formatted(host.folder().resolve("extent"), offset, EXTENT)));
         }
         host.sh(PrivateLibvirt.io("vm", 0, "flush"));
         System.err.println("The second backups");
@@ -140,15 +120,14 @@ public final class VmBench implements Callable<Integer> {
                         20,
                         "%",
                         "",
-                        List.of(
-                                String.format(
-                                        Locale.ROOT,
-                                        "whole commands: %.1f s against %.1f s of %s; the first backups took %.0f s and %.0f s",
-                                        ours,
-                                        theirs,
-                                        host.sh("restic version | cut -d' ' -f1,2"),
-                                        ourFirst,
-                                        theirFirst))));
+                        List.of(String.format(
+                                Locale.ROOT,
+                                "whole commands: %.1f s against %.1f s of %s; the first backups took %.0f s and %.0f s",
+                                ours,
+                                theirs,
+                                host.sh("restic version | cut -d' ' -f1,2"),
+                                ourFirst,
+                                theirFirst))));
     }
 
     private static double seconds(PrivateLibvirt host, String command) throws IOException {

@@ -31,19 +31,12 @@ final class WanEnvironment implements BenchEnvironment {
      * @throws FaultUnavailable where this cannot be done, with the reason
      */
     static WanEnvironment lay(
-            ClusterBackend backend,
-            ProgramCommandLines programs,
-            ClusterLayout profile,
-            Duration oneWay)
+            ClusterBackend backend, ProgramCommandLines programs, ClusterLayout profile, Duration oneWay)
             throws IOException, FaultUnavailable {
         try {
             for (String server : profile.servers()) {
-                backend.add(
-                        new ClusterBackend.Machine(
-                                server,
-                                profile.addresses(server),
-                                programs.dataFolder(server),
-                                programs.server(server)));
+                backend.add(new ClusterBackend.Machine(
+                        server, profile.addresses(server), programs.dataFolder(server), programs.server(server)));
             }
             List<List<String>> sites = profile.serversBySite();
             for (int i = 0; i < sites.size() && !oneWay.isZero(); i++) {
@@ -78,10 +71,9 @@ final class WanEnvironment implements BenchEnvironment {
         return profile.servers().stream()
                 .filter(server -> !backend.exits(server).isEmpty())
                 .findFirst()
-                .map(server ->
-                        server
-                                + " has ended with exit code "
-                                + backend.exits(server).getFirst().exitCode());
+                .map(server -> server
+                        + " has ended with exit code "
+                        + backend.exits(server).getFirst().exitCode());
     }
 
     @Override

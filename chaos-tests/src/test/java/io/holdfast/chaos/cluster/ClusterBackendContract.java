@@ -34,7 +34,8 @@ abstract class ClusterBackendContract {
     private static final Duration SHORT = Duration.ofMillis(20);
     private static final int POURED = 8 << 20;
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private ClusterBackend backend;
 
@@ -57,7 +58,8 @@ abstract class ClusterBackendContract {
 
     private Machine machine(String name, List<String> addresses) throws IOException {
         Path disk = Files.createDirectories(folder.resolve("disks").resolve(name));
-        return new Machine(name, addresses, disk, java("serve", "0.0.0.0", heard(name).toString()));
+        return new Machine(
+                name, addresses, disk, java("serve", "0.0.0.0", heard(name).toString()));
     }
 
     private Path heard(String name) {
@@ -65,15 +67,13 @@ abstract class ClusterBackendContract {
     }
 
     private static List<String> java(String... args) {
-        List<String> all =
-                new ArrayList<>(
-                        List.of(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                "-Xshare:auto",
-                                "-XX:TieredStopAtLevel=1",
-                                "-cp",
-                                System.getProperty("java.class.path"),
-                                ProbeMain.class.getName()));
+        List<String> all = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xshare:auto",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                ProbeMain.class.getName()));
         all.addAll(List.of(args));
         return all;
     }
@@ -88,8 +88,7 @@ abstract class ClusterBackendContract {
     }
 
     private static String said(Process process) throws Exception {
-        String said =
-                new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
         assertThat(process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
         return said;
     }
@@ -193,9 +192,8 @@ abstract class ClusterBackendContract {
     }
 
     private void pours(String from, String address) throws Exception {
-        String[] poured =
-                said(backend.startOnMachine(from, java("pour", address, Integer.toString(POURED))))
-                        .split(" ");
+        String[] poured = said(backend.startOnMachine(from, java("pour", address, Integer.toString(POURED))))
+                .split(" ");
         assertThat(poured[0]).isEqualTo(Integer.toString(POURED));
         System.out.println("poured " + POURED + " bytes in " + poured[1] + " us");
         assertThat(micros(poured[1])).isBetween(ONE_WAY.multipliedBy(4), Duration.ofSeconds(8));
@@ -212,10 +210,7 @@ abstract class ClusterBackendContract {
     @Test
     void aProgramThatEndsByItselfIsStartedAgainAndOneThatWasKilledIsNot() throws Exception {
         start();
-        said(
-                backend.startOnMachine(
-                        "b",
-                        List.of("bash", "-c", "printf x > /dev/tcp/" + A + "/" + ProbeMain.PORT)));
+        said(backend.startOnMachine("b", List.of("bash", "-c", "printf x > /dev/tcp/" + A + "/" + ProbeMain.PORT)));
         await(() -> backend.exits("a").size() == 1);
         assertThat(backend.exits("a").getFirst().exitCode()).isEqualTo(70);
         await(() -> calls("b", A));
@@ -272,17 +267,8 @@ abstract class ClusterBackendContract {
     }
 
     private long skewSeconds(String address) throws Exception {
-        String time =
-                said(
-                        backend.startOnOperatorHost(
-                                List.of(
-                                        "bash",
-                                        "-c",
-                                        "exec 3<>/dev/tcp/"
-                                                + address
-                                                + "/"
-                                                + ProbeMain.PORT
-                                                + "; printf '?' >&3; cat <&3")));
+        String time = said(backend.startOnOperatorHost(List.of(
+                "bash", "-c", "exec 3<>/dev/tcp/" + address + "/" + ProbeMain.PORT + "; printf '?' >&3; cat <&3")));
         return Long.parseLong(time) - System.currentTimeMillis() / 1000;
     }
 

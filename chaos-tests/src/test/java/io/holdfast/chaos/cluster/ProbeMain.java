@@ -41,13 +41,10 @@ final class ProbeMain {
                     if (wish == 'x') {
                         Runtime.getRuntime().halt(70);
                     }
-                    long answer =
-                            wish == 'b'
-                                    ? socket.getInputStream()
-                                            .transferTo(OutputStream.nullOutputStream())
-                                    : System.currentTimeMillis() / 1000;
-                    socket.getOutputStream()
-                            .write(Long.toString(answer).getBytes(StandardCharsets.UTF_8));
+                    long answer = wish == 'b'
+                            ? socket.getInputStream().transferTo(OutputStream.nullOutputStream())
+                            : System.currentTimeMillis() / 1000;
+                    socket.getOutputStream().write(Long.toString(answer).getBytes(StandardCharsets.UTF_8));
                 }
             }
         }
@@ -99,8 +96,7 @@ final class ProbeMain {
             socket.getOutputStream().write('b');
             socket.getOutputStream().write(new byte[bytes]);
             socket.shutdownOutput();
-            String arrived =
-                    new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            String arrived = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             return arrived + " " + (System.nanoTime() - began) / 1000;
         }
     }

@@ -53,11 +53,8 @@ record Checkout(Path root) {
     }
 
     static Optional<ClassModel> classFile(String name) {
-        try (InputStream in =
-                Checkout.class.getResourceAsStream("/" + name.replace('.', '/') + ".class")) {
-            return in == null
-                    ? Optional.empty()
-                    : Optional.of(ClassFile.of().parse(in.readAllBytes()));
+        try (InputStream in = Checkout.class.getResourceAsStream("/" + name.replace('.', '/') + ".class")) {
+            return in == null ? Optional.empty() : Optional.of(ClassFile.of().parse(in.readAllBytes()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -17,8 +17,7 @@ class CompatibilityTest {
     private static final Path BASELINES = Path.of("src/test/compat");
     private static final Path PEER = BASELINES.resolve(Release.OLDEST_PEER.toString());
     private static final String ROUTES = "routes.json";
-    private static final Checkout CHECKOUT =
-            new Checkout(Path.of(System.getProperty("holdfast.home", "..")));
+    private static final Checkout CHECKOUT = new Checkout(Path.of(System.getProperty("holdfast.home", "..")));
 
     @BeforeAll
     static void recordIfAsked() throws Exception {
@@ -51,9 +50,7 @@ class CompatibilityTest {
 
     @Test
     void theReleasedFilesPackageStillLinks() throws IOException {
-        assertThat(
-                        FilesPackageLinks.breaks(
-                                Files.readAllLines(PEER.resolve(FilesPackageLinks.FILE))))
+        assertThat(FilesPackageLinks.breaks(Files.readAllLines(PEER.resolve(FilesPackageLinks.FILE))))
                 .as("what the files package of %s would miss", Release.OLDEST_PEER)
                 .isEmpty();
     }

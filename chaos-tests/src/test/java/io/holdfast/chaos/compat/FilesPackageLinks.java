@@ -56,14 +56,12 @@ final class FilesPackageLinks {
         if (type == null) {
             return false;
         }
-        Stream<String> methods =
-                type.methods().stream()
-                        .filter(m -> m.flags().has(AccessFlag.PUBLIC))
-                        .map(m -> m.methodName() + " " + m.methodType());
-        Stream<String> fields =
-                type.fields().stream()
-                        .filter(f -> f.flags().has(AccessFlag.PUBLIC))
-                        .map(f -> f.fieldName() + " " + f.fieldType());
+        Stream<String> methods = type.methods().stream()
+                .filter(m -> m.flags().has(AccessFlag.PUBLIC))
+                .map(m -> m.methodName() + " " + m.methodType());
+        Stream<String> fields = type.fields().stream()
+                .filter(f -> f.flags().has(AccessFlag.PUBLIC))
+                .map(f -> f.fieldName() + " " + f.fieldType());
         return Stream.concat(methods, fields).anyMatch((name + " " + descriptor)::equals)
                 || !name.equals("<init>")
                         && Stream.concat(type.superclass().stream(), type.interfaces().stream())

@@ -32,8 +32,7 @@ final class RestRoutes {
     private RestRoutes() {}
 
     /** By verb and path. Path variables are written {@code {}}: a caller never sees their names. */
-    static ObjectNode describe(Checkout checkout, Schemas schemas)
-            throws IOException, ReflectiveOperationException {
+    static ObjectNode describe(Checkout checkout, Schemas schemas) throws IOException, ReflectiveOperationException {
         Map<String, JsonNode> routes = new TreeMap<>();
         for (Path source : checkout.sources()) {
             if (!Files.readString(source).contains("\n@Controller")) {
@@ -84,14 +83,12 @@ final class RestRoutes {
             if (parameter.getType() == HttpRequest.class) {
                 continue;
             }
-            boolean optional =
-                    Stream.of(
-                                    parameter.getAnnotations(),
-                                    parameter.getAnnotatedType().getAnnotations())
-                            .flatMap(Arrays::stream)
-                            .anyMatch(a -> a.annotationType().getSimpleName().equals("Nullable"));
-            JsonNode schema =
-                    schemas.of(Schemas.JSON.constructType(parameter.getParameterizedType()));
+            boolean optional = Stream.of(
+                            parameter.getAnnotations(),
+                            parameter.getAnnotatedType().getAnnotations())
+                    .flatMap(Arrays::stream)
+                    .anyMatch(a -> a.annotationType().getSimpleName().equals("Nullable"));
+            JsonNode schema = schemas.of(Schemas.JSON.constructType(parameter.getParameterizedType()));
             QueryValue query = parameter.getAnnotation(QueryValue.class);
             if (query != null) {
                 optional |= hasDefault(method, parameter);
@@ -112,22 +109,17 @@ final class RestRoutes {
         if (answer.hasRawClass(HttpResponse.class)) {
             answer = answer.containedTypeOrUnknown(0);
         }
-        return route.set(
-                "answer", answer.hasRawClass(void.class) ? Schemas.ANY : schemas.of(answer));
+        return route.set("answer", answer.hasRawClass(void.class) ? Schemas.ANY : schemas.of(answer));
     }
 
     /** Reflection cannot tell an empty default from none, so this reads the class file. */
     private static boolean hasDefault(Method method, Parameter parameter) {
         int index = List.of(method.getParameters()).indexOf(parameter);
         MethodType type = MethodType.methodType(method.getReturnType(), method.getParameterTypes());
-        return Checkout.classFile(method.getDeclaringClass().getName())
-                .orElseThrow()
-                .methods()
-                .stream()
+        return Checkout.classFile(method.getDeclaringClass().getName()).orElseThrow().methods().stream()
                 .filter(m -> m.methodName().equalsString(method.getName()))
                 .filter(m -> m.methodType().equalsString(type.descriptorString()))
-                .flatMap(m ->
-                        m.findAttribute(Attributes.runtimeVisibleParameterAnnotations()).stream())
+                .flatMap(m -> m.findAttribute(Attributes.runtimeVisibleParameterAnnotations()).stream())
                 .flatMap(all -> all.parameterAnnotations().get(index).stream())
                 .flatMap(annotation -> annotation.elements().stream())
                 .anyMatch(element -> element.name().equalsString("defaultValue"));
@@ -144,11 +136,9 @@ final class RestRoutes {
                 continue;
             }
             if (!was.get("success").equals(now.get("success"))) {
-                breaks.add(
-                        name + ": answered " + was.get("success") + ", now " + now.get("success"));
+                breaks.add(name + ": answered " + was.get("success") + ", now " + now.get("success"));
             }
-            breaks.addAll(
-                    types.ofRequest(name + ": request", was.get("request"), now.get("request")));
+            breaks.addAll(types.ofRequest(name + ": request", was.get("request"), now.get("request")));
             breaks.addAll(types.ofAnswer(name + ": answer", was.get("answer"), now.get("answer")));
         }
         return breaks;

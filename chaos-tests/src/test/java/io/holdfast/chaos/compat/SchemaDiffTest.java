@@ -10,11 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class SchemaDiffTest {
     @ParameterizedTest
-    @CsvSource(
-            delimiter = ';',
-            quoteCharacter = '`',
-            textBlock =
-                    """
+    @CsvSource(delimiter = ';', quoteCharacter = '`', textBlock = """
                     answer;  {'a':'string'};   {'a':'string','b':'integer'};
                     answer;  {'a':'string'};   {'b':'string'};                 .a is gone
                     answer;  {'a':['string']}; {'a':['integer']};              .a[]: was string, is integer
@@ -29,17 +25,14 @@ class SchemaDiffTest {
                     request; {'a':'string'};   {'a':'string','b':'string'};    .b is now required
                     request; {'a?':'string'};  {'a':'string'};                 .a is now required
                     """)
-    void additionsPassAndLossesAreNamed(String use, String was, String now, String expected)
-            throws IOException {
-        SchemaDiff.Types types =
-                new SchemaDiff.Types(
-                        json("{'Tree':{'name':'string','children':['#Tree']}}"),
-                        json("{'Renamed':{'name':'string','children':['#Renamed']}}"));
+    void additionsPassAndLossesAreNamed(String use, String was, String now, String expected) throws IOException {
+        SchemaDiff.Types types = new SchemaDiff.Types(
+                json("{'Tree':{'name':'string','children':['#Tree']}}"),
+                json("{'Renamed':{'name':'string','children':['#Renamed']}}"));
 
-        List<String> breaks =
-                use.equals("request")
-                        ? types.ofRequest("", json(was), json(now))
-                        : types.ofAnswer("", json(was), json(now));
+        List<String> breaks = use.equals("request")
+                ? types.ofRequest("", json(was), json(now))
+                : types.ofAnswer("", json(was), json(now));
 
         assertThat(breaks).isEqualTo(expected == null ? List.of() : List.of(expected));
     }

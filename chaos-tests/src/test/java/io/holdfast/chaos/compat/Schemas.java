@@ -41,8 +41,7 @@ final class Schemas {
     private static final String API = "io.holdfast.node.api.";
     private static final Set<Class<?>> INTEGERS =
             Set.of(int.class, long.class, short.class, Integer.class, Long.class, Short.class);
-    private static final Set<Class<?>> NUMBERS =
-            Set.of(double.class, float.class, Double.class, Float.class);
+    private static final Set<Class<?>> NUMBERS = Set.of(double.class, float.class, Double.class, Float.class);
 
     private final Map<String, JsonNode> types = new TreeMap<>();
 
@@ -68,10 +67,9 @@ final class Schemas {
         } else if (NUMBERS.contains(raw)) {
             return TextNode.valueOf("number");
         } else if (raw.isEnum()) {
-            return TextNode.valueOf(
-                    Arrays.stream(raw.getEnumConstants())
-                            .map(constant -> JSON.convertValue(constant, String.class))
-                            .collect(Collectors.joining("|", "enum:", "")));
+            return TextNode.valueOf(Arrays.stream(raw.getEnumConstants())
+                    .map(constant -> JSON.convertValue(constant, String.class))
+                    .collect(Collectors.joining("|", "enum:", "")));
         } else if (type.isMapLikeType()) {
             return JSON.createObjectNode().set("*", of(type.getContentType()));
         } else if (type.isContainerType()) {
@@ -91,27 +89,22 @@ final class Schemas {
     ObjectNode fields(JavaType type) {
         BeanDescription bean = JSON.getSerializationConfig().introspect(type);
         ObjectNode fields = JSON.createObjectNode();
-        for (BeanPropertyDefinition property :
-                bean.findProperties().stream()
-                        .filter(BeanPropertyDefinition::couldSerialize)
-                        .sorted(Comparator.comparing(BeanPropertyDefinition::getName))
-                        .toList()) {
+        for (BeanPropertyDefinition property : bean.findProperties().stream()
+                .filter(BeanPropertyDefinition::couldSerialize)
+                .sorted(Comparator.comparing(BeanPropertyDefinition::getName))
+                .toList()) {
             AnnotatedMember accessor = property.getAccessor();
             if (accessor.hasAnnotation(JsonUnwrapped.class)) {
                 fields.setAll(fields(accessor.getType()));
                 continue;
             }
-            boolean nullable =
-                    accessor.getMember() instanceof Method getter
-                            && getter.getAnnotatedReturnType().isAnnotationPresent(Nullable.class);
+            boolean nullable = accessor.getMember() instanceof Method getter
+                    && getter.getAnnotatedReturnType().isAnnotationPresent(Nullable.class);
             // A request may leave out what has a default, and what is only derived for answers.
-            boolean defaulted =
-                    accessor.getRawType().isPrimitive()
-                            || accessor.hasAnnotation(JsonSetter.class)
-                            || !property.hasConstructorParameter();
-            fields.set(
-                    property.getName() + (nullable ? "?" : defaulted ? "=" : ""),
-                    of(accessor.getType()));
+            boolean defaulted = accessor.getRawType().isPrimitive()
+                    || accessor.hasAnnotation(JsonSetter.class)
+                    || !property.hasConstructorParameter();
+            fields.set(property.getName() + (nullable ? "?" : defaulted ? "=" : ""), of(accessor.getType()));
         }
         return fields;
     }

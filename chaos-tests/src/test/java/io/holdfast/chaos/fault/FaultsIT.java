@@ -19,14 +19,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The faults do what they say: a test bed that breaks nothing would prove nothing. */
 class FaultsIT {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     @ParameterizedTest
     @EnumSource
-    void powerLossKeepsWhatWasSyncedAndLosesTheRest(PowerLossDisk.FileSystem type)
-            throws Exception {
-        try (PowerLossDisk disk =
-                FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 320))) {
+    void powerLossKeepsWhatWasSyncedAndLosesTheRest(PowerLossDisk.FileSystem type) throws Exception {
+        try (PowerLossDisk disk = FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 320))) {
             Path synced = disk.folder().resolve("synced");
             Path forgotten = disk.folder().resolve("forgotten");
             try (FileChannel file = open(synced);
@@ -47,10 +46,8 @@ class FaultsIT {
 
     @ParameterizedTest
     @EnumSource
-    void powerReturnsWhileAnotherMountNamespaceHoldsTheDisk(PowerLossDisk.FileSystem type)
-            throws Exception {
-        try (PowerLossDisk disk =
-                FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 320))) {
+    void powerReturnsWhileAnotherMountNamespaceHoldsTheDisk(PowerLossDisk.FileSystem type) throws Exception {
+        try (PowerLossDisk disk = FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 320))) {
             Path synced = disk.folder().resolve("synced");
             try (FileChannel file = open(synced);
                     FileChannel directory = FileChannel.open(disk.folder())) {
@@ -58,9 +55,7 @@ class FaultsIT {
                 file.force(true);
                 directory.force(true);
             }
-            Process holder =
-                    new ProcessBuilder("unshare", "--mount", "sh", "-c", "echo && exec cat")
-                            .start();
+            Process holder = new ProcessBuilder("unshare", "--mount", "sh", "-c", "echo && exec cat").start();
             try {
                 assertThat(holder.getInputStream().read()).isEqualTo('\n');
                 disk.cutPower();
@@ -79,8 +74,7 @@ class FaultsIT {
     @Test
     void aFullDiskRefusesAndRecovers() throws Exception {
         Path mount = folder.resolve("small");
-        try (FillableDisk disk =
-                FaultAssumptions.orSkip(() -> FillableDisk.mount(mount, 1 << 20))) {
+        try (FillableDisk disk = FaultAssumptions.orSkip(() -> FillableDisk.mount(mount, 1 << 20))) {
             disk.fill(0);
             assertThatThrownBy(() -> Files.write(mount.resolve("more"), new byte[100_000]))
                     .hasMessageContaining("No space left");

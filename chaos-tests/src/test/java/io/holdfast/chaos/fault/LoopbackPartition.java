@@ -13,14 +13,11 @@ public final class LoopbackPartition implements AutoCloseable {
     private LoopbackPartition() {}
 
     /** Both sites are networks such as {@code 127.5.1.0/24}, and their programs must connect from there. */
-    public static LoopbackPartition between(String one, String other)
-            throws IOException, FaultUnavailable {
+    public static LoopbackPartition between(String one, String other) throws IOException, FaultUnavailable {
         HostCapabilities.requireRoot("Cutting a link");
         HostCapabilities.requireTool("nft", "nftables");
         LoopbackPartition partition = new LoopbackPartition();
-        SystemCommand.runChecked(
-                "nft",
-                """
+        SystemCommand.runChecked("nft", """
                 table %1$s {
                     chain input {
                         type filter hook input priority 0;
@@ -29,8 +26,7 @@ public final class LoopbackPartition implements AutoCloseable {
                         ip saddr %4$s ip daddr { %2$s, %3$s } drop
                     }
                 }
-                """
-                        .formatted(partition.table, one, other, RAFT_SOURCE));
+                """.formatted(partition.table, one, other, RAFT_SOURCE));
         return partition;
     }
 

@@ -26,13 +26,12 @@ class AzureIT {
     void backupsAreRestoredFromTheContainerAlone(@TempDir Path temp) throws Exception {
         try (Azurite azure = new Azurite(temp);
                 SmallCluster cluster = new SmallCluster()) {
-            List<String> place =
-                    List.of(
-                            LOCATION,
-                            "--endpoint",
-                            azure.endpoint().toString(),
-                            "--credentials",
-                            azure.keyFile().toString());
+            List<String> place = List.of(
+                    LOCATION,
+                    "--endpoint",
+                    azure.endpoint().toString(),
+                    "--credentials",
+                    azure.keyFile().toString());
             assertThatThrownBy(() -> cluster.holdfast.attachBucket("d1", place))
                     .hasMessageContaining("--accept-unlocked");
             cluster.holdfast.attachBucket("d1", place, "--accept-unlocked");
@@ -44,26 +43,17 @@ class AzureIT {
 
             UUID piece = cluster.backup();
 
-            cluster.awaitStatus(s -> s.unprotectedPieces() == 0 && s.replication().equals("SYNC"));
+            cluster.awaitStatus(
+                    s -> s.unprotectedPieces() == 0 && s.replication().equals("SYNC"));
             cluster.await(
                     () -> cluster.holdfast.execute("status"),
                     said -> said.out().contains("keeps its packs in " + LOCATION));
-            List<String> extract =
-                    new ArrayList<>(
-                            List.of(
-                                    "extract",
-                                    piece.toString(),
-                                    "--passphrase-file",
-                                    cluster.passphrase.toString(),
-                                    "--store"));
+            List<String> extract = new ArrayList<>(List.of(
+                    "extract", piece.toString(), "--passphrase-file", cluster.passphrase.toString(), "--store"));
             extract.addAll(place);
-            extract.addAll(
-                    List.of("--target", temp.resolve("extracted").toString(), "--overwrite"));
-            cluster.await(
-                    () -> cluster.holdfast.execute(extract.toArray(String[]::new)),
-                    said -> said.exit() == 0);
-            assertThat(temp.resolve("extracted/large"))
-                    .hasSameBinaryContentAs(cluster.source.resolve("large"));
+            extract.addAll(List.of("--target", temp.resolve("extracted").toString(), "--overwrite"));
+            cluster.await(() -> cluster.holdfast.execute(extract.toArray(String[]::new)), said -> said.exit() == 0);
+            assertThat(temp.resolve("extracted/large")).hasSameBinaryContentAs(cluster.source.resolve("large"));
             assertThat(cluster.holdfast.rehearse().samples())
                     .isNotEmpty()
                     .allMatch(sample -> sample.problems().isEmpty());

@@ -42,19 +42,17 @@ class BadDaysIT {
     private static final long PATIENCE = TimeUnit.MINUTES.toNanos(3);
 
     /** What a refusal tells somebody to type; a server is started by this test, and nothing is given up. */
-    private static final Pattern ADVICE =
-            Pattern.compile("holdfast ((?!server|agent|readmit|site abandon)[^\\n]+)");
+    private static final Pattern ADVICE = Pattern.compile("holdfast ((?!server|agent|readmit|site abandon)[^\\n]+)");
 
     /** What a failover does, in its order. */
-    private static final List<String> ON_THE_WAY =
-            List.of(
-                    "PersistPromise",
-                    "ReadTails",
-                    "CloseLineage",
-                    "OpenLineage",
-                    "SeedLineage",
-                    "CommitEpochChange",
-                    "StartServices");
+    private static final List<String> ON_THE_WAY = List.of(
+            "PersistPromise",
+            "ReadTails",
+            "CloseLineage",
+            "OpenLineage",
+            "SeedLineage",
+            "CommitEpochChange",
+            "StartServices");
 
     private final long seed = Long.getLong("baddays.seed", 20_819);
     private final SplittableRandom random = new SplittableRandom(seed);
@@ -74,17 +72,12 @@ class BadDaysIT {
             days();
         } catch (Exception | AssertionError e) {
             throw new AssertionError(
-                    "To play these days again: -Dbaddays.seed="
-                            + seed
-                            + "\n"
-                            + String.join("\n", told),
-                    e);
+                    "To play these days again: -Dbaddays.seed=" + seed + "\n" + String.join("\n", told), e);
         }
     }
 
     private void days() throws Exception {
-        try (SmallCluster cluster =
-                new SmallCluster("l1", "d1", "agent-crit-local", "agent-crit-dr")) {
+        try (SmallCluster cluster = new SmallCluster("l1", "d1", "agent-crit-local", "agent-crit-dr")) {
             Site active = Site.LOCAL;
             for (int i = Integer.getInteger("baddays.losses", 1); i > 0; i--) {
                 backupInTrouble(cluster);
@@ -132,17 +125,15 @@ class BadDaysIT {
         String fatal = ON_THE_WAY.get(random.nextInt(ON_THE_WAY.size()));
         cluster.processes.kill(List.of(heir));
         ProgramCommandLines programs = cluster.launch.programs();
-        cluster.processes.start(
-                heir, FaultAgent.server(programs, heir, "site=" + fatal), programs.clusterFolder());
+        cluster.processes.start(heir, FaultAgent.server(programs, heir, "site=" + fatal), programs.clusterFolder());
         cluster.awaitStatus(s -> s.replication().equals("SYNC"));
         TreeDigest tree = changed(cluster);
         UUID job = begin(cluster);
         Thread.sleep(random.nextInt(4000));
-        List<UUID> safe =
-                cluster.holdfast.pieces().stream()
-                        .filter(p -> p.protection() == Protection.DR_PROTECTED)
-                        .map(PieceView::piece)
-                        .toList();
+        List<UUID> safe = cluster.holdfast.pieces().stream()
+                .filter(p -> p.protection() == Protection.DR_PROTECTED)
+                .map(PieceView::piece)
+                .toList();
         List<String> lost = of(active);
         say("site " + active.word() + " is lost, and " + heir + " dies at " + fatal);
         cluster.processes.kill(lost);
@@ -180,16 +171,15 @@ class BadDaysIT {
         List<String> victim = List.of(random.nextBoolean() ? "l1" : "d1");
         int pause = random.nextInt(4000);
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Future<?> dies =
-                    threads.submit(() -> {
-                        if (trouble) {
-                            Thread.sleep(pause);
-                            say("kill " + victim + " in a move");
-                            cluster.processes.kill(victim);
-                            start(cluster, victim);
-                        }
-                        return null;
-                    });
+            Future<?> dies = threads.submit(() -> {
+                if (trouble) {
+                    Thread.sleep(pause);
+                    say("kill " + victim + " in a move");
+                    cluster.processes.kill(victim);
+                    start(cluster, victim);
+                }
+                return null;
+            });
             insist(cluster, other, "switchover", "--to", other.word(), "--yes");
             dies.get();
         }
@@ -214,24 +204,21 @@ class BadDaysIT {
     }
 
     private void outcome(SmallCluster cluster, UUID job, TreeDigest tree) throws Exception {
-        Optional<JobView> ended =
-                cluster.await(
-                        () -> {
-                            try {
-                                return Optional.of(cluster.holdfast.job(job));
-                            } catch (CommandFailed e) {
-                                // The site that took over has never heard of it.
-                                if (e.getMessage().contains("There is no job")) {
-                                    return Optional.empty();
-                                }
-                                throw e;
-                            }
-                        },
-                        j -> j.isEmpty() || j.get().state() != JobView.State.OPEN);
+        Optional<JobView> ended = cluster.await(
+                () -> {
+                    try {
+                        return Optional.of(cluster.holdfast.job(job));
+                    } catch (CommandFailed e) {
+                        // The site that took over has never heard of it.
+                        if (e.getMessage().contains("There is no job")) {
+                            return Optional.empty();
+                        }
+                        throw e;
+                    }
+                },
+                j -> j.isEmpty() || j.get().state() != JobView.State.OPEN);
         say("backup: " + ended.map(j -> j.state() + " " + j.message()).orElse("not known here"));
-        ended.filter(j -> j.state().succeeded())
-                .map(JobView::piece)
-                .ifPresent(piece -> complete.put(piece, tree));
+        ended.filter(j -> j.state().succeeded()).map(JobView::piece).ifPresent(piece -> complete.put(piece, tree));
     }
 
     private void restores(SmallCluster cluster, List<UUID> pieces) throws Exception {
@@ -248,8 +235,7 @@ class BadDaysIT {
      * What an operator does: types the command, does what a refusal tells him, and tries again, until the
      * site is active. No advice may be a command that does not exist, and following it must lead there.
      */
-    private static void insist(SmallCluster cluster, Site wanted, String... command)
-            throws Exception {
+    private static void insist(SmallCluster cluster, Site wanted, String... command) throws Exception {
         long end = System.nanoTime() + PATIENCE;
         List<String> said = new ArrayList<>();
         while (System.nanoTime() < end) {
@@ -275,8 +261,7 @@ class BadDaysIT {
             }
             Thread.sleep(1000);
         }
-        throw new AssertionError(
-                "Site " + wanted.word() + " is not active:\n" + String.join("\n", said));
+        throw new AssertionError("Site " + wanted.word() + " is not active:\n" + String.join("\n", said));
     }
 
     /** Types the longest beginning of a sentence that is a command, and says yes to it. */
@@ -303,9 +288,7 @@ class BadDaysIT {
     }
 
     private static List<String> of(Site site) {
-        return site == Site.LOCAL
-                ? List.of("l1", "agent-crit-local")
-                : List.of("d1", "agent-crit-dr");
+        return site == Site.LOCAL ? List.of("l1", "agent-crit-local") : List.of("d1", "agent-crit-dr");
     }
 
     private static Site siteOf(String server) {

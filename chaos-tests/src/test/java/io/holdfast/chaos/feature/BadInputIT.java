@@ -71,12 +71,12 @@ class BadInputIT {
     private static final long FIRST_BIG_BYTES = 192L << 20;
     private static final int BIG_ATTEMPTS = 4;
     private static final String CLIENT = DrillTopology.CRITICAL_CLIENT;
-    private static final String AGENT =
-            DrillTopology.agentProcessName(DrillTopology.CRITICAL_AGENT);
+    private static final String AGENT = DrillTopology.agentProcessName(DrillTopology.CRITICAL_AGENT);
     private static final String EPOCH = "1.local";
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    @TempDir static Path folder;
+    @TempDir
+    static Path folder;
 
     private static ClusterProcesses processes;
     private static ProgramLauncher launch;
@@ -99,10 +99,9 @@ class BadInputIT {
         awaitFreeAddresses(topology);
         cluster = folder.resolve("cluster");
         data = Files.createDirectories(folder.resolve("systems").resolve(CLIENT).resolve("data"));
-        comparer =
-                new TreeComparer(
-                        ((Number) Files.getAttribute(folder, "unix:uid")).longValue(),
-                        ((Number) Files.getAttribute(folder, "unix:gid")).longValue());
+        comparer = new TreeComparer(
+                ((Number) Files.getAttribute(folder, "unix:uid")).longValue(),
+                ((Number) Files.getAttribute(folder, "unix:gid")).longValue());
         passphrase = Files.writeString(folder.resolve("passphrase.txt"), UUID.randomUUID() + "\n");
         writeFiles();
         AotTraining.prepare(System.out::println);
@@ -132,8 +131,7 @@ class BadInputIT {
     private static void awaitFreeAddresses(DrillTopology topology) throws Exception {
         FaultAssumptions.orSkip(() -> {
             try {
-                return Waits.await(Duration.ofSeconds(ADDRESSES_SECONDS))
-                        .until(() -> taken(topology), String::isEmpty);
+                return Waits.await(Duration.ofSeconds(ADDRESSES_SECONDS)).until(() -> taken(topology), String::isEmpty);
             } catch (ConditionTimeoutException e) {
                 throw new FaultUnavailable(taken(topology));
             }
@@ -190,9 +188,7 @@ class BadInputIT {
         Path missing = folder.resolve("systems").resolve("not-mounted");
         Said said = say("backup", CLIENT, "--source", missing.toString());
         assertThat(said.exit()).as(said.err() + said.out()).isEqualTo(1);
-        assertThat(said.out())
-                .contains("FAILED")
-                .contains("Source " + missing + " does not exist on this system");
+        assertThat(said.out()).contains("FAILED").contains("Source " + missing + " does not exist on this system");
         assertThat(holdfast.pieces()).extracting(PieceView::piece).containsExactly(earlierPiece);
     }
 
@@ -203,25 +199,23 @@ class BadInputIT {
         Set<String> agents = names(cluster.resolve("agents"));
         TreeDigest authorities = TreeDigest.of(cluster.resolve("ca"));
         String clients = say("client", "list", "--json").out();
-        Said said =
-                say(
-                        "client",
-                        "add",
-                        "late",
-                        "--address",
-                        DrillTopology.OTHER_ADDRESS,
-                        "--source",
-                        data.toString(),
-                        "--passphrase-file",
-                        wrong.toString());
+        Said said = say(
+                "client",
+                "add",
+                "late",
+                "--address",
+                DrillTopology.OTHER_ADDRESS,
+                "--source",
+                data.toString(),
+                "--passphrase-file",
+                wrong.toString());
         assertThat(said.exit()).as(said.err()).isEqualTo(1);
         assertThat(said.err())
                 .contains("The passphrase does not open domain key")
                 .contains("client late was not enrolled");
         assertThat(names(cluster.resolve("agents"))).isEqualTo(agents);
-        assertThat(
-                        comparer.compare(authorities, TreeDigest.of(cluster.resolve("ca")))
-                                .isIdentical())
+        assertThat(comparer.compare(authorities, TreeDigest.of(cluster.resolve("ca")))
+                        .isIdentical())
                 .isTrue();
         assertThat(say("client", "list", "--json").out()).isEqualTo(clients).contains(CLIENT);
     }
@@ -231,17 +225,16 @@ class BadInputIT {
     @Test
     @Order(5)
     void aSecondServerEndsBecauseThePortIsTaken() throws Exception {
-        try (ClusterProcesses second =
-                new ClusterProcesses(folder.resolve("logs-second"), () -> {})) {
+        try (ClusterProcesses second = new ClusterProcesses(folder.resolve("logs-second"), () -> {})) {
             new ProgramLauncher(second, cluster).startServer("l1");
             ClusterProcesses.Running server = second.get("l1");
-            assertThat(server.process().waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+            assertThat(server.process().waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                    .isTrue();
             String log = Files.readString(server.log());
             assertThat(server.process().exitValue()).as(log).isEqualTo(1);
             assertThat(log.lines().toList())
                     .as(log)
-                    .anyMatch(l ->
-                            l.contains("127.10.11.44") && l.contains("Address already in use"));
+                    .anyMatch(l -> l.contains("127.10.11.44") && l.contains("Address already in use"));
             assertThat(log).doesNotContain("This is a bug").doesNotContain("listens on");
         }
         assertThat(processes.isAlive("l1")).isTrue();
@@ -277,16 +270,15 @@ class BadInputIT {
     @Order(8)
     void anOperatorOfAnotherClusterIsRefused() throws Exception {
         Path foreign = folder.resolve("foreign");
-        Said made =
-                run(
-                        "init",
-                        foreign.toString(),
-                        "--name",
-                        "foreign",
-                        "--profile",
-                        "p2-small",
-                        "--passphrase-file",
-                        passphrase.toString());
+        Said made = run(
+                "init",
+                foreign.toString(),
+                "--name",
+                "foreign",
+                "--profile",
+                "p2-small",
+                "--passphrase-file",
+                passphrase.toString());
         assertThat(made.exit()).as(made.err()).isEqualTo(0);
         int jobs = jobs();
 
@@ -314,8 +306,7 @@ class BadInputIT {
         launch.startAgent(DrillTopology.CRITICAL_AGENT);
         JobView ended = awaitEnd(job.id());
         assertThat(ended.state()).as(ended.message()).isEqualTo(JobView.State.FAILED);
-        assertThat(ended.message())
-                .contains("The agent restarted while job " + job.id() + " was running");
+        assertThat(ended.message()).contains("The agent restarted while job " + job.id() + " was running");
         assertThat(holdfast.pieces()).extracting(PieceView::piece).doesNotContain(job.piece());
 
         TreeDigest now = TreeDigest.of(data);
@@ -326,7 +317,8 @@ class BadInputIT {
     @Test
     @Order(10)
     void aServerKilledInMidJobLosesNothingAcknowledged() throws Exception {
-        List<UUID> acknowledged = holdfast.pieces().stream().map(PieceView::piece).toList();
+        List<UUID> acknowledged =
+                holdfast.pieces().stream().map(PieceView::piece).toList();
         JobView job = startBig("server");
         TreeDigest now = TreeDigest.of(data);
         processes.kill(List.of("l1"));
@@ -357,14 +349,12 @@ class BadInputIT {
             Path big = data.resolve(name + ".bin");
             TreeMutator.writeRandom(big, bytes, name.hashCode() + attempt);
             UUID id = holdfast.startBackup(CLIENT).id();
-            JobView job =
-                    ClusterWaits.atMost(PATIENCE)
-                            .pollInterval(Duration.ofMillis(100))
-                            .until(
-                                    () -> holdfast.job(id),
-                                    now ->
-                                            now.state() != JobView.State.OPEN
-                                                    || now.progress().chunksDurable() > 0);
+            JobView job = ClusterWaits.atMost(PATIENCE)
+                    .pollInterval(Duration.ofMillis(100))
+                    .until(
+                            () -> holdfast.job(id),
+                            now -> now.state() != JobView.State.OPEN
+                                    || now.progress().chunksDurable() > 0);
             if (job.state() == JobView.State.OPEN) {
                 return job;
             }
@@ -382,29 +372,24 @@ class BadInputIT {
         return job;
     }
 
-    private static void assertRestores(UUID piece, TreeDigest expected, String name)
-            throws Exception {
+    private static void assertRestores(UUID piece, TreeDigest expected, String name) throws Exception {
         Path target = folder.resolve("restored").resolve(name);
         JobView job = awaitEnd(holdfast.startRestore(piece, CLIENT, target).id());
         assertThat(job.state()).as(job.message()).isEqualTo(JobView.State.COMPLETE);
-        assertThat(comparer.compare(expected, TreeDigest.of(target)).differences()).isEmpty();
+        assertThat(comparer.compare(expected, TreeDigest.of(target)).differences())
+                .isEmpty();
     }
 
     private static JobView awaitEnd(UUID id) {
         return ClusterWaits.until(
-                PATIENCE,
-                () -> holdfast.job(id),
-                job -> job.state() != JobView.State.OPEN,
-                BadInputIT::logs);
+                PATIENCE, () -> holdfast.job(id), job -> job.state() != JobView.State.OPEN, BadInputIT::logs);
     }
 
     private static StatusView awaitStatus(String what, Predicate<StatusView> wish) {
         return ClusterWaits.until(
                 PATIENCE,
                 () -> {
-                    assertThat(processes.aliveNames())
-                            .as(BadInputIT::logs)
-                            .isEqualTo(processes.names());
+                    assertThat(processes.aliveNames()).as(BadInputIT::logs).isEqualTo(processes.names());
                     return holdfast.status();
                 },
                 wish,
@@ -424,9 +409,7 @@ class BadInputIT {
         ArrayNode nodes = (ArrayNode) context.get("nodes");
         nodes.removeIf(n -> !n.get("id").asText().equals(node));
         assertThat(nodes).hasSize(1);
-        return Files.writeString(
-                holdfast.contextFile().resolveSibling("only-" + node + ".json"),
-                context.toString());
+        return Files.writeString(holdfast.contextFile().resolveSibling("only-" + node + ".json"), context.toString());
     }
 
     /** What node l1 answers to whoever has this identity and asks for nobody's. */
@@ -434,10 +417,8 @@ class BadInputIT {
         TlsMaterial own = TlsMaterial.load(identity);
         KeyStore keys = KeyStore.getInstance("PKCS12");
         keys.load(null, null);
-        keys.setKeyEntry(
-                "own", own.key(), new char[0], own.chain().toArray(X509Certificate[]::new));
-        KeyManagerFactory factory =
-                KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        keys.setKeyEntry("own", own.key(), new char[0], own.chain().toArray(X509Certificate[]::new));
+        KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         factory.init(keys, new char[0]);
         SSLContext context = SSLContext.getInstance("TLSv1.3");
         context.init(factory.getKeyManagers(), new TrustManager[] {new TrustsAll()}, null);
@@ -470,8 +451,7 @@ class BadInputIT {
 
     private static Set<String> names(Path parent) throws IOException {
         try (Stream<Path> entries = Files.list(parent)) {
-            return entries.map(p -> p.getFileName().toString())
-                    .collect(Collectors.toCollection(TreeSet::new));
+            return entries.map(p -> p.getFileName().toString()).collect(Collectors.toCollection(TreeSet::new));
         }
     }
 
@@ -489,8 +469,7 @@ class BadInputIT {
     private static Said run(String... args) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int exit =
-                HoldfastCommand.run(new PrintWriter(out, true), new PrintWriter(err, true), args);
+        int exit = HoldfastCommand.run(new PrintWriter(out, true), new PrintWriter(err, true), args);
         return new Said(exit, out.toString(), err.toString());
     }
 }

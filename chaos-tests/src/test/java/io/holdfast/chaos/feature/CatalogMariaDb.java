@@ -14,32 +14,23 @@ final class CatalogMariaDb {
     private CatalogMariaDb() {}
 
     /** Returns the database's JDBC URL. Its user is {@code holdfast}. */
-    static String start(ClusterProcesses processes, Path folder, String host, String password)
-            throws Exception {
+    static String start(ClusterProcesses processes, Path folder, String host, String password) throws Exception {
         Path data = folder.resolve("mariadb");
-        Path init =
-                Files.writeString(
-                        folder.resolve("init.sql"),
-                        """
+        Path init = Files.writeString(folder.resolve("init.sql"), """
                         CREATE DATABASE holdfast;
                         CREATE USER holdfast IDENTIFIED BY '%s';
                         GRANT ALL ON holdfast.* TO holdfast;
-                        """
-                                .formatted(password));
+                        """.formatted(password));
         String user = "--user=" + System.getProperty("user.name");
-        Process install =
-                processes
-                        .start(
-                                "mariadb-install",
-                                List.of(
-                                        "mariadb-install-db",
-                                        "--no-defaults",
-                                        "--datadir=" + data,
-                                        user,
-                                        "--skip-test-db"),
-                                folder)
-                        .process();
-        assertThat(install.waitFor()).as("%s", processes.logTail("mariadb-install", 20)).isZero();
+        Process install = processes
+                .start(
+                        "mariadb-install",
+                        List.of("mariadb-install-db", "--no-defaults", "--datadir=" + data, user, "--skip-test-db"),
+                        folder)
+                .process();
+        assertThat(install.waitFor())
+                .as("%s", processes.logTail("mariadb-install", 20))
+                .isZero();
         processes.start(
                 "mariadb",
                 List.of(

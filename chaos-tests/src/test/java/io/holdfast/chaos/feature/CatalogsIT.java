@@ -33,7 +33,9 @@ class CatalogsIT {
     private static final String SE_HOST = "127.61.1.46";
     private static final List<String> LOCAL = List.of("l1", "l2", "l3");
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private ClusterProcesses processes;
     private ProgramLauncher launch;
     private TestCliDriver holdfast;
@@ -53,16 +55,14 @@ class CatalogsIT {
             whileOneIsSilent(ofDb);
             onMariaDb();
 
-            assertThat(says(0, "client", "set", "web", "--catalog", "se"))
-                    .contains("stay in their catalog");
+            assertThat(says(0, "client", "set", "web", "--catalog", "se")).contains("stay in their catalog");
             UUID moved = backup("web");
             assertThat(origins()).containsEntry(ofWeb, "main").containsEntry(moved, "se");
             awaitListed(2, 2, 4);
             says(3, "catalog", "remove", "se", "--yes");
 
             throughDr();
-            assertThat(says(0, "catalog", "list"))
-                    .containsPattern("se +l2 +" + SE_HOST + ":9873 +2 +4 +answers");
+            assertThat(says(0, "catalog", "list")).containsPattern("se +l2 +" + SE_HOST + ":9873 +2 +4 +answers");
             restores("db", "web", "at-home");
         }
     }
@@ -70,8 +70,7 @@ class CatalogsIT {
     /** Three nodes at local and a quorum of DR; a catalog is added while they run. */
     private void begin() throws Exception {
         Path cluster = folder.resolve("cluster");
-        passphrase =
-                Files.writeString(folder.resolve("passphrase"), "correct horse battery staple\n");
+        passphrase = Files.writeString(folder.resolve("passphrase"), "correct horse battery staple\n");
         launch = new EmbeddedLauncher(processes, cluster);
         holdfast = new TestCliDriver(new InProcessCli(), _ -> {}, cluster);
         holdfast.init(
@@ -117,8 +116,7 @@ class CatalogsIT {
 
     private void whileOneIsSilent(UUID ofDb) throws Exception {
         processes.kill(List.of("l2"));
-        await(() ->
-                holdfast.status().members().stream().anyMatch(m -> m.leader() && m.reachable()));
+        await(() -> holdfast.status().members().stream().anyMatch(m -> m.leader() && m.reachable()));
         CliDriver.Result listed = holdfast.execute("backups");
         assertThat(listed.exit()).as(listed.err()).isEqualTo(6);
         assertThat(listed.out()).contains(ofDb.toString());
@@ -138,19 +136,18 @@ class CatalogsIT {
         Path config = new ProgramCommandLines(folder.resolve("cluster")).serverConfig("l2");
         StringWriter said = new StringWriter();
         PrintWriter both = new PrintWriter(said, true);
-        int exit =
-                new InProcessCli()
-                        .run(
-                                both,
-                                both,
-                                "catalog",
-                                "move",
-                                "--config",
-                                config.toString(),
-                                "--to",
-                                url,
-                                "--password-file",
-                                password.toString());
+        int exit = new InProcessCli()
+                .run(
+                        both,
+                        both,
+                        "catalog",
+                        "move",
+                        "--config",
+                        config.toString(),
+                        "--to",
+                        url,
+                        "--password-file",
+                        password.toString());
         assertThat(exit).as("%s", said).isZero();
         assertThat(config).content().contains("database: mariadb");
         launch.startServer("l2");
@@ -159,9 +156,8 @@ class CatalogsIT {
 
     /** DR has all in one; what it backs up meanwhile goes home into the catalog of its client alone. */
     private void throughDr() throws Exception {
-        await(() ->
-                holdfast.status().unprotectedPieces() == 0
-                        && holdfast.status().replication().equals("SYNC"));
+        await(() -> holdfast.status().unprotectedPieces() == 0
+                && holdfast.status().replication().equals("SYNC"));
         processes.kill(LOCAL);
         var _ = holdfast.failover();
         launch.startServer("d3"); // a switchover needs every node of the site that it leaves
@@ -174,13 +170,10 @@ class CatalogsIT {
         // The client's original machine has survived, and was backed up too.
         awaitListed(2, 4, 6);
         await(() -> holdfast.reconcileReport().state().equals("DONE"));
-        await(() ->
-                holdfast.status().members().stream()
-                        .allMatch(m -> m.reachable() && m.appliedIndex() > 0));
+        await(() -> holdfast.status().members().stream().allMatch(m -> m.reachable() && m.appliedIndex() > 0));
         var _ = holdfast.switchover("local");
-        await(() ->
-                holdfast.status().site().equals("local")
-                        && holdfast.execute("backups").exit() == 0);
+        await(() -> holdfast.status().site().equals("local")
+                && holdfast.execute("backups").exit() == 0);
         assertThat(origins()).hasSize(6).containsEntry(atDr, "se");
     }
 
@@ -199,36 +192,20 @@ class CatalogsIT {
     /** The newest backup of one client, onto another. */
     private void restores(String of, String onto, String name) throws Exception {
         Path target = folder.resolve(name);
-        says(
-                0,
-                "restore",
-                of,
-                "--to",
-                onto,
-                "--target",
-                target.toString(),
-                "--passphrase-file",
-                passphrase.toString());
+        says(0, "restore", of, "--to", onto, "--target", target.toString(), "--passphrase-file", passphrase.toString());
         assertThat(target.resolve("whose")).hasContent(of);
     }
 
     private Map<UUID, String> origins() throws Exception {
-        return holdfast.pieces().stream()
-                .collect(Collectors.toMap(PieceView::piece, PieceView::originCatalog));
+        return holdfast.pieces().stream().collect(Collectors.toMap(PieceView::piece, PieceView::originCatalog));
     }
 
     private void awaitListed(long inMain, long inSe, long atDr) throws Exception {
-        Set<String> wanted =
-                Set.of(
-                        "main local " + inMain,
-                        "se local " + inSe,
-                        "main dr " + atDr,
-                        "se dr " + atDr);
-        await(() ->
-                holdfast.status().catalogs().stream()
-                        .map(c -> c.name() + " " + c.site() + " " + c.pieces())
-                        .collect(Collectors.toSet())
-                        .equals(wanted));
+        Set<String> wanted = Set.of("main local " + inMain, "se local " + inSe, "main dr " + atDr, "se dr " + atDr);
+        await(() -> holdfast.status().catalogs().stream()
+                .map(c -> c.name() + " " + c.site() + " " + c.pieces())
+                .collect(Collectors.toSet())
+                .equals(wanted));
     }
 
     private String says(int exit, String... args) {
@@ -242,15 +219,9 @@ class CatalogsIT {
                 Duration.ofMinutes(6),
                 wish,
                 met -> met,
-                () ->
-                        holdfast.execute("status")
-                                + processes.names().stream()
-                                        .map(name ->
-                                                "\n-- "
-                                                        + name
-                                                        + "\n"
-                                                        + String.join(
-                                                                "\n", processes.logTail(name, 15)))
-                                        .collect(Collectors.joining()));
+                () -> holdfast.execute("status")
+                        + processes.names().stream()
+                                .map(name -> "\n-- " + name + "\n" + String.join("\n", processes.logTail(name, 15)))
+                                .collect(Collectors.joining()));
     }
 }

@@ -41,8 +41,7 @@ final class Chromium implements AutoCloseable {
     private static final int PATIENCE_MILLIS = 100_000;
     private static final int MOST_TABS = 100;
     private static final int MOST_BYTES = 200_000;
-    private static final String JUDGE =
-            """
+    private static final String JUDGE = """
             async rules => (await axe.run({preload: false, resultTypes: ['violations'], ...(rules && {runOnly: rules})})).violations
                 .filter(v => ['serious', 'critical'].includes(v.impact)).map(v => v.id + ' ' + v.nodes[0].html.slice(0, 200))
                 .concat(document.documentElement.scrollWidth > innerWidth ? ['wider than the screen'] : [])
@@ -50,19 +49,16 @@ final class Chromium implements AutoCloseable {
             """;
 
     /** Exact forms that belong in logs and command lines only: microseconds, ISO durations, byte counts and constants. */
-    private static final Pattern RAW_TEXT =
-            Pattern.compile(
-                    "\\d\\.\\d{6}Z|\\bP\\d+D\\b|\\bPT\\d+[HMS]|\\d[\\d,]{3,} bytes|\\b(?!HOLDFAST)[A-Z]{4,}(_[A-Z]+)+\\b");
+    private static final Pattern RAW_TEXT = Pattern.compile(
+            "\\d\\.\\d{6}Z|\\bP\\d+D\\b|\\bPT\\d+[HMS]|\\d[\\d,]{3,} bytes|\\b(?!HOLDFAST)[A-Z]{4,}(_[A-Z]+)+\\b");
 
-    private static final String PROSE =
-            """
+    private static final String PROSE = """
             () => { const page = document.body.cloneNode(true);
               page.querySelectorAll('code, pre, .log, .mono, .field, textarea').forEach(exact => exact.remove());
               return page.textContent; }\
             """;
 
-    private static final String FORMS =
-            """
+    private static final String FORMS = """
             Object.fromEntries([...document.querySelectorAll('form[method=post]')].map(form =>
                 [new URL(form.getAttribute('action') ?? '', location).href, String(new URLSearchParams(new FormData(form)))]))\
             """;
@@ -77,41 +73,31 @@ final class Chromium implements AutoCloseable {
     private final String axe;
 
     Chromium() throws IOException {
-        Optional<Path> program =
-                Stream.of(System.getenv("PATH").split(File.pathSeparator))
-                        .map(folder -> Path.of(folder, "chromium"))
-                        .filter(Files::isExecutable)
-                        .findFirst();
+        Optional<Path> program = Stream.of(System.getenv("PATH").split(File.pathSeparator))
+                .map(folder -> Path.of(folder, "chromium"))
+                .filter(Files::isExecutable)
+                .findFirst();
         Assumptions.assumeTrue(program.isPresent(), "there is no chromium on the PATH");
         try (InputStream script = Chromium.class.getResourceAsStream("/axe.min.js")) {
             axe = new String(script.readAllBytes(), StandardCharsets.UTF_8);
         }
-        playwright =
-                Playwright.create(
-                        new Playwright.CreateOptions()
-                                .setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
-        page =
-                playwright
-                        .chromium()
-                        .launch(
-                                new BrowserType.LaunchOptions()
-                                        .setExecutablePath(program.orElseThrow())
-                                        .setArgs(
-                                                List.of(
-                                                        "--disable-gpu",
-                                                        "--ignore-certificate-errors")))
-                        .newContext(
-                                new Browser.NewContextOptions()
-                                        .setIgnoreHTTPSErrors(true)
-                                        .setViewportSize(1280, 800))
-                        .newPage();
+        playwright = Playwright.create(
+                new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
+        page = playwright
+                .chromium()
+                .launch(new BrowserType.LaunchOptions()
+                        .setExecutablePath(program.orElseThrow())
+                        .setArgs(List.of("--disable-gpu", "--ignore-certificate-errors")))
+                .newContext(new Browser.NewContextOptions()
+                        .setIgnoreHTTPSErrors(true)
+                        .setViewportSize(1280, 800))
+                .newPage();
         page.setDefaultTimeout(PATIENCE_MILLIS);
         page.onPageError(error -> faults.add(page.url() + ": " + error));
         page.onConsoleMessage(message -> {
             // A breach of the content security policy is told so, too. Killed nodes and refusals
             // are meant.
-            if (message.type().equals("error")
-                    && !message.text().startsWith("Failed to load resource")) {
+            if (message.type().equals("error") && !message.text().startsWith("Failed to load resource")) {
                 faults.add(page.url() + ": " + message.text());
             }
         });
@@ -123,8 +109,7 @@ final class Chromium implements AutoCloseable {
         page.onResponse(answer -> {
             if (answer.status() == 500
                     || answer.status() >= 400 && answer.url().contains("/assets/")
-                    || Long.parseLong(answer.headers().getOrDefault("content-length", "0"))
-                            > MOST_BYTES) {
+                    || Long.parseLong(answer.headers().getOrDefault("content-length", "0")) > MOST_BYTES) {
                 faults.add(answer.url() + ": " + answer.status() + " " + answer.headers());
             }
         });
@@ -141,9 +126,7 @@ final class Chromium implements AutoCloseable {
 
     /** Waits, without a reload, until the title has this in it. */
     void await(String regex) {
-        await(
-                page.locator("h1")
-                        .filter(new Locator.FilterOptions().setHasText(Pattern.compile(regex))));
+        await(page.locator("h1").filter(new Locator.FilterOptions().setHasText(Pattern.compile(regex))));
     }
 
     void await(Locator part) {
@@ -170,8 +153,7 @@ final class Chromium implements AutoCloseable {
 
     /** The first button or link whose name begins so. */
     Locator control(String name) {
-        Page.GetByRoleOptions named =
-                new Page.GetByRoleOptions().setName(Pattern.compile("^\\s*" + name));
+        Page.GetByRoleOptions named = new Page.GetByRoleOptions().setName(Pattern.compile("^\\s*" + name));
         return page.getByRole(AriaRole.BUTTON, named)
                 .or(page.getByRole(AriaRole.LINK, named))
                 .and(page.locator("main *"))
@@ -226,16 +208,9 @@ final class Chromium implements AutoCloseable {
         RAW_TEXT.matcher((String) page.evaluate(PROSE))
                 .results()
                 .forEach(raw -> faults.add(name + ": raw text " + raw.group()));
-        ((Map<?, ?>) page.evaluate(FORMS))
-                .forEach((to, fields) -> forms.putIfAbsent((String) to, (String) fields));
+        ((Map<?, ?>) page.evaluate(FORMS)).forEach((to, fields) -> forms.putIfAbsent((String) to, (String) fields));
         dress(ColorScheme.DARK, 390);
-        judge(
-                name + "-phone",
-                List.of(
-                        "color-contrast",
-                        "button-name",
-                        "link-name",
-                        "scrollable-region-focusable"));
+        judge(name + "-phone", List.of("color-contrast", "button-name", "link-name", "scrollable-region-focusable"));
         if (ALL_SCREENS) {
             dress(ColorScheme.LIGHT, 390);
             judge(name + "-phone-light", List.of("color-contrast"));
@@ -251,12 +226,11 @@ final class Chromium implements AutoCloseable {
     }
 
     private void judge(String name, List<String> rules) {
-        page.screenshot(
-                new Page.ScreenshotOptions()
-                        .setPath(SCREENS.resolve(name + ".png"))
-                        .setFullPage(true)
-                        .setCaret(ScreenshotCaret.INITIAL)
-                        .setAnimations(ScreenshotAnimations.DISABLED));
+        page.screenshot(new Page.ScreenshotOptions()
+                .setPath(SCREENS.resolve(name + ".png"))
+                .setFullPage(true)
+                .setCaret(ScreenshotCaret.INITIAL)
+                .setAnimations(ScreenshotAnimations.DISABLED));
         ((List<?>) page.evaluate(JUDGE, rules)).forEach(fault -> faults.add(name + ": " + fault));
     }
 

@@ -13,13 +13,13 @@ final class ClusterShell {
 
     /** Runs a script in the cluster's folder; {@code $S} is the source there. @return all that it printed */
     static String run(SmallCluster cluster, int exit, String script) throws Exception {
-        Path home = Path.of(System.getProperty("holdfast.home")).toAbsolutePath().normalize();
+        Path home =
+                Path.of(System.getProperty("holdfast.home")).toAbsolutePath().normalize();
         Path printed = Files.createTempFile(cluster.folder, "printed", ".txt");
-        ProcessBuilder shell =
-                new ProcessBuilder("timeout", "600", "bash", "-euo", "pipefail", "-c", script)
-                        .directory(cluster.folder.toFile())
-                        .redirectErrorStream(true)
-                        .redirectOutput(printed.toFile());
+        ProcessBuilder shell = new ProcessBuilder("timeout", "600", "bash", "-euo", "pipefail", "-c", script)
+                .directory(cluster.folder.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(printed.toFile());
         Map<String, String> environment = shell.environment();
         environment.remove("JAVA_TOOL_OPTIONS");
         // With so little data, a third of a command's time would go to the optimising compiler.

@@ -39,18 +39,14 @@ class CollectionIT {
     private static void impatient(ProgramLauncher launch) throws IOException {
         for (String node : List.of("l1", "d1")) {
             Path config = launch.storeFolder(node).resolve("../../node.yml").normalize();
-            Files.writeString(
-                    config,
-                    """
+            Files.writeString(config, """
 
                     collection:
                       graceSeconds: %d
                       everySeconds: 2
                       undeleteSeconds: 0
                       sessionSeconds: 10
-                    """
-                            .formatted(GRACE_SECONDS),
-                    StandardOpenOption.APPEND);
+                    """.formatted(GRACE_SECONDS), StandardOpenOption.APPEND);
         }
     }
 
@@ -104,7 +100,8 @@ class CollectionIT {
 
             // A hold keeps what it names, and all that was to expire with it.
             HoldView hold = holdfast.addHold(second);
-            assertThat(SmallCluster.refused(() -> holdfast.expire(first, second)).getMessage())
+            assertThat(SmallCluster.refused(() -> holdfast.expire(first, second))
+                            .getMessage())
                     .contains("case 4711", "holdfast hold release " + hold.id());
             assertThat(listed(holdfast)).containsExactly(third, second, first);
 
@@ -114,15 +111,14 @@ class CollectionIT {
             awaitGone(cluster, "d1", before - BIG * 9 / 10);
             cluster.restoresTo(second, atSecond, "held");
             cluster.restoresTo(third, atThird, "third");
-            assertThat(
-                            holdfast.execute(
-                                            "restore",
-                                            first.toString(),
-                                            "--to",
-                                            SmallCluster.CLIENT,
-                                            "--target",
-                                            cluster.folder.resolve("gone").toString())
-                                    .exit())
+            assertThat(holdfast.execute(
+                                    "restore",
+                                    first.toString(),
+                                    "--to",
+                                    SmallCluster.CLIENT,
+                                    "--target",
+                                    cluster.folder.resolve("gone").toString())
+                            .exit())
                     .isNotZero();
             // Gone everywhere: nothing needs to remember it.
             cluster.await(holdfast::gcStatus, g -> g.expired() == 0);
@@ -155,8 +151,8 @@ class CollectionIT {
      * DR keeps a piece longer: it goes at local alone, is listed, and is read from DR. The rest of the test
      * lets it go there, too.
      */
-    private static void localLetsGoFirst(
-            SmallCluster cluster, UUID piece, TreeDigest expected, long full) throws Exception {
+    private static void localLetsGoFirst(SmallCluster cluster, UUID piece, TreeDigest expected, long full)
+            throws Exception {
         TestCliDriver holdfast = cluster.holdfast;
         Path local = cluster.launch.storeFolder("l1");
         Path dr = cluster.launch.storeFolder("d1");
@@ -171,15 +167,12 @@ class CollectionIT {
         assertThat(cluster.says(0, "ls", piece.toString(), "-r")).contains("big");
         assertThat(onDisk(local)).as("it did not come back").isLessThan(full - BIG * 9 / 10);
         assertThat(onDisk(dr)).isGreaterThan(full - BIG / 10);
-        RetentionView.Piece ruled =
-                holdfast.retention().pieces().stream()
-                        .filter(p -> p.piece().equals(piece))
-                        .findFirst()
-                        .orElseThrow();
+        RetentionView.Piece ruled = holdfast.retention().pieces().stream()
+                .filter(p -> p.piece().equals(piece))
+                .findFirst()
+                .orElseThrow();
         assertThat(ruled.verdict()).isEqualTo("KEEP");
-        assertThat(ruled.sites())
-                .extracting(RetentionView.AtSite::verdict)
-                .containsExactly("GONE", "KEEP");
+        assertThat(ruled.sites()).extracting(RetentionView.AtSite::verdict).containsExactly("GONE", "KEEP");
         GcView status = holdfast.gcStatus();
         assertThat(status.keptAtOneSite()).isEqualTo(1);
         assertThat(status.expired()).isZero();
@@ -231,66 +224,55 @@ class CollectionIT {
      * then there is no tolerance.
      */
     private static void explained(SmallCluster cluster, UUID held, UUID kept) throws Exception {
-        Explained quiet =
-                cluster.await(
-                        () ->
-                                new Explained(
-                                        onBothDisks(cluster),
-                                        cluster.holdfast.gcPlan(),
-                                        onBothDisks(cluster)),
-                        e -> e.before().equals(e.after()));
+        Explained quiet = cluster.await(
+                () -> new Explained(onBothDisks(cluster), cluster.holdfast.gcPlan(), onBothDisks(cluster)),
+                e -> e.before().equals(e.after()));
         GcPlanView plan = quiet.plan();
         assertThat(plan.stores()).extracting(GcPlanView.Store::site).containsExactly("local", "dr");
         for (GcPlanView.Store store : plan.stores()) {
             assertThat(store.problem()).isEmpty();
-            long copies =
-                    store.groups().stream()
-                            .filter(g -> g.reason().startsWith("copies of the cluster state"))
-                            .mapToLong(GcPlanView.Group::bytes)
-                            .sum();
+            long copies = store.groups().stream()
+                    .filter(g -> g.reason().startsWith("copies of the cluster state"))
+                    .mapToLong(GcPlanView.Group::bytes)
+                    .sum();
             assertThat(copies).isPositive();
             assertThat(store.bytes() - copies)
                     .as("%s", store.groups())
                     .isEqualTo(quiet.after().get(store.site()))
                     .isGreaterThan(2 * BIG);
-            assertThat(store.groups().stream().mapToLong(GcPlanView.Group::bytes).sum())
+            assertThat(store.groups().stream()
+                            .mapToLong(GcPlanView.Group::bytes)
+                            .sum())
                     .isEqualTo(store.bytes());
             assertThat(store.groups())
-                    .anyMatch(
-                            g -> g.outcome().equals("STAYS") && g.reason().contains("legal hold"));
+                    .anyMatch(g -> g.outcome().equals("STAYS") && g.reason().contains("legal hold"));
             assertThat(store.groups())
                     .as("what expired")
-                    .anyMatch(g ->
-                            g.outcome().equals("DELETED")
-                                    && g.reason().contains("takes no space on the disk")
-                                    && g.bytes() > BIG * 9 / 10);
-            assertThat(store.pieces())
-                    .extracting(GcPlanView.Piece::piece)
-                    .containsExactlyInAnyOrder(held, kept);
+                    .anyMatch(g -> g.outcome().equals("DELETED")
+                            && g.reason().contains("takes no space on the disk")
+                            && g.bytes() > BIG * 9 / 10);
+            assertThat(store.pieces()).extracting(GcPlanView.Piece::piece).containsExactlyInAnyOrder(held, kept);
             assertThat(store.pieces()).allMatch(GcPlanView.Piece::stays);
         }
     }
 
     /** The held piece is released and expires at DR, which was forced: it stays until local is home. */
-    private static void afterADisaster(
-            SmallCluster cluster, HoldView hold, UUID held, UUID newest, TreeDigest atNewest)
+    private static void afterADisaster(SmallCluster cluster, HoldView hold, UUID held, UUID newest, TreeDigest atNewest)
             throws Exception {
         TestCliDriver holdfast = cluster.holdfast;
         cluster.loseLocalSiteAndFailOver();
         holdfast.releaseHold(hold.id());
-        cluster.await(
-                holdfast::gcStatus, g -> g.stores().stream().anyMatch(GcView.Store::reachable));
+        cluster.await(holdfast::gcStatus, g -> g.stores().stream().anyMatch(GcView.Store::reachable));
         holdfast.expire(held);
         long before = onDisk(cluster.launch.storeFolder("d1"));
         for (int round = 0; round < 3; round++) {
             Thread.sleep(1000 * GRACE_SECONDS);
             GcView view = holdfast.runGc();
             assertThat(view.waits()).anyMatch(w -> w.contains("has not acknowledged"));
-            GcView.Store dr =
-                    view.stores().stream()
-                            .filter(s -> s.site().equals("dr"))
-                            .findFirst()
-                            .orElseThrow();
+            GcView.Store dr = view.stores().stream()
+                    .filter(s -> s.site().equals("dr"))
+                    .findFirst()
+                    .orElseThrow();
             assertThat(dr.freezes()).anyMatch(f -> f.contains("forced"));
             assertThat(view.runs())
                     .noneMatch(r -> r.epoch().endsWith(".dr") && r.outcome().equals("DONE"));
@@ -324,15 +306,13 @@ class CollectionIT {
             assertThat(holdfast.releaseHold(hold.id()).until()).isNotNull();
             assertThat(SmallCluster.refused(() -> holdfast.expire(piece)).getMessage())
                     .contains("case 4711");
-            assertThat(cluster.says(0, "undelete", hold.id().toString()))
-                    .contains("hold on backup");
+            assertThat(cluster.says(0, "undelete", hold.id().toString())).contains("hold on backup");
             assertThat(cluster.says(0, "hold", "list")).contains("case 4711");
 
             String policy = policy(holdfast);
             assertThat(cluster.says(0, "policy", "set", policy, "--lock", "P30D", "--yes"))
                     .contains("lock none -> P30D");
-            CliDriver.Result shorter =
-                    holdfast.execute("policy", "set", policy, "--lock", "P29D", "--yes");
+            CliDriver.Result shorter = holdfast.execute("policy", "set", policy, "--lock", "P29D", "--yes");
             assertThat(shorter.err()).as("%s", shorter).contains("it is locked for P30D");
             Files.writeString(cluster.source.resolve("new"), "new");
             UUID locked = cluster.backup();
@@ -345,8 +325,7 @@ class CollectionIT {
             cluster.says(0, "hold", "release", hold.id().toString(), "--yes");
             assertThat(holdfast.runGc().expired()).isZero();
             assertThat(listed(holdfast)).containsExactly(newest, locked, piece);
-            assertThat(cluster.says(0, "retention", "show", "--pieces"))
-                    .contains("locked until", "legal hold");
+            assertThat(cluster.says(0, "retention", "show", "--pieces")).contains("locked until", "legal hold");
         }
     }
 

@@ -26,7 +26,9 @@ abstract class ConsoleFixture {
     static final String PASSWORD = "seven quiet owls at dusk";
     static final String MARKUP = "\"><img src=x onerror=alert(1)>";
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     ClusterProcesses processes;
     Installation installation;
     Chromium browser;
@@ -44,9 +46,7 @@ abstract class ConsoleFixture {
                 walk.execute();
                 assertThat(browser.faults).isEmpty();
             } catch (AssertionError | RuntimeException e) {
-                processes
-                        .names()
-                        .forEach(node -> processes.logTail(node, 150).forEach(System.out::println));
+                processes.names().forEach(node -> processes.logTail(node, 150).forEach(System.out::println));
                 System.out.println("Faults so far: " + browser.faults);
                 throw e;
             }
@@ -55,12 +55,11 @@ abstract class ConsoleFixture {
 
     static JsonNode holdfast(String command) throws IOException {
         StringWriter out = new StringWriter();
-        assertThat(
-                        new InProcessCli()
-                                .run(
-                                        new PrintWriter(out),
-                                        new PrintWriter(System.err, true, StandardCharsets.UTF_8),
-                                        (command + " --json").split(" ")))
+        assertThat(new InProcessCli()
+                        .run(
+                                new PrintWriter(out),
+                                new PrintWriter(System.err, true, StandardCharsets.UTF_8),
+                                (command + " --json").split(" ")))
                 .as("%s", out)
                 .isZero();
         return new ObjectMapper().readTree(out.toString());
@@ -68,8 +67,7 @@ abstract class ConsoleFixture {
 
     /** A command for this cluster. A word with {@code @} before it is a file of this test. */
     String own(String command) {
-        return (command + " --context @cluster/operator/context.json")
-                .replace(" @", " " + temp + "/");
+        return (command + " --context @cluster/operator/context.json").replace(" @", " " + temp + "/");
     }
 
     void awaitStatus(String words) {

@@ -47,10 +47,8 @@ class ConsoleIT extends ConsoleFixture {
 
     private void begin() throws Exception {
         Path passphrase = Files.writeString(temp.resolve("passphrase"), "correct horse\n");
-        JsonNode made =
-                holdfast(
-                        "init %s --name acme --local %s --dr %s --passphrase-file %s"
-                                .formatted(temp.resolve("cluster"), LOCAL, DR, passphrase));
+        JsonNode made = holdfast("init %s --name acme --local %s --dr %s --passphrase-file %s"
+                .formatted(temp.resolve("cluster"), LOCAL, DR, passphrase));
         user = made.get("user").asText();
         start("l1");
         start("d1");
@@ -84,9 +82,7 @@ class ConsoleIT extends ConsoleFixture {
         browser.look("waits-for-agent");
         for (String site : List.of("dr", "local")) {
             installation.paste(
-                    browser.page.locator("#agent-" + site + " code").first().textContent(),
-                    site,
-                    0);
+                    browser.page.locator("#agent-" + site + " code").first().textContent(), site, 0);
         }
         browser.press("Back up now");
         browser.await("db1 is backed up");
@@ -110,7 +106,8 @@ class ConsoleIT extends ConsoleFixture {
         browser.press("Continue");
         browser.await(browser.page.getByText("passes through the backup server"));
         browser.look("download");
-        try (ZipFile zip = new ZipFile(browser.download("Download this folder").path().toFile())) {
+        try (ZipFile zip =
+                new ZipFile(browser.download("Download this folder").path().toFile())) {
             assertThat(zip.getInputStream(zip.getEntry("backup/orders.db")))
                     .hasBinaryContent(Files.readAllBytes(temp.resolve("srv/orders.db")));
         }
@@ -173,9 +170,7 @@ class ConsoleIT extends ConsoleFixture {
         browser.press("Rehearse now");
         browser.await(browser.page.locator("a[href^='/dr/rehearsals/']"));
         walk("normal", ConsoleMenu.ITEMS.stream().map(ConsoleMenu.Item::path).toList());
-        walk(
-                "normal",
-                List.of("/clients/db1", "/account", "/restore?client=db1", "/do/client/set?0=db1"));
+        walk("normal", List.of("/clients/db1", "/account", "/restore?client=db1", "/do/client/set?0=db1"));
         assertThat(browser.open(PageLinks.clientPage(MARKUP))).isEqualTo(404);
         browser.look("not-found");
         browser.page.keyboard().press("/");
@@ -238,13 +233,12 @@ class ConsoleIT extends ConsoleFixture {
         browser.type("[^.]*[Pp]assphrase", "correct horse");
         browser.press(browser.page.locator("h1").innerText());
         browser.await(": done");
-        String link =
-                Pattern.compile("https://\\S+/login/first\\S+")
-                        .matcher(browser.page.locator("main").innerText())
-                        .results()
-                        .findFirst()
-                        .orElseThrow()
-                        .group();
+        String link = Pattern.compile("https://\\S+/login/first\\S+")
+                .matcher(browser.page.locator("main").innerText())
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group();
         browser.open("/account");
         browser.press("Sign out");
         choosePassword(link);
@@ -252,35 +246,24 @@ class ConsoleIT extends ConsoleFixture {
             assertThat(browser.open(item.path())).as(item.name()).isLessThan(500);
         }
         browser.open("/account");
-        String token =
-                "csrf="
-                        + PageLinks.urlEncode(
-                                browser.page.locator("[name=csrf]").first().inputValue());
+        String token = "csrf="
+                + PageLinks.urlEncode(
+                        browser.page.locator("[name=csrf]").first().inputValue());
         Map<String, String> forms = new TreeMap<>(browser.forms);
         forms.keySet().removeIf(to -> to.matches(".*/(login|logout|account).*"));
-        assertThat(forms.keySet().toString())
-                .contains("/takeover", "/dr/switchover", "/restore/", "/start/client");
-        forms.forEach((to, fields) ->
-                assertThat(
-                                browser.page
-                                        .request()
-                                        .post(
-                                                to.replace(DR, LOCAL),
-                                                RequestOptions.create()
-                                                        .setHeader(
-                                                                "Content-Type",
-                                                                "application/x-www-form-urlencoded")
-                                                        .setData(
-                                                                fields.replaceAll(
-                                                                        "csrf=[^&]*", token)))
-                                        .text())
-                        .as(to)
-                        .doesNotContain(
-                                "belongs to another session", "This is a bug", "Sign in to"));
-        JsonNode done =
-                holdfast(
-                        "audit list --who vera --result done --context "
-                                + temp.resolve("cluster/operator/context.json"));
+        assertThat(forms.keySet().toString()).contains("/takeover", "/dr/switchover", "/restore/", "/start/client");
+        forms.forEach((to, fields) -> assertThat(browser.page
+                        .request()
+                        .post(
+                                to.replace(DR, LOCAL),
+                                RequestOptions.create()
+                                        .setHeader("Content-Type", "application/x-www-form-urlencoded")
+                                        .setData(fields.replaceAll("csrf=[^&]*", token)))
+                        .text())
+                .as(to)
+                .doesNotContain("belongs to another session", "This is a bug", "Sign in to"));
+        JsonNode done = holdfast(
+                "audit list --who vera --result done --context " + temp.resolve("cluster/operator/context.json"));
         assertThat(done.findValuesAsText("action"))
                 .isNotEmpty()
                 .allMatch(action -> action.matches("log in|.*(password|own account).*"));

@@ -83,14 +83,8 @@ class ConsoleStatesIT extends ConsoleFixture {
 
     private void begin(String profile, List<String> nodes) throws Exception {
         Files.writeString(temp.resolve("secret"), PASSWORD);
-        holdfast(
-                "init %s --name acme --local %s --dr %s --passphrase-file %s%s"
-                        .formatted(
-                                temp.resolve("cluster"),
-                                LOCAL,
-                                DR,
-                                temp.resolve("secret"),
-                                profile));
+        holdfast("init %s --name acme --local %s --dr %s --passphrase-file %s%s"
+                .formatted(temp.resolve("cluster"), LOCAL, DR, temp.resolve("secret"), profile));
         for (String node : nodes) {
             start(node);
         }
@@ -108,11 +102,7 @@ class ConsoleStatesIT extends ConsoleFixture {
         Path source = Files.createDirectory(temp.resolve(SOURCE));
         Files.writeString(source.resolve("payroll"), "of November");
         JsonNode added =
-                ask(
-                        "client add "
-                                + CLIENT
-                                + " --address 127.66.3.2 --dr-address 127.66.4.2 --source "
-                                + source);
+                ask("client add " + CLIENT + " --address 127.66.3.2 --dr-address 127.66.4.2 --source " + source);
         List<String> lines = added.findValuesAsText("line");
         installation.paste(lines.getFirst(), "local", 0);
         installation.paste(lines.getLast(), "dr", 0);
@@ -151,25 +141,25 @@ class ConsoleStatesIT extends ConsoleFixture {
     private void addClientCalled(String name) throws IOException {
         TlsMaterial tls = TlsMaterial.load(temp.resolve("cluster/operator/identity"));
         try (HttpClient pool = TlsIdentity.newHttpClient(tls)) {
-            NodeApi api = RestClient.of(pool, new TlsIdentity(tls), Endpoint.of(LOCAL, 8443)).api();
-            ClientResource client =
-                    new ClientResource(
-                            name,
-                            Endpoint.of("127.66.3.3", 3456),
-                            Optional.empty(),
-                            List.of("/srv"),
-                            false,
-                            name,
-                            api.resources("domain-key").getFirst().name(),
-                            ClusterFolderCreator.DEFAULT_GROUP,
-                            Optional.empty(),
-                            false,
-                            BackupRules.NONE,
-                            Optional.empty(),
-                            false,
-                            ClientResource.DEFAULT_AWAY_LIMIT,
-                            false,
-                            false);
+            NodeApi api = RestClient.of(pool, new TlsIdentity(tls), Endpoint.of(LOCAL, 8443))
+                    .api();
+            ClientResource client = new ClientResource(
+                    name,
+                    Endpoint.of("127.66.3.3", 3456),
+                    Optional.empty(),
+                    List.of("/srv"),
+                    false,
+                    name,
+                    api.resources("domain-key").getFirst().name(),
+                    ClusterFolderCreator.DEFAULT_GROUP,
+                    Optional.empty(),
+                    false,
+                    BackupRules.NONE,
+                    Optional.empty(),
+                    false,
+                    ClientResource.DEFAULT_AWAY_LIMIT,
+                    false,
+                    false);
             UUID id = Uuid7.of(InstantSource.system().millis(), new Random(14));
             api.putResource(ResourceView.of(client.toResource(id), -1));
         }
@@ -191,8 +181,7 @@ class ConsoleStatesIT extends ConsoleFixture {
         browser.look("roles");
         browser.press("Add a user");
         browser.await(": done");
-        assertThat(ask("user list").toString())
-                .contains("restore-operator:group=standard,security-officer");
+        assertThat(ask("user list").toString()).contains("restore-operator:group=standard,security-officer");
         ask("user set sam --password-file @secret --passphrase-file @secret");
         browser.open("/approvals");
         browser.press("Turn on approval");
@@ -228,8 +217,7 @@ class ConsoleStatesIT extends ConsoleFixture {
         browser.press("Reject");
         browser.await("Nothing waits");
         browser.look("approval-ended");
-        assertThat(browser.page.locator("main").innerText())
-                .contains("Two-person approval is on", "rejected", MARKUP);
+        assertThat(browser.page.locator("main").innerText()).contains("Two-person approval is on", "rejected", MARKUP);
     }
 
     private void useASecondFactor() throws GeneralSecurityException {
@@ -257,24 +245,16 @@ class ConsoleStatesIT extends ConsoleFixture {
     private static String code(String secret, int later) throws GeneralSecurityException {
         Mac mac = Mac.getInstance("HmacSHA1");
         mac.init(new SecretKeySpec(BaseEncoding.base32().decode(secret), "HmacSHA1"));
-        byte[] hash =
-                mac.doFinal(
-                        ByteBuffer.allocate(8)
-                                .putLong(InstantSource.system().millis() / 30_000 + later)
-                                .array());
-        return "%06d"
-                .formatted(
-                        (ByteBuffer.wrap(hash).getInt(hash[19] & 15) & Integer.MAX_VALUE)
-                                % 1_000_000);
+        byte[] hash = mac.doFinal(ByteBuffer.allocate(8)
+                .putLong(InstantSource.system().millis() / 30_000 + later)
+                .array());
+        return "%06d".formatted((ByteBuffer.wrap(hash).getInt(hash[19] & 15) & Integer.MAX_VALUE) % 1_000_000);
     }
 
     private void useSingleSignOn() throws Exception {
         try (TestOidcProvider provider = new TestOidcProvider()) {
             Files.writeString(temp.resolve("authority"), provider.authority);
-            ask(
-                    "sso set "
-                            + provider.issuer
-                            + " --client-id holdfast --secret-file @secret --file @authority");
+            ask("sso set " + provider.issuer + " --client-id holdfast --secret-file @secret --file @authority");
             ask("user add cleo --role viewer --sso cleo@acme.example --passphrase-file @secret");
             signOut();
             browser.look("sso-login");

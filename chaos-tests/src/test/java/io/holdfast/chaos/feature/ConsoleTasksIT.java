@@ -26,19 +26,16 @@ class ConsoleTasksIT extends ConsoleFixture {
 
     @Test
     void commonTasksNeedNoCommand() throws Throwable {
-        HttpServer receiver =
-                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        receiver.createContext(
-                "/",
-                exchange -> {
-                    boolean known = exchange.getRequestURI().getPath().equals("/hook");
-                    byte[] body = exchange.getRequestBody().readAllBytes();
-                    if (known) {
-                        posted.add(new String(body, StandardCharsets.UTF_8));
-                    }
-                    exchange.sendResponseHeaders(known ? 204 : 404, -1);
-                    exchange.close();
-                });
+        HttpServer receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        receiver.createContext("/", exchange -> {
+            boolean known = exchange.getRequestURI().getPath().equals("/hook");
+            byte[] body = exchange.getRequestBody().readAllBytes();
+            if (known) {
+                posted.add(new String(body, StandardCharsets.UTF_8));
+            }
+            exchange.sendResponseHeaders(known ? 204 : 404, -1);
+            exchange.close();
+        });
         receiver.start();
         try {
             judged(() -> {
@@ -61,10 +58,8 @@ class ConsoleTasksIT extends ConsoleFixture {
 
     private void begin() throws Exception {
         Path passphrase = Files.writeString(temp.resolve("passphrase"), PASSPHRASE + "\n");
-        JsonNode made =
-                holdfast(
-                        "init %s --name acme --local 127.66.6.1 --dr 127.66.7.1 --passphrase-file %s"
-                                .formatted(temp.resolve("cluster"), passphrase));
+        JsonNode made = holdfast("init %s --name acme --local 127.66.6.1 --dr 127.66.7.1 --passphrase-file %s"
+                .formatted(temp.resolve("cluster"), passphrase));
         start("l1");
         start("d1");
         awaitStatus("\"SYNC\"");
@@ -137,8 +132,7 @@ class ConsoleTasksIT extends ConsoleFixture {
         browser.field("Group to move to").selectOption("sales");
         browser.look("clients-selected");
         browser.press("Move");
-        assertThat(browser.page.locator("#selected .tag").allInnerTexts())
-                .containsExactlyInAnyOrder("app1", "app2");
+        assertThat(browser.page.locator("#selected .tag").allInnerTexts()).containsExactlyInAnyOrder("app1", "app2");
         browser.look("clients-move");
         browser.press("Move 2 clients to group sales");
         assertThat(holdfast(own("group show sales")).get("namedBy"))
@@ -154,8 +148,7 @@ class ConsoleTasksIT extends ConsoleFixture {
 
         actOnAll("app", "Back up");
         browser.await("There is nothing to do");
-        assertThat(browser.page.locator("#skipped").innerText())
-                .contains("retired", "app1", "app2");
+        assertThat(browser.page.locator("#skipped").innerText()).contains("retired", "app1", "app2");
         browser.look("clients-nothing-to-do");
 
         actOnAll("app", "Resume");
@@ -168,8 +161,7 @@ class ConsoleTasksIT extends ConsoleFixture {
         assertThat(holdfast(own("jobs --client db1"))).hasSize(jobs + 1);
         // The RPO starts a new client's backup after a minute, and that delays its removal.
         for (String client : List.of("aaa", "app1", "app2")) {
-            ClusterWaits.atMost(PATIENCE)
-                    .untilAsserted(() -> holdfast(own("client remove " + client + " --yes")));
+            ClusterWaits.atMost(PATIENCE).untilAsserted(() -> holdfast(own("client remove " + client + " --yes")));
         }
     }
 
@@ -181,9 +173,7 @@ class ConsoleTasksIT extends ConsoleFixture {
 
     private void exportNamesWhoHasAccess() throws IOException {
         holdfast(own("downloads on db1"));
-        holdfast(
-                own(
-                        "portal add main --address 127.66.6.30:8446 --folder @portal --passphrase-file @passphrase"));
+        holdfast(own("portal add main --address 127.66.6.30:8446 --folder @portal --passphrase-file @passphrase"));
         holdfast(own("token add deploy --role viewer --passphrase-file @passphrase"));
         String exported = says("export");
         assertThat(exported)
@@ -209,8 +199,7 @@ class ConsoleTasksIT extends ConsoleFixture {
         browser.type("From", "backup");
         browser.type("Mail server", "127.0.0.1:2525");
         browser.press("Save only");
-        assertThat(browser.page.locator("main [role=alert]").innerText())
-                .contains("'backup' is not valid for “From”");
+        assertThat(browser.page.locator("main [role=alert]").innerText()).contains("'backup' is not valid for “From”");
         assertThat(browser.field("To").inputValue()).isEqualTo("ops@example.org");
         browser.look("alert-mail-refused");
 
@@ -236,18 +225,16 @@ class ConsoleTasksIT extends ConsoleFixture {
         holdfast(own("policy set keep-35-days --rpo 6h"));
         holdfast(own("client add web1 --invite --address 127.66.6.3 --source @srv"));
         // The history, which the report counts, is written some seconds after a backup.
-        JsonNode report =
-                ClusterWaits.atMost(PATIENCE)
-                        .until(
-                                () -> holdfast(own("report")),
-                                now -> now.at("/total/good").asInt() > 0);
+        JsonNode report = ClusterWaits.atMost(PATIENCE)
+                .until(
+                        () -> holdfast(own("report")),
+                        now -> now.at("/total/good").asInt() > 0);
         assertThat(report.at("/clients/0/mark").asText()).isEqualTo("BAD");
         assertThat(report.at("/clients/0/rpo").asText()).isEqualTo("6h");
         assertThat(report.at("/clients/1/rpoMet").asText())
                 .as("without a backup")
                 .isEqualTo("false");
-        assertThat(printed("report --days 1 --group standard"))
-                .contains("Client db1: backup marked bad");
+        assertThat(printed("report --days 1 --group standard")).contains("Client db1: backup marked bad");
         assertThat(printed("report --csv").lines()).hasSize(3);
         assertThat(printed("report --group typo")).contains("No client matches --group typo");
         assertThat(report.at("/total/good").asInt()).isPositive();
@@ -307,10 +294,9 @@ class ConsoleTasksIT extends ConsoleFixture {
     }
 
     private void testAPlan() throws Exception {
-        Path plan =
-                Files.writeString(
-                        temp.resolve("shop.yaml"),
-                        "plans: {shop: {steps: [{name: database, restore: db1, start: missing}]}, blog: {steps: [{name: web, restore: db1, start: missing}]}}");
+        Path plan = Files.writeString(
+                temp.resolve("shop.yaml"),
+                "plans: {shop: {steps: [{name: database, restore: db1, start: missing}]}, blog: {steps: [{name: web, restore: db1, start: missing}]}}");
         holdfast(own("apply --yes -f " + plan));
         browser.open("/plans");
         browser.await(browser.page.getByText("db1 is not warm"));
@@ -322,9 +308,7 @@ class ConsoleTasksIT extends ConsoleFixture {
 
     private void followTheMenuWithAScope() throws IOException {
         Files.writeString(temp.resolve("password"), PASSWORD);
-        holdfast(
-                own(
-                        "user add sam --role backup-operator --password-file @password --passphrase-file @passphrase"));
+        holdfast(own("user add sam --role backup-operator --password-file @password --passphrase-file @passphrase"));
         assertThat(says("user set sam --role viewer:group=standard --passphrase-file @passphrase"))
                 .contains("Before: backup operator");
         browser.open("/access");
@@ -334,10 +318,9 @@ class ConsoleTasksIT extends ConsoleFixture {
         browser.press("Sign out");
         signIn("sam", PASSWORD);
         browser.look("scoped");
-        List<String> menu =
-                browser.page.locator("#nav a").all().stream()
-                        .map(link -> link.getAttribute("href"))
-                        .toList();
+        List<String> menu = browser.page.locator("#nav a").all().stream()
+                .map(link -> link.getAttribute("href"))
+                .toList();
         assertThat(menu)
                 .contains("/clients")
                 .allSatisfy(path -> assertThat(browser.open(path)).as(path).isEqualTo(200));
@@ -352,6 +335,8 @@ class ConsoleTasksIT extends ConsoleFixture {
         browser.await(browser.control("Restore$"));
         browser.look("stand-in-at-dr");
         walk("at-dr", List.of("/report"));
-        assertThat(browser.page.getByText("RPO of 6h not met").count()).as("web1").isOne();
+        assertThat(browser.page.getByText("RPO of 6h not met").count())
+                .as("web1")
+                .isOne();
     }
 }

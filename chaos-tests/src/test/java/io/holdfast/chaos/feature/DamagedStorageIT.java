@@ -57,9 +57,7 @@ class DamagedStorageIT {
 
     private void limitTheStore(ProgramLauncher launch) throws IOException {
         try {
-            storeDisk =
-                    FillableDisk.mount(
-                            Files.createDirectories(launch.storeFolder("l1")), STORE_BYTES);
+            storeDisk = FillableDisk.mount(Files.createDirectories(launch.storeFolder("l1")), STORE_BYTES);
         } catch (FaultUnavailable e) {
             noDisk = String.valueOf(e.getMessage());
         }
@@ -88,14 +86,13 @@ class DamagedStorageIT {
     @Test
     @Order(1)
     void handlesAFullDiskAtTheStorage() throws Exception {
-        FillableDisk disk =
-                FaultAssumptions.orSkip(() -> {
-                    FillableDisk mounted = storeDisk;
-                    if (mounted == null) {
-                        throw new FaultUnavailable(noDisk);
-                    }
-                    return mounted;
-                });
+        FillableDisk disk = FaultAssumptions.orSkip(() -> {
+            FillableDisk mounted = storeDisk;
+            if (mounted == null) {
+                throw new FaultUnavailable(noDisk);
+            }
+            return mounted;
+        });
         disk.fill(60 << 20);
         TreeMutator.writeRandom(cluster.source.resolve("too-big.bin"), 120L << 20, 8);
         JobView job = cluster.ended(cluster.holdfast.startBackup(CLIENT).id());
@@ -154,16 +151,14 @@ class DamagedStorageIT {
 
     private static boolean isNamed(Path pack, StatusView status) {
         return status.needs().stream()
-                .anyMatch(n ->
-                        n.subject().equals("store of site local")
-                                && n.what().contains(pack.getFileName().toString()));
+                .anyMatch(n -> n.subject().equals("store of site local")
+                        && n.what().contains(pack.getFileName().toString()));
     }
 
     @Test
     @Order(4)
     void packsThatAreGoneAtDrComeBack() throws Exception {
-        StatusView before =
-                cluster.awaitStatus(s -> s.replication().equals("SYNC") && chunks(s, "dr") > 0);
+        StatusView before = cluster.awaitStatus(s -> s.replication().equals("SYNC") && chunks(s, "dr") > 0);
         cluster.processes.kill(List.of("d1"));
         for (Path pack : packs("d1")) {
             Files.delete(pack);

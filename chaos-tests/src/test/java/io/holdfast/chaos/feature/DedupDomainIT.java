@@ -33,16 +33,13 @@ class DedupDomainIT {
             assertThat(sent("twin")).isLessThan(WHOLE / 10);
             addTwin("hr", 24, "--private", "--passphrase-file", passphrase);
             assertThat(sent("hr")).isGreaterThan(WHOLE);
-            assertThat(cluster.says(0, "client", "show", "hr"))
-                    .containsPattern("domainKey +private-hr");
+            assertThat(cluster.says(0, "client", "show", "hr")).containsPattern("domainKey +private-hr");
 
-            assertThat(
-                            cluster.holdfast
-                                    .execute("client", "set", CRIT, "--domain-key", "payroll")
-                                    .err())
+            assertThat(cluster.holdfast
+                            .execute("client", "set", CRIT, "--domain-key", "payroll")
+                            .err())
                     .contains("There is no domain key payroll", "holdfast key add payroll");
-            assertThat(cluster.says(0, "client", "show", CRIT))
-                    .containsPattern("domainKey +main-key");
+            assertThat(cluster.says(0, "client", "show", CRIT)).containsPattern("domainKey +main-key");
 
             // Its stand-in is away during the move.
             cluster.processes.kill(List.of("agent-crit-dr"));
@@ -57,12 +54,8 @@ class DedupDomainIT {
             Path file = cluster.folder.resolve("cluster.yaml");
             Files.writeString(
                     file,
-                    cluster.holdfast
-                            .execute("export")
-                            .out()
-                            .replace("  twin:\n", "  twin:\n    domainKey: payroll\n"));
-            assertThat(cluster.says(0, "apply", "-f", file.toString()))
-                    .contains("twin is sent in full");
+                    cluster.holdfast.execute("export").out().replace("  twin:\n", "  twin:\n    domainKey: payroll\n"));
+            assertThat(cluster.says(0, "apply", "-f", file.toString())).contains("twin is sent in full");
             assertThat(sent("twin")).isLessThan(WHOLE / 10);
             cluster.says(0, "client", "set", "twin", "--private", "--passphrase-file", passphrase);
             assertThat(sent("twin")).isGreaterThan(WHOLE);
@@ -74,35 +67,26 @@ class DedupDomainIT {
                     .contains("\"backups\" : 3", "\"backups\" : 1", old.toString());
             for (UUID piece : List.of(old, moved)) {
                 Path target = cluster.folder.resolve("at-hr-" + piece);
-                JobView restore =
-                        cluster.ended(
-                                cluster.holdfast
-                                        .startRestore(
-                                                piece,
-                                                "hr",
-                                                target,
-                                                "--passphrase-file",
-                                                passphrase)
-                                        .id());
+                JobView restore = cluster.ended(cluster.holdfast
+                        .startRestore(piece, "hr", target, "--passphrase-file", passphrase)
+                        .id());
                 assertThat(restore.state()).as(restore.message()).isEqualTo(JobView.State.COMPLETE);
-                assertThat(
-                                new TreeComparer(0, 0)
-                                        .compare(digest, TreeDigest.of(target))
-                                        .differences())
+                assertThat(new TreeComparer(0, 0)
+                                .compare(digest, TreeDigest.of(target))
+                                .differences())
                         .isEmpty();
             }
-            assertThat(
-                            RecoverIT.bare(
-                                    0,
-                                    "verify-mbr",
-                                    "--mbr",
-                                    cluster.folder + "/cluster/nodes/l1/mbr.json",
-                                    "--store",
-                                    cluster.launch.storeFolder("l1").toString(),
-                                    "--pieces",
-                                    "100",
-                                    "--passphrase-file",
-                                    passphrase))
+            assertThat(RecoverIT.bare(
+                            0,
+                            "verify-mbr",
+                            "--mbr",
+                            cluster.folder + "/cluster/nodes/l1/mbr.json",
+                            "--store",
+                            cluster.launch.storeFolder("l1").toString(),
+                            "--pieces",
+                            "100",
+                            "--passphrase-file",
+                            passphrase))
                     .contains("8 were read");
 
             cluster.launch.startAgent("crit-dr");
@@ -132,25 +116,16 @@ class DedupDomainIT {
             String passphrase = cluster.passphrase.toString();
             cluster.backup();
 
-            assertThat(
-                            cluster.holdfast
-                                    .execute(
-                                            "client",
-                                            "add",
-                                            "pay",
-                                            "--source",
-                                            "/srv",
-                                            "--owner",
-                                            "finance")
-                                    .err())
+            assertThat(cluster.holdfast
+                            .execute("client", "add", "pay", "--source", "/srv", "--owner", "finance")
+                            .err())
                     .contains("owner-finance", "--passphrase-file", "--domain-key main-key");
             addTwin("pay", 23, "--owner", "finance", "--passphrase-file", passphrase);
             assertThat(sent("pay")).isGreaterThan(WHOLE);
 
-            Path table =
-                    Files.writeString(
-                            cluster.folder.resolve("hosts.csv"),
-                            "name,owner,domain-key\ntax,finance,\nshop,sales,\nwiki,legal,main-key\n");
+            Path table = Files.writeString(
+                    cluster.folder.resolve("hosts.csv"),
+                    "name,owner,domain-key\ntax,finance,\nshop,sales,\nwiki,legal,main-key\n");
             cluster.says(
                     0,
                     "client",
@@ -161,19 +136,11 @@ class DedupDomainIT {
                     "/srv",
                     "--passphrase-file",
                     passphrase);
-            Path file =
-                    Files.writeString(
-                            cluster.folder.resolve("more.yaml"),
-                            "clients:\n  crm:\n    source: /srv\n    owner: sales\n");
+            Path file = Files.writeString(
+                    cluster.folder.resolve("more.yaml"), "clients:\n  crm:\n    source: /srv\n    owner: sales\n");
             cluster.says(0, "apply", "-f", file.toString());
-            assertThat(cluster.says(0, "apply", "-f", file.toString()))
-                    .contains("Nothing to change");
-            for (String has :
-                    List.of(
-                            "tax owner-finance",
-                            "shop owner-sales",
-                            "crm owner-sales",
-                            "wiki main-key")) {
+            assertThat(cluster.says(0, "apply", "-f", file.toString())).contains("Nothing to change");
+            for (String has : List.of("tax owner-finance", "shop owner-sales", "crm owner-sales", "wiki main-key")) {
                 assertThat(cluster.says(0, "client", "show", has.split(" ", 2)[0]))
                         .containsPattern("domainKey +" + has.split(" ", 2)[1]);
             }
@@ -184,8 +151,7 @@ class DedupDomainIT {
             assertThat(cluster.says(0, "find", "file 7", "--owner", "finance"))
                     .contains("pay:/")
                     .doesNotContain(CRIT + ":/");
-            assertThat(cluster.says(0, "find", "file 7", "--all-owners"))
-                    .contains(CRIT + ":/", "pay:/");
+            assertThat(cluster.says(0, "find", "file 7", "--all-owners")).contains(CRIT + ":/", "pay:/");
         }
     }
 

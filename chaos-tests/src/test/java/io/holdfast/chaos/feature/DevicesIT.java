@@ -29,9 +29,7 @@ import org.junit.jupiter.api.Test;
 class DevicesIT {
     private static final String NORTH = "Acme Corp. climate control model: xyz User info: North";
     private static final String SOUTH = "Acme Corp. climate control model: xyz User info: South";
-    private static final String[] RESTORE = {
-        "group", "restore", "--from", "Model house", "--to", "New houses"
-    };
+    private static final String[] RESTORE = {"group", "restore", "--from", "Model house", "--to", "New houses"};
 
     /** The bodies of the REST devices, by path. */
     private final Map<String, String> rest = new ConcurrentHashMap<>();
@@ -42,21 +40,15 @@ class DevicesIT {
     @Test
     void theModelHouseIsRestoredToTheNewOnesAlsoWhenTheSiteIsLost() throws Exception {
         http = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
-        http.createContext(
-                "/",
-                call -> {
-                    String path = call.getRequestURI().getPath();
-                    if (call.getRequestMethod().equals("PUT")) {
-                        rest.put(
-                                path,
-                                new String(
-                                        call.getRequestBody().readAllBytes(),
-                                        StandardCharsets.UTF_8));
-                    }
-                    call.sendResponseHeaders(200, 0);
-                    call.getResponseBody().write(rest.get(path).getBytes(StandardCharsets.UTF_8));
-                    call.close();
-                });
+        http.createContext("/", call -> {
+            String path = call.getRequestURI().getPath();
+            if (call.getRequestMethod().equals("PUT")) {
+                rest.put(path, new String(call.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+            }
+            call.sendResponseHeaders(200, 0);
+            call.getResponseBody().write(rest.get(path).getBytes(StandardCharsets.UTF_8));
+            call.close();
+        });
         http.start();
         giveLoopback("replace");
         try (SmallCluster started = new SmallCluster()) {
@@ -78,7 +70,8 @@ class DevicesIT {
     private static void giveLoopback(String verb) throws Exception {
         String script =
                 "PATH=$PATH:/usr/sbin:/sbin; for a in 33.33 33.34 33.35 11.44; do ip address $0 10.10.$a/32 dev lo; done";
-        assertThat(new ProcessBuilder("sh", "-ec", script, verb).start().waitFor()).isZero();
+        assertThat(new ProcessBuilder("sh", "-ec", script, verb).start().waitFor())
+                .isZero();
     }
 
     private void build() throws Exception {
@@ -97,11 +90,7 @@ class DevicesIT {
                     "--device",
                     info.string("device"));
         }
-        device(
-                "model-north",
-                "Model house",
-                "10.10.33.33:7890",
-                folder("model-north", "target = 23"));
+        device("model-north", "Model house", "10.10.33.33:7890", folder("model-north", "target = 23"));
         device("model-south", "Model house", "10.10.33.34:6543", http("model-south", 19));
         device("thermostat-7", "New houses", "10.10.33.35:8890", folder("thermostat-7", "factory"));
         device("thermostat-8", "New houses", "10.10.11.44:6543", http("thermostat-8", 0));
@@ -129,25 +118,13 @@ class DevicesIT {
         return Json.object().put("serial", serial).put("target", target).build().print();
     }
 
-    private void device(String name, String group, String address, String settings)
-            throws Exception {
+    private void device(String name, String group, String address, String settings) throws Exception {
         String said =
-                cluster.says(
-                        0,
-                        "client",
-                        "add",
-                        name,
-                        "--method",
-                        "settings",
-                        "--group",
-                        group,
-                        "--address",
-                        address);
+                cluster.says(0, "client", "add", name, "--method", "settings", "--group", group, "--address", address);
         assertThat(said).contains("data/settings.json").doesNotContain("SUSPENDED");
-        Path data =
-                new ProgramCommandLines(cluster.folder.resolve("cluster"))
-                        .agentConfig(name + "-local")
-                        .resolveSibling("data");
+        Path data = new ProgramCommandLines(cluster.folder.resolve("cluster"))
+                .agentConfig(name + "-local")
+                .resolveSibling("data");
         Files.writeString(Files.createDirectories(data).resolve("settings.json"), settings);
         cluster.launch.startAgent(name + "-local");
     }
@@ -172,8 +149,7 @@ class DevicesIT {
     }
 
     private void exampleIdentifiersRun() throws Exception {
-        assertThat(cluster.holdfast.execute(with("--dry-run")).err())
-                .contains("model-north has no backup");
+        assertThat(cluster.holdfast.execute(with("--dry-run")).err()).contains("model-north has no backup");
         assertThat(cluster.says(0, "backup", "model-south")).contains("COMPLETE", SOUTH);
         String into = storage() + "?WRITE:dedupe?/mtree/backup";
         String from = storage() + "?READ:dedupe,piece:%s?/mtree/backup";
@@ -191,21 +167,17 @@ class DevicesIT {
                 passphrase);
         assertThat(conf("thermostat-7")).hasContent("target = 23");
 
-        cluster.says(
-                0, "job", "run", typed("10.10.11.44:6543?READ:SETTINGS,<more params>?TAG"), into);
+        cluster.says(0, "job", "run", typed("10.10.11.44:6543?READ:SETTINGS,<more params>?TAG"), into);
         assertThat(newest("thermostat-8").optional()).containsEntry("tag", SOUTH);
         String write = typed("10.10.11.44:6543?WRITE:SETTINGS,<more params>?TAG+SETTINGS");
-        assertThat(cluster.says(1, "job", "run", north, write, passphrase))
-                .contains("The settings are for the tag");
-        cluster.says(
-                0, "job", "run", from.formatted(newest("model-south").piece()), write, passphrase);
+        assertThat(cluster.says(1, "job", "run", north, write, passphrase)).contains("The settings are for the tag");
+        cluster.says(0, "job", "run", from.formatted(newest("model-south").piece()), write, passphrase);
         assertThat(rest).containsEntry("/thermostat-8/settings", body("thermostat-8", 19));
     }
 
     private void oneDeviceGetsItsOwnBack() throws Exception {
         Files.writeString(conf("model-north"), "spoilt");
-        assertThat(cluster.says(0, "restore", "model-north", "--dry-run"))
-                .contains("would be replaced");
+        assertThat(cluster.says(0, "restore", "model-north", "--dry-run")).contains("would be replaced");
         assertThat(conf("model-north")).hasContent("spoilt");
         cluster.says(0, "restore", "model-north");
         assertThat(conf("model-north")).hasContent("target = 23");
@@ -229,8 +201,7 @@ class DevicesIT {
         reset();
         String passphrase = "--passphrase-file=" + cluster.passphrase;
         tagsCountOnceTheyAreRecorded();
-        assertThat(cluster.says(0, with("--dry-run")))
-                .containsPattern("thermostat-8 +WOULD_RESTORE +model-south");
+        assertThat(cluster.says(0, with("--dry-run"))).containsPattern("thermostat-8 +WOULD_RESTORE +model-south");
         assertThat(stops(3, with(passphrase)))
                 .contains("+ climate.conf", "--piece " + newest("model-north").piece())
                 .doesNotContain("target = 23");
@@ -252,12 +223,8 @@ class DevicesIT {
         assertRestored();
         cluster.await(
                 () -> cluster.says(0, "audit", "list"),
-                log ->
-                        Stream.of(
-                                        "prepare group restore",
-                                        "start group restore",
-                                        "end group restore")
-                                .allMatch(log::contains));
+                log -> Stream.of("prepare group restore", "start group restore", "end group restore")
+                        .allMatch(log::contains));
         cluster.says(0, "client", "set", "thermostat-8", "--tag", SOUTH);
     }
 
@@ -272,14 +239,12 @@ class DevicesIT {
     }
 
     private void tagsCountOnceTheyAreRecorded() {
-        assertThat(cluster.says(1, with("--dry-run")))
-                .containsPattern("thermostat-8 +UNCONFIRMED +model-south");
-        String job =
-                Json.parse(cluster.says(0, "group", "restores", "--json"))
-                        .view()
-                        .list()
-                        .getFirst()
-                        .string("id");
+        assertThat(cluster.says(1, with("--dry-run"))).containsPattern("thermostat-8 +UNCONFIRMED +model-south");
+        String job = Json.parse(cluster.says(0, "group", "restores", "--json"))
+                .view()
+                .list()
+                .getFirst()
+                .string("id");
         assertThat(stops(2, "group", "restores", job, "--record-tags")).contains("--yes");
         assertThat(cluster.says(0, "group", "restores", job, "--record-tags", "--yes"))
                 .contains("2 devices");
@@ -293,10 +258,7 @@ class DevicesIT {
         cluster.says(0, "backup", "model-north");
 
         assertThat(stops(3, with(passphrase, "--lines")))
-                .contains(
-                        "~ climate.conf",
-                        "+ backdoor = on",
-                        "settings of model-north are not confirmed");
+                .contains("~ climate.conf", "+ backdoor = on", "settings of model-north are not confirmed");
         assertThat(conf("thermostat-7")).hasContent("factory");
         cluster.says(0, with(passphrase, good));
         assertRestored();
@@ -309,35 +271,25 @@ class DevicesIT {
     private void theSiteIsLostInTheMiddle() throws Exception {
         reset();
         cluster.await(
-                cluster.holdfast::pieces,
-                all -> all.stream().allMatch(p -> p.protection() == Protection.DR_PROTECTED));
+                cluster.holdfast::pieces, all -> all.stream().allMatch(p -> p.protection() == Protection.DR_PROTECTED));
         RehearsalView rehearsal = cluster.holdfast.rehearse();
         assertThat(rehearsal.problems()).isEmpty();
         assertThat(rehearsal.samples())
                 .isNotEmpty()
                 .allMatch(sample -> sample.how().equals("RESTORED"));
         cluster.processes.kill(List.of("agent-thermostat-8-local"));
-        String job =
-                Json.parse(
-                                cluster.says(
-                                        0,
-                                        with(
-                                                "--passphrase-file=" + cluster.passphrase,
-                                                "--no-wait",
-                                                "--json")))
-                        .string("id");
-        cluster.await(
-                () -> cluster.says(0, "group", "restores", job),
-                shown -> shown.contains("1 RESTORED, 1 SILENT"));
+        String job = Json.parse(cluster.says(0, with("--passphrase-file=" + cluster.passphrase, "--no-wait", "--json")))
+                .string("id");
+        cluster.await(() -> cluster.says(0, "group", "restores", job), shown -> shown.contains("1 RESTORED, 1 SILENT"));
 
         cluster.processes.kill(List.of("l1"));
         cluster.await(cluster.holdfast::failover, _ -> true);
         cluster.launch.startAgent("thermostat-8-local");
 
-        assertThat(cluster.says(0, "group", "restores", job, "--wait"))
-                .contains("COMPLETE. 2 RESTORED");
+        assertThat(cluster.says(0, "group", "restores", job, "--wait")).contains("COMPLETE. 2 RESTORED");
         assertRestored();
-        JobView atDr = cluster.ended(cluster.holdfast.startBackup("thermostat-7").id());
+        JobView atDr =
+                cluster.ended(cluster.holdfast.startBackup("thermostat-7").id());
         assertThat(atDr.state()).as(atDr.message()).isEqualTo(JobView.State.COMPLETE);
     }
 

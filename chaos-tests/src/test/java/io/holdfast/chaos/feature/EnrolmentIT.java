@@ -30,7 +30,9 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code curl}, {@code tar} and {@code sha256sum}.
  */
 class EnrolmentIT {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private Installation installation;
     private Path home;
     private Path context;
@@ -49,9 +51,7 @@ class EnrolmentIT {
         processes = new ClusterProcesses(temp.resolve("logs"), () -> {});
         Path local = temp.resolve("local");
         Path dr = temp.resolve("dr");
-        passphrase =
-                " --passphrase-file "
-                        + Files.writeString(temp.resolve("passphrase"), "correct horse\n");
+        passphrase = " --passphrase-file " + Files.writeString(temp.resolve("passphrase"), "correct horse\n");
         Path source = Files.createDirectory(temp.resolve("source"));
         Files.writeString(source.resolve("plan"), "of the first week");
         installation = new Installation(temp);
@@ -119,14 +119,14 @@ class EnrolmentIT {
         ask("client revoke db1 --yes");
         assertThat(ask("client list").findValuesAsText("revoked")).containsOnlyOnce("true");
         assertThat(say("client list --context " + context).out()).contains("db1 (revoked)");
-        assertThat(say("client enrol db1 --site dr --context " + context + passphrase).exit())
+        assertThat(say("client enrol db1 --site dr --context " + context + passphrase)
+                        .exit())
                 .isEqualTo(3);
         paste(ask("client enrol db1" + passphrase).findValue("join").get(1), "stand-in", 0);
         assertThat(ask("client list").findValuesAsText("revoked")).containsOnly("false");
         ask("backup db1 --wait-for local");
         ask("invitation withdraw client/db1/local");
-        assertThat(ask("invitation list").findValuesAsText("invitation"))
-                .containsExactly("client/by-bob/local");
+        assertThat(ask("invitation list").findValuesAsText("invitation")).containsExactly("client/by-bob/local");
 
         // A node on a bare machine has forgotten its promise, and must not act as if it had made
         // none.
@@ -134,7 +134,8 @@ class EnrolmentIT {
         assertThat(local.resolve("nodes/l1/data/role.json")).doesNotExist();
         assertThat(local.resolve("nodes/l1/node.yml")).content().contains("storage: 6543");
         ask("readmit --config " + local.resolve("nodes/l1/node.yml"));
-        assertThat(say("certificates renew --json --context " + context + passphrase).out())
+        assertThat(say("certificates renew --json --context " + context + passphrase)
+                        .out())
                 .contains("node/d1", "issuer/d1", "operator/ada");
 
         // One that has its folder keeps all but its keys.
@@ -151,9 +152,7 @@ class EnrolmentIT {
         processes = new ClusterProcesses(temp.resolve("logs"), () -> {});
         installation = new Installation(temp);
         Path local = temp.resolve("local");
-        passphrase =
-                " --passphrase-file "
-                        + Files.writeString(temp.resolve("passphrase"), "correct horse\n");
+        passphrase = " --passphrase-file " + Files.writeString(temp.resolve("passphrase"), "correct horse\n");
         done("init " + local + " --name acme --local 127.61.1.1" + passphrase);
         context = local.resolve("operator/context.json");
         new EmbeddedLauncher(processes, local).startServer("l1");
@@ -162,17 +161,14 @@ class EnrolmentIT {
         for (String name : List.of("plan", "scratch.tmp", "keep.tmp")) {
             Files.writeString(source.resolve(name), name);
         }
-        StringBuilder fleet =
-                new StringBuilder(
-                        """
+        StringBuilder fleet = new StringBuilder("""
                         x-web: &web {source: %s, group: web}
                         groups:
                           web: {schedule: nightly, policy: keep-35-days, device: backup-media, exclude: ['*.tmp']}
                         clients:
                           w0: {<<: *web, address: 127.61.1.2, exclude: ['!keep.tmp']}
                           w1: {<<: *web, drAddress: w1.dr.example}
-                        """
-                                .formatted(source));
+                        """.formatted(source));
         IntStream.range(2, 120).forEach(i -> fleet.append("  w" + i + ": {<<: *web}\n"));
         String apply = "apply -f " + Files.writeString(temp.resolve("fleet.yaml"), fleet);
 
@@ -189,12 +185,10 @@ class EnrolmentIT {
         assertThat(Instant.parse(first.get(0).get("until").asText()))
                 .isAfter(Instant.now().plus(Duration.ofDays(1)));
         assertThat(asked(apply + " --dry-run --exit-code").exit()).isZero();
-        assertThat(asked("group set web --exclude *.{a,b}").err())
-                .contains("Refused group web", "braces");
+        assertThat(asked("group set web --exclude *.{a,b}").err()).contains("Refused group web", "braces");
 
         // The new invitations replace the first ones, and their secret is in escrow.
-        String enrol =
-                "client enrol --from " + Files.writeString(temp.resolve("names"), "w0\nw1\n");
+        String enrol = "client enrol --from " + Files.writeString(temp.resolve("names"), "w0\nw1\n");
         JsonNode second = ask(enrol).at("/result/join");
         assertThat(second.findValuesAsText("invitation"))
                 .containsExactly("client/w0/local", "client/w1/local", "client/w1/dr");
@@ -202,17 +196,19 @@ class EnrolmentIT {
         paste(second.get(0), "w0", 0);
         ask("backup w0");
         ask("restore w0:" + source + " --target " + temp.resolve("back"));
-        assertThat(temp.resolve("back").toFile().list())
-                .containsExactlyInAnyOrder("plan", "keep.tmp");
+        assertThat(temp.resolve("back").toFile().list()).containsExactlyInAnyOrder("plan", "keep.tmp");
         assertThat(asked("cat w0:" + source + "/plan" + passphrase).exit()).isZero();
 
         // Only this token, on this machine, counts as having joined.
         Path agents = temp.resolve("w0/agents");
         assertThat(say(joining(second.get(0), agents)).exit()).isEqualTo(3);
-        assertThat(done(joining(second.get(0), agents) + " --if-needed").get("client").asText())
+        assertThat(done(joining(second.get(0), agents) + " --if-needed")
+                        .get("client")
+                        .asText())
                 .isEqualTo("w0");
         assertThat(say(joining(first.get(0), agents) + " --if-needed").exit()).isEqualTo(3);
-        assertThat(say(joining(second.get(0), temp.resolve("late")) + " --if-needed").exit())
+        assertThat(say(joining(second.get(0), temp.resolve("late")) + " --if-needed")
+                        .exit())
                 .isEqualTo(3);
 
         // A secret that an agent, another invitation or a backup depends on is not replaced.
@@ -221,18 +217,11 @@ class EnrolmentIT {
                 .start()
                 .waitFor();
         ask("import tar " + temp.resolve("old.tar") + " --client w2" + passphrase);
-        for (String needed :
-                List.of("w0", "w1 --site local", "w2", "w3 --dr-address w3.dr.example")) {
-            assertThat(asked("client enrol " + needed).err())
-                    .as(needed)
-                    .contains("A passphrase is needed");
+        for (String needed : List.of("w0", "w1 --site local", "w2", "w3 --dr-address w3.dr.example")) {
+            assertThat(asked("client enrol " + needed).err()).as(needed).contains("A passphrase is needed");
         }
         assertThat(asked(enrol).err()).contains("the keys of w0.");
-        assertThat(
-                        asked(enrol + " --site local" + passphrase)
-                                .out()
-                                .lines()
-                                .map(row -> row.split(",", 2)[0]))
+        assertThat(asked(enrol + " --site local" + passphrase).out().lines().map(row -> row.split(",", 2)[0]))
                 .containsExactly("invitation", "client/w0/local", "client/w1/local");
         ask("client enrol w3 --site local");
         Files.writeString(temp.resolve("names"), "w4\nnobody\n");
@@ -252,7 +241,8 @@ class EnrolmentIT {
         return "join --dir "
                 + dir
                 + " --token-file "
-                + Files.writeString(temp.resolve("token"), invited.findValue("token").asText());
+                + Files.writeString(
+                        temp.resolve("token"), invited.findValue("token").asText());
     }
 
     private void join(JsonNode invited, Path dir) throws IOException {
@@ -262,9 +252,7 @@ class EnrolmentIT {
     private CliDriver.Result say(String command) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int exit =
-                new InProcessCli()
-                        .run(new PrintWriter(out), new PrintWriter(err), command.split(" "));
+        int exit = new InProcessCli().run(new PrintWriter(out), new PrintWriter(err), command.split(" "));
         return new CliDriver.Result(exit, out.toString(), err.toString());
     }
 

@@ -40,8 +40,7 @@ class EveryGuestIT {
     }
 
     private void runPlan(String... options) throws Exception {
-        List<String> words =
-                new ArrayList<>(List.of("plan", "run", "critical", "--trusted", "--yes"));
+        List<String> words = new ArrayList<>(List.of("plan", "run", "critical", "--trusted", "--yes"));
         words.addAll(List.of(options));
         run(0, words.toArray(String[]::new));
         cluster.awaitStatus(status -> status.openJobs() == 0);
@@ -77,10 +76,7 @@ class EveryGuestIT {
         run(0, "backup", "crit");
         assertThat(newest().sources())
                 .containsExactly(
-                        "libvirt://db?checkpoints:no",
-                        cluster.source.toString(),
-                        "libvirt://old 01",
-                        "libvirt://web");
+                        "libvirt://db?checkpoints:no", cluster.source.toString(), "libvirt://old 01", "libvirt://web");
         assertThat(run(0, "backup", "crit", "--verbose")).contains("changed blocks");
         assertThat(run(0, "export")).contains(some).doesNotContain("libvirt://web");
         PieceView lastOfOld = newest();
@@ -105,21 +101,14 @@ class EveryGuestIT {
                 status.needs().stream().noneMatch(need -> need.subject().startsWith("client ")));
         assertThat(run(0, "retention", "show", "--pieces", "--json"))
                 .contains("the last backup of guest old 01", lastOfOld.piece().toString());
-        run(
-                0,
-                "restore",
-                "crit:libvirt://old 01",
-                "--target",
-                "disk://" + host.folder() + "/back.qcow2?disk:vda");
+        run(0, "restore", "crit:libvirt://old 01", "--target", "disk://" + host.folder() + "/back.qcow2?disk:vda");
         host.sh("qemu-img compare back.qcow2 'old 01.qcow2'");
         run(0, "client", "guests", "crit", "--release", "old 01", "--yes");
-        assertThat(run(0, "retention", "show", "--pieces", "--json"))
-                .doesNotContain("old 01, until");
+        assertThat(run(0, "retention", "show", "--pieces", "--json")).doesNotContain("old 01, until");
         cluster.await(() -> run(0, "audit", "list"), log -> log.contains("release guests"));
 
         run(0, "backup", "crit", "--source", some);
-        assertThat(newest().sources())
-                .containsExactly("libvirt://db?checkpoints:no", "libvirt://web");
+        assertThat(newest().sources()).containsExactly("libvirt://db?checkpoints:no", "libvirt://web");
         assertThat(newest().optional()).containsKey("partial");
 
         host.sh("virsh undefine db --checkpoints-metadata");
@@ -135,9 +124,7 @@ class EveryGuestIT {
         assertThat(newest().optional()).containsEntry("lacks", some);
 
         host.close();
-        assertThat(run(6, "backup", "crit"))
-                .contains("could not be listed")
-                .doesNotContain("vanished");
+        assertThat(run(6, "backup", "crit")).contains("could not be listed").doesNotContain("vanished");
         assertThat(newest().optional().get("lacks")).contains(some, "libvirt://web");
         assertThat(cluster.holdfast.status().needs())
                 .anyMatch(need -> need.subject().equals("client crit"));
@@ -159,30 +146,20 @@ class EveryGuestIT {
         host.sh("touch -d '4 days ago' db.qcow2");
         run(0, "backup", "crit");
         host.sh("virsh destroy web");
-        StatusView warm =
-                cluster.awaitStatus(s ->
-                        s.warm().stream()
-                                .allMatch(copy -> copy.state() == WarmCopyView.State.CURRENT));
-        assertThat(warm.warm())
-                .map(WarmCopyView::source)
-                .containsExactly("libvirt://db", "libvirt://web");
-        assertThat(run(0, "rehearse"))
-                .contains("libvirt://db: disks compared", "libvirt://web: disks compared");
+        StatusView warm = cluster.awaitStatus(
+                s -> s.warm().stream().allMatch(copy -> copy.state() == WarmCopyView.State.CURRENT));
+        assertThat(warm.warm()).map(WarmCopyView::source).containsExactly("libvirt://db", "libvirt://web");
+        assertThat(run(0, "rehearse")).contains("libvirt://db: disks compared", "libvirt://web: disks compared");
 
         cluster.loseLocalSiteAndFailOver();
-        assertThat(run(1, "backup", "crit"))
-                .contains("has no guest web")
-                .doesNotContain("vanished");
+        assertThat(run(1, "backup", "crit")).contains("has no guest web").doesNotContain("vanished");
 
         runPlan();
-        assertThat(standIn.sh("virsh list --name").lines())
-                .as("db is retired")
-                .containsExactly("web");
+        assertThat(standIn.sh("virsh list --name").lines()).as("db is retired").containsExactly("web");
         define(standIn, "new");
         standIn.sh("virsh start new");
         run(4, "backup", "crit");
-        assertThat(newest().sources())
-                .containsExactly("libvirt://db", "libvirt://new", "libvirt://web");
+        assertThat(newest().sources()).containsExactly("libvirt://db", "libvirt://new", "libvirt://web");
         assertThat(newest().optional()).doesNotContainKey("unconfirmed");
 
         cluster.launch.startServer("l1");
@@ -194,12 +171,7 @@ class EveryGuestIT {
         assertThat(host.sh("virsh list --name").lines()).containsExactlyInAnyOrder("new", "web");
         assertThat(host.sh("virsh list --inactive --name").lines()).containsExactly("db");
         run(0, "backup", "crit");
-        run(
-                0,
-                "restore",
-                "crit:libvirt://new",
-                "--target",
-                "disk://" + host.folder() + "/back.qcow2?disk:vda");
+        run(0, "restore", "crit:libvirt://new", "--target", "disk://" + host.folder() + "/back.qcow2?disk:vda");
         host.sh("qemu-img compare back.qcow2 ../dr/new.qcow2");
     }
 
@@ -214,8 +186,7 @@ class EveryGuestIT {
         run(6, "backup", "crit");
         String guests = run(0, "client", "guests", "crit");
         cluster.processes.kill(List.of("l1"));
-        cluster.sh(
-                """
+        cluster.sh("""
                 mv cluster/nodes/l1 lost; rm -r cluster/{operator,ca,root,resources.json}
                 mkdir -p cluster/nodes/l1/data; mv lost/data/store cluster/nodes/l1/data
                 """);
@@ -245,10 +216,7 @@ class EveryGuestIT {
     /** Defines a guest whose disk has data of its own. */
     private static void define(PrivateLibvirt libvirt, String name) throws Exception {
         String image = name.replace("&apos;", "") + ".qcow2";
-        libvirt.sh(
-                "head -c 1M /dev/urandom >data; qemu-img convert -f raw -O qcow2 data '"
-                        + image
-                        + "'");
+        libvirt.sh("head -c 1M /dev/urandom >data; qemu-img convert -f raw -O qcow2 data '" + image + "'");
         libvirt.define(name, "", image);
     }
 

@@ -29,9 +29,7 @@ class ExtractIT {
         cluster = SmallCluster.oneSite();
         sh(0, "rm -r source; $KIT/make-tree source; $KIT/check --describe source >first.json");
         first = cluster.backup();
-        sh(
-                0,
-                "cd source; echo edited >>docs/note.txt; rm many/0007; echo new >docs/new; chmod 600 many/0008");
+        sh(0, "cd source; echo edited >>docs/note.txt; rm many/0007; echo new >docs/new; chmod 600 many/0008");
         sh(0, "$KIT/check --describe source >second.json");
         UUID second = cluster.backup();
         cluster.processes.kill(List.of("agent-crit-local", "agent-crit-dr"));
@@ -53,16 +51,11 @@ class ExtractIT {
 
     @Test
     void oneCommandBringsAFileBackFromABareDisk() throws Exception {
-        sh(
-                0,
-                "mkdir here; HOLDFAST_CONTEXT=none holdfast extract crit:$S/docs/note.txt --target here"
-                        + DISK);
+        sh(0, "mkdir here; HOLDFAST_CONTEXT=none holdfast extract crit:$S/docs/note.txt --target here" + DISK);
         assertThat(cluster.folder.resolve("here/note.txt"))
                 .hasSameBinaryContentAs(cluster.source.resolve("docs/note.txt"));
-        assertThat(sh(0, "holdfast ls crit:$S/docs" + DISK))
-                .contains("-rw-------", "docs/note.txt");
-        assertThat(sh(0, "holdfast cat crit:$S/docs/new --json" + DISK))
-                .contains("\"base64\" : \"bmV3Cg==\"");
+        assertThat(sh(0, "holdfast ls crit:$S/docs" + DISK)).contains("-rw-------", "docs/note.txt");
+        assertThat(sh(0, "holdfast cat crit:$S/docs/new --json" + DISK)).contains("\"base64\" : \"bmV3Cg==\"");
         assertThat(sh(1, "holdfast extract crit:$S/docs/none --target here" + DISK))
                 .contains("docs/none is not in backup");
     }
@@ -80,8 +73,7 @@ class ExtractIT {
     @ParameterizedTest
     @MethodSource("samples")
     void bothReadersPassTheKitAndANewStore(Path sample) throws Exception {
-        for (String reader :
-                List.of("$KIT/holdfast-reader", "/usr/bin/python3 $KIT/../reader.py")) {
+        for (String reader : List.of("$KIT/holdfast-reader", "/usr/bin/python3 $KIT/../reader.py")) {
             assertThat(sh(0, "$KIT/check --sample '" + sample + "' -- " + reader))
                     .contains(sample.getFileName() + ": passed");
         }
@@ -92,18 +84,13 @@ class ExtractIT {
         sh(0, "mkdir frozen; tar -xf $KIT/samples/omissions.tar.xz -C frozen");
         String from = " --store frozen/store --passphrase-file frozen/passphrase --target drive";
         // The sample has no cluster state, so the refusal names the id.
-        String id =
-                sh(3, "holdfast extract office" + from)
-                        .replaceAll("(?s).*name its id: ([-0-9a-f]+).*", "$1");
-        assertThat(sh(6, "holdfast extract " + id + from))
-                .contains("incomplete at /rclone:/drive:/refused");
+        String id = sh(3, "holdfast extract office" + from).replaceAll("(?s).*name its id: ([-0-9a-f]+).*", "$1");
+        assertThat(sh(6, "holdfast extract " + id + from)).contains("incomplete at /rclone:/drive:/refused");
     }
 
     @Test
     void aMountEqualsTheSource() throws Exception {
-        sh(
-                0,
-                """
+        sh(0, """
                 mkdir mnt
                 holdfast mount mnt %s & mount=$!
                 trap 'umount -l mnt 2>/dev/null || true' EXIT
@@ -119,31 +106,22 @@ class ExtractIT {
                 touch $shown/new && exit 1
                 umount mnt
                 wait $mount
-                """
-                        .formatted(DISK));
+                """.formatted(DISK));
     }
 
     @Test
     void aNodePassesFramesOnAndAuditsIt() throws Exception {
-        sh(
-                0,
-                "holdfast cat crit:$S/docs/report.txt"
-                        + PASSPHRASE
-                        + "| cmp - source/docs/report.txt");
+        sh(0, "holdfast cat crit:$S/docs/report.txt" + PASSPHRASE + "| cmp - source/docs/report.txt");
         assertThat(sh(0, "holdfast diff crit" + PASSPHRASE).replace(cluster.source.toString(), ""))
                 .contains(
                         "+  /docs/new\nM  /docs/note.txt\n-  /many/0007\n1 added (4 B), 1 removed (7 B), 1 changed (37 B), 3 with");
-        assertThat(sh(0, "holdfast ls --no-agent crit:$S/docs" + PASSPHRASE))
-                .contains("docs/report.txt");
-        cluster.await(
-                () -> cluster.says(0, "audit", "list"), log -> log.contains("open piece " + first));
+        assertThat(sh(0, "holdfast ls --no-agent crit:$S/docs" + PASSPHRASE)).contains("docs/report.txt");
+        cluster.await(() -> cluster.says(0, "audit", "list"), log -> log.contains("open piece " + first));
     }
 
     @Test
     void tarAndUnzipUnpackTheArchives() throws Exception {
-        sh(
-                0,
-                """
+        sh(0, """
                 mkdir untarred
                 holdfast cat crit --archive tar %1$s | tar -xp --warning=no-timestamp -C untarred
                 diff -r --no-dereference -x pipe source untarred/source
@@ -152,8 +130,7 @@ class ExtractIT {
                 unzip -q docs.zip -d unzipped
                 diff -r source/docs unzipped/docs
                 [ $(stat -c %%a {untarred/source,unzipped}/docs/note.txt | uniq) = 600 ]
-                """
-                        .formatted(DISK));
+                """.formatted(DISK));
     }
 
     @Test
@@ -166,8 +143,7 @@ class ExtractIT {
         sh(0, "cp -a sample/store old; rm old/KEYS old/packs/KEYS");
         String cat = "holdfast cat " + first + ":$S/docs/note.txt --store old" + PASSPHRASE;
         assertThat(sh(1, cat)).contains("Add --mbr FILE");
-        assertThat(sh(0, cat + "--mbr cluster/mbr.json"))
-                .endsWith("A backup outlives its vendor.\n");
+        assertThat(sh(0, cat + "--mbr cluster/mbr.json")).endsWith("A backup outlives its vendor.\n");
     }
 
     @Test
@@ -177,8 +153,7 @@ class ExtractIT {
 
         assertThat(sh(3, "holdfast cat crit" + from))
                 .contains("RECORD is missing", "may be marked as bad", "name its id");
-        assertThat(sh(0, "holdfast cat " + first + from))
-                .endsWith("A backup outlives its vendor.\n");
+        assertThat(sh(0, "holdfast cat " + first + from)).endsWith("A backup outlives its vendor.\n");
     }
 
     @Test
@@ -189,23 +164,14 @@ class ExtractIT {
             assertThat(sh(0, "holdfast find 0007" + from))
                     .contains("then deleted", "/many/0007", "1 found in 2 backups");
         }
-        assertThat(sh(0, "holdfast versions crit:$S/large --json" + DISK))
-                .contains("\"backups\" : 2");
+        assertThat(sh(0, "holdfast versions crit:$S/large --json" + DISK)).contains("\"backups\" : 2");
     }
 
     @Test
     void aClientReadsItsBackupsWithItsOwnKeysAndNoOthers() throws Exception {
         String cat = "holdfast cat crit:$S/docs/new --agent-config cluster/agents/";
         assertThat(sh(0, cat + "crit-local/agent.json")).endsWith("new\n");
-        cluster.says(
-                0,
-                "client",
-                "add",
-                "other",
-                "--address",
-                cluster.local(23) + ":3456",
-                "--source",
-                "/srv");
+        cluster.says(0, "client", "add", "other", "--address", cluster.local(23) + ":3456", "--source", "/srv");
         assertThat(sh(1, cat + "other-local/agent.json")).contains("Cannot open");
     }
 }

@@ -21,8 +21,7 @@ class GuestAgentKillIT {
     }
 
     private static CliDriver.Result restore(SmallCluster cluster, String... options) {
-        return cluster.holdfast.execute(
-                ("restore crit:libvirt://bare " + String.join(" ", options)).split(" ", -1));
+        return cluster.holdfast.execute(("restore crit:libvirt://bare " + String.join(" ", options)).split(" ", -1));
     }
 
     @Test
@@ -40,9 +39,7 @@ class GuestAgentKillIT {
             CompletableFuture<CliDriver.Result> first =
                     CompletableFuture.supplyAsync(() -> restore(cluster, "--start"));
             await(host, "virsh blockjob bare vda --bandwidth 1");
-            host.sh(
-                    io("bare", 0, "write -P 7 500M 4k")
-                            + "qemu-io -f raw -c 'write -P 7 500M 4k' bare.raw");
+            host.sh(io("bare", 0, "write -P 7 500M 4k") + "qemu-io -f raw -c 'write -P 7 500M 4k' bare.raw");
             cluster.processes.kill(List.of(AGENT));
             cluster.launch.startAgent("crit-local");
             assertThat(first.join().exit()).isNotZero();
@@ -55,8 +52,7 @@ class GuestAgentKillIT {
             host.sh("qemu-img compare -U -f raw bare.raw bare-vda.qcow2");
 
             CompletableFuture<CliDriver.Result> test =
-                    CompletableFuture.supplyAsync(
-                            () -> restore(cluster, "--target libvirt://bare?test"));
+                    CompletableFuture.supplyAsync(() -> restore(cluster, "--target libvirt://bare?test"));
             await(host, "virsh list --state-running | grep holdfast-test");
             cluster.processes.kill(List.of(AGENT));
             await(host, "! virsh list --all | grep holdfast-test");
@@ -64,9 +60,7 @@ class GuestAgentKillIT {
             assertThat(test.join().exit()).isNotZero();
 
             Files.writeString(
-                    agentConfig.resolveSibling("data/libvirt.conf"),
-                    "boot-seconds = 1\n",
-                    StandardOpenOption.APPEND);
+                    agentConfig.resolveSibling("data/libvirt.conf"), "boot-seconds = 1\n", StandardOpenOption.APPEND);
             assertThat(restore(cluster, "--target libvirt://bare?test").toString())
                     .contains("has not booted");
             assertThat(host.sh("ls -A; virsh domstate bare"))

@@ -21,8 +21,7 @@ final class Installation implements AutoCloseable {
         home = temp.resolve("installation");
         List<String> agent = new ProgramCommandLines(temp).agent("");
         Path launcher =
-                Files.createDirectories(home.resolve("holdfast-agent/bin"))
-                        .resolve("holdfast-agent");
+                Files.createDirectories(home.resolve("holdfast-agent/bin")).resolve("holdfast-agent");
         Files.writeString(
                 launcher,
                 "#!/bin/sh\nexec '"
@@ -30,14 +29,13 @@ final class Installation implements AutoCloseable {
                         + "' \"-Dholdfast.home=${0%/bin/*}\" '"
                         + String.join("' '", agent.subList(1, agent.size() - 2))
                         + "' \"$@\"\n");
-        assertThat(
-                        new ProcessBuilder(
-                                        "sh",
-                                        "-c",
-                                        "chmod +x */bin/* && mkdir share && tar czf share/holdfast-agent-linux-x64.tar.gz holdfast-agent")
-                                .directory(home.toFile())
-                                .start()
-                                .waitFor())
+        assertThat(new ProcessBuilder(
+                                "sh",
+                                "-c",
+                                "chmod +x */bin/* && mkdir share && tar czf share/holdfast-agent-linux-x64.tar.gz holdfast-agent")
+                        .directory(home.toFile())
+                        .start()
+                        .waitFor())
                 .isZero();
         // Embedded servers and commands find the agent's archive by this property.
         formerHome = System.setProperty("holdfast.home", home.toString());
@@ -48,7 +46,8 @@ final class Installation implements AutoCloseable {
         ProcessBuilder shell = new ProcessBuilder("sh", "-c", line).redirectErrorStream(true);
         shell.environment()
                 .put("HOLDFAST_AGENT_HOME", temp.resolve(machine + "/program").toString());
-        shell.environment().put("HOLDFAST_AGENT_DIR", temp.resolve(machine + "/agents").toString());
+        shell.environment()
+                .put("HOLDFAST_AGENT_DIR", temp.resolve(machine + "/agents").toString());
         Process pasted = shell.start();
         String said = new String(pasted.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(pasted.waitFor()).as(said).isEqualTo(exit);
@@ -64,8 +63,7 @@ final class Installation implements AutoCloseable {
 
     /** Kills those of one machine. */
     void kill(String machine) throws IOException {
-        try (Stream<Path> pids =
-                Files.find(temp.resolve(machine), 4, (p, _) -> p.endsWith("agent.pid"))) {
+        try (Stream<Path> pids = Files.find(temp.resolve(machine), 4, (p, _) -> p.endsWith("agent.pid"))) {
             for (Path pid : pids.toList()) {
                 ProcessHandle.of(Long.parseLong(Files.readString(pid).strip()))
                         .ifPresent(ProcessHandle::destroyForcibly);

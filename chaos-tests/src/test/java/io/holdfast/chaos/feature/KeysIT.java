@@ -42,8 +42,7 @@ class KeysIT {
     @Test
     void aRetiredKeyCannotBeRemovedBeforeTheRotationHasMovedItsClients() throws Exception {
         try (SmallCluster small = SmallCluster.oneSite()) {
-            Path next =
-                    Files.writeString(small.folder.resolve("next"), "another long passphrase\n");
+            Path next = Files.writeString(small.folder.resolve("next"), "another long passphrase\n");
             // Between its two steps, the rotation saves a file there.
             small.sh("chattr +i cluster/operator/identity");
             try {
@@ -60,44 +59,31 @@ class KeysIT {
             } finally {
                 small.sh("chattr -i cluster/operator/identity");
             }
-            String retired =
-                    Pattern.compile("main-key-retired-\\w+")
-                            .matcher(small.says(0, "key", "list"))
-                            .results()
-                            .findFirst()
-                            .orElseThrow()
-                            .group();
+            String retired = Pattern.compile("main-key-retired-\\w+")
+                    .matcher(small.says(0, "key", "list"))
+                    .results()
+                    .findFirst()
+                    .orElseThrow()
+                    .group();
 
-            assertThat(small.holdfast.execute("key", "remove", retired).err())
-                    .contains("client 'crit' had it");
-            assertThat(small.holdfast.status().notes())
-                    .anyMatch(note -> note.startsWith(UNFINISHED));
+            assertThat(small.holdfast.execute("key", "remove", retired).err()).contains("client 'crit' had it");
+            assertThat(small.holdfast.status().notes()).anyMatch(note -> note.startsWith(UNFINISHED));
         }
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void onlyAnotherNewPassphraseBeginsARotationOverAnUnfinishedOne(boolean keepCa)
-            throws Exception {
+    void onlyAnotherNewPassphraseBeginsARotationOverAnUnfinishedOne(boolean keepCa) throws Exception {
         try (SmallCluster started = SmallCluster.oneSite()) {
             cluster = started;
             UUID old = cluster.backup();
             Path second = passphrase("second");
             Path third = passphrase("third");
-            Function<Path, Object[]> rotateTo =
-                    next ->
-                            new Object[] {
-                                "key",
-                                "rotate",
-                                "--yes",
-                                "--keep-ca=" + keepCa,
-                                "--new-passphrase-file",
-                                next
-                            };
+            Function<Path, Object[]> rotateTo = next ->
+                    new Object[] {"key", "rotate", "--yes", "--keep-ca=" + keepCa, "--new-passphrase-file", next};
             cluster.sh("chattr +i cluster/operator/identity");
             try {
-                assertThat(run(1, cluster.passphrase, rotateTo.apply(second)))
-                        .contains("The leaked keys work until");
+                assertThat(run(1, cluster.passphrase, rotateTo.apply(second))).contains("The leaked keys work until");
                 assertThat(run(0, second, "key", "check")).contains(UNFINISHED);
                 assertThat(run(1, second, rotateTo.apply(second))).contains("It is continued");
             } finally {
@@ -117,18 +103,8 @@ class KeysIT {
     void aRotationNamesTheVendorsAndMethodsThatItVoids() throws Exception {
         try (SmallCluster started = SmallCluster.oneSite()) {
             cluster = started;
-            run(
-                    0,
-                    cluster.passphrase,
-                    "operator",
-                    "add",
-                    "bob",
-                    "--folder",
-                    cluster.folder.resolve("bob"));
-            ClusterShell.run(
-                    cluster,
-                    0,
-                    """
+            run(0, cluster.passphrase, "operator", "add", "bob", "--folder", cluster.folder.resolve("bob"));
+            ClusterShell.run(cluster, 0, """
                     for vendor in acme mine gone; do holdfast method keygen $vendor; done
                     holdfast method sign "$KIT/../../media-agent/examples/tar" --key acme.key --out tar.zip
                     holdfast method trust mine.pem
@@ -137,15 +113,14 @@ class KeysIT {
                     holdfast method trust gone.pem; holdfast method distrust gone --yes
                     """);
 
-            assertThat(
-                            run(
-                                    0,
-                                    cluster.passphrase,
-                                    "key",
-                                    "rotate",
-                                    "--yes",
-                                    "--new-passphrase-file",
-                                    passphrase("second")))
+            assertThat(run(
+                            0,
+                            cluster.passphrase,
+                            "key",
+                            "rotate",
+                            "--yes",
+                            "--new-passphrase-file",
+                            passphrase("second")))
                     .contains("Void, since their signers are revoked: vendor acme, method tar.");
 
             cluster.says(0, "method", "trust", cluster.folder + "/acme.pem");
@@ -191,8 +166,7 @@ class KeysIT {
 
             // Another administrator's folder follows with its next command.
             RecoverIT.bare(0, "key", "list", "--context", bob.resolve("context.json"));
-            assertThatThrownBy(() -> openIssuer(bob.resolve("ca"), first))
-                    .isInstanceOf(WrongPassphrase.class);
+            assertThatThrownBy(() -> openIssuer(bob.resolve("ca"), first)).isInstanceOf(WrongPassphrase.class);
             openIssuer(bob.resolve("ca"), second);
 
             // DR misses a change, and catches up.
@@ -200,16 +174,14 @@ class KeysIT {
             run(0, ada, "key", "add", "payroll");
             assertThat(run(3, ada, "key", "passphrase", "remove", "ada")).contains("Give another");
             cluster.processes.kill(List.of("d1"));
-            assertThat(run(6, ada, "key", "passphrase", "remove", "init"))
-                    .contains("Not confirmed by d1");
+            assertThat(run(6, ada, "key", "passphrase", "remove", "init")).contains("Not confirmed by d1");
             Path third = passphrase("third");
             Object[] rotate = {"key", "rotate", "--new-passphrase-file", third, "--yes"};
             assertThat(run(3, ada, rotate)).contains("needs every node", "d1");
             cluster.launch.startServer("d1");
-            assertThat(
-                            cluster.await(
-                                    () -> cluster.says(0, "key", "passphrase", "list"),
-                                    list -> !list.contains("Not confirmed")))
+            assertThat(cluster.await(
+                            () -> cluster.says(0, "key", "passphrase", "list"),
+                            list -> !list.contains("Not confirmed")))
                     .contains("ada")
                     .doesNotContain("init");
             assertOnlyOpens(ada, second);
@@ -252,30 +224,25 @@ class KeysIT {
         assertThat(run(0, next, "key", "check")).contains(UNFINISHED);
 
         Files.copy(next, cluster.passphrase, StandardCopyOption.REPLACE_EXISTING);
-        Map<String, String> examples =
-                Map.of(
-                        "db1",
-                        SmallCluster.CLIENT,
-                        "/srv/holdfast",
-                        home.toString(),
-                        "/mnt/usb/root",
-                        home + "/root",
-                        "/mnt/usb",
-                        cluster.folder.toString());
+        Map<String, String> examples = Map.of(
+                "db1",
+                SmallCluster.CLIENT,
+                "/srv/holdfast",
+                home.toString(),
+                "/mnt/usb/root",
+                home + "/root",
+                "/mnt/usb",
+                cluster.folder.toString());
         new Runbook("leaked-passphrase.md", examples, new RunbookMachines(cluster)).follow();
 
         // The comments at the end list the operators, whom the runbook replaces.
-        assertThat(cluster.says(0, "export"))
-                .startsWith(settings.split("(?<=# For reference only)")[0]);
-        assertThat(cluster.says(0, "user", "list"))
-                .contains("carol")
-                .doesNotContainIgnoringCase("revoked");
+        assertThat(cluster.says(0, "export")).startsWith(settings.split("(?<=# For reference only)")[0]);
+        assertThat(cluster.says(0, "user", "list")).contains("carol").doesNotContainIgnoringCase("revoked");
         return cluster.backup();
     }
 
     /** With the passphrase and the file KEYS from before a rotation. */
-    private void assertLeakOpensOnly(byte[] leaked, Path passphrase, UUID old, UUID fresh)
-            throws Exception {
+    private void assertLeakOpensOnly(byte[] leaked, Path passphrase, UUID old, UUID fresh) throws Exception {
         StoreKeysFile then = StoreKeysFile.parse(leaked);
         StoreKeysFile now =
                 StoreKeysFile.read(cluster.launch.storeFolder("l1"), _ -> {}).orElseThrow();
@@ -286,34 +253,25 @@ class KeysIT {
         DomainKeyOpener keys = new DomainKeyOpener(then.keyring(), chars(passphrase));
         UUID before = headers.get(old).domain();
         UUID after = headers.get(fresh).domain();
-        assertThat(
-                        headers.get(old)
-                                .recover(
-                                        keys.openRecoveryKey(
-                                                        before,
-                                                        now.recoveryKey(before).orElseThrow())
-                                                .privateKey()))
+        assertThat(headers.get(old)
+                        .recover(keys.openRecoveryKey(
+                                        before, now.recoveryKey(before).orElseThrow())
+                                .privateKey()))
                 .isNotNull();
-        assertThatThrownBy(() -> keys.openRecoveryKey(after, now.recoveryKey(after).orElseThrow()))
+        assertThatThrownBy(
+                        () -> keys.openRecoveryKey(after, now.recoveryKey(after).orElseThrow()))
                 .isInstanceOf(WrongPassphrase.class);
         assertThat(headers.get(fresh).keyEpoch()).isGreaterThan(headers.get(old).keyEpoch());
 
         try (UnlockedMbr mbr =
-                UnlockedMbr.open(
-                        then.mbr(),
-                        home,
-                        chars(passphrase),
-                        InstantSource.system(),
-                        new SecureRandom())) {
-            Path context =
-                    mbr.writeOperatorFolder(
-                            cluster.folder.resolve("late"),
-                            mbr.mbr(),
-                            "late",
-                            mbr.memberCa().enrol("operator", "late", Duration.ofDays(1), List.of()),
-                            Map.of());
-            assertThat(RecoverIT.bare(1, "key", "list", "--context", context))
-                    .contains("accepts operator late");
+                UnlockedMbr.open(then.mbr(), home, chars(passphrase), InstantSource.system(), new SecureRandom())) {
+            Path context = mbr.writeOperatorFolder(
+                    cluster.folder.resolve("late"),
+                    mbr.mbr(),
+                    "late",
+                    mbr.memberCa().enrol("operator", "late", Duration.ofDays(1), List.of()),
+                    Map.of());
+            assertThat(RecoverIT.bare(1, "key", "list", "--context", context)).contains("accepts operator late");
         }
     }
 
@@ -334,8 +292,7 @@ class KeysIT {
     private void assertOnlyOpens(Path current, Path earlier) throws Exception {
         for (Path folder : List.of(home, home.resolve("nodes/l1"), home.resolve("nodes/d1"))) {
             assertOnlyOpens(Files.readString(folder.resolve("mbr.json")), current, earlier);
-            assertThat(folder.resolve("ca/key.sealed"))
-                    .hasSameTextualContentAs(home.resolve("ca/key.sealed"));
+            assertThat(folder.resolve("ca/key.sealed")).hasSameTextualContentAs(home.resolve("ca/key.sealed"));
         }
         for (String node : List.of("l1", "d1")) {
             for (Path copy : StoreKeysFile.copyPaths(cluster.launch.storeFolder(node))) {
@@ -344,8 +301,7 @@ class KeysIT {
             }
         }
         openIssuer(home.resolve("root"), current);
-        assertThatThrownBy(() -> openIssuer(home.resolve("root"), earlier))
-                .isInstanceOf(WrongPassphrase.class);
+        assertThatThrownBy(() -> openIssuer(home.resolve("root"), earlier)).isInstanceOf(WrongPassphrase.class);
     }
 
     private void assertOnlyOpens(String mbr, Path current, Path earlier) throws Exception {
@@ -359,8 +315,7 @@ class KeysIT {
     }
 
     private static CertificateAuthority openIssuer(Path folder, Path passphrase) throws Exception {
-        return CertificateAuthority.open(
-                folder, chars(passphrase), InstantSource.system(), new SecureRandom());
+        return CertificateAuthority.open(folder, chars(passphrase), InstantSource.system(), new SecureRandom());
     }
 
     private static char[] chars(Path passphrase) throws Exception {
@@ -370,10 +325,7 @@ class KeysIT {
     private String extract(int exit, Path passphrase, UUID backup) throws Exception {
         Path target = cluster.folder.resolve("extracted-" + UUID.randomUUID());
         Path store = cluster.launch.storeFolder("l1");
-        String said =
-                RecoverIT.bare(
-                        exit,
-                        with(passphrase, "extract", backup, "--target", target, "--store", store));
+        String said = RecoverIT.bare(exit, with(passphrase, "extract", backup, "--target", target, "--store", store));
         if (exit == 0) {
             assertIsSource(target);
         }
@@ -382,16 +334,9 @@ class KeysIT {
 
     private void restoreAtHr(Path passphrase, UUID backup) throws Exception {
         Path target = cluster.folder.resolve("at-hr-" + UUID.randomUUID());
-        JobView restore =
-                cluster.ended(
-                        cluster.holdfast
-                                .startRestore(
-                                        backup,
-                                        "hr",
-                                        target,
-                                        "--passphrase-file",
-                                        passphrase.toString())
-                                .id());
+        JobView restore = cluster.ended(cluster.holdfast
+                .startRestore(backup, "hr", target, "--passphrase-file", passphrase.toString())
+                .id());
         assertThat(restore.state()).as(restore.message()).isEqualTo(JobView.State.COMPLETE);
         assertIsSource(target);
     }
@@ -406,16 +351,14 @@ class KeysIT {
     }
 
     private String run(int exit, Path passphrase, Object... args) {
-        CliDriver.Result said =
-                cluster.holdfast.execute(
-                        Stream.of(with(passphrase, args))
-                                .map(String::valueOf)
-                                .toArray(String[]::new));
+        CliDriver.Result said = cluster.holdfast.execute(
+                Stream.of(with(passphrase, args)).map(String::valueOf).toArray(String[]::new));
         assertThat(said.exit()).as(said.out() + said.err()).isEqualTo(exit);
         return said.out() + said.err();
     }
 
     private static Object[] with(Path passphrase, Object... args) {
-        return Stream.concat(Stream.of(args), Stream.of("--passphrase-file", passphrase)).toArray();
+        return Stream.concat(Stream.of(args), Stream.of("--passphrase-file", passphrase))
+                .toArray();
     }
 }

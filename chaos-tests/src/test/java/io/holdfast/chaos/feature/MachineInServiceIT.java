@@ -43,8 +43,7 @@ class MachineInServiceIT {
         JobView stale = cluster.holdfast.backup("crit", false);
 
         assertThat(stale.safety().green()).isFalse();
-        assertThat(cluster.says(0, "backups"))
-                .containsPattern("unconfirmed +stand-in " + cluster.dr(22));
+        assertThat(cluster.says(0, "backups")).containsPattern("unconfirmed +stand-in " + cluster.dr(22));
         assertThat(confirmCommands()).containsExactly("holdfast client confirm crit");
         assertThat(restored()).isEqualTo("december");
         assertThat(restored("--last-clean")).isEqualTo("december");
@@ -81,8 +80,7 @@ class MachineInServiceIT {
 
     @Test
     void theLivingOriginalIsBackedUpUntilAnOperatorConfirms() throws Exception {
-        cluster.sh(
-                """
+        cluster.sh("""
                 cp -a source local; cp -a march dr; echo january >local/f
                 for site in local dr; do
                     hooks=cluster/agents/crit-$site/data/hooks; mkdir -p $hooks
@@ -95,8 +93,7 @@ class MachineInServiceIT {
 
         assertThat(cluster.holdfast.pieces())
                 .extracting(backup -> backup.facts().label())
-                .containsExactly(
-                        BackupLabel.UNCONFIRMED, BackupLabel.GOOD, BackupLabel.NOT_CHECKED);
+                .containsExactly(BackupLabel.UNCONFIRMED, BackupLabel.GOOD, BackupLabel.NOT_CHECKED);
         assertThat(restored()).isEqualTo("january");
 
         cluster.says(2, "client", "confirm", "crit", "--source", "/mistyped");
@@ -113,13 +110,10 @@ class MachineInServiceIT {
     }
 
     @Test
-    void aStandInWithCurrentDataConfirmsItselfAndTheCutOffOriginalDoesNotDisplaceIt()
-            throws Exception {
+    void aStandInWithCurrentDataConfirmsItselfAndTheCutOffOriginalDoesNotDisplaceIt() throws Exception {
         TestCliDriver dr = cluster.holdfast.restrictedTo("d1");
         try (var _ = cluster.cutLink()) {
-            cluster.await(
-                    dr::status,
-                    status -> !status.members().stream().allMatch(StatusView.Member::reachable));
+            cluster.await(dr::status, status -> !status.members().stream().allMatch(StatusView.Member::reachable));
             dr.failover();
             cluster.sh("echo at dr >source/new");
             dr.backup("crit", false);
@@ -137,14 +131,7 @@ class MachineInServiceIT {
     void aReplacedMachineIsUnconfirmedUntilItIsRestored() throws Exception {
         cluster.processes.kill(List.of("agent-crit-local"));
         cluster.sh("rm -r source/*; echo fresh >source/f");
-        cluster.says(
-                0,
-                "client",
-                "enrol",
-                "crit",
-                "--folder",
-                "--passphrase-file",
-                cluster.passphrase.toString());
+        cluster.says(0, "client", "enrol", "crit", "--folder", "--passphrase-file", cluster.passphrase.toString());
         cluster.launch.startAgent("crit-local-2");
 
         cluster.holdfast.backup("crit", false);
@@ -238,18 +225,11 @@ class MachineInServiceIT {
 
         cluster.launch.startServer("l1");
         cluster.launch.startAgent("crit-local");
-        cluster.await(cluster.holdfast::reconcileReport, report -> report.state().equals("DONE"));
+        cluster.await(
+                cluster.holdfast::reconcileReport, report -> report.state().equals("DONE"));
         assertThat(cluster.says(0, "reconcile")).contains("holdfast restore " + late);
         switchover("local");
-        assertThat(
-                        cluster.says(
-                                6,
-                                "restore",
-                                "crit",
-                                "--target",
-                                cluster.source.toString(),
-                                "--overwrite",
-                                "changed"))
+        assertThat(cluster.says(6, "restore", "crit", "--target", cluster.source.toString(), "--overwrite", "changed"))
                 .contains("holdfast restore " + late);
         assertThat(cluster.says(0, "reconcile")).contains("holdfast restore " + late);
         cluster.says(0, "reconcile", "release", "crit", "--yes", "--reason", "merged");
@@ -257,8 +237,7 @@ class MachineInServiceIT {
     }
 
     private void runPrintedRestore() throws Exception {
-        String words =
-                cluster.says(5, "status").replaceFirst("(?s).*[(]holdfast (restore [^)]*).*", "$1");
+        String words = cluster.says(5, "status").replaceFirst("(?s).*[(]holdfast (restore [^)]*).*", "$1");
         cluster.says(0, words.replace("'", "").split(" ", -1));
     }
 

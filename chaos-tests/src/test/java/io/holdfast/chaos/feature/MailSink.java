@@ -15,16 +15,15 @@ final class MailSink implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
 
     MailSink() throws IOException {
-        Thread.ofVirtual()
-                .start(() -> {
-                    while (!listener.isClosed()) {
-                        try (Socket sender = listener.accept()) {
-                            converse(sender);
-                        } catch (IOException _) {
-                            // The sender was killed, or the test has ended.
-                        }
-                    }
-                });
+        Thread.ofVirtual().start(() -> {
+            while (!listener.isClosed()) {
+                try (Socket sender = listener.accept()) {
+                    converse(sender);
+                } catch (IOException _) {
+                    // The sender was killed, or the test has ended.
+                }
+            }
+        });
     }
 
     private static void converse(Socket sender) throws IOException {

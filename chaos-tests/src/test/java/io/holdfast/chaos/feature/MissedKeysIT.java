@@ -174,10 +174,7 @@ class MissedKeysIT {
         assertThat(backup(1, "hr")).contains("until DR has its new key");
         cluster.launch.startServer("d1");
         cluster.await(
-                () ->
-                        Files.exists(
-                                cluster.folder.resolve(
-                                        "cluster/agents/hr-local/identity/domain-move")),
+                () -> Files.exists(cluster.folder.resolve("cluster/agents/hr-local/identity/domain-move")),
                 moved -> moved);
         backup(0, "hr");
 
@@ -234,9 +231,7 @@ class MissedKeysIT {
     }
 
     private Object[] privateKey(String client) {
-        return new Object[] {
-            "client", "set", client, "--private", "--yes", "--passphrase-file", cluster.passphrase
-        };
+        return new Object[] {"client", "set", client, "--private", "--yes", "--passphrase-file", cluster.passphrase};
     }
 
     private void add(String client, String... options) {
@@ -259,9 +254,7 @@ class MissedKeysIT {
     }
 
     private void awaitConnected(String client) throws Exception {
-        cluster.await(
-                () -> cluster.says(0, "client", "show", client),
-                shown -> shown.contains("roaming, connected"));
+        cluster.await(() -> cluster.says(0, "client", "show", client), shown -> shown.contains("roaming, connected"));
     }
 
     private void startSurvivor(String client) throws Exception {
@@ -270,9 +263,8 @@ class MissedKeysIT {
     }
 
     private void awaitSurvivor(String client) throws Exception {
-        cluster.awaitStatus(s ->
-                s.clients().stream()
-                        .anyMatch(c -> c.name().equals(client) && c.state().equals("ACTIVE")));
+        cluster.awaitStatus(s -> s.clients().stream()
+                .anyMatch(c -> c.name().equals(client) && c.state().equals("ACTIVE")));
     }
 
     private String backup(int exit, String client) {
@@ -299,8 +291,7 @@ class MissedKeysIT {
 
     private String run(int exit, Object... args) {
         CliDriver.Result said =
-                cluster.holdfast.execute(
-                        Stream.of(args).map(String::valueOf).toArray(String[]::new));
+                cluster.holdfast.execute(Stream.of(args).map(String::valueOf).toArray(String[]::new));
         assertThat(said.exit()).as(said.out() + said.err()).isEqualTo(exit);
         return said.out() + said.err();
     }

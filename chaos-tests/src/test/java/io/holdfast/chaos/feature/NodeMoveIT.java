@@ -39,20 +39,17 @@ class NodeMoveIT {
             assertThat(c.says(0, "export")).isEqualTo(settings);
             c.restoresTo(first, files, "one-site");
             UUID second = c.backup();
-            assertThat(c.says(0, "catalog", "list"))
-                    .contains(c.local(50))
-                    .doesNotContain("NO ANSWER");
-            assertThat(
-                            c.holdfast
-                                    .execute(
-                                            "client",
-                                            "add",
-                                            "heir",
-                                            "--address",
-                                            c.local(44) + ":6543",
-                                            "--source",
-                                            c.source.toString())
-                                    .err())
+            assertThat(c.says(0, "catalog", "list")).contains(c.local(50)).doesNotContain("NO ANSWER");
+            assertThat(c.holdfast
+                            .execute(
+                                    "client",
+                                    "add",
+                                    "heir",
+                                    "--address",
+                                    c.local(44) + ":6543",
+                                    "--source",
+                                    c.source.toString())
+                            .err())
                     .contains("still stands for node l1");
 
             // A site that is added afterwards, and moves.
@@ -91,21 +88,20 @@ class NodeMoveIT {
             c.processes.kill(List.of("l1"));
             SmallCluster.deleteTree(node(c, "l1"));
             Path mbr = node(c, "d1").resolve("mbr.json");
-            assertThat(
-                            RecoverIT.bare(
-                                    0,
-                                    "recover",
-                                    "--mbr",
-                                    mbr,
-                                    "--passphrase-file",
-                                    c.passphrase,
-                                    "--dir",
-                                    home(c),
-                                    "--node",
-                                    "l1",
-                                    "--host",
-                                    c.local(52),
-                                    "--yes"))
+            assertThat(RecoverIT.bare(
+                            0,
+                            "recover",
+                            "--mbr",
+                            mbr,
+                            "--passphrase-file",
+                            c.passphrase,
+                            "--dir",
+                            home(c),
+                            "--node",
+                            "l1",
+                            "--host",
+                            c.local(52),
+                            "--yes"))
                     .contains("Site dr has taken over");
             c.launch.startServer("l1");
             failBack(c);
@@ -131,28 +127,12 @@ class NodeMoveIT {
 
     private static String move(SmallCluster c, int exit, String node, String host) {
         return RecoverIT.bare(
-                exit,
-                "node",
-                "move",
-                node,
-                "--host",
-                host,
-                "--dir",
-                home(c),
-                "--passphrase-file",
-                c.passphrase);
+                exit, "node", "move", node, "--host", host, "--dir", home(c), "--passphrase-file", c.passphrase);
     }
 
     private static CliDriver.Result addDr(SmallCluster c, String host) {
         return c.holdfast.execute(
-                "site",
-                "add",
-                "dr",
-                "--host",
-                host,
-                "--folder",
-                "--passphrase-file",
-                c.passphrase.toString());
+                "site", "add", "dr", "--host", host, "--folder", "--passphrase-file", c.passphrase.toString());
     }
 
     private static void failBack(SmallCluster c) throws Exception {
@@ -165,11 +145,10 @@ class NodeMoveIT {
     }
 
     private static void awaitSync(SmallCluster c, String active) throws Exception {
-        c.awaitStatus(s ->
-                s.role().equals("ACTIVE")
-                        && s.activeSite().equals(active)
-                        && s.replication().equals("SYNC")
-                        && s.unprotectedPieces() == 0
-                        && s.level() == Level.PROTECTED);
+        c.awaitStatus(s -> s.role().equals("ACTIVE")
+                && s.activeSite().equals(active)
+                && s.replication().equals("SYNC")
+                && s.unprotectedPieces() == 0
+                && s.level() == Level.PROTECTED);
     }
 }

@@ -29,22 +29,12 @@ class OtherClientIT {
             assertThat(backup.state()).as(backup.message()).isEqualTo(JobView.State.COMPLETE);
 
             Path target = cluster.folder.resolve("at-web");
-            String[] restore = {
-                "restore", piece.toString(), "--to", "web", "--target", target.toString()
-            };
+            String[] restore = {"restore", piece.toString(), "--to", "web", "--target", target.toString()};
             CliDriver.Result unasked = holdfast.execute(restore);
             assertThat(unasked.exit()).isEqualTo(2);
             assertThat(unasked.err()).contains("A passphrase is needed", "--passphrase-file");
-            CliDriver.Result part =
-                    holdfast.execute(
-                            "restore",
-                            piece.toString(),
-                            "--to",
-                            "web",
-                            "--target",
-                            target.toString(),
-                            "--include",
-                            "d0");
+            CliDriver.Result part = holdfast.execute(
+                    "restore", piece.toString(), "--to", "web", "--target", target.toString(), "--include", "d0");
             assertThat(part.exit()).isEqualTo(3);
             assertThat(part.err()).contains("--share-backup");
             String[] job = {
@@ -57,41 +47,34 @@ class OtherClientIT {
             assertThat(partByJob.exit()).isEqualTo(3);
             assertThat(partByJob.err()).contains("--share-backup");
             String[] accepted =
-                    Stream.concat(Stream.of(job), Stream.of("--share-backup"))
-                            .toArray(String[]::new);
+                    Stream.concat(Stream.of(job), Stream.of("--share-backup")).toArray(String[]::new);
             assertThat(holdfast.execute(accepted).err()).contains("A passphrase is needed");
             assertThat(target).doesNotExist();
 
-            JobView given =
-                    cluster.ended(
-                            holdfast.startRestore(
-                                            piece,
-                                            "web",
-                                            target,
-                                            "--passphrase-file",
-                                            cluster.passphrase.toString())
-                                    .id());
+            JobView given = cluster.ended(
+                    holdfast.startRestore(piece, "web", target, "--passphrase-file", cluster.passphrase.toString())
+                            .id());
             assertThat(given.state()).as(given.message()).isEqualTo(JobView.State.COMPLETE);
             assertThat(given.toString()).doesNotContain("grant");
-            assertThat(new TreeComparer(0, 0).compare(digest, TreeDigest.of(target)).differences())
+            assertThat(new TreeComparer(0, 0)
+                            .compare(digest, TreeDigest.of(target))
+                            .differences())
                     .isEmpty();
-            assertThat(
-                            cluster.says(
-                                    0,
-                                    "ls",
-                                    piece.toString(),
-                                    "--via",
-                                    "web",
-                                    "--passphrase-file",
-                                    cluster.passphrase.toString()))
+            assertThat(cluster.says(
+                            0,
+                            "ls",
+                            piece.toString(),
+                            "--via",
+                            "web",
+                            "--passphrase-file",
+                            cluster.passphrase.toString()))
                     .contains("d0", "d6");
 
             // A revoked client is refused; the other goes on.
             cluster.says(0, "client", "revoke", "web", "--yes", "--reason", "stolen");
-            JobView after =
-                    cluster.await(
-                            () -> cluster.ended(holdfast.startBackup("web").id()),
-                            j -> !j.state().succeeded());
+            JobView after = cluster.await(
+                    () -> cluster.ended(holdfast.startBackup("web").id()),
+                    j -> !j.state().succeeded());
             assertThat(after.state()).isEqualTo(JobView.State.FAILED);
             var _ = cluster.backup();
         }

@@ -26,8 +26,7 @@ class PlansIT {
     void start() throws Exception {
         cluster = new SmallCluster();
         cluster.processes.kill(List.of("agent-crit-local", "agent-crit-dr"));
-        cluster.sh(
-                """
+        cluster.sh("""
                 mv source local; mkdir source dr; echo 1 >local/orders
                 for site in local dr; do
                   hooks=cluster/agents/crit-$site/data/hooks; mkdir -p $hooks
@@ -75,7 +74,9 @@ class PlansIT {
     }
 
     private List<String> needs() throws Exception {
-        return cluster.holdfast.status().needs().stream().map(StatusView.Need::kind).toList();
+        return cluster.holdfast.status().needs().stream()
+                .map(StatusView.Need::kind)
+                .toList();
     }
 
     @Test
@@ -94,9 +95,7 @@ class PlansIT {
         cluster.sh("cp -a local protected; echo unprotected >local/late");
         cluster.processes.kill(List.of("l1", "agent-crit-local"));
         startAgent("dr");
-        cluster.await(
-                cluster.holdfast::preflight,
-                check -> check.verdict() == PreflightView.Verdict.ALLOWED);
+        cluster.await(cluster.holdfast::preflight, check -> check.verdict() == PreflightView.Verdict.ALLOWED);
         cluster.says(2, "failover", "--plan", "mistyped", "--yes");
         cluster.says(0, "failover", "--plan", "shop", "--yes");
         cluster.sh("diff -r protected dr");
@@ -139,31 +138,25 @@ class PlansIT {
         String second = cluster.source.resolve("d2").toString();
         cluster.says(0, "client", "set", "crit", "--warm", "false", "--yes");
         cluster.says(0, "client", "set", "crit", "--source", first, "--source", second, "--yes");
-        Path plan =
-                Files.writeString(
-                        cluster.folder.resolve("two.yaml"),
-                        """
+        Path plan = Files.writeString(cluster.folder.resolve("two.yaml"), """
                         plans:
                           two:
                             steps:
                               - {name: first, restore: "crit:%s", check: app, timeout: 1s}
                               - {name: second, restore: "crit:%s", start: app}
-                        """
-                                .formatted(first, second));
+                        """.formatted(first, second));
         cluster.says(0, "apply", "-f", plan.toString(), "--yes");
         cluster.sh("rm -r dr/*; touch check.fails");
         cluster.backup();
         cluster.says(0, "client", "set", "crit", "--warm", "--yes");
-        cluster.awaitStatus(
-                status -> status.warm().stream().allMatch(copy -> copy.state() == State.CURRENT));
+        cluster.awaitStatus(status -> status.warm().stream().allMatch(copy -> copy.state() == State.CURRENT));
         cluster.says(0, "client", "set", "crit", "--warm", "false", "--yes");
         cluster.sh("echo new >local/d2/late");
         cluster.backup();
         cluster.awaitAllProtected();
         cluster.loseLocalSiteAndFailOver();
 
-        assertThat(cluster.says(1, "plan", "run", "two", "--yes"))
-                .contains("FAILED  check", "WAITING start");
+        assertThat(cluster.says(1, "plan", "run", "two", "--yes")).contains("FAILED  check", "WAITING start");
 
         cluster.sh("diff -r local/d2 dr/d2; rm check.fails");
         assertThat(cluster.folder.resolve("hooks.log")).content().doesNotContain("start");
@@ -174,7 +167,8 @@ class PlansIT {
     @Test
     void aMoveToDrStopsAtForeignDataBeforeItStopsTheApplication() throws Exception {
         cluster.sh("echo theirs >dr/note; echo 2 >>local/orders");
-        assertThat(cluster.says(1, "plan", "run", "shop", "--to", "dr", "--yes")).contains("/note");
+        assertThat(cluster.says(1, "plan", "run", "shop", "--to", "dr", "--yes"))
+                .contains("/note");
         assertThat(cluster.folder.resolve("hooks.log")).hasContent("stop dr");
         cluster.says(6, "plan", "skip", "shop");
         cluster.sh("diff -r local dr");
@@ -190,7 +184,8 @@ class PlansIT {
         String said = cluster.says(1, "plan", "run", "shop", "--yes");
         assertThat(cluster.folder.resolve("dr/note")).exists();
 
-        cluster.says(0, said.replaceFirst("(?s).*with: holdfast (.*?)\\. Or.*", "$1").split(" "));
+        cluster.says(
+                0, said.replaceFirst("(?s).*with: holdfast (.*?)\\. Or.*", "$1").split(" "));
         cluster.says(0, "plan", "retry", "shop");
         cluster.sh("diff -r local dr");
     }
@@ -212,8 +207,7 @@ class PlansIT {
         cluster.sh("echo 2 >>local/orders");
         cluster.says(0, "switchover", "--to", "dr", "--yes");
 
-        assertThat(cluster.says(1, "plan", "run", "shop", "--yes"))
-                .contains("still answers", "plan run shop --to dr");
+        assertThat(cluster.says(1, "plan", "run", "shop", "--yes")).contains("still answers", "plan run shop --to dr");
         assertThat(cluster.folder.resolve("hooks.log")).doesNotExist();
 
         cluster.awaitStatus(status -> status.replication().equals("SYNC"));
@@ -230,8 +224,7 @@ class PlansIT {
         cluster.says(0, "switchover", "--to", "dr", "--yes");
         cluster.processes.kill(List.of("agent-crit-local"));
         Endpoint agent = Endpoint.parse(address);
-        try (var _ =
-                new ServerSocket(agent.requirePort(), 50, InetAddress.getByName(agent.host()))) {
+        try (var _ = new ServerSocket(agent.requirePort(), 50, InetAddress.getByName(agent.host()))) {
             assertThat(cluster.says(1, "plan", "run", "shop", "--yes")).contains("still answers");
         }
         cluster.says(0, "plan", "retry", "shop");
@@ -285,8 +278,7 @@ class PlansIT {
         cluster.loseLocalSiteAndFailOver();
         cluster.says(0, "client", "set", "crit", "--source", cluster.source.toString(), "--yes");
 
-        assertThat(cluster.says(6, "plan", "run", "shop", "--yes"))
-                .contains("has only " + first + ", " + second);
+        assertThat(cluster.says(6, "plan", "run", "shop", "--yes")).contains("has only " + first + ", " + second);
 
         cluster.sh("diff -r local dr");
     }
@@ -318,8 +310,7 @@ class PlansIT {
         cluster.awaitStatus(status -> status.replication().equals("SYNC"));
         cluster.loseLocalSiteAndFailOver();
 
-        assertThat(cluster.says(1, "plan", "run", "shop", "--yes"))
-                .contains("is bad", "--last-clean");
+        assertThat(cluster.says(1, "plan", "run", "shop", "--yes")).contains("is bad", "--last-clean");
         assertThat(cluster.folder.resolve("hooks.log")).doesNotExist();
 
         cluster.says(0, "plan", "run", "shop", "--last-clean", "--yes");
@@ -329,27 +320,16 @@ class PlansIT {
     @Test
     void aWarmUpdateThatWouldLeaveOutASourceIsRefused() throws Exception {
         String added = cluster.folder.resolve("added").toString();
-        cluster.says(
-                0,
-                "client",
-                "set",
-                "crit",
-                "--source",
-                cluster.source.toString(),
-                "--source",
-                added,
-                "--yes");
+        cluster.says(0, "client", "set", "crit", "--source", cluster.source.toString(), "--source", added, "--yes");
 
-        assertThat(cluster.holdfast.execute("client", "warm", "crit").err())
-                .contains("backup of " + added);
+        assertThat(cluster.holdfast.execute("client", "warm", "crit").err()).contains("backup of " + added);
     }
 
     @Test
     void productionIsNotLeftStopped() throws Exception {
-        assertThat(
-                        cluster.holdfast
-                                .execute("plan", "run", "shop", "--at", "2020-01-01", "--yes")
-                                .err())
+        assertThat(cluster.holdfast
+                        .execute("plan", "run", "shop", "--at", "2020-01-01", "--yes")
+                        .err())
                 .contains("Client crit has no backup of");
         assertThat(cluster.folder.resolve("hooks.log")).doesNotExist();
 
@@ -357,8 +337,7 @@ class PlansIT {
         cluster.says(1, "plan", "run", "shop", "--last-clean", "--yes");
         assertThat(cluster.says(0, "plan", "cancel", "shop")).endsWith("holdfast plan run shop\n");
         cluster.says(0, "plan", "run", "shop", "--yes");
-        assertThat(cluster.folder.resolve("hooks.log"))
-                .hasContent("stop local\nstart local\ncheck local");
+        assertThat(cluster.folder.resolve("hooks.log")).hasContent("stop local\nstart local\ncheck local");
     }
 
     @Test
@@ -371,24 +350,17 @@ class PlansIT {
         cluster.says(0, "client", "warm", "crit");
         cluster.sh("diff -r local dr; cp -a local clean");
 
-        cluster.sh(
-                "for f in local/d*/*; do head -c 20000 /dev/urandom >\"$f.locked\"; rm \"$f\"; done");
+        cluster.sh("for f in local/d*/*; do head -c 20000 /dev/urandom >\"$f.locked\"; rm \"$f\"; done");
         cluster.holdfast.execute("backup", "crit");
         cluster.awaitAllProtected();
         assertThat(awaitCopy(State.BEHIND).message()).contains("suspect");
         assertThat(cluster.says(5, "status")).contains("behind: the newest backup is suspect");
 
-        String[] exact = {
-            "restore", "crit", "--last-clean", "--target", cluster.source.toString(), "--delete"
-        };
+        String[] exact = {"restore", "crit", "--last-clean", "--target", cluster.source.toString(), "--delete"};
         cluster.says(2, exact);
-        assertThat(
-                        cluster.says(
-                                0,
-                                ObjectArrays.concat(
-                                        exact,
-                                        new String[] {"--overwrite", "changed", "--dry-run"},
-                                        String.class)))
+        assertThat(cluster.says(
+                        0,
+                        ObjectArrays.concat(exact, new String[] {"--overwrite", "changed", "--dry-run"}, String.class)))
                 .contains("200 would be removed");
         cluster.says(0, "plan", "run", "shop", "--last-clean", "--yes");
         cluster.sh("diff -r clean local; diff -r clean dr");
@@ -402,18 +374,15 @@ class PlansIT {
         cluster.sh("mv app cluster/agents/crit-dr/data/hooks; touch start.fails check.fails");
         cluster.loseLocalSiteAndFailOver();
 
-        assertThat(cluster.says(1, "plan", "run", "shop", "--yes"))
-                .contains("FAILED  start crit app", "WAITING check");
+        assertThat(cluster.says(1, "plan", "run", "shop", "--yes")).contains("FAILED  start crit app", "WAITING check");
         assertThat(needs()).contains("plan-stopped");
         cluster.sh("rm start.fails");
-        Thread retry =
-                Thread.ofVirtual().start(() -> cluster.holdfast.execute("plan", "retry", "shop"));
+        Thread retry = Thread.ofVirtual().start(() -> cluster.holdfast.execute("plan", "retry", "shop"));
         cluster.await(() -> cluster.sh("cat hooks.log"), log -> log.contains("check"));
         cluster.processes.kill(List.of("d1"));
         cluster.launch.startServer("d1");
         retry.join();
-        assertThat(cluster.says(1, "plan", "runs", "shop", "--wait"))
-                .contains("DONE    start", "FAILED  check");
+        assertThat(cluster.says(1, "plan", "runs", "shop", "--wait")).contains("DONE    start", "FAILED  check");
         assertThat(cluster.sh("grep -c start hooks.log")).isEqualTo("2");
         assertThat(cluster.says(6, "plan", "skip", "shop")).contains("SKIPPED check");
         assertThat(needs()).doesNotContain("plan-stopped");
@@ -423,8 +392,7 @@ class PlansIT {
     void aPlanIsExportedAsItWasAppliedAndIsTestedOnItsSchedule() throws Exception {
         cluster.says(0, "schedule", "add", "often", "--cron", "* * * * *");
         cluster.says(0, "plan", "set", "shop", "--test-schedule", "often", "--yes");
-        Path exported =
-                Files.writeString(cluster.folder.resolve("all.yaml"), cluster.says(0, "export"));
+        Path exported = Files.writeString(cluster.folder.resolve("all.yaml"), cluster.says(0, "export"));
         assertThat(exported).content().contains("- name: web");
         assertThat(cluster.says(0, "apply", "-f", exported.toString(), "--dry-run"))
                 .doesNotContain("shop");

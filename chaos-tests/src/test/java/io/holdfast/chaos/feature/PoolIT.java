@@ -25,34 +25,30 @@ class PoolIT {
 
     private static void impatient(ProgramLauncher launch, String node) throws IOException {
         Files.writeString(
-                launch.storeFolder(node).resolve("../../node.yml").normalize(),
-                """
+                launch.storeFolder(node).resolve("../../node.yml").normalize(), """
                 collection:
                   graceSeconds: 3
                   everySeconds: 2
                   undeleteSeconds: 0
                   sessionSeconds: 10
-                """,
-                StandardOpenOption.APPEND);
+                """, StandardOpenOption.APPEND);
     }
 
-    private static void add(SmallCluster c, String node, String site, String host)
-            throws Exception {
+    private static void add(SmallCluster c, String node, String site, String host) throws Exception {
         c.await(
-                () ->
-                        c.holdfast.execute(
-                                "node",
-                                "add",
-                                node,
-                                "--role",
-                                "storage",
-                                "--site",
-                                site,
-                                "--host",
-                                host,
-                                "--folder",
-                                "--passphrase-file",
-                                c.passphrase.toString()),
+                () -> c.holdfast.execute(
+                        "node",
+                        "add",
+                        node,
+                        "--role",
+                        "storage",
+                        "--site",
+                        site,
+                        "--host",
+                        host,
+                        "--folder",
+                        "--passphrase-file",
+                        c.passphrase.toString()),
                 said -> said.exit() == 0);
         impatient(c.launch, node);
         c.launch.startServer(node);
@@ -72,12 +68,11 @@ class PoolIT {
 
     /** Waits until exactly these hosts are in their pools' grids. */
     private static void awaitGrid(SmallCluster c, String... hosts) throws Exception {
-        c.awaitStatus(s ->
-                s.stores().stream()
-                        .filter(store -> Boolean.TRUE.equals(store.inGrid()))
-                        .map(store -> Endpoint.parse(store.endpoint()).host())
-                        .collect(Collectors.toSet())
-                        .equals(Set.of(hosts)));
+        c.awaitStatus(s -> s.stores().stream()
+                .filter(store -> Boolean.TRUE.equals(store.inGrid()))
+                .map(store -> Endpoint.parse(store.endpoint()).host())
+                .collect(Collectors.toSet())
+                .equals(Set.of(hosts)));
     }
 
     private record Backup(UUID piece, TreeDigest tree) {}
@@ -88,9 +83,8 @@ class PoolIT {
     }
 
     private static void awaitProtected(SmallCluster c) throws Exception {
-        c.awaitStatus(s ->
-                s.unprotectedPieces() == 0
-                        && s.needs().stream().noneMatch(need -> need.kind().equals("damage")));
+        c.awaitStatus(s -> s.unprotectedPieces() == 0
+                && s.needs().stream().noneMatch(need -> need.kind().equals("damage")));
     }
 
     private static void restores(SmallCluster c, String name, Backup... backups) throws Exception {
@@ -104,10 +98,7 @@ class PoolIT {
         try (SmallCluster c = SmallCluster.oneSite()) {
             String settings = c.says(0, "export");
             Path file = c.folder.resolve("pool.yaml");
-            Files.writeString(
-                    file,
-                    settings.replace(
-                            "  backup-media:\n", "  backup-media:\n    storages: l1,l9\n"));
+            Files.writeString(file, settings.replace("  backup-media:\n", "  backup-media:\n    storages: l1,l9\n"));
 
             var said = c.holdfast.execute("apply", "-f", file.toString(), "--yes");
 
@@ -119,29 +110,25 @@ class PoolIT {
 
     @Test
     void aStoreBecomesAPoolThatLosesAMemberAndItsSite() throws Exception {
-        try (SmallCluster c =
-                new SmallCluster(
-                        launch -> {
-                            impatient(launch, "l1");
-                            impatient(launch, "d1");
-                        },
-                        "l5")) {
+        try (SmallCluster c = new SmallCluster(
+                launch -> {
+                    impatient(launch, "l1");
+                    impatient(launch, "d1");
+                },
+                "l5")) {
             add(c, "l4", "local", c.local(48));
             add(c, "l5", "local", c.local(49));
             Backup alone = backup(c, 1);
             long before = bytes(c.holdfast.status(), c.local(44));
 
             // Its shares move, and go from where they were.
-            assertThat(
-                            c.holdfast
-                                    .execute("device", "set", "backup-media", "--storages", "l1,l9")
-                                    .err())
+            assertThat(c.holdfast
+                            .execute("device", "set", "backup-media", "--storages", "l1,l9")
+                            .err())
                     .contains("there is no node l9");
             c.says(0, "device", "add", "pool", "--storages", "l1,l4,l5");
-            assertThat(c.says(0, "storage", "pool", "--wait", "300"))
-                    .contains("steady", "l4", "l5");
-            c.awaitStatus(s ->
-                    bytes(s, c.local(44)) < before * 8 / 10 && bytes(s, c.local(48)) > before / 20);
+            assertThat(c.says(0, "storage", "pool", "--wait", "300")).contains("steady", "l4", "l5");
+            c.awaitStatus(s -> bytes(s, c.local(44)) < before * 8 / 10 && bytes(s, c.local(48)) > before / 20);
             awaitGrid(c, c.local(44), c.local(48), c.local(49));
             assertThat(c.says(0, "storage", "pool", "--json")).contains("\"inGrid\"", "\"tasks\"");
             Backup pooled = backup(c, 2);
@@ -161,11 +148,7 @@ class PoolIT {
             Backup without = backup(c, 3);
             restores(c, "without", pooled, without);
             awaitGrid(c, c.local(44), c.local(48));
-            new Runbook(
-                            "lost-member.md",
-                            new HashMap<>(Map.of("86400", "300")),
-                            new RunbookMachines(c))
-                    .follow();
+            new Runbook("lost-member.md", new HashMap<>(Map.of("86400", "300")), new RunbookMachines(c)).follow();
             add(c, "d4", "dr", c.dr(8));
             members(c, "l1,l4,d1,d4");
             awaitGrid(c, c.local(44), c.local(48), c.dr(4), c.dr(8));
@@ -175,15 +158,13 @@ class PoolIT {
             assertThat(c.holdfast.rehearse().problems()).isEmpty();
 
             // What expires goes from every member.
-            long held =
-                    c.holdfast.status().stores().stream()
-                            .mapToLong(StatusView.Store::packBytes)
-                            .sum();
+            long held = c.holdfast.status().stores().stream()
+                    .mapToLong(StatusView.Store::packBytes)
+                    .sum();
             c.holdfast.expire(pooled.piece());
             c.await(c.holdfast::gcStatus, gc -> gc.expired() == 0);
             c.awaitStatus(s ->
-                    s.stores().stream().mapToLong(StatusView.Store::packBytes).sum()
-                            < held - 2 * BIG * 9 / 10);
+                    s.stores().stream().mapToLong(StatusView.Store::packBytes).sum() < held - 2 * BIG * 9 / 10);
 
             // The pool of the other site serves, and gives back what was made there.
             c.processes.kill(List.of("l1", "l4"));
@@ -193,9 +174,7 @@ class PoolIT {
             Backup atDr = backup(c, 5);
             c.launch.startServer("l1");
             c.launch.startServer("l4");
-            c.await(
-                    () -> c.holdfast.execute("switchover", "--to", "local", "--yes"),
-                    said -> said.exit() == 0);
+            c.await(() -> c.holdfast.execute("switchover", "--to", "local", "--yes"), said -> said.exit() == 0);
             c.awaitStatus(s -> s.role().equals("ACTIVE") && s.activeSite().equals("local"));
 
             // The storage that gave the pool its address leaves it.

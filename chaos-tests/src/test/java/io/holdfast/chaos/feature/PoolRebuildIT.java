@@ -31,25 +31,21 @@ class PoolRebuildIT {
 
     /** With an undo period, so that an expiry takes effect in a later round, as it does by default. */
     private static void impatient(ProgramLauncher launch, String node) throws IOException {
-        Files.writeString(
-                launch.programs().serverConfig(node),
-                """
+        Files.writeString(launch.programs().serverConfig(node), """
                 collection:
                   graceSeconds: 2
                   everySeconds: 2
                   undeleteSeconds: 1
                   sessionSeconds: 10
-                """,
-                StandardOpenOption.APPEND);
+                """, StandardOpenOption.APPEND);
     }
 
     @Test
     void aPoolRebuildsTheShareOfAMemberThatStaysAway() throws Exception {
-        try (SmallCluster c =
-                new SmallCluster(launch -> {
-                    impatient(launch, "l1");
-                    impatient(launch, "d1");
-                })) {
+        try (SmallCluster c = new SmallCluster(launch -> {
+            impatient(launch, "l1");
+            impatient(launch, "d1");
+        })) {
             for (int n = 4; n <= 5; n++) {
                 c.holdfast.addStorageNode("l" + n, c.local(44 + n), c.passphrase);
                 impatient(c.launch, "l" + n);
@@ -57,15 +53,7 @@ class PoolRebuildIT {
             }
             brokenBackupsOfALoneStoreAreNamed(c);
 
-            c.says(
-                    0,
-                    "device",
-                    "set",
-                    "backup-media",
-                    "--storages",
-                    "l1,l4,l5",
-                    "--rebuild-after",
-                    "10s");
+            c.says(0, "device", "set", "backup-media", "--storages", "l1,l4,l5", "--rebuild-after", "10s");
             c.says(0, "storage", "pool", "--wait", "120");
             UUID kept = c.backup();
             TreeDigest tree = TreeDigest.of(c.source);
@@ -80,37 +68,34 @@ class PoolRebuildIT {
             awaitNeed(c, "pool-member", "a storage of the other site does not answer");
             c.launch.startServer("d1");
             String blocked = awaitNeed(c, "pool-member", "the only copy");
-            assertThat(c.says(0, "storage", "pool"))
-                    .contains("steady", "holdfast expire " + stranded);
+            assertThat(c.says(0, "storage", "pool")).contains("steady", "holdfast expire " + stranded);
 
             type(c, blocked);
             awaitNeed(c, "pool-member", "was rebuilt");
             c.says(0, "storage", "pool", "--wait", "120");
-            assertThat(c.holdfast.pools().getFirst().isSteadyWith(Set.of("l1", "l4"))).isTrue();
+            assertThat(c.holdfast.pools().getFirst().isSteadyWith(Set.of("l1", "l4")))
+                    .isTrue();
             assertThat(c.says(0, "device", "show", "backup-media")).contains("l1,l4,l5");
             c.says(0, "verify");
             c.restoresTo(kept, tree, "rebuilt");
 
             c.launch.startServer("l5");
             awaitNeed(c, "pool-member", "is back");
-            assertThat(c.holdfast.pools().getFirst().isSteadyWith(Set.of("l1", "l4"))).isTrue();
+            assertThat(c.holdfast.pools().getFirst().isSteadyWith(Set.of("l1", "l4")))
+                    .isTrue();
             c.processes.kill(List.of("l5"));
-            assertThat(
-                            TreeDigest.of(c.launch.storeFolder("l5").resolve("packs"))
-                                    .entries()
-                                    .keySet())
+            assertThat(TreeDigest.of(c.launch.storeFolder("l5").resolve("packs"))
+                            .entries()
+                            .keySet())
                     .containsAll(disk.entries().keySet());
 
             UUID oldStore =
                     FolderChunkStore.findIncarnation(c.launch.storeFolder("l5")).orElseThrow();
             Files.move(c.launch.storeFolder("l5"), c.folder.resolve("old-store"));
             // What --new-store does, which StorageLossIT passes to a real process.
-            new NodeStoreBinding(NodeConfig.load(c.launch.programs().serverConfig("l5")))
-                    .unbindLost(oldStore);
+            new NodeStoreBinding(NodeConfig.load(c.launch.programs().serverConfig("l5"))).unbindLost(oldStore);
             c.launch.startServer("l5");
-            c.await(
-                    c.holdfast::pools,
-                    pools -> pools.getFirst().isSteadyWith(Set.of("l1", "l4", "l5")));
+            c.await(c.holdfast::pools, pools -> pools.getFirst().isSteadyWith(Set.of("l1", "l4", "l5")));
             c.awaitStatus(s -> need(s, "pool-member", "").isEmpty());
             c.restoresTo(kept, tree, "rejoined");
         }
@@ -121,15 +106,7 @@ class PoolRebuildIT {
         try (SmallCluster c = new SmallCluster()) {
             c.holdfast.addStorageNode("l4", c.local(48), c.passphrase);
             c.launch.startServer("l4");
-            c.says(
-                    0,
-                    "device",
-                    "set",
-                    "backup-media",
-                    "--storages",
-                    "l1,l4",
-                    "--rebuild-after",
-                    "10s");
+            c.says(0, "device", "set", "backup-media", "--storages", "l1,l4", "--rebuild-after", "10s");
             c.says(0, "storage", "pool", "--wait", "300");
             TreeMutator.writeRandom(c.source.resolve("spread"), 20_000_000, 3);
             UUID before = c.backup();
@@ -167,8 +144,8 @@ class PoolRebuildIT {
         assertThat(failure).contains(broken).contains("client " + SmallCluster.CLIENT);
         assertThat(c.says(0, "gc", "status")).contains(broken);
         type(c, failure);
-        c.awaitStatus(
-                s -> need(s, "deletion-fails", "").isEmpty() && need(s, "damage", "").isEmpty());
+        c.awaitStatus(s ->
+                need(s, "deletion-fails", "").isEmpty() && need(s, "damage", "").isEmpty());
     }
 
     private static void rotAtBothSites(SmallCluster c) throws IOException {

@@ -35,8 +35,7 @@ abstract class PortalFixture {
             } catch (Throwable e) {
                 cluster.processes
                         .names()
-                        .forEach(name ->
-                                cluster.processes.logTail(name, 40).forEach(System.out::println));
+                        .forEach(name -> cluster.processes.logTail(name, 40).forEach(System.out::println));
                 throw new AssertionError("Faults so far: " + browser.faults, e);
             }
         }
@@ -44,7 +43,8 @@ abstract class PortalFixture {
 
     /** A word with {@code @} before it is a file of this test. */
     String holdfast(int exit, String command) {
-        return cluster.says(exit, command.replace(" @", " " + cluster.folder + "/").split(" "));
+        return cluster.says(
+                exit, command.replace(" @", " " + cluster.folder + "/").split(" "));
     }
 
     JsonNode json(String command) throws IOException {
@@ -54,9 +54,7 @@ abstract class PortalFixture {
     /** Starts the portal of a folder, and waits until it answers at its address. */
     void startPortal(String folder, String address) throws Exception {
         cluster.launch.startPortal(
-                folder,
-                cluster.folder.resolve(folder).resolve("portal.yml"),
-                "-XX:TieredStopAtLevel=1");
+                folder, cluster.folder.resolve(folder).resolve("portal.yml"), "-XX:TieredStopAtLevel=1");
         cluster.await(() -> isServed(address), served -> served);
     }
 
@@ -81,16 +79,14 @@ abstract class PortalFixture {
     }
 
     APIResponse send(String address, String cookie, String form) {
-        RequestOptions options =
-                RequestOptions.create().setMaxRedirects(0).setHeader("Cookie", cookie);
+        RequestOptions options = RequestOptions.create().setMaxRedirects(0).setHeader("Cookie", cookie);
         return form == null
                 ? browser.page.request().get(address, options)
                 : browser.page
                         .request()
                         .post(
                                 address,
-                                options.setHeader(
-                                                "Content-Type", "application/x-www-form-urlencoded")
+                                options.setHeader("Content-Type", "application/x-www-form-urlencoded")
                                         .setData(form));
     }
 }

@@ -69,26 +69,15 @@ class PortalIT extends PortalFixture {
         Files.writeString(cluster.folder.resolve("password"), PASSWORD);
         holdfast(
                 2,
-                "portal add main --address "
-                        + cluster.local(44)
-                        + " --folder @portal --passphrase-file @passphrase");
-        holdfast(
-                0,
-                "portal add main --address "
-                        + HOST
-                        + " --folder @portal --passphrase-file @passphrase");
+                "portal add main --address " + cluster.local(44) + " --folder @portal --passphrase-file @passphrase");
+        holdfast(0, "portal add main --address " + HOST + " --folder @portal --passphrase-file @passphrase");
         holdfast(2, "user add ada --role data-owner,viewer --passphrase-file @passphrase");
-        String link =
-                json("user add ada --role data-owner --passphrase-file @passphrase")
-                        .findValue("link")
-                        .asText();
-        holdfast(
-                0,
-                "user add eve --role data-owner --password-file @password --passphrase-file @passphrase");
+        String link = json("user add ada --role data-owner --passphrase-file @passphrase")
+                .findValue("link")
+                .asText();
+        holdfast(0, "user add eve --role data-owner --password-file @password --passphrase-file @passphrase");
         holdfast(2, "user set eve --role administrator --passphrase-file @passphrase");
-        holdfast(
-                0,
-                "user add root --role administrator --password-file @password --passphrase-file @passphrase");
+        holdfast(0, "user add root --role administrator --password-file @password --passphrase-file @passphrase");
         holdfast(0, "owner add finance --person ada --test-folder @tests");
         assertThat(holdfast(0, "owner systems --orphaned")).contains("crit", "ORPHANED");
         startPortal("portal", PORTAL);
@@ -135,8 +124,7 @@ class PortalIT extends PortalFixture {
         browser.field("payroll").check();
         browser.look("portal-download");
         assertThat(browser.download("Download").path()).hasContent("of November");
-        cluster.await(
-                () -> holdfast(0, "audit list"), log -> log.matches("(?s).*ada[^\n]*download.*"));
+        cluster.await(() -> holdfast(0, "audit list"), log -> log.matches("(?s).*ada[^\n]*download.*"));
         browser.press("What changed");
         assertThat(main()).contains("1 changed");
         browser.look("portal-changes");
@@ -208,11 +196,7 @@ class PortalIT extends PortalFixture {
         browser.await("crit is not certified");
 
         Files.writeString(cluster.source.resolve(FILE), "of November");
-        holdfast(
-                0,
-                "mark "
-                        + cluster.holdfast.backup("crit", false).piece()
-                        + " good --reason restored");
+        holdfast(0, "mark " + cluster.holdfast.backup("crit", false).piece() + " good --reason restored");
         runTest();
         browser.press("Yes, I am satisfied");
         browser.await("crit is certified");
@@ -251,54 +235,44 @@ class PortalIT extends PortalFixture {
         browser.press("Evidence");
         browser.await("crit is certified: ada tested it on");
         assertThat(main())
-                .contains(
-                        "Can be restored",
-                        "both sites",
-                        "signed by ada",
-                        "201 files",
-                        "The rights are wrong");
+                .contains("Can be restored", "both sites", "signed by ada", "201 files", "The rights are wrong");
         browser.look("portal-evidence");
-        Path export = browser.page.waitForDownload(() -> browser.control("Export").click()).path();
+        Path export = browser.page
+                .waitForDownload(() -> browser.control("Export").click())
+                .path();
         prove(new ObjectMapper().readTree(export.toFile()).get(0));
 
-        for (String path :
-                List.of("/tests", "/report", "/systems/" + system + "/test", "/account")) {
+        for (String path : List.of("/tests", "/report", "/systems/" + system + "/test", "/account")) {
             assertThat(browser.open(path)).as(path).isEqualTo(200);
             browser.look("portal-" + path.replaceAll(".*/", ""));
         }
         cluster.await(
-                () ->
-                        browser.page
-                                .request()
-                                .get(PORTAL + "/report.csv?days=1826&system=" + system)
-                                .text(),
-                csv ->
-                        csv.lines()
-                                        .skip(1)
-                                        .mapToInt(line -> Integer.parseInt(line.split(",")[4]))
-                                        .sum()
-                                == 1);
+                () -> browser.page
+                        .request()
+                        .get(PORTAL + "/report.csv?days=1826&system=" + system)
+                        .text(),
+                csv -> csv.lines()
+                                .skip(1)
+                                .mapToInt(line -> Integer.parseInt(line.split(",")[4]))
+                                .sum()
+                        == 1);
     }
 
     /** As an auditor would, with the JDK alone. */
     private void prove(JsonNode verdict) throws Exception {
         JsonNode proof = verdict.get("proof");
-        var chain =
-                CertificateFactory.getInstance("X.509")
-                        .generateCertificates(
-                                new ByteArrayInputStream(bytes(proof, "certificates")));
+        var chain = CertificateFactory.getInstance("X.509")
+                .generateCertificates(new ByteArrayInputStream(bytes(proof, "certificates")));
         X509Certificate signer = (X509Certificate) chain.iterator().next();
         assertThat(signer.getSubjectX500Principal().getName()).contains("operator ada");
         Signature check = Signature.getInstance("SHA256withECDSA");
         check.initVerify(signer.getPublicKey());
         check.update(bytes(proof, "signed"));
-        assertThat(check.verify(Base64.getDecoder().decode(bytes(proof, "signature")))).isTrue();
+        assertThat(check.verify(Base64.getDecoder().decode(bytes(proof, "signature"))))
+                .isTrue();
         assertThat(proof.get("signed").asText())
-                .contains(
-                        HexFormat.of()
-                                .formatHex(
-                                        MessageDigest.getInstance("SHA-256")
-                                                .digest(bytes(proof, "statement"))));
+                .contains(HexFormat.of()
+                        .formatHex(MessageDigest.getInstance("SHA-256").digest(bytes(proof, "statement"))));
         cluster.await(
                 () -> holdfast(0, "audit list --who ada --json"),
                 log -> log.contains(proof.get("signature").asText()));
@@ -312,23 +286,18 @@ class PortalIT extends PortalFixture {
     private void steal() throws Exception {
         TlsMaterial stolen = TlsMaterial.load(cluster.folder.resolve("portal/identity"));
         try (HttpClient pool = TlsIdentity.newHttpClient(stolen)) {
-            RestClient node =
-                    RestClient.of(pool, new TlsIdentity(stolen), Endpoint.of(cluster.dr(4), 8443));
+            RestClient node = RestClient.of(pool, new TlsIdentity(stolen), Endpoint.of(cluster.dr(4), 8443));
             PortalApi desk = node.as(PortalApi.class);
-            assertThatThrownBy(node.api()::systems)
-                    .hasMessageContaining("a portal itself may do nothing");
-            assertThatThrownBy(() -> desk.password(typed("root")))
-                    .hasMessage("Name and password do not match.");
+            assertThatThrownBy(node.api()::systems).hasMessageContaining("a portal itself may do nothing");
+            assertThatThrownBy(() -> desk.password(typed("root"))).hasMessage("Name and password do not match.");
 
             assertThat(signInAtConsole("eve").text()).contains("sign in at the portal");
-            String admins =
-                    signInAtConsole("root")
-                            .headers()
-                            .get("set-cookie")
-                            .replaceAll("(?s).*__Host-session=([\\w-]+).*", "$1");
+            String admins = signInAtConsole("root")
+                    .headers()
+                    .get("set-cookie")
+                    .replaceAll("(?s).*__Host-session=([\\w-]+).*", "$1");
             assertThat(consoleStatus(admins)).isEqualTo(200);
-            assertThatThrownBy(node.within(admins).api()::systems)
-                    .hasMessageContaining("no data owner is signed in");
+            assertThatThrownBy(node.within(admins).api()::systems).hasMessageContaining("no data owner is signed in");
             String eves = desk.password(typed("eve")).session();
             assertThat(consoleStatus(eves)).isEqualTo(303);
 
@@ -339,33 +308,22 @@ class PortalIT extends PortalFixture {
             assertThat(eve.systems()).isEmpty();
 
             assertThat(eve.history(HistoryApi.Period.MONTH).clients()).isEmpty();
-            for (ThrowingCallable call :
-                    List.<ThrowingCallable>of(
-                            () -> eve.job(test.job()),
-                            () -> eve.piece(test.piece()),
-                            () -> eve.verdicts("crit"),
-                            () ->
-                                    eve.startDownload(
-                                            new BrowseApi.DownloadRequest(test.piece(), "")),
-                            () ->
-                                    eve.changes(
-                                            new BrowseApi.Comparison(
-                                                    test.piece(), test.piece(), "", 0)),
-                            () -> eve.judge(said))) {
+            for (ThrowingCallable call : List.<ThrowingCallable>of(
+                    () -> eve.job(test.job()),
+                    () -> eve.piece(test.piece()),
+                    () -> eve.verdicts("crit"),
+                    () -> eve.startDownload(new BrowseApi.DownloadRequest(test.piece(), "")),
+                    () -> eve.changes(new BrowseApi.Comparison(test.piece(), test.piece(), "", 0)),
+                    () -> eve.judge(said))) {
                 assertThatThrownBy(call).hasMessageStartingWith("You have no such");
             }
 
             assertThat(ada.judge(said).result().judgement()).as("said twice").isEqualTo(said);
             assertThatThrownBy(() -> ada.judge(new OwnerApi.Judgement(test, false, "")))
                     .hasMessageContaining("has its verdict already");
-            var faster =
-                    (OwnerApi.Judgement)
-                            ApiJson.read(
-                                    ApiJson.print(said)
-                                            .replaceAll("\"millis\":\\d+", "\"millis\":0"),
-                                    OwnerApi.Judgement.class);
-            assertThatThrownBy(() -> ada.judge(faster))
-                    .hasMessageContaining("not match the recorded result");
+            var faster = (OwnerApi.Judgement) ApiJson.read(
+                    ApiJson.print(said).replaceAll("\"millis\":\\d+", "\"millis\":0"), OwnerApi.Judgement.class);
+            assertThatThrownBy(() -> ada.judge(faster)).hasMessageContaining("not match the recorded result");
             tryAdasPagesAs(eves, node.within(eves).as(PortalApi.class).self().csrf(), test.job());
         }
     }
@@ -375,10 +333,7 @@ class PortalIT extends PortalFixture {
     }
 
     private APIResponse signInAtConsole(String name) {
-        return send(
-                "https://" + cluster.dr(4) + ":8444/login",
-                "x=y",
-                "name=" + name + "&password=" + PASSWORD);
+        return send("https://" + cluster.dr(4) + ":8444/login", "x=y", "name=" + name + "&password=" + PASSWORD);
     }
 
     private int consoleStatus(String session) {
@@ -392,29 +347,24 @@ class PortalIT extends PortalFixture {
         Map<String, String> forms = new TreeMap<>(browser.forms);
         forms.keySet().removeIf(to -> !to.matches(".*/(systems|jobs)/.*"));
         forms.put(PORTAL + "/jobs/" + job + "/cancel", "csrf=");
-        assertThat(forms.keySet().toString())
-                .contains("/backup", "/restore", "/test", "/start", "/verdict");
+        assertThat(forms.keySet().toString()).contains("/backup", "/restore", "/test", "/start", "/verdict");
         forms.forEach((to, fields) -> {
-            assertThat(send(to, "x=y", fields).headers())
-                    .as(to)
-                    .containsEntry("location", "/login");
-            assertThat(send(to, cookie, fields).text())
-                    .as(to)
-                    .contains("belongs to another session");
-            assertThat(send(to, cookie, fields.replaceAll("csrf=[^&]*", "csrf=" + csrf)).status())
+            assertThat(send(to, "x=y", fields).headers()).as(to).containsEntry("location", "/login");
+            assertThat(send(to, cookie, fields).text()).as(to).contains("belongs to another session");
+            assertThat(send(to, cookie, fields.replaceAll("csrf=[^&]*", "csrf=" + csrf))
+                            .status())
                     .as(to)
                     .isEqualTo(404);
         });
         String at = "/systems/" + system;
-        for (String path :
-                List.of(
-                        at,
-                        at + "/evidence.json",
-                        at + "/restore",
-                        at + "/test",
-                        "/jobs/" + job,
-                        "/report?system=crit",
-                        "/report.csv?system=" + system)) {
+        for (String path : List.of(
+                at,
+                at + "/evidence.json",
+                at + "/restore",
+                at + "/test",
+                "/jobs/" + job,
+                "/report?system=crit",
+                "/report.csv?system=" + system)) {
             assertThat(send(PORTAL + path, cookie, null).status()).as(path).isEqualTo(404);
         }
     }
@@ -442,15 +392,11 @@ class PortalIT extends PortalFixture {
     private static String code(String secret) throws Exception {
         Mac mac = Mac.getInstance("HmacSHA1");
         mac.init(new SecretKeySpec(BaseEncoding.base32().decode(secret), "HmacSHA1"));
-        byte[] hash =
-                mac.doFinal(
-                        ByteBuffer.allocate(8)
-                                .putLong(System.currentTimeMillis() / 30_000 + 1)
-                                .array());
+        byte[] hash = mac.doFinal(ByteBuffer.allocate(8)
+                .putLong(System.currentTimeMillis() / 30_000 + 1)
+                .array());
         return String.format(
-                Locale.ROOT,
-                "%06d",
-                (ByteBuffer.wrap(hash).getInt(hash[19] & 0xf) & Integer.MAX_VALUE) % 1_000_000);
+                Locale.ROOT, "%06d", (ByteBuffer.wrap(hash).getInt(hash[19] & 0xf) & Integer.MAX_VALUE) % 1_000_000);
     }
 
     /** The portal is lost with it. The session, and the evidence, are not. */
@@ -471,9 +417,7 @@ class PortalIT extends PortalFixture {
         certifyNothing();
 
         holdfast(0, "portal revoke main --yes");
-        cluster.await(
-                () -> browser.page.request().get(PORTAL + "/tests").text(),
-                page -> !page.contains("crit"));
+        cluster.await(() -> browser.page.request().get(PORTAL + "/tests").text(), page -> !page.contains("crit"));
     }
 
     /** The source's disk was not mounted. */

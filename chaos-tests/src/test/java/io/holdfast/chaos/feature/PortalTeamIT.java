@@ -34,19 +34,13 @@ class PortalTeamIT extends PortalFixture {
 
     @Test
     void anOwnerTakesOverRestoresElsewhereIsAnsweredAndKeepsHerNumbers() throws Exception {
-        HttpServer hook =
-                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        hook.createContext(
-                "/owners/ada",
-                call -> {
-                    try (call) {
-                        letters.add(
-                                new String(
-                                        call.getRequestBody().readAllBytes(),
-                                        StandardCharsets.UTF_8));
-                        call.sendResponseHeaders(204, -1);
-                    }
-                });
+        HttpServer hook = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        hook.createContext("/owners/ada", call -> {
+            try (call) {
+                letters.add(new String(call.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+                call.sendResponseHeaders(204, -1);
+            }
+        });
         hook.start();
         try (TestOidcProvider provider = new TestOidcProvider()) {
             walk(() -> {
@@ -71,29 +65,21 @@ class PortalTeamIT extends PortalFixture {
         assertThat(holdfast(0, sso + " --portal")).contains(MAIN + "/login/sso/back", AT_DR);
         holdfast(2, sso);
         for (String person : List.of("ada", "eve")) {
-            holdfast(
-                    0,
-                    "user add "
-                            + person
-                            + " --role data-owner --sso "
-                            + person
-                            + "@acme.example"
-                            + SECRET);
+            holdfast(0, "user add " + person + " --role data-owner --sso " + person + "@acme.example" + SECRET);
         }
         holdfast(0, "owner add finance --person ada --test-folder @tests --test-program box");
         holdfast(0, "owner add sales --person eve --test-folder @tests");
         cluster.holdfast.addClient(
-                "lab",
-                Files.createDirectory(cluster.folder.resolve("lab")),
-                "--address",
-                cluster.local(23) + ":3456");
+                "lab", Files.createDirectory(cluster.folder.resolve("lab")), "--address", cluster.local(23) + ":3456");
         cluster.launch.startAgent("lab-local");
         // Before it has an owner, and before any portal runs.
         for (String text : List.of("of October", "of November")) {
             Files.writeString(cluster.source.resolve("payroll"), text);
             cluster.backup();
         }
-        assertThat(cluster.holdfast.execute("client", "set", "crit", "--owner", "finnace").err())
+        assertThat(cluster.holdfast
+                        .execute("client", "set", "crit", "--owner", "finnace")
+                        .err())
                 .contains("there is no owner finnace");
         holdfast(0, "client set lab --owner finance");
         startPortal("portal", MAIN);
@@ -119,8 +105,7 @@ class PortalTeamIT extends PortalFixture {
         Files.writeString(cluster.folder.resolve("hook"), hooks.replace("owners", "team"));
         holdfast(
                 0,
-                "alert add ops --via webhook --secret-file @hook --severity critical --gather 1s --owners-at "
-                        + hooks);
+                "alert add ops --via webhook --secret-file @hook --severity critical --gather 1s --owners-at " + hooks);
         browser.open("/settings");
         browser.type("Send messages to", "https://" + cluster.local(44) + ":8443/api/v1/gc");
         browser.press("Save");
@@ -180,9 +165,7 @@ class PortalTeamIT extends PortalFixture {
     private void testOnAnotherSystem() throws Exception {
         var mine = PosixFilePermissions.fromString("rwx------");
         Path agent = cluster.folder.resolve("cluster/agents/lab-local");
-        Path hooks =
-                Files.createDirectories(
-                        agent.resolve("data/hooks"), PosixFilePermissions.asFileAttribute(mine));
+        Path hooks = Files.createDirectories(agent.resolve("data/hooks"), PosixFilePermissions.asFileAttribute(mine));
         Files.setPosixFilePermissions(
                 Files.writeString(
                         hooks.resolve("box"),
@@ -196,8 +179,7 @@ class PortalTeamIT extends PortalFixture {
         browser.press("Start the test");
         browser.await("Is it good enough");
         test = URI.create(browser.page.url()).getPath();
-        assertThat(main())
-                .contains("compared by hash", "box says: The payroll of November", "on lab");
+        assertThat(main()).contains("compared by hash", "box says: The payroll of November", "on lab");
         browser.look("portal-decide-elsewhere");
         awaitLetter("waits for your verdict");
         browser.type("Comment", "The rights are wrong");
@@ -208,16 +190,14 @@ class PortalTeamIT extends PortalFixture {
         browser.press("See what they answer");
         browser.type("Your message", "Since Monday " + ConsoleFixture.MARKUP);
         browser.press("Send");
-        assertThat(holdfast(5, "status"))
-                .contains("has been waiting for an answer", "holdfast owner messages crit");
-        assertThat(
-                        cluster.says(
-                                0,
-                                "owner",
-                                "messages",
-                                "crit",
-                                "--answer",
-                                "Owners are matched by name now. Please try again."))
+        assertThat(holdfast(5, "status")).contains("has been waiting for an answer", "holdfast owner messages crit");
+        assertThat(cluster.says(
+                        0,
+                        "owner",
+                        "messages",
+                        "crit",
+                        "--answer",
+                        "Owners are matched by name now. Please try again."))
                 .containsSubsequence("The rights are wrong", "Since Monday", "Please try again");
         browser.await("The backup team has answered");
         browser.look("portal-thread");
@@ -236,17 +216,11 @@ class PortalTeamIT extends PortalFixture {
         signIn(provider, "eve");
         assertThat(main()).contains("Is this yours?", "lab, from finance").doesNotContain("crit");
         String csrf = "csrf=" + browser.page.locator("[name=csrf]").first().inputValue();
-        String cookie =
-                browser.page.context().cookies(MAIN).stream()
-                        .map(one -> one.name + "=" + one.value)
-                        .collect(Collectors.joining("; "));
+        String cookie = browser.page.context().cookies(MAIN).stream()
+                .map(one -> one.name + "=" + one.value)
+                .collect(Collectors.joining("; "));
         String id = crit.substring("/systems/".length());
-        for (String path :
-                List.of(
-                        test,
-                        crit + "/messages",
-                        crit + "/versions?file=/",
-                        "/report?system=" + id)) {
+        for (String path : List.of(test, crit + "/messages", crit + "/versions?file=/", "/report?system=" + id)) {
             assertThat(send(MAIN + path, cookie, null).status()).as(path).isEqualTo(404);
         }
         String lab = "/systems/" + json("owner systems").get(1).get("id").asText();
@@ -261,10 +235,10 @@ class PortalTeamIT extends PortalFixture {
                         "x=y",
                         lab + "/restore",
                         "point=" + json("backups").get(0).get("piece").asText())
-                .forEach((path, form) ->
-                        assertThat(send(MAIN + path, cookie, form + "&" + csrf).status())
-                                .as(path)
-                                .isEqualTo(404));
+                .forEach((path, form) -> assertThat(
+                                send(MAIN + path, cookie, form + "&" + csrf).status())
+                        .as(path)
+                        .isEqualTo(404));
         browser.press("No, not mine");
         assertThat(holdfast(5, "status")).contains("client lab says that it is not theirs");
         browser.open("/account");
@@ -274,17 +248,18 @@ class PortalTeamIT extends PortalFixture {
 
     /** The sums of the columns good, failed and restores. */
     private List<Integer> numbers(String portal) {
-        List<String[]> days =
-                browser.page
-                        .request()
-                        .get(portal + "/report.csv?days=1826")
-                        .text()
-                        .lines()
-                        .skip(1)
-                        .map(line -> line.split(","))
-                        .toList();
+        List<String[]> days = browser.page
+                .request()
+                .get(portal + "/report.csv?days=1826")
+                .text()
+                .lines()
+                .skip(1)
+                .map(line -> line.split(","))
+                .toList();
         return Stream.of(1, 4, 10)
-                .map(column -> days.stream().mapToInt(day -> Integer.parseInt(day[column])).sum())
+                .map(column -> days.stream()
+                        .mapToInt(day -> Integer.parseInt(day[column]))
+                        .sum())
                 .toList();
     }
 

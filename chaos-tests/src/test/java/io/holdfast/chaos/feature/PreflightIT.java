@@ -27,8 +27,7 @@ class PreflightIT {
             String dead = cluster.dr(4) + ":1";
             cluster.says(0, "replication", "add", cluster.local(44) + ":6543", dead, "--replace");
             assertThat(cluster.holdfast.preflight().seen())
-                    .anyMatch(line ->
-                            line.startsWith("storage " + dead + " of site dr DOES NOT ANSWER"));
+                    .anyMatch(line -> line.startsWith("storage " + dead + " of site dr DOES NOT ANSWER"));
         }
     }
 
@@ -49,22 +48,14 @@ class PreflightIT {
             cluster.launch.startServer("d1");
             TlsMaterial tls = TlsMaterial.load(cluster.folder.resolve("cluster/operator/identity"));
             try (HttpClient pool = TlsIdentity.newHttpClient(tls)) {
-                NodeApi api =
-                        RestClient.of(pool, new TlsIdentity(tls), Endpoint.of(cluster.dr(4), 8443))
-                                .api();
+                NodeApi api = RestClient.of(pool, new TlsIdentity(tls), Endpoint.of(cluster.dr(4), 8443))
+                        .api();
                 cluster.await(() -> catchThrowable(api::health) == null, answers -> answers);
 
-                assertThat(
-                                List.<ThrowingCallable>of(
-                                        api::clients,
-                                        api::holds,
-                                        api::endings,
-                                        api::lossLedger,
-                                        () -> api.resources(null)))
+                assertThat(List.<ThrowingCallable>of(
+                                api::clients, api::holds, api::endings, api::lossLedger, () -> api.resources(null)))
                         .allSatisfy(read ->
-                                assertThatThrownBy(read)
-                                        .hasMessageContaining(
-                                                "has not received the cluster state"));
+                                assertThatThrownBy(read).hasMessageContaining("has not received the cluster state"));
             }
         }
     }
@@ -75,9 +66,8 @@ class PreflightIT {
         cluster.backup();
         TlsMaterial tls = TlsMaterial.load(cluster.folder.resolve("cluster/nodes/d1/identity"));
         try (HttpClient pool = TlsIdentity.newHttpClient(tls)) {
-            NodeApi api =
-                    RestClient.of(pool, new TlsIdentity(tls), Endpoint.of(cluster.local(44), 8443))
-                            .api();
+            NodeApi api = RestClient.of(pool, new TlsIdentity(tls), Endpoint.of(cluster.local(44), 8443))
+                    .api();
             long then = api.piece(first).backupTime().micros();
             assertThat(api.pieces(new Requests.PieceFilter(null, 9, false, then)))
                     .extracting(PieceView::piece)

@@ -33,7 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 class PushIT {
     private static final Path EXAMPLE = Path.of("../media-agent/examples/tar");
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private Installation installation;
     private ClusterProcesses processes;
     private TestCliDriver holdfast;
@@ -62,16 +64,9 @@ class PushIT {
 
         // One file for the client, and one for its stand-in. Each works once, and only whole.
         String build =
-                "bootstrap build db1 --agent "
-                        + installation.home.resolve("share/holdfast-agent-linux-x64.tar.gz");
+                "bootstrap build db1 --agent " + installation.home.resolve("share/holdfast-agent-linux-x64.tar.gz");
         Path file = temp.resolve("db1.run");
-        says(
-                0,
-                build
-                        + " --out "
-                        + file
-                        + " --address 127.62.1.2 --dr-address 127.62.2.2 --source "
-                        + source);
+        says(0, build + " --out " + file + " --address 127.62.1.2 --dr-address 127.62.2.2 --source " + source);
         byte[] bytes = Files.readAllBytes(file);
         Path cut = Files.write(temp.resolve("cut.run"), Arrays.copyOf(bytes, bytes.length - 1));
         assertThat(installation.paste("sh " + cut, "db1", 1)).contains("was changed or truncated");
@@ -106,11 +101,7 @@ class PushIT {
         says(
                 0,
                 "method add "
-                        + agent(
-                                "9.0",
-                                "exec "
-                                        + installation.home
-                                        + "/holdfast-agent/bin/holdfast-agent \"$@\""));
+                        + agent("9.0", "exec " + installation.home + "/holdfast-agent/bin/holdfast-agent \"$@\""));
         awaitAgents("agent", "9.0");
         says(0, "method rollout agent");
         says(0, "method add " + agent("9.1", "exit 7"));
@@ -147,27 +138,16 @@ class PushIT {
     }
 
     private Path agent(String version, String line) throws IOException {
-        return sign(
-                """
+        return sign("""
                 {"name": "agent", "version": "%s", "vendor": "acme", "platforms": ["linux-x64"], "program": ["run"]}
-                """
-                        .formatted(version),
-                "run",
-                "#!/bin/sh\n" + line + "\n");
+                """.formatted(version), "run", "#!/bin/sh\n" + line + "\n");
     }
 
     private Path sign(String manifest, String name, String program) throws IOException {
         Path folder = Files.createTempDirectory(temp, "method");
         Files.writeString(folder.resolve("method.json"), manifest);
         Files.writeString(folder.resolve(name), program);
-        local(
-                "method sign "
-                        + folder
-                        + " --key "
-                        + temp.resolve("acme.key")
-                        + " --out "
-                        + folder
-                        + ".zip");
+        local("method sign " + folder + " --key " + temp.resolve("acme.key") + " --out " + folder + ".zip");
         return Path.of(folder + ".zip");
     }
 
@@ -178,7 +158,9 @@ class PushIT {
     private static void local(String command) {
         StringWriter said = new StringWriter();
         PrintWriter to = new PrintWriter(said);
-        assertThat(new InProcessCli().run(to, to, command.split(" "))).as("%s", said).isZero();
+        assertThat(new InProcessCli().run(to, to, command.split(" ")))
+                .as("%s", said)
+                .isZero();
     }
 
     private String says(int exit, String command) {

@@ -45,15 +45,12 @@ class RansomwareIT extends ConsoleFixture {
 
     private Path begin() throws Exception {
         Files.writeString(temp.resolve("secret"), PASSWORD);
-        holdfast(
-                "init %s --name acme --local %s --passphrase-file %s"
-                        .formatted(temp.resolve("cluster"), NODE, temp.resolve("secret")));
+        holdfast("init %s --name acme --local %s --passphrase-file %s"
+                .formatted(temp.resolve("cluster"), NODE, temp.resolve("secret")));
         start("l1");
         awaitStatus("\"ACTIVE\"");
         awaitServed("https://" + NODE + ":8444/login", "Sign in");
-        holdfast(
-                own(
-                        "user add ada --role administrator --password-file @secret --passphrase-file @secret"));
+        holdfast(own("user add ada --role administrator --password-file @secret --passphrase-file @secret"));
         Path source = shell("srv", OFFICE);
         holdfast(own("client add db1 --address 127.66.6.2:3456 --source " + source));
         startAgent("db1");
@@ -64,19 +61,14 @@ class RansomwareIT extends ConsoleFixture {
         Path hooks = Files.createDirectories(temp.resolve("cluster/nodes/l1/data/hooks"));
         Files.setPosixFilePermissions(
                 Files.writeString(
-                        hooks.resolve("page"),
-                        "#!/bin/sh\ncat >>" + Files.createFile(temp.resolve("alerts"))),
+                        hooks.resolve("page"), "#!/bin/sh\ncat >>" + Files.createFile(temp.resolve("alerts"))),
                 PosixFilePermissions.fromString("rwx------"));
-        holdfast(
-                own(
-                        "alert add pager --via program --program page --severity critical --gather 1s"));
+        holdfast(own("alert add pager --via program --program page --severity critical --gather 1s"));
     }
 
     private void recoverFromAnAttack(Path source) throws Exception {
         backUp(source);
-        shell(
-                "srv",
-                "echo edited >>docs/README.md; mv docs/alerts.md moved.md; rm docs/api.md; echo new >new.txt");
+        shell("srv", "echo edited >>docs/README.md; mv docs/alerts.md moved.md; rm docs/api.md; echo new >new.txt");
         assertThat(backUp(source).at("/optional/changes").asText())
                 .isEqualTo("added=1 changed=1 renamed=1 deleted=1 encrypted=0");
         TreeDigest clean = TreeDigest.of(source);
@@ -101,8 +93,7 @@ class RansomwareIT extends ConsoleFixture {
         assertThat(mark(cleaned)).isEqualTo("bad");
         holdfast(own("mark " + cleaned.get("piece").asText() + " good"));
         assertThat(mark(backUp(source))).isEmpty();
-        assertThat(ask("status").get("needs").findValuesAsText("kind"))
-                .doesNotContain("suspect-backup", "bad-backup");
+        assertThat(ask("status").get("needs").findValuesAsText("kind")).doesNotContain("suspect-backup", "bad-backup");
     }
 
     private Path restoreInThreeClicks() {
@@ -144,7 +135,9 @@ class RansomwareIT extends ConsoleFixture {
     }
 
     private static void assertSame(TreeDigest expected, Path folder) throws IOException {
-        assertThat(new TreeComparer(0, 0).compare(expected, TreeDigest.of(folder)).differences())
+        assertThat(new TreeComparer(0, 0)
+                        .compare(expected, TreeDigest.of(folder))
+                        .differences())
                 .isEmpty();
     }
 
@@ -155,8 +148,7 @@ class RansomwareIT extends ConsoleFixture {
         attack("slow", Attack.IN_PLACE, 10, 5);
     }
 
-    private void attack(String name, Attack attack, int percentANight, int nights)
-            throws Exception {
+    private void attack(String name, Attack attack, int percentANight, int nights) throws Exception {
         Path source = shell(name, OFFICE);
         backUp(source);
         RansomwareSimulator ransomware = new RansomwareSimulator(source);
@@ -171,34 +163,23 @@ class RansomwareIT extends ConsoleFixture {
     }
 
     private void ordinaryDays() throws Exception {
-        String install =
-                "rm -rf ./*; cp -a /opt/holdfast-test/postgresql-%s/{bin,include,share,lib/*.so} .";
+        String install = "rm -rf ./*; cp -a /opt/holdfast-test/postgresql-%s/{bin,include,share,lib/*.so} .";
         days("upgrade", 1, install.formatted("9.5"), install.formatted("18"));
-        days(
-                "videos",
-                1,
-                OFFICE,
-                """
+        days("videos", 1, OFFICE, """
                 rm -r docs; mkdir videos
                 for n in {1..40}; do { printf '\\0\\0\\0 ftypisom'; head -c 400000 /dev/urandom; } >videos/$n.mp4; done
                 """);
         String log =
                 "for n in {1..40}; do seq $((DAY * 1000 + n)) 7919 2400000 | sed 's/.*/status installed package-& version 1.&/' >$n.log; done";
-        days(
-                "rotation",
-                4,
-                log,
-                """
+        days("rotation", 4, log, """
                 for n in {1..40}; do
                     [[ ! -f $n.log.1.gz ]] || mv $n.log.1.gz $n.log.2.gz
                     gzip <$n.log >$n.log.1.gz
                 done
-                """
-                        + log);
+                """ + log);
         // Four working days in a repository of 230 files. Each day rewrites all of them, edits a
         // quarter and adds ten. Git's compressed objects are what could pass for encrypted.
-        String commit =
-                """
+        String commit = """
                 rm -rf ./*; mkdir src{0..19}
                 awk -v day=$DAY 'function draw(n) { seed = seed * 48271 % 2147483647; return seed % n }
                 BEGIN {
@@ -216,8 +197,7 @@ class RansomwareIT extends ConsoleFixture {
                 ((DAY != 3)) || git gc -q
                 """;
         days("sources", 4, "git init -q; " + commit, commit);
-        String dump =
-                """
+        String dump = """
                 for n in {1..30}; do
                     sqlite3 ../dumped.db "CREATE TABLE IF NOT EXISTS t$n(a, b); INSERT INTO t$n SELECT value, randomblob(40) FROM generate_series(1, 500)" ".dump t$n" >t$n.sql
                 done
@@ -237,17 +217,14 @@ class RansomwareIT extends ConsoleFixture {
     private String expect(boolean suspect, Path source, String name) throws IOException {
         JsonNode backup = backUp(source);
         boolean flagged =
-                ask("jobs " + backup.at("/optional/job").asText())
-                        .toString()
-                        .contains("Possible ransomware");
+                ask("jobs " + backup.at("/optional/job").asText()).toString().contains("Possible ransomware");
         String changes = backup.at("/optional/changes").asText();
-        String line =
-                "%s: %s; %s of %s files"
-                        .formatted(
-                                name,
-                                flagged ? "SUSPECT" : "clean",
-                                changes,
-                                backup.at("/optional/files").asText());
+        String line = "%s: %s; %s of %s files"
+                .formatted(
+                        name,
+                        flagged ? "SUSPECT" : "clean",
+                        changes,
+                        backup.at("/optional/files").asText());
         System.out.println(line);
         if (flagged != suspect || changes.isEmpty()) {
             wrongVerdicts.add(line);
@@ -256,22 +233,20 @@ class RansomwareIT extends ConsoleFixture {
     }
 
     private JsonNode backUp(Path source) throws IOException {
-        return holdfast(own("mark " + ask("backup db1 --source " + source).get("piece").asText()));
+        return holdfast(
+                own("mark " + ask("backup db1 --source " + source).get("piece").asText()));
     }
 
     /** For a command that may also warn, as a backup does whose source has shrunk. */
     private JsonNode ask(String command) throws IOException {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int exit =
-                new InProcessCli()
-                        .run(
-                                new PrintWriter(out),
-                                new PrintWriter(err),
-                                own(command + " --json").split(" "));
-        assertThat(exit)
-                .as("%s%s", out, err)
-                .isIn(ExitCode.DONE, ExitCode.NEEDS_ATTENTION, ExitCode.INCOMPLETE);
+        int exit = new InProcessCli()
+                .run(
+                        new PrintWriter(out),
+                        new PrintWriter(err),
+                        own(command + " --json").split(" "));
+        assertThat(exit).as("%s%s", out, err).isIn(ExitCode.DONE, ExitCode.NEEDS_ATTENTION, ExitCode.INCOMPLETE);
         return new ObjectMapper().readTree(out.toString());
     }
 
@@ -281,10 +256,9 @@ class RansomwareIT extends ConsoleFixture {
 
     private Path shell(String folder, String script) throws Exception {
         Path in = Files.createDirectories(temp.resolve(folder));
-        ProcessBuilder bash =
-                new ProcessBuilder("bash", "-euc", script)
-                        .directory(in.toFile())
-                        .redirectErrorStream(true);
+        ProcessBuilder bash = new ProcessBuilder("bash", "-euc", script)
+                .directory(in.toFile())
+                .redirectErrorStream(true);
         bash.environment().put("CHECKOUT", System.getProperty("holdfast.sources"));
         Process process = bash.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

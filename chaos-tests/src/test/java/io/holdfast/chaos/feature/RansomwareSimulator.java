@@ -27,7 +27,8 @@ final class RansomwareSimulator {
 
     RansomwareSimulator(Path folder) throws IOException {
         try (Stream<Path> all = Files.walk(folder)) {
-            untouched = new ArrayList<>(all.filter(Files::isRegularFile).sorted().toList());
+            untouched =
+                    new ArrayList<>(all.filter(Files::isRegularFile).sorted().toList());
         }
         Collections.shuffle(untouched, random);
         total = untouched.size();

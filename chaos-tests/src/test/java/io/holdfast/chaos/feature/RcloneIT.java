@@ -19,8 +19,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RcloneIT {
     private static final String SERVER =
-            System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test")
-                    + "/rclone/bin/rclone";
+            System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test") + "/rclone/bin/rclone";
     private static final String DRIVE = "rclone://drive:Shared";
     private static final String BUCKET = "rclone://objects:bucket/Shared";
     private static final String SECRET = "sesame-of-the-test";
@@ -30,8 +29,7 @@ class RcloneIT {
     @BeforeAll
     static void start() throws Exception {
         cluster = new SmallCluster();
-        sh(
-                """
+        sh("""
                 mkdir -p dav/Shared/{docs/deep,docs.d,empty} s3/bucket; cd dav/Shared
                 head -c 9M /dev/urandom >film; : >docs/nothing; echo deep >docs/deep/file; echo beside >docs.d/file
                 for name in $'Gr\\xc3\\xbc\\xc3\\x9fe' ' space ' '#hash' '-dash' 'a*b' '$(x)' 'q"uo,te'; do echo "$name" >"docs/$name"; done
@@ -55,38 +53,28 @@ class RcloneIT {
                 secret_access_key = SECRET
                 END
                 done\
-                """
-                        .replace("SECRET", SECRET));
+                """.replace("SECRET", SECRET));
         serve("webdav", "dav", 8081, "--user=ada", "--pass=" + SECRET);
         serve("s3", "s3", 8082, "--auth-key=tester," + SECRET);
         Path folder = cluster.folder;
-        sh(
-                """
+        sh("""
                 export HOLDFAST_NO_BUILD=1 HOLDFAST_NO_AOT=1; home=%s
                 $home/holdfast method keygen inhouse
                 $home/holdfast method sign $home/media-agent/methods/rclone --key inhouse.key --out rclone.zip\
-                """
-                        .formatted(System.getProperty("holdfast.home")));
+                """.formatted(System.getProperty("holdfast.home")));
         cluster.says(0, "method", "trust", folder + "/inhouse.pem");
         cluster.says(0, "method", "add", folder + "/rclone.zip");
         cluster.says(0, "client", "set", "crit", "--yes", "--source", DRIVE, "--source", BUCKET);
     }
 
-    private static void serve(String protocol, String folder, int port, String... login)
-            throws IOException {
-        String options =
-                "--addr=127.160.9.1:%d --config=/dev/null --dir-cache-time=0 %s"
-                        .formatted(port, String.join(" ", login));
+    private static void serve(String protocol, String folder, int port, String... login) throws IOException {
+        String options = "--addr=127.160.9.1:%d --config=/dev/null --dir-cache-time=0 %s"
+                .formatted(port, String.join(" ", login));
         cluster.processes.start(
                 protocol,
-                List.of(
-                        "sh",
-                        "-c",
-                        "exec %s serve %s %s %s".formatted(SERVER, protocol, folder, options)),
+                List.of("sh", "-c", "exec %s serve %s %s %s".formatted(SERVER, protocol, folder, options)),
                 cluster.folder);
-        sh(
-                "until (: </dev/tcp/127.160.9.1/%d) 2>/dev/null; do [ $SECONDS -lt 60 ]; sleep 0.1; done"
-                        .formatted(port));
+        sh("until (: </dev/tcp/127.160.9.1/%d) 2>/dev/null; do [ $SECONDS -lt 60 ]; sleep 0.1; done".formatted(port));
     }
 
     @AfterAll
@@ -99,10 +87,9 @@ class RcloneIT {
     }
 
     private static JobView.Progress backup() throws Exception {
-        JobView job = cluster.holdfast.job(cluster.holdfast.backup("crit", false).id());
-        assertThat(job.state())
-                .as("%s %s", job.message(), job.log())
-                .isEqualTo(JobView.State.COMPLETE);
+        JobView job =
+                cluster.holdfast.job(cluster.holdfast.backup("crit", false).id());
+        assertThat(job.state()).as("%s %s", job.message(), job.log()).isEqualTo(JobView.State.COMPLETE);
         return job.progress();
     }
 
@@ -121,12 +108,7 @@ class RcloneIT {
         restoresAsFiles(BUCKET, "s3/bucket/Shared");
         assertThat(Files.getLastModifiedTime(cluster.folder.resolve("got/film")))
                 .hasToString("2026-01-02T03:04:05Z");
-        cluster.says(
-                0,
-                "restore",
-                "crit:/rclone:/drive:Shared/docs/deep/file",
-                "--target",
-                cluster.folder + "/one");
+        cluster.says(0, "restore", "crit:/rclone:/drive:Shared/docs/deep/file", "--target", cluster.folder + "/one");
         assertThat(cluster.folder.resolve("one/file")).hasContent("deep");
     }
 
@@ -134,8 +116,7 @@ class RcloneIT {
     @Order(2)
     void onlyWhatHasChangedIsFetched() throws Exception {
         assertThat(backup().bytesRead()).isZero();
-        sh(
-                """
+        sh("""
                 for tree in dav s3/bucket; do (
                     cd $tree/Shared; echo DEEP >docs/deep/file; echo new >docs/new; rm docs/nothing; mkdir docs/nothing
                     echo x >docs/nothing/x; rm -rf docs.d many; echo file >docs.d
@@ -156,20 +137,12 @@ class RcloneIT {
 
         assertThat(cluster.says(1, "restore", "crit:" + DRIVE, "--target", "rclone://drive:Copy"))
                 .contains("is not empty");
-        assertThat(
-                        cluster.says(
-                                1,
-                                "restore",
-                                "crit:" + DRIVE,
-                                "--target",
-                                "rclone://drive:Copy",
-                                "--dry-run"))
+        assertThat(cluster.says(1, "restore", "crit:" + DRIVE, "--target", "rclone://drive:Copy", "--dry-run"))
                 .contains("is not empty");
         cluster.says(0, "restore", "crit:" + DRIVE, "--target", "rclone://drive:Dry", "--dry-run");
         assertThat(cluster.folder.resolve("dav/Dry")).doesNotExist();
 
-        cluster.says(
-                0, "restore", "crit:" + DRIVE, "--target", "rclone://drive:Copy", "--overwrite");
+        cluster.says(0, "restore", "crit:" + DRIVE, "--target", "rclone://drive:Copy", "--overwrite");
         sh("rm dav/Copy/later; diff -r dav/Copy dav/Shared");
     }
 
@@ -177,8 +150,7 @@ class RcloneIT {
     @Order(4)
     void onlyConfiguredRemotesAreReached() {
         for (String place : List.of("other:x", "/etc", ":local:/etc", "drive,user=bob:Shared")) {
-            CliDriver.Result said =
-                    cluster.holdfast.execute("backup", "crit", "--source", "rclone://" + place);
+            CliDriver.Result said = cluster.holdfast.execute("backup", "crit", "--source", "rclone://" + place);
             assertThat(said.exit()).as(said.toString()).isEqualTo(1);
             assertThat(said.toString()).contains("is not REMOTE:PATH", "drive: objects:");
         }
@@ -196,8 +168,7 @@ class RcloneIT {
                 .allMatch(sample -> sample.problems().isEmpty());
         cluster.loseLocalSiteAndFailOver();
 
-        cluster.says(
-                0, "restore", "crit:" + BUCKET, "--target", "rclone://objects:bucket/AtDr?trusted");
+        cluster.says(0, "restore", "crit:" + BUCKET, "--target", "rclone://objects:bucket/AtDr?trusted");
 
         sh("diff -r s3/bucket/AtDr s3/bucket/Shared");
         backup();

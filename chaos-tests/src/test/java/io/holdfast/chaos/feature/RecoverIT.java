@@ -26,9 +26,8 @@ class RecoverIT {
     static String bare(int exit, Object... args) {
         StringWriter said = new StringWriter();
         PrintWriter both = new PrintWriter(said);
-        int code =
-                HoldfastCommand.run(
-                        both, both, Stream.of(args).map(String::valueOf).toArray(String[]::new));
+        int code = HoldfastCommand.run(
+                both, both, Stream.of(args).map(String::valueOf).toArray(String[]::new));
 
         assertThat(code).as("%s", said).isEqualTo(exit);
         return said.toString();
@@ -61,9 +60,7 @@ class RecoverIT {
         for (String gone : List.of("operator", "ca", "root", "resources.json")) {
             SmallCluster.deleteTree(home(cluster).resolve(gone));
         }
-        return Files.move(
-                home(cluster).resolve("nodes/l1"),
-                cluster.folder.resolve("lost-" + UUID.randomUUID()));
+        return Files.move(home(cluster).resolve("nodes/l1"), cluster.folder.resolve("lost-" + UUID.randomUUID()));
     }
 
     private static void mount(SmallCluster cluster, Path store) throws IOException {
@@ -107,8 +104,7 @@ class RecoverIT {
             assertThat(recover(cluster, 3)).contains("there is no store");
             mount(cluster, old.resolve("data/store"));
 
-            assertThat(recover(cluster, 0))
-                    .contains("2 clients", "1 hold and 1 revocation", "2 backups");
+            assertThat(recover(cluster, 0)).contains("2 clients", "1 hold and 1 revocation", "2 backups");
             assertThat(Epoch.parse(start(cluster).epoch()).n()).isGreaterThan(100);
 
             String newOperator = "#   recovery: administrator\n";
@@ -144,27 +140,19 @@ class RecoverIT {
             TreeDigest first = TreeDigest.of(cluster.source);
             UUID early = cluster.backup();
             awaitSync(cluster);
-            assertThat(
-                            bare(
-                                    0,
-                                    "verify-mbr",
-                                    "--mbr",
-                                    home(cluster).resolve("nodes/d1/mbr.json"),
-                                    "--passphrase-file",
-                                    cluster.passphrase))
+            assertThat(bare(
+                            0,
+                            "verify-mbr",
+                            "--mbr",
+                            home(cluster).resolve("nodes/d1/mbr.json"),
+                            "--passphrase-file",
+                            cluster.passphrase))
                     .contains("lists 1 backups");
-            assertThat(
-                            withMbr(
-                                    cluster,
-                                    0,
-                                    "verify-mbr",
-                                    "--store",
-                                    cluster.launch.storeFolder("d1")))
+            assertThat(withMbr(cluster, 0, "verify-mbr", "--store", cluster.launch.storeFolder("d1")))
                     .contains("1 were read");
             RehearsalView rehearsal = holdfast.rehearse();
             assertThat(rehearsal.problems()).isEmpty();
-            assertThat(rehearsal.steps())
-                    .anyMatch(s -> s.detail().endsWith("1 of 1 rows from the store"));
+            assertThat(rehearsal.steps()).anyMatch(s -> s.detail().endsWith("1 of 1 rows from the store"));
 
             // Both sites are lost, and the store's record lacks the newest backup.
             byte[] stale = Files.readAllBytes(record.resolveSibling("RECORD.before"));
@@ -185,8 +173,7 @@ class RecoverIT {
                 holdfast.signReconcile();
             }
             cluster.says(0, "retention", "set", "keep-35-days", "last 1", "--yes");
-            assertThat(cluster.says(0, "retention", "show", "--pieces"))
-                    .contains("recovered from a store");
+            assertThat(cluster.says(0, "retention", "show", "--pieces")).contains("recovered from a store");
 
             // Local is lost with all that it had.
             lose(cluster);
@@ -196,9 +183,7 @@ class RecoverIT {
             holdfast.switchover("local");
             cluster.processes.kill(List.of("d1"));
             cluster.restoresTo(early, first, "early");
-            assertThat(holdfast.pieces())
-                    .extracting(PieceView::piece)
-                    .containsExactlyInAnyOrder(early, late);
+            assertThat(holdfast.pieces()).extracting(PieceView::piece).containsExactlyInAnyOrder(early, late);
         }
     }
 }

@@ -103,19 +103,17 @@ class RehearsalIT {
 
     /** Nothing is on its way between the sites. */
     private StatusView settle() throws Exception {
-        return cluster.awaitStatus(s ->
-                s.role().equals("ACTIVE")
-                        && s.replication().equals("SYNC")
-                        && s.openJobs() == 0
-                        && s.unprotectedPieces() == 0
-                        && s.rpoSeconds() == 0
-                        && s.members().stream()
-                                        .map(StatusView.Member::appliedIndex)
-                                        .distinct()
-                                        .count()
-                                == 1
-                        && s.stores().stream().map(StatusView.Store::chunks).distinct().count()
-                                == 1);
+        return cluster.awaitStatus(s -> s.role().equals("ACTIVE")
+                && s.replication().equals("SYNC")
+                && s.openJobs() == 0
+                && s.unprotectedPieces() == 0
+                && s.rpoSeconds() == 0
+                && s.members().stream()
+                                .map(StatusView.Member::appliedIndex)
+                                .distinct()
+                                .count()
+                        == 1
+                && s.stores().stream().map(StatusView.Store::chunks).distinct().count() == 1);
     }
 
     private Path sandbox() {
@@ -133,9 +131,7 @@ class RehearsalIT {
         Map<String, Integer> files = new TreeMap<>();
         try (Stream<Path> all = Files.walk(folder)) {
             for (Path path : all.toList()) {
-                files.put(
-                        path.toString(),
-                        Files.isRegularFile(path) ? Arrays.hashCode(Files.readAllBytes(path)) : 0);
+                files.put(path.toString(), Files.isRegularFile(path) ? Arrays.hashCode(Files.readAllBytes(path)) : 0);
             }
         }
         return files;
@@ -190,7 +186,9 @@ class RehearsalIT {
                 status.epoch(),
                 status.lineage(),
                 status.activeSite(),
-                status.members().stream().map(m -> m.node() + m.role() + m.epoch()).toList(),
+                status.members().stream()
+                        .map(m -> m.node() + m.role() + m.epoch())
+                        .toList(),
                 resources().stream().filter(r -> !r.type().equals("rehearsal")).toList(),
                 holdfast.jobs(),
                 holdfast.pieces(),
@@ -219,13 +217,11 @@ class RehearsalIT {
         private volatile boolean closed;
 
         Lookout() {
-            thread =
-                    Thread.ofPlatform()
-                            .start(() -> {
-                                while (!closed) {
-                                    look();
-                                }
-                            });
+            thread = Thread.ofPlatform().start(() -> {
+                while (!closed) {
+                    look();
+                }
+            });
         }
 
         private void look() {
@@ -284,29 +280,27 @@ class RehearsalIT {
         assertThat(report.productionUntouched()).isTrue();
         assertThat(report.notStored()).isNull();
         assertThat(report.sandboxEpoch()).endsWith(".dr");
-        assertThat(report.productionEpoch()).isEqualTo(holdfast.status().epoch()).endsWith("local");
+        assertThat(report.productionEpoch())
+                .isEqualTo(holdfast.status().epoch())
+                .endsWith("local");
         assertThat(report.sandboxLineage()).isNotEqualTo(holdfast.status().lineage());
-        assertThat(report.clients())
-                .singleElement()
-                .satisfies(client -> {
-                    assertThat(client.fate()).isEqualTo("GOES_ON");
-                    assertThat(client.agent()).isEqualTo(cluster.dr(22) + ":3456");
-                });
+        assertThat(report.clients()).singleElement().satisfies(client -> {
+            assertThat(client.fate()).isEqualTo("GOES_ON");
+            assertThat(client.agent()).isEqualTo(cluster.dr(22) + ":3456");
+        });
         RehearsalView.Rto rto = report.rto();
         assertThat(rto.writable()).isNotNull().isPositive();
         assertThat(rto.firstCritical()).isNotNull().isGreaterThanOrEqualTo(rto.writable());
         assertThat(rto.firstByte()).isNotNull().isGreaterThanOrEqualTo(rto.writable());
         assertThat(rto.samples()).isNotNull().isGreaterThanOrEqualTo(rto.firstByte());
-        assertThat(report.samples())
-                .isNotEmpty()
-                .allSatisfy(sample -> {
-                    assertThat(sample.how()).isEqualTo("RESTORED");
-                    assertThat(sample.agent()).isEqualTo(SmallCluster.CLIENT);
-                    assertThat(sample.files()).isGreaterThanOrEqualTo(200);
-                    assertThat(sample.bytes()).isGreaterThan(6_000_000);
-                    assertThat(sample.hashes()).isGreaterThanOrEqualTo(200);
-                    assertThat(sample.problems()).isEmpty();
-                });
+        assertThat(report.samples()).isNotEmpty().allSatisfy(sample -> {
+            assertThat(sample.how()).isEqualTo("RESTORED");
+            assertThat(sample.agent()).isEqualTo(SmallCluster.CLIENT);
+            assertThat(sample.files()).isGreaterThanOrEqualTo(200);
+            assertThat(sample.bytes()).isGreaterThan(6_000_000);
+            assertThat(sample.hashes()).isGreaterThanOrEqualTo(200);
+            assertThat(sample.problems()).isEmpty();
+        });
     }
 
     // ---------------------------------------------------------------- tests
@@ -375,8 +369,7 @@ class RehearsalIT {
         assertThat(meanwhile)
                 .as("backups from begin to end within the rehearsal")
                 .anyMatch(job ->
-                        job.started().micros() / 1e6 > began
-                                && job.ended().micros() / 1e6 < began + report.seconds());
+                        job.started().micros() / 1e6 > began && job.ended().micros() / 1e6 < began + report.seconds());
         settle();
         assertNothingIsLeft(ports);
         assertThat(holdfast.status().epoch()).isEqualTo(epoch);
@@ -395,8 +388,7 @@ class RehearsalIT {
             Result second = holdfast.execute("rehearse");
             assertThat(one.isDone()).as("the first one was over already").isFalse();
             assertThat(second.exit()).as(second.err()).isEqualTo(REFUSED);
-            assertThat(second.err())
-                    .contains("Refused a rehearsal at node d1", "another rehearsal is in progress");
+            assertThat(second.err()).contains("Refused a rehearsal at node d1", "another rehearsal is in progress");
             assertPassed(one.get());
         }
         assertThat(holdfast.rehearsals()).hasSize(before + 1);
@@ -413,18 +405,15 @@ class RehearsalIT {
         RequestContext drill = WireCodec.rehearsalContext(operator.cluster(), FAR_AHEAD);
         RequestContext plain = WireCodec.context(operator.cluster(), FAR_AHEAD);
         try (ChannelCache sandbox = new ChannelCache(TlsMaterial.load(rehearsal));
-                ChannelCache node =
-                        new ChannelCache(TlsMaterial.load(home.resolve("nodes/l1/identity")))) {
+                ChannelCache node = new ChannelCache(TlsMaterial.load(home.resolve("nodes/l1/identity")))) {
             // By certificate, whatever the token says; by token, whatever the certificate says.
             refusedByAgentsAndStorages(sandbox, plain);
             refusedByAgentsAndStorages(sandbox, drill);
             refusedByAgentsAndStorages(node, drill);
             for (String host : List.of(cluster.local(44), cluster.dr(4))) {
-                SiteRpcClient site =
-                        new SiteRpcClient(
-                                sandbox.channel(
-                                        Endpoint.of(host, 9872), Set.of(PeerIdentity.NODE_ROLE)),
-                                Duration.ofSeconds(10));
+                SiteRpcClient site = new SiteRpcClient(
+                        sandbox.channel(Endpoint.of(host, 9872), Set.of(PeerIdentity.NODE_ROLE)),
+                        Duration.ofSeconds(10));
                 assertThat(refusal(catchThrowable(() -> site.describe(Optional.of(FAR_AHEAD)))))
                         .isEqualTo(ErrorDetail.Code.REHEARSAL);
             }
@@ -438,13 +427,10 @@ class RehearsalIT {
     private void refusedAsOperator(Path rehearsal) throws Exception {
         for (String[] nodes : new String[][] {{"l1"}, {"d1"}, {"l1", "d1"}}) {
             TestCliDriver asking = holdfast.restrictedTo(nodes);
-            assertThat(asking.execute("status").exit())
-                    .isIn(ExitCode.DONE, ExitCode.NEEDS_ATTENTION);
+            assertThat(asking.execute("status").exit()).isIn(ExitCode.DONE, ExitCode.NEEDS_ATTENTION);
             Path context = asking.contextFile();
             String right = Files.readString(context);
-            String other =
-                    right.replace(
-                            "\"identity\":\"identity\"", "\"identity\":\"" + rehearsal + "\"");
+            String other = right.replace("\"identity\":\"identity\"", "\"identity\":\"" + rehearsal + "\"");
             assertThat(other).isNotEqualTo(right);
             Files.writeString(context, other);
             for (String command : List.of("status", "backup crit", "rehearse")) {
@@ -458,22 +444,19 @@ class RehearsalIT {
 
     private void refusedByAgentsAndStorages(ChannelCache as, RequestContext context) {
         for (String agent : List.of(cluster.local(22), cluster.dr(22))) {
-            MediaAgentGrpc.MediaAgentBlockingStub stub =
-                    MediaAgentGrpc.newBlockingStub(
-                            as.channel(Endpoint.of(agent, 3456), Set.of(PeerIdentity.AGENT_ROLE)));
-            DescribeRequest describe = DescribeRequest.newBuilder().setContext(context).build();
+            MediaAgentGrpc.MediaAgentBlockingStub stub = MediaAgentGrpc.newBlockingStub(
+                    as.channel(Endpoint.of(agent, 3456), Set.of(PeerIdentity.AGENT_ROLE)));
+            DescribeRequest describe =
+                    DescribeRequest.newBuilder().setContext(context).build();
             assertThat(refusal(catchThrowable(() -> stub.describe(describe))))
                     .as("agent %s", agent)
                     .isEqualTo(ErrorDetail.Code.REHEARSAL);
         }
-        for (Endpoint at :
-                List.of(Endpoint.of(cluster.local(44), 6543), Endpoint.of(cluster.dr(4), 3456))) {
-            StorageClient storage =
-                    new StorageClient(
-                            as.channel(
-                                    at, Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE)),
-                            () -> context,
-                            StorageClient.Options.DEFAULT);
+        for (Endpoint at : List.of(Endpoint.of(cluster.local(44), 6543), Endpoint.of(cluster.dr(4), 3456))) {
+            StorageClient storage = new StorageClient(
+                    as.channel(at, Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE)),
+                    () -> context,
+                    StorageClient.Options.DEFAULT);
             assertThat(refusal(catchThrowable(storage::status)))
                     .as("storage %s", at)
                     .isEqualTo(ErrorDetail.Code.REHEARSAL);
@@ -482,8 +465,7 @@ class RehearsalIT {
 
     private static ErrorDetail.Code refusal(Throwable thrown) {
         assertThat(thrown).isNotNull();
-        RemoteException told =
-                thrown instanceof RemoteException already ? already : RpcErrors.of(thrown);
+        RemoteException told = thrown instanceof RemoteException already ? already : RpcErrors.of(thrown);
         assertThat(told).isInstanceOf(RemoteException.Refused.class);
         return ((RemoteException.Refused) told).code();
     }
@@ -492,11 +474,11 @@ class RehearsalIT {
     @Order(5)
     void aNodeThatDiesInItsMidstCleansUpWhenItIsBack() throws Exception {
         Map<String, Integer> decisions = decisions();
-        List<UUID> reports = holdfast.rehearsals().stream().map(RehearsalView::id).toList();
+        List<UUID> reports =
+                holdfast.rehearsals().stream().map(RehearsalView::id).toList();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<Result> killed = threads.submit(() -> holdfast.execute("rehearse", "--json"));
-            cluster.await(
-                    () -> Files.exists(sandbox().resolve("raft")) || killed.isDone(), seen -> seen);
+            cluster.await(() -> Files.exists(sandbox().resolve("raft")) || killed.isDone(), seen -> seen);
             cluster.processes.kill(List.of("d1"));
             assertThat(sandbox()).as("what it leaves").exists();
             assertThat(killed.get().exit()).as(killed.get().err()).isNotZero();
@@ -519,8 +501,7 @@ class RehearsalIT {
         settle();
         int before = holdfast.rehearsals().size();
         cluster.says(0, "rehearse", "schedule", "often", "--cron", "* * * * *");
-        List<RehearsalView> reports =
-                cluster.await(holdfast::rehearsals, all -> all.size() > before);
+        List<RehearsalView> reports = cluster.await(holdfast::rehearsals, all -> all.size() > before);
         cluster.says(0, "rehearse", "schedule", "often", "--cron", "0 4 1 1 *");
         assertPassed(reports.getFirst());
     }
@@ -552,9 +533,7 @@ class RehearsalIT {
         Path local = packs("l1").getLast();
         String bytes = Files.readString(dr, StandardCharsets.ISO_8859_1);
         int atDr = bytes.length() - bytesBeforeEnd;
-        int atLocal =
-                Files.readString(local, StandardCharsets.ISO_8859_1)
-                        .indexOf(bytes.substring(atDr, atDr + 16));
+        int atLocal = Files.readString(local, StandardCharsets.ISO_8859_1).indexOf(bytes.substring(atDr, atDr + 16));
         assertThat(atLocal).as("the same bytes at local").isNotNegative();
         FileCorruptor.flipBit(local, atLocal, 2);
         FileCorruptor.flipBit(dr, atDr, 2);
@@ -562,9 +541,7 @@ class RehearsalIT {
 
     private List<Path> packs(String node) throws IOException {
         try (Stream<Path> all = Files.walk(cluster.launch.storeFolder(node).resolve("packs"))) {
-            return all.filter(p -> p.toString().endsWith(".pack"))
-                    .sorted()
-                    .collect(Collectors.toList());
+            return all.filter(p -> p.toString().endsWith(".pack")).sorted().collect(Collectors.toList());
         }
     }
 }

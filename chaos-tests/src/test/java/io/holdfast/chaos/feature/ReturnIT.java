@@ -50,7 +50,8 @@ class ReturnIT {
                     cluster.dr(23) + ":3456");
             holdfast.addReplication(both, cluster.dr(90));
             holdfast.addReplication(same, cluster.dr(92));
-            assertThat(holdfast.execute("replication", "add", cluster.dr(92), same).err())
+            assertThat(holdfast.execute("replication", "add", cluster.dr(92), same)
+                            .err())
                     .contains("mapped to another one");
             TreeDigest before = TreeDigest.of(cluster.source);
             UUID piece = cluster.backup();
@@ -75,8 +76,7 @@ class ReturnIT {
             cluster.launch.startServer("d1");
 
             PreflightView preflight =
-                    cluster.await(
-                            holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);
+                    cluster.await(holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);
             assertThat(preflight.replication()).isEqualTo("SYNC");
             assertThat(preflight.replicationSince()).isNotNull();
             assertThat(preflight.goOn()).containsExactly(SmallCluster.CLIENT, "lap");
@@ -98,11 +98,8 @@ class ReturnIT {
             TreeDigest atDr = TreeDigest.of(cluster.source);
             UUID drPiece = cluster.backup();
 
-            long missing =
-                    StoreDifference.between(
-                                    cluster.launch.storeFolder("l1"),
-                                    cluster.launch.storeFolder("d1"))
-                            .missingAtFirst();
+            long missing = StoreDifference.between(cluster.launch.storeFolder("l1"), cluster.launch.storeFolder("d1"))
+                    .missingAtFirst();
             cluster.launch.startServer("l1");
             cluster.launch.startAgent("crit-local");
             ReconcileView returned =
@@ -116,11 +113,9 @@ class ReturnIT {
                     returned.chunksMoved(),
                     returned.chunksMissing());
             assertThat(returned.bytesMissing()).isEqualTo(missing).isGreaterThan(64L << 20);
-            assertThat((double) returned.bytesMoved() / returned.bytesMissing())
-                    .isLessThanOrEqualTo(1.05);
+            assertThat((double) returned.bytesMoved() / returned.bytesMissing()).isLessThanOrEqualTo(1.05);
             StoreDifference stores =
-                    StoreDifference.between(
-                            cluster.launch.storeFolder("l1"), cluster.launch.storeFolder("d1"));
+                    StoreDifference.between(cluster.launch.storeFolder("l1"), cluster.launch.storeFolder("d1"));
             assertThat(stores.missingAtFirst()).isZero();
             assertThat(returned.handedOver()).containsExactly("l1");
             assertThat(returned.merged())
@@ -144,13 +139,10 @@ class ReturnIT {
             assertThat(holdfast.lossLedger().entries())
                     .extracting(LossLedgerView.Entry::piece, LossLedgerView.Entry::resolution)
                     .contains(tuple(unseen, "MERGED"));
-            StatusView status =
-                    cluster.awaitStatus(
-                            s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
+            StatusView status = cluster.awaitStatus(s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
             assertThat(status.needs()).anyMatch(n -> n.line().contains("holdfast reconcile sign"));
             assertThat(status.ackPolicyBinds()).as("both sites are there again").isTrue();
-            assertThat(cluster.says(0, "ack-policy", "availability"))
-                    .endsWith("Saved. PROTECTED\n");
+            assertThat(cluster.says(0, "ack-policy", "availability")).endsWith("Saved. PROTECTED\n");
             assertThat(SmallCluster.refused(() -> holdfast.switchover("local")).getMessage())
                     .contains("not signed", "holdfast reconcile");
 
@@ -179,9 +171,8 @@ class ReturnIT {
     private static void theLeaderSignsNoRevocationAway(SmallCluster cluster) throws Exception {
         TlsMaterial tls = TlsMaterial.load(cluster.folder.resolve("cluster/operator/identity"));
         try (HttpClient pool = TlsIdentity.newHttpClient(tls)) {
-            NodeApi api =
-                    RestClient.of(pool, new TlsIdentity(tls), Endpoint.of(cluster.dr(4), 8443))
-                            .api();
+            NodeApi api = RestClient.of(pool, new TlsIdentity(tls), Endpoint.of(cluster.dr(4), 8443))
+                    .api();
             assertThatThrownBy(() -> api.reconcileSign(new Requests.Sign(null, "unread", null)))
                     .hasMessageContaining("is not in force here");
         }
@@ -198,8 +189,7 @@ class ReturnIT {
         StatusView status = cluster.holdfast.status();
         assertThat(status.level()).isEqualTo(Level.UNPROTECTED);
         assertThat(status.needs()).anyMatch(n -> n.line().contains("writes are refused"));
-        assertThat(cluster.says(0, "ack-policy", "availability"))
-                .contains("Saved. UNPROTECTED: RPO at risk since 20");
+        assertThat(cluster.says(0, "ack-policy", "availability")).contains("Saved. UNPROTECTED: RPO at risk since 20");
     }
 
     private static String remote(TestCliDriver holdfast, String local) throws Exception {

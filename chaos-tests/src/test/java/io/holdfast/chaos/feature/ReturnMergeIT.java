@@ -52,10 +52,7 @@ class ReturnMergeIT {
 
         assertThat(cluster.says(0, "hold", "list")).contains("lawsuit 4711");
         assertThat(cluster.says(0, "reconcile"))
-                .contains(
-                        "lawsuit 4711",
-                        "holdfast client enrol web",
-                        "retired client shop-returned-");
+                .contains("lawsuit 4711", "holdfast client enrol web", "retired client shop-returned-");
         assertDrStoreOpens(ofShop, first);
         backUp("shop");
         assertRestores(ofShop, "shop", "--passphrase-file", first);
@@ -104,12 +101,9 @@ class ReturnMergeIT {
         String current = rotate("passphrase of DR");
 
         cluster.launch.startServer("l1");
-        ReconcileView report =
-                cluster.await(
-                        cluster.holdfast::reconcileReport,
-                        r ->
-                                r.merged().stream()
-                                        .anyMatch(m -> m.protection() == Protection.DR_PROTECTED));
+        ReconcileView report = cluster.await(
+                cluster.holdfast::reconcileReport,
+                r -> r.merged().stream().anyMatch(m -> m.protection() == Protection.DR_PROTECTED));
 
         assertThat(report.merged())
                 .hasSize(2)
@@ -117,22 +111,8 @@ class ReturnMergeIT {
                 .extracting(ReconcileView.Merged::piece)
                 .containsExactly(withOldKey);
         assertThat(cluster.says(0, "reconcile")).contains("holdfast reconcile keys");
-        cluster.says(
-                1,
-                "reconcile",
-                "keys",
-                "--passphrase-file",
-                current,
-                "--returned-passphrase-file",
-                first);
-        cluster.says(
-                0,
-                "reconcile",
-                "keys",
-                "--passphrase-file",
-                current,
-                "--returned-passphrase-file",
-                lost);
+        cluster.says(1, "reconcile", "keys", "--passphrase-file", current, "--returned-passphrase-file", first);
+        cluster.says(0, "reconcile", "keys", "--passphrase-file", current, "--returned-passphrase-file", lost);
         awaitDone();
         assertDrStoreOpens(ofShop, current);
         cluster.holdfast.applyReconcileItem("client/shop");
@@ -140,12 +120,14 @@ class ReturnMergeIT {
     }
 
     private void awaitDone() throws Exception {
-        cluster.await(cluster.holdfast::reconcileReport, report -> report.state().equals("DONE"));
+        cluster.await(
+                cluster.holdfast::reconcileReport, report -> report.state().equals("DONE"));
     }
 
     /** Returns the file of the new passphrase. */
     private String rotate(String next) throws IOException {
-        String file = Files.writeString(cluster.folder.resolve(next), next + "\n").toString();
+        String file =
+                Files.writeString(cluster.folder.resolve(next), next + "\n").toString();
         cluster.says(
                 6,
                 "key",
@@ -162,12 +144,7 @@ class ReturnMergeIT {
 
     private void add(String client, int host, String passphrase, String... more) throws Exception {
         List<String> options = new ArrayList<>(List.of(more));
-        options.addAll(
-                List.of(
-                        "--address",
-                        cluster.local(host) + ":3456",
-                        "--passphrase-file",
-                        passphrase));
+        options.addAll(List.of("--address", cluster.local(host) + ":3456", "--passphrase-file", passphrase));
         cluster.holdfast.addClient(client, cluster.source, options.toArray(String[]::new));
         cluster.launch.startAgent(client + "-local");
     }
@@ -193,22 +170,21 @@ class ReturnMergeIT {
 
     private void assertRestores(UUID piece, String client, String... options) throws Exception {
         Path target = cluster.folder.resolve("restored-" + piece);
-        JobView job =
-                cluster.ended(cluster.holdfast.startRestore(piece, client, target, options).id());
+        JobView job = cluster.ended(
+                cluster.holdfast.startRestore(piece, client, target, options).id());
         assertThat(job.state()).as(job.message()).isEqualTo(JobView.State.COMPLETE);
         cluster.sh("diff -r source " + target);
     }
 
     private void assertDrStoreOpens(UUID piece, String passphrase) {
-        assertThat(
-                        cluster.says(
-                                0,
-                                "ls",
-                                piece.toString(),
-                                "--store",
-                                cluster.launch.storeFolder("d1").toString(),
-                                "--passphrase-file",
-                                passphrase))
+        assertThat(cluster.says(
+                        0,
+                        "ls",
+                        piece.toString(),
+                        "--store",
+                        cluster.launch.storeFolder("d1").toString(),
+                        "--passphrase-file",
+                        passphrase))
                 .contains("d6");
     }
 }

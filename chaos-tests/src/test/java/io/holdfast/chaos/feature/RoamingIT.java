@@ -32,15 +32,16 @@ class RoamingIT {
         assertThat(NetworkInterface.networkInterfaces())
                 .as("run it with unshare --net")
                 .allMatch(one -> one.getName().equals("lo"));
-        String addresses =
-                "for net in 10.10.11.1 10.50.4.1; do ip address replace $net/24 dev lo; done";
-        assertThat(new ProcessBuilder("sh", "-ec", addresses).inheritIO().start().waitFor())
+        String addresses = "for net in 10.10.11.1 10.50.4.1; do ip address replace $net/24 dev lo; done";
+        assertThat(new ProcessBuilder("sh", "-ec", addresses)
+                        .inheritIO()
+                        .start()
+                        .waitFor())
                 .isZero();
         cluster = SmallCluster.atExampleAddresses();
         router = namespace("router");
         laptop = namespace("laptop");
-        cluster.sh(
-                """
+        cluster.sh("""
                 ip link add wan type veth peer name wan netns ROUTER; ip address add 192.0.2.1/24 dev wan; ip link set wan up
                 nsenter -t ROUTER -n sh -ec '
                   ip address add 192.0.2.2/24 dev wan; ip link set wan up; ip route add default via 192.0.2.1
@@ -52,23 +53,17 @@ class RoamingIT {
                   }"'
                 nsenter -t LAPTOP -n sh -ec 'ip link set lo up; ip link set wifi up'
                 mkdir home; cp -a source/d1 home
-                """
-                        .replace("ROUTER", "" + router)
-                        .replace("LAPTOP", "" + laptop));
+                """.replace("ROUTER", "" + router).replace("LAPTOP", "" + laptop));
         takeAddress("192.168.1.10");
         join();
         startAgent();
     }
 
     private static long namespace(String name) throws Exception {
-        long pid =
-                cluster.processes
-                        .start(
-                                name,
-                                List.of("unshare", "--net", "sleep", "infinity"),
-                                cluster.folder)
-                        .process()
-                        .pid();
+        long pid = cluster.processes
+                .start(name, List.of("unshare", "--net", "sleep", "infinity"), cluster.folder)
+                .process()
+                .pid();
         cluster.await(() -> cluster.sh("cat /proc/" + pid + "/comm"), "sleep"::equals);
         return pid;
     }
@@ -89,41 +84,26 @@ class RoamingIT {
 
     private static void join() throws Exception {
         String added =
-                cluster.says(
-                        0,
-                        "client",
-                        "add",
-                        "ada",
-                        "--roaming",
-                        "--source",
-                        cluster.folder + "/home",
-                        "--json");
+                cluster.says(0, "client", "add", "ada", "--roaming", "--source", cluster.folder + "/home", "--json");
         Files.writeString(
                 cluster.folder.resolve("token"),
                 Json.parse(added).view().get("result").list("join").getFirst().string("token"));
-        Process joining =
-                new ProcessBuilder(
-                                agentWith(
-                                        "join", "--no-start", "--dir", cluster.folder + "/laptop"))
-                        .inheritIO()
-                        .redirectInput(cluster.folder.resolve("token").toFile())
-                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                        .start();
+        Process joining = new ProcessBuilder(agentWith("join", "--no-start", "--dir", cluster.folder + "/laptop"))
+                .inheritIO()
+                .redirectInput(cluster.folder.resolve("token").toFile())
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .start();
         assertThat(joining.waitFor()).isZero();
     }
 
     private static void startAgent() throws Exception {
         cluster.processes.start(
-                AGENT,
-                agentWith("--config", cluster.folder + "/laptop/ada/agent.json"),
-                cluster.folder);
+                AGENT, agentWith("--config", cluster.folder + "/laptop/ada/agent.json"), cluster.folder);
         awaitListed("roaming, connected");
     }
 
     private static void awaitListed(String words) throws Exception {
-        cluster.await(
-                () -> cluster.holdfast.execute("client", "list").out(),
-                list -> list.contains(words));
+        cluster.await(() -> cluster.holdfast.execute("client", "list").out(), list -> list.contains(words));
     }
 
     @AfterAll
@@ -133,11 +113,10 @@ class RoamingIT {
 
     private static JobView awaitNewestJob(Predicate<JobView> wish) throws Exception {
         return cluster.await(
-                () ->
-                        cluster.holdfast.jobs().stream()
-                                .filter(job -> job.clientName().equals("ada"))
-                                .findFirst()
-                                .orElseThrow(),
+                () -> cluster.holdfast.jobs().stream()
+                        .filter(job -> job.clientName().equals("ada"))
+                        .findFirst()
+                        .orElseThrow(),
                 wish);
     }
 
@@ -182,8 +161,7 @@ class RoamingIT {
                 .contains("the client is away", "it roams, and is not connected");
         assertThat(needs()).isEmpty();
         cluster.says(0, "client", "set", "ada", "--away-limit", "1s", "--yes");
-        cluster.await(
-                RoamingIT::needs, all -> all.toString().contains("its limit of 1s has passed"));
+        cluster.await(RoamingIT::needs, all -> all.toString().contains("its limit of 1s has passed"));
         cluster.says(0, "client", "set", "ada", "--away-limit", "7d", "--yes");
 
         startAgent();
@@ -214,8 +192,7 @@ class RoamingIT {
     @Order(4)
     void drTakesOverTheLaptop() throws Exception {
         cluster.awaitAllProtected();
-        assertThat(cluster.holdfast.execute("rehearse").out())
-                .contains("roams, and is connected to DR");
+        assertThat(cluster.holdfast.execute("rehearse").out()).contains("roams, and is connected to DR");
 
         cluster.loseLocalSiteAndFailOver();
 

@@ -32,8 +32,7 @@ final class Runbook {
     private static final Path FOLDER = Path.of("../docs/runbooks");
 
     private static final Pattern TO_PASTE = Pattern.compile("Paste this .*\\s+(.*)");
-    private static final Pattern TYPED =
-            Pattern.compile("(?:\\$|\\w+@(\\S+)[#$]) (.*?)(?: +# (.*))?");
+    private static final Pattern TYPED = Pattern.compile("(?:\\$|\\w+@(\\S+)[#$]) (.*?)(?: +# (.*))?");
 
     private final Deque<Step> steps = new ArrayDeque<>();
     private final Deque<String> toPaste = new ArrayDeque<>();
@@ -47,12 +46,7 @@ final class Runbook {
     }
 
     private record Step(
-            String place,
-            String heading,
-            String machine,
-            String command,
-            boolean repeated,
-            List<String> prints) {}
+            String place, String heading, String machine, String command, boolean repeated, List<String> prints) {}
 
     /**
      * Reads a page.
@@ -71,14 +65,13 @@ final class Runbook {
             if (line.startsWith("```")) {
                 inBlock = !inBlock;
             } else if (inBlock && typed.matches()) {
-                steps.add(
-                        new Step(
-                                place,
-                                heading,
-                                typed.group(1) == null ? "" : typed.group(1),
-                                typed.group(2),
-                                line.contains("# repeat until"),
-                                new ArrayList<>()));
+                steps.add(new Step(
+                        place,
+                        heading,
+                        typed.group(1) == null ? "" : typed.group(1),
+                        typed.group(2),
+                        line.contains("# repeat until"),
+                        new ArrayList<>()));
             } else if (inBlock) {
                 steps.getLast().prints().add(line);
             } else if (line.startsWith("#")) {
@@ -105,8 +98,7 @@ final class Runbook {
 
     private void follow(Step step) throws Exception {
 
-        String command =
-                step.command().equals("LINE") ? toPaste.removeFirst() : filled(step.command());
+        String command = step.command().equals("LINE") ? toPaste.removeFirst() : filled(step.command());
         if (step.repeated()) {
             ClusterWaits.atMost(Duration.ofMinutes(2)).untilAsserted(() -> type(step, command));
         } else {
@@ -118,10 +110,8 @@ final class Runbook {
         Result said = keyboard.type(filled(step.machine()), command);
         String printed = said.err() + said.out();
         String told = "%s: %s -> %d%n%s".formatted(step.place(), command, said.exit(), printed);
-        boolean done =
-                said.exit() == ExitCode.DONE
-                        || (said.exit() == ExitCode.NEEDS_ATTENTION
-                                && command.startsWith("holdfast status"));
+        boolean done = said.exit() == ExitCode.DONE
+                || (said.exit() == ExitCode.NEEDS_ATTENTION && command.startsWith("holdfast status"));
         if (!done || !step.prints().stream().allMatch(line -> isIn(line, printed))) {
             throw new AssertionError(told + "The page promises success, and " + step.prints());
         }
@@ -152,11 +142,10 @@ final class Runbook {
     }
 
     private String filled(String text) {
-        String any =
-                values.keySet().stream()
-                        .sorted(Comparator.comparingInt(String::length).reversed())
-                        .map(Pattern::quote)
-                        .collect(Collectors.joining("|"));
+        String any = values.keySet().stream()
+                .sorted(Comparator.comparingInt(String::length).reversed())
+                .map(Pattern::quote)
+                .collect(Collectors.joining("|"));
         return Pattern.compile(any)
                 .matcher(text)
                 .replaceAll(found -> Matcher.quoteReplacement(values.get(found.group())));

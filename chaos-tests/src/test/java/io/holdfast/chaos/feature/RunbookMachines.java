@@ -29,20 +29,20 @@ final class RunbookMachines implements Runbook.Keyboard {
 
     @Override
     public Result type(String machine, String command) throws Exception {
-        List<String> words =
-                WORD.matcher(command).results().map(word -> word.group().replace("'", "")).toList();
+        List<String> words = WORD.matcher(command)
+                .results()
+                .map(word -> word.group().replace("'", ""))
+                .toList();
         return switch (words.getFirst()) {
             case "holdfast" -> onMachine(machine, words.subList(1, words.size()));
             case "echo" -> join(machine, words.get(1), command.endsWith("holdfast-agent join"));
             case "systemctl" -> systemctl(words.get(1), node(words.getLast()));
             case "journalctl" ->
-                    new Result(
-                            0,
-                            String.join(
-                                    "\n",
-                                    cluster.processes.logTail(
-                                            node(words.get(2)), Integer.parseInt(words.getLast()))),
-                            "");
+                new Result(
+                        0,
+                        String.join(
+                                "\n", cluster.processes.logTail(node(words.get(2)), Integer.parseInt(words.getLast()))),
+                        "");
             default -> run(List.of("bash", "-c", command));
         };
     }
@@ -52,8 +52,7 @@ final class RunbookMachines implements Runbook.Keyboard {
         if (words.getFirst().equals("recover")) {
             Path bare = cluster.folder.resolve(machine);
             Files.createSymbolicLink(
-                    cluster.folder.resolve("cluster/nodes/" + machine),
-                    bare.resolve("nodes/" + machine));
+                    cluster.folder.resolve("cluster/nodes/" + machine), bare.resolve("nodes/" + machine));
             return holdfast(with(words, "--dir", bare, "--node", machine));
         }
         return holdfast(
@@ -79,7 +78,8 @@ final class RunbookMachines implements Runbook.Keyboard {
     }
 
     private static List<String> with(List<String> words, Object... more) {
-        return Stream.concat(words.stream(), Stream.of(more).map(Object::toString)).toList();
+        return Stream.concat(words.stream(), Stream.of(more).map(Object::toString))
+                .toList();
     }
 
     /** What a person has in the environment, or types when asked, is given only where the command asks for it. */
@@ -91,19 +91,12 @@ final class RunbookMachines implements Runbook.Keyboard {
         }
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int exit =
-                new InProcessCli()
-                        .run(
-                                new PrintWriter(out),
-                                new PrintWriter(err),
-                                words.toArray(String[]::new));
-        Map<String, List<String>> answers =
-                Map.of(
-                        "There is no operator's context",
-                                List.of("--context", cluster.holdfast.contextFile().toString()),
-                        "This needs a confirmation", List.of("--yes"),
-                        "A passphrase is needed",
-                                List.of("--passphrase-file", cluster.passphrase.toString()));
+        int exit = new InProcessCli().run(new PrintWriter(out), new PrintWriter(err), words.toArray(String[]::new));
+        Map<String, List<String>> answers = Map.of(
+                "There is no operator's context",
+                        List.of("--context", cluster.holdfast.contextFile().toString()),
+                "This needs a confirmation", List.of("--yes"),
+                "A passphrase is needed", List.of("--passphrase-file", cluster.passphrase.toString()));
         for (Map.Entry<String, List<String>> answer : answers.entrySet()) {
             if (err.toString().contains(answer.getKey())) {
                 return holdfast(with(words, answer.getValue().toArray()));
@@ -131,11 +124,10 @@ final class RunbookMachines implements Runbook.Keyboard {
     }
 
     private Result run(List<String> command) throws Exception {
-        Process process =
-                new ProcessBuilder(command)
-                        .directory(cluster.folder.toFile())
-                        .redirectErrorStream(true)
-                        .start();
+        Process process = new ProcessBuilder(command)
+                .directory(cluster.folder.toFile())
+                .redirectErrorStream(true)
+                .start();
         String out = new String(process.getInputStream().readAllBytes(), UTF_8);
         return new Result(process.waitFor(), out, "");
     }

@@ -82,7 +82,8 @@ class RunbooksIT {
         try (FillableDisk disk = smallDisk(300L << 20, 40L << 20)) {
             TreeMutator.writeRandom(dump, 150L << 20, 1);
             assertThat(cluster.says(1, "backup", CLIENT)).contains("FAILED");
-            assertThat(machines.type("l1", "cat /dev/zero > " + disk.folder() + "/log").out())
+            assertThat(machines.type("l1", "cat /dev/zero > " + disk.folder() + "/log")
+                            .out())
                     .contains("No space left");
             assertThat(cluster.holdfast.execute("backup", CLIENT).exit()).isNotZero();
 
@@ -140,8 +141,7 @@ class RunbooksIT {
         cluster.launch.startAgent("web1-local");
         page.followUpTo("If production lacks something");
         cluster.awaitStatus(status -> status.replication().equals("SYNC"));
-        Result refused =
-                cluster.holdfast.execute("plan", "run", "critical", "--to", "local", "--yes");
+        Result refused = cluster.holdfast.execute("plan", "run", "critical", "--to", "local", "--yes");
         assertThat(refused.exit()).as("%s", refused).isEqualTo(3);
         assertThat(refused.err()).contains(unseen.toString(), "holdfast reconcile release crit");
         assertThat(cluster.holdfast.status().activeSite()).isEqualTo("dr");
@@ -175,13 +175,12 @@ class RunbooksIT {
         String settings = cluster.says(0, "export");
         Files.writeString(cluster.folder.resolve("cluster.yaml"), settings);
         Files.move(cluster.folder.resolve("laptop"), cluster.folder.resolve("thief"));
-        for (String harm :
-                List.of(
-                        "expire " + first,
-                        "retention set keep-35-days P15D",
-                        "client set crit --exclude '*.db'",
-                        "client add his --address " + cluster.local(66) + " --source /etc",
-                        "operator revoke operator")) {
+        for (String harm : List.of(
+                "expire " + first,
+                "retention set keep-35-days P15D",
+                "client set crit --exclude '*.db'",
+                "client add his --address " + cluster.local(66) + " --source /etc",
+                "operator revoke operator")) {
             Result said = as("thief", harm);
             assertThat(said.exit()).as("%s", said).isZero();
         }
@@ -191,8 +190,7 @@ class RunbooksIT {
 
         assertThat(as("thief", "backups").exit()).isNotZero();
         // The comments at the end list the operators, whom the runbook replaces.
-        assertThat(as("laptop", "export").out())
-                .startsWith(settings.split("(?<=# For reference only)")[0]);
+        assertThat(as("laptop", "export").out()).startsWith(settings.split("(?<=# For reference only)")[0]);
         assertThat(cluster.says(0, "undelete")).contains("Nothing is pending deletion");
         // The runbook has also taken back the release of the lost site's late backup.
         cluster.holdfast.execute("reconcile", "release", "crit", "--yes", "--reason", "merged");
@@ -207,8 +205,7 @@ class RunbooksIT {
         values.put("2026-03-01 23:00", Instant.now().toString());
         try (Stream<Path> files = Files.walk(cluster.source)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                TreeMutator.writeRandom(
-                        Path.of(file + ".locked"), Files.size(file), file.hashCode());
+                TreeMutator.writeRandom(Path.of(file + ".locked"), Files.size(file), file.hashCode());
                 Files.delete(file);
             }
         }
@@ -233,22 +230,18 @@ class RunbooksIT {
     void stolenClientRunbookWorks() throws Exception {
         Path his = Files.createDirectory(cluster.folder.resolve("lap7"));
         cluster.says(0, "policy", "add", "unlocked", "--retention", "P35D");
-        cluster.says(
-                0,
-                "group add laptops --schedule nightly --policy unlocked --device backup-media"
-                        .split(" "));
-        Result added =
-                machines.type(
-                        "",
-                        "holdfast client add lap7 --invite --group laptops --source %s --address %s:3456"
-                                .formatted(his, cluster.local(24)));
+        cluster.says(0, "group add laptops --schedule nightly --policy unlocked --device backup-media".split(" "));
+        Result added = machines.type(
+                "",
+                "holdfast client add lap7 --invite --group laptops --source %s --address %s:3456"
+                        .formatted(his, cluster.local(24)));
         assertThat(added.exit()).as("%s", added).isZero();
-        String line = added.out().lines().filter(l -> l.endsWith(" join")).findAny().orElseThrow();
+        String line =
+                added.out().lines().filter(l -> l.endsWith(" join")).findAny().orElseThrow();
         assertThat(machines.type("lap7", line.strip()).exit()).isZero();
         try (FillableDisk disk = smallDisk(400L << 20, 120L << 20)) {
             TreeMutator.writeRandom(his.resolve("first"), 20L << 20, 2);
-            cluster.await(
-                    () -> cluster.holdfast.execute("backup", "lap7"), said -> said.exit() == 0);
+            cluster.await(() -> cluster.holdfast.execute("backup", "lap7"), said -> said.exit() == 0);
             TreeMutator.writeRandom(his.resolve("second"), 150L << 20, 3);
             assertThat(cluster.says(1, "backup", "lap7")).contains("No space left");
             work("during-the-flood");
@@ -265,9 +258,8 @@ class RunbooksIT {
         Path mount = cluster.folder.resolve("disk" + bytes);
         FillableDisk disk = FaultAssumptions.orSkip(() -> FillableDisk.mount(mount, bytes));
         try {
-            whileStopped(
-                    "cp -a --sparse=never %1$s/. %2$s && rm -r %1$s && ln -s %2$s %1$s"
-                            .formatted(home.resolve("nodes/l1/data"), disk.folder()));
+            whileStopped("cp -a --sparse=never %1$s/. %2$s && rm -r %1$s && ln -s %2$s %1$s"
+                    .formatted(home.resolve("nodes/l1/data"), disk.folder()));
             disk.fill(free);
             return disk;
         } catch (Exception | AssertionError e) {
@@ -277,18 +269,13 @@ class RunbooksIT {
     }
 
     private void leave(FillableDisk disk) throws Exception {
-        whileStopped(
-                "rm -f %1$s %2$s/{log,ballast} && cp -a %2$s %1$s"
-                        .formatted(home.resolve("nodes/l1/data"), disk.folder()));
+        whileStopped("rm -f %1$s %2$s/{log,ballast} && cp -a %2$s %1$s"
+                .formatted(home.resolve("nodes/l1/data"), disk.folder()));
     }
 
     private Result as(String machine, String command) throws Exception {
         return machines.type(
-                machine,
-                "holdfast "
-                        + command
-                        + " --context "
-                        + cluster.folder.resolve(machine + "/context.json"));
+                machine, "holdfast " + command + " --context " + cluster.folder.resolve(machine + "/context.json"));
     }
 
     private void burn(String node) throws Exception {
@@ -321,9 +308,7 @@ class RunbooksIT {
 
     private void assertStoresAreLevel() throws Exception {
         cluster.await(
-                () ->
-                        StoreDifference.between(
-                                cluster.launch.storeFolder("l1"), cluster.launch.storeFolder("d1")),
+                () -> StoreDifference.between(cluster.launch.storeFolder("l1"), cluster.launch.storeFolder("d1")),
                 d -> d.missingAtFirst() == 0 && d.missingAtSecond() == 0);
     }
 

@@ -34,19 +34,9 @@ class SecondMonthIT {
             c.holdfast.addStorageNode("l4", c.local(48), c.passphrase);
             c.launch.startServer("l4");
             c.await(
-                    () ->
-                            c.holdfast.execute(
-                                    "device",
-                                    "set",
-                                    "backup-media",
-                                    "--storages",
-                                    "l1,l4",
-                                    "--yes"),
+                    () -> c.holdfast.execute("device", "set", "backup-media", "--storages", "l1,l4", "--yes"),
                     said -> said.exit() == 0);
-            c.await(
-                    c.holdfast::pools,
-                    pools ->
-                            pools.stream().anyMatch(pool -> pool.isSteadyWith(Set.of("l1", "l4"))));
+            c.await(c.holdfast::pools, pools -> pools.stream().anyMatch(pool -> pool.isSteadyWith(Set.of("l1", "l4"))));
 
             UUID first = aPoolKeepsToTheRate();
             UUID unlocked = aSwitchoverDoesNot();
@@ -58,14 +48,11 @@ class SecondMonthIT {
             c.await(c.holdfast::failover, _ -> true);
             restores(first, digest, "at-dr");
             assertThat(lock(backUpUnchanged())).isEqualTo(Duration.ofDays(1));
-            assertThat(c.holdfast.pieces())
-                    .extracting(PieceView::clientName)
-                    .containsOnly("orders");
+            assertThat(c.holdfast.pieces()).extracting(PieceView::clientName).containsOnly("orders");
             assertThat(refused("expire", monthly.toString(), "--yes")).contains("locked until");
-            assertThat(
-                            c.says(0, "retention", "show", "--pieces")
-                                    .lines()
-                                    .filter(line -> line.contains(monthly.toString())))
+            assertThat(c.says(0, "retention", "show", "--pieces")
+                            .lines()
+                            .filter(line -> line.contains(monthly.toString())))
                     .isNotEmpty()
                     .allMatch(line -> line.contains("; locked until"));
             assertThat(c.says(0, "hold", "list")).contains("orders");
@@ -94,16 +81,11 @@ class SecondMonthIT {
         UUID piece = c.backup();
         c.awaitStatus(s -> s.link().caughtUpAt() != null);
         assertThat(c.holdfast.execute("status").out())
-                .contains(
-                        "Link to dr, limited to 100",
-                        "in office hours: up to",
-                        "will have caught up at about");
+                .contains("Link to dr, limited to 100", "in office hours: up to", "will have caught up at about");
 
         long backlog = c.holdfast.status().link().backlogBytes();
-        c.awaitStatus(s ->
-                s.link().backlogBytes() != null && s.link().backlogBytes() < backlog - 10 * RATE);
-        assertThat(Duration.ofNanos(System.nanoTime() - began))
-                .isGreaterThan(Duration.ofSeconds(7));
+        c.awaitStatus(s -> s.link().backlogBytes() != null && s.link().backlogBytes() < backlog - 10 * RATE);
+        assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(7));
         return piece;
     }
 
@@ -112,9 +94,7 @@ class SecondMonthIT {
         TreeMutator.writeRandom(c.source.resolve("large"), 600 * RATE, 7);
         UUID piece = c.backup();
         c.holdfast.switchover("dr");
-        c.await(
-                () -> c.holdfast.execute("switchover", "--to", "local", "--yes"),
-                said -> said.exit() == 0);
+        c.await(() -> c.holdfast.execute("switchover", "--to", "local", "--yes"), said -> said.exit() == 0);
         c.awaitStatus(s -> Long.valueOf(0).equals(s.link().backlogBytes()));
         return piece;
     }
@@ -143,16 +123,14 @@ class SecondMonthIT {
     private void rename(UUID first, UUID unlocked) throws Exception {
         Path file = Files.writeString(c.folder.resolve("before.yaml"), c.says(0, "export"));
 
-        assertThat(c.holdfast.execute("client", "rename", OLD, "a/b").err())
-                .contains("not a valid client name");
+        assertThat(c.holdfast.execute("client", "rename", OLD, "a/b").err()).contains("not a valid client name");
         assertThat(c.says(0, "client", "rename", OLD, "db")).contains("is now db");
         assertThat(c.says(0, "expire", unlocked.toString(), "--client", "db", "--yes"))
                 .contains(unlocked.toString());
         c.says(0, "hold", "add", "--client", "db", "--reason", "case 4711");
         c.says(0, "client", "rename", "db", "orders");
 
-        assertThat(c.says(0, "backups", "--client", "orders", "--json"))
-                .contains(first.toString(), "formerClientName");
+        assertThat(c.says(0, "backups", "--client", "orders", "--json")).contains(first.toString(), "formerClientName");
         assertThat(c.says(0, "retention", "show", "--pieces"))
                 .contains("orders", "legal hold")
                 .doesNotContain(OLD);
@@ -165,17 +143,16 @@ class SecondMonthIT {
     }
 
     private void oldNameIsRefused() {
-        assertThat(
-                        refused(
-                                "client",
-                                "add",
-                                OLD,
-                                "--source",
-                                "/srv",
-                                "--address",
-                                c.local(23) + ":3456",
-                                "--passphrase-file",
-                                c.passphrase.toString()))
+        assertThat(refused(
+                        "client",
+                        "add",
+                        OLD,
+                        "--source",
+                        "/srv",
+                        "--address",
+                        c.local(23) + ":3456",
+                        "--passphrase-file",
+                        c.passphrase.toString()))
                 .contains("earlier name of client 'orders'");
     }
 
@@ -199,17 +176,18 @@ class SecondMonthIT {
         Path target = c.folder.resolve(folder);
         JobView job = c.ended(c.holdfast.startRestore(piece, "orders", target).id());
         assertThat(job.state()).as(job.message()).isEqualTo(JobView.State.COMPLETE);
-        assertThat(new TreeComparer(0, 0).compare(expected, TreeDigest.of(target)).differences())
+        assertThat(new TreeComparer(0, 0)
+                        .compare(expected, TreeDigest.of(target))
+                        .differences())
                 .isEmpty();
     }
 
     private Duration lock(UUID piece) throws Exception {
-        return PolicyResource.lock(
-                c.holdfast.pieces().stream()
-                        .filter(p -> p.piece().equals(piece))
-                        .findFirst()
-                        .orElseThrow()
-                        .optional());
+        return PolicyResource.lock(c.holdfast.pieces().stream()
+                .filter(p -> p.piece().equals(piece))
+                .findFirst()
+                .orElseThrow()
+                .optional());
     }
 
     private String refused(String... command) {

@@ -19,8 +19,7 @@ class SitesIT {
             TreeDigest files = TreeDigest.of(c.source);
             UUID first = c.backup();
             assertThat(c.says(0, "backup", SmallCluster.CLIENT)).contains("UNPROTECTED");
-            assertThat(c.holdfast.execute("status").out())
-                    .contains("UNPROTECTED: this cluster has one site");
+            assertThat(c.holdfast.execute("status").out()).contains("UNPROTECTED: this cluster has one site");
             assertThat(add(c, "witness", "127.87.3.9").err()).contains("holdfast site add dr");
             assertThat(add(c, "dr", c.local(44)).err()).contains("belongs to another site");
             assertThat(c.holdfast.execute("switchover", "--to", "dr", "--yes").err())
@@ -45,9 +44,7 @@ class SitesIT {
             start(c, "witness", "127.87.3.9", "w1");
             c.await(
                     () -> c.processes.logTail("l1", Integer.MAX_VALUE),
-                    log ->
-                            log.stream()
-                                    .anyMatch(line -> line.matches(".*Adopted as voters.*w1.*")));
+                    log -> log.stream().anyMatch(line -> line.matches(".*Adopted as voters.*w1.*")));
             c.backup();
             assertThat(awaitSync(c, "local").epoch()).as("nothing has stopped").isEqualTo(epoch);
             assertThat(remove(c, "dr").err()).contains("holdfast site remove witness");
@@ -72,9 +69,7 @@ class SitesIT {
             // A witness that never starts keeps the other site out of the next lineage, until it is
             // removed.
             assertThat(add(c, "witness", "127.87.3.99").exit()).isZero();
-            c.await(
-                    () -> c.holdfast.execute("switchover", "--to", "local", "--yes"),
-                    said -> said.exit() == 0);
+            c.await(() -> c.holdfast.execute("switchover", "--to", "local", "--yes"), said -> said.exit() == 0);
             c.await(() -> remove(c, "witness"), said -> said.exit() == 0);
             CliDriver.Result again = remove(c, "witness");
             assertThat(again.out())
@@ -96,33 +91,24 @@ class SitesIT {
 
     private static CliDriver.Result add(SmallCluster c, String site, String host) {
         return c.holdfast.execute(
-                "site",
-                "add",
-                site,
-                "--host",
-                host,
-                "--folder",
-                "--passphrase-file",
-                c.passphrase.toString());
+                "site", "add", site, "--host", host, "--folder", "--passphrase-file", c.passphrase.toString());
     }
 
     private static CliDriver.Result remove(SmallCluster c, String site) {
         return c.holdfast.execute("site", "remove", site, "--yes");
     }
 
-    private static void start(SmallCluster c, String site, String host, String node)
-            throws Exception {
+    private static void start(SmallCluster c, String site, String host, String node) throws Exception {
         CliDriver.Result said = add(c, site, host);
         assertThat(said.exit()).as(said.err()).isZero();
         c.launch.startServer(node);
     }
 
     private static StatusView awaitSync(SmallCluster c, String active) throws Exception {
-        return c.awaitStatus(s ->
-                s.role().equals("ACTIVE")
-                        && s.activeSite().equals(active)
-                        && s.replication().equals("SYNC")
-                        && s.unprotectedPieces() == 0
-                        && s.level() == Level.PROTECTED);
+        return c.awaitStatus(s -> s.role().equals("ACTIVE")
+                && s.activeSite().equals(active)
+                && s.replication().equals("SYNC")
+                && s.unprotectedPieces() == 0
+                && s.level() == Level.PROTECTED);
     }
 }

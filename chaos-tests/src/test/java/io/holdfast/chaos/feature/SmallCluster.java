@@ -85,8 +85,7 @@ final class SmallCluster implements AutoCloseable {
         return new SmallCluster("10.10.11.", "10.50.4.", _ -> {}, true);
     }
 
-    private SmallCluster(
-            String localNet, String drNet, Before before, boolean withDr, String... real)
+    private SmallCluster(String localNet, String drNet, Before before, boolean withDr, String... real)
             throws Exception {
         this.localNet = localNet;
         this.drNet = drNet;
@@ -145,13 +144,7 @@ final class SmallCluster implements AutoCloseable {
         }
         awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
         holdfast.addClient(
-                CLIENT,
-                source,
-                "--address",
-                local(22) + ":3456",
-                "--dr-address",
-                dr(22) + ":3456",
-                "--critical");
+                CLIENT, source, "--address", local(22) + ":3456", "--dr-address", dr(22) + ":3456", "--critical");
         launch.startAgent("crit-local");
         launch.startAgent("crit-dr");
         awaitStatus(s -> s.replication().equals(withDr ? "SYNC" : "NONE"));
@@ -173,16 +166,14 @@ final class SmallCluster implements AutoCloseable {
 
     /** Starts the client's agent of a site as a real process, which sees the folder named after that site at {@link #source}. */
     void startAgentOnOwnDisk(String site) throws Exception {
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                "unshare",
-                                "--mount",
-                                "sh",
-                                "-c",
-                                "mount --bind \"$0\" \"$1\" && shift && exec \"$@\"",
-                                folder.resolve(site).toString(),
-                                source.toString()));
+        List<String> command = new ArrayList<>(List.of(
+                "unshare",
+                "--mount",
+                "sh",
+                "-c",
+                "mount --bind \"$0\" \"$1\" && shift && exec \"$@\"",
+                folder.resolve(site).toString(),
+                source.toString()));
         command.addAll(launch.programs().agent("crit-" + site));
         processes.start("agent-crit-" + site, command, folder);
         launch.awaitListening("agent-crit-" + site);
@@ -198,27 +189,24 @@ final class SmallCluster implements AutoCloseable {
                 Duration.ofMinutes(2),
                 asked,
                 wish,
-                () ->
-                        String.join("\n", processes.logTail("l1", 30))
-                                + "\n"
-                                + String.join("\n", processes.logTail("d1", 30)));
+                () -> String.join("\n", processes.logTail("l1", 30))
+                        + "\n"
+                        + String.join("\n", processes.logTail("d1", 30)));
     }
 
     /** Until DR has every backup that is complete. */
     void awaitAllProtected() throws Exception {
         await(
                 holdfast::jobs,
-                all ->
-                        all.stream()
-                                .filter(job ->
-                                        job.kind().equals("backup") && job.state().succeeded())
-                                .allMatch(job -> job.protectedAt() != null));
+                all -> all.stream()
+                        .filter(job ->
+                                job.kind().equals("backup") && job.state().succeeded())
+                        .allMatch(job -> job.protectedAt() != null));
     }
 
     /** Drops the packets between the embedded programs of the two sites, until the result is closed. Commands still reach both. */
     LoopbackPartition cutLink() throws IOException {
-        return FaultAssumptions.orSkip(
-                () -> LoopbackPartition.between(localNet + "0/24", drNet + "0/24"));
+        return FaultAssumptions.orSkip(() -> LoopbackPartition.between(localNet + "0/24", drNet + "0/24"));
     }
 
     /** Ends the local server and the client's agent there, and makes DR active as soon as that is allowed. */
@@ -258,19 +246,22 @@ final class SmallCluster implements AutoCloseable {
         Path target = folder.resolve("restored-" + name);
         JobView restore = ended(holdfast.startRestore(piece, CLIENT, target).id());
         assertThat(restore.state()).as(restore.message()).isEqualTo(JobView.State.COMPLETE);
-        assertThat(new TreeComparer(0, 0).compare(expected, TreeDigest.of(target)).differences())
+        assertThat(new TreeComparer(0, 0)
+                        .compare(expected, TreeDigest.of(target))
+                        .differences())
                 .isEmpty();
     }
 
     /** Runs a script in the cluster's folder; it must succeed. @return what it printed */
     String sh(String script) throws IOException {
-        Process process =
-                new ProcessBuilder("bash", "-ec", script)
-                        .directory(folder.toFile())
-                        .redirectErrorStream(true)
-                        .start();
+        Process process = new ProcessBuilder("bash", "-ec", script)
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .start();
         String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.onExit().join().exitValue()).as("%s: %s", script, said).isZero();
+        assertThat(process.onExit().join().exitValue())
+                .as("%s: %s", script, said)
+                .isZero();
         return said.strip();
     }
 
@@ -309,10 +300,9 @@ final class SmallCluster implements AutoCloseable {
     }
 
     static void deleteTree(Path tree) throws IOException, InterruptedException {
-        int exit =
-                new ProcessBuilder(List.of("rm", "-rf", "--one-file-system", tree.toString()))
-                        .start()
-                        .waitFor();
+        int exit = new ProcessBuilder(List.of("rm", "-rf", "--one-file-system", tree.toString()))
+                .start()
+                .waitFor();
         assertThat(exit).isZero();
     }
 }

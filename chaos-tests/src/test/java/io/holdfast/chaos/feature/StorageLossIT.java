@@ -57,9 +57,8 @@ class StorageLossIT {
             assertThat(before.piecesMissing()).isPositive();
 
             // Its own store answers, empty: only an operator knows that it is lost.
-            assertThat(
-                            SmallCluster.refused(() -> holdfast.storageFailover(before.device()))
-                                    .getMessage())
+            assertThat(SmallCluster.refused(() -> holdfast.storageFailover(before.device()))
+                            .getMessage())
                     .contains("--force");
             StorageView away = holdfast.storageFailover(before.device(), "--force");
             assertThat(away.servedAt()).isEqualTo("dr");
@@ -67,36 +66,27 @@ class StorageLossIT {
             StatusView status = holdfast.status();
             assertThat(status.activeSite()).isEqualTo("local");
             assertThat(status.epoch()).isEqualTo(epoch);
-            assertThat(status.needs())
-                    .anyMatch(n -> n.line().contains("holdfast storage failback"));
+            assertThat(status.needs()).anyMatch(n -> n.line().contains("holdfast storage failback"));
 
             TreeMutator.writeRandom(cluster.source.resolve("over-dr"), 5_000_000, 6);
             TreeDigest second = TreeDigest.of(cluster.source);
             JobView over = holdfast.backup(SmallCluster.CLIENT, false);
             assertThat(over.state()).as(over.message()).isEqualTo(JobView.State.COMPLETE);
-            assertThat(over.identifiers().getFirst().output().physical())
-                    .startsWith(cluster.dr(4) + ":");
-            assertThat(over.identifiers().getFirst().output().logical())
-                    .startsWith(cluster.local(44) + ":");
+            assertThat(over.identifiers().getFirst().output().physical()).startsWith(cluster.dr(4) + ":");
+            assertThat(over.identifiers().getFirst().output().logical()).startsWith(cluster.local(44) + ":");
             UUID overPiece = java.util.Objects.requireNonNull(over.piece());
             cluster.restoresTo(overPiece, second, "over-dr");
             cluster.restoresTo(piece, first, "old-over-dr");
             cluster.await(
                     holdfast::pieces,
-                    pieces ->
-                            pieces.stream()
-                                    .anyMatch(p ->
-                                            p.piece().equals(overPiece)
-                                                    && p.protection() == Protection.DR_PROTECTED));
+                    pieces -> pieces.stream()
+                            .anyMatch(p -> p.piece().equals(overPiece) && p.protection() == Protection.DR_PROTECTED));
 
             // What home lacks flows there by itself; then, and not before, it takes over.
             cluster.await(holdfast::storages, s -> s.getFirst().piecesMissing() == 0);
             assertThat(holdfast.storageFailback(before.device()).servedAt()).isEqualTo("local");
             cluster.await(
-                    () ->
-                            StoreDifference.between(
-                                    cluster.launch.storeFolder("l1"),
-                                    cluster.launch.storeFolder("d1")),
+                    () -> StoreDifference.between(cluster.launch.storeFolder("l1"), cluster.launch.storeFolder("d1")),
                     d -> d.missingAtFirst() == 0);
             cluster.processes.pause(List.of("d1"));
             try {
@@ -107,11 +97,11 @@ class StorageLossIT {
             }
             JobView home = holdfast.backup(SmallCluster.CLIENT, false);
             assertThat(home.state()).as(home.message()).isEqualTo(JobView.State.COMPLETE);
-            assertThat(home.identifiers().getFirst().output().physical())
-                    .startsWith(cluster.local(44) + ":");
+            assertThat(home.identifiers().getFirst().output().physical()).startsWith(cluster.local(44) + ":");
             // The lost piece stays named, and holds nothing up.
             assertThat(holdfast.storages().getFirst().lost()).containsExactly(lost.id());
-            cluster.awaitStatus(s -> s.unprotectedPieces() == 0 && s.replication().equals("SYNC"));
+            cluster.awaitStatus(
+                    s -> s.unprotectedPieces() == 0 && s.replication().equals("SYNC"));
         }
     }
 }

@@ -28,9 +28,7 @@ class StorageNodeIT {
             // Its site is confirmed, and takes over, without it.
             c.processes.kill(List.of("l4"));
             c.launch.startServer("l1");
-            c.await(
-                    () -> c.holdfast.execute("switchover", "--to", "local", "--yes"),
-                    said -> said.exit() == 0);
+            c.await(() -> c.holdfast.execute("switchover", "--to", "local", "--yes"), said -> said.exit() == 0);
             c.backup();
             c.launch.startServer("l4");
             awaitLevel(c, "local");
@@ -45,13 +43,11 @@ class StorageNodeIT {
 
     /** Until the storage node has applied what the leader has, in its epoch. */
     private static void awaitLevel(SmallCluster c, String active) throws Exception {
-        c.awaitStatus(s ->
-                s.role().equals("ACTIVE")
-                        && s.activeSite().equals(active)
-                        && s.members().stream()
-                                .filter(StatusView.Member::leader)
-                                .anyMatch(leader ->
-                                        s.members().stream().anyMatch(m -> follows(m, leader))));
+        c.awaitStatus(s -> s.role().equals("ACTIVE")
+                && s.activeSite().equals(active)
+                && s.members().stream()
+                        .filter(StatusView.Member::leader)
+                        .anyMatch(leader -> s.members().stream().anyMatch(m -> follows(m, leader))));
     }
 
     private static boolean follows(StatusView.Member node, StatusView.Member leader) {

@@ -34,19 +34,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Gives a cluster every kind of secret, lets it use them and fail, and reads its support bundles. */
 class SupportBundleIT {
-    private static final List<String> NODE_FILES =
-            List.of(
-                    "health.json",
-                    "metrics.json",
-                    "node.log",
-                    "settings.json",
-                    "status.json",
-                    "system.json",
-                    "threads.txt");
+    private static final List<String> NODE_FILES = List.of(
+            "health.json", "metrics.json", "node.log", "settings.json", "status.json", "system.json", "threads.txt");
 
     private final Map<String, String> kindsBySecret = new TreeMap<>();
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private SmallCluster cluster;
 
     @Test
@@ -59,33 +54,35 @@ class SupportBundleIT {
             restartWithSecrets(azure);
             cluster.holdfast.addStorageNode("l4", cluster.local(48), cluster.passphrase);
             cluster.launch.startServer("l4");
-            cluster.awaitStatus(s -> s.members().stream().filter(m -> m.reachable()).count() == 3);
+            cluster.awaitStatus(
+                    s -> s.members().stream().filter(m -> m.reachable()).count() == 3);
             plantAndUseSecrets(refusing.getLocalPort());
 
             Map<String, String> whole = bundle(0, "of 3 nodes: d1, l1, l4");
             for (String node : List.of("l1", "d1", "l4")) {
                 assertThat(whole.keySet())
-                        .containsAll(
-                                NODE_FILES.stream().map(f -> "nodes/" + node + "/" + f).toList());
+                        .containsAll(NODE_FILES.stream()
+                                .map(f -> "nodes/" + node + "/" + f)
+                                .toList());
             }
             assertThat(whole.get("summary.json")).contains(Release.CURRENT.toString());
-            assertThat(whole.get("configuration.yaml"))
-                    .contains("crit:", "chat:", "postgres://orders");
+            assertThat(whole.get("configuration.yaml")).contains("crit:", "chat:", "postgres://orders");
             assertThat(whole.get("nodes/l1/settings.json")).contains("mariadb");
             assertThat(whole.get("nodes/d1/status.json")).contains("STANDBY");
-            assertThat(whole.get("nodes/l1/threads.txt"))
-                    .contains("\"main\" WAITING", "NodeServer.join");
+            assertThat(whole.get("nodes/l1/threads.txt")).contains("\"main\" WAITING", "NodeServer.join");
             assertThat(whole.get("nodes/l1/node.log")).contains(" INFO ");
             cluster.await(
                     () -> cluster.says(0, "audit", "list"),
-                    log -> log.lines().filter(l -> l.contains("read diagnostics")).count() == 3);
+                    log -> log.lines()
+                                    .filter(l -> l.contains("read diagnostics"))
+                                    .count()
+                            == 3);
 
             onlyAnAdministratorGetsOne();
             anExistingFileIsKept();
 
             cluster.processes.kill(List.of("l1", "l4"));
-            Map<String, String> noneActive =
-                    bundle(6, "Node l1 did not answer", "Node l4 did not answer");
+            Map<String, String> noneActive = bundle(6, "Node l1 did not answer", "Node l4 did not answer");
             assertThat(noneActive).containsKeys("configuration.yaml", "nodes/d1/threads.txt");
             assertThat(noneActive.get("summary.json")).contains("Node l1 did not answer");
 
@@ -93,9 +90,7 @@ class SupportBundleIT {
             startWithSecretOptions("l1");
             cluster.launch.startServer("l4");
             cluster.awaitStatus(s -> s.members().stream().allMatch(m -> m.reachable()));
-            cluster.await(
-                    () -> cluster.holdfast.execute("support-bundle", "-o", newFile()),
-                    said -> said.exit() == 0);
+            cluster.await(() -> cluster.holdfast.execute("support-bundle", "-o", newFile()), said -> said.exit() == 0);
             Map<String, String> atDr = bundle(0, "of 3 nodes");
             assertThat(atDr.get("nodes/d1/health.json")).contains("ACTIVE");
             assertThat(atDr.get("nodes/l1/node.log"))
@@ -103,8 +98,7 @@ class SupportBundleIT {
                     .startsWith(whole.get("nodes/l1/node.log"));
 
             cluster.processes.kill(List.of("l1", "l4", "d1"));
-            assertThat(bundle(6, "Node d1 did not answer", "No configuration"))
-                    .containsOnlyKeys("summary.json");
+            assertThat(bundle(6, "Node d1 did not answer", "No configuration")).containsOnlyKeys("summary.json");
         }
     }
 
@@ -122,19 +116,16 @@ class SupportBundleIT {
                 "--accept-unlocked");
         cluster.processes.kill(List.of("l1", "d1"));
         String password = secret("catalog password");
-        String url =
-                CatalogMariaDb.start(
-                        cluster.processes, cluster.folder, cluster.local(44), password);
-        CliDriver.Result moved =
-                run(
-                        "catalog",
-                        "move",
-                        "--config",
-                        cluster.launch.programs().serverConfig("l1").toString(),
-                        "--to",
-                        url + "?keyStorePassword=" + secret("JDBC parameter"),
-                        "--password-file",
-                        file(password));
+        String url = CatalogMariaDb.start(cluster.processes, cluster.folder, cluster.local(44), password);
+        CliDriver.Result moved = run(
+                "catalog",
+                "move",
+                "--config",
+                cluster.launch.programs().serverConfig("l1").toString(),
+                "--to",
+                url + "?keyStorePassword=" + secret("JDBC parameter"),
+                "--password-file",
+                file(password));
         assertThat(moved.exit()).as(moved.err()).isZero();
         startWithSecretOptions("l1");
         startWithSecretOptions("d1");
@@ -142,29 +133,19 @@ class SupportBundleIT {
     }
 
     private void startWithSecretOptions(String node) throws IOException {
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                "env",
-                                "AWS_SECRET_ACCESS_KEY=" + secret("environment"),
-                                "JDK_JAVA_OPTIONS=-Dproxy.password=" + secret("JDK_JAVA_OPTIONS")));
-        command.addAll(
-                cluster.launch
-                        .programs()
-                        .server(node, "-Dhttps.proxyPassword=" + secret("JVM option")));
+        List<String> command = new ArrayList<>(List.of(
+                "env",
+                "AWS_SECRET_ACCESS_KEY=" + secret("environment"),
+                "JDK_JAVA_OPTIONS=-Dproxy.password=" + secret("JDK_JAVA_OPTIONS")));
+        command.addAll(cluster.launch.programs().server(node, "-Dhttps.proxyPassword=" + secret("JVM option")));
         cluster.processes.start(node, command, cluster.folder);
     }
 
     private void plantAndUseSecrets(int refusingPort) throws Exception {
         kindsBySecret.put(Files.readString(cluster.passphrase).strip(), "passphrase");
         String refusing = "127.0.0.1:" + refusingPort;
-        String hook =
-                "http://%s/%s?key=%s\nBearer %s"
-                        .formatted(
-                                refusing,
-                                secret("webhook path"),
-                                secret("webhook query"),
-                                secret("webhook token"));
+        String hook = "http://%s/%s?key=%s\nBearer %s"
+                .formatted(refusing, secret("webhook path"), secret("webhook query"), secret("webhook token"));
         cluster.says(0, "alert", "add", "hook", "--via", "webhook", "--secret-file", file(hook));
         cluster.says(
                 0,
@@ -219,8 +200,7 @@ class SupportBundleIT {
         remember(
                 "API token",
                 token,
-                cluster.says(
-                        0, "token", "add", "deploy", "--role", "viewer", passphrase, "--json"));
+                cluster.says(0, "token", "add", "deploy", "--role", "viewer", passphrase, "--json"));
         remember(
                 "join token",
                 token,
@@ -236,54 +216,33 @@ class SupportBundleIT {
                         "--invite",
                         passphrase,
                         "--json"));
-        String notes =
-                cluster.says(0, "export")
-                        .replace(
-                                "  crit:\n",
-                                "  # %s\n  crit:\n    notes: {login: %s}\n"
-                                        .formatted(secret("comment"), secret("note")));
+        String notes = cluster.says(0, "export")
+                .replace(
+                        "  crit:\n",
+                        "  # %s\n  crit:\n    notes: {login: %s}\n".formatted(secret("comment"), secret("note")));
         cluster.says(0, "apply", "-f", file(notes), "--yes");
         assertThat(cluster.says(0, "export")).contains("login: planted");
 
-        Path databases =
-                Files.createDirectories(
-                        cluster.launch
-                                .programs()
-                                .agentConfig("crit-local")
-                                .resolveSibling("data/databases"));
+        Path databases = Files.createDirectories(
+                cluster.launch.programs().agentConfig("crit-local").resolveSibling("data/databases"));
         Files.move(
-                Path.of(
-                        file(
-                                "host = 127.0.0.1\nport = %s\nuser = backup\npassword = %s"
-                                        .formatted(refusingPort, secret("database password")))),
+                Path.of(file("host = 127.0.0.1\nport = %s\nuser = backup\npassword = %s"
+                        .formatted(refusingPort, secret("database password")))),
                 databases.resolve("postgres.conf"));
         cluster.backup();
         cluster.says(
-                0,
-                "client",
-                "set",
-                "crit",
-                "--source",
-                cluster.source.toString(),
-                "--source",
-                "postgres://orders");
+                0, "client", "set", "crit", "--source", cluster.source.toString(), "--source", "postgres://orders");
         assertThat(cluster.holdfast.execute("backup", "crit").exit()).isNotZero();
 
         try (Stream<Path> all = Files.walk(cluster.folder.resolve("cluster"))) {
             for (Path file : all.filter(f -> f.toString().endsWith(".pem")).toList()) {
                 if (Files.readString(file, ISO_8859_1).contains("PRIVATE KEY")) {
                     // The first line is the same in every key.
-                    remember(
-                            "private key " + file,
-                            "(?<=[\\w+/]\n)[\\w+/=]{20,}",
-                            Files.readString(file));
+                    remember("private key " + file, "(?<=[\\w+/]\n)[\\w+/=]{20,}", Files.readString(file));
                 }
             }
         }
-        remember(
-                "sealed key",
-                "[\\w+/=-]{80,}",
-                Files.readString(cluster.folder.resolve("cluster/mbr.json")));
+        remember("sealed key", "[\\w+/=-]{80,}", Files.readString(cluster.folder.resolve("cluster/mbr.json")));
     }
 
     private void onlyAnAdministratorGetsOne() {
@@ -303,13 +262,12 @@ class SupportBundleIT {
                 cluster.passphrase.toString());
         String file = newFile();
 
-        CliDriver.Result refused =
-                run(
-                        "support-bundle",
-                        "-o",
-                        file,
-                        "--context",
-                        vera.resolve("context.json").toString());
+        CliDriver.Result refused = run(
+                "support-bundle",
+                "-o",
+                file,
+                "--context",
+                vera.resolve("context.json").toString());
 
         assertThat(refused.exit()).as(refused.err()).isEqualTo(3);
         assertThat(Path.of(file)).doesNotExist();
@@ -338,20 +296,12 @@ class SupportBundleIT {
                         new String(zip.getInputStream(entry).readAllBytes(), UTF_8));
             }
         }
-        files.forEach((name, text) ->
-                kindsBySecret.forEach((secret, kind) -> {
-                    String encoded =
-                            Base64.getEncoder()
-                                    .withoutPadding()
-                                    .encodeToString(secret.getBytes(UTF_8));
-                    assertThat(
-                                    text.lines()
-                                            .filter(line ->
-                                                    line.contains(secret)
-                                                            || line.contains(encoded)))
-                            .as("%s in %s", kind, name)
-                            .isEmpty();
-                }));
+        files.forEach((name, text) -> kindsBySecret.forEach((secret, kind) -> {
+            String encoded = Base64.getEncoder().withoutPadding().encodeToString(secret.getBytes(UTF_8));
+            assertThat(text.lines().filter(line -> line.contains(secret) || line.contains(encoded)))
+                    .as("%s in %s", kind, name)
+                    .isEmpty();
+        }));
         return files;
     }
 
@@ -362,14 +312,18 @@ class SupportBundleIT {
     }
 
     private void remember(String kind, String regex, String text) {
-        List<String> found =
-                Pattern.compile(regex).matcher(text).results().map(MatchResult::group).toList();
+        List<String> found = Pattern.compile(regex)
+                .matcher(text)
+                .results()
+                .map(MatchResult::group)
+                .toList();
         assertThat(found).as(kind).isNotEmpty();
         found.forEach(secret -> kindsBySecret.put(secret, kind));
     }
 
     private String file(String text) throws IOException {
-        return Files.writeString(Files.createTempFile(temp, "secret", ""), text + "\n").toString();
+        return Files.writeString(Files.createTempFile(temp, "secret", ""), text + "\n")
+                .toString();
     }
 
     private String newFile() {
@@ -379,9 +333,7 @@ class SupportBundleIT {
     private static CliDriver.Result run(String... args) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int exit =
-                new InProcessCli()
-                        .run(new PrintWriter(out, true), new PrintWriter(err, true), args);
+        int exit = new InProcessCli().run(new PrintWriter(out, true), new PrintWriter(err, true), args);
         return new CliDriver.Result(exit, out.toString(), err.toString());
     }
 }

@@ -34,18 +34,14 @@ class SurvivorsIT extends ConsoleFixture {
 
     private void begin() throws Exception {
         Files.writeString(temp.resolve("secret"), PASSWORD);
-        holdfast(
-                "init %s --name acme --local %s --dr %s --passphrase-file %s"
-                        .formatted(temp.resolve("cluster"), LOCAL, DR, temp.resolve("secret")));
+        holdfast("init %s --name acme --local %s --dr %s --passphrase-file %s"
+                .formatted(temp.resolve("cluster"), LOCAL, DR, temp.resolve("secret")));
         start("l1");
         start("d1");
         awaitStatus("\"SYNC\"");
-        holdfast(
-                own(
-                        "user add ada --role administrator --password-file @secret --passphrase-file @secret"));
-        holdfast(
-                own(
-                        "group add strict --schedule nightly --policy keep-35-days --device backup-media --stand-ins-only"));
+        holdfast(own("user add ada --role administrator --password-file @secret --passphrase-file @secret"));
+        holdfast(own(
+                "group add strict --schedule nightly --policy keep-35-days --device backup-media --stand-ins-only"));
         Files.writeString(Files.createDirectories(temp.resolve("srv")).resolve("file"), "before");
         addClient("alive", 11, "--source @srv");
         addClient("db", 12, "--source @srv");
@@ -57,17 +53,13 @@ class SurvivorsIT extends ConsoleFixture {
     }
 
     private void addClient(String name, int host, String options) throws IOException {
-        holdfast(
-                own(
-                        "client add %s --address 127.66.7.%d:3456 --passphrase-file @secret %s"
-                                .formatted(name, host, options)));
+        holdfast(own("client add %s --address 127.66.7.%d:3456 --passphrase-file @secret %s"
+                .formatted(name, host, options)));
         startAgent(name);
     }
 
     private void askBeforehand() throws Exception {
-        awaitSaid(
-                "failover --dry-run",
-                "own agents answer for 3 of 3 clients without a stand-in: alive, db, dead");
+        awaitSaid("failover --dry-run", "own agents answer for 3 of 3 clients without a stand-in: alive, db, dead");
         assertThat(says("failover --dry-run"))
                 .contains("resumes: alive, db, dead", "SUSPENDED barred", "allows stand-ins only");
         String rehearsal = says("rehearse");
@@ -91,9 +83,7 @@ class SurvivorsIT extends ConsoleFixture {
                 .hasSize(2)
                 .anyMatch(row -> row.contains("dead"))
                 .anyMatch(row -> row.contains("barred"))
-                .allMatch(row ->
-                        row.contains("Add a stand-in")
-                                && row.contains("Restore onto another machine"));
+                .allMatch(row -> row.contains("Add a stand-in") && row.contains("Restore onto another machine"));
         browser.look("survivors-takeover");
         walk(
                 "survivors",
@@ -107,35 +97,25 @@ class SurvivorsIT extends ConsoleFixture {
 
     private void goOnAtDr() throws Exception {
         assertThat(states())
-                .isEqualTo(
-                        Map.of(
-                                "alive",
-                                "ACTIVE",
-                                "db",
-                                "ACTIVE",
-                                "dead",
-                                "SUSPENDED",
-                                "barred",
-                                "SUSPENDED"));
+                .isEqualTo(Map.of("alive", "ACTIVE", "db", "ACTIVE", "dead", "SUSPENDED", "barred", "SUSPENDED"));
         holdfast(own("restore alive --target @old"));
         assertThat(temp.resolve("old/file")).hasContent("before");
 
         Files.writeString(temp.resolve("srv/file"), "at DR");
         StringWriter said = new StringWriter();
         PrintWriter out = new PrintWriter(said);
-        assertThat(
-                        new InProcessCli()
-                                .run(
-                                        out,
-                                        out,
-                                        "schedule",
-                                        "set",
-                                        "nightly",
-                                        "--cron",
-                                        "* * * * *",
-                                        "--yes",
-                                        "--context",
-                                        temp.resolve("cluster/operator/context.json").toString()))
+        assertThat(new InProcessCli()
+                        .run(
+                                out,
+                                out,
+                                "schedule",
+                                "set",
+                                "nightly",
+                                "--cron",
+                                "* * * * *",
+                                "--yes",
+                                "--context",
+                                temp.resolve("cluster/operator/context.json").toString()))
                 .as("%s", said)
                 .isZero();
         awaitBackups("alive", 2);
@@ -154,8 +134,7 @@ class SurvivorsIT extends ConsoleFixture {
         browser.type("Type the name", "acme");
         browser.press("Switch over to local");
         browser.await(browser.page.getByText("The backups have moved."));
-        assertThat(browser.page.locator("main").innerText())
-                .doesNotContain("If people have worked");
+        assertThat(browser.page.locator("main").innerText()).doesNotContain("If people have worked");
         assertThat(states().values()).containsOnly("ACTIVE");
         holdfast(own("restore alive --target @new"));
         assertThat(temp.resolve("new/file")).hasContent("at DR");
@@ -163,14 +142,14 @@ class SurvivorsIT extends ConsoleFixture {
 
         awaitStatus("\"SYNC\"");
         assertThat(says("switchover --to dr --yes"))
-                .contains(
-                        "nothing acknowledged was lost", "have an address now", "SUSPENDED barred")
+                .contains("nothing acknowledged was lost", "have an address now", "SUSPENDED barred")
                 .doesNotContain("?READ", "Refused");
     }
 
     private Map<String, String> states() throws IOException {
         Map<String, String> states = new TreeMap<>();
-        for (JsonNode client : new ObjectMapper().readTree(says("status --json")).get("clients")) {
+        for (JsonNode client :
+                new ObjectMapper().readTree(says("status --json")).get("clients")) {
             states.put(client.get("name").asText(), client.get("state").asText());
         }
         return states;
@@ -178,8 +157,6 @@ class SurvivorsIT extends ConsoleFixture {
 
     private void awaitBackups(String client, int count) {
         ClusterWaits.atMost(PATIENCE)
-                .until(
-                        () -> holdfast(own("backups --client " + client)),
-                        all -> all.size() >= count);
+                .until(() -> holdfast(own("backups --client " + client)), all -> all.size() >= count);
     }
 }

@@ -38,25 +38,18 @@ class TestKitIT {
             UUID atDr;
             try (var _ = cluster.cutLink()) {
                 atLocal = cluster.backup();
-                cluster.await(
-                        dr::status,
-                        s -> !s.members().stream().allMatch(StatusView.Member::reachable));
+                cluster.await(dr::status, s -> !s.members().stream().allMatch(StatusView.Member::reachable));
                 dr.failover();
 
-                assertThat(
-                                StoreDifference.between(
-                                                cluster.launch.storeFolder("l1"),
-                                                cluster.launch.storeFolder("d1"))
-                                        .missingAtSecond())
+                assertThat(StoreDifference.between(cluster.launch.storeFolder("l1"), cluster.launch.storeFolder("d1"))
+                                .missingAtSecond())
                         .isGreaterThan(6_000_000);
                 assertThat(dr.pieces()).isEmpty();
                 atDr = cluster.backup();
                 assertThat(cluster.holdfast.restrictedTo("l1").status().role()).isEqualTo("ACTIVE");
             }
             cluster.await(dr::reconcileReport, report -> report.state().equals("DONE"));
-            assertThat(dr.pieces())
-                    .extracting(PieceView::piece)
-                    .containsExactlyInAnyOrder(atLocal, atDr);
+            assertThat(dr.pieces()).extracting(PieceView::piece).containsExactlyInAnyOrder(atLocal, atDr);
         }
     }
 
@@ -66,14 +59,11 @@ class TestKitIT {
             cluster.launch.clock().advance(Duration.ofDays(1));
 
             Instant tomorrow = Instant.now().plus(Duration.ofHours(23));
-            List<PieceView> backups =
-                    cluster.await(
-                            cluster.holdfast::pieces,
-                            all ->
-                                    all.stream()
-                                            .anyMatch(backup ->
-                                                    Instant.parse(backup.backupTime().iso())
-                                                            .isAfter(tomorrow)));
+            List<PieceView> backups = cluster.await(
+                    cluster.holdfast::pieces,
+                    all -> all.stream()
+                            .anyMatch(backup ->
+                                    Instant.parse(backup.backupTime().iso()).isAfter(tomorrow)));
             assertThat(backups).extracting(PieceView::clientName).containsOnly(SmallCluster.CLIENT);
         }
     }

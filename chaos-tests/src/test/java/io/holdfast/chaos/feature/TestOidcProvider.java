@@ -44,25 +44,20 @@ final class TestOidcProvider implements AutoCloseable {
 
     TestOidcProvider() throws Exception {
         Duration day = Duration.ofDays(1);
-        MemberCredentials own =
-                CertificateAuthority.createRoot(
-                                UUID.randomUUID(), day, InstantSource.system(), new SecureRandom())
-                        .createMemberIssuer("members", day)
-                        .enrol("portal", "id", day, List.of("127.0.0.1"));
+        MemberCredentials own = CertificateAuthority.createRoot(
+                        UUID.randomUUID(), day, InstantSource.system(), new SecureRandom())
+                .createMemberIssuer("members", day)
+                .enrol("portal", "id", day, List.of("127.0.0.1"));
         authority = Pem.text(List.of(own.root()));
-        server =
-                HttpsServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
-        server.setHttpsConfigurator(
-                new HttpsConfigurator(
-                        TlsMaterial.of(own, InstantSource.system())
-                                .sslContext(PeerIdentity.PRODUCTION_ROLES)));
+        server = HttpsServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+        server.setHttpsConfigurator(new HttpsConfigurator(
+                TlsMaterial.of(own, InstantSource.system()).sslContext(PeerIdentity.PRODUCTION_ROLES)));
         issuer = "https://127.0.0.1:" + server.getAddress().getPort();
         serve(
                 "/.well-known",
-                _ ->
-                        "{'issuer':'@','authorization_endpoint':'@/auth','token_endpoint':'@/token','jwks_uri':'@/keys'}"
-                                .replace('\'', '"')
-                                .replace("@", issuer));
+                _ -> "{'issuer':'@','authorization_endpoint':'@/auth','token_endpoint':'@/token','jwks_uri':'@/keys'}"
+                        .replace('\'', '"')
+                        .replace("@", issuer));
         serve("/keys", _ -> new JWKSet(key).toString());
         serve("/auth", this::page);
         serve("/token", _ -> "{\"id_token\":\"" + token() + "\"}");
@@ -70,15 +65,13 @@ final class TestOidcProvider implements AutoCloseable {
     }
 
     private void serve(String path, Function<HttpExchange, String> answer) {
-        server.createContext(
-                path,
-                call -> {
-                    try (call) {
-                        byte[] body = answer.apply(call).getBytes(StandardCharsets.UTF_8);
-                        call.sendResponseHeaders(200, body.length);
-                        call.getResponseBody().write(body);
-                    }
-                });
+        server.createContext(path, call -> {
+            try (call) {
+                byte[] body = answer.apply(call).getBytes(StandardCharsets.UTF_8);
+                call.sendResponseHeaders(200, body.length);
+                call.getResponseBody().write(body);
+            }
+        });
     }
 
     private String page(HttpExchange call) {
@@ -93,20 +86,17 @@ final class TestOidcProvider implements AutoCloseable {
     }
 
     private String token() {
-        SignedJWT token =
-                new SignedJWT(
-                        new JWSHeader.Builder(JWSAlgorithm.RS256).keyID("one").build(),
-                        new JWTClaimsSet.Builder()
-                                .issuer(issuer)
-                                .audience("holdfast")
-                                .subject(email)
-                                .claim(
-                                        "exp",
-                                        InstantSource.system().instant().getEpochSecond() + 600)
-                                .claim("nonce", nonce)
-                                .claim("email", email)
-                                .claim("email_verified", true)
-                                .build());
+        SignedJWT token = new SignedJWT(
+                new JWSHeader.Builder(JWSAlgorithm.RS256).keyID("one").build(),
+                new JWTClaimsSet.Builder()
+                        .issuer(issuer)
+                        .audience("holdfast")
+                        .subject(email)
+                        .claim("exp", InstantSource.system().instant().getEpochSecond() + 600)
+                        .claim("nonce", nonce)
+                        .claim("email", email)
+                        .claim("email_verified", true)
+                        .build());
         try {
             token.sign(new RSASSASigner(key));
         } catch (JOSEException e) {

@@ -23,8 +23,7 @@ class UndoIT {
     void start() throws Exception {
         cluster = new SmallCluster();
         cluster.processes.kill(List.of("agent-crit-local", "agent-crit-dr"));
-        cluster.sh(
-                """
+        cluster.sh("""
                 rm -r source; mkdir source local local/www dr; echo 1 >local/www/page; echo 1 >local/www/old
                 sqlite3 local/shop.db "create table orders(t); insert into orders values ('first')"
                 """);
@@ -32,18 +31,7 @@ class UndoIT {
         database = "sqlite://" + cluster.source + "/shop.db";
         cluster.startAgentOnOwnDisk("local");
         cluster.startAgentOnOwnDisk("dr");
-        cluster.says(
-                0,
-                "client",
-                "set",
-                "crit",
-                "--source",
-                www,
-                "--source",
-                database,
-                "--exclude",
-                "*.log",
-                "--yes");
+        cluster.says(0, "client", "set", "crit", "--source", www, "--source", database, "--exclude", "*.log", "--yes");
         cluster.backup();
         cluster.awaitAllProtected();
     }
@@ -60,34 +48,21 @@ class UndoIT {
     }
 
     private String orders(String site) throws Exception {
-        return cluster.sh(
-                "sqlite3 -cmd '.timeout 60000' "
-                        + site
-                        + "/shop.db 'select group_concat(t) from orders'");
+        return cluster.sh("sqlite3 -cmd '.timeout 60000' " + site + "/shop.db 'select group_concat(t) from orders'");
     }
 
     /** Waits for its lock, since a plan leaves a backup running. */
     private void order(String site, String text) throws Exception {
         cluster.sh(
-                "sqlite3 -cmd '.timeout 60000' %s/shop.db \"insert into orders values ('%s')\""
-                        .formatted(site, text));
+                "sqlite3 -cmd '.timeout 60000' %s/shop.db \"insert into orders values ('%s')\"".formatted(site, text));
     }
 
     @Test
     void aRestoreIsUndoneAndItsCopyIsNoBackup() throws Exception {
         String backups = cluster.says(0, "backups", "--client", "crit");
-        cluster.sh(
-                "cd local/www; echo 2 >page; rm old; echo new >upload; echo kept >a.log; cp -a . ../../before");
+        cluster.sh("cd local/www; echo 2 >page; rm old; echo new >upload; echo kept >a.log; cp -a . ../../before");
         String report =
-                cluster.says(
-                        0,
-                        "restore",
-                        "crit:" + www,
-                        "--target",
-                        www,
-                        "--overwrite",
-                        "changed",
-                        "--delete");
+                cluster.says(0, "restore", "crit:" + www, "--target", www, "--overwrite", "changed", "--delete");
         assertThat(report).contains("Replaced 1 file and removed 1. To take this back");
         cluster.sh("cp -a local/www restored");
 
@@ -98,8 +73,7 @@ class UndoIT {
         cluster.says(0, "restore", "crit:" + www, "--target", cluster.folder + "/default");
         assertThat(cluster.folder.resolve("default/page")).hasContent("1");
 
-        assertThat(cluster.says(0, "undo", idIn(report), "--dry-run"))
-                .contains("old: would be removed");
+        assertThat(cluster.says(0, "undo", idIn(report), "--dry-run")).contains("old: would be removed");
         cluster.sh("diff -r restored local/www");
         String undone = cluster.says(0, "undo", idIn(report));
         cluster.sh("diff -r before local/www");
@@ -141,9 +115,7 @@ class UndoIT {
         cluster.awaitAllProtected();
         cluster.loseLocalSiteAndFailOver();
 
-        String copy =
-                cluster.says(1, "undo", id)
-                        .replaceFirst("(?s).*holdfast restore (\\S+) --target FOLDER.*", "$1");
+        String copy = cluster.says(1, "undo", id).replaceFirst("(?s).*holdfast restore (\\S+) --target FOLDER.*", "$1");
         cluster.says(0, "restore", copy, "--target", cluster.folder + "/saved");
         assertThat(cluster.folder.resolve("saved/page")).hasContent("2");
     }
@@ -165,16 +137,14 @@ class UndoIT {
         String disk = "disk://" + cluster.source + "/disk.raw";
         cluster.sh("head -c 3M /dev/urandom >local/disk.raw");
         cluster.says(0, "backup", "crit", "--source", disk);
-        cluster.sh(
-                "echo written | dd of=local/disk.raw conv=notrunc status=none; cp local/disk.raw before.raw");
+        cluster.sh("echo written | dd of=local/disk.raw conv=notrunc status=none; cp local/disk.raw before.raw");
 
         String report = cluster.says(0, "restore", "crit:" + disk, "--overwrite");
         cluster.sh("! cmp -s before.raw local/disk.raw");
-        JobView copy =
-                cluster.holdfast.jobs().stream()
-                        .filter(job -> job.jobKind() == JobKind.UNDO_COPY)
-                        .findFirst()
-                        .orElseThrow();
+        JobView copy = cluster.holdfast.jobs().stream()
+                .filter(job -> job.jobKind() == JobKind.UNDO_COPY)
+                .findFirst()
+                .orElseThrow();
         assertThat(copy.progress().bytesStored()).isLessThan(2 << 20);
         cluster.says(0, "undo", idIn(report));
         cluster.sh("cmp before.raw local/disk.raw");
@@ -182,14 +152,12 @@ class UndoIT {
 
     @Test
     void aPlansRunsAreUndoneOnBothMachines() throws Exception {
-        cluster.sh(
-                "mkdir dr/www; echo theirs >dr/www/page; echo key >dr/www/key; cp -a dr/www theirs");
+        cluster.sh("mkdir dr/www; echo theirs >dr/www/page; echo key >dr/www/key; cp -a dr/www theirs");
         order("local", "late");
         cluster.sh("echo late >local/www/upload; cp -a local/www original");
         cluster.loseLocalSiteAndFailOver();
 
-        cluster.says(
-                0, "undo", idIn(cluster.says(0, "plan", "run", "critical", "--trusted", "--yes")));
+        cluster.says(0, "undo", idIn(cluster.says(0, "plan", "run", "critical", "--trusted", "--yes")));
         cluster.sh("diff -r theirs dr/www");
         // The stand-in has left service, so its own files are not the client's newest data.
         cluster.holdfast.execute("backup", "crit");
@@ -201,8 +169,7 @@ class UndoIT {
         cluster.launch.startServer("l1");
         cluster.startAgentOnOwnDisk("local");
         cluster.awaitStatus(status -> status.replication().equals("SYNC"));
-        String home =
-                cluster.says(0, "plan", "run", "critical", "--to", "local", "--trusted", "--yes");
+        String home = cluster.says(0, "plan", "run", "critical", "--to", "local", "--trusted", "--yes");
         assertThat(orders("local")).isEqualTo("first,at-dr");
         cluster.sh("diff -r dr/www local/www");
 

@@ -21,9 +21,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class VirtualMachinesIT {
     private static final Path GUEST =
-            Path.of(
-                    System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test"),
-                    "guest");
+            Path.of(System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test"), "guest");
     private static final int BLOCK = 512 << 10;
 
     private static SmallCluster cluster;
@@ -61,16 +59,14 @@ class VirtualMachinesIT {
     }
 
     private static JobView backup() throws Exception {
-        JobView job = cluster.holdfast.job(cluster.holdfast.backup("crit", false).id());
-        assertThat(job.state())
-                .as("%s %s", job.message(), job.log())
-                .isEqualTo(JobView.State.COMPLETE);
+        JobView job =
+                cluster.holdfast.job(cluster.holdfast.backup("crit", false).id());
+        assertThat(job.state()).as("%s %s", job.message(), job.log()).isEqualTo(JobView.State.COMPLETE);
         return job;
     }
 
     private static String restore(int exit, String source, String target, String... more) {
-        List<String> words =
-                new ArrayList<>(List.of("restore", "crit:" + source, "--target", target));
+        List<String> words = new ArrayList<>(List.of("restore", "crit:" + source, "--target", target));
         words.addAll(List.of(more));
         CliDriver.Result said = cluster.holdfast.execute(words.toArray(String[]::new));
         assertThat(said.exit()).as(said.toString()).isEqualTo(exit);
@@ -80,8 +76,7 @@ class VirtualMachinesIT {
     @Test
     @Order(1)
     void anImageIsStoredWithoutItsHolesAndZeros() throws Exception {
-        host.sh(
-                """
+        host.sh("""
                 head -c 3000000 /dev/urandom >a.img; head -c 8M /dev/zero >>a.img
                 truncate -s 1T a.img; echo the end >>a.img\
                 """);
@@ -91,8 +86,7 @@ class VirtualMachinesIT {
 
         restore(0, disk("a.img"), disk("b.img"));
         restore(0, disk("a.img"), disk("b.qcow2"));
-        host.sh(
-                "qemu-img compare -f raw -F raw a.img b.img; qemu-img compare -f raw a.img b.qcow2");
+        host.sh("qemu-img compare -f raw -F raw a.img b.img; qemu-img compare -f raw a.img b.qcow2");
         assertThat(host.sh("stat -c %s b.img")).isEqualTo(host.sh("stat -c %s a.img"));
         assertThat(Long.parseLong(host.sh("du -B1 b.img | cut -f1"))).isLessThan(4_000_000);
         assertThat(restore(1, disk("a.img"), disk("b.img"))).contains("exists", "--overwrite");
@@ -102,8 +96,7 @@ class VirtualMachinesIT {
     @Test
     @Order(2)
     void aDeviceIsRestoredToADevice() throws Exception {
-        host.sh(
-                """
+        host.sh("""
                 mkdir tree mnt; echo kept >tree/file; mkfs.ext4 -q -d tree old 16M
                 head -c 16M /dev/urandom >new; truncate -s 8M small
                 for file in old new small; do ln -s $(losetup --find --show $file) loop-$file; done\
@@ -129,8 +122,7 @@ class VirtualMachinesIT {
     void aRehearsalRunsNoProgramThatTheBackupNames() throws Exception {
         host.sh("qemu-img create -f qcow2 custom.qcow2 1M");
         host.define("custom", "", "custom.qcow2");
-        host.sh(
-                """
+        host.sh("""
                 printf '#!/bin/sh\\ntouch %s/ran; exec qemu-system-x86_64 "$@"\\n' $PWD >emulator; chmod 755 emulator
                 virsh dumpxml custom | sed "s#<emulator>[^<]*#<emulator>$PWD/emulator#" | virsh define /dev/stdin
                 """);
@@ -149,26 +141,20 @@ class VirtualMachinesIT {
         long read = backup().progress().bytesRead();
         List<String> images = List.of("one.qcow2", "two.qcow2", "three.raw");
         for (int i = 0; i < images.size(); i++) {
-            restore(
-                    0,
-                    "libvirt://bare",
-                    disk("got.raw") + "?disk:vd" + (char) ('a' + i),
-                    "--overwrite");
+            restore(0, "libvirt://bare", disk("got.raw") + "?disk:vd" + (char) ('a' + i), "--overwrite");
             host.sh("qemu-img compare -U -f raw got.raw " + images.get(i));
         }
         return read;
     }
 
     private static String write(int disk, int pattern, long offset, long length) {
-        return io("bare", disk, "write -P %d %d %d".formatted(pattern, offset, length))
-                + io("bare", disk, "flush");
+        return io("bare", disk, "write -P %d %d %d".formatted(pattern, offset, length)) + io("bare", disk, "flush");
     }
 
     @Test
     @Order(4)
     void onlyChangedBlocksAreRead() throws Exception {
-        host.sh(
-                """
+        host.sh("""
                 for name in one two; do
                     head -c 12M /dev/urandom >x; truncate -s $((24 * 1048576 + 4096)) x; qemu-img convert -O qcow2 x $name.qcow2
                 done
@@ -184,23 +170,16 @@ class VirtualMachinesIT {
         for (int round = 0; round < 4; round++) {
             StringBuilder changes = new StringBuilder(write(1, round + 1, 24 << 20, 4096));
             for (String verb : List.of("write -P 7", "write -z", "discard")) {
-                changes.append(
-                        io(
-                                "bare",
-                                0,
-                                "%s %d %d"
-                                        .formatted(
-                                                verb,
-                                                random.nextInt(5_000) * 4096L,
-                                                (1 + random.nextInt(256)) * 4096L)));
+                changes.append(io(
+                        "bare",
+                        0,
+                        "%s %d %d".formatted(verb, random.nextInt(5_000) * 4096L, (1 + random.nextInt(256)) * 4096L)));
             }
             host.sh(changes + io("bare", 0, "flush"));
             assertThat(backUpAndCompare()).isLessThan((1 << 20) + 10 * BLOCK);
         }
         host.sh("virsh destroy bare; virsh start --paused bare");
-        assertThat(backUpAndCompare())
-                .as("the bitmap outlives a restart")
-                .isLessThan((1 << 20) + BLOCK);
+        assertThat(backUpAndCompare()).as("the bitmap outlives a restart").isLessThan((1 << 20) + BLOCK);
         assertThat(host.sh("virsh checkpoint-list bare --name").lines()).hasSize(2);
         assertThat(host.sh("virsh domjobinfo bare; ls")).contains("None").doesNotContain("scratch");
     }
@@ -219,8 +198,7 @@ class VirtualMachinesIT {
         offline("cat crashed >one.qcow2");
         backUpAndCompare();
 
-        offline(
-                """
+        offline("""
                 for bitmap in $(qemu-img info two.qcow2 | grep -o 'holdfast-.*'); do qemu-img bitmap --remove two.qcow2 $bitmap; done
                 qemu-io -c 'write -P 22 0 4096' two.qcow2\
                 """);
@@ -232,8 +210,7 @@ class VirtualMachinesIT {
         offline("qemu-img snapshot -c early one.qcow2; qemu-io -c 'write -P 23 0 4096' one.qcow2");
         backUpAndCompare();
         // A revert would mark nothing in the bitmap. QEMU refuses it, or this compares unequal.
-        offline(
-                "qemu-img snapshot -a early one.qcow2 || true; qemu-img snapshot -d early one.qcow2");
+        offline("qemu-img snapshot -a early one.qcow2 || true; qemu-img snapshot -d early one.qcow2");
         backUpAndCompare();
 
         host.sh("virsh blockresize bare vda 30M\n" + write(0, 24, 29 << 20, 4096));
@@ -254,16 +231,10 @@ class VirtualMachinesIT {
         host.sh("virsh destroy bare");
 
         assertThat(restore(6, "libvirt://bare?skip:vdc", "libvirt://bare", "--overwrite"))
-                .contains(
-                        "former disks are kept",
-                        "one.qcow2",
-                        "Disk vdc is not in this backup",
-                        "holdfast undo");
+                .contains("former disks are kept", "one.qcow2", "Disk vdc is not in this backup", "holdfast undo");
 
         assertThat(host.sh("virsh domuuid bare")).isEqualTo(uuid);
-        assertThat(host.sh("virsh domblklist bare"))
-                .contains("bare-vda.qcow2")
-                .doesNotContain("three.raw");
+        assertThat(host.sh("virsh domblklist bare")).contains("bare-vda.qcow2").doesNotContain("three.raw");
         host.sh("qemu-img compare one.qcow2 bare-vda.qcow2; virsh start --paused bare");
         backup();
         host.sh("virsh destroy bare");
@@ -271,14 +242,12 @@ class VirtualMachinesIT {
 
     /** Starts a guest. @return its host name, which says what it has found on its disk */
     private static String boot(PrivateLibvirt on, String guest) throws Exception {
-        return on.sh(
-                """
+        return on.sh("""
                 virsh -q start %1$s
                 until virsh domhostname %1$s --source agent 2>/dev/null; do
                     [ "$(virsh domstate %1$s)" = running ]; [ $SECONDS -lt 300 ]; sleep 1
                 done\
-                """
-                        .formatted(guest));
+                """.formatted(guest));
     }
 
     @Test
@@ -296,9 +265,7 @@ class VirtualMachinesIT {
 
         assertThat(backup().log().toString()).contains("has frozen", "only changed blocks");
 
-        assertThat(
-                        host.sh(
-                                "virsh qemu-agent-command web01 '{\"execute\":\"guest-fsfreeze-status\"}'"))
+        assertThat(host.sh("virsh qemu-agent-command web01 '{\"execute\":\"guest-fsfreeze-status\"}'"))
                 .contains("thawed");
         assertThat(restore(0, "libvirt://web01", "libvirt://web01-copy")).contains("virsh start");
         assertThat(boot(host, "web01-copy")).matches("boot2-good[1-9]\\d*-bad0");
@@ -308,20 +275,15 @@ class VirtualMachinesIT {
     @Test
     @Order(8)
     void aFileIsReadFromAMountedImage() throws Exception {
-        assertThat(
-                        host.sh(
-                                """
+        assertThat(host.sh("""
                                 mkdir backups
                                 HOLDFAST_NO_BUILD=1 HOLDFAST_NO_AOT=1 %s/holdfast mount backups --context %s --passphrase-file %s >mount.log 2>&1 & fuse=$!
                                 trap 'umount -l mnt backups 2>/dev/null || true' EXIT
                                 until [ -d backups/crit ]; do kill -0 $fuse; sleep 0.2; done
                                 mount -o ro,loop,noload backups/crit/latest/libvirt:/web01/vda.raw mnt
                                 cat mnt/boots\
-                                """
-                                        .formatted(
-                                                System.getProperty("holdfast.home"),
-                                                cluster.holdfast.contextFile(),
-                                                cluster.passphrase)))
+                                """.formatted(
+                        System.getProperty("holdfast.home"), cluster.holdfast.contextFile(), cluster.passphrase)))
                 .isEqualTo("boot");
     }
 
@@ -331,12 +293,10 @@ class VirtualMachinesIT {
         cluster.awaitStatus(s -> s.unprotectedPieces() == 0);
         CliDriver.Result rehearsal = cluster.holdfast.execute("rehearse");
         assertThat(rehearsal.exit()).as(rehearsal.toString()).isZero();
-        assertThat(rehearsal.out())
-                .contains("libvirt://web01: disks compared, and the host has what the guest needs");
+        assertThat(rehearsal.out()).contains("libvirt://web01: disks compared, and the host has what the guest needs");
         cluster.loseLocalSiteAndFailOver();
 
-        assertThat(restore(1, "libvirt://web01", "libvirt://web01"))
-                .contains("libvirt://web01?trusted");
+        assertThat(restore(1, "libvirt://web01", "libvirt://web01")).contains("libvirt://web01?trusted");
         restore(0, "libvirt://web01", "libvirt://web01?trusted");
         restore(0, disk("loop-old"), disk("at-dr.raw") + "?trusted");
 

@@ -37,18 +37,15 @@ class WalShippingIT {
         cluster = new SmallCluster("l1", "agent-crit-local");
         bin = cluster.sh("ls -dv /usr/lib/postgresql/*/bin | tail -1");
         home = cluster.folder.resolve("pg");
-        cluster.sh(
-                """
+        cluster.sh("""
                 chmod 711 .; install -d -o postgres pg; runuser -u postgres -- BIN/initdb -N -A trust pg/data
                 mkdir -p cluster/agents/crit-local/data/databases
                 install -m 600 <(echo "socket = $PWD/pg") cluster/agents/crit-local/data/databases/postgres.conf
                 install -D -m 600 <(echo "socket = $PWD/none") cluster/agents/crit-dr/data/databases/postgres.conf
-                """
-                        .replace("BIN", bin));
+                """.replace("BIN", bin));
         serve("postgres", home.resolve("data"), home);
         sql(home, "CREATE TABLE t (name text, at timestamptz DEFAULT clock_timestamp())");
-        cluster.says(
-                0, "client", "set", "crit", "--yes", "--source", "pgbase://main", "--ship-wal");
+        cluster.says(0, "client", "set", "crit", "--yes", "--source", "pgbase://main", "--ship-wal");
     }
 
     private static void serve(String name, Path data, Path sockets) throws Exception {
@@ -68,8 +65,7 @@ class WalShippingIT {
                         sockets.toString()),
                 home);
         cluster.await(
-                () -> cluster.sh(bin + "/pg_isready -h " + sockets + " || true"),
-                said -> said.contains("accepting"));
+                () -> cluster.sh(bin + "/pg_isready -h " + sockets + " || true"), said -> said.contains("accepting"));
     }
 
     @AfterAll
@@ -78,9 +74,7 @@ class WalShippingIT {
     }
 
     private static String sql(Path sockets, String statement) throws IOException {
-        return cluster.sh(
-                "psql -XqAt -v ON_ERROR_STOP=1 -U postgres -h %s -c \"%s\""
-                        .formatted(sockets, statement));
+        return cluster.sh("psql -XqAt -v ON_ERROR_STOP=1 -U postgres -h %s -c \"%s\"".formatted(sockets, statement));
     }
 
     private static void insert(String name) throws IOException {
@@ -97,8 +91,10 @@ class WalShippingIT {
     /** The newest moment that 'client list' says a loss would spare. */
     private static Optional<Instant> spared(String field) {
         Instant before = Instant.now();
-        JsonView client =
-                Json.parse(cluster.says(0, "client", "list", "--json")).view().list().getFirst();
+        JsonView client = Json.parse(cluster.says(0, "client", "list", "--json"))
+                .view()
+                .list()
+                .getFirst();
         return client.list("wal")
                 .getFirst()
                 .optional(field)
@@ -111,7 +107,8 @@ class WalShippingIT {
 
     private static void awaitSpared(String field) throws Exception {
         Instant now = Instant.now();
-        cluster.await(() -> spared(field), moment -> moment.filter(now::isBefore).isPresent());
+        cluster.await(
+                () -> spared(field), moment -> moment.filter(now::isBefore).isPresent());
     }
 
     private static final String NO_MOMENT = "";
@@ -119,9 +116,7 @@ class WalShippingIT {
     /** Restores the server, starts the copy, and asks it. */
     private static String restored(Object until, String parameters, String query) throws Exception {
         Path copy = home.resolve("copy" + ++restores);
-        List<String> words =
-                new ArrayList<>(
-                        List.of("restore", SOURCE, "--target", "pgbase://" + copy + parameters));
+        List<String> words = new ArrayList<>(List.of("restore", SOURCE, "--target", "pgbase://" + copy + parameters));
         if (!until.equals(NO_MOMENT)) {
             words.addAll(List.of("--until", until.toString()));
         }
@@ -136,7 +131,9 @@ class WalShippingIT {
     }
 
     private static List<JobView> walJobs() throws Exception {
-        return cluster.holdfast.jobs().stream().filter(job -> "log".equals(job.level())).toList();
+        return cluster.holdfast.jobs().stream()
+                .filter(job -> "log".equals(job.level()))
+                .toList();
     }
 
     @Test
@@ -144,24 +141,18 @@ class WalShippingIT {
     void noSlotIsMadeThatCouldFillTheDisk() throws Exception {
         JobView warned = cluster.ended(cluster.holdfast.startBackup("crit").id());
 
-        assertThat(warned.state())
-                .as(warned.message())
-                .isEqualTo(JobView.State.COMPLETE_WITH_WARNINGS);
+        assertThat(warned.state()).as(warned.message()).isEqualTo(JobView.State.COMPLETE_WITH_WARNINGS);
         assertThat(sql(home, "SELECT count(*) FROM pg_replication_slots")).isEqualTo("0");
-        cluster.awaitStatus(status ->
-                status.needs().stream()
-                        .anyMatch(need ->
-                                need.kind().equals("wal-stopped")
-                                        && need.what()
-                                                .contains(
-                                                        "ALTER SYSTEM SET max_slot_wal_keep_size")));
+        cluster.awaitStatus(status -> status.needs().stream()
+                .anyMatch(need -> need.kind().equals("wal-stopped")
+                        && need.what().contains("ALTER SYSTEM SET max_slot_wal_keep_size")));
 
         sql(home, "ALTER SYSTEM SET max_slot_wal_keep_size = '160MB'");
         sql(home, "SELECT pg_reload_conf()");
         cluster.backup();
         awaitProtected();
-        cluster.awaitStatus(status ->
-                status.needs().stream().noneMatch(need -> need.kind().equals("wal-stopped")));
+        cluster.awaitStatus(
+                status -> status.needs().stream().noneMatch(need -> need.kind().equals("wal-stopped")));
     }
 
     @Test
@@ -173,26 +164,12 @@ class WalShippingIT {
         Instant afterLastCommit = nextSecond();
         awaitProtected();
 
-        assertThat(cluster.holdfast.execute("upgrade", "--check").out())
-                .doesNotContain("Jobs are running");
-        cluster.says(
-                1,
-                "restore",
-                SOURCE,
-                "--until",
-                first.toString(),
-                "--dry-run",
-                "--target",
-                "pgbase:///nowhere");
-        assertThat(walJobs().getFirst().state())
-                .as("after a dry run")
-                .isEqualTo(JobView.State.OPEN);
+        assertThat(cluster.holdfast.execute("upgrade", "--check").out()).doesNotContain("Jobs are running");
+        cluster.says(1, "restore", SOURCE, "--until", first.toString(), "--dry-run", "--target", "pgbase:///nowhere");
+        assertThat(walJobs().getFirst().state()).as("after a dry run").isEqualTo(JobView.State.OPEN);
         assertThat(namesAt(first)).isEqualTo("a");
         assertThat(namesAt(afterLastCommit)).isEqualTo("a b");
-        assertThat(
-                        sql(
-                                home,
-                                "SELECT pg_current_wal_lsn() - restart_lsn < 50e6 FROM pg_replication_slots"))
+        assertThat(sql(home, "SELECT pg_current_wal_lsn() - restart_lsn < 50e6 FROM pg_replication_slots"))
                 .as("the slot has let go of stored WAL")
                 .isEqualTo("t");
     }
@@ -213,8 +190,7 @@ class WalShippingIT {
         cluster.launch.startAgent("crit-local");
         awaitProtected();
 
-        assertThat(walJobs())
-                .anyMatch(job -> job.message().contains("when its job was interrupted"));
+        assertThat(walJobs()).anyMatch(job -> job.message().contains("when its job was interrupted"));
         assertThat(namesAt(beforeKill)).isEqualTo("a c d");
         assertThat(namesAt(NO_MOMENT)).isEqualTo("a c d e");
     }
@@ -227,8 +203,7 @@ class WalShippingIT {
         CliDriver.Result said = cluster.holdfast.execute("rehearse", "--json");
 
         assertThat(said.exit()).as(said.out()).isZero();
-        assertThat(Json.parse(said.out()).print())
-                .contains("{\"result\":\"LOADED\",\"source\":\"pgwal://main\"}");
+        assertThat(Json.parse(said.out()).print()).contains("{\"result\":\"LOADED\",\"source\":\"pgwal://main\"}");
     }
 
     private static long baseBackups() throws Exception {
@@ -245,14 +220,7 @@ class WalShippingIT {
         insert("mistake");
         awaitProtected();
         cluster.sh("runuser -u postgres -- " + bin + "/pg_ctl stop -D pg/data; rm -r pg/data");
-        cluster.says(
-                0,
-                "restore",
-                SOURCE,
-                "--until",
-                good.toString(),
-                "--target",
-                "pgbase://" + home.resolve("data"));
+        cluster.says(0, "restore", SOURCE, "--until", good.toString(), "--target", "pgbase://" + home.resolve("data"));
         Instant down = nextSecond();
         serve("replaced", home.resolve("data"), home);
         awaitProtected();
@@ -260,16 +228,15 @@ class WalShippingIT {
 
         assertThat(baseBackups()).isEqualTo(before + 1);
         assertThat(namesAt("latest")).isEqualTo("a c d e later");
-        assertThat(
-                        cluster.holdfast
-                                .execute(
-                                        "restore",
-                                        SOURCE,
-                                        "--until",
-                                        down.toString(),
-                                        "--target",
-                                        "pgbase://" + home.resolve("gap"))
-                                .err())
+        assertThat(cluster.holdfast
+                        .execute(
+                                "restore",
+                                SOURCE,
+                                "--until",
+                                down.toString(),
+                                "--target",
+                                "pgbase://" + home.resolve("gap"))
+                        .err())
                 .contains("has a gap between");
     }
 
@@ -308,8 +275,7 @@ class WalShippingIT {
                 List.of(
                         "sh",
                         "-c",
-                        "echo \"INSERT INTO t VALUES ('f') \\watch 0.1\" | psql -Xq -U postgres -h "
-                                + home),
+                        "echo \"INSERT INTO t VALUES ('f') \\watch 0.1\" | psql -Xq -U postgres -h " + home),
                 home);
         nextSecond();
         awaitProtected();
@@ -321,14 +287,12 @@ class WalShippingIT {
         cluster.loseLocalSiteAndFailOver();
 
         assertThat(restored("latest", "?trusted", promised)).isEqualTo(rows);
-        String last =
-                sql(
-                        home.resolve("copy" + restores),
-                        "SELECT floor(extract(epoch FROM max(at)) * 1000) FROM t WHERE name = 'f'");
+        String last = sql(
+                home.resolve("copy" + restores),
+                "SELECT floor(extract(epoch FROM max(at)) * 1000) FROM t WHERE name = 'f'");
         System.out.printf(
                 "RPO shown: %s; lost: %s%n",
-                Duration.between(shown, lost),
-                Duration.between(Instant.ofEpochMilli(Long.parseLong(last)), lost));
+                Duration.between(shown, lost), Duration.between(Instant.ofEpochMilli(Long.parseLong(last)), lost));
     }
 
     private static void bringLocalSiteBack() throws Exception {
@@ -367,10 +331,9 @@ class WalShippingIT {
     @Order(9)
     void theHistoriesOfAClientAndItsStandInAreNotMistakenForEachOther() throws Exception {
         Path standIn = home.resolve("copy" + restores);
-        cluster.sh(
-                "install -D -m 600 <(echo socket = "
-                        + standIn
-                        + ") cluster/agents/crit-dr/data/databases/postgres.conf");
+        cluster.sh("install -D -m 600 <(echo socket = "
+                + standIn
+                + ") cluster/agents/crit-dr/data/databases/postgres.conf");
         cluster.backup();
         sql(standIn, "INSERT INTO t VALUES ('at DR')");
         Instant atDr = nextSecond();
@@ -381,8 +344,7 @@ class WalShippingIT {
         insert("outdated");
         sql(standIn, "INSERT INTO t VALUES ('at DR, after failback')");
         cluster.backup();
-        String query =
-                "SELECT string_agg(name, '; ' ORDER BY at) FROM t WHERE name LIKE 'at DR%' OR name = 'outdated'";
+        String query = "SELECT string_agg(name, '; ' ORDER BY at) FROM t WHERE name LIKE 'at DR%' OR name = 'outdated'";
         assertThat(restored(atDr, "?trusted", query)).isEqualTo("at DR");
         assertThat(restored("latest", "?trusted", query)).isEqualTo("at DR; at DR, after failback");
 

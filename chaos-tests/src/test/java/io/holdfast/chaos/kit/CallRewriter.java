@@ -19,30 +19,23 @@ final class CallRewriter {
 
     /** Replaces the only call of {@code callee} in {@code method}. It undoes an earlier rewrite of that class. */
     static void replace(
-            Class<?> type,
-            String method,
-            String callee,
-            BiConsumer<CodeBuilder, InvokeInstruction> replacement)
+            Class<?> type, String method, String callee, BiConsumer<CodeBuilder, InvokeInstruction> replacement)
             throws Exception {
         AtomicInteger calls = new AtomicInteger();
-        CodeTransform transform =
-                (code, element) -> {
-                    if (element instanceof InvokeInstruction call
-                            && call.name().equalsString(callee)) {
-                        replacement.accept(code, call);
-                        calls.incrementAndGet();
-                    } else {
-                        code.with(element);
-                    }
-                };
+        CodeTransform transform = (code, element) -> {
+            if (element instanceof InvokeInstruction call && call.name().equalsString(callee)) {
+                replacement.accept(code, call);
+                calls.incrementAndGet();
+            } else {
+                code.with(element);
+            }
+        };
         try (InputStream in = type.getResourceAsStream(type.getSimpleName() + ".class")) {
-            byte[] bytes =
-                    ClassFile.of()
-                            .transformClass(
-                                    ClassFile.of().parse(in.readAllBytes()),
-                                    ClassTransform.transformingMethodBodies(
-                                            model -> model.methodName().equalsString(method),
-                                            transform));
+            byte[] bytes = ClassFile.of()
+                    .transformClass(
+                            ClassFile.of().parse(in.readAllBytes()),
+                            ClassTransform.transformingMethodBodies(
+                                    model -> model.methodName().equalsString(method), transform));
             assertThat(calls).as("calls of %s in %s", callee, method).hasValue(1);
             ByteBuddyAgent.install().redefineClasses(new ClassDefinition(type, bytes));
         }

@@ -25,30 +25,23 @@ public final class ClusterWaits {
     }
 
     /** Returns the first answer that is as expected. A timeout shows the last answer, and the {@code diagnosis}. */
-    public static <T> T until(
-            Duration timeout,
-            Callable<T> query,
-            Predicate<T> expected,
-            Supplier<String> diagnosis) {
+    public static <T> T until(Duration timeout, Callable<T> query, Predicate<T> expected, Supplier<String> diagnosis) {
         AtomicReference<Object> last = new AtomicReference<>();
-        Callable<T> recorded =
-                () -> {
-                    try {
-                        T answer = query.call();
-                        last.set(answer);
-                        return answer;
-                    } catch (CommandFailed e) {
-                        last.set(e.getMessage());
-                        throw e;
-                    }
-                };
+        Callable<T> recorded = () -> {
+            try {
+                T answer = query.call();
+                last.set(answer);
+                return answer;
+            } catch (CommandFailed e) {
+                last.set(e.getMessage());
+                throw e;
+            }
+        };
         try {
             return atMost(timeout).until(recorded, expected);
         } catch (ConditionTimeoutException e) {
             throw new AssertionError(
-                    "Waited %d s; last seen: %s%n%s"
-                            .formatted(timeout.toSeconds(), last.get(), diagnosis.get()),
-                    e);
+                    "Waited %d s; last seen: %s%n%s".formatted(timeout.toSeconds(), last.get(), diagnosis.get()), e);
         }
     }
 }

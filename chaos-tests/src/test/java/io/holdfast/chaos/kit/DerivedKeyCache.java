@@ -21,11 +21,8 @@ public final class DerivedKeyCache {
                     PassphraseSpellings.class,
                     "deriveKey",
                     "derive",
-                    (code, call) ->
-                            code.invokestatic(
-                                    ClassDesc.of(DerivedKeyCache.class.getName()),
-                                    "derive",
-                                    call.typeSymbol()));
+                    (code, call) -> code.invokestatic(
+                            ClassDesc.of(DerivedKeyCache.class.getName()), "derive", call.typeSymbol()));
         } catch (Exception e) {
             throw new IllegalStateException(e);
         }
@@ -34,11 +31,7 @@ public final class DerivedKeyCache {
     /** Hook for {@link Argon2id#derive}. Returns a copy, since the caller wipes it. */
     public static byte[] derive(char[] passphrase, byte[] salt, Argon2id.Cost cost, int bytes) {
         return KEYS.computeIfAbsent(
-                        new Input(
-                                new String(passphrase),
-                                HexFormat.of().formatHex(salt),
-                                cost,
-                                bytes),
+                        new Input(new String(passphrase), HexFormat.of().formatHex(salt), cost, bytes),
                         _ -> Argon2id.derive(passphrase, salt, cost, bytes))
                 .clone();
     }

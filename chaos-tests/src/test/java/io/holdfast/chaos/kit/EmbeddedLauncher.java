@@ -15,14 +15,13 @@ import java.util.Set;
 
 /** Starts a cluster's servers and agents in this JVM, whose code is compiled already. */
 public final class EmbeddedLauncher extends ProgramLauncher {
-    private static final Timing TIMING =
-            Timing.REAL
-                    .with(Timing.Wait.MAX_LOOP_PAUSE, Duration.ofSeconds(1))
-                    .with(Timing.Wait.AGENT_LOST, Duration.ofSeconds(20))
-                    .with(Timing.Wait.AGENT_PROBE, Duration.ofSeconds(3))
-                    .with(Timing.Wait.CATALOG_SWEEP, Duration.ofSeconds(3))
-                    .with(Timing.Wait.NO_LEADER_ALERT, Duration.ofSeconds(8))
-                    .with(Timing.Wait.ALERT_RETRY, Duration.ofSeconds(1));
+    private static final Timing TIMING = Timing.REAL
+            .with(Timing.Wait.MAX_LOOP_PAUSE, Duration.ofSeconds(1))
+            .with(Timing.Wait.AGENT_LOST, Duration.ofSeconds(20))
+            .with(Timing.Wait.AGENT_PROBE, Duration.ofSeconds(3))
+            .with(Timing.Wait.CATALOG_SWEEP, Duration.ofSeconds(3))
+            .with(Timing.Wait.NO_LEADER_ALERT, Duration.ofSeconds(8))
+            .with(Timing.Wait.ALERT_RETRY, Duration.ofSeconds(1));
 
     static {
         DerivedKeyCache.install();
@@ -37,8 +36,7 @@ public final class EmbeddedLauncher extends ProgramLauncher {
         this(processes, cluster, Set.of(real), new MovableClock());
     }
 
-    private EmbeddedLauncher(
-            ClusterProcesses processes, Path cluster, Set<String> real, MovableClock clock) {
+    private EmbeddedLauncher(ClusterProcesses processes, Path cluster, Set<String> real, MovableClock clock) {
         super(processes, cluster);
         this.processes = processes;
         this.real = real;
@@ -61,13 +59,11 @@ public final class EmbeddedLauncher extends ProgramLauncher {
         if (real.contains(node) || more.length > 0) {
             return super.startServer(node, more);
         }
-        return embed(
-                node,
-                fatal -> {
-                    NodeConfig config = NodeConfig.load(programs().serverConfig(node));
-                    SourceAddresses.register(config.identity(), config.listen().host());
-                    return NodeServer.start(config, TIMING.withClock(clock), fatal);
-                });
+        return embed(node, fatal -> {
+            NodeConfig config = NodeConfig.load(programs().serverConfig(node));
+            SourceAddresses.register(config.identity(), config.listen().host());
+            return NodeServer.start(config, TIMING.withClock(clock), fatal);
+        });
     }
 
     @Override
@@ -77,13 +73,11 @@ public final class EmbeddedLauncher extends ProgramLauncher {
             awaitListening("agent-" + name);
             return command;
         }
-        return embed(
-                "agent-" + name,
-                _ -> {
-                    AgentConfig config = AgentConfig.load(programs().agentConfig(name));
-                    SourceAddresses.register(config.identityDir(), config.listen().host());
-                    return AgentServer.start(config, clock);
-                });
+        return embed("agent-" + name, _ -> {
+            AgentConfig config = AgentConfig.load(programs().agentConfig(name));
+            SourceAddresses.register(config.identityDir(), config.listen().host());
+            return AgentServer.start(config, clock);
+        });
     }
 
     /** For an agent that is a process: on a busy machine its JVM can take longer to start than {@code AGENT_LOST} allows a job to wait. */
@@ -96,6 +90,8 @@ public final class EmbeddedLauncher extends ProgramLauncher {
     }
 
     private String embed(String name, EmbeddedProgram.Startup startup) throws IOException {
-        return processes.start(name, log -> new EmbeddedProgram(name, log, startup)).name();
+        return processes
+                .start(name, log -> new EmbeddedProgram(name, log, startup))
+                .name();
     }
 }

@@ -37,23 +37,18 @@ final class EmbeddedProgram extends Process {
         FileAppender<ILoggingEvent> appender = appender(logging, log);
         logging.getLogger("io.holdfast").setLevel(Level.INFO);
         logging.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(appender);
-        main =
-                Thread.ofPlatform()
-                        .daemon()
-                        .name(name)
-                        .start(() -> {
-                            run(name, startup);
-                            logging.getLogger(Logger.ROOT_LOGGER_NAME).detachAppender(appender);
-                            appender.stop();
-                        });
+        main = Thread.ofPlatform().daemon().name(name).start(() -> {
+            run(name, startup);
+            logging.getLogger(Logger.ROOT_LOGGER_NAME).detachAppender(appender);
+            appender.stop();
+        });
     }
 
     private void run(String name, Startup startup) {
-        Consumer<String> fatal =
-                why -> {
-                    LOG.error("{} ends: {}", name, why);
-                    stop.complete(EXIT_FATAL);
-                };
+        Consumer<String> fatal = why -> {
+            LOG.error("{} ends: {}", name, why);
+            stop.complete(EXIT_FATAL);
+        };
         LOG.info("{} starts", name);
         try (var _ = startup.start(fatal)) {
             LOG.info("{} runs", name);

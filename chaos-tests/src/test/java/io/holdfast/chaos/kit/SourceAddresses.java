@@ -44,53 +44,39 @@ public final class SourceAddresses {
     }
 
     /** Passes the builder that {@code method} gets from {@code factory} through {@code bind}. */
-    private static void hook(
-            Class<?> type, String method, String factory, UnaryOperator<CodeBuilder> loadTls)
+    private static void hook(Class<?> type, String method, String factory, UnaryOperator<CodeBuilder> loadTls)
             throws Exception {
-        CallRewriter.replace(
-                type,
-                method,
-                factory,
-                (code, call) -> {
-                    ClassDesc builder = call.typeSymbol().returnType();
-                    loadTls.apply(code.with(call))
-                            .invokestatic(
-                                    ClassDesc.of(SourceAddresses.class.getName()),
-                                    "bind",
-                                    MethodTypeDesc.of(
-                                            builder,
-                                            builder,
-                                            ClassDesc.of(TlsMaterial.class.getName())));
-                });
+        CallRewriter.replace(type, method, factory, (code, call) -> {
+            ClassDesc builder = call.typeSymbol().returnType();
+            loadTls.apply(code.with(call))
+                    .invokestatic(
+                            ClassDesc.of(SourceAddresses.class.getName()),
+                            "bind",
+                            MethodTypeDesc.of(builder, builder, ClassDesc.of(TlsMaterial.class.getName())));
+        });
     }
 
     /** Hook for gRPC. */
     public static NettyChannelBuilder bind(NettyChannelBuilder builder, TlsMaterial tls)
             throws ReflectiveOperationException {
         addressOf(tls)
-                .ifPresent(address ->
-                        builder.localSocketPicker(
-                                new NettyChannelBuilder.LocalSocketPicker() {
-                                    @Override
-                                    public SocketAddress createSocketAddress(
-                                            SocketAddress remote, Attributes attributes) {
-                                        return new InetSocketAddress(address, 0);
-                                    }
-                                }));
+                .ifPresent(address -> builder.localSocketPicker(new NettyChannelBuilder.LocalSocketPicker() {
+                    @Override
+                    public SocketAddress createSocketAddress(SocketAddress remote, Attributes attributes) {
+                        return new InetSocketAddress(address, 0);
+                    }
+                }));
         return builder;
     }
 
     /** Hook for Raft between two nodes. Ratis has its own copy of gRPC, and does not know whose channel it builds. */
     public static org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder bind(
-            org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder builder,
-            TlsMaterial unknown) {
+            org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder builder, TlsMaterial unknown) {
         return builder.localSocketPicker(
-                new org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder
-                        .LocalSocketPicker() {
+                new org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder.LocalSocketPicker() {
                     @Override
                     public SocketAddress createSocketAddress(
-                            SocketAddress remote,
-                            org.apache.ratis.thirdparty.io.grpc.Attributes attributes) {
+                            SocketAddress remote, org.apache.ratis.thirdparty.io.grpc.Attributes attributes) {
                         return new InetSocketAddress(LoopbackPartition.RAFT_SOURCE, 0);
                     }
                 });
@@ -102,11 +88,9 @@ public final class SourceAddresses {
         return addressOf(tls).map(builder::localAddress).orElse(builder);
     }
 
-    private static Optional<InetAddress> addressOf(TlsMaterial tls)
-            throws ReflectiveOperationException {
+    private static Optional<InetAddress> addressOf(TlsMaterial tls) throws ReflectiveOperationException {
         Field folder = TlsMaterial.class.getDeclaredField("folder");
         folder.setAccessible(true);
-        return ((Optional<?>) folder.get(tls))
-                .map(identity -> ADDRESSES.get(((Path) identity).getParent()));
+        return ((Optional<?>) folder.get(tls)).map(identity -> ADDRESSES.get(((Path) identity).getParent()));
     }
 }

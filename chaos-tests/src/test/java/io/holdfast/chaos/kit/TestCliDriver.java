@@ -32,8 +32,7 @@ public final class TestCliDriver extends CliDriver {
         super(runner, echo, clusterFolder);
     }
 
-    private TestCliDriver(
-            Holdfast runner, Consumer<String> echo, Path clusterFolder, Path contextFile) {
+    private TestCliDriver(Holdfast runner, Consumer<String> echo, Path clusterFolder, Path contextFile) {
         super(runner, echo, clusterFolder, contextFile);
     }
 
@@ -84,8 +83,7 @@ public final class TestCliDriver extends CliDriver {
     /** Redirects a lost storage's jobs to the other site's store. */
     public StorageView storageFailover(String storage, String... extraArgs) throws CommandFailed {
         return runWrite(
-                new TypeReference<>() {},
-                concat(new String[] {"storage", "failover", storage, "--yes"}, extraArgs));
+                new TypeReference<>() {}, concat(new String[] {"storage", "failover", storage, "--yes"}, extraArgs));
     }
 
     /** Returns jobs to a repaired storage. */
@@ -99,14 +97,7 @@ public final class TestCliDriver extends CliDriver {
     }
 
     public HoldView addHold(UUID piece) throws CommandFailed {
-        return runWrite(
-                new TypeReference<>() {},
-                "hold",
-                "add",
-                "--piece",
-                piece.toString(),
-                "--reason",
-                "case 4711");
+        return runWrite(new TypeReference<>() {}, "hold", "add", "--piece", piece.toString(), "--reason", "case 4711");
     }
 
     public HoldView releaseHold(UUID hold) throws CommandFailed {
@@ -123,17 +114,8 @@ public final class TestCliDriver extends CliDriver {
     }
 
     /** Changes the retentions of a policy at local and at DR. */
-    public ResourceView setRetention(String policy, String retention, String dr)
-            throws CommandFailed {
-        return runWrite(
-                new TypeReference<>() {},
-                "retention",
-                "set",
-                policy,
-                retention,
-                "--dr",
-                dr,
-                "--yes");
+    public ResourceView setRetention(String policy, String retention, String dr) throws CommandFailed {
+        return runWrite(new TypeReference<>() {}, "retention", "set", policy, retention, "--dr", dr, "--yes");
     }
 
     /** Runs a DR rehearsal, and returns its report. */

@@ -21,8 +21,7 @@ final class Checks {
 
     static final Set<String> RESTORABLE = Set.of("NORMAL", "RECOVERED_FROM_DIVERGENCE");
 
-    private static final Pattern RESTORE_ADVICE =
-            Pattern.compile("holdfast restore (.*?) --target");
+    private static final Pattern RESTORE_ADVICE = Pattern.compile("holdfast restore (.*?) --target");
 
     private record Choice(List<Backup> history, ClientModel.Expected lastClean) {}
 
@@ -39,7 +38,8 @@ final class Checks {
     void lists(List<LiveClient> clients) throws Exception {
         Map<String, String> holds = run.cluster.holds();
         Map<String, JsonNode> listed = new HashMap<>();
-        for (JsonNode row : run.commands.eventually("backups", "--limit", 1000, "--json").json()) {
+        for (JsonNode row :
+                run.commands.eventually("backups", "--limit", 1000, "--json").json()) {
             listed.put(row.path("piece").asText(), row);
         }
         for (LiveClient live : clients) {
@@ -49,26 +49,18 @@ final class Checks {
                 JsonNode row = listed.getOrDefault(id, MissingNode.getInstance());
                 String state = row.path("state").asText("not listed");
                 String subject = backup + ", " + id + ", ";
-                run.check(
-                        live,
-                        "kept",
-                        _ -> Commands.require(RESTORABLE.contains(state), subject + "is " + state));
+                run.check(live, "kept", _ -> Commands.require(RESTORABLE.contains(state), subject + "is " + state));
                 if (model.knows(backup.hold)) {
                     run.check(
-                            live,
-                            "held",
-                            _ ->
-                                    Commands.require(
-                                            holds.containsKey(id), subject + "has lost its hold"));
+                            live, "held", _ -> Commands.require(holds.containsKey(id), subject + "has lost its hold"));
                 }
                 if (model.knows(backup.badMark)) {
                     run.check(
                             live,
                             "marked",
-                            _ ->
-                                    Commands.require(
-                                            row.at("/optional/mark").asText().equals("bad"),
-                                            subject + "is no longer marked bad"));
+                            _ -> Commands.require(
+                                    row.at("/optional/mark").asText().equals("bad"),
+                                    subject + "is no longer marked bad"));
                 }
             }
         }
@@ -77,8 +69,7 @@ final class Checks {
     /** Checks that each write is on its machine, or else in a backup. */
     void writes(LiveClient live, boolean everything) throws Exception {
         run.check(live, "machine", LiveClient::requireMachines);
-        SavedWrites writes =
-                saved.computeIfAbsent(live.client.id, _ -> new SavedWrites(live, run.commands));
+        SavedWrites writes = saved.computeIfAbsent(live.client.id, _ -> new SavedWrites(live, run.commands));
         if (!run.hasViolated(live, "no-loss")) {
             run.check(live, "no-loss", _ -> writes.require(everything));
         }
@@ -90,36 +81,28 @@ final class Checks {
         if (late.isEmpty() || run.hasViolated(live, "late")) {
             return;
         }
-        run.check(
-                live,
-                "late",
-                _ -> {
-                    Commands.retry(Commands.PATIENCE, () -> requireReportedAndHeld(live));
-                    if (followedAdvice.add(late.getLast())) {
-                        Commands.retry(Commands.PATIENCE, () -> followAdvice(live, late.getLast()));
-                    }
-                });
+        run.check(live, "late", _ -> {
+            Commands.retry(Commands.PATIENCE, () -> requireReportedAndHeld(live));
+            if (followedAdvice.add(late.getLast())) {
+                Commands.retry(Commands.PATIENCE, () -> followAdvice(live, late.getLast()));
+            }
+        });
     }
 
     private String requireReportedAndHeld(LiveClient live) throws Exception {
-        String report =
-                run.commands
-                        .json("status")
-                        .path("needs")
-                        .valueStream()
-                        .filter(need -> need.path("kind").asText().equals("late-backup"))
-                        .filter(need ->
-                                need.path("subject").asText().equals("client " + live.name()))
-                        .map(need -> need.path("what").asText())
-                        .collect(Collectors.joining());
-        Commands.require(
-                !report.isEmpty(),
-                "'holdfast status' does not report " + live.client.lateBackups());
+        String report = run.commands
+                .json("status")
+                .path("needs")
+                .valueStream()
+                .filter(need -> need.path("kind").asText().equals("late-backup"))
+                .filter(need -> need.path("subject").asText().equals("client " + live.name()))
+                .map(need -> need.path("what").asText())
+                .collect(Collectors.joining());
+        Commands.require(!report.isEmpty(), "'holdfast status' does not report " + live.client.lateBackups());
         Set<String> held = run.cluster.holds(false).keySet();
         for (Backup backup : live.client.kept()) {
             Commands.require(
-                    !backup.late || held.contains(live.idOf(backup)),
-                    backup + " came back late, and is not held");
+                    !backup.late || held.contains(live.idOf(backup)), backup + " came back late, and is not held");
         }
         return report;
     }
@@ -155,13 +138,10 @@ final class Checks {
         if (client.wasAttacked() || history.getLast().unchecked || !client.isConfirmed()) {
             restore(live, "last-clean", client.lastClean(), live.latest(), "--last-clean");
         }
-        List<Backup> moments =
-                history.stream()
-                        .filter(backup ->
-                                client.at(backup).required()
-                                        && (!backup.confirmed
-                                                || !client.at(backup).equals(client.latest())))
-                        .toList();
+        List<Backup> moments = history.stream()
+                .filter(backup -> client.at(backup).required()
+                        && (!backup.confirmed || !client.at(backup).equals(client.latest())))
+                .toList();
         if (!moments.isEmpty()) {
             Backup moment = moments.get(run.step() % moments.size());
             restore(live, "at", client.at(moment), live.latest(), "--at", live.timeOf(moment));
@@ -176,35 +156,25 @@ final class Checks {
                     "by-id",
                     new ClientModel.Expected(Set.of(backup.data), true),
                     live.idOf(backup) + ":" + live.source(),
-                    backup.nameless
-                            ? List.of("--to", live.name(), run.cluster.passphrase())
-                            : List.of());
+                    backup.nameless ? List.of("--to", live.name(), run.cluster.passphrase()) : List.of());
         }
     }
 
     /** Repeats a restore that fails, since its agent may be reconnecting, but never one that gives wrong data. */
-    private void restore(
-            LiveClient live, String rule, ClientModel.Expected expected, Object... selection)
+    private void restore(LiveClient live, String rule, ClientModel.Expected expected, Object... selection)
             throws Exception {
         if (run.hasViolated(live, rule)) {
             return;
         }
-        Optional<Path> restored =
-                Commands.retry(
-                        Commands.PATIENCE,
-                        () -> {
-                            Path target = live.emptyScratchFolder();
-                            Commands.Result result =
-                                    run.commands.attempt(
-                                            "restore",
-                                            List.of(selection),
-                                            "--target",
-                                            live.client.id.kind.target(target));
-                            if (expected.required()) {
-                                result.orFail();
-                            }
-                            return result.succeeded() ? Optional.of(target) : Optional.empty();
-                        });
+        Optional<Path> restored = Commands.retry(Commands.PATIENCE, () -> {
+            Path target = live.emptyScratchFolder();
+            Commands.Result result =
+                    run.commands.attempt("restore", List.of(selection), "--target", live.client.id.kind.target(target));
+            if (expected.required()) {
+                result.orFail();
+            }
+            return result.succeeded() ? Optional.of(target) : Optional.empty();
+        });
         if (restored.isPresent()) {
             run.check(live, rule, _ -> live.requireData(restored.get(), expected.anyOf()));
         }
@@ -217,25 +187,21 @@ final class Checks {
         run.check(
                 live,
                 "bare-store",
-                _ ->
-                        Commands.retry(
-                                LAG,
-                                () -> {
-                                    Path target = live.emptyScratchFolder();
-                                    Commands.Result result =
-                                            run.commands.withoutContext(
-                                                    "extract",
-                                                    live.latest(),
-                                                    "--store",
-                                                    run.cluster.launch.storeFolder(Site.DR.node),
-                                                    "--target",
-                                                    target,
-                                                    run.cluster.passphrase());
-                                    if (client.isRestorable() || result.succeeded()) {
-                                        result.orFail();
-                                        live.requireData(target, client.latest().anyOf());
-                                    }
-                                    return null;
-                                }));
+                _ -> Commands.retry(LAG, () -> {
+                    Path target = live.emptyScratchFolder();
+                    Commands.Result result = run.commands.withoutContext(
+                            "extract",
+                            live.latest(),
+                            "--store",
+                            run.cluster.launch.storeFolder(Site.DR.node),
+                            "--target",
+                            target,
+                            run.cluster.passphrase());
+                    if (client.isRestorable() || result.succeeded()) {
+                        result.orFail();
+                        live.requireData(target, client.latest().anyOf());
+                    }
+                    return null;
+                }));
     }
 }

@@ -128,9 +128,7 @@ final class ClientModel {
     }
 
     Backup backUp() {
-        if (lastRestore != null
-                && lastRestore.service() == Service.LEFT
-                && lastRestore.machine() != machine()) {
+        if (lastRestore != null && lastRestore.service() == Service.LEFT && lastRestore.machine() != machine()) {
             forgetRestore(); // the other machine has worked since
         }
         if (id.hasFiles() && newest().filter(this::continues).isPresent()) {
@@ -151,16 +149,13 @@ final class ClientModel {
         Data now = data();
         int then = last.made.number();
         return now.writes().containsAll(last.data.writes())
-                && Sets.difference(now.writes(), last.data.writes()).stream()
-                        .allMatch(write -> write > then)
+                && Sets.difference(now.writes(), last.data.writes()).stream().allMatch(write -> write > then)
                 && now.edition() == last.data.edition();
     }
 
     /** Each import is older than all other backups. */
     Backup importArchive() {
-        Backup backup =
-                new Backup(
-                        model.newFact(), Data.INITIAL.with(Set.of(model.nextNumber())), Site.LOCAL);
+        Backup backup = new Backup(model.newFact(), Data.INITIAL.with(Set.of(model.nextNumber())), Site.LOCAL);
         backup.imported = true;
         backups.addFirst(backup);
         return backup;
@@ -170,14 +165,9 @@ final class ClientModel {
     private void restore(Site machine, Data next) {
         // The model leaves open what can be undone after a split. A warm copy needs no undo.
         boolean hasUndo = !model.isSplit() && (machine != Site.DR || warmCopy == null);
-        lastRestore =
-                hasUndo
-                        ? new Restore(
-                                machine,
-                                dataOf(machine),
-                                next,
-                                isConfirmed() ? Service.KEPT : Service.ENTERED)
-                        : null;
+        lastRestore = hasUndo
+                ? new Restore(machine, dataOf(machine), next, isConfirmed() ? Service.KEPT : Service.ENTERED)
+                : null;
         warmCopy = machine == Site.DR ? null : warmCopy;
         machines.restore(
                 machine,
@@ -280,8 +270,7 @@ final class ClientModel {
     void loseSite() {
         if (machines.loseSite()) {
             for (Backup backup : backups) {
-                backup.confirmed &=
-                        model.knows(backup.made) || backup.machine == machines.inService();
+                backup.confirmed &= model.knows(backup.made) || backup.machine == machines.inService();
                 backup.displaced = model.knows(backup.displaced) ? backup.displaced : null;
             }
         }
@@ -308,8 +297,7 @@ final class ClientModel {
                 backup.displaced = model.newFact();
             }
             judgedGood |= model.knows(backup.goodMark);
-            beforeAttack |=
-                    backup.confirmed && !judgedGood && (beginsAttack(backup) || isBad(backup));
+            beforeAttack |= backup.confirmed && !judgedGood && (beginsAttack(backup) || isBad(backup));
             newer++;
             newerConfirmed += backup.confirmed ? 1 : 0;
         }
@@ -320,9 +308,7 @@ final class ClientModel {
         return backup.data.encrypted()
                 && history().stream()
                         .takeWhile(earlier -> earlier != backup)
-                        .noneMatch(earlier ->
-                                earlier.confirmed
-                                        && earlier.data.edition() == backup.data.edition());
+                        .noneMatch(earlier -> earlier.confirmed && earlier.data.edition() == backup.data.edition());
     }
 
     /** The backups among which the client's name chooses, oldest first. */
@@ -340,10 +326,7 @@ final class ClientModel {
     private boolean isKept(Backup backup) {
         return model.knows(backup.made)
                 && !backup.expired
-                && (!model.knows(backup.displaced)
-                        || backup.locked
-                        || backup.late
-                        || model.knows(backup.hold));
+                && (!model.knows(backup.displaced) || backup.locked || backup.late || model.knows(backup.hold));
     }
 
     /** The newest confirmed backup. */
@@ -352,8 +335,7 @@ final class ClientModel {
     }
 
     boolean wasAttacked() {
-        return backups.stream()
-                .anyMatch(backup -> backup.data.encrypted() || backup.badMark != null);
+        return backups.stream().anyMatch(backup -> backup.data.encrypted() || backup.badMark != null);
     }
 
     /** The result of the default restore, which includes shipped WAL. */
@@ -389,16 +371,15 @@ final class ClientModel {
         if (backup.data.encrypted() || isBad(backup)) {
             return Truth.NO;
         }
-        boolean doubtful =
-                sinceGoodMark(backup)
-                        .anyMatch(earlier -> earlier.unchecked || earlier.data.encrypted());
+        boolean doubtful = sinceGoodMark(backup).anyMatch(earlier -> earlier.unchecked || earlier.data.encrypted());
         return doubtful || backup.imported ? Truth.MAYBE : Truth.YES;
     }
 
     /** Whether a backup is bad or suspect. An attack is sure to be noticed only by a comparison with the backup just before it. */
     private Truth isTainted(Backup backup) {
-        List<Backup> encrypted =
-                sinceGoodMark(backup).filter(earlier -> earlier.data.encrypted()).toList();
+        List<Backup> encrypted = sinceGoodMark(backup)
+                .filter(earlier -> earlier.data.encrypted())
+                .toList();
         if (isBad(backup) || encrypted.stream().anyMatch(this::isNoticedAttack)) {
             return Truth.YES;
         }
@@ -415,14 +396,12 @@ final class ClientModel {
     /** A restore that names no backup refuses a bad or suspect one, rather than take it or an earlier one. */
     private Expected chooseUnlessTainted(List<Backup> candidates) {
         Expected newest = choose(candidates, _ -> Truth.YES);
-        List<Backup> confirmed =
-                candidates.reversed().stream().filter(backup -> backup.confirmed).toList();
+        List<Backup> confirmed = candidates.reversed().stream()
+                .filter(backup -> backup.confirmed)
+                .toList();
         long mayBeGone = confirmed.stream().takeWhile(backup -> !isKept(backup)).count();
         Set<Truth> tainted =
-                confirmed.stream()
-                        .limit(mayBeGone + 1)
-                        .map(this::isTainted)
-                        .collect(Collectors.toSet());
+                confirmed.stream().limit(mayBeGone + 1).map(this::isTainted).collect(Collectors.toSet());
         if (tainted.equals(Set.of(Truth.YES))) {
             return Expected.REFUSAL;
         }

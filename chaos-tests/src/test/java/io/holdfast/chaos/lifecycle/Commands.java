@@ -66,12 +66,8 @@ final class Commands {
         StringWriter err = new StringWriter();
         Stopwatch time = Stopwatch.createStarted();
         int exit = new InProcessCli().run(new PrintWriter(out), new PrintWriter(err), arguments);
-        Result result =
-                new Result(
-                        String.join(" ", arguments).replace(" --context " + context, ""),
-                        exit,
-                        out.toString(),
-                        err.toString());
+        Result result = new Result(
+                String.join(" ", arguments).replace(" --context " + context, ""), exit, out.toString(), err.toString());
         Files.writeString(
                 log,
                 "%s (%s) %s%n".formatted(Instant.now(), time, result),
@@ -120,13 +116,11 @@ final class Commands {
     /** Runs another program, which must succeed, and returns its output. */
     static String system(Object... words) throws IOException {
         List<String> command = flatten(List.of(words)).toList();
-        Process process =
-                new ProcessBuilder(command)
-                        .directory(new File("/"))
-                        .redirectErrorStream(true)
-                        .start();
-        String output =
-                new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        Process process = new ProcessBuilder(command)
+                .directory(new File("/"))
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
         if (process.onExit().join().exitValue() != 0) {
             throw new IOException(String.join(" ", command) + " failed: " + output);
         }
@@ -140,8 +134,6 @@ final class Commands {
     }
 
     private static Stream<String> flatten(Object word) {
-        return word instanceof List<?> list
-                ? list.stream().flatMap(Commands::flatten)
-                : Stream.of(word.toString());
+        return word instanceof List<?> list ? list.stream().flatMap(Commands::flatten) : Stream.of(word.toString());
     }
 }

@@ -23,9 +23,6 @@ record Data(Set<Integer> writes, int edition, boolean encrypted) {
 
     @Override
     public String toString() {
-        return (encrypted ? "encrypted " : "")
-                + "writes "
-                + writes
-                + (edition == 0 ? "" : " in edition " + edition);
+        return (encrypted ? "encrypted " : "") + "writes " + writes + (edition == 0 ? "" : " in edition " + edition);
     }
 }

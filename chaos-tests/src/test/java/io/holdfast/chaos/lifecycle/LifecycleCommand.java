@@ -42,25 +42,16 @@ public final class LifecycleCommand implements Callable<Integer> {
 
     private static final int MAX_RUNS = 1000;
 
-    @Option(
-            names = "--workload",
-            paramLabel = "lifecycle",
-            description = "This workload, which runs alone.")
+    @Option(names = "--workload", paramLabel = "lifecycle", description = "This workload, which runs alone.")
     private String workload = "lifecycle";
 
     @Option(names = "--list", description = "List the operations and clients.")
     private boolean list;
 
-    @Option(
-            names = "--seed",
-            paramLabel = "N",
-            description = "Decides the sequence. Default: random.")
+    @Option(names = "--seed", paramLabel = "N", description = "Decides the sequence. Default: random.")
     private long seed = ThreadLocalRandom.current().nextInt(1_000_000);
 
-    @Option(
-            names = "--steps",
-            paramLabel = "N",
-            description = "How many steps to draw. Default: 40.")
+    @Option(names = "--steps", paramLabel = "N", description = "How many steps to draw. Default: 40.")
     private int steps = 40;
 
     @Option(
@@ -69,11 +60,7 @@ public final class LifecycleCommand implements Callable<Integer> {
             description = "How many rising seeds to play, each on a new cluster. Default: 1.")
     private int runs = 1;
 
-    @Option(
-            names = "--without",
-            paramLabel = "OPERATION",
-            split = ",",
-            description = "Operations that are not drawn.")
+    @Option(names = "--without", paramLabel = "OPERATION", split = ",", description = "Operations that are not drawn.")
     private List<String> without = new ArrayList<>();
 
     @Option(
@@ -85,8 +72,7 @@ public final class LifecycleCommand implements Callable<Integer> {
     @Option(
             names = "--shorten",
             paramLabel = "N",
-            description =
-                    "Shorten a run to its first violation with at most N further runs. Default: 10.")
+            description = "Shorten a run to its first violation with at most N further runs. Default: 10.")
     private int shorten = 10;
 
     @Option(names = "--dry-run", description = "Only print the sequences.")
@@ -113,11 +99,7 @@ public final class LifecycleCommand implements Callable<Integer> {
     private LifecycleCommand() {
         line.setExitCodeExceptionMapper(_ -> UNKNOWN);
         line.setParameterExceptionHandler((error, _) -> {
-            line.getErr()
-                    .println(
-                            "ops/chaos: "
-                                    + error.getMessage()
-                                    + "\nSee: ops/chaos --workload lifecycle --help");
+            line.getErr().println("ops/chaos: " + error.getMessage() + "\nSee: ops/chaos --workload lifecycle --help");
             return CommandLine.ExitCode.USAGE;
         });
     }
@@ -145,35 +127,25 @@ public final class LifecycleCommand implements Callable<Integer> {
                 line.getOut()
                         .printf(
                                 "%-16s %s%n",
-                                operation.name()
-                                        + (operation.scope() == Operation.Scope.CLIENT
-                                                ? ":CLIENT"
-                                                : ""),
+                                operation.name() + (operation.scope() == Operation.Scope.CLIENT ? ":CLIENT" : ""),
                                 operation.description());
             }
             line.getOut().println("\nClients: " + Joiner.on(", ").join(Client.values()));
         } else if (dryRun) {
-            sequences.forEach((name, sequence) ->
-                    line.getOut().println(name + ": " + Sequences.print(sequence)));
+            sequences.forEach((name, sequence) -> line.getOut().println(name + ": " + Sequences.print(sequence)));
         } else if (!checkUsage) {
             List<Integer> exits = new ArrayList<>();
             sequences.forEach((name, sequence) -> exits.add(judge(name, sequence)));
-            line.getOut()
-                    .printf(
-                            "lifecycle: %d of %d valid%n",
-                            Collections.frequency(exits, 0), exits.size());
+            line.getOut().printf("lifecycle: %d of %d valid%n", Collections.frequency(exits, 0), exits.size());
             return exits.contains(INVALID) ? INVALID : Collections.max(exits);
         }
         return 0;
     }
 
     private Map<String, List<Step>> sequences() {
-        Preconditions.checkArgument(
-                workload.equals("lifecycle"), "lifecycle cannot be combined with other workloads");
-        Preconditions.checkArgument(
-                steps > 0 && steps <= MAX_STEPS, "--steps must be from 1 to %s", MAX_STEPS);
-        Preconditions.checkArgument(
-                runs > 0 && runs <= MAX_RUNS, "--runs must be from 1 to %s", MAX_RUNS);
+        Preconditions.checkArgument(workload.equals("lifecycle"), "lifecycle cannot be combined with other workloads");
+        Preconditions.checkArgument(steps > 0 && steps <= MAX_STEPS, "--steps must be from 1 to %s", MAX_STEPS);
+        Preconditions.checkArgument(runs > 0 && runs <= MAX_RUNS, "--runs must be from 1 to %s", MAX_RUNS);
         Preconditions.checkArgument(shorten >= 0, "--shorten must be 0 or more");
         Map<String, List<Step>> sequences = new LinkedHashMap<>();
         if (replays.isEmpty()) {
@@ -185,12 +157,9 @@ public final class LifecycleCommand implements Callable<Integer> {
         } else {
             for (String option : List.of("--seed", "--steps", "--runs", "--without")) {
                 Preconditions.checkArgument(
-                        !line.getParseResult().hasMatchedOption(option),
-                        "--replay cannot be combined with %s",
-                        option);
+                        !line.getParseResult().hasMatchedOption(option), "--replay cannot be combined with %s", option);
             }
-            replays.forEach(text ->
-                    sequences.put("replay-" + (sequences.size() + 1), Sequences.parse(text)));
+            replays.forEach(text -> sequences.put("replay-" + (sequences.size() + 1), Sequences.parse(text)));
         }
         return sequences;
     }
@@ -199,22 +168,18 @@ public final class LifecycleCommand implements Callable<Integer> {
         PrintWriter out = line.getOut();
         LifecycleRun.Outcome outcome = play(name, sequence);
         if (outcome.violations().isEmpty()) {
-            out.println(
-                    name
-                            + ": "
-                            + outcome.harnessFailure()
-                                    .map(why -> "unknown: " + why)
-                                    .orElse("valid"));
+            out.println(name
+                    + ": "
+                    + outcome.harnessFailure().map(why -> "unknown: " + why).orElse("valid"));
             return outcome.harnessFailure().isPresent() ? UNKNOWN : 0;
         }
         out.println(name + ": invalid: " + Sequences.print(sequence));
         outcome.violations().forEach(violation -> out.println("  " + violation));
-        List<Step> shortest =
-                Shortener.shorten(
-                        sequence,
-                        outcome.violations().getFirst(),
-                        shorten,
-                        shorter -> play(name + "-shorter", shorter).violations());
+        List<Step> shortest = Shortener.shorten(
+                sequence,
+                outcome.violations().getFirst(),
+                shorten,
+                shorter -> play(name + "-shorter", shorter).violations());
         out.printf(
                 "  Repeat the first: ops/chaos --workload lifecycle --shorten 0 --replay '%s'%n",
                 Sequences.print(shortest));

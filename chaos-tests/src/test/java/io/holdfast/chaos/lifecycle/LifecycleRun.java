@@ -53,8 +53,7 @@ final class LifecycleRun implements AutoCloseable {
         }
     }
 
-    static Outcome play(List<Step> steps, Path results, Consumer<String> progress)
-            throws IOException {
+    static Outcome play(List<Step> steps, Path results, Consumer<String> progress) throws IOException {
         LifecycleRun run = new LifecycleRun(results, progress);
         try (run) {
             run.cluster.start();
@@ -86,33 +85,27 @@ final class LifecycleRun implements AutoCloseable {
         if (next.client() == null) {
             action.perform(this);
         } else {
-            forEach(
-                    List.of(model.client(next.client())),
-                    next.operation().name(),
-                    _ -> action.perform(this));
+            forEach(List.of(model.client(next.client())), next.operation().name(), _ -> action.perform(this));
         }
     }
 
     private void checkAfter(Step done, boolean last) throws Exception {
         checks.lists(remaining(model.clients()));
         boolean everything = last || done.operation().scope() == Operation.Scope.DISASTER;
-        forEach(
-                model.clients().stream().filter(ClientModel::isUp).toList(),
-                "restorable",
-                live -> {
-                    Client client = live.client.id;
-                    boolean isAffected = done.client() == null || done.client() == client;
-                    if (everything || isAffected) {
-                        checks.writes(live, last);
-                        checks.lateBackups(live);
-                    }
-                    if (everything || (isAffected && !client.shipsWal())) {
-                        checks.choices(live, everything);
-                    }
-                    if (last) {
-                        checks.keptBackups(live);
-                    }
-                });
+        forEach(model.clients().stream().filter(ClientModel::isUp).toList(), "restorable", live -> {
+            Client client = live.client.id;
+            boolean isAffected = done.client() == null || done.client() == client;
+            if (everything || isAffected) {
+                checks.writes(live, last);
+                checks.lateBackups(live);
+            }
+            if (everything || (isAffected && !client.shipsWal())) {
+                checks.choices(live, everything);
+            }
+            if (last) {
+                checks.keptBackups(live);
+            }
+        });
     }
 
     int step() {
@@ -124,7 +117,10 @@ final class LifecycleRun implements AutoCloseable {
     }
 
     private List<LiveClient> remaining(Collection<ClientModel> chosen) {
-        return chosen.stream().filter(client -> !isLeftOut(client)).map(this::live).toList();
+        return chosen.stream()
+                .filter(client -> !isLeftOut(client))
+                .map(this::live)
+                .toList();
     }
 
     boolean isLeftOut(ClientModel client) {
@@ -153,9 +149,7 @@ final class LifecycleRun implements AutoCloseable {
         List<Future<Boolean>> tasks = new ArrayList<>();
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
             for (LiveClient live : remaining(chosen)) {
-                tasks.add(
-                        threads.submit(
-                                () -> check(live, rule, task) || leftOut.add(live.client.id)));
+                tasks.add(threads.submit(() -> check(live, rule, task) || leftOut.add(live.client.id)));
             }
         }
         for (Future<Boolean> ended : tasks) {
@@ -178,17 +172,15 @@ final class LifecycleRun implements AutoCloseable {
 
     boolean hasViolated(LiveClient live, String rule) {
         return violations.stream()
-                .anyMatch(found -> found.client() == live.client.id && found.rule().equals(rule));
+                .anyMatch(found ->
+                        found.client() == live.client.id && found.rule().equals(rule));
     }
 
     private void report(String rule, @Nullable Client client, AssertionError error) {
-        String message =
-                String.valueOf(error.getMessage())
-                        .replace(cluster.folder.toString(), "")
-                        .replaceAll("\\s+", " ");
-        Violation violation =
-                new Violation(
-                        step, rule, client, Ascii.truncate(message, MAX_MESSAGE_LENGTH, "..."));
+        String message = String.valueOf(error.getMessage())
+                .replace(cluster.folder.toString(), "")
+                .replaceAll("\\s+", " ");
+        Violation violation = new Violation(step, rule, client, Ascii.truncate(message, MAX_MESSAGE_LENGTH, "..."));
         violations.add(violation);
         progress.accept("  ! " + violation);
     }

@@ -103,9 +103,7 @@ final class LiveClient {
 
     Path diskOf(Site machine) {
         return cluster.folder.resolve(
-                machine == mounted && !client.id.hasServers()
-                        ? client.id.toString()
-                        : client.id + "-" + machine);
+                machine == mounted && !client.id.hasServers() ? client.id.toString() : client.id + "-" + machine);
     }
 
     Path emptyScratchFolder() throws IOException {
@@ -126,11 +124,9 @@ final class LiveClient {
         for (Site machine : machines()) {
             servers.start(kind, empty(folderOf(machine)));
         }
-        List<String> options =
-                new ArrayList<>(List.of("--address", cluster.newHost(Site.LOCAL) + ":3456"));
+        List<String> options = new ArrayList<>(List.of("--address", cluster.newHost(Site.LOCAL) + ":3456"));
         if (client.id.hasStandIn()) {
-            options.addAll(
-                    List.of("--critical", "--dr-address", cluster.newHost(Site.DR) + ":3456"));
+            options.addAll(List.of("--critical", "--dr-address", cluster.newHost(Site.DR) + ":3456"));
         }
         if (client.id.roams()) {
             options.add("--roaming");
@@ -154,9 +150,8 @@ final class LiveClient {
         Commands.system("cp", "-aT", folderOf(Site.LOCAL), folderOf(Site.DR));
         for (Site machine : Site.values()) {
             new Postgres(folderOf(machine)).start();
-            Path settings =
-                    Files.createDirectories(agentFolder(machine).resolve("data/databases"))
-                            .resolve("postgres.conf");
+            Path settings = Files.createDirectories(agentFolder(machine).resolve("data/databases"))
+                    .resolve("postgres.conf");
             Files.writeString(
                     settings,
                     "socket = %1$s\nport = 5432\nscratch = %1$s\ndata-directory = %1$s/data\n"
@@ -200,18 +195,14 @@ final class LiveClient {
     void startAgent(Site machine) throws IOException {
         if (!cluster.processes.aliveNames().contains("agent-" + agent(machine))) {
             installAgent(machine);
-            servers.configure(
-                    kind, folderOf(machine), cluster.launch.programs().agentConfig(agent(machine)));
+            servers.configure(kind, folderOf(machine), cluster.launch.programs().agentConfig(agent(machine)));
             cluster.launch.startAgent(agent(machine));
         }
     }
 
     /** After a recovery, new folders are written beside the new operator's files. */
     void installAgent(Site machine) throws IOException {
-        Path written =
-                agentFolder(machine)
-                        .getParent()
-                        .resolveSibling("operator/agents/" + agent(machine));
+        Path written = agentFolder(machine).getParent().resolveSibling("operator/agents/" + agent(machine));
         if (Files.exists(written)) {
             Files.move(written, agentFolder(machine));
         }
@@ -264,7 +255,10 @@ final class LiveClient {
             awaitConnected();
         }
         awaitNextSecond();
-        record(backup, commands.eventually("backup", name, "--wait-for", "local", "--json").json());
+        record(
+                backup,
+                commands.eventually("backup", name, "--wait-for", "local", "--json")
+                        .json());
     }
 
     /** {@code --at} tells backups apart only by the second. */
@@ -274,8 +268,7 @@ final class LiveClient {
 
     /** Notes the job that has made a backup of the model. */
     void record(Backup backup, JsonNode job) {
-        Instant second =
-                Instant.parse(job.at("/started/iso").asText()).truncatedTo(ChronoUnit.SECONDS);
+        Instant second = Instant.parse(job.at("/started/iso").asText()).truncatedTo(ChronoUnit.SECONDS);
         stored.put(backup, new Stored(job.path("piece").asText(), second));
         nextBackup = second.plusSeconds(1);
         expectWal();
@@ -283,14 +276,12 @@ final class LiveClient {
 
     /** The backup of a laptop that is away would be made up later, unknown to the model. */
     private void awaitConnected() throws Exception {
-        Commands.retry(
-                Commands.PATIENCE,
-                () -> {
-                    Commands.require(
-                            commands.must("client", "list").out().contains("roaming, connected"),
-                            "its agent runs, and is not connected");
-                    return null;
-                });
+        Commands.retry(Commands.PATIENCE, () -> {
+            Commands.require(
+                    commands.must("client", "list").out().contains("roaming, connected"),
+                    "its agent runs, and is not connected");
+            return null;
+        });
     }
 
     private void expectWal() {
@@ -305,18 +296,16 @@ final class LiveClient {
             return;
         }
         String field = cluster.bothRun() ? "protectedSeconds" : "storedSeconds";
-        Commands.retry(
-                Commands.PATIENCE.multipliedBy(2),
-                () -> {
-                    long commitAgeMillis =
-                            Duration.between(unshippedCommit, Instant.now()).toMillis();
-                    JsonNode clients = commands.json("client", "list");
-                    JsonNode age = clients.findPath(field);
-                    Commands.require(
-                            age.isNumber() && age.asDouble() * 1000 < commitAgeMillis,
-                            "the last commit is not shipped: " + clients.findValues("wal"));
-                    return null;
-                });
+        Commands.retry(Commands.PATIENCE.multipliedBy(2), () -> {
+            long commitAgeMillis =
+                    Duration.between(unshippedCommit, Instant.now()).toMillis();
+            JsonNode clients = commands.json("client", "list");
+            JsonNode age = clients.findPath(field);
+            Commands.require(
+                    age.isNumber() && age.asDouble() * 1000 < commitAgeMillis,
+                    "the last commit is not shipped: " + clients.findValues("wal"));
+            return null;
+        });
         unshippedCommit = null;
     }
 
@@ -325,17 +314,9 @@ final class LiveClient {
         kind.write(files, backup.data);
         Path archive = cluster.folder.resolve("import.tar");
         Commands.system(
-                "tar",
-                "-cf",
-                archive,
-                "-C",
-                files,
-                "--transform",
-                "s,^\\.," + source().substring(1) + ",",
-                ".");
+                "tar", "-cf", archive, "-C", files, "--transform", "s,^\\.," + source().substring(1) + ",", ".");
         Instant time = IMPORTS_BEFORE.minus(Duration.ofDays(backup.made.number()));
-        commands.must(
-                "import", "tar", archive, "--client", name, "--time", time, cluster.passphrase());
+        commands.must("import", "tar", archive, "--client", name, "--time", time, cluster.passphrase());
         for (JsonNode listed : commands.json("backups", "--client", name, "--limit", 1000)) {
             if (Instant.parse(listed.at("/backupTime/iso").asText()).equals(time)) {
                 stored.put(backup, new Stored(listed.path("piece").asText(), time));
@@ -360,15 +341,13 @@ final class LiveClient {
     /** @param written the data that the machine gets first */
     void rollBack(Data written, String... options) throws Exception {
         kind.write(folder(), written);
-        restore(
-                kind.overwrite(folder()),
-                client.id.hasFiles() ? List.of("--delete") : List.of(),
-                List.of(options));
+        restore(kind.overwrite(folder()), client.id.hasFiles() ? List.of("--delete") : List.of(), List.of(options));
         requireMachines();
     }
 
     private void restore(Object... options) throws Exception {
-        noteUndoable(commands.eventually("restore", latest(), List.of(options), "--json").json());
+        noteUndoable(commands.eventually("restore", latest(), List.of(options), "--json")
+                .json());
     }
 
     void undo() throws Exception {
@@ -400,16 +379,15 @@ final class LiveClient {
     private void require(String where, String contents, Set<Data> anyOf) {
         Predicate<Data> matches = data -> kind.contents(data).equals(contents);
         if (anyOf.stream().noneMatch(matches)) {
-            throw new AssertionError(
-                    "%sexpected %s, but got %s"
-                            .formatted(
-                                    where,
-                                    anyOf.isEmpty() ? "a refusal" : Joiner.on(" or ").join(anyOf),
-                                    client.versions().stream()
-                                            .filter(matches)
-                                            .findFirst()
-                                            .map(Data::toString)
-                                            .orElse("data of no backup")));
+            throw new AssertionError("%sexpected %s, but got %s"
+                    .formatted(
+                            where,
+                            anyOf.isEmpty() ? "a refusal" : Joiner.on(" or ").join(anyOf),
+                            client.versions().stream()
+                                    .filter(matches)
+                                    .findFirst()
+                                    .map(Data::toString)
+                                    .orElse("data of no backup")));
         }
     }
 }

@@ -45,9 +45,7 @@ final class LiveCluster implements AutoCloseable {
         home = folder.resolve("cluster");
         processes = new ClusterProcesses(results.resolve("logs"), this::deleteFolder);
         launch = new EmbeddedLauncher(processes, home);
-        commands =
-                new Commands(
-                        home.resolve("operator/context.json"), results.resolve("commands.log"));
+        commands = new Commands(home.resolve("operator/context.json"), results.resolve("commands.log"));
     }
 
     void start() throws Exception {
@@ -124,15 +122,8 @@ final class LiveCluster implements AutoCloseable {
             changePassphrase("key", "rotate", "--yes", "--keep-ca");
             return;
         }
-        String output =
-                changePassphrase(
-                        "key",
-                        "rotate",
-                        "--yes",
-                        "--root",
-                        folder.resolve("root"),
-                        "--root-passphrase-file",
-                        rootPassphrase);
+        String output = changePassphrase(
+                "key", "rotate", "--yes", "--root", folder.resolve("root"), "--root-passphrase-file", rootPassphrase);
         rootPassphrase = passphrase;
         // After a recovery, the operator who trusted the vendor is another one.
         if (output.contains("vendor inhouse")) {
@@ -163,8 +154,7 @@ final class LiveCluster implements AutoCloseable {
     Map<String, String> holds(boolean bySteps) throws Exception {
         Map<String, String> holds = new HashMap<>();
         for (JsonNode hold : commands.eventually("hold", "list", "--json").json()) {
-            if (!hold.hasNonNull("until")
-                    && hold.path("reason").asText().equals(HOLD_REASON) == bySteps) {
+            if (!hold.hasNonNull("until") && hold.path("reason").asText().equals(HOLD_REASON) == bySteps) {
                 holds.put(hold.path("piece").asText(), hold.path("id").asText());
             }
         }
@@ -178,34 +168,18 @@ final class LiveCluster implements AutoCloseable {
     void awaitProtected() throws Exception {
         await(
                 "status",
-                Map.of(
-                        "role",
-                        "ACTIVE",
-                        "replication",
-                        "SYNC",
-                        "level",
-                        "PROTECTED",
-                        "unprotectedPieces",
-                        "0"));
+                Map.of("role", "ACTIVE", "replication", "SYNC", "level", "PROTECTED", "unprotectedPieces", "0"));
     }
 
     private JsonNode await(String command, Map<String, String> fields) throws Exception {
-        return Commands.retry(
-                SITE_PATIENCE,
-                () -> {
-                    JsonNode answer = commands.json(command);
-                    fields.forEach((field, value) ->
-                            Commands.require(
-                                    answer.path(field).asText().equals(value),
-                                    "'holdfast %s' still has %s %s, not %s. %s"
-                                            .formatted(
-                                                    command,
-                                                    field,
-                                                    answer.path(field),
-                                                    value,
-                                                    answer.path("needs"))));
-                    return answer;
-                });
+        return Commands.retry(SITE_PATIENCE, () -> {
+            JsonNode answer = commands.json(command);
+            fields.forEach((field, value) -> Commands.require(
+                    answer.path(field).asText().equals(value),
+                    "'holdfast %s' still has %s %s, not %s. %s"
+                            .formatted(command, field, answer.path(field), value, answer.path("needs"))));
+            return answer;
+        });
     }
 
     void stop(Site site) throws Exception {
@@ -240,7 +214,8 @@ final class LiveCluster implements AutoCloseable {
         if (await("reconcile", Map.of("state", "DONE")).path("needsSignature").asBoolean()) {
             apply("--additive");
             for (JsonNode setting : commands.json("reconcile").path("settings")) {
-                if (Set.of("ADDITIVE", "CONFLICT").contains(setting.path("classification").asText())
+                if (Set.of("ADDITIVE", "CONFLICT")
+                                .contains(setting.path("classification").asText())
                         && !setting.path("type").asText().equals("machines-in-service")) {
                     apply(setting.path("item").asText());
                 }
@@ -268,15 +243,7 @@ final class LiveCluster implements AutoCloseable {
     void move(Site site) throws Exception {
         awaitProtected();
         stop(site);
-        commands.withoutContext(
-                        "node",
-                        "move",
-                        site.node,
-                        "--host",
-                        newHost(site),
-                        "--dir",
-                        home,
-                        passphrase())
+        commands.withoutContext("node", "move", site.node, "--host", newHost(site), "--dir", home, passphrase())
                 .orFail();
         rejoin(site);
     }
@@ -307,13 +274,8 @@ final class LiveCluster implements AutoCloseable {
         await("status", Map.of("role", "ACTIVE", "leader", Site.LOCAL.node));
         Commands.retry(
                 Commands.PATIENCE,
-                () ->
-                        recoverNode(
-                                        Site.DR,
-                                        "--mbr",
-                                        node(Site.LOCAL).resolve("mbr.json"),
-                                        passphrase())
-                                .orFail());
+                () -> recoverNode(Site.DR, "--mbr", node(Site.LOCAL).resolve("mbr.json"), passphrase())
+                        .orFail());
         rejoin(Site.DR);
         // A store has no packages.
         if (Files.exists(methodPackage())) {
@@ -326,8 +288,7 @@ final class LiveCluster implements AutoCloseable {
     }
 
     private Commands.Result recoverNode(Site site, Object... options) throws IOException {
-        return commands.withoutContext(
-                "recover", "--node", site.node, "--dir", home, "--yes", List.of(options));
+        return commands.withoutContext("recover", "--node", site.node, "--dir", home, "--yes", List.of(options));
     }
 
     private Path node(Site site) {

@@ -40,8 +40,10 @@ record LivePlan(LifecycleRun run) {
     }
 
     void moveHome(List<Move> all) throws Exception {
-        List<Move> moves = all.stream().filter(move -> !run.isLeftOut(move.client())).toList();
-        List<LiveClient> moving = moves.stream().map(move -> run.live(move.client())).toList();
+        List<Move> moves =
+                all.stream().filter(move -> !run.isLeftOut(move.client())).toList();
+        List<LiveClient> moving =
+                moves.stream().map(move -> run.live(move.client())).toList();
         run.awaitStored();
         run.forEachWithStandIn(live -> {
             if (!moving.contains(live)) {
@@ -52,22 +54,18 @@ record LivePlan(LifecycleRun run) {
             run.cluster.failBack();
             return;
         }
-        run.forEach(
-                moves.stream().map(Move::client).toList(),
-                "home",
-                live -> {
-                    live.write(Site.DR);
-                    new LiveStandIn(live, run.cluster).startIdleAgent(Site.LOCAL);
-                });
-        JsonNode report =
-                runPlan(
-                        moving,
-                        moves.stream()
-                                .filter(Move::stops)
-                                .map(move -> run.live(move.client()))
-                                .toList(),
-                        "--to",
-                        Site.LOCAL);
+        run.forEach(moves.stream().map(Move::client).toList(), "home", live -> {
+            live.write(Site.DR);
+            new LiveStandIn(live, run.cluster).startIdleAgent(Site.LOCAL);
+        });
+        JsonNode report = runPlan(
+                moving,
+                moves.stream()
+                        .filter(Move::stops)
+                        .map(move -> run.live(move.client()))
+                        .toList(),
+                "--to",
+                Site.LOCAL);
         run.cluster.awaitProtected();
         for (Move move : moves) {
             LiveClient live = run.live(move.client());
@@ -86,8 +84,7 @@ record LivePlan(LifecycleRun run) {
      *
      * @param late the clients for which it must be refused
      */
-    private JsonNode runPlan(List<LiveClient> clients, List<LiveClient> late, Object... options)
-            throws Exception {
+    private JsonNode runPlan(List<LiveClient> clients, List<LiveClient> late, Object... options) throws Exception {
         Commands commands = run.commands;
         for (LiveClient live : clients) {
             installHooks(live);
@@ -107,10 +104,8 @@ record LivePlan(LifecycleRun run) {
             run.check(
                     live,
                     "late",
-                    _ ->
-                            Commands.require(
-                                    answer.contains(live.name()),
-                                    "the plan has not stopped for what came back late"));
+                    _ -> Commands.require(
+                            answer.contains(live.name()), "the plan has not stopped for what came back late"));
         }
         // WAL without a commit may count as late too, which the model cannot know.
         if (answer.contains("holdfast reconcile release")) {
@@ -122,9 +117,7 @@ record LivePlan(LifecycleRun run) {
             result = commands.attempt(words);
         }
         for (JsonNode task : result.json().path("tasks")) {
-            Commands.require(
-                    !task.at("/progress/state").asText().equals("FAILED"),
-                    "the run has stopped at " + task);
+            Commands.require(!task.at("/progress/state").asText().equals("FAILED"), "the run has stopped at " + task);
         }
         JsonNode report = result.orFail().json();
         commands.eventually("plan", "remove", plan, "--yes");
@@ -135,9 +128,7 @@ record LivePlan(LifecycleRun run) {
         return "{\"name\": \"%s\", \"restore\": [\"%1$s\"]%s}"
                 .formatted(
                         live.name(),
-                        live.client.id.shipsWal()
-                                ? ", \"start\": \"start\", \"shutdown\": \"shutdown\""
-                                : "");
+                        live.client.id.shipsWal() ? ", \"start\": \"start\", \"shutdown\": \"shutdown\"" : "");
     }
 
     private static void installHooks(LiveClient live) throws IOException {
@@ -150,33 +141,23 @@ record LivePlan(LifecycleRun run) {
     }
 
     private static void writeProgram(Path file, String script) throws IOException {
-        Files.setPosixFilePermissions(
-                Files.writeString(file, script), PosixFilePermissions.fromString("rwx------"));
+        Files.setPosixFilePermissions(Files.writeString(file, script), PosixFilePermissions.fromString("rwx------"));
     }
 
     /** Waits for the backup of one of the run's tasks. */
-    private void record(LiveClient live, JsonNode report, String kind, Backup backup)
-            throws Exception {
-        String id =
-                report.path("tasks")
-                        .valueStream()
-                        .filter(task ->
-                                task.path("kind").asText().equals(kind)
-                                        && task.path("clientName").asText().equals(live.name()))
-                        .filter(task ->
-                                task.path("machine").asText().equals(backup.machine.toString()))
-                        .map(task -> task.at("/progress/job").asText())
-                        .collect(Collectors.joining());
-        live.record(
-                backup,
-                Commands.retry(
-                        Commands.PATIENCE,
-                        () -> {
-                            JsonNode job = run.commands.json("jobs", id);
-                            Commands.require(
-                                    job.path("state").asText().startsWith("COMPLETE"),
-                                    "the plan's backup is not complete: " + job);
-                            return job;
-                        }));
+    private void record(LiveClient live, JsonNode report, String kind, Backup backup) throws Exception {
+        String id = report.path("tasks")
+                .valueStream()
+                .filter(task -> task.path("kind").asText().equals(kind)
+                        && task.path("clientName").asText().equals(live.name()))
+                .filter(task -> task.path("machine").asText().equals(backup.machine.toString()))
+                .map(task -> task.at("/progress/job").asText())
+                .collect(Collectors.joining());
+        live.record(backup, Commands.retry(Commands.PATIENCE, () -> {
+            JsonNode job = run.commands.json("jobs", id);
+            Commands.require(
+                    job.path("state").asText().startsWith("COMPLETE"), "the plan's backup is not complete: " + job);
+            return job;
+        }));
     }
 }

@@ -17,20 +17,14 @@ record LiveStandIn(LiveClient live, LiveCluster cluster) {
         commands.must("client", "set", live.name(), "--warm", "--yes");
         commands.eventually("client", "warm", live.name(), "--overwrite");
         commands.must("client", "set", live.name(), "--warm", "false", "--yes");
-        Commands.retry(
-                Commands.PATIENCE,
-                () -> {
-                    Commands.require(
-                            commands
-                                    .json("jobs", "--client", live.name())
-                                    .findParents("level")
-                                    .stream()
-                                    .noneMatch(job ->
-                                            job.path("level").asText().equals("warm")
-                                                    && job.path("state").asText().equals("OPEN")),
-                            "an update of the stand-in has not ended");
-                    return null;
-                });
+        Commands.retry(Commands.PATIENCE, () -> {
+            Commands.require(
+                    commands.json("jobs", "--client", live.name()).findParents("level").stream()
+                            .noneMatch(job -> job.path("level").asText().equals("warm")
+                                    && job.path("state").asText().equals("OPEN")),
+                    "an update of the stand-in has not ended");
+            return null;
+        });
         live.stopAgent(Site.DR);
         live.requireMachines();
     }
@@ -41,16 +35,14 @@ record LiveStandIn(LiveClient live, LiveCluster cluster) {
             live.startAgent(machine);
             return;
         }
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                "unshare",
-                                "--mount",
-                                "sh",
-                                "-c",
-                                "mount --bind \"$0\" \"$1\" && shift && exec \"$@\"",
-                                live.diskOf(machine).toString(),
-                                live.diskOf(machine.other()).toString()));
+        List<String> command = new ArrayList<>(List.of(
+                "unshare",
+                "--mount",
+                "sh",
+                "-c",
+                "mount --bind \"$0\" \"$1\" && shift && exec \"$@\"",
+                live.diskOf(machine).toString(),
+                live.diskOf(machine.other()).toString()));
         String process = "agent-" + live.agent(machine);
         live.installAgent(machine);
         command.addAll(cluster.launch.programs().agent(live.agent(machine)));

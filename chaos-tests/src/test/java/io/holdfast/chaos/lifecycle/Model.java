@@ -34,7 +34,10 @@ final class Model {
 
     private Phase phase = Phase.NORMAL;
     private int counter;
-    @Nullable Fact lock;
+
+    @Nullable
+    Fact lock;
+
     boolean nodeMoved;
 
     Model() {

@@ -32,8 +32,7 @@ class ModelTest {
         play("failover backup:app backup:app backup:app");
         Backup stale = app.history().getLast();
 
-        assertThat(List.of(app.latest(), app.lastClean(), app.at(stale)))
-                .containsOnly(only(original.data));
+        assertThat(List.of(app.latest(), app.lastClean(), app.at(stale))).containsOnly(only(original.data));
         assertThat(app.kept()).contains(original, stale);
     }
 

@@ -50,11 +50,7 @@ record Operation(
     }
 
     static Operation onCluster(
-            String name,
-            int weight,
-            String description,
-            Predicate<Model> possible,
-            Function<Model, Action> effect) {
+            String name, int weight, String description, Predicate<Model> possible, Function<Model, Action> effect) {
         return new Operation(
                 name,
                 weight,
@@ -66,19 +62,9 @@ record Operation(
 
     /** A disaster begins when all is as safe as it can be, so that the model knows what survives. */
     static Operation disaster(
-            String name,
-            int weight,
-            String description,
-            Predicate<Model> possible,
-            Phase next,
-            Action action) {
+            String name, int weight, String description, Predicate<Model> possible, Phase next, Action action) {
         return new Operation(
-                name,
-                weight,
-                description,
-                Scope.DISASTER,
-                (model, _) -> possible.test(model),
-                (model, _) -> {
+                name, weight, description, Scope.DISASTER, (model, _) -> possible.test(model), (model, _) -> {
                     model.enter(next);
                     return run -> {
                         run.awaitStored();

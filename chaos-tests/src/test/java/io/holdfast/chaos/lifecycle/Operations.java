@@ -18,23 +18,13 @@ import java.util.stream.Stream;
 
 /** Every operation: when it is possible, its effect on the model, and its commands. */
 final class Operations {
-    static final List<Operation> ALL =
-            Stream.of(data(), restores(), protection(), clients(), keys(), sites())
-                    .flatMap(List::stream)
-                    .toList();
+    static final List<Operation> ALL = Stream.of(data(), restores(), protection(), clients(), keys(), sites())
+            .flatMap(List::stream)
+            .toList();
 
     /** The model does not say how other changes of two active sites are merged. */
     private static final Set<String> WHILE_BOTH_CLAIM_SERVICE =
-            Set.of(
-                    "write",
-                    "backup",
-                    "backup-all",
-                    "hold",
-                    "restore",
-                    "plan",
-                    "confirm",
-                    "retake",
-                    "return-dr");
+            Set.of("write", "backup", "backup-all", "hold", "restore", "plan", "confirm", "retake", "return-dr");
 
     private Operations() {}
 
@@ -47,68 +37,45 @@ final class Operations {
         return ALL.stream()
                 .filter(operation -> operation.name().equals(name))
                 .findFirst()
-                .orElseThrow(() ->
-                        new IllegalArgumentException(
-                                "'"
-                                        + name
-                                        + "' is no operation; choose from "
-                                        + ALL.stream().map(Operation::name).toList()));
+                .orElseThrow(() -> new IllegalArgumentException("'"
+                        + name
+                        + "' is no operation; choose from "
+                        + ALL.stream().map(Operation::name).toList()));
     }
 
     private static List<Operation> data() {
         return List.of(
-                onClient(
-                        "write",
-                        9,
-                        "add a file, row or block",
-                        ClientModel::isUp,
-                        client -> {
-                            client.write();
-                            return run -> run.live(client).write();
-                        }),
-                onClient(
-                        "backup",
-                        12,
-                        "write, and back up",
-                        ClientModel::isUp,
-                        client -> {
-                            client.write();
-                            Backup backup = client.backUp();
-                            return run -> run.live(client).writeAndBackUp(backup);
-                        }),
-                onCluster(
-                        "backup-all",
-                        6,
-                        "back up every client that runs",
-                        _ -> true,
-                        model -> {
-                            // Whether an unchanged dump confirms its machine depends on its bytes.
-                            model.clients().stream()
-                                    .filter(client -> client.id.isDump() && !client.isConfirmed())
-                                    .forEach(ClientModel::write);
-                            Map<ClientModel, Backup> backups =
-                                    model.clients().stream()
-                                            .filter(ClientModel::isUp)
-                                            .collect(
-                                                    Collectors.toMap(
-                                                            client -> client, ClientModel::backUp));
-                            return run ->
-                                    run.forEach(
-                                            backups.keySet(),
-                                            "backup",
-                                            live -> {
-                                                if (!live.client.isConfirmed()) {
-                                                    live.write();
-                                                }
-                                                live.backUp(backups.get(live.client));
-                                            });
-                        }),
+                onClient("write", 9, "add a file, row or block", ClientModel::isUp, client -> {
+                    client.write();
+                    return run -> run.live(client).write();
+                }),
+                onClient("backup", 12, "write, and back up", ClientModel::isUp, client -> {
+                    client.write();
+                    Backup backup = client.backUp();
+                    return run -> run.live(client).writeAndBackUp(backup);
+                }),
+                onCluster("backup-all", 6, "back up every client that runs", _ -> true, model -> {
+                    // Whether an unchanged dump confirms its machine depends on its bytes.
+                    model.clients().stream()
+                            .filter(client -> client.id.isDump() && !client.isConfirmed())
+                            .forEach(ClientModel::write);
+                    Map<ClientModel, Backup> backups = model.clients().stream()
+                            .filter(ClientModel::isUp)
+                            .collect(Collectors.toMap(client -> client, ClientModel::backUp));
+                    return run -> run.forEach(backups.keySet(), "backup", live -> {
+                        if (!live.client.isConfirmed()) {
+                            live.write();
+                        }
+                        live.backUp(backups.get(live.client));
+                    });
+                }),
                 onClient(
                         "encrypt",
                         4,
                         "encrypt the documents as ransomware does, and back up",
-                        client ->
-                                client.isUp() && client.id.hasFiles() && !client.data().encrypted(),
+                        client -> client.isUp()
+                                && client.id.hasFiles()
+                                && !client.data().encrypted(),
                         client -> {
                             client.rewriteDocuments(true);
                             Backup backup = client.backUp();
@@ -118,20 +85,16 @@ final class Operations {
                         "clean-up",
                         3,
                         "replace encrypted documents, back up, and mark that good",
-                        client ->
-                                client.isUp() && client.isConfirmed() && client.data().encrypted(),
+                        client -> client.isUp()
+                                && client.isConfirmed()
+                                && client.data().encrypted(),
                         client -> {
                             client.rewriteDocuments(false);
                             Backup backup = client.backUp();
                             backup.goodMark = client.model.newFact();
                             return run -> {
                                 run.live(client).writeAndBackUp(backup);
-                                run.commands.must(
-                                        "mark",
-                                        run.live(client).idOf(backup),
-                                        "good",
-                                        "--reason",
-                                        "cleaned");
+                                run.commands.must("mark", run.live(client).idOf(backup), "good", "--reason", "cleaned");
                             };
                         }),
                 onClient(
@@ -164,17 +127,12 @@ final class Operations {
                             client.rollBack();
                             return run -> run.live(client).rollBack(written);
                         }),
-                onClient(
-                        "give-up",
-                        1,
-                        "the same with --no-undo",
-                        Operations::canRollBack,
-                        client -> {
-                            client.write();
-                            Data written = client.data();
-                            client.rollBackWithoutUndo();
-                            return run -> run.live(client).rollBack(written, "--no-undo");
-                        }),
+                onClient("give-up", 1, "the same with --no-undo", Operations::canRollBack, client -> {
+                    client.write();
+                    Data written = client.data();
+                    client.rollBackWithoutUndo();
+                    return run -> run.live(client).rollBack(written, "--no-undo");
+                }),
                 onClient(
                         "undo",
                         8,
@@ -187,10 +145,7 @@ final class Operations {
     }
 
     private static boolean canRollBack(ClientModel client) {
-        return client.isUp()
-                && client.id.rollsBack()
-                && client.isConfirmed()
-                && client.isRestorable();
+        return client.isUp() && client.id.rollsBack() && client.isConfirmed() && client.isRestorable();
     }
 
     private static List<Operation> protection() {
@@ -199,10 +154,9 @@ final class Operations {
                         "mark-bad",
                         3,
                         "mark the newest backup bad",
-                        (client, backup) ->
-                                client.newest().equals(Optional.of(backup))
-                                        && backup.badMark == null
-                                        && backup.goodMark == null,
+                        (client, backup) -> client.newest().equals(Optional.of(backup))
+                                && backup.badMark == null
+                                && backup.goodMark == null,
                         (client, backup) -> {
                             backup.badMark = client.model.newFact();
                             return run ->
@@ -215,14 +169,13 @@ final class Operations {
                         (_, backup) -> backup.hold == null,
                         (client, backup) -> {
                             backup.hold = client.model.newFact();
-                            return run ->
-                                    run.commands.must(
-                                            "hold",
-                                            "add",
-                                            "--piece",
-                                            run.live(client).idOf(backup),
-                                            "--reason",
-                                            LiveCluster.HOLD_REASON);
+                            return run -> run.commands.must(
+                                    "hold",
+                                    "add",
+                                    "--piece",
+                                    run.live(client).idOf(backup),
+                                    "--reason",
+                                    LiveCluster.HOLD_REASON);
                         }),
                 onBackup(
                         "release",
@@ -231,52 +184,32 @@ final class Operations {
                         (client, backup) -> client.model.inSync() && backup.hold != null,
                         (client, backup) -> {
                             backup.hold = null;
-                            return run ->
-                                    run.commands.must(
-                                            "hold",
-                                            "release",
-                                            run.cluster.holds().get(run.live(client).idOf(backup)),
-                                            "--yes");
+                            return run -> run.commands.must(
+                                    "hold",
+                                    "release",
+                                    run.cluster.holds().get(run.live(client).idOf(backup)),
+                                    "--yes");
                         }),
                 onBackup(
                         "expire",
                         2,
                         "expire a backup other than the newest",
-                        (client, backup) ->
-                                client.model.inSync()
-                                        && !client.wasAttacked()
-                                        && !client.newest().equals(Optional.of(backup))
-                                        && backup.hold == null
-                                        && !backup.late
-                                        && client.model.lock == null,
+                        (client, backup) -> client.model.inSync()
+                                && !client.wasAttacked()
+                                && !client.newest().equals(Optional.of(backup))
+                                && backup.hold == null
+                                && !backup.late
+                                && client.model.lock == null,
                         (client, backup) -> {
                             backup.expired = true;
                             return run ->
-                                    run.commands.must(
-                                            "expire", run.live(client).idOf(backup), "--yes");
+                                    run.commands.must("expire", run.live(client).idOf(backup), "--yes");
                         }),
-                onCluster(
-                        "lock",
-                        1,
-                        "lock all later backups",
-                        model -> model.lock == null,
-                        model -> {
-                            model.lock = model.newFact();
-                            return run ->
-                                    run.commands.must(
-                                            "policy",
-                                            "set",
-                                            LiveCluster.POLICY,
-                                            "--lock",
-                                            "P30D",
-                                            "--yes");
-                        }),
-                onCluster(
-                        "collect",
-                        2,
-                        "collect garbage",
-                        Model::inSync,
-                        _ -> run -> run.commands.eventually("gc")));
+                onCluster("lock", 1, "lock all later backups", model -> model.lock == null, model -> {
+                    model.lock = model.newFact();
+                    return run -> run.commands.must("policy", "set", LiveCluster.POLICY, "--lock", "P30D", "--yes");
+                }),
+                onCluster("collect", 2, "collect garbage", Model::inSync, _ -> run -> run.commands.eventually("gc")));
     }
 
     private static List<Operation> clients() {
@@ -285,10 +218,7 @@ final class Operations {
                         "add",
                         4,
                         "add a client that the active site does not know, and back it up",
-                        client ->
-                                !client.exists()
-                                        && (client.model.is(Phase.NORMAL)
-                                                || client.id == Client.SHOP),
+                        client -> !client.exists() && (client.model.is(Phase.NORMAL) || client.id == Client.SHOP),
                         client -> {
                             client.add();
                             Backup backup = client.backUp();
@@ -301,10 +231,7 @@ final class Operations {
                         "rename",
                         2,
                         "rename the client",
-                        client ->
-                                client.exists()
-                                        && !client.id.shipsWal()
-                                        && !client.model.is(Phase.SPLIT),
+                        client -> client.exists() && !client.id.shipsWal() && !client.model.is(Phase.SPLIT),
                         client -> {
                             String name = client.id + "-" + client.model.nextNumber();
                             return run -> run.live(client).rename(name);
@@ -316,33 +243,17 @@ final class Operations {
                         client -> client.exists() && client.id.hasFiles(),
                         client -> {
                             String pattern = "*.tmp" + client.model.nextNumber();
-                            return run ->
-                                    run.commands.must(
-                                            "client",
-                                            "set",
-                                            run.live(client).name(),
-                                            "--exclude",
-                                            pattern,
-                                            "--yes");
+                            return run -> run.commands.must(
+                                    "client", "set", run.live(client).name(), "--exclude", pattern, "--yes");
                         }),
-                onClient(
-                        "off",
-                        2,
-                        "stop the agent",
-                        client -> client.isUp() && !client.id.hasStandIn(),
-                        client -> {
-                            client.running = false;
-                            return run -> run.live(client).stopAgent(Site.LOCAL);
-                        }),
-                onClient(
-                        "on",
-                        6,
-                        "start the agent again",
-                        client -> client.exists() && !client.running,
-                        client -> {
-                            client.running = true;
-                            return run -> run.live(client).startAgent(Site.LOCAL);
-                        }),
+                onClient("off", 2, "stop the agent", client -> client.isUp() && !client.id.hasStandIn(), client -> {
+                    client.running = false;
+                    return run -> run.live(client).stopAgent(Site.LOCAL);
+                }),
+                onClient("on", 6, "start the agent again", client -> client.exists() && !client.running, client -> {
+                    client.running = true;
+                    return run -> run.live(client).startAgent(Site.LOCAL);
+                }),
                 onClient(
                         "restore",
                         14,
@@ -360,13 +271,12 @@ final class Operations {
                         "warm",
                         5,
                         "write, back up, and let the stand-in follow that far",
-                        client ->
-                                client.isUp()
-                                        && client.id.hasStandIn()
-                                        && !client.id.isDump()
-                                        && client.isConfirmed()
-                                        && !client.wasAttacked()
-                                        && client.model.is(Phase.NORMAL),
+                        client -> client.isUp()
+                                && client.id.hasStandIn()
+                                && !client.id.isDump()
+                                && client.isConfirmed()
+                                && !client.wasAttacked()
+                                && client.model.is(Phase.NORMAL),
                         client -> {
                             client.write();
                             // The second backup is checked for ransomware even after a change of
@@ -386,18 +296,16 @@ final class Operations {
                         "plan",
                         13,
                         "recover a machine that has taken over by a plan",
-                        client ->
-                                client.exists()
-                                        && !client.isConfirmed()
-                                        && client.isRestorable()
-                                        && !client.hasForeignWrites()
-                                        && !client.model.is(Phase.SPLIT),
+                        client -> client.exists()
+                                && !client.isConfirmed()
+                                && client.isRestorable()
+                                && !client.hasForeignWrites()
+                                && !client.model.is(Phase.SPLIT),
                         client -> {
                             boolean stops = client.isStoppedByLateBackup(client.machine());
                             client.recoverByPlan();
                             Backup backup = client.backUp();
-                            return run ->
-                                    new LivePlan(run).recover(run.live(client), stops, backup);
+                            return run -> new LivePlan(run).recover(run.live(client), stops, backup);
                         }),
                 onClient(
                         "confirm",
@@ -409,10 +317,7 @@ final class Operations {
                             Backup backup = client.backUp();
                             return run -> {
                                 run.commands.must(
-                                        "client",
-                                        "confirm",
-                                        run.live(client).name(),
-                                        "--no-backup");
+                                        "client", "confirm", run.live(client).name(), "--no-backup");
                                 run.live(client).backUp(backup);
                             };
                         }));
@@ -424,10 +329,7 @@ final class Operations {
                         "enrol",
                         3,
                         "reinstall the machine, and enrol it again",
-                        client ->
-                                client.isUp()
-                                        && !client.id.hasStandIn()
-                                        && !client.model.is(Phase.SPLIT),
+                        client -> client.isUp() && !client.id.hasStandIn() && !client.model.is(Phase.SPLIT),
                         client -> {
                             client.changeKeys();
                             return run -> run.live(client).reinstall();
@@ -440,13 +342,8 @@ final class Operations {
                         client -> {
                             client.privateDomain = true;
                             client.changeKeys();
-                            return run ->
-                                    run.cluster.changeKeys(
-                                            "client",
-                                            "set",
-                                            run.live(client).name(),
-                                            "--private",
-                                            "--yes");
+                            return run -> run.cluster.changeKeys(
+                                    "client", "set", run.live(client).name(), "--private", "--yes");
                         }),
                 onCluster(
                         "passwd",
@@ -454,17 +351,12 @@ final class Operations {
                         "change the passphrase",
                         _ -> true,
                         _ -> run -> run.cluster.changePassphrase("key", "passwd")),
-                onCluster(
-                        "rotate",
-                        4,
-                        "rotate the keys, with --keep-ca while a site is away",
-                        _ -> true,
-                        model -> {
-                            model.clients().forEach(ClientModel::changeKeys);
-                            // If only the lost site knows this client, it follows at the return.
-                            model.client(Client.SHOP).changeKeys();
-                            return run -> run.cluster.rotateKeys();
-                        }));
+                onCluster("rotate", 4, "rotate the keys, with --keep-ca while a site is away", _ -> true, model -> {
+                    model.clients().forEach(ClientModel::changeKeys);
+                    // If only the lost site knows this client, it follows at the return.
+                    model.client(Client.SHOP).changeKeys();
+                    return run -> run.cluster.rotateKeys();
+                }));
     }
 
     private static List<Operation> sites() {
@@ -474,11 +366,8 @@ final class Operations {
                         "move",
                         1,
                         "give the passive node another address",
-                        model ->
-                                model.inSync()
-                                        && model.clients().stream()
-                                                .allMatch(client ->
-                                                        client.running || !client.id.roams()),
+                        model -> model.inSync()
+                                && model.clients().stream().allMatch(client -> client.running || !client.id.roams()),
                         model -> {
                             model.nodeMoved = true;
                             return run -> run.cluster.move(model.active().other());
@@ -489,15 +378,10 @@ final class Operations {
                         "stop DR, so that only local learns of the next steps",
                         model -> model.is(Phase.NORMAL),
                         model -> split(model, Phase.SPLIT)),
-                onCluster(
-                        "heal",
-                        2,
-                        "end a split without a failover",
-                        model -> model.is(Phase.SPLIT),
-                        model -> {
-                            model.enter(Phase.NORMAL);
-                            return run -> run.cluster.rejoin(Site.DR);
-                        }),
+                onCluster("heal", 2, "end a split without a failover", model -> model.is(Phase.SPLIT), model -> {
+                    model.enter(Phase.NORMAL);
+                    return run -> run.cluster.rejoin(Site.DR);
+                }),
                 disaster(
                         "failover",
                         10,
@@ -537,10 +421,8 @@ final class Operations {
                         36,
                         "move the clients that work at DR to local by a plan",
                         Operation.Scope.DISASTER,
-                        (model, _) ->
-                                model.is(Phase.RETURNED)
-                                        && model.clients().stream()
-                                                .anyMatch(Operations::canMoveHome),
+                        (model, _) -> model.is(Phase.RETURNED)
+                                && model.clients().stream().anyMatch(Operations::canMoveHome),
                         (model, _) -> moveHome(model)),
                 disaster(
                         "failback",
@@ -625,11 +507,9 @@ final class Operations {
             String description,
             BiPredicate<ClientModel, Backup> fits,
             BiFunction<ClientModel, Backup, Operation.Action> effect) {
-        Function<ClientModel, Optional<Backup>> target =
-                client ->
-                        client.kept().reversed().stream()
-                                .filter(backup -> !backup.nameless && fits.test(client, backup))
-                                .findFirst();
+        Function<ClientModel, Optional<Backup>> target = client -> client.kept().reversed().stream()
+                .filter(backup -> !backup.nameless && fits.test(client, backup))
+                .findFirst();
         return onClient(
                 name,
                 weight,

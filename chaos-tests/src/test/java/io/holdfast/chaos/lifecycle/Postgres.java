@@ -25,15 +25,7 @@ record Postgres(Path folder) {
     }
 
     void start() throws IOException {
-        run(
-                "pg_ctl",
-                "start",
-                "-D",
-                data(),
-                "-l",
-                folder.resolve("log"),
-                "-o",
-                "-h '' -p 5432 -k " + folder);
+        run("pg_ctl", "start", "-D", data(), "-l", folder.resolve("log"), "-o", "-h '' -p 5432 -k " + folder);
     }
 
     void stop() throws IOException {

@@ -48,8 +48,7 @@ final class SavedWrites {
         }
         Commands.require(
                 missing.isEmpty(),
-                "a restore has removed the writes %s, which are on no machine and in no backup"
-                        .formatted(missing));
+                "a restore has removed the writes %s, which are on no machine and in no backup".formatted(missing));
     }
 
     private List<String> unorderedBackups() throws Exception {
@@ -69,13 +68,11 @@ final class SavedWrites {
     }
 
     private Path restore(String id) throws Exception {
-        return Commands.retry(
-                Commands.PATIENCE,
-                () -> {
-                    Path target = live.emptyScratchFolder();
-                    commands.must("restore", id, "--target", target);
-                    return target;
-                });
+        return Commands.retry(Commands.PATIENCE, () -> {
+            Path target = live.emptyScratchFolder();
+            commands.must("restore", id, "--target", target);
+            return target;
+        });
     }
 
     /** A PostgreSQL server's folder that was moved aside is still on its machine. */

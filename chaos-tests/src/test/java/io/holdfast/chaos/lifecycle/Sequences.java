@@ -33,17 +33,15 @@ final class Sequences {
         return steps;
     }
 
-    private static Step next(
-            RandomGenerator random, Model model, List<Operation> operations, Client previous) {
+    private static Step next(RandomGenerator random, Model model, List<Operation> operations, Client previous) {
         List<List<Step>> weighted = new ArrayList<>();
         for (Operation operation : operations) {
-            List<Step> possible =
-                    Step.all(operation).stream().filter(step -> step.isPossible(model)).toList();
-            weighted.addAll(
-                    Collections.nCopies(possible.isEmpty() ? 0 : operation.weight(), possible));
+            List<Step> possible = Step.all(operation).stream()
+                    .filter(step -> step.isPossible(model))
+                    .toList();
+            weighted.addAll(Collections.nCopies(possible.isEmpty() ? 0 : operation.weight(), possible));
         }
-        Preconditions.checkArgument(
-                !weighted.isEmpty(), "no operation is possible; leave out fewer");
+        Preconditions.checkArgument(!weighted.isEmpty(), "no operation is possible; leave out fewer");
         List<Step> choices = weighted.get(random.nextInt(weighted.size()));
         Step any = choices.get(random.nextInt(choices.size()));
         Step same = new Step(any.operation(), previous);

@@ -36,8 +36,7 @@ class SequencesTest {
                 assertThat(model.clients())
                         .as("seed %d, %s", seed, step)
                         .allMatch(client ->
-                                client.latest().anyOf().size() <= 1
-                                        && (client.isRestorable() || client.wasAttacked()));
+                                client.latest().anyOf().size() <= 1 && (client.isRestorable() || client.wasAttacked()));
             }
         }
         assertThat(drawn).containsAll(Operations.ALL);
@@ -58,10 +57,9 @@ class SequencesTest {
             })
     void badInputIsRefused(String words, String message) {
         StringWriter errors = new StringWriter();
-        assertThat(
-                        LifecycleCommand.commandLine()
-                                .setErr(new PrintWriter(errors, true))
-                                .execute((words + " --check-usage").split(" ")))
+        assertThat(LifecycleCommand.commandLine()
+                        .setErr(new PrintWriter(errors, true))
+                        .execute((words + " --check-usage").split(" ")))
                 .isEqualTo(2);
         assertThat(errors.toString()).contains(message);
     }

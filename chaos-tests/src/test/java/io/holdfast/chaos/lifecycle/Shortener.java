@@ -15,11 +15,7 @@ final class Shortener {
     private final Set<List<Step>> tried = new HashSet<>();
     private List<Step> shortest;
 
-    private Shortener(
-            List<Step> steps,
-            Violation violation,
-            int maxTries,
-            Function<List<Step>, List<Violation>> play) {
+    private Shortener(List<Step> steps, Violation violation, int maxTries, Function<List<Step>, List<Violation>> play) {
         this.violation = violation;
         this.play = play;
         this.maxTries = maxTries;
@@ -27,19 +23,14 @@ final class Shortener {
     }
 
     static List<Step> shorten(
-            List<Step> steps,
-            Violation violation,
-            int maxTries,
-            Function<List<Step>, List<Violation>> play) {
+            List<Step> steps, Violation violation, int maxTries, Function<List<Step>, List<Violation>> play) {
         return new Shortener(steps, violation, maxTries, play).search();
     }
 
     private List<Step> search() {
-        attempt(
-                shortest.stream()
-                        .filter(step ->
-                                step.client() == null || step.client() == violation.client())
-                        .toList());
+        attempt(shortest.stream()
+                .filter(step -> step.client() == null || step.client() == violation.client())
+                .toList());
         int before;
         do {
             before = shortest.size();

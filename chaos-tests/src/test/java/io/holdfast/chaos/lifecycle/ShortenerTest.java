@@ -7,11 +7,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ShortenerTest {
-    private static final List<Step> CAUSE =
-            Sequences.parse("add:web split hold:web failover return");
-    private static final List<Step> LONG =
-            Sequences.parse(
-                    "add:app add:web rotate split heal backup:web split write:app hold:web failover restore:app passwd return failback collect");
+    private static final List<Step> CAUSE = Sequences.parse("add:web split hold:web failover return");
+    private static final List<Step> LONG = Sequences.parse(
+            "add:app add:web rotate split heal backup:web split write:app hold:web failover restore:app passwd return failback collect");
 
     private final List<List<Step>> played = new ArrayList<>();
 
@@ -28,14 +26,10 @@ class ShortenerTest {
     }
 
     private List<Step> shorten(int maxTries) {
-        return Shortener.shorten(
-                LONG,
-                violations(LONG).getLast(),
-                maxTries,
-                steps -> {
-                    played.add(steps);
-                    return violations(steps);
-                });
+        return Shortener.shorten(LONG, violations(LONG).getLast(), maxTries, steps -> {
+            played.add(steps);
+            return violations(steps);
+        });
     }
 
     @Test
@@ -48,9 +42,7 @@ class ShortenerTest {
 
     @Test
     void theFirstTryDropsTheOtherClients() {
-        assertThat(shorten(1))
-                .containsSubsequence(CAUSE)
-                .noneMatch(step -> step.client() == Client.APP);
+        assertThat(shorten(1)).containsSubsequence(CAUSE).noneMatch(step -> step.client() == Client.APP);
         assertThat(played).hasSize(1);
     }
 

@@ -28,8 +28,7 @@ enum SourceKind {
         void write(Path folder, Data data) throws IOException {
             for (Map.Entry<String, String> entry : files(data).entrySet()) {
                 Path file = folder.resolve(entry.getKey());
-                if (!Files.exists(file)
-                        || !Files.readString(file, ISO_8859_1).equals(entry.getValue())) {
+                if (!Files.exists(file) || !Files.readString(file, ISO_8859_1).equals(entry.getValue())) {
                     Files.writeString(file, entry.getValue(), ISO_8859_1);
                 }
             }
@@ -72,9 +71,7 @@ enum SourceKind {
 
         @Override
         String contents(Data data) {
-            return data.writes().stream()
-                    .map(SourceKind::randomBlock)
-                    .collect(Collectors.joining());
+            return data.writes().stream().map(SourceKind::randomBlock).collect(Collectors.joining());
         }
 
         @Override
@@ -160,8 +157,7 @@ enum SourceKind {
             for (int write : data.writes()) {
                 Path written = folder.resolve("written" + write);
                 if (!Files.exists(written)) {
-                    SourceServers.guestIo(
-                            folder, "write -P 1 %d 512".formatted(write * GUEST_BLOCK));
+                    SourceServers.guestIo(folder, "write -P 1 %d 512".formatted(write * GUEST_BLOCK));
                     Files.createFile(written);
                 }
             }

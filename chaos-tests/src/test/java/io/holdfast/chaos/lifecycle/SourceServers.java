@@ -38,14 +38,14 @@ final class SourceServers {
     void configure(SourceKind kind, Path folder, Path agentConfig) throws IOException {
         switch (kind) {
             case MARIADB ->
-                    write(
-                            agentConfig.resolveSibling("data/databases/mariadb.conf"),
-                            "socket = " + folder.resolve("socket"));
+                write(
+                        agentConfig.resolveSibling("data/databases/mariadb.conf"),
+                        "socket = " + folder.resolve("socket"));
             case LIBVIRT -> libvirt.serve(agentConfig);
             case RCLONE ->
-                    write(
-                            agentConfig.resolveSibling("data/conf/rclone/rclone.conf"),
-                            "[drive]\ntype = webdav\nvendor = owncloud\nurl = http://" + WEBDAV);
+                write(
+                        agentConfig.resolveSibling("data/conf/rclone/rclone.conf"),
+                        "[drive]\ntype = webdav\nvendor = owncloud\nurl = http://" + WEBDAV);
             case FILES, DISK, SQLITE, POSTGRES -> {}
         }
     }
@@ -57,22 +57,18 @@ final class SourceServers {
 
     private void startMariaDb(Path folder) throws IOException {
         Commands.system("chown", "mysql", folder);
-        String options =
-                "--no-defaults --user=mysql --innodb-log-file-size=16M --tmpdir=%s --datadir=%<s/data"
-                        .formatted(folder);
+        String options = "--no-defaults --user=mysql --innodb-log-file-size=16M --tmpdir=%s --datadir=%<s/data"
+                .formatted(folder);
         Commands.system("sh", "-c", "mariadb-install-db " + options + " --skip-test-db");
         serve(
                 "mariadb-" + folder.getFileName(),
                 "mariadbd %s --socket=%s --skip-networking --log-bin=bin --binlog-format=ROW"
                         .formatted(options, folder.resolve("socket")));
-        Waits.await()
-                .ignoreException(IOException.class)
-                .untilAsserted(() -> mariaDb(folder, "CREATE DATABASE crm"));
+        Waits.await().ignoreException(IOException.class).untilAsserted(() -> mariaDb(folder, "CREATE DATABASE crm"));
     }
 
     static String mariaDb(Path folder, String sql) throws IOException {
-        return Commands.system(
-                "mariadb", "--no-defaults", "-NS", folder.resolve("socket"), "-e", sql);
+        return Commands.system("mariadb", "--no-defaults", "-NS", folder.resolve("socket"), "-e", sql);
     }
 
     static void guestIo(Path folder, String command) throws IOException {
@@ -87,8 +83,7 @@ final class SourceServers {
     private void startDrive() throws IOException {
         serve(
                 "webdav",
-                "rclone serve webdav . --include=/drive/** --config=/dev/null --dir-cache-time=0 --addr="
-                        + WEBDAV);
+                "rclone serve webdav . --include=/drive/** --config=/dev/null --dir-cache-time=0 --addr=" + WEBDAV);
         String home = System.getProperty("holdfast.home");
         Path zip = cluster.methodPackage();
         cluster.commands

@@ -9,7 +9,9 @@ record Step(Operation operation, @Nullable Client client) {
     /** Every step of this operation. */
     static List<Step> all(Operation operation) {
         return operation.scope() == Operation.Scope.CLIENT
-                ? Stream.of(Client.values()).map(client -> new Step(operation, client)).toList()
+                ? Stream.of(Client.values())
+                        .map(client -> new Step(operation, client))
+                        .toList()
                 : List.of(new Step(operation, null));
     }
 
@@ -18,9 +20,7 @@ record Step(Operation operation, @Nullable Client client) {
         return choices.stream()
                 .filter(step -> step.toString().equals(word))
                 .findFirst()
-                .orElseThrow(() ->
-                        new IllegalArgumentException(
-                                "'" + word + "' is no step; choose from " + choices));
+                .orElseThrow(() -> new IllegalArgumentException("'" + word + "' is no step; choose from " + choices));
     }
 
     boolean isPossible(Model model) {

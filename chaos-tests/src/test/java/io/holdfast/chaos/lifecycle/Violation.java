@@ -16,7 +16,6 @@ record Violation(int step, String rule, @Nullable Client client, String message)
 
     @Override
     public String toString() {
-        return "step %d, %s%s: %s"
-                .formatted(step, rule, client == null ? "" : " of " + client, message);
+        return "step %d, %s%s: %s".formatted(step, rule, client == null ? "" : " of " + client, message);
     }
 }

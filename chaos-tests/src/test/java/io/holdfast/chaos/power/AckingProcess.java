@@ -35,29 +35,26 @@ final class AckingProcess {
      *
      * @return everything that was acknowledged before the cut, in order
      */
-    static List<String> untilPowerLoss(
-            PowerLossDisk disk, Class<?> main, int cutAfter, String... args)
+    static List<String> untilPowerLoss(PowerLossDisk disk, Class<?> main, int cutAfter, String... args)
             throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(
-                List.of(
-                        "-Xmx256m",
-                        // JDBC loads Ignite's driver from the tests' class path, which needs these.
-                        "@" + System.getProperty("holdfast.sources") + "/ops/jvm/test.options",
-                        "--enable-native-access=ALL-UNNAMED",
-                        "--sun-misc-unsafe-memory-access=allow",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        main.getName(),
-                        disk.folder().toString()));
+        command.addAll(List.of(
+                "-Xmx256m",
+                // JDBC loads Ignite's driver from the tests' class path, which needs these.
+                "@" + System.getProperty("holdfast.sources") + "/ops/jvm/test.options",
+                "--enable-native-access=ALL-UNNAMED",
+                "--sun-misc-unsafe-memory-access=allow",
+                "-cp",
+                System.getProperty("java.class.path"),
+                main.getName(),
+                disk.folder().toString()));
         command.addAll(List.of(args));
         Path errors = disk.folder().resolveSibling(main.getSimpleName() + ".err");
-        Process child =
-                new ProcessBuilder(command)
-                        .redirectError(errors.toFile())
-                        .redirectInput(new java.io.File("/dev/null"))
-                        .start();
+        Process child = new ProcessBuilder(command)
+                .redirectError(errors.toFile())
+                .redirectInput(new java.io.File("/dev/null"))
+                .start();
         Thread watchdog = Thread.ofVirtual().start(() -> endInTime(child));
         List<String> acknowledged = new ArrayList<>();
         boolean cut = false;
@@ -79,12 +76,11 @@ final class AckingProcess {
             watchdog.interrupt();
         }
         if (!cut) {
-            throw new IOException(
-                    main.getSimpleName()
-                            + " ended after "
-                            + acknowledged.size()
-                            + " acknowledgements: "
-                            + java.nio.file.Files.readString(errors));
+            throw new IOException(main.getSimpleName()
+                    + " ended after "
+                    + acknowledged.size()
+                    + " acknowledgements: "
+                    + java.nio.file.Files.readString(errors));
         }
         disk.restorePower();
         return acknowledged;

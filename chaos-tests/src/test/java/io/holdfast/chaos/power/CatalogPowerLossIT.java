@@ -24,7 +24,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CatalogPowerLossIT {
     private static final Epoch EPOCH = new Epoch(1, Site.LOCAL);
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     static CatalogRow row(long n) {
         byte[] header = new byte[ChunkId.BYTES];
@@ -49,8 +50,7 @@ class CatalogPowerLossIT {
     /** Records one piece after the other. */
     static final class Writer {
         public static void main(String[] args) throws Exception {
-            try (CatalogDatabase database =
-                    CatalogDatabase.open(CatalogDatabaseConfig.embedded(Path.of(args[0])))) {
+            try (CatalogDatabase database = CatalogDatabase.open(CatalogDatabaseConfig.embedded(Path.of(args[0])))) {
                 for (long n = 1; ; n++) {
                     AckingProcess.acknowledge(n + " " + database.record(EPOCH, row(n)));
                 }
@@ -61,11 +61,9 @@ class CatalogPowerLossIT {
     @ParameterizedTest
     @EnumSource
     void everyAcknowledgedRowIsThere(PowerLossDisk.FileSystem type) throws Exception {
-        try (PowerLossDisk disk =
-                FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 320))) {
+        try (PowerLossDisk disk = FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 320))) {
             List<String> recorded = AckingProcess.untilPowerLoss(disk, Writer.class, 60);
-            try (CatalogDatabase database =
-                    CatalogDatabase.open(CatalogDatabaseConfig.embedded(disk.folder()))) {
+            try (CatalogDatabase database = CatalogDatabase.open(CatalogDatabaseConfig.embedded(disk.folder()))) {
                 for (String line : recorded) {
                     long n = Long.parseLong(line.substring(0, line.indexOf(' ')));
                     assertThat(database.get(new UUID(0x7000L, n)))

@@ -36,23 +36,22 @@ class ChunkStorePowerLossIT {
     private static final UUID DOMAIN = new UUID(5, 5);
     private static final UUID SESSION = new UUID(6, 6);
     private static final int CHUNKS_PER_PIECE = 8;
-    private static final FolderChunkStore.Options SMALL_PACKS =
-            new FolderChunkStore.Options(4 << 20);
+    private static final FolderChunkStore.Options SMALL_PACKS = new FolderChunkStore.Options(4 << 20);
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private static final UUID CLIENT = new UUID(1, 1);
 
     /** The same in each process. */
     private static ClientKeys keys() {
         SplittableRandom seeded = new SplittableRandom(7);
-        SecureRandom same =
-                new SecureRandom() {
-                    @Override
-                    public void nextBytes(byte[] bytes) {
-                        seeded.nextBytes(bytes);
-                    }
-                };
+        SecureRandom same = new SecureRandom() {
+            @Override
+            public void nextBytes(byte[] bytes) {
+                seeded.nextBytes(bytes);
+            }
+        };
         return ClientKeys.create(
                 DOMAIN, CLIENT, new byte[32], RecoveryKey.create(same).publicKey(), same);
     }
@@ -63,19 +62,10 @@ class ChunkStorePowerLossIT {
         return bytes;
     }
 
-    private static ManifestEntry entry(
-            String name, List<Reference> content, long size, Reference tree) {
+    private static ManifestEntry entry(String name, List<Reference> content, long size, Reference tree) {
         byte[] bytes = name.getBytes(StandardCharsets.US_ASCII);
         FileAttributes attributes =
-                new FileAttributes(
-                        0644,
-                        0,
-                        0,
-                        "root",
-                        "root",
-                        new Timestamp(1, 0),
-                        0,
-                        Collections.emptySortedMap());
+                new FileAttributes(0644, 0, 0, "root", "root", new Timestamp(1, 0), 0, Collections.emptySortedMap());
         return tree == null
                 ? ManifestEntry.file(bytes, attributes, size, 0, content)
                 : ManifestEntry.directory(bytes, attributes, tree);
@@ -106,15 +96,13 @@ class ChunkStorePowerLossIT {
     /** Stores one chunk after the other, syncing each, and a piece after every eighth. */
     static final class Writer {
         public static void main(String[] args) throws Exception {
-            try (FolderChunkStore store =
-                            FolderChunkStore.open(Path.of(args[0], "store"), SMALL_PACKS);
+            try (FolderChunkStore store = FolderChunkStore.open(Path.of(args[0], "store"), SMALL_PACKS);
                     ChunkSealer sealer = new ChunkSealer(keys())) {
-                ManifestWriter manifests =
-                        new ManifestWriter((plain, children) -> {
-                            ChunkSealer.Sealed node = sealer.node(plain, children);
-                            store.append(SESSION, node.frame(), 0, node.frame().length);
-                            return node.reference();
-                        });
+                ManifestWriter manifests = new ManifestWriter((plain, children) -> {
+                    ChunkSealer.Sealed node = sealer.node(plain, children);
+                    store.append(SESSION, node.frame(), 0, node.frame().length);
+                    return node.reference();
+                });
                 List<Reference> chunks = new java.util.ArrayList<>();
                 for (long n = 1; ; n++) {
                     byte[] plain = content(n);
@@ -124,8 +112,7 @@ class ChunkStorePowerLossIT {
                     AckingProcess.acknowledge("chunk " + n);
                     chunks.add(chunk.reference());
                     if (n % CHUNKS_PER_PIECE == 0) {
-                        Reference tree =
-                                manifests.writeDirectory(List.of(entry("file", chunks, 1, null)));
+                        Reference tree = manifests.writeDirectory(List.of(entry("file", chunks, 1, null)));
                         Reference root = manifests.writeRoot(entry("", List.of(), 0, tree));
                         store.sync();
                         PieceHeader header = header(n, root);
@@ -144,15 +131,12 @@ class ChunkStorePowerLossIT {
     @ParameterizedTest
     @EnumSource
     void everyAcknowledgedChunkAndPieceIsThere(PowerLossDisk.FileSystem type) throws Exception {
-        try (PowerLossDisk disk =
-                FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 400))) {
+        try (PowerLossDisk disk = FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 400))) {
             List<String> stored = AckingProcess.untilPowerLoss(disk, Writer.class, 130);
-            try (FolderChunkStore store =
-                            FolderChunkStore.open(disk.folder().resolve("store"), SMALL_PACKS);
+            try (FolderChunkStore store = FolderChunkStore.open(disk.folder().resolve("store"), SMALL_PACKS);
                     ChunkSealer sealer = new ChunkSealer(keys());
                     FrameDecoder decoder = new FrameDecoder()) {
-                ManifestReader manifests =
-                        new ManifestReader(node -> decoder.open(node, store.read(node.id())));
+                ManifestReader manifests = new ManifestReader(node -> decoder.open(node, store.read(node.id())));
                 int pieces = 0;
                 for (String line : stored) {
                     String what = line.substring(line.indexOf(' ') + 1);
@@ -166,7 +150,8 @@ class ChunkStorePowerLossIT {
                     } else {
                         PieceHeader header = PieceHeader.parse(store.read(ChunkId.parse(what)));
                         assertThat(store.commitPiece(SESSION, header.frame())).isEmpty();
-                        assertThat(manifests.root(header.open(keys())).subtree()).isPresent();
+                        assertThat(manifests.root(header.open(keys())).subtree())
+                                .isPresent();
                         pieces++;
                     }
                 }

@@ -15,13 +15,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** A promise that was given is still known after a power loss (invariant I13 in mode-switch/DESIGN.md). */
 class EpochGuardPowerLossIT {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     /** Promises one epoch after the other. */
     static final class Writer {
         public static void main(String[] args) throws Exception {
-            EpochGuard guard =
-                    EpochGuard.create(Path.of(args[0], "node", "epoch"), new Epoch(1, Site.LOCAL));
+            EpochGuard guard = EpochGuard.create(Path.of(args[0], "node", "epoch"), new Epoch(1, Site.LOCAL));
             for (long n = 2; ; n++) {
                 Epoch epoch = new Epoch(n, n % 2 == 0 ? Site.DR : Site.LOCAL);
                 guard.promise(epoch);
@@ -33,8 +33,7 @@ class EpochGuardPowerLossIT {
     @ParameterizedTest
     @EnumSource
     void thePromiseIsKept(PowerLossDisk.FileSystem type) throws Exception {
-        try (PowerLossDisk disk =
-                FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 320))) {
+        try (PowerLossDisk disk = FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 320))) {
             List<String> promised = AckingProcess.untilPowerLoss(disk, Writer.class, 50);
             EpochGuard found = EpochGuard.open(disk.folder().resolve("node").resolve("epoch"));
             assertThat(found.max()).isGreaterThanOrEqualTo(Epoch.parse(promised.getLast()));

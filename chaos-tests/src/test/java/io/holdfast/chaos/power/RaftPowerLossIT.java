@@ -38,7 +38,8 @@ class RaftPowerLossIT {
     private static final Epoch EPOCH = new Epoch(1, Site.LOCAL);
     private static final Duration DAY = Duration.ofDays(1);
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private static RaftHost start(Path data, Path tls, int port) throws Exception {
         return RaftHost.start(
@@ -77,24 +78,21 @@ class RaftPowerLossIT {
     /** Writes one resource after the other. */
     static final class Writer {
         public static void main(String[] args) throws Exception {
-            try (RaftHost host =
-                    start(Path.of(args[0], "raft"), Path.of(args[1]), Integer.parseInt(args[2]))) {
+            try (RaftHost host = start(Path.of(args[0], "raft"), Path.of(args[1]), Integer.parseInt(args[2]))) {
                 host.createLineage(new RaftGroupSpec(LINEAGE, List.of(host.localMember(true, 1))));
                 awaitLeader(host);
-                RaftHost.await(
-                                host.submit(
-                                        LINEAGE,
-                                        EPOCH,
-                                        StateCommand.EpochChange.first(EPOCH, LINEAGE, "test"),
-                                        new UUID(0x7001L, 0)))
+                RaftHost.await(host.submit(
+                                LINEAGE,
+                                EPOCH,
+                                StateCommand.EpochChange.first(EPOCH, LINEAGE, "test"),
+                                new UUID(0x7001L, 0)))
                         .requireDone();
                 for (long n = 1; ; n++) {
-                    RaftHost.await(
-                                    host.submit(
-                                            LINEAGE,
-                                            EPOCH,
-                                            new StateCommand.PutResource(resource(n), -1),
-                                            new UUID(0x7001L, n)))
+                    RaftHost.await(host.submit(
+                                    LINEAGE,
+                                    EPOCH,
+                                    new StateCommand.PutResource(resource(n), -1),
+                                    new UUID(0x7001L, n)))
                             .requireDone();
                     AckingProcess.acknowledge(n);
                 }
@@ -111,11 +109,9 @@ class RaftPowerLossIT {
                 .enrol("node", "l1", DAY, List.of("127.0.0.1"))
                 .save(tls);
         int port = freePort();
-        try (PowerLossDisk disk =
-                FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 400))) {
+        try (PowerLossDisk disk = FaultAssumptions.orSkip(() -> PowerLossDisk.mount(folder, type, 400))) {
             List<String> written =
-                    AckingProcess.untilPowerLoss(
-                            disk, Writer.class, 60, tls.toString(), Integer.toString(port));
+                    AckingProcess.untilPowerLoss(disk, Writer.class, 60, tls.toString(), Integer.toString(port));
             try (RaftHost host = start(disk.folder().resolve("raft"), tls, freePort())) {
                 awaitLeader(host);
                 // A write returns once all earlier entries have been applied.

@@ -45,13 +45,12 @@ class RollingUpgradeIT {
 
     @BeforeEach
     void askOldVersion() throws Exception {
-        oldVersion =
-                runOld("--version")
-                        .lines()
-                        .filter(line -> line.startsWith("holdfast "))
-                        .findFirst()
-                        .orElseThrow()
-                        .substring("holdfast ".length());
+        oldVersion = runOld("--version")
+                .lines()
+                .filter(line -> line.startsWith("holdfast "))
+                .findFirst()
+                .orElseThrow()
+                .substring("holdfast ".length());
         assertThat(Release.parse(oldVersion).orElseThrow())
                 .isGreaterThanOrEqualTo(Release.OLDEST_PEER)
                 .isLessThan(Release.CURRENT);
@@ -59,7 +58,9 @@ class RollingUpgradeIT {
 
     private static String oldRelease() {
         String old = System.getenv("HOLDFAST_OLD");
-        assertThat(old).as("HOLDFAST_OLD, as ops/packaging/with-old-release sets it").isNotNull();
+        assertThat(old)
+                .as("HOLDFAST_OLD, as ops/packaging/with-old-release sets it")
+                .isNotNull();
         return old;
     }
 
@@ -71,9 +72,7 @@ class RollingUpgradeIT {
             assertCheck(fixture, "d1", oldVersion, oldVersion);
 
             fixture.backend.kill(List.of("d1"));
-            Result refused =
-                    fixture.await(
-                            "a refusal", () -> check(fixture), s -> s.exit() == ExitCode.REFUSED);
+            Result refused = fixture.await("a refusal", () -> check(fixture), s -> s.exit() == ExitCode.REFUSED);
             assertThat(refused.out()).contains("Node d1 does not answer");
             fixture.backend.start(List.of("d1"));
             fixture.allIsWell("local");
@@ -89,8 +88,7 @@ class RollingUpgradeIT {
             fixture.backend.kill(List.of("l1"));
             fixture.holdfast.failover();
             fixture.backend.startInstead(
-                    "l1",
-                    ScenarioCluster.ofRelease(old, "server", fixture.programs.serverConfig("l1")));
+                    "l1", ScenarioCluster.ofRelease(old, "server", fixture.programs.serverConfig("l1")));
             fixture.allIsWell("dr");
             // The new node ships to the old one, which restores that backup once it leads again.
             backUpNewData(fixture);
@@ -114,7 +112,9 @@ class RollingUpgradeIT {
             fixture.allIsWell("local");
             assertNewestBackupIsBy(fixture, "files " + NEW);
             for (String node : fixture.profile.servers()) {
-                assertThat(fixture.backend.exits(node)).as("crashes of %s", node).isEmpty();
+                assertThat(fixture.backend.exits(node))
+                        .as("crashes of %s", node)
+                        .isEmpty();
             }
         }
     }
@@ -129,16 +129,10 @@ class RollingUpgradeIT {
                 String host = "10.10.11." + (50 + n);
                 fixture.awaitWell("local");
                 oldCommand.addStorageNode(node, host, fixture.folder.resolve("passphrase"));
-                fixture.backend.add(
-                        new ClusterBackend.Machine(
-                                node,
-                                List.of(host),
-                                fixture.programs.dataFolder(node),
-                                fixture.programs.server(node)));
+                fixture.backend.add(new ClusterBackend.Machine(
+                        node, List.of(host), fixture.programs.dataFolder(node), fixture.programs.server(node)));
                 fixture.backend.startInstead(
-                        node,
-                        ScenarioCluster.ofRelease(
-                                old, "server", fixture.programs.serverConfig(node)));
+                        node, ScenarioCluster.ofRelease(old, "server", fixture.programs.serverConfig(node)));
             }
             setMembers(fixture, oldCommand, "l1", "l4", "l5");
             List<UUID> backups = new ArrayList<>(List.of(backUpToAllMembers(fixture, 0)));
@@ -149,10 +143,7 @@ class RollingUpgradeIT {
                 fixture.backend.start(List.of(node));
                 fixture.awaitStatus(
                         node + " to run " + NEW,
-                        s ->
-                                s.members().stream()
-                                        .anyMatch(m ->
-                                                m.node().equals(node) && NEW.equals(m.version())));
+                        s -> s.members().stream().anyMatch(m -> m.node().equals(node) && NEW.equals(m.version())));
                 awaitWholeGrid(fixture);
                 assertPoolServes(fixture, backups);
             }
@@ -161,7 +152,9 @@ class RollingUpgradeIT {
             setMembers(fixture, fixture.holdfast, "l1", "l4");
             assertPoolServes(fixture, backups);
             for (String node : List.of("d1", "l1", "l4", "l5")) {
-                assertThat(fixture.backend.exits(node)).as("crashes of %s", node).isEmpty();
+                assertThat(fixture.backend.exits(node))
+                        .as("crashes of %s", node)
+                        .isEmpty();
             }
         }
     }
@@ -169,15 +162,13 @@ class RollingUpgradeIT {
     private static void awaitWholeGrid(ScenarioCluster fixture) throws Exception {
         fixture.awaitStatus(
                 "all members in the grid",
-                s ->
-                        s.stores().stream()
-                                        .filter(store -> Boolean.TRUE.equals(store.inGrid()))
-                                        .count()
-                                == 3);
+                s -> s.stores().stream()
+                                .filter(store -> Boolean.TRUE.equals(store.inGrid()))
+                                .count()
+                        == 3);
     }
 
-    private static void setMembers(ScenarioCluster fixture, TestCliDriver command, String... nodes)
-            throws Exception {
+    private static void setMembers(ScenarioCluster fixture, TestCliDriver command, String... nodes) throws Exception {
         command.setStorages(List.of(nodes));
         fixture.await(
                 "a steady pool",
@@ -188,15 +179,13 @@ class RollingUpgradeIT {
     /** Of so many new chunks that each member gets some. */
     private static UUID backUpToAllMembers(ScenarioCluster fixture, int seed) throws Exception {
         for (int i = 0; i < 30; i++) {
-            TreeMutator.writeRandom(
-                    fixture.source.resolve("spread-" + i), 300_000, 7000 + 100 * seed + i);
+            TreeMutator.writeRandom(fixture.source.resolve("spread-" + i), 300_000, 7000 + 100 * seed + i);
         }
         return fixture.protect(fixture.backUp());
     }
 
     /** Makes a backup, restores it and the one from before the upgrade, and verifies every store. */
-    private static void assertPoolServes(ScenarioCluster fixture, List<UUID> backups)
-            throws Exception {
+    private static void assertPoolServes(ScenarioCluster fixture, List<UUID> backups) throws Exception {
         fixture.awaitWell("local");
         backups.add(backUpToAllMembers(fixture, backups.size()));
         // First, because a restore would repair what it finds missing.
@@ -207,19 +196,13 @@ class RollingUpgradeIT {
     }
 
     private void addTwin(ScenarioCluster fixture, TestCliDriver oldCommand) throws Exception {
-        oldCommand.addClient(
-                TWIN,
-                fixture.source,
-                "--address",
-                "10.10.11.23:3456",
-                "--dr-address",
-                "10.50.4.23:3456");
-        for (var agent : Map.of("twin-local", "10.10.11.23", "twin-dr", "10.50.4.23").entrySet()) {
+        oldCommand.addClient(TWIN, fixture.source, "--address", "10.10.11.23:3456", "--dr-address", "10.50.4.23:3456");
+        for (var agent :
+                Map.of("twin-local", "10.10.11.23", "twin-dr", "10.50.4.23").entrySet()) {
             String name = agent.getKey();
             fixture.agent(name, name, agent.getValue());
             fixture.backend.startInstead(
-                    name,
-                    ScenarioCluster.ofRelease(old, "agent", fixture.programs.agentConfig(name)));
+                    name, ScenarioCluster.ofRelease(old, "agent", fixture.programs.agentConfig(name)));
             fixture.awaitListening(name);
         }
     }
@@ -237,21 +220,16 @@ class RollingUpgradeIT {
     }
 
     /** A vendor's package {@code files}, compiled against the old agent and signed by the old command. */
-    private void addFilesPackageOfOldRelease(ScenarioCluster fixture, TestCliDriver oldCommand)
-            throws Exception {
+    private void addFilesPackageOfOldRelease(ScenarioCluster fixture, TestCliDriver oldCommand) throws Exception {
         Path folder = Files.createDirectory(fixture.folder.resolve("files"));
         try (DirectoryStream<Path> jars =
-                Files.newDirectoryStream(
-                        old.resolve("cluster-node/target/dist/lib"), "methods-*.jar")) {
+                Files.newDirectoryStream(old.resolve("cluster-node/target/dist/lib"), "methods-*.jar")) {
             Files.copy(jars.iterator().next(), folder.resolve("files.jar"));
         }
-        Files.writeString(
-                folder.resolve("method.json"),
-                """
+        Files.writeString(folder.resolve("method.json"), """
                 {"name": "files", "version": "9.0", "vendor": "acme", "platforms": ["linux-x64", "linux-arm64"],
                  "class": "io.holdfast.agent.files.VolumeMethod", "agent": "%s"}
-                """
-                        .formatted(oldVersion));
+                """.formatted(oldVersion));
         String key = fixture.folder.resolve("acme").toString();
         String zip = folder + ".zip";
         runOld("method", "keygen", "acme", "--dir", fixture.folder.toString());
@@ -272,8 +250,7 @@ class RollingUpgradeIT {
         return said;
     }
 
-    private static void assertNewestBackupIsBy(ScenarioCluster fixture, String method)
-            throws Exception {
+    private static void assertNewestBackupIsBy(ScenarioCluster fixture, String method) throws Exception {
         assertThat(fixture.holdfast.pieces().getFirst().optional())
                 .containsEntry("agent", NEW)
                 .containsEntry("methods", method);
@@ -284,14 +261,12 @@ class RollingUpgradeIT {
     }
 
     private static JsonNode plan(ScenarioCluster fixture) throws Exception {
-        Result said =
-                fixture.await(
-                        "leave to go on", () -> check(fixture), s -> s.exit() == ExitCode.DONE);
+        Result said = fixture.await("leave to go on", () -> check(fixture), s -> s.exit() == ExitCode.DONE);
         return new ObjectMapper().readTree(said.out());
     }
 
-    private static void assertCheck(
-            ScenarioCluster fixture, String next, String atDr, String atLocal) throws Exception {
+    private static void assertCheck(ScenarioCluster fixture, String next, String atDr, String atLocal)
+            throws Exception {
         JsonNode plan = plan(fixture);
         assertThat(plan.findValuesAsText("version")).containsExactly(atDr, atLocal);
         assertThat(plan.path("next").asText()).isEqualTo(next);

@@ -92,8 +92,7 @@ final class ScenarioCluster implements AutoCloseable {
     }
 
     /** The same on other machines. */
-    static ScenarioCluster start(Machines machines, String profile, Preparation preparation)
-            throws Exception {
+    static ScenarioCluster start(Machines machines, String profile, Preparation preparation) throws Exception {
         return start(machines, profile, preparation, null);
     }
 
@@ -103,11 +102,9 @@ final class ScenarioCluster implements AutoCloseable {
     }
 
     private static ScenarioCluster start(
-            Machines machines, String profile, Preparation preparation, @Nullable Path release)
-            throws Exception {
+            Machines machines, String profile, Preparation preparation, @Nullable Path release) throws Exception {
         Path folder = Files.createTempDirectory("holdfast-scene-");
-        ScenarioCluster fixture =
-                new ScenarioCluster(folder, machines.in(folder), ClusterLayout.of(profile));
+        ScenarioCluster fixture = new ScenarioCluster(folder, machines.in(folder), ClusterLayout.of(profile));
         try {
             fixture.begin(preparation, release);
             return fixture;
@@ -117,8 +114,7 @@ final class ScenarioCluster implements AutoCloseable {
         }
     }
 
-    private ScenarioCluster(Path folder, ClusterBackend backend, ClusterLayout profile)
-            throws IOException {
+    private ScenarioCluster(Path folder, ClusterBackend backend, ClusterLayout profile) throws IOException {
         this.folder = folder;
         this.backend = backend;
         this.profile = profile;
@@ -127,10 +123,9 @@ final class ScenarioCluster implements AutoCloseable {
         this.desk = RemoteCli.of(backend);
         this.holdfast = new TestCliDriver(desk, _ -> {}, cluster);
         this.programs = new ProgramCommandLines(cluster);
-        this.comparer =
-                new TreeComparer(
-                        ((Number) Files.getAttribute(folder, "unix:uid")).longValue(),
-                        ((Number) Files.getAttribute(folder, "unix:gid")).longValue());
+        this.comparer = new TreeComparer(
+                ((Number) Files.getAttribute(folder, "unix:uid")).longValue(),
+                ((Number) Files.getAttribute(folder, "unix:gid")).longValue());
     }
 
     private void begin(Preparation preparation, @Nullable Path release) throws Exception {
@@ -146,12 +141,8 @@ final class ScenarioCluster implements AutoCloseable {
             if (server.equals(profile.dr().getFirst())) {
                 addresses.add(UNLISTED);
             }
-            backend.add(
-                    new ClusterBackend.Machine(
-                            server,
-                            addresses,
-                            programs.dataFolder(server),
-                            programs.server(server)));
+            backend.add(new ClusterBackend.Machine(
+                    server, addresses, programs.dataFolder(server), programs.server(server)));
         }
         preparation.of(backend);
         for (String server : profile.servers()) {
@@ -159,13 +150,7 @@ final class ScenarioCluster implements AutoCloseable {
         }
         awaitStatus("an ACTIVE local site", s -> s.role().equals("ACTIVE") && s.leader() != null);
         maker.addClient(
-                CLIENT,
-                source,
-                "--address",
-                "10.10.11.22:3456",
-                "--dr-address",
-                "10.50.4.22:3456",
-                "--critical");
+                CLIENT, source, "--address", "10.10.11.22:3456", "--dr-address", "10.50.4.22:3456", "--critical");
         agent(LOCAL_AGENT, "crit-local", "10.10.11.22");
         agent(DR_AGENT, "crit-dr", "10.50.4.22");
         firstStart(LOCAL_AGENT, release, "agent", programs.agentConfig("crit-local"));
@@ -180,8 +165,7 @@ final class ScenarioCluster implements AutoCloseable {
         return holdfast.withRunner(RemoteCli.of(backend, classPath(release)));
     }
 
-    private void firstStart(String machine, @Nullable Path release, String program, Path config)
-            throws IOException {
+    private void firstStart(String machine, @Nullable Path release, String program, Path config) throws IOException {
         if (release == null) {
             backend.start(List.of(machine));
         } else {
@@ -222,12 +206,11 @@ final class ScenarioCluster implements AutoCloseable {
 
     /** Adds the machine of an agent whose folder exists. */
     void agent(String name, String folderName, String host) throws IOException {
-        backend.add(
-                new ClusterBackend.Machine(
-                        name,
-                        List.of(host),
-                        programs.agentConfig(folderName).resolveSibling("data"),
-                        programs.agent(folderName)));
+        backend.add(new ClusterBackend.Machine(
+                name,
+                List.of(host),
+                programs.agentConfig(folderName).resolveSibling("data"),
+                programs.agent(folderName)));
     }
 
     /** Everything that stands at the local site. */
@@ -284,18 +267,12 @@ final class ScenarioCluster implements AutoCloseable {
     }
 
     JobView ended(TestCliDriver asked, UUID job) throws Exception {
-        return await(
-                "the end of job " + job,
-                () -> asked.job(job),
-                j -> j.state() != JobView.State.OPEN);
+        return await("the end of job " + job, () -> asked.job(job), j -> j.state() != JobView.State.OPEN);
     }
 
     /** Waits until a piece is shown DR_PROTECTED: from then on it must never be lost. */
     UUID protect(UUID piece) throws Exception {
-        await(
-                "piece " + piece + " to be DR_PROTECTED",
-                () -> protection(piece),
-                p -> p == Protection.DR_PROTECTED);
+        await("piece " + piece + " to be DR_PROTECTED", () -> protection(piece), p -> p == Protection.DR_PROTECTED);
         note();
         return piece;
     }
@@ -370,9 +347,7 @@ final class ScenarioCluster implements AutoCloseable {
 
     /** The planned way back, from a cluster in which nothing is unprotected any more. */
     void goHome(UUID... others) throws Exception {
-        awaitStatus(
-                "nothing unprotected",
-                s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
+        awaitStatus("nothing unprotected", s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
         note();
         holdfast.switchover("local");
         allIsWell("local", others);
@@ -391,15 +366,13 @@ final class ScenarioCluster implements AutoCloseable {
     StatusView awaitWell(String site) throws Exception {
         return awaitStatus(
                 "a well cluster, active at " + site,
-                s ->
-                        s.activeSite().equals(site)
-                                && s.site().equals(site)
-                                && s.role().equals("ACTIVE")
-                                && s.leader() != null
-                                && s.replication().equals("SYNC")
-                                && s.members().stream()
-                                        .allMatch(m -> m.reachable() && RESTING.contains(m.role()))
-                                && s.stores().stream().allMatch(StatusView.Store::reachable));
+                s -> s.activeSite().equals(site)
+                        && s.site().equals(site)
+                        && s.role().equals("ACTIVE")
+                        && s.leader() != null
+                        && s.replication().equals("SYNC")
+                        && s.members().stream().allMatch(m -> m.reachable() && RESTING.contains(m.role()))
+                        && s.stores().stream().allMatch(StatusView.Store::reachable));
     }
 
     <T> T await(String what, Callable<T> asked, Predicate<T> wish) {
@@ -421,11 +394,10 @@ final class ScenarioCluster implements AutoCloseable {
      */
     void allIsWell(String site, UUID... others) throws Exception {
         StatusView status = awaitWell(site);
-        Set<String> active =
-                status.members().stream()
-                        .filter(m -> m.role().equals("ACTIVE"))
-                        .map(StatusView.Member::site)
-                        .collect(Collectors.toSet());
+        Set<String> active = status.members().stream()
+                .filter(m -> m.role().equals("ACTIVE"))
+                .map(StatusView.Member::site)
+                .collect(Collectors.toSet());
         assertThat(active).containsExactly(site);
         Set<UUID> pieces = new LinkedHashSet<>(shownProtected.keySet());
         pieces.addAll(List.of(others));

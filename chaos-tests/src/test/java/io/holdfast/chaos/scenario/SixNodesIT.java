@@ -49,22 +49,19 @@ class SixNodesIT {
     }
 
     private String leader() throws Exception {
-        StatusView status =
-                fixture.awaitStatus(
-                        "a leader", s -> s.leader() != null && s.role().equals("ACTIVE"));
+        StatusView status = fixture.awaitStatus(
+                "a leader", s -> s.leader() != null && s.role().equals("ACTIVE"));
         return Objects.requireNonNull(status.leader());
     }
 
     /** Another node leads while this one stands still. */
     private String anotherThan(String paused) throws Exception {
-        return Objects.requireNonNull(
-                fixture.awaitStatus(
-                                "another leader than " + paused,
-                                s ->
-                                        s.role().equals("ACTIVE")
-                                                && s.leader() != null
-                                                && !s.leader().equals(paused))
-                        .leader());
+        return Objects.requireNonNull(fixture.awaitStatus(
+                        "another leader than " + paused,
+                        s -> s.role().equals("ACTIVE")
+                                && s.leader() != null
+                                && !s.leader().equals(paused))
+                .leader());
     }
 
     @Test
@@ -77,7 +74,9 @@ class SixNodesIT {
         Thread.sleep(Duration.ofSeconds(5).minusNanos(System.nanoTime() - since));
         fixture.backend.resume(List.of(paused));
         fixture.awaitWell("local");
-        assertThat(fixture.backend.exits(paused)).as("it was short enough to live").isEmpty();
+        assertThat(fixture.backend.exits(paused))
+                .as("it was short enough to live")
+                .isEmpty();
         fixture.allIsWell("local");
     }
 
@@ -97,13 +96,9 @@ class SixNodesIT {
         Thread.sleep(Duration.ofSeconds(70).minusNanos(System.nanoTime() - since));
         fixture.backend.resume(List.of(paused));
         List<ProgramExit> endings =
-                fixture.await(
-                        paused + " to end by itself",
-                        () -> fixture.backend.exits(paused),
-                        e -> !e.isEmpty());
+                fixture.await(paused + " to end by itself", () -> fixture.backend.exits(paused), e -> !e.isEmpty());
         assertThat(endings.getFirst().exitCode()).isEqualTo(EXIT_FATAL);
-        assertThat(Files.readString(endings.getFirst().log()))
-                .contains("holdfast server " + paused + " ends: ");
+        assertThat(Files.readString(endings.getFirst().log())).contains("holdfast server " + paused + " ends: ");
         fixture.allIsWell("local");
         assertThat(fixture.holdfast.status().epoch()).isEqualTo(epoch);
         assertThat(fixture.backend.exits(paused)).as("once is enough").hasSize(1);
@@ -131,9 +126,7 @@ class SixNodesIT {
     void twoMembersOfDrLoseTheirLogsAndThenLocalIsLost() throws Exception {
         UUID piece = fixture.protect(fixture.backUp());
         fixture.backend.kill(List.of("d2", "d3"));
-        Files.move(
-                fixture.programs.dataFolder("d2").resolve("raft"),
-                fixture.folder.resolve("lost-raft-of-d2"));
+        Files.move(fixture.programs.dataFolder("d2").resolve("raft"), fixture.folder.resolve("lost-raft-of-d2"));
         fixture.backend.wipeDisk("d3");
         fixture.backend.kill(fixture.localMachines());
         fixture.backend.start(List.of("d2"));
@@ -163,19 +156,16 @@ class SixNodesIT {
         assertThat(taken.exit()).as(taken.err()).isZero();
         fixture.awaitStatus(
                 "d1 and d2 to have joined",
-                s ->
-                        s.activeSite().equals("local")
-                                && s.role().equals("ACTIVE")
-                                && has(s, "d1", "STANDBY")
-                                && has(s, "d2", "STANDBY"));
+                s -> s.activeSite().equals("local")
+                        && s.role().equals("ACTIVE")
+                        && has(s, "d1", "STANDBY")
+                        && has(s, "d2", "STANDBY"));
 
         fixture.backend.kill(List.of("d2"));
         fixture.backend.wipeDisk("d2");
         Result alone = readmit("d2");
         assertThat(alone.exit()).as(alone.err()).isEqualTo(3);
-        assertThat(alone.err())
-                .contains("node d3 of its site does not answer")
-                .contains("--lost d3");
+        assertThat(alone.err()).contains("node d3 of its site does not answer").contains("--lost d3");
         Result first = readmit("d2", "--lost", "d3");
         assertThat(first.exit()).as(first.err()).isZero();
         assertThat(first.out()).contains("as a new member").contains("Then readmit d3");
@@ -192,19 +182,16 @@ class SixNodesIT {
     }
 
     private Result readmit(String node, String... more) throws Exception {
-        List<String> words =
-                new ArrayList<>(
-                        List.of(
-                                "readmit",
-                                "--config",
-                                fixture.programs.serverConfig(node).toString()));
+        List<String> words = new ArrayList<>(List.of(
+                "readmit", "--config", fixture.programs.serverConfig(node).toString()));
         words.addAll(List.of(more));
         return fixture.holdfast.execute(words.toArray(String[]::new));
     }
 
     private static boolean has(StatusView status, String node, String role) {
         return status.members().stream()
-                .anyMatch(m -> m.node().equals(node) && m.reachable() && m.role().equals(role));
+                .anyMatch(
+                        m -> m.node().equals(node) && m.reachable() && m.role().equals(role));
     }
 
     @Test
@@ -214,10 +201,7 @@ class SixNodesIT {
         fixture.backend.kill(List.of("d2"));
         fixture.backend.wipeDisk("d2");
         fixture.backend.start(List.of("d2"));
-        fixture.await(
-                "d2 to end with an empty disk",
-                () -> fixture.backend.exits("d2"),
-                e -> !e.isEmpty());
+        fixture.await("d2 to end with an empty disk", () -> fixture.backend.exits("d2"), e -> !e.isEmpty());
         assertThat(Files.readString(fixture.backend.exits("d2").getFirst().log()))
                 .contains("has no durable role")
                 .contains("holdfast readmit");
@@ -256,10 +240,9 @@ class SixNodesIT {
         fixture.await(
                 "one epoch and one lineage at DR",
                 () -> List.of(fixture.statusOf("d1"), fixture.statusOf("d3")),
-                views ->
-                        views.stream().allMatch(v -> v.role().equals("ACTIVE"))
-                                && views.stream().map(StatusView::epoch).distinct().count() == 1
-                                && views.stream().map(StatusView::lineage).distinct().count() == 1);
+                views -> views.stream().allMatch(v -> v.role().equals("ACTIVE"))
+                        && views.stream().map(StatusView::epoch).distinct().count() == 1
+                        && views.stream().map(StatusView::lineage).distinct().count() == 1);
         Result again = fixture.holdfast.execute("failover", "--yes");
         assertThat(again.exit()).as(again.err()).isEqualTo(3);
         assertThat(again.err()).contains("This site is ACTIVE already");
@@ -272,10 +255,7 @@ class SixNodesIT {
             TestCliDriver there = fixture.holdfast.restrictedTo("d1").withRunner(third);
             Future<Result> killed = threads.submit(() -> there.execute("failover", "--yes"));
             TestCliDriver look = fixture.holdfast.restrictedTo("d1");
-            fixture.await(
-                    "d1 to begin",
-                    look::status,
-                    s -> !s.role().equals("STANDBY") || killed.isDone());
+            fixture.await("d1 to begin", look::status, s -> !s.role().equals("STANDBY") || killed.isDone());
             third.kill();
             assertThat(killed.get().exit()).isIn(RemoteCli.KILLED_EXIT_CODE, 0);
         }
@@ -287,11 +267,10 @@ class SixNodesIT {
         fixture.backend.start(fixture.localMachines());
         fixture.awaitStatus(
                 "local to have returned",
-                s ->
-                        s.activeSite().equals("dr")
-                                && s.members().stream()
-                                        .filter(m -> m.site().equals("local"))
-                                        .allMatch(m -> m.role().equals("STANDBY")));
+                s -> s.activeSite().equals("dr")
+                        && s.members().stream()
+                                .filter(m -> m.site().equals("local"))
+                                .allMatch(m -> m.role().equals("STANDBY")));
         fixture.backend.kill(List.of("d2"));
         Result readmitted = readmit("d2");
         assertThat(readmitted.exit()).as(readmitted.err()).isZero();

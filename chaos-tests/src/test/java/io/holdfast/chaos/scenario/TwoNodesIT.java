@@ -69,9 +69,7 @@ class TwoNodesIT {
 
     @BeforeAll
     void aCluster() throws Exception {
-        fixture =
-                ScenarioCluster.start(
-                        "p2-small", backend -> backend.limitDisk("d1", DR_DISK_BYTES));
+        fixture = ScenarioCluster.start("p2-small", backend -> backend.limitDisk("d1", DR_DISK_BYTES));
     }
 
     @AfterAll
@@ -95,7 +93,9 @@ class TwoNodesIT {
         staysUnconfirmed();
         fixture.joinSites();
         fixture.allIsWell("local");
-        assertThat(fixture.holdfast.status().epoch()).as("nothing was taken over").isEqualTo(epoch);
+        assertThat(fixture.holdfast.status().epoch())
+                .as("nothing was taken over")
+                .isEqualTo(epoch);
     }
 
     /** The local node knows that it was active and does nothing: no job, no promise broken. */
@@ -163,11 +163,10 @@ class TwoNodesIT {
 
         fixture.joinSites();
         fixture.awaitWell("dr");
-        ReconcileView report =
-                fixture.await(
-                        "the reconciliation",
-                        fixture.holdfast::reconcileReport,
-                        r -> r.state().equals("DONE"));
+        ReconcileView report = fixture.await(
+                "the reconciliation",
+                fixture.holdfast::reconcileReport,
+                r -> r.state().equals("DONE"));
         assertThat(report.merged())
                 .extracting(ReconcileView.Merged::piece)
                 .as("what only local had is named")
@@ -263,11 +262,10 @@ class TwoNodesIT {
         Result forced = dr.execute("failover", "--yes", "--force");
         assertThat(forced.exit()).as(forced.err()).isZero();
         assertThat(fixture.awaitWell("dr").epoch()).isNotEqualTo(epoch);
-        ReconcileView report =
-                fixture.await(
-                        "the reconciliation",
-                        fixture.holdfast::reconcileReport,
-                        r -> r.state().equals("DONE"));
+        ReconcileView report = fixture.await(
+                "the reconciliation",
+                fixture.holdfast::reconcileReport,
+                r -> r.state().equals("DONE"));
         assertThat(report.needsSignature()).as("local had nothing of its own").isFalse();
         assertThat(fixture.holdfast.lossLedger().complete()).isTrue();
         fixture.goHome(before);
@@ -293,9 +291,7 @@ class TwoNodesIT {
         int endings = fixture.backend.exits("d1").size();
         fixture.backend.fillDisk("d1", 0);
         UUID alone = fixture.backUp();
-        StatusView alarm =
-                fixture.awaitStatus(
-                        "RPO at risk", s -> s.unprotectedPieces() > 0 && s.rpoSeconds() > 0);
+        StatusView alarm = fixture.awaitStatus("RPO at risk", s -> s.unprotectedPieces() > 0 && s.rpoSeconds() > 0);
         assertThat(alarm.activeSite()).isEqualTo("local");
         assertThat(fixture.protection(alone)).isEqualTo(Protection.UNPROTECTED);
         UUID another = fixture.backUp();
@@ -331,22 +327,20 @@ class TwoNodesIT {
      * any more, and its supervisor starts it until there is room.
      */
     private void drAnswersOrEnds(int before) throws Exception {
-        List<ProgramExit> since =
-                fixture.await(
-                        "d1 to answer or to end",
-                        () -> {
-                            List<ProgramExit> all = fixture.backend.exits("d1");
-                            List<ProgramExit> ended = all.subList(before, all.size());
-                            if (ended.isEmpty()) {
-                                assertThat(fixture.statusOf("d1").role()).isEqualTo("STANDBY");
-                            }
-                            return ended;
-                        },
-                        _ -> true);
+        List<ProgramExit> since = fixture.await(
+                "d1 to answer or to end",
+                () -> {
+                    List<ProgramExit> all = fixture.backend.exits("d1");
+                    List<ProgramExit> ended = all.subList(before, all.size());
+                    if (ended.isEmpty()) {
+                        assertThat(fixture.statusOf("d1").role()).isEqualTo("STANDBY");
+                    }
+                    return ended;
+                },
+                _ -> true);
         if (!since.isEmpty()) {
             assertThat(since.getFirst().exitCode()).isEqualTo(EXIT_FATAL);
-            assertThat(Files.readString(since.getFirst().log()))
-                    .contains("holdfast server d1 ends: ");
+            assertThat(Files.readString(since.getFirst().log())).contains("holdfast server d1 ends: ");
             assertThat(since).extracting(ProgramExit::exitCode).isSubsetOf(EXIT_FATAL, EXIT_FAILED);
         }
     }
@@ -369,19 +363,17 @@ class TwoNodesIT {
     }
 
     private void catalogsAreLevel() throws Exception {
-        StatusView status =
-                fixture.awaitStatus(
-                        "catalogs that are level",
-                        s ->
-                                s.catalogs().stream()
-                                                .map(StatusView.CatalogState::pieces)
-                                                .collect(Collectors.toSet())
-                                                .size()
-                                        == 1);
+        StatusView status = fixture.awaitStatus(
+                "catalogs that are level",
+                s -> s.catalogs().stream()
+                                .map(StatusView.CatalogState::pieces)
+                                .collect(Collectors.toSet())
+                                .size()
+                        == 1);
         assertThat(status.catalogs())
                 .hasSize(2)
-                .allSatisfy(
-                        c -> assertThat(c.pieces()).isEqualTo(fixture.holdfast.pieces().size()));
+                .allSatisfy(c -> assertThat(c.pieces())
+                        .isEqualTo(fixture.holdfast.pieces().size()));
     }
 
     /**
@@ -396,14 +388,12 @@ class TwoNodesIT {
         UUID piece = fixture.backUp();
         for (String step : FaultAgent.CATALOG_STEPS) {
             int before = fixture.backend.exits("d1").size();
-            fixture.backend.startInstead(
-                    "d1", FaultAgent.server(fixture.programs, "d1", "catalog=" + step));
-            ProgramExit ending =
-                    fixture.await(
-                                    "d1 to die when the apply is " + step,
-                                    () -> fixture.backend.exits("d1"),
-                                    e -> e.size() > before)
-                            .get(before);
+            fixture.backend.startInstead("d1", FaultAgent.server(fixture.programs, "d1", "catalog=" + step));
+            ProgramExit ending = fixture.await(
+                            "d1 to die when the apply is " + step,
+                            () -> fixture.backend.exits("d1"),
+                            e -> e.size() > before)
+                    .get(before);
             String log = Files.readString(ending.log());
             assertThat(ending.exitCode()).as(log).isEqualTo(EXIT_KILLED);
             assertThat(log).contains("dies at step " + step);
@@ -423,10 +413,7 @@ class TwoNodesIT {
     private long rowsAtDr(UUID piece) throws Exception {
         Path catalog = fixture.programs.dataFolder("d1").resolve("catalog");
         try (CatalogDatabase dr = CatalogDatabase.open(CatalogDatabaseConfig.embedded(catalog))) {
-            return dr
-                    .list(CatalogFilter.all(), Optional.empty(), CatalogDatabase.MAX_BATCH)
-                    .pieces()
-                    .stream()
+            return dr.list(CatalogFilter.all(), Optional.empty(), CatalogDatabase.MAX_BATCH).pieces().stream()
                     .filter(p -> p.row().piece().equals(piece))
                     .count();
         }
@@ -441,8 +428,7 @@ class TwoNodesIT {
         // Both machines read one folder. Otherwise the original would be backed up first, and send
         // the rest.
         Result shared =
-                fixture.holdfast.execute(
-                        "client", "confirm", ScenarioCluster.CLIENT, "--always", "--no-backup");
+                fixture.holdfast.execute("client", "confirm", ScenarioCluster.CLIENT, "--always", "--no-backup");
         assertThat(shared.exit()).as(shared.err()).isZero();
         Path big = fixture.source.resolve("big");
         JobView slow = slowBackup(big, 96L << 20, 24L << 20);
@@ -454,10 +440,7 @@ class TwoNodesIT {
                 .containsExactly("1 backup will continue");
         fixture.backend.heal();
         JobView stopped =
-                fixture.await(
-                        "a successor",
-                        () -> fixture.holdfast.job(slow.id()),
-                        j -> j.continuedBy() != null);
+                fixture.await("a successor", () -> fixture.holdfast.job(slow.id()), j -> j.continuedBy() != null);
         assertThat(stopped.state()).isEqualTo(JobView.State.CHECKPOINTED);
         assertThat(stopped.message())
                 .startsWith("Checkpointed by the switchover to dr")
@@ -494,19 +477,14 @@ class TwoNodesIT {
 
     /** A big new file is backed up over a long line; this much of it is durable. */
     private JobView slowBackup(Path file, long bytes, long durable) throws Exception {
-        fixture.awaitStatus(
-                "nothing unprotected",
-                s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
+        fixture.awaitStatus("nothing unprotected", s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
         TreeMutator.writeRandom(file, bytes, bytes);
         fixture.backend.delay(List.of(ScenarioCluster.LOCAL_AGENT), List.of("l1"), LONG_LINE);
         UUID job = fixture.holdfast.startBackup(ScenarioCluster.CLIENT).id();
-        JobView now =
-                fixture.await(
-                        durable + " bytes of the backup",
-                        () -> fixture.holdfast.job(job),
-                        j ->
-                                j.state() != JobView.State.OPEN
-                                        || j.progress().bytesDurable() > durable);
+        JobView now = fixture.await(
+                durable + " bytes of the backup",
+                () -> fixture.holdfast.job(job),
+                j -> j.state() != JobView.State.OPEN || j.progress().bytesDurable() > durable);
         assertThat(now.state()).as(now.message()).isEqualTo(JobView.State.OPEN);
         return now;
     }
@@ -523,42 +501,23 @@ class TwoNodesIT {
         try (RemoteCli second = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             TestCliDriver mover = local.withRunner(second);
-            Future<Result> move =
-                    threads.submit(() ->
-                            mover.execute(
-                                    "switchover",
-                                    "--to",
-                                    "dr",
-                                    "--yes",
-                                    "--drain",
-                                    "2s",
-                                    "--barrier",
-                                    "3s"));
-            fixture.await(
-                    "l1 to drain",
-                    local::status,
-                    s -> s.role().equals("DRAINING") || move.isDone());
+            Future<Result> move = threads.submit(
+                    () -> mover.execute("switchover", "--to", "dr", "--yes", "--drain", "2s", "--barrier", "3s"));
+            fixture.await("l1 to drain", local::status, s -> s.role().equals("DRAINING") || move.isDone());
             fixture.backend.pause(List.of("d1"));
             said = move.get();
         }
         assertThat(said.exit()).as(said.out() + said.err()).isEqualTo(3);
-        assertThat(said.err())
-                .contains("did not catch up within 3 s")
-                .contains("epoch " + epoch + " continues");
+        assertThat(said.err()).contains("did not catch up within 3 s").contains("epoch " + epoch + " continues");
         StatusView after = local.status();
         assertThat(after.role()).isEqualTo("ACTIVE");
         assertThat(after.epoch()).isEqualTo(epoch);
 
         fixture.backend.heal();
-        JobView stopped =
-                fixture.await(
-                        "a successor", () -> local.job(slow.id()), j -> j.continuedBy() != null);
+        JobView stopped = fixture.await("a successor", () -> local.job(slow.id()), j -> j.continuedBy() != null);
         assertThat(stopped.state()).isEqualTo(JobView.State.CHECKPOINTED);
         JobView next =
-                fixture.await(
-                        "its end",
-                        () -> local.job(stopped.continuedBy()),
-                        j -> j.state() != JobView.State.OPEN);
+                fixture.await("its end", () -> local.job(stopped.continuedBy()), j -> j.state() != JobView.State.OPEN);
         assertThat(next.state()).as(next.message()).isEqualTo(JobView.State.COMPLETE);
         assertThat(next.epoch()).as("it went on here").isEqualTo(epoch);
         Files.delete(big);
@@ -566,9 +525,7 @@ class TwoNodesIT {
 
         fixture.backend.resume(List.of("d1"));
         fixture.protect(alone);
-        fixture.awaitStatus(
-                "nothing unprotected",
-                s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
+        fixture.awaitStatus("nothing unprotected", s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
         assertThat(fixture.awaitWell("local").epoch()).isEqualTo(epoch);
         goneOnWithOnce(slow.id());
         fixture.holdfast.switchover("dr");
@@ -591,19 +548,15 @@ class TwoNodesIT {
     private void diesInAMove(String to, String victim, String step, String ends) throws Exception {
         fixture.backend.kill(List.of(victim));
         int before = fixture.backend.exits(victim).size();
-        fixture.backend.startInstead(
-                victim, FaultAgent.server(fixture.programs, victim, "site=" + step));
+        fixture.backend.startInstead(victim, FaultAgent.server(fixture.programs, victim, "site=" + step));
         fixture.awaitWell(to.equals("dr") ? "local" : "dr");
         try (RemoteCli second = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             TestCliDriver mover = fixture.holdfast.withRunner(second);
             var _ = threads.submit(() -> mover.execute("switchover", "--to", to, "--yes"));
-            ProgramExit ending =
-                    fixture.await(
-                                    victim + " to die at " + step,
-                                    () -> fixture.backend.exits(victim),
-                                    e -> e.size() > before)
-                            .get(before);
+            ProgramExit ending = fixture.await(
+                            victim + " to die at " + step, () -> fixture.backend.exits(victim), e -> e.size() > before)
+                    .get(before);
             assertThat(ending.exitCode()).isEqualTo(EXIT_KILLED);
             fixture.backend.kill(List.of(victim));
             fixture.backend.start(List.of(victim));
@@ -622,8 +575,7 @@ class TwoNodesIT {
         FileCorruptor.truncateTail(promise, before.length / 2);
         int endings = fixture.backend.exits("d1").size();
         fixture.backend.start(List.of("d1"));
-        fixture.await(
-                "d1 to end twice", () -> fixture.backend.exits("d1").size(), n -> n >= endings + 2);
+        fixture.await("d1 to end twice", () -> fixture.backend.exits("d1").size(), n -> n >= endings + 2);
         Path log = fixture.backend.exits("d1").getLast().log();
         assertThat(Files.readString(log))
                 .contains("Epoch file " + promise + " is truncated or damaged")
@@ -633,12 +585,8 @@ class TwoNodesIT {
         assertThat(fixture.statusOf("l1").role()).isEqualTo("ACTIVE");
 
         fixture.backend.kill(List.of("d1"));
-        Result readmitted =
-                fixture.holdfast.execute(
-                        "readmit",
-                        "--config",
-                        fixture.programs.serverConfig("d1").toString(),
-                        "--json");
+        Result readmitted = fixture.holdfast.execute(
+                "readmit", "--config", fixture.programs.serverConfig("d1").toString(), "--json");
         assertThat(readmitted.exit()).as(readmitted.err()).isZero();
         fixture.backend.start(List.of("d1"));
         fixture.protect(alone);
@@ -654,17 +602,14 @@ class TwoNodesIT {
         Files.writeString(config, right.replace("host: '10.50.4.4'", "host: '10.50.4.99'"));
         TestCliDriver asked = fixture.holdfast.restrictedTo("d1");
         Path context = asked.contextFile();
-        Files.writeString(
-                context, Files.readString(context).replace("10.50.4.4", ScenarioCluster.UNLISTED));
+        Files.writeString(context, Files.readString(context).replace("10.50.4.4", ScenarioCluster.UNLISTED));
         fixture.backend.start(List.of("d1"));
         fixture.await("d1 at its other address", asked::status, s -> s.role().equals("STANDBY"));
         fixture.backend.kill(fixture.localMachines());
-        for (String[] failover :
-                new String[][] {{"failover", "--yes"}, {"failover", "--yes", "--force"}}) {
+        for (String[] failover : new String[][] {{"failover", "--yes"}, {"failover", "--yes", "--force"}}) {
             Result said = asked.execute(failover);
             assertThat(said.exit()).as(said.err()).isEqualTo(3);
-            assertThat(said.err())
-                    .contains("The MBR does not list node d1 at " + ScenarioCluster.UNLISTED);
+            assertThat(said.err()).contains("The MBR does not list node d1 at " + ScenarioCluster.UNLISTED);
         }
         fixture.backend.kill(List.of("d1"));
         Files.writeString(config, right);

@@ -60,7 +60,9 @@ class WitnessIT {
         }
         fixture.backend.start(fixture.profile.witness());
         fixture.allIsWell("local");
-        assertThat(fixture.holdfast.status().epoch()).as("nothing was taken over").isEqualTo(epoch);
+        assertThat(fixture.holdfast.status().epoch())
+                .as("nothing was taken over")
+                .isEqualTo(epoch);
     }
 
     @Test
@@ -70,30 +72,26 @@ class WitnessIT {
         UUID known = fixture.protect(fixture.backUp());
         // It was killed and has just been started again.
         TestCliDriver witness = fixture.holdfast.restrictedToWitness();
-        Result jobs =
-                fixture.await(
-                        "the witness to answer",
-                        () -> witness.execute("jobs", "--json"),
-                        said -> said.exit() == 0);
+        Result jobs = fixture.await(
+                "the witness to answer", () -> witness.execute("jobs", "--json"), said -> said.exit() == 0);
         assertThat(jobs.out()).contains(Protection.DR_PROTECTED.name());
         TestCliDriver local = fixture.holdfast.restrictedTo("l1");
         TestCliDriver dr = fixture.holdfast.restrictedTo("d1");
         fixture.cutOffLocal();
 
         // First the one stops, then the other begins: whoever is seen active leaves none beside it.
-        StatusView taken =
-                fixture.await(
-                        "d1 to take over without a command",
-                        () -> {
-                            StatusView there = dr.status();
-                            if (there.role().equals("ACTIVE")) {
-                                assertThat(local.status().role())
-                                        .as("l1 after d1 began")
-                                        .isEqualTo("AWAIT_CONFIRM");
-                            }
-                            return there;
-                        },
-                        s -> s.role().equals("ACTIVE"));
+        StatusView taken = fixture.await(
+                "d1 to take over without a command",
+                () -> {
+                    StatusView there = dr.status();
+                    if (there.role().equals("ACTIVE")) {
+                        assertThat(local.status().role())
+                                .as("l1 after d1 began")
+                                .isEqualTo("AWAIT_CONFIRM");
+                    }
+                    return there;
+                },
+                s -> s.role().equals("ACTIVE"));
         actsOnNobody(local);
         assertThat(taken.epoch()).isNotEqualTo(before).endsWith(".dr");
         UUID atDr = fixture.backUp();
@@ -155,8 +153,6 @@ class WitnessIT {
     }
 
     private static boolean isReachable(StatusView status, String node) {
-        return status.members().stream()
-                .filter(m -> m.node().equals(node))
-                .allMatch(StatusView.Member::reachable);
+        return status.members().stream().filter(m -> m.node().equals(node)).allMatch(StatusView.Member::reachable);
     }
 }

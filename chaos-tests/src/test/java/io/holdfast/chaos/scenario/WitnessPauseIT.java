@@ -59,9 +59,13 @@ class WitnessPauseIT {
         }
         fixture.backend.resume(List.of("l1"));
         fixture.awaitWell("local");
-        assertThat(fixture.backend.exits("l1")).as("it was short enough to live").isEmpty();
+        assertThat(fixture.backend.exits("l1"))
+                .as("it was short enough to live")
+                .isEmpty();
         fixture.allIsWell("local");
-        assertThat(fixture.holdfast.status().epoch()).as("nothing was taken over").isEqualTo(epoch);
+        assertThat(fixture.holdfast.status().epoch())
+                .as("nothing was taken over")
+                .isEqualTo(epoch);
     }
 
     /** Ratis closes its group after a minute without CPU, and the process does not live without it. */
@@ -83,19 +87,16 @@ class WitnessPauseIT {
 
         fixture.backend.resume(List.of("l1"));
         // What it believed when it was stopped is what it first believes now.
-        List<ProgramExit> endings =
-                fixture.await(
-                        "l1 to end by itself",
-                        () -> {
-                            Result asked =
-                                    local.execute("backup", ScenarioCluster.CLIENT, "--no-wait");
-                            assertThat(asked.exit()).as(asked.out() + asked.err()).isNotZero();
-                            return fixture.backend.exits("l1");
-                        },
-                        e -> !e.isEmpty());
+        List<ProgramExit> endings = fixture.await(
+                "l1 to end by itself",
+                () -> {
+                    Result asked = local.execute("backup", ScenarioCluster.CLIENT, "--no-wait");
+                    assertThat(asked.exit()).as(asked.out() + asked.err()).isNotZero();
+                    return fixture.backend.exits("l1");
+                },
+                e -> !e.isEmpty());
         assertThat(endings.getFirst().exitCode()).isEqualTo(EXIT_FATAL);
-        assertThat(Files.readString(endings.getFirst().log()))
-                .contains("holdfast server l1 ends: ");
+        assertThat(Files.readString(endings.getFirst().log())).contains("holdfast server l1 ends: ");
         fixture.awaitRole("l1", "STANDBY");
         fixture.awaitWell("dr");
         assertThat(fixture.holdfast.status().epoch()).isEqualTo(taken.epoch());

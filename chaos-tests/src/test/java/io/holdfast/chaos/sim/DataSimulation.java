@@ -159,9 +159,7 @@ final class DataSimulation implements SimStore.Sweeping {
         this.wild = random.nextInt(4);
         this.crashRate = 2 + random.nextDouble() * 8 * wild;
         var machine = GcRulesForTests.without(mutation.clauses);
-        local =
-                new SimSite(
-                        Site.LOCAL, new SimStore(Site.LOCAL, mutation, machine, pieceRoot, this));
+        local = new SimSite(Site.LOCAL, new SimStore(Site.LOCAL, mutation, machine, pieceRoot, this));
         dr = new SimSite(Site.DR, new SimStore(Site.DR, mutation, machine, pieceRoot, this));
     }
 
@@ -171,14 +169,13 @@ final class DataSimulation implements SimStore.Sweeping {
         try {
             simulation.run();
         } catch (RuntimeException broken) {
-            throw new Violation(
-                    "%s%s%n  seed %d; replay: ops/bench/simulate-data --seed %d%s"
-                            .formatted(
-                                    what(broken),
-                                    end(trace(seed, mutation, steps)),
-                                    seed,
-                                    seed,
-                                    mutation == Mutation.NONE ? "" : " --mutation " + mutation));
+            throw new Violation("%s%s%n  seed %d; replay: ops/bench/simulate-data --seed %d%s"
+                    .formatted(
+                            what(broken),
+                            end(trace(seed, mutation, steps)),
+                            seed,
+                            seed,
+                            mutation == Mutation.NONE ? "" : " --mutation " + mutation));
         }
         return simulation.counts;
     }
@@ -259,10 +256,7 @@ final class DataSimulation implements SimStore.Sweeping {
                 force(site);
             }
         } else if (dice < 11) {
-            step(
-                    site,
-                    new SiteEvent.OperatorSwitchover(
-                            SimSite.name(site.site.peer()), true, java.util.Set.of()));
+            step(site, new SiteEvent.OperatorSwitchover(SimSite.name(site.site.peer()), true, java.util.Set.of()));
         } else if (dice < 11 + crashRate) {
             crash(site);
         } else if (dice < 60) {
@@ -274,8 +268,7 @@ final class DataSimulation implements SimStore.Sweeping {
             trace("time passes: " + jump / 1000 + " s");
             pass(jump);
         } else if (dice < 96) {
-            site.clockMillis =
-                    random.nextInt(5) > wild ? 0 : random.nextLong(4 * GRACE) - 2 * GRACE;
+            site.clockMillis = random.nextInt(5) > wild ? 0 : random.nextLong(4 * GRACE) - 2 * GRACE;
             peer(site).clockMillis = 0; // one of the two is right
             trace("clock of " + site.site + " off by " + site.clockMillis / 1000 + " s");
         } else if (dice < 101) {
@@ -352,12 +345,7 @@ final class DataSimulation implements SimStore.Sweeping {
         trace("boot " + site.site);
         step(
                 site,
-                new SiteEvent.Booted(
-                        site.diskRole,
-                        site.diskEpoch,
-                        site.diskPromise,
-                        site.diskPromisedTo,
-                        ++rounds));
+                new SiteEvent.Booted(site.diskRole, site.diskEpoch, site.diskPromise, site.diskPromisedTo, ++rounds));
     }
 
     private void crash(SimSite site) {
@@ -374,8 +362,7 @@ final class DataSimulation implements SimStore.Sweeping {
             site.reconciling = java.util.Optional.empty();
             site.catchUp = false;
             mail.removeIf(posted -> posted.to() == site);
-            jobs.removeIf(job ->
-                    job.at == site && job.phase.compareTo(Phase.ROW) >= 0 && random.nextBoolean());
+            jobs.removeIf(job -> job.at == site && job.phase.compareTo(Phase.ROW) >= 0 && random.nextBoolean());
             counts.add("server crashes", 1);
         }
         if (what != 0) {
@@ -389,9 +376,7 @@ final class DataSimulation implements SimStore.Sweeping {
         List<SiteEvent.Sight> sights = new ArrayList<>();
         SimSite peer = peer(site);
         if (linkUp && peer.up && random.nextBoolean()) {
-            sights.add(
-                    new SiteEvent.Sight(
-                            SimSite.name(peer.site), peer.state.role(), peer.state.epoch()));
+            sights.add(new SiteEvent.Sight(SimSite.name(peer.site), peer.state.role(), peer.state.epoch()));
         }
         trace("force " + site.site);
         step(site, new SiteEvent.OperatorFailover(true, sights));
@@ -415,25 +400,15 @@ final class DataSimulation implements SimStore.Sweeping {
     private void handedOver(SimSite from, SimSite to, Epoch epoch) {
         boolean planned = !from.log.getLast().forced() && epoch.compareTo(from.lineage) > 0;
         if (planned && to.log.size() == from.log.size()) {
-            mail.add(
-                    new Posted(
-                            to,
-                            new SiteEvent.SwitchoverApplied(epoch, SimSite.name(epoch.site()))));
+            mail.add(new Posted(to, new SiteEvent.SwitchoverApplied(epoch, SimSite.name(epoch.site()))));
         }
     }
 
     private void report(SimSite from, SimSite to, long round) {
         SiteState s = from.state;
-        mail.add(
-                new Posted(
-                        to,
-                        new SiteEvent.PeerReport(
-                                SimSite.name(from.site),
-                                s.promise(),
-                                s.role(),
-                                s.epoch(),
-                                s.epoch(),
-                                round)));
+        mail.add(new Posted(
+                to,
+                new SiteEvent.PeerReport(SimSite.name(from.site), s.promise(), s.role(), s.epoch(), s.epoch(), round)));
     }
 
     /** What a site waits for, if it has come. */
@@ -462,9 +437,7 @@ final class DataSimulation implements SimStore.Sweeping {
             peer.append(moved);
             counts.add("planned moves", 1);
             step(site, new SiteEvent.EpochChangeCommitted(epoch));
-            mail.add(
-                    new Posted(
-                            peer, new SiteEvent.SwitchoverApplied(epoch, SimSite.name(peer.site))));
+            mail.add(new Posted(peer, new SiteEvent.SwitchoverApplied(epoch, SimSite.name(peer.site))));
         }
         boolean patient = resting || random.nextInt(wild == 3 ? 200 : 12) == 0;
         if (site.reconciling.isPresent()
@@ -497,38 +470,25 @@ final class DataSimulation implements SimStore.Sweeping {
         Epoch epoch = site.reconciling.orElseThrow();
         site.reconciling = java.util.Optional.empty();
         int same = 0;
-        while (same < site.log.size()
-                && same < active.log.size()
-                && site.log.get(same) == active.log.get(same)) {
+        while (same < site.log.size() && same < active.log.size() && site.log.get(same) == active.log.get(same)) {
             same++;
         }
         int recovered = 0;
         for (Entry entry : site.log.subList(same, site.log.size())) {
-            boolean finished =
-                    entry.kind() == Kind.ENDED && (active.ended >> entry.piece() & 1) == 0;
+            boolean finished = entry.kind() == Kind.ENDED && (active.ended >> entry.piece() & 1) == 0;
             if (finished && site.store.holds(Frames.piece(entry.piece()))) {
                 recovered |= 1 << entry.piece();
-                Entry again =
-                        new Entry(
-                                Kind.ENDED,
-                                entry.piece(),
-                                entry.origin(),
-                                epoch,
-                                now,
-                                0,
-                                false,
-                                false);
+                Entry again = new Entry(Kind.ENDED, entry.piece(), entry.origin(), epoch, now, 0, false, false);
                 active.append(again);
                 counts.add("recovered pieces", 1);
             }
         }
-        trace(
-                "reconcile "
-                        + site.site
-                        + ": "
-                        + (site.log.size() - same)
-                        + " entries archived, recovered "
-                        + Integer.toBinaryString(recovered));
+        trace("reconcile "
+                + site.site
+                + ": "
+                + (site.log.size() - same)
+                + " entries archived, recovered "
+                + Integer.toBinaryString(recovered));
         counts.add("reconciled", 1);
         site.reconciled = true;
         step(site, new SiteEvent.ReconcileDone(epoch));
@@ -597,11 +557,9 @@ final class DataSimulation implements SimStore.Sweeping {
             site.drain = false;
             site.handover = java.util.Optional.empty();
         } else if (effect instanceof SiteEffect.TakeBack e) {
-            boolean theirs =
-                    site.log.stream()
-                            .anyMatch(entry ->
-                                    entry.kind() == Kind.CHANGE
-                                            && entry.epoch().compareTo(site.lineage) > 0);
+            boolean theirs = site.log.stream()
+                    .anyMatch(entry ->
+                            entry.kind() == Kind.CHANGE && entry.epoch().compareTo(site.lineage) > 0);
             if (!theirs) {
                 self(site, new SiteEvent.SwitchoverApplied(e.epoch(), e.coordinator()));
             }
@@ -680,31 +638,27 @@ final class DataSimulation implements SimStore.Sweeping {
         pieceTime[piece] = time;
         pieceIds[piece] = new UUID(seed, piece);
         pieceOf.put(pieceIds[piece], piece);
-        rows[piece] =
-                new CatalogRow(
-                        new CatalogRecord(
-                                pieceIds[piece],
-                                new UUID(0, 1),
-                                "crit",
-                                "/home",
-                                "files/full",
-                                "owner",
-                                "disk",
-                                time,
-                                Long.MAX_VALUE,
-                                1,
-                                "main",
-                                Map.of()),
-                        Frames.id(Frames.piece(piece)));
+        rows[piece] = new CatalogRow(
+                new CatalogRecord(
+                        pieceIds[piece],
+                        new UUID(0, 1),
+                        "crit",
+                        "/home",
+                        "files/full",
+                        "owner",
+                        "disk",
+                        time,
+                        Long.MAX_VALUE,
+                        1,
+                        "main",
+                        Map.of()),
+                Frames.id(Frames.piece(piece)));
         return piece;
     }
 
     private void beginJob() {
         SimSite leader = someLeader();
-        if (leader == null
-                || leader.state.role() != SiteRole.ACTIVE
-                || pieces == Frames.PIECES
-                || jobs.size() > 3) {
+        if (leader == null || leader.state.role() != SiteRole.ACTIVE || pieces == Frames.PIECES || jobs.size() > 3) {
             return;
         }
         int piece = newPiece(now + leader.clockMillis);
@@ -763,8 +717,7 @@ final class DataSimulation implements SimStore.Sweeping {
                 if (!store.obey(job.epoch)) {
                     trace("job " + job.piece + " is fenced");
                     end(job);
-                } else if (mutation == Mutation.O1_COMMIT_WITHOUT_PROOF
-                        || store.prove(job.session, job.piece)) {
+                } else if (mutation == Mutation.O1_COMMIT_WITHOUT_PROOF || store.prove(job.session, job.piece)) {
                     job.phase = Phase.APPEND;
                 } else {
                     job.phase = Phase.ASK;
@@ -809,10 +762,7 @@ final class DataSimulation implements SimStore.Sweeping {
         if ((job.at.ended >> job.piece & 1) == 0) {
             if ((job.at.rows >> job.piece & 1) == 0) {
                 throw new Violation(
-                        "O3: job "
-                                + job.piece
-                                + " ended in Raft before its row was in the catalog of "
-                                + job.at.site);
+                        "O3: job " + job.piece + " ended in Raft before its row was in the catalog of " + job.at.site);
             }
             job.at.append(entry(job.at, Kind.ENDED, job.piece, 0, false));
             everEnded |= 1 << job.piece;
@@ -899,10 +849,7 @@ final class DataSimulation implements SimStore.Sweeping {
     private void replicate() {
         SimSite leader = leader();
         if (leader == null) {
-            leader =
-                    local.up && local.handover.isPresent()
-                            ? local
-                            : dr.handover.isPresent() ? dr : null;
+            leader = local.up && local.handover.isPresent() ? local : dr.handover.isPresent() ? dr : null;
         }
         if (leader == null || !following(leader)) {
             return;
@@ -923,10 +870,9 @@ final class DataSimulation implements SimStore.Sweeping {
             to.applyFrom(
                     from,
                     1 + random.nextInt(3),
-                    piece ->
-                            mutation == Mutation.O4_ROWS_NOT_PARKED
-                                    || to.store.holds(Frames.piece(piece))
-                                    || expiredForGood(to, piece),
+                    piece -> mutation == Mutation.O4_ROWS_NOT_PARKED
+                            || to.store.holds(Frames.piece(piece))
+                            || expiredForGood(to, piece),
                     mutation == Mutation.O4_OUTBOX_SKIPS_PARKED,
                     pieceOf);
         }
@@ -938,21 +884,17 @@ final class DataSimulation implements SimStore.Sweeping {
             return;
         }
         SimSite peer = peer(leader);
-        int candidates =
-                leader.ended & ~leader.shownCandidates & ~leader.expired[0] & ~leader.expired[1];
+        int candidates = leader.ended & ~leader.shownCandidates & ~leader.expired[0] & ~leader.expired[1];
         for (int piece = 0; piece < pieces; piece++) {
             if ((candidates >> piece & 1) == 0) {
                 continue;
             }
-            boolean frames =
-                    mutation == Mutation.O4_PROTECTED_TOO_EARLY
-                            || (peer.store.holds(Frames.piece(piece))
-                                    && leader.store.holds(Frames.piece(piece)));
+            boolean frames = mutation == Mutation.O4_PROTECTED_TOO_EARLY
+                    || (peer.store.holds(Frames.piece(piece)) && leader.store.holds(Frames.piece(piece)));
             // A cursor says what was applied: the row itself is never asked for (Protector).
-            boolean row =
-                    mutation == Mutation.O4_PROTECTED_WITHOUT_ROW
-                            || mutation == Mutation.O4_PROTECTED_TOO_EARLY
-                            || (applied(peer, leader, piece) && applied(leader, peer, piece));
+            boolean row = mutation == Mutation.O4_PROTECTED_WITHOUT_ROW
+                    || mutation == Mutation.O4_PROTECTED_TOO_EARLY
+                    || (applied(peer, leader, piece) && applied(leader, peer, piece));
             if (frames && row) {
                 leader.append(entry(leader, Kind.PROTECTED, piece, 0, false));
                 trace("piece " + piece + " Protected in the log of " + leader.site);
@@ -979,8 +921,7 @@ final class DataSimulation implements SimStore.Sweeping {
         int shown = 0;
         for (int left = leader.shownCandidates; left != 0; left &= left - 1) {
             int piece = Integer.numberOfTrailingZeros(left);
-            if (leader.protectedAt[piece] < leader.acked
-                    || mutation == Mutation.O4_SHOWN_BEFORE_ACK) {
+            if (leader.protectedAt[piece] < leader.acked || mutation == Mutation.O4_SHOWN_BEFORE_ACK) {
                 shown |= 1 << piece;
             }
         }
@@ -990,9 +931,7 @@ final class DataSimulation implements SimStore.Sweeping {
     // ---- expiry
 
     private long skew() {
-        return linkUp && local.up && dr.up
-                ? Math.abs(local.clockMillis - dr.clockMillis)
-                : Long.MAX_VALUE / 4;
+        return linkUp && local.up && dr.up ? Math.abs(local.clockMillis - dr.clockMillis) : Long.MAX_VALUE / 4;
     }
 
     private void expire() {
@@ -1012,25 +951,23 @@ final class DataSimulation implements SimStore.Sweeping {
         List<RetentionPlan.Piece> all = new ArrayList<>();
         for (int piece = 0; piece < pieces; piece++) {
             if ((leader.ended >> piece & 1) != 0) {
-                boolean held =
-                        (leader.held >> piece & 1) != 0 && mutation != Mutation.G6_HOLD_IGNORED;
-                Retention retention =
-                        new Retention(java.util.Optional.of(Duration.ofMinutes(5)), 1, 0, 0, 0, 0);
-                all.add(
-                        new RetentionPlan.Piece(
-                                pieceIds[piece],
-                                "crit",
-                                pieceTime[piece] * 1000,
-                                retention,
-                                held,
-                                true,
-                                (leader.expiredEverywhere() >> piece & 1) != 0));
+                boolean held = (leader.held >> piece & 1) != 0 && mutation != Mutation.G6_HOLD_IGNORED;
+                Retention retention = new Retention(java.util.Optional.of(Duration.ofMinutes(5)), 1, 0, 0, 0, 0);
+                all.add(new RetentionPlan.Piece(
+                        pieceIds[piece],
+                        "crit",
+                        pieceTime[piece] * 1000,
+                        retention,
+                        held,
+                        true,
+                        (leader.expiredEverywhere() >> piece & 1) != 0));
             }
         }
         boolean trusted = skew() < SimStore.CONFIG.maxSkew().toMillis();
         RetentionPlan plan = RetentionPlan.of(all, (now + leader.clockMillis) * 1000, trusted);
         for (RetentionPlan.Verdict verdict : plan.expiring()) {
-            int piece = java.util.Objects.requireNonNull(pieceOf.get(verdict.piece().id()));
+            int piece =
+                    java.util.Objects.requireNonNull(pieceOf.get(verdict.piece().id()));
             if (random.nextInt(3) != 0) {
                 expire(leader, piece);
                 return;
@@ -1062,16 +999,12 @@ final class DataSimulation implements SimStore.Sweeping {
         if (leader == null) {
             return;
         }
-        for (int left = leader.expiredEverywhere() & ~leader.tombstones;
-                left != 0;
-                left &= left - 1) {
+        for (int left = leader.expiredEverywhere() & ~leader.tombstones; left != 0; left &= left - 1) {
             int piece = Integer.numberOfTrailingZeros(left);
-            if (leader.expiredAt[piece] < leader.acked
-                    || mutation == Mutation.G1_EXPIRY_ACTS_UNPROTECTED) {
+            if (leader.expiredAt[piece] < leader.acked || mutation == Mutation.G1_EXPIRY_ACTS_UNPROTECTED) {
                 leader.record(
                         leader.lineage,
-                        new CatalogChange.Forgotten(
-                                new Tombstone(pieceIds[piece], "expired", leader.lineage)),
+                        new CatalogChange.Forgotten(new Tombstone(pieceIds[piece], "expired", leader.lineage)),
                         piece);
                 trace("tombstone " + piece + " in the catalog of " + leader.site);
                 return;
@@ -1087,14 +1020,11 @@ final class DataSimulation implements SimStore.Sweeping {
         int gone = 0;
         for (int left = leader.expiredAt(site.site); left != 0; left &= left - 1) {
             int piece = Integer.numberOfTrailingZeros(left);
-            boolean lasting =
-                    leader.expiredAt[piece] < leader.acked
-                            || mutation == Mutation.G1_EXPIRY_ACTS_UNPROTECTED;
+            boolean lasting = leader.expiredAt[piece] < leader.acked || mutation == Mutation.G1_EXPIRY_ACTS_UNPROTECTED;
             boolean everywhere = (leader.expiredEverywhere() >> piece & 1) != 0;
-            boolean forgotten =
-                    (site.tombstones >> piece & 1) != 0
-                            || !everywhere
-                            || mutation == Mutation.O4_SWEPT_BEFORE_TOMBSTONE;
+            boolean forgotten = (site.tombstones >> piece & 1) != 0
+                    || !everywhere
+                    || mutation == Mutation.O4_SWEPT_BEFORE_TOMBSTONE;
             if (lasting && forgotten) {
                 gone |= 1 << piece;
             }
@@ -1108,10 +1038,7 @@ final class DataSimulation implements SimStore.Sweeping {
 
     private GcEvent.Order order(SimSite leader, SimSite site) {
         return new GcEvent.Order(
-                leader.state.epoch(),
-                (now + leader.clockMillis) * 1000,
-                (now + site.clockMillis) * 1000,
-                skew());
+                leader.state.epoch(), (now + leader.clockMillis) * 1000, (now + site.clockMillis) * 1000, skew());
     }
 
     private void mark(SimSite site) {
@@ -1119,17 +1046,9 @@ final class DataSimulation implements SimStore.Sweeping {
         if (leader == null || (leader != site && !linkUp)) {
             return;
         }
-        List<GcEffect> effects =
-                site.store.order(new GcEvent.MarkOrdered(order(leader, site)), roots(leader, site));
+        List<GcEffect> effects = site.store.order(new GcEvent.MarkOrdered(order(leader, site)), roots(leader, site));
         counts.add(effects.getLast() instanceof GcEffect.Walk ? "marks" : "marks refused", 1);
-        trace(
-                leader.site
-                        + " "
-                        + leader.state.epoch()
-                        + " orders a mark at "
-                        + site.site
-                        + ": "
-                        + effects.getLast());
+        trace(leader.site + " " + leader.state.epoch() + " orders a mark at " + site.site + ": " + effects.getLast());
         if (random.nextInt(4) > 0 && site.store.walking != 0) {
             endWalk(site.store);
         }
@@ -1139,49 +1058,35 @@ final class DataSimulation implements SimStore.Sweeping {
         SimSite site = store.site == Site.LOCAL ? local : dr;
         store.endWalk((now + site.clockMillis) * 1000);
         if (store.fossilsTold() != 0) {
-            throw new Violation(
-                    "G2: "
-                            + Frames.list(store.fossilsTold())
-                            + " are fossils at "
-                            + store.site
-                            + ", and a session was told that they are held");
+            throw new Violation("G2: "
+                    + Frames.list(store.fossilsTold())
+                    + " are fossils at "
+                    + store.site
+                    + ", and a session was told that they are held");
         }
     }
 
     private void sweep(SimSite site) {
         SimSite leader = someLeader();
         boolean unconfirmed =
-                mutation == Mutation.G4_SWEEP_UNSETTLED
-                        && site.up
-                        && site.state.role() == SiteRole.AWAIT_CONFIRM;
+                mutation == Mutation.G4_SWEEP_UNSETTLED && site.up && site.state.role() == SiteRole.AWAIT_CONFIRM;
         if (leader == null && unconfirmed) {
             leader = site;
         }
         if (leader == null || (leader != site && !linkUp)) {
             return;
         }
-        boolean settled =
-                site.up
-                        && (site.state.role() == SiteRole.ACTIVE
-                                || site.state.role() == SiteRole.STANDBY)
-                        && site.state.epoch().equals(leader.state.epoch());
-        GcEvent.SyncState standing =
-                new GcEvent.SyncState(
-                        settled,
-                        site.state.role().name(),
-                        outOfSyncMillis(leader),
-                        leader.forced,
-                        site.rehearsal == 0 ? java.util.Set.of() : java.util.Set.of("rehearsal"));
-        List<GcEffect> effects =
-                site.store.order(new GcEvent.SweepOrdered(order(leader, site), standing), 0);
-        trace(
-                leader.site
-                        + " "
-                        + leader.state.epoch()
-                        + " orders a sweep at "
-                        + site.site
-                        + ": "
-                        + effects.getLast());
+        boolean settled = site.up
+                && (site.state.role() == SiteRole.ACTIVE || site.state.role() == SiteRole.STANDBY)
+                && site.state.epoch().equals(leader.state.epoch());
+        GcEvent.SyncState standing = new GcEvent.SyncState(
+                settled,
+                site.state.role().name(),
+                outOfSyncMillis(leader),
+                leader.forced,
+                site.rehearsal == 0 ? java.util.Set.of() : java.util.Set.of("rehearsal"));
+        List<GcEffect> effects = site.store.order(new GcEvent.SweepOrdered(order(leader, site), standing), 0);
+        trace(leader.site + " " + leader.state.epoch() + " orders a sweep at " + site.site + ": " + effects.getLast());
         counts.add(
                 switch (effects.getLast()) {
                     case GcEffect.Delete e -> "sweeps";
@@ -1293,9 +1198,7 @@ final class DataSimulation implements SimStore.Sweeping {
             long anywhere = whole(local.store) | whole(dr.store);
             long lost = pieceFrames(everEnded & ~survivor.expiredEverywhere()) & ~anywhere;
             if (lost != 0) {
-                throw new Violation(
-                        "G6: no copy is left of pieces "
-                                + Frames.list(lost >>> Frames.FIRST_PIECE));
+                throw new Violation("G6: no copy is left of pieces " + Frames.list(lost >>> Frames.FIRST_PIECE));
             }
         }
         inSync();
@@ -1305,12 +1208,11 @@ final class DataSimulation implements SimStore.Sweeping {
         SimSite peer = peer(leader);
         requireAt(peer, shown, "the other site, while shown DR_PROTECTED", -1, leader);
         if (peer.lineage.equals(leader.lineage) && (shown & ~peer.shownCandidates) != 0) {
-            throw new Violation(
-                    "I9: "
-                            + Integer.toBinaryString(shown & ~peer.shownCandidates)
-                            + " shown DR_PROTECTED, but the log of "
-                            + peer.site
-                            + " does not say Protected");
+            throw new Violation("I9: "
+                    + Integer.toBinaryString(shown & ~peer.shownCandidates)
+                    + " shown DR_PROTECTED, but the log of "
+                    + peer.site
+                    + " does not say Protected");
         }
     }
 
@@ -1322,33 +1224,29 @@ final class DataSimulation implements SimStore.Sweeping {
         int noRow = wanted & ~site.listed();
         int noRecord = wanted & ~ended;
         if ((noChunks | noRow | noRecord) != 0) {
-            throw new Violation(
-                    "I9: at "
-                            + site.site
-                            + ", "
-                            + where
-                            + ": without chunks "
-                            + Integer.toBinaryString(noChunks)
-                            + ", without row "
-                            + Integer.toBinaryString(noRow)
-                            + ", without record "
-                            + Integer.toBinaryString(noRecord));
+            throw new Violation("I9: at "
+                    + site.site
+                    + ", "
+                    + where
+                    + ": without chunks "
+                    + Integer.toBinaryString(noChunks)
+                    + ", without row "
+                    + Integer.toBinaryString(noRow)
+                    + ", without record "
+                    + Integer.toBinaryString(noRecord));
         }
     }
 
     private void checkWhole(SimSite site, SimSite survivor, boolean known) {
         long whole = whole(site.store);
-        long gone =
-                pieceFrames(
-                        site.expiredAt(site.site) | (known ? survivor.expiredAt(site.site) : 0));
+        long gone = pieceFrames(site.expiredAt(site.site) | (known ? survivor.expiredAt(site.site) : 0));
         long dangling = site.store.present() & PIECE_FRAMES & ~whole & ~gone;
         if (dangling != 0) {
-            throw new Violation(
-                    "I10: pieces "
-                            + Frames.list(dangling >>> Frames.FIRST_PIECE)
-                            + " at "
-                            + site.site
-                            + " miss chunks");
+            throw new Violation("I10: pieces "
+                    + Frames.list(dangling >>> Frames.FIRST_PIECE)
+                    + " at "
+                    + site.site
+                    + " miss chunks");
         }
         int dropped = site.site == Site.LOCAL ? site.oneCopy | survivor.oneCopy : 0;
         long rowless = pieceFrames(site.listed() & ~dropped) & ~whole;
@@ -1357,12 +1255,11 @@ final class DataSimulation implements SimStore.Sweeping {
             rowless &= ~pieceFrames(pending(site));
         }
         if (rowless != 0) {
-            throw new Violation(
-                    "I10: rows "
-                            + Frames.list(rowless >>> Frames.FIRST_PIECE)
-                            + " listed at "
-                            + site.site
-                            + " without a whole piece");
+            throw new Violation("I10: rows "
+                    + Frames.list(rowless >>> Frames.FIRST_PIECE)
+                    + " listed at "
+                    + site.site
+                    + " without a whole piece");
         }
     }
 
@@ -1370,7 +1267,9 @@ final class DataSimulation implements SimStore.Sweeping {
     private int pending(SimSite site) {
         int own = 0;
         for (var entry : site.outbox) {
-            own |= 1 << java.util.Objects.requireNonNull(pieceOf.get(entry.change().piece()));
+            own |= 1
+                    << java.util.Objects.requireNonNull(
+                            pieceOf.get(entry.change().piece()));
         }
         return ~own & site.expiredEverywhere();
     }
@@ -1396,35 +1295,30 @@ final class DataSimulation implements SimStore.Sweeping {
             int piece = Long.numberOfTrailingZeros(left) - Frames.FIRST_PIECE;
             if ((closureOf(piece) & frames) != 0) {
                 int here = SimSite.bit(store.site);
-                boolean kept =
-                        (survivor.expired[here] >> piece & 1) == 0
-                                && survivor.lineage.equals(newest);
+                boolean kept = (survivor.expired[here] >> piece & 1) == 0 && survivor.lineage.equals(newest);
                 boolean keptHere = (site.expired[here] >> piece & 1) == 0;
                 if (kept || keptHere) {
-                    throw new Violation(
-                            "I11: "
-                                    + store.site
-                                    + " deletes frames of piece "
-                                    + piece
-                                    + ", which "
-                                    + (kept ? "the newest lineage " + newest : "its own log")
-                                    + " has not expired");
+                    throw new Violation("I11: "
+                            + store.site
+                            + " deletes frames of piece "
+                            + piece
+                            + ", which "
+                            + (kept ? "the newest lineage " + newest : "its own log")
+                            + " has not expired");
                 }
             }
         }
         if (!peer.reconciled && !peer.lineage.equals(newest)) {
             for (long left = peer.store.present() & PIECE_FRAMES; left != 0; left &= left - 1) {
                 int piece = Long.numberOfTrailingZeros(left) - Frames.FIRST_PIECE;
-                if ((closureOf(piece) & frames) != 0
-                        && (peer.expired[SimSite.bit(peer.site)] >> piece & 1) == 0) {
-                    throw new Violation(
-                            "I11: "
-                                    + store.site
-                                    + " deletes frames of piece "
-                                    + piece
-                                    + ", which "
-                                    + peer.site
-                                    + " keeps and which has not reconciled");
+                if ((closureOf(piece) & frames) != 0 && (peer.expired[SimSite.bit(peer.site)] >> piece & 1) == 0) {
+                    throw new Violation("I11: "
+                            + store.site
+                            + " deletes frames of piece "
+                            + piece
+                            + ", which "
+                            + peer.site
+                            + " keeps and which has not reconciled");
                 }
             }
         }
@@ -1433,12 +1327,11 @@ final class DataSimulation implements SimStore.Sweeping {
             pinned |= told;
         }
         if ((pinned & frames) != 0) {
-            throw new Violation(
-                    "I11: "
-                            + store.site
-                            + " deletes "
-                            + Frames.list(pinned & frames)
-                            + ", which a session was told are held");
+            throw new Violation("I11: "
+                    + store.site
+                    + " deletes "
+                    + Frames.list(pinned & frames)
+                    + ", which a session was told are held");
         }
         for (long left = site.rehearsal; left != 0; left &= left - 1) {
             if ((closureOf(Long.numberOfTrailingZeros(left) - Frames.FIRST_PIECE) & frames) != 0) {
@@ -1448,42 +1341,32 @@ final class DataSimulation implements SimStore.Sweeping {
         for (int frame : Frames.list(frames)) {
             long unneeded = now - needed[SimSite.bit(store.site)][frame];
             if (unneeded < GRACE - 2 * SimStore.CONFIG.maxSkew().toMillis()) {
-                throw new Violation(
-                        "I11: "
-                                + store.site
-                                + " deletes "
-                                + frame
-                                + " only "
-                                + unneeded / 1000
-                                + " s after it was needed");
+                throw new Violation("I11: "
+                        + store.site
+                        + " deletes "
+                        + frame
+                        + " only "
+                        + unneeded / 1000
+                        + " s after it was needed");
             }
         }
-        boolean settled =
-                site.up
-                        && (site.state.role() == SiteRole.ACTIVE
-                                || site.state.role() == SiteRole.STANDBY)
-                        && site.state.epoch().equals(order);
+        boolean settled = site.up
+                && (site.state.role() == SiteRole.ACTIVE || site.state.role() == SiteRole.STANDBY)
+                && site.state.epoch().equals(order);
         if (survivor.forced && !peer.reconciled && site == survivor) {
-            throw new Violation(
-                    "G4: " + store.site + " deletes although " + peer.site + " has not reconciled");
+            throw new Violation("G4: " + store.site + " deletes although " + peer.site + " has not reconciled");
         }
         if (!settled && !crossing) {
             throw new Violation(
-                    "G4: "
-                            + store.site
-                            + " deletes although it is "
-                            + site.state.role()
-                            + " in "
-                            + site.state.epoch());
+                    "G4: " + store.site + " deletes although it is " + site.state.role() + " in " + site.state.epoch());
         }
         // One passing of time may hide the loss of SYNC for up to one and a half grace.
         if (now - lastSync > 3 * GRACE) {
-            throw new Violation(
-                    "G4: "
-                            + store.site
-                            + " deletes although the sites were last in sync "
-                            + (now - lastSync) / 1000
-                            + " s ago");
+            throw new Violation("G4: "
+                    + store.site
+                    + " deletes although the sites were last in sync "
+                    + (now - lastSync) / 1000
+                    + " s ago");
         }
         if (mutation == Mutation.G1_DELETION_CROSSES_SITES && linkUp && !crossing) {
             crossing = true;
@@ -1527,38 +1410,33 @@ final class DataSimulation implements SimStore.Sweeping {
                 force(random.nextBoolean() ? local : dr);
                 post();
             }
-            if (leader != null
-                    && leader.isSync()
-                    && jobs.isEmpty()
-                    && following(leader)
-                    && rested(leader)) {
+            if (leader != null && leader.isSync() && jobs.isEmpty() && following(leader) && rested(leader)) {
                 collect(leader);
                 return;
             }
         }
-        throw new Violation(
-                "L1: not at rest: local "
-                        + local.state.describe()
-                        + ", dr "
-                        + dr.state.describe()
-                        + ", jobs "
-                        + jobs.size()
-                        + ", logs "
-                        + local.log.size()
-                        + "/"
-                        + dr.log.size()
-                        + ", outboxes "
-                        + local.applied
-                        + "/"
-                        + dr.outbox.size()
-                        + " "
-                        + dr.applied
-                        + "/"
-                        + local.outbox.size()
-                        + ", not shown "
-                        + Integer.toBinaryString(unprotected(local))
-                        + " "
-                        + Integer.toBinaryString(unprotected(dr)));
+        throw new Violation("L1: not at rest: local "
+                + local.state.describe()
+                + ", dr "
+                + dr.state.describe()
+                + ", jobs "
+                + jobs.size()
+                + ", logs "
+                + local.log.size()
+                + "/"
+                + dr.log.size()
+                + ", outboxes "
+                + local.applied
+                + "/"
+                + dr.outbox.size()
+                + " "
+                + dr.applied
+                + "/"
+                + local.outbox.size()
+                + ", not shown "
+                + Integer.toBinaryString(unprotected(local))
+                + " "
+                + Integer.toBinaryString(unprotected(dr)));
     }
 
     private int unprotected(SimSite leader) {
@@ -1606,13 +1484,12 @@ final class DataSimulation implements SimStore.Sweeping {
             }
             long leaked = site.store.present() & ~wanted;
             if (leaked != 0) {
-                throw new Violation(
-                        "leak: "
-                                + Frames.list(leaked)
-                                + " stay at "
-                                + site.site
-                                + " although nobody needs them: "
-                                + site.store.state());
+                throw new Violation("leak: "
+                        + Frames.list(leaked)
+                        + " stay at "
+                        + site.site
+                        + " although nobody needs them: "
+                        + site.store.state());
             }
         }
         counts.add("came to rest", 1);
@@ -1621,7 +1498,8 @@ final class DataSimulation implements SimStore.Sweeping {
     private void sweepAtRest(SimSite leader, SimSite site) {
         site.store.order(
                 new GcEvent.SweepOrdered(
-                        order(leader, site), GcEvent.SyncState.unfrozen(site.state.role().name())),
+                        order(leader, site),
+                        GcEvent.SyncState.unfrozen(site.state.role().name())),
                 0);
     }
 

@@ -25,28 +25,27 @@ class DataSimulationTest {
     @Test
     void noSeedBreaksAnInvariant() {
         Counts counts = run(FIRST, SEEDS);
-        for (String what :
-                new String[] {
-                    "backups",
-                    "expiries",
-                    "expiries of one copy",
-                    "marks",
-                    "sweeps",
-                    "deletions",
-                    "sweeps frozen or refused",
-                    "sweeps too early",
-                    "frames deleted",
-                    "fossils resurrected",
-                    "forced promotions",
-                    "planned promotions",
-                    "reconciled",
-                    "recovered pieces",
-                    "rehearsals",
-                    "holds",
-                    "server crashes",
-                    "store crashes",
-                    "in sync"
-                }) {
+        for (String what : new String[] {
+            "backups",
+            "expiries",
+            "expiries of one copy",
+            "marks",
+            "sweeps",
+            "deletions",
+            "sweeps frozen or refused",
+            "sweeps too early",
+            "frames deleted",
+            "fossils resurrected",
+            "forced promotions",
+            "planned promotions",
+            "reconciled",
+            "recovered pieces",
+            "rehearsals",
+            "holds",
+            "server crashes",
+            "store crashes",
+            "in sync"
+        }) {
             assertTrue(counts.get(what) > SEEDS / 100, what + " is too rare: " + counts);
         }
         assertTrue(counts.get("came to rest") == SEEDS, counts.toString());
@@ -65,13 +64,12 @@ class DataSimulationTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void aRuleLeftOutIsCaught(Mutation mutation) {
-        Optional<String> caught =
-                LongStream.rangeClosed(1, SEEDS)
-                        .parallel()
-                        .mapToObj(seed -> broken(seed, mutation))
-                        .flatMap(Optional::stream)
-                        .filter(Pattern.compile(mutation.seen).asPredicate())
-                        .findAny();
+        Optional<String> caught = LongStream.rangeClosed(1, SEEDS)
+                .parallel()
+                .mapToObj(seed -> broken(seed, mutation))
+                .flatMap(Optional::stream)
+                .filter(Pattern.compile(mutation.seen).asPredicate())
+                .findAny();
         if (caught.isEmpty()) {
             fail(mutation + " was not caught by " + SEEDS + " seeds");
         }
@@ -79,37 +77,36 @@ class DataSimulationTest {
     }
 
     private static Optional<String> broken(long seed, Mutation mutation) {
-        return message(seed, mutation)
-                .map(message -> {
-                    List<String> told = message.lines().toList();
-                    return told.getFirst() + "; " + told.getLast().strip();
-                });
+        return message(seed, mutation).map(message -> {
+            List<String> told = message.lines().toList();
+            return told.getFirst() + "; " + told.getLast().strip();
+        });
     }
 
     /** A failing seed says what happened in it, and how to see all of it. */
     @Test
     void aViolationEndsWithItsTraceAndTheCommand() {
         Mutation mutation = Mutation.G2_FOSSIL_NOT_RESURRECTED;
-        String message =
-                LongStream.rangeClosed(1, SEEDS)
-                        .mapToObj(seed -> message(seed, mutation))
-                        .flatMap(Optional::stream)
-                        .findFirst()
-                        .orElseThrow();
+        String message = LongStream.rangeClosed(1, SEEDS)
+                .mapToObj(seed -> message(seed, mutation))
+                .flatMap(Optional::stream)
+                .findFirst()
+                .orElseThrow();
         List<String> lines = message.lines().toList();
         String seed = lines.getLast().replaceAll("\\D*(\\d+);.*", "$1");
         assertEquals(
-                "  seed %s; replay: ops/bench/simulate-data --seed %s --mutation %s"
-                        .formatted(seed, seed, mutation),
+                "  seed %s; replay: ops/bench/simulate-data --seed %s --mutation %s".formatted(seed, seed, mutation),
                 lines.getLast());
         assertEquals("  BROKEN: " + lines.getFirst(), lines.get(lines.size() - 2));
-        List<String> trace = DataSimulation.trace(Long.parseLong(seed), mutation, STEPS).reversed();
+        List<String> trace =
+                DataSimulation.trace(Long.parseLong(seed), mutation, STEPS).reversed();
         assertTrue(lines.size() <= DataSimulation.TOLD_LINES + 3, lines.size() + " lines");
         assertTrue(lines.size() > 10, message);
         for (int i = 0; i < lines.size() - 3; i++) {
             assertEquals("  " + trace.get(i), lines.get(lines.size() - 2 - i));
         }
-        assertTrue(Pattern.compile("(?m)^  \\d+ s .*(LOCAL|DR)").matcher(message).find(), message);
+        assertTrue(
+                Pattern.compile("(?m)^  \\d+ s .*(LOCAL|DR)").matcher(message).find(), message);
     }
 
     private static Optional<String> message(long seed, Mutation mutation) {

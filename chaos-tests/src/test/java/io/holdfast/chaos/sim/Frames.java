@@ -47,9 +47,7 @@ final class Frames {
     }
 
     static FrameKind kind(int frame) {
-        return frame < DATA
-                ? FrameKind.DATA
-                : frame < FIRST_PIECE ? FrameKind.NODE : FrameKind.PIECE;
+        return frame < DATA ? FrameKind.DATA : frame < FIRST_PIECE ? FrameKind.NODE : FrameKind.PIECE;
     }
 
     /** Children of a DATA or NODE. */

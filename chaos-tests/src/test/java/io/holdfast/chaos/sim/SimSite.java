@@ -43,15 +43,7 @@ final class SimSite {
      * @param forced whether a CHANGE was forced
      * @param sync whether a SYNC entry says SYNC
      */
-    record Entry(
-            Kind kind,
-            int piece,
-            Site origin,
-            Epoch epoch,
-            long at,
-            int sites,
-            boolean forced,
-            boolean sync) {}
+    record Entry(Kind kind, int piece, Site origin, Epoch epoch, long at, int sites, boolean forced, boolean sync) {}
 
     final Site site;
     final SiteStateMachineConfig config;
@@ -114,8 +106,7 @@ final class SimSite {
         this.site = site;
         this.store = store;
         String self = name(site);
-        this.config =
-                SiteStateMachineConfig.of(site, self, Set.of(self), Set.of(name(site.peer())));
+        this.config = SiteStateMachineConfig.of(site, self, Set.of(self), Set.of(name(site.peer())));
         this.state = SiteState.booting(config);
         this.diskRole = site == Site.LOCAL ? SiteRole.ACTIVE : SiteRole.STANDBY;
     }
@@ -225,16 +216,10 @@ final class SimSite {
      * @param gate whether a row may pass
      * @param skipping whether a row that may not is left out, instead of waited for
      */
-    void applyFrom(
-            SimSite origin,
-            int most,
-            IntPredicate gate,
-            boolean skipping,
-            Map<UUID, Integer> pieces) {
+    void applyFrom(SimSite origin, int most, IntPredicate gate, boolean skipping, Map<UUID, Integer> pieces) {
         int from = (int) applied;
         int to = Math.min(origin.outbox.size(), from + most);
-        OutboxApplyPlanner.Plan plan =
-                OutboxApplyPlanner.plan(applied, origin.outbox.subList(from, to));
+        OutboxApplyPlanner.Plan plan = OutboxApplyPlanner.plan(applied, origin.outbox.subList(from, to));
         if (!(plan instanceof OutboxApplyPlanner.Apply apply)) {
             throw new IllegalStateException("outbox of " + origin.site + ": " + plan);
         }

@@ -30,8 +30,7 @@ import java.util.function.BiFunction;
  * GcStateMachine}, {@code ReachableFrames} and {@code PieceCompletenessVerifier}. A crash takes what was not durable.
  */
 final class SimStore {
-    static final GcState.Config CONFIG =
-            new GcState.Config(Duration.ofSeconds(600), Duration.ofSeconds(60));
+    static final GcState.Config CONFIG = new GcState.Config(Duration.ofSeconds(600), Duration.ofSeconds(60));
 
     /** What a sweep is about to delete, before it is done. */
     interface Sweeping {
@@ -183,7 +182,8 @@ final class SimStore {
     boolean prove(UUID session, int piece) {
         sync();
         try {
-            return proof.findMissing(Frames.id(pieceRoot[piece]), new View(session)).isEmpty();
+            return proof.findMissing(Frames.id(pieceRoot[piece]), new View(session))
+                    .isEmpty();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -218,8 +218,7 @@ final class SimStore {
         gc = savedGc;
         walking = 0;
         step(new GcEvent.Opened());
-        List.copyOf(gc.runs())
-                .forEach(run -> run.sessions().forEach(s -> step(new GcEvent.SessionEnded(s))));
+        List.copyOf(gc.runs()).forEach(run -> run.sessions().forEach(s -> step(new GcEvent.SessionEnded(s))));
     }
 
     private final class View implements PieceCompletenessVerifier.StoredFrames {
@@ -274,8 +273,7 @@ final class SimStore {
         gc = decision.state();
         switch (order) {
             case GcEvent.MarkOrdered(GcEvent.Order o) -> accepted(o, decision);
-            case GcEvent.SweepOrdered(GcEvent.Order o, GcEvent.SyncState s) ->
-                    accepted(o, decision);
+            case GcEvent.SweepOrdered(GcEvent.Order o, GcEvent.SyncState s) -> accepted(o, decision);
             default -> {}
         }
         for (GcEffect effect : decision.effects()) {
@@ -305,14 +303,8 @@ final class SimStore {
         obeys(epoch);
         if (epoch.compareTo(gc.fence()) > 0) {
             gc = new GcState(gc.config(), epoch, gc.lastRun(), gc.runs(), gc.walk(), gc.sessions());
-            savedGc =
-                    new GcState(
-                            savedGc.config(),
-                            epoch,
-                            savedGc.lastRun(),
-                            savedGc.runs(),
-                            savedGc.walk(),
-                            savedGc.sessions());
+            savedGc = new GcState(
+                    savedGc.config(), epoch, savedGc.lastRun(), savedGc.runs(), savedGc.walk(), savedGc.sessions());
         }
         return true;
     }
@@ -325,8 +317,7 @@ final class SimStore {
 
     private void obeys(Epoch epoch) {
         if (epoch.compareTo(obeyed) < 0) {
-            throw new DataSimulation.Violation(
-                    "G7: the store of " + site + " obeys " + epoch + " after " + obeyed);
+            throw new DataSimulation.Violation("G7: the store of " + site + " obeys " + epoch + " after " + obeyed);
         }
         obeyed = epoch;
     }
@@ -352,10 +343,9 @@ final class SimStore {
 
     private int[] children(int number) {
         int frame = log.get(number);
-        int[] children =
-                frame >= Frames.FIRST_PIECE
-                        ? new int[] {pieceRoot[frame - Frames.FIRST_PIECE]}
-                        : Frames.nodeChildren(frame);
+        int[] children = frame >= Frames.FIRST_PIECE
+                ? new int[] {pieceRoot[frame - Frames.FIRST_PIECE]}
+                : Frames.nodeChildren(frame);
         return java.util.Arrays.stream(children)
                 .map(child -> numbers[child])
                 .filter(child -> child >= 0)
@@ -375,8 +365,7 @@ final class SimStore {
         long fossil = 0;
         for (long frames : told.values()) {
             for (int frame : Frames.list(frames)) {
-                if (numbers[frame] >= 0
-                        && fossils.fate(numbers[frame]) == FrameGcStates.Fate.FOSSIL) {
+                if (numbers[frame] >= 0 && fossils.fate(numbers[frame]) == FrameGcStates.Fate.FOSSIL) {
                     fossil |= 1L << frame;
                 }
             }
@@ -436,13 +425,7 @@ final class SimStore {
     }
 
     private GcState durablePart() {
-        return new GcState(
-                gc.config(),
-                gc.fence(),
-                gc.lastRun(),
-                gc.runs(),
-                java.util.Optional.empty(),
-                Set.of());
+        return new GcState(gc.config(), gc.fence(), gc.lastRun(), gc.runs(), java.util.Optional.empty(), Set.of());
     }
 
     private void step(GcEvent event) {

@@ -14,17 +14,13 @@ public final class PrivateLibvirt implements AutoCloseable {
     /** @param folder new; it gets the daemon's socket, and the guests' images */
     public PrivateLibvirt(Path folder) throws IOException {
         this.folder = Files.createDirectories(folder);
-        this.daemon =
-                new ProcessBuilder(
-                                System.getProperty("holdfast.home") + "/ops/guest/libvirtd",
-                                folder.toString())
-                        .redirectErrorStream(true)
-                        .redirectOutput(folder.resolve("log").toFile())
-                        .start();
+        this.daemon = new ProcessBuilder(System.getProperty("holdfast.home") + "/ops/guest/libvirtd", folder.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(folder.resolve("log").toFile())
+                .start();
         try {
-            sh(
-                    "until virsh version >/dev/null 2>&1; do kill -0 %d || { cat log; exit 1; }; sleep 0.2; done"
-                            .formatted(daemon.pid()));
+            sh("until virsh version >/dev/null 2>&1; do kill -0 %d || { cat log; exit 1; }; sleep 0.2; done"
+                    .formatted(daemon.pid()));
         } catch (IOException e) {
             close();
             throw e;
@@ -63,20 +59,14 @@ public final class PrivateLibvirt implements AutoCloseable {
         for (int i = 0; i < images.length; i++) {
             disks.append(
                     "<disk type='file'><driver type='%s' discard='unmap'/><source file='%s'/><target dev='vd%c'/></disk>"
-                            .formatted(
-                                    images[i].replaceFirst(".*[.]", ""),
-                                    folder.resolve(images[i]),
-                                    'a' + i));
+                            .formatted(images[i].replaceFirst(".*[.]", ""), folder.resolve(images[i]), 'a' + i));
         }
-        Files.writeString(
-                folder.resolve("new.xml"),
-                """
+        Files.writeString(folder.resolve("new.xml"), """
                 <domain type='qemu'><name>%s</name><memory unit='MiB'>160</memory>
                 <os><type arch='x86_64' machine='pc'>hvm</type>%s</os><features><acpi/></features><on_reboot>destroy</on_reboot>
                 <devices>%s<controller type='usb' model='none'/><memballoon model='none'/>
                 <channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel></devices></domain>
-                """
-                        .formatted(name, os, disks));
+                """.formatted(name, os, disks));
         sh("virsh define new.xml");
     }
 
@@ -88,10 +78,9 @@ public final class PrivateLibvirt implements AutoCloseable {
 
     /** Runs a script in the folder, where {@code virsh} reaches this daemon. @return what it printed */
     public String sh(String script) throws IOException {
-        ProcessBuilder shell =
-                new ProcessBuilder("bash", "-ec", "PATH=$PATH:/usr/sbin:/sbin; " + script)
-                        .directory(folder.toFile())
-                        .redirectErrorStream(true);
+        ProcessBuilder shell = new ProcessBuilder("bash", "-ec", "PATH=$PATH:/usr/sbin:/sbin; " + script)
+                .directory(folder.toFile())
+                .redirectErrorStream(true);
         shell.environment().put("LIBVIRT_DEFAULT_URI", uri(folder));
         Process process = shell.start();
         String said = new String(process.getInputStream().readAllBytes(), UTF_8).strip();

@@ -6,19 +6,18 @@ import java.util.function.BiFunction;
 
 /** Lets the joint simulation switch off clauses of {@link GcStateMachine}. */
 public final class GcRulesForTests {
-    private static final List<String> CLAUSES =
-            List.of(
-                    "secondMark",
-                    "grace",
-                    "sessionsEnded",
-                    "sameEpoch",
-                    "sameOpening",
-                    "clocks",
-                    "fence",
-                    "freezeUnsettled",
-                    "freezeOutOfSync",
-                    "freezeForced",
-                    "freezePins");
+    private static final List<String> CLAUSES = List.of(
+            "secondMark",
+            "grace",
+            "sessionsEnded",
+            "sameEpoch",
+            "sameOpening",
+            "clocks",
+            "fence",
+            "freezeUnsettled",
+            "freezeOutOfSync",
+            "freezeForced",
+            "freezePins");
 
     private GcRulesForTests() {}
 
@@ -32,9 +31,7 @@ public final class GcRulesForTests {
             on[i] = !clauses.contains(CLAUSES.get(i));
         }
         GcStateMachine.Rules rules =
-                new GcStateMachine.Rules(
-                        on[0], on[1], on[2], on[3], on[4], on[5], on[6], on[7], on[8], on[9],
-                        on[10]);
+                new GcStateMachine.Rules(on[0], on[1], on[2], on[3], on[4], on[5], on[6], on[7], on[8], on[9], on[10]);
         return (state, event) -> GcStateMachine.step(state, event, rules);
     }
 }

@@ -13,7 +13,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Command lines where nothing is built. */
 class ProgramCommandLinesTest {
     private final String home = System.getProperty("holdfast.home");
-    @TempDir Path cluster;
+
+    @TempDir
+    Path cluster;
 
     @BeforeEach
     void nothingIsBuilt() {
@@ -54,7 +56,6 @@ class ProgramCommandLinesTest {
     @Test
     void serversAndAgentsLetGoOfWhatTheJdkKeepsSoftly() throws Exception {
         assertThat(List.of(file("server"), file("agent")))
-                .allSatisfy(
-                        options -> assertThat(options).contains("-XX:SoftRefLRUPolicyMSPerMB=0"));
+                .allSatisfy(options -> assertThat(options).contains("-XX:SoftRefLRUPolicyMSPerMB=0"));
     }
 }

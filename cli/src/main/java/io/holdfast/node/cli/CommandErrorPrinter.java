@@ -30,16 +30,14 @@ record CommandErrorPrinter(PrintWriter out, PrintWriter err, boolean json) {
         CommandLine.ParameterException e = preferUnknownOption(thrown, arguments);
         CommandLine command = e.getCommandLine();
         String name = command.getCommandSpec().qualifiedName();
-        if (command.getSubcommands().isEmpty()
-                || e instanceof CommandLine.UnmatchedArgumentException) {
-            printError(
-                    new ErrorView(
-                            "usage",
-                            ApiException.Kind.USAGE,
-                            describeUsageError(e, name),
-                            "See: " + name + " --help",
-                            null,
-                            null));
+        if (command.getSubcommands().isEmpty() || e instanceof CommandLine.UnmatchedArgumentException) {
+            printError(new ErrorView(
+                    "usage",
+                    ApiException.Kind.USAGE,
+                    describeUsageError(e, name),
+                    "See: " + name + " --help",
+                    null,
+                    null));
         } else {
             err.println(name + ": " + e.getMessage());
             command.usage(err);
@@ -60,8 +58,7 @@ record CommandErrorPrinter(PrintWriter out, PrintWriter err, boolean json) {
                 .filter(word -> e.getCommandLine().getCommandSpec().findOption(word) == null)
                 .findFirst()
                 .<CommandLine.ParameterException>map(word ->
-                        new CommandLine.UnmatchedArgumentException(
-                                e.getCommandLine(), new ArrayList<>(List.of(word))))
+                        new CommandLine.UnmatchedArgumentException(e.getCommandLine(), new ArrayList<>(List.of(word))))
                 .orElse(e);
     }
 
@@ -73,30 +70,26 @@ record CommandErrorPrinter(PrintWriter out, PrintWriter err, boolean json) {
         }
         String word = unmatched.getUnmatched().get(0);
         boolean group = !e.getCommandLine().getSubcommands().isEmpty();
-        String what =
-                word.startsWith("-")
-                        ? "Command " + name + " has no option " + word + "."
-                        : group
-                                ? "There is no command " + name + " " + word + "."
-                                : "Command " + name + " takes no '" + word + "' here.";
+        String what = word.startsWith("-")
+                ? "Command " + name + " has no option " + word + "."
+                : group
+                        ? "There is no command " + name + " " + word + "."
+                        : "Command " + name + " takes no '" + word + "' here.";
         // For a stray argument, picocli's suggestions are unrelated.
-        List<String> like =
-                word.startsWith("-") || group
-                        ? unmatched.getSuggestions().stream()
-                                .map(s -> s.split("[=, ]", 2)[0])
-                                .filter(s -> s.startsWith("-") == word.startsWith("-"))
-                                .distinct()
-                                .limit(3)
-                                .toList()
-                        : List.of();
+        List<String> like = word.startsWith("-") || group
+                ? unmatched.getSuggestions().stream()
+                        .map(s -> s.split("[=, ]", 2)[0])
+                        .filter(s -> s.startsWith("-") == word.startsWith("-"))
+                        .distinct()
+                        .limit(3)
+                        .toList()
+                : List.of();
         return what + (like.isEmpty() ? "" : " Did you mean " + String.join(" or ", like) + "?");
     }
 
     int handleFailure(Exception e) {
         if (Verbose.isOn()) {
-            err.print(
-                    TerminalEscaper.escape(
-                            Throwables.getStackTraceAsString(e).replace("\t", "  ")));
+            err.print(TerminalEscaper.escape(Throwables.getStackTraceAsString(e).replace("\t", "  ")));
         }
         return switch (e) {
             case ApiException api -> {
@@ -109,21 +102,14 @@ record CommandErrorPrinter(PrintWriter out, PrintWriter err, boolean json) {
                 };
             }
             case CliException problem -> {
-                ApiException.Kind kind =
-                        switch (problem.exitCode()) {
-                            case ExitCode.USAGE -> ApiException.Kind.USAGE;
-                            case ExitCode.REFUSED -> ApiException.Kind.REFUSED;
-                            case ExitCode.UNKNOWN -> ApiException.Kind.UNKNOWN;
-                            default -> ApiException.Kind.FAILED;
-                        };
-                printError(
-                        new ErrorView(
-                                kind.word(),
-                                kind,
-                                String.valueOf(problem.getMessage()),
-                                problem.nextStep(),
-                                null,
-                                null));
+                ApiException.Kind kind = switch (problem.exitCode()) {
+                    case ExitCode.USAGE -> ApiException.Kind.USAGE;
+                    case ExitCode.REFUSED -> ApiException.Kind.REFUSED;
+                    case ExitCode.UNKNOWN -> ApiException.Kind.UNKNOWN;
+                    default -> ApiException.Kind.FAILED;
+                };
+                printError(new ErrorView(
+                        kind.word(), kind, String.valueOf(problem.getMessage()), problem.nextStep(), null, null));
                 yield problem.exitCode();
             }
             case ConfigException config -> usage(config.getMessage());
@@ -132,16 +118,12 @@ record CommandErrorPrinter(PrintWriter out, PrintWriter err, boolean json) {
             case NoSuchFileException file -> failed("There is no file " + file.getFile() + ".");
             case AccessDeniedException denied -> {
                 String why = UnreadableFileExplainer.explain(denied);
-                boolean named =
-                        UnreadableFileExplainer.explainUnreadable(Path.of(denied.getFile()))
-                                .isPresent();
+                boolean named = UnreadableFileExplainer.explainUnreadable(Path.of(denied.getFile()))
+                        .isPresent();
                 yield named ? usage(why) : failed(why);
             }
             case IOException io when !(io instanceof JacksonException) -> failed(ErrorText.of(io));
-            default ->
-                    failed(
-                            "This is a bug in holdfast: %s. For details, add --verbose."
-                                    .formatted(ErrorText.of(e)));
+            default -> failed("This is a bug in holdfast: %s. For details, add --verbose.".formatted(ErrorText.of(e)));
         };
     }
 
@@ -154,11 +136,10 @@ record CommandErrorPrinter(PrintWriter out, PrintWriter err, boolean json) {
             err.println(TerminalEscaper.escape(view.next()));
         }
         if (Verbose.isOn() && (view.epoch() != null || view.mode() != null)) {
-            err.println(
-                    "(the node that answered is "
-                            + (view.mode() == null ? "" : view.mode() + " ")
-                            + (view.epoch() == null ? "" : "in epoch " + view.epoch())
-                            + ")");
+            err.println("(the node that answered is "
+                    + (view.mode() == null ? "" : view.mode() + " ")
+                    + (view.epoch() == null ? "" : "in epoch " + view.epoch())
+                    + ")");
         }
     }
 

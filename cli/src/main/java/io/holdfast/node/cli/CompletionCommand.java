@@ -34,20 +34,17 @@ final class CompletionCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print one JSON value: the script as a text.")
     private boolean json;
 
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() {
         if (!SHELLS.contains(shell)) {
             throw CliException.usage(
-                    "There is no completion for '" + shell + "'.",
-                    "Shells: " + String.join(", ", SHELLS) + ".");
+                    "There is no completion for '" + shell + "'.", "Shells: " + String.join(", ", SHELLS) + ".");
         }
         CommandLine holdfast = HoldfastCommand.line();
-        String script =
-                shell.equals("fish")
-                        ? fishScript(holdfast, "")
-                        : AutoComplete.bash("holdfast", holdfast);
+        String script = shell.equals("fish") ? fishScript(holdfast, "") : AutoComplete.bash("holdfast", holdfast);
         CommandOutput.of(spec, json).result(Map.of("shell", shell, "script", script), script);
         return ExitCode.DONE;
     }
@@ -55,22 +52,19 @@ final class CompletionCommand implements Callable<Integer> {
     /** Returns the fish completions for a command and its subcommands. {@code words} is the command's path. */
     private static String fishScript(CommandLine command, String words) {
         StringBuilder text = new StringBuilder();
-        String seen =
-                words.isEmpty()
-                        ? "__fish_use_subcommand"
-                        : "string match -q 'holdfast " + words + "*' (commandline -cp)";
+        String seen = words.isEmpty()
+                ? "__fish_use_subcommand"
+                : "string match -q 'holdfast " + words + "*' (commandline -cp)";
         for (Map.Entry<String, CommandLine> sub : command.getSubcommands().entrySet()) {
-            text.append(
-                    "complete -f -n \"%s\" -a %s -d %s%s"
-                            .formatted(
-                                    seen,
-                                    sub.getKey(),
-                                    quotedSummary(
-                                            sub.getValue()
-                                                    .getCommandSpec()
-                                                    .usageMessage()
-                                                    .description()),
-                                    FISH_LINE_SUFFIX));
+            text.append("complete -f -n \"%s\" -a %s -d %s%s"
+                    .formatted(
+                            seen,
+                            sub.getKey(),
+                            quotedSummary(sub.getValue()
+                                    .getCommandSpec()
+                                    .usageMessage()
+                                    .description()),
+                            FISH_LINE_SUFFIX));
         }
         for (OptionSpec option : command.getCommandSpec().options()) {
             if (!words.isEmpty() && option.longestName().startsWith("--")) {
@@ -84,8 +78,7 @@ final class CompletionCommand implements Callable<Integer> {
                         .append(FISH_LINE_SUFFIX);
             }
         }
-        command.getSubcommands()
-                .forEach((name, sub) -> text.append(fishScript(sub, words + name + " ")));
+        command.getSubcommands().forEach((name, sub) -> text.append(fishScript(sub, words + name + " ")));
         return text.toString();
     }
 

@@ -8,8 +8,7 @@ import picocli.CommandLine.Help.TextTable;
 
 /** Renders the command list of {@code holdfast --help}: by topic, the common commands first. */
 final class HelpCommandListRenderer {
-    private static final String COMMAND_GROUPS =
-            """
+    private static final String COMMAND_GROUPS = """
             Common commands: init status client backup backups jobs find ls restore failover
             Backups: undo versions diff cat extract mount downloads import history report verify \
             job group schedule method
@@ -28,18 +27,17 @@ final class HelpCommandListRenderer {
         Map<String, Help> left = new LinkedHashMap<>();
         help.subcommands().values().forEach(sub -> left.put(sub.commandSpec().name(), sub));
         StringBuilder text = new StringBuilder();
-        for (String group :
-                (COMMAND_GROUPS + "Other: " + String.join(" ", left.keySet())).split("\n", -1)) {
+        for (String group : (COMMAND_GROUPS + "Other: " + String.join(" ", left.keySet())).split("\n", -1)) {
             String[] parts = group.split(": ", 2);
-            TextTable table =
-                    TextTable.forColumns(
-                            help.colorScheme(),
-                            new Column(17, 2, Column.Overflow.SPAN),
-                            new Column(63, 0, Column.Overflow.WRAP));
+            TextTable table = TextTable.forColumns(
+                    help.colorScheme(),
+                    new Column(17, 2, Column.Overflow.SPAN),
+                    new Column(63, 0, Column.Overflow.WRAP));
             for (String name : parts[1].split(" ", -1)) {
                 Help sub = left.remove(name);
                 if (sub != null) {
-                    String about = String.join(" ", sub.commandSpec().usageMessage().description());
+                    String about =
+                            String.join(" ", sub.commandSpec().usageMessage().description());
                     table.addRowValues(name, about.split("(?<=\\.) ", 2)[0]);
                 }
             }

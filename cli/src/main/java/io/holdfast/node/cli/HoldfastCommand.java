@@ -115,89 +115,89 @@ import picocli.CommandLine.Spec;
         })
 public final class HoldfastCommand implements Runnable, Terminal.Owner {
 
-    private static final List<Class<?>> COMMANDS =
-            List.of(
-                    InitCommand.class,
-                    ServerCommand.class,
-                    AgentCommand.class,
-                    ClientCommand.class,
-                    BootstrapCommand.class,
-                    MethodCommand.class,
-                    ResourceCommandFactory.Groups.class,
-                    ResourceCommandFactory.Schedules.class,
-                    ResourceCommandFactory.Devices.class,
-                    ResourceCommandFactory.Catalogs.class,
-                    AlertCommand.class,
-                    ExportCommand.class,
-                    ApplyCommand.class,
-                    NodeCommand.class,
-                    OperatorCommand.class,
-                    UserCommand.class,
-                    TokenCommand.class,
-                    SsoCommand.class,
-                    OwnerCommand.class,
-                    PortalCommand.class,
-                    JoinCommand.class,
-                    InvitationCommand.class,
-                    KeyCommand.class,
-                    CertificatesCommand.class,
-                    AuditCommand.class,
-                    ReplicationCommand.class,
-                    BackupCommand.class,
-                    JobsCommand.class,
-                    JobCommand.class,
-                    HistoryCommand.class,
-                    ReportCommand.class,
-                    BackupsCommand.class,
-                    FindCommand.class,
-                    LsCommand.class,
-                    VersionsCommand.class,
-                    RestoreCommand.class,
-                    UndoCommand.class,
-                    RescueCommand.class,
-                    ExtractCommand.class,
-                    ImportCommand.class,
-                    DownloadsCommand.class,
-                    CatCommand.class,
-                    DiffCommand.class,
-                    MountCommand.class,
-                    StatusCommand.class,
-                    SupportBundleCommand.class,
-                    FailoverCommand.class,
-                    SwitchoverCommand.class,
-                    AutoFailoverCommand.class,
-                    ResourceCommandFactory.Contacts.class,
-                    ResourceCommandFactory.Links.class,
-                    PlanCommand.class,
-                    AckPolicyCommand.class,
-                    ReadmitCommand.class,
-                    RecoveryCommands.Recover.class,
-                    RecoveryCommands.VerifyMbr.class,
-                    LossLedgerCommand.class,
-                    ReconcileCommand.class,
-                    RehearseCommand.class,
-                    StorageCommand.class,
-                    VerifyCommand.class,
-                    RetentionCommand.class,
-                    ResourceCommandFactory.Policies.class,
-                    ExpireCommand.class,
-                    HoldCommand.class,
-                    MarkCommand.class,
-                    UndeleteCommand.class,
-                    ApprovalCommand.class,
-                    GcCommand.class,
-                    SiteCommand.class,
-                    UpgradeCommand.class,
-                    JobIdentifierCommand.class,
-                    CompletionCommand.class,
-                    ManCommand.class);
+    private static final List<Class<?>> COMMANDS = List.of(
+            InitCommand.class,
+            ServerCommand.class,
+            AgentCommand.class,
+            ClientCommand.class,
+            BootstrapCommand.class,
+            MethodCommand.class,
+            ResourceCommandFactory.Groups.class,
+            ResourceCommandFactory.Schedules.class,
+            ResourceCommandFactory.Devices.class,
+            ResourceCommandFactory.Catalogs.class,
+            AlertCommand.class,
+            ExportCommand.class,
+            ApplyCommand.class,
+            NodeCommand.class,
+            OperatorCommand.class,
+            UserCommand.class,
+            TokenCommand.class,
+            SsoCommand.class,
+            OwnerCommand.class,
+            PortalCommand.class,
+            JoinCommand.class,
+            InvitationCommand.class,
+            KeyCommand.class,
+            CertificatesCommand.class,
+            AuditCommand.class,
+            ReplicationCommand.class,
+            BackupCommand.class,
+            JobsCommand.class,
+            JobCommand.class,
+            HistoryCommand.class,
+            ReportCommand.class,
+            BackupsCommand.class,
+            FindCommand.class,
+            LsCommand.class,
+            VersionsCommand.class,
+            RestoreCommand.class,
+            UndoCommand.class,
+            RescueCommand.class,
+            ExtractCommand.class,
+            ImportCommand.class,
+            DownloadsCommand.class,
+            CatCommand.class,
+            DiffCommand.class,
+            MountCommand.class,
+            StatusCommand.class,
+            SupportBundleCommand.class,
+            FailoverCommand.class,
+            SwitchoverCommand.class,
+            AutoFailoverCommand.class,
+            ResourceCommandFactory.Contacts.class,
+            ResourceCommandFactory.Links.class,
+            PlanCommand.class,
+            AckPolicyCommand.class,
+            ReadmitCommand.class,
+            RecoveryCommands.Recover.class,
+            RecoveryCommands.VerifyMbr.class,
+            LossLedgerCommand.class,
+            ReconcileCommand.class,
+            RehearseCommand.class,
+            StorageCommand.class,
+            VerifyCommand.class,
+            RetentionCommand.class,
+            ResourceCommandFactory.Policies.class,
+            ExpireCommand.class,
+            HoldCommand.class,
+            MarkCommand.class,
+            UndeleteCommand.class,
+            ApprovalCommand.class,
+            GcCommand.class,
+            SiteCommand.class,
+            UpgradeCommand.class,
+            JobIdentifierCommand.class,
+            CompletionCommand.class,
+            ManCommand.class);
 
     /** A pseudo command name that selects the whole command tree. */
     private static final String ALL_COMMANDS = "*";
 
     private static final List<String> HELP_OPTIONS = List.of("--help", "-h", "--version", "-V");
 
-    @Spec CommandSpec spec = CommandSpec.create();
+    @Spec
+    CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = {"-V", "--version"},
@@ -282,13 +282,8 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
     }
 
     /** Runs a command with the given terminal for confirmations. */
-    static int run(
-            PrintWriter out,
-            PrintWriter err,
-            Supplier<Optional<Terminal>> terminal,
-            String... args) {
-        String[] words =
-                Stream.of(args).filter(a -> !a.equals(Verbose.OPTION)).toArray(String[]::new);
+    static int run(PrintWriter out, PrintWriter err, Supplier<Optional<Terminal>> terminal, String... args) {
+        String[] words = Stream.of(args).filter(a -> !a.equals(Verbose.OPTION)).toArray(String[]::new);
         return run(buildCommandLine(terminal, words), out, err, args);
     }
 
@@ -313,8 +308,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
         boolean help = commands.stream().anyMatch(CommandLine::isUsageHelpRequested);
         for (CommandLine command : commands) {
             if (!help && !command.getUnmatchedArguments().isEmpty()) {
-                throw new CommandLine.UnmatchedArgumentException(
-                        command, command.getUnmatchedArguments());
+                throw new CommandLine.UnmatchedArgumentException(command, command.getUnmatchedArguments());
             }
         }
         return parsed;
@@ -329,17 +323,13 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
      * Builds only the part of the command tree that the arguments need, since building all of it takes longer than most
      * commands. If they name no command, the tree has just each command's name and description.
      */
-    public static CommandLine buildCommandLine(
-            Supplier<Optional<Terminal>> terminal, String... words) {
+    public static CommandLine buildCommandLine(Supplier<Optional<Terminal>> terminal, String... words) {
         CommandLine line = new CommandLine(new HoldfastCommand(terminal));
         Optional<Class<?>> own = findCommand(COMMANDS, words, 0);
         Optional<Class<?>> within =
-                own.flatMap(
-                        group -> findCommand(List.of(annotationOf(group).subcommands()), words, 1));
+                own.flatMap(group -> findCommand(List.of(annotationOf(group).subcommands()), words, 1));
         if (within.isPresent()) {
-            line.addSubcommand(
-                    new CommandLine(stubSpec(annotationOf(own.orElseThrow())))
-                            .addSubcommand(within.get()));
+            line.addSubcommand(new CommandLine(stubSpec(annotationOf(own.orElseThrow()))).addSubcommand(within.get()));
         } else if (own.isPresent()) {
             line.addSubcommand(own.get());
         } else {
@@ -356,11 +346,9 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
         return line;
     }
 
-    private static Optional<Class<?>> findCommand(
-            List<Class<?>> commands, String[] words, int index) {
+    private static Optional<Class<?>> findCommand(List<Class<?>> commands, String[] words, int index) {
         return commands.stream()
-                .filter(command ->
-                        index < words.length && hasNameOrAlias(annotationOf(command), words[index]))
+                .filter(command -> index < words.length && hasNameOrAlias(annotationOf(command), words[index]))
                 .findFirst();
     }
 
@@ -374,8 +362,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
             commands.addAll(contribution.commands());
         }
         for (Object command : commands) {
-            Command annotation =
-                    annotationOf(command instanceof Class<?> known ? known : command.getClass());
+            Command annotation = annotationOf(command instanceof Class<?> known ? known : command.getClass());
             if (requested.equals(ALL_COMMANDS) || requested.equals(annotation.name())) {
                 line.addSubcommand(command);
             } else {
@@ -418,29 +405,25 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
     }
 
     private static UUID parseUuid(String text) {
-        String problem =
-                "'" + text + "' is not an id; expected a UUID as shown by 'backups' and 'jobs'";
-        return Uuids.parse(text)
-                .orElseThrow(() -> new CommandLine.TypeConversionException(problem));
+        String problem = "'" + text + "' is not an id; expected a UUID as shown by 'backups' and 'jobs'";
+        return Uuids.parse(text).orElseThrow(() -> new CommandLine.TypeConversionException(problem));
     }
 
     /** Gives every command {@code --help}, {@code --verbose} and the same layout. */
     private static void addStandardOptions(CommandLine line) {
         if (line.getCommandSpec().findOption("--help") == null) {
             line.getCommandSpec()
-                    .addOption(
-                            CommandLine.Model.OptionSpec.builder("-h", "--help")
-                                    .usageHelp(true)
-                                    .description("Show this help.")
-                                    .build());
+                    .addOption(CommandLine.Model.OptionSpec.builder("-h", "--help")
+                            .usageHelp(true)
+                            .description("Show this help.")
+                            .build());
         }
         if (line.getCommandSpec().findOption(Verbose.OPTION) == null) {
             line.getCommandSpec()
-                    .addOption(
-                            OptionSpec.builder(Verbose.OPTION)
-                                    .hidden(line.getParent() != null)
-                                    .description("Show internal details, with any command.")
-                                    .build());
+                    .addOption(OptionSpec.builder(Verbose.OPTION)
+                            .hidden(line.getParent() != null)
+                            .description("Show internal details, with any command.")
+                            .build());
         }
         line.getCommandSpec().usageMessage().sortOptions(false).abbreviateSynopsis(true);
         line.getHelpSectionMap().put("footer", HoldfastCommand::renderFooter);

@@ -31,24 +31,20 @@ import picocli.CommandLine.Spec;
             "         holdfast man --dir /usr/local/share/man/man1"
         })
 final class ManCommand implements Callable<Integer> {
-    @Parameters(
-            arity = "0..*",
-            paramLabel = "COMMAND",
-            description = "The command. Default: holdfast itself.")
+    @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "The command. Default: holdfast itself.")
     private List<String> commandPath = List.of();
 
     @Option(names = "--dir", paramLabel = "DIR", description = "Write all pages into this folder.")
     private @Nullable Path dir;
 
-    @Option(
-            names = "--markdown",
-            description = "As Markdown: a page has the help of a command and of those below it.")
+    @Option(names = "--markdown", description = "As Markdown: a page has the help of a command and of those below it.")
     private boolean markdown;
 
     @Option(names = "--json", description = "Print one JSON value: the page, or the files written.")
     private boolean json;
 
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException {
@@ -74,8 +70,7 @@ final class ManCommand implements Callable<Integer> {
         CommandLine command = all.get(asked);
         if (command == null) {
             throw CliException.usage(
-                    "There is no command " + String.join(" ", commandPath) + ".",
-                    "See: holdfast --help.");
+                    "There is no command " + String.join(" ", commandPath) + ".", "See: holdfast --help.");
         }
         String page = renderPage(asked, command);
         output.result(Map.of("command", asked, "page", page), page);
@@ -96,9 +91,7 @@ final class ManCommand implements Callable<Integer> {
         StringBuilder page = new StringBuilder(heading);
         page.append(' ').append(command.getCommandSpec().qualifiedName()).append("\n\n```text\n");
         page.append(command.getUsageMessage(CommandLine.Help.Ansi.OFF)).append("```\n\n");
-        command.getSubcommands()
-                .values()
-                .forEach(sub -> page.append(renderMarkdown(heading + "#", sub)));
+        command.getSubcommands().values().forEach(sub -> page.append(renderMarkdown(heading + "#", sub)));
         return page.toString();
     }
 
@@ -111,9 +104,7 @@ final class ManCommand implements Callable<Integer> {
         page.append("\" 1 \"\" \"Holdfast\"\n.SH NAME\n");
         appendLine(
                 page,
-                name
-                        + " - "
-                        + (description.length == 0 ? words : description[0].split("[.:]", 2)[0]));
+                name + " - " + (description.length == 0 ? words : description[0].split("[.:]", 2)[0]));
         page.append(".SH SYNOPSIS\n.nf\n");
         appendLine(page, command.getHelp().abbreviatedSynopsis().strip());
         page.append(".fi\n.SH DESCRIPTION\n");
@@ -138,8 +129,8 @@ final class ManCommand implements Callable<Integer> {
             page.append(".SH COMMANDS\n");
         }
         command.getSubcommands()
-                .forEach((sub, line) ->
-                        appendItem(page, sub, line.getCommandSpec().usageMessage().description()));
+                .forEach((sub, line) -> appendItem(
+                        page, sub, line.getCommandSpec().usageMessage().description()));
         page.append(".SH NOTES\n.nf\n");
         for (String text : spec.usageMessage().footer()) {
             appendLine(page, text);

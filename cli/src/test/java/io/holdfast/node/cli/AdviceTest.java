@@ -39,9 +39,8 @@ import picocli.CommandLine;
 class AdviceTest {
     /** Names of formats and certificates, what a server logs when it starts, and talk of the command itself. */
     private static final Pattern NO_ADVICE =
-            Pattern.compile(
-                    "[a-z]+( [a-z]+)? \\d|[\\u0001\\d].*|(server|agent)(:| \\u0001).*"
-                            + "|(command|has|init\\.)\\b.*|init\\. .*");
+            Pattern.compile("[a-z]+( [a-z]+)? \\d|[\\u0001\\d].*|(server|agent)(:| \\u0001).*"
+                    + "|(command|has|init\\.)\\b.*|init\\. .*");
 
     /** One for what a message fills in, or writes in capitals for the reader to fill in. */
     private static final List<String> VALUES =
@@ -66,8 +65,8 @@ class AdviceTest {
                 found++;
                 String advice = named.group(1);
                 problem(advice)
-                        .ifPresent(p ->
-                                wrong.add(p + "\n    in: " + text.replace('\u0001', '*').strip()));
+                        .ifPresent(p -> wrong.add(
+                                p + "\n    in: " + text.replace('\u0001', '*').strip()));
             }
         }
         assertThat(wrong).isEmpty();
@@ -110,8 +109,7 @@ class AdviceTest {
                 return Optional.empty();
             }
         }
-        return Optional.of(
-                "holdfast " + String.join(" ", words).replace('\u0001', '*') + ": " + last);
+        return Optional.of("holdfast " + String.join(" ", words).replace('\u0001', '*') + ": " + last);
     }
 
     /** Whether a word can only be a part of the command. */
@@ -139,8 +137,7 @@ class AdviceTest {
                     while (parsed.hasSubcommand()) {
                         parsed = parsed.subcommand();
                     }
-                    if (parsed.isUsageHelpRequested()
-                            || parsed.commandSpec().userObject() instanceof Callable<?>) {
+                    if (parsed.isUsageHelpRequested() || parsed.commandSpec().userObject() instanceof Callable<?>) {
                         return Optional.empty();
                     }
                     why = "which command of " + parsed.commandSpec().qualifiedName() + "?";
@@ -156,17 +153,16 @@ class AdviceTest {
     private static NavigableSet<String> texts() throws IOException, URISyntaxException {
         TreeSet<String> texts = new TreeSet<>();
         // One class for each module that speaks to people, or whose exceptions reach them.
-        for (Class<?> one :
-                List.of(
-                        Resource.class,
-                        ClientKeys.class,
-                        AddressResolver.class,
-                        UnreadableFileExplainer.class,
-                        ClusterState.class,
-                        CatalogException.class,
-                        ForeignBackup.class,
-                        StoreSet.class,
-                        HoldfastCommand.class)) {
+        for (Class<?> one : List.of(
+                Resource.class,
+                ClientKeys.class,
+                AddressResolver.class,
+                UnreadableFileExplainer.class,
+                ClusterState.class,
+                CatalogException.class,
+                ForeignBackup.class,
+                StoreSet.class,
+                HoldfastCommand.class)) {
             URI place = one.getProtectionDomain().getCodeSource().getLocation().toURI();
             int before = texts.size();
             if (Files.isDirectory(Path.of(place))) {

@@ -88,7 +88,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** The command against a cluster of fakes: a real folder by init, real TLS, two nodes. */
 @Tag("slow")
 class CommandTest {
-    @TempDir static Path temp;
+    @TempDir
+    static Path temp;
+
     private static Path cluster;
     private static Path passphrase;
     private static Path context;
@@ -131,32 +133,25 @@ class CommandTest {
     static void start() throws IOException {
         cluster = temp.resolve("cluster");
         passphrase = Files.writeString(temp.resolve("passphrase"), "correct horse\nrest\n");
-        Result init =
-                holdfast(
-                        "init",
-                        cluster.toString(),
-                        "--name",
-                        "acme",
-                        "--lock=none",
-                        "--passphrase-file",
-                        passphrase.toString());
+        Result init = holdfast(
+                "init",
+                cluster.toString(),
+                "--name",
+                "acme",
+                "--lock=none",
+                "--passphrase-file",
+                passphrase.toString());
         assertThat(init.code()).as(init.err()).isZero();
         String text = Files.readString(ClusterFolderLayout.contextFile(cluster));
         for (String node : List.of("l1", "d1")) {
             RestServer server = serve(node, 0);
             SERVERS.add(server);
-            text =
-                    text.replace(
-                            node.equals("l1") ? "127.10.11.44:8443" : "127.50.4.4:8443",
-                            "127.0.0.1:" + server.port());
+            text = text.replace(
+                    node.equals("l1") ? "127.10.11.44:8443" : "127.50.4.4:8443", "127.0.0.1:" + server.port());
         }
         context = Files.writeString(cluster.resolve("operator/test.json"), text);
-        LOCAL.issuer =
-                AgentCertIssuer.load(
-                        cluster.resolve("nodes/l1/issuer"),
-                        Duration.ofDays(90),
-                        InstantSource.system(),
-                        new SecureRandom());
+        LOCAL.issuer = AgentCertIssuer.load(
+                cluster.resolve("nodes/l1/issuer"), Duration.ofDays(90), InstantSource.system(), new SecureRandom());
     }
 
     @AfterAll
@@ -193,17 +188,14 @@ class CommandTest {
     @Test
     void aBackupIsFoundBehindMoreThanOneAnswerHolds() throws IOException {
         LOCAL.resources.add(
-                ResourceView.of(
-                        TestCluster.client("crit", "10.0.0.1:3456", "")
-                                .toResource(FakeNodeApi.CLIENT),
-                        1));
-        LOCAL.newerPieces =
-                IntStream.range(0, Requests.PieceFilter.MOST + 5)
-                        .mapToObj(i -> FakeNodeApi.laterPiece(new UUID(7, i), 10_000 - i / 3))
-                        .toList();
+                ResourceView.of(TestCluster.client("crit", "10.0.0.1:3456", "").toResource(FakeNodeApi.CLIENT), 1));
+        LOCAL.newerPieces = IntStream.range(0, Requests.PieceFilter.MOST + 5)
+                .mapToObj(i -> FakeNodeApi.laterPiece(new UUID(7, i), 10_000 - i / 3))
+                .toList();
         String then =
                 FakeNodeApi.laterPiece(FakeNodeApi.PIECE, 9).backupTime().iso().substring(0, 10);
-        assertThat(asked("restore", "crit:/home", "--at", then, "--target", "/t").err())
+        assertThat(asked("restore", "crit:/home", "--at", then, "--target", "/t")
+                        .err())
                 .contains("id " + FakeNodeApi.PIECE);
         assertThat(asked("versions", "crit:/home/a", "--limit", "0").out())
                 .contains(CliFormat.count(20_006) + " older backups");
@@ -213,18 +205,19 @@ class CommandTest {
     void aBackupIsStartedAtTheWritableNodeAndWatchedToItsEnd() throws IOException {
         Result r = asked("backup", "crit", "--full", "--verbose");
         assertThat(r.code()).as(r.err()).isZero();
-        assertThat(r.out())
-                .contains("Full backup of crit: COMPLETE", "12.5 % of its size", "-> 127.50.4.4");
+        assertThat(r.out()).contains("Full backup of crit: COMPLETE", "12.5 % of its size", "-> 127.50.4.4");
         assertThat(LOCAL.asked).contains("backup crit full null op as operator operator");
         assertThat(DR.asked).containsOnly("health");
-        assertThat(asked("backup", "crit", "--no-wait", "--json").json().get("state").asText())
+        assertThat(asked("backup", "crit", "--no-wait", "--json")
+                        .json()
+                        .get("state")
+                        .asText())
                 .isEqualTo("OPEN");
         LOCAL.outcome = JobView.State.FAILED;
         r = asked("backup", "crit", "--source", "/x");
         assertThat(r.code()).isEqualTo(ExitCode.FAILED);
         assertThat(r.out()).contains("Source /x does not exist.");
-        assertThat(ExitCode.UNKNOWN)
-                .isEqualTo(JobCommandSupport.exitCode(LOCAL.jobIn(JobView.State.CHECKPOINTED)));
+        assertThat(ExitCode.UNKNOWN).isEqualTo(JobCommandSupport.exitCode(LOCAL.jobIn(JobView.State.CHECKPOINTED)));
         LOCAL.outcome = JobView.State.COMPLETE_WITH_WARNINGS;
         assertThat(asked("backup", "crit").code()).isEqualTo(ExitCode.INCOMPLETE);
     }
@@ -263,25 +256,26 @@ class CommandTest {
         assertThat(asked("backup", "crit", "--wait-for", "dr-log").code()).isZero();
         assertThat(asked("backup", "crit", "--no-wait").code()).isZero();
         assertThat(asked("backup", "crit", "--wait-for", "mars").code()).isEqualTo(ExitCode.USAGE);
-        assertThat(asked("jobs").out())
-                .contains("COMPLETE, waiting for the other site", "METADATA");
-        assertThat(asked("jobs", "--json").json().get(0).get("safety").get("green").asBoolean())
+        assertThat(asked("jobs").out()).contains("COMPLETE, waiting for the other site", "METADATA");
+        assertThat(asked("jobs", "--json")
+                        .json()
+                        .get(0)
+                        .get("safety")
+                        .get("green")
+                        .asBoolean())
                 .isFalse();
 
         // It becomes green while it is waited for.
         LOCAL.safety = safety("local", "dr-data", false);
-        Thread becomes =
-                Thread.ofVirtual()
-                        .start(() -> {
-                            Waits.await()
-                                    .pollInterval(Duration.ofMillis(1))
-                                    .until(() ->
-                                            LOCAL.asked.stream()
-                                                            .filter(a -> a.startsWith("job "))
-                                                            .count()
-                                                    >= 10);
-                            LOCAL.safety = safety("dr-data", null, false);
-                        });
+        Thread becomes = Thread.ofVirtual().start(() -> {
+            Waits.await()
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() -> LOCAL.asked.stream()
+                                    .filter(a -> a.startsWith("job "))
+                                    .count()
+                            >= 10);
+            LOCAL.safety = safety("dr-data", null, false);
+        });
         LOCAL.asked.clear();
         r = asked("backup", "crit");
         assertThat(r.code()).isZero();
@@ -330,33 +324,25 @@ class CommandTest {
                 assertThat(machine.has("result")).isTrue();
             }
         }
-        assertThat(LOCAL.asked)
-                .contains("ack-policy protection operator audit as operator operator");
+        assertThat(LOCAL.asked).contains("ack-policy protection operator audit as operator operator");
     }
 
     /** Certainly not done, and perhaps done, are different exit codes. */
     @Test
     void refusedAndUnknownStayApart() {
         String[] write = {"hold", "add", "--client", "crit", "--reason", "x"};
-        LOCAL.problem =
-                new ApiException(
-                        ApiException.Kind.REFUSED,
-                        "Refused the hold: the cluster's ack policy is protection",
-                        "holdfast ack-policy availability",
-                        "1.local",
-                        null,
-                        null);
+        LOCAL.problem = new ApiException(
+                ApiException.Kind.REFUSED,
+                "Refused the hold: the cluster's ack policy is protection",
+                "holdfast ack-policy availability",
+                "1.local",
+                null,
+                null);
         Result r = asked(write);
         assertThat(r.code()).isEqualTo(ExitCode.REFUSED);
         assertThat(r.err()).contains("ack policy is protection", "ack-policy availability");
         LOCAL.problem =
-                new ApiException(
-                        ApiException.Kind.UNKNOWN,
-                        "Written at index 7",
-                        "Read back",
-                        "1.local",
-                        null,
-                        null);
+                new ApiException(ApiException.Kind.UNKNOWN, "Written at index 7", "Read back", "1.local", null, null);
         r = asked(write);
         assertThat(r.code()).isEqualTo(ExitCode.UNKNOWN);
         assertThat(r.err()).contains("Written at index 7", "Read back");
@@ -368,17 +354,11 @@ class CommandTest {
         Result r = asked("status");
         assertThat(r.code()).isEqualTo(ExitCode.DONE);
         assertThat(r.out()).startsWith("Nothing needs attention.\n");
-        LOCAL.needs =
-                List.of(
-                        new StatusView.Need(
-                                "missed-backup",
-                                "client crit",
-                                "Client crit has no good backup",
-                                "holdfast backup crit"));
+        LOCAL.needs = List.of(new StatusView.Need(
+                "missed-backup", "client crit", "Client crit has no good backup", "holdfast backup crit"));
         r = asked("status");
         assertThat(r.code()).isEqualTo(ExitCode.NEEDS_ATTENTION);
-        assertThat(r.out())
-                .startsWith("! Client crit has no good backup. Next: holdfast backup crit\n");
+        assertThat(r.out()).startsWith("! Client crit has no good backup. Next: holdfast backup crit\n");
         r = asked("status", "--json");
         assertThat(r.code()).isEqualTo(ExitCode.NEEDS_ATTENTION);
         assertThat(r.json().get("needs").get(0).get("kind").asText()).isEqualTo("missed-backup");
@@ -386,11 +366,9 @@ class CommandTest {
 
     @Test
     void ofOneKindStatusShowsTheFirstTen() {
-        LOCAL.needs =
-                IntStream.range(0, 10_000)
-                        .mapToObj(i ->
-                                new StatusView.Need("disk", "node " + i, "Nothing to change", "x"))
-                        .toList();
+        LOCAL.needs = IntStream.range(0, 10_000)
+                .mapToObj(i -> new StatusView.Need("disk", "node " + i, "Nothing to change", "x"))
+                .toList();
         assertThat(asked("status").out().lines().filter(line -> line.startsWith("!")))
                 .hasSize(11)
                 .last()
@@ -402,9 +380,8 @@ class CommandTest {
     void thePolicyIsShownByStatusAndByItsCommand() throws IOException {
         assertThat(asked("ack-policy").out()).isEqualTo("Ack policy availability; PROTECTED\n");
         LOCAL.level = Level.UNPROTECTED;
-        String line =
-                "Ack policy availability; UNPROTECTED: RPO at risk since 2026-11-21T12:00:00Z, 12"
-                        + " changes, 3.4 MB\n";
+        String line = "Ack policy availability; UNPROTECTED: RPO at risk since 2026-11-21T12:00:00Z, 12"
+                + " changes, 3.4 MB\n";
         assertThat(asked("ack-policy").out()).isEqualTo(line);
         assertThat(asked("status").out()).contains(line);
         JsonNode status = asked("status", "--json").json();
@@ -432,18 +409,17 @@ class CommandTest {
 
     @Test
     void policySetMakesAPolicyThatDoesNotExist() throws IOException {
-        Result made =
-                asked(
-                        "policy",
-                        "add",
-                        "yearly",
-                        "--green-at",
-                        "dr-data",
-                        "--retention",
-                        "yearly 10",
-                        "--retention-dr",
-                        "forever",
-                        "--json");
+        Result made = asked(
+                "policy",
+                "add",
+                "yearly",
+                "--green-at",
+                "dr-data",
+                "--retention",
+                "yearly 10",
+                "--retention-dr",
+                "forever",
+                "--json");
         assertThat(made.code()).as(made.err()).isZero();
         assertThat(made.json().at("/result/name").asText()).isEqualTo("yearly");
         assertThat(made.json().at("/result/info/greenAt").asText()).isEqualTo("dr-data");
@@ -453,16 +429,8 @@ class CommandTest {
 
     @Test
     void groupsAndSchedulesAreMadeAndChanged() throws IOException {
-        assertThat(
-                        asked(
-                                        "schedule",
-                                        "add",
-                                        "hourly",
-                                        "--cron",
-                                        "0 * * * *",
-                                        "--zone",
-                                        "Asia/Tokyo")
-                                .out())
+        assertThat(asked("schedule", "add", "hourly", "--cron", "0 * * * *", "--zone", "Asia/Tokyo")
+                        .out())
                 .contains("+ schedule hourly", "zone Asia/Tokyo", "Saved. PROTECTED");
         assertThat(asked("schedule", "add", "hourly", "--cron", "1 * * * *").err())
                 .contains("There is already a schedule hourly", "schedule set hourly");
@@ -477,8 +445,7 @@ class CommandTest {
         assertThat(asked("group", "set", "none", "--schedule", "hourly").err())
                 .contains("There is no group none", "standard");
         assertThat(asked("group", "show", "standard").out()).contains("schedule", "nightly");
-        assertThat(asked("schedule", "show", "nightly").out())
-                .contains("used by", "group standard");
+        assertThat(asked("schedule", "show", "nightly").out()).contains("used by", "group standard");
         assertThat(asked("schedule", "remove", "hourly").code()).isZero();
         assertThat(LOCAL.resources).noneMatch(s -> s.name().equals("hourly"));
     }
@@ -486,17 +453,14 @@ class CommandTest {
     /** Who would lose something is asked; who would be refused is told, and nothing is written. */
     @Test
     void whatAChangeCostsIsSaidBeforeItIsMade() {
-        LOCAL.forecast =
-                new ForecastView(
-                        List.of(),
-                        List.of(
-                                new ForecastView.Ending(
-                                        "crit", 12, Moment.of(0), Moment.of(1_000_000))),
-                        List.of("crit"),
-                        List.of(),
-                        List.of("/srv of client crit"),
-                        List.of(),
-                        List.of());
+        LOCAL.forecast = new ForecastView(
+                List.of(),
+                List.of(new ForecastView.Ending("crit", 12, Moment.of(0), Moment.of(1_000_000))),
+                List.of("crit"),
+                List.of(),
+                List.of("/srv of client crit"),
+                List.of(),
+                List.of());
         try {
             Result r = asked("group", "set", "standard", "--schedule", "nightly2");
             assertThat(r.code()).isEqualTo(ExitCode.USAGE);
@@ -506,17 +470,17 @@ class CommandTest {
                     .contains("! New backups would not include /srv of client crit.")
                     .contains("--yes");
             assertThat(LOCAL.asked).noneMatch(a -> a.startsWith("put "));
-            assertThat(asked("group", "set", "standard", "--schedule", "nightly2", "--yes").code())
+            assertThat(asked("group", "set", "standard", "--schedule", "nightly2", "--yes")
+                            .code())
                     .isZero();
-            LOCAL.forecast =
-                    new ForecastView(
-                            List.of(new ForecastView.Refusal("group standard", "No.", "Go on.")),
-                            List.of(),
-                            List.of(),
-                            List.of(),
-                            List.of(),
-                            List.of(),
-                            List.of());
+            LOCAL.forecast = new ForecastView(
+                    List.of(new ForecastView.Refusal("group standard", "No.", "Go on.")),
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    List.of());
             r = asked("group", "remove", "standard", "--yes");
             assertThat(r.code()).isEqualTo(ExitCode.REFUSED);
             assertThat(r.err()).contains("group standard: No. Go on.", "Nothing was changed");
@@ -538,8 +502,7 @@ class CommandTest {
                         + "clients:\n  db1:\n    address: 10.1.0.1:3456\n    source: /srv\n"
                         + "    owner: it\n    domainKey: main-key\n    group: standard\n");
         r = asked("apply", "-f", file.toString(), "--dry-run");
-        assertThat(r.out())
-                .contains("+ client db1: address 10.1.0.1:3456", "1 added", "Nothing was changed");
+        assertThat(r.out()).contains("+ client db1: address 10.1.0.1:3456", "1 added", "Nothing was changed");
         assertThat(LOCAL.resources).noneMatch(c -> c.name().equals("db1"));
         r = asked("apply", "-f", file.toString());
         assertThat(r.out()).as(r.err()).contains("Done: 1 added", "Saved. PROTECTED");
@@ -549,8 +512,7 @@ class CommandTest {
         r = asked("apply", "-f", file.toString());
         assertThat(r.out())
                 .as(r.err())
-                .contains(
-                        "Configure the agent of db1 to listen at 10.1.0.2:3456 (\"listen\" in its agent.json");
+                .contains("Configure the agent of db1 to listen at 10.1.0.2:3456 (\"listen\" in its agent.json");
         r = asked("apply", "-f", file.toString(), "--prune");
         assertThat(r.out()).as(r.err()).contains("Nothing to");
         Files.writeString(file, "groups:\n  standard:\n    polcy: x\n");
@@ -562,40 +524,39 @@ class CommandTest {
 
     @Test
     void aBackupIsNamedAsPeopleThinkOfIt() {
-        LOCAL.resources.add(
-                ResourceView.of(
-                        new ClientResource(
-                                        "crit",
-                                        Endpoint.parse("10.0.0.1:3456"),
-                                        Optional.empty(),
-                                        List.of("/home"),
-                                        true,
-                                        "ada",
-                                        "main-key",
-                                        "standard",
-                                        Optional.empty(),
-                                        false,
-                                        BackupRules.NONE,
-                                        Optional.empty(),
-                                        false,
-                                        ClientResource.DEFAULT_AWAY_LIMIT,
-                                        false,
-                                        false)
-                                .toResource(FakeNodeApi.CLIENT),
-                        1));
+        LOCAL.resources.add(ResourceView.of(
+                new ClientResource(
+                                "crit",
+                                Endpoint.parse("10.0.0.1:3456"),
+                                Optional.empty(),
+                                List.of("/home"),
+                                true,
+                                "ada",
+                                "main-key",
+                                "standard",
+                                Optional.empty(),
+                                false,
+                                BackupRules.NONE,
+                                Optional.empty(),
+                                false,
+                                ClientResource.DEFAULT_AWAY_LIMIT,
+                                false,
+                                false)
+                        .toResource(FakeNodeApi.CLIENT),
+                1));
         Result r = asked("restore", "crit:/home/docs/a", "--at", "yesterday", "--target", "/t");
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.err()).contains("From the backup of ");
         assertThat(LOCAL.asked).anyMatch(a -> a.startsWith("restore") && a.contains("docs/a"));
         assertThat(LOCAL.asked).noneMatch(a -> a.contains(" numeric"));
-        assertThat(asked("restore", "crit:/home", "--target", "/t", "--numeric-owners").code())
+        assertThat(asked("restore", "crit:/home", "--target", "/t", "--numeric-owners")
+                        .code())
                 .isZero();
         assertThat(LOCAL.asked).anyMatch(a -> a.startsWith("restore") && a.contains(" numeric"));
         assertThat(asked("restore", "crit:/home", "--target", "/t", "--start").err())
                 .contains("/t is not one", "libvirt://NAME");
-        assertThat(
-                        asked("restore", "crit:/home", "--target", "libvirt://a?trusted", "--start")
-                                .code())
+        assertThat(asked("restore", "crit:/home", "--target", "libvirt://a?trusted", "--start")
+                        .code())
                 .isZero();
         assertThat(LOCAL.asked).anyMatch(a -> a.contains("libvirt://a?trusted,start"));
         assertThat(r.err()).doesNotContain("skipped");
@@ -621,8 +582,7 @@ class CommandTest {
         String store = "127.10.11.44:6543";
         r = asked("job", "run", "10.0.0.1:3456?READ?/home/x", store + "?WRITE:dedupe?/m", "--full");
         assertThat(r.code()).as(r.err()).isZero();
-        assertThat(LOCAL.asked)
-                .anyMatch(a -> a.startsWith("backup " + FakeNodeApi.CLIENT + " full /home/x"));
+        assertThat(LOCAL.asked).anyMatch(a -> a.startsWith("backup " + FakeNodeApi.CLIENT + " full /home/x"));
         r = asked("job", "run", "10.0.0.1:3456?READ:snap?/db", store + "?WRITE?/m");
         assertThat(LOCAL.asked).as(r.err()).anyMatch(a -> a.contains(" /db snapshot"));
         r = asked("job", "run", "10.0.0.1:3456?READ:snap,10.0.0.9,Disk1?/db", store + "?WRITE?/m");
@@ -633,11 +593,11 @@ class CommandTest {
         assertThat(r.err()).contains("does not support the parameter 'speed:'");
         r = asked("job", "run", store + "?READ:piece:" + id + "?/m", "10.0.0.1:3456?WRITE?/t");
         assertThat(r.code()).as(r.err()).isZero();
-        assertThat(
-                        asked("job", "run", "1.2.3.4:5?READ:piece:" + id, "10.0.0.1:3456?WRITE?/t")
-                                .err())
+        assertThat(asked("job", "run", "1.2.3.4:5?READ:piece:" + id, "10.0.0.1:3456?WRITE?/t")
+                        .err())
                 .contains("is not kept at 1.2.3.4:5");
-        assertThat(asked("job", "run", "10.0.0.9:3456?READ?/h", store + "?WRITE?/m").err())
+        assertThat(asked("job", "run", "10.0.0.9:3456?READ?/h", store + "?WRITE?/m")
+                        .err())
                 .contains("No client has its agent at 10.0.0.9:3456");
         assertThat(asked("job", "run", store + "?WRITE?/m", store + "?WRITE?/m").code())
                 .isEqualTo(ExitCode.USAGE);
@@ -646,8 +606,7 @@ class CommandTest {
     @Test
     void shellsCompleteCommands() {
         assertThat(holdfast("completion", "bash").out()).contains("complete -F", "switchover");
-        assertThat(holdfast("completion", "fish").out())
-                .contains("-a client -d", "-l dr-address -r");
+        assertThat(holdfast("completion", "fish").out()).contains("-a client -d", "-l dr-address -r");
         assertThat(holdfast("completion", "tcsh").code()).isEqualTo(ExitCode.USAGE);
     }
 
@@ -667,34 +626,33 @@ class CommandTest {
 
     @Test
     void everyListIsATableAndOneJsonValue() throws IOException {
-        for (String[] args :
-                new String[][] {
-                    {"jobs"},
-                    {"jobs", FakeNodeApi.JOB.toString()},
-                    {"backups", "--client", "crit"},
-                    {"ls", FakeNodeApi.PIECE.toString(), "docs", "-r", "--via", "crit"},
-                    {"status"},
-                    {"loss-ledger"},
-                    {"reconcile"},
-                    {"storage", "list"},
-                    {"retention", "show"},
-                    {"retention", "show", "--pieces"},
-                    {"hold", "list"},
-                    {"policy", "list"},
-                    {"ack-policy"},
-                    {"gc"},
-                    {"gc", "status"},
-                    {"gc", "--dry-run", "--pieces"},
-                    {"failover", "--dry-run"},
-                    {"client", "list"},
-                    {"group", "list"},
-                    {"schedule", "list"},
-                    {"device", "list"},
-                    {"catalog", "list"},
-                    {"export"},
-                    {"replication", "list"},
-                    {"identifier", "rewrite", "10.1.1.1:1?READ?/x", "--site", "local"}
-                }) {
+        for (String[] args : new String[][] {
+            {"jobs"},
+            {"jobs", FakeNodeApi.JOB.toString()},
+            {"backups", "--client", "crit"},
+            {"ls", FakeNodeApi.PIECE.toString(), "docs", "-r", "--via", "crit"},
+            {"status"},
+            {"loss-ledger"},
+            {"reconcile"},
+            {"storage", "list"},
+            {"retention", "show"},
+            {"retention", "show", "--pieces"},
+            {"hold", "list"},
+            {"policy", "list"},
+            {"ack-policy"},
+            {"gc"},
+            {"gc", "status"},
+            {"gc", "--dry-run", "--pieces"},
+            {"failover", "--dry-run"},
+            {"client", "list"},
+            {"group", "list"},
+            {"schedule", "list"},
+            {"device", "list"},
+            {"catalog", "list"},
+            {"export"},
+            {"replication", "list"},
+            {"identifier", "rewrite", "10.1.1.1:1?READ?/x", "--site", "local"}
+        }) {
             Result human = asked(args);
             assertThat(human.code()).as(String.join(" ", args) + human.err()).isZero();
             assertThat(human.out()).isNotBlank().doesNotContain("null");
@@ -707,8 +665,7 @@ class CommandTest {
         assertThat(asked("ls", FakeNodeApi.PIECE.toString()).out())
                 .contains("lrwxrwxrwx")
                 .contains("docs/ä b -> x y");
-        assertThat(asked("replication", "list").out())
-                .contains("127.10.11.44:6543  127.50.4.4:3456");
+        assertThat(asked("replication", "list").out()).contains("127.10.11.44:6543  127.50.4.4:3456");
     }
 
     @Test
@@ -738,9 +695,10 @@ class CommandTest {
                         "switchover local operator 60 90 as operator operator",
                         "switchover local operator 2 300 as operator operator");
         assertThat(asked("auto-failover", "off").out()).contains("Automatic failover");
-        assertThat(asked("auto-failover", "on", "--requires", "protected-backups").code()).isZero();
-        assertThat(LOCAL.asked)
-                .contains("auto-failover true protected-backups operator as operator operator");
+        assertThat(asked("auto-failover", "on", "--requires", "protected-backups")
+                        .code())
+                .isZero();
+        assertThat(LOCAL.asked).contains("auto-failover true protected-backups operator as operator operator");
         assertThat(asked("auto-failover", "perhaps").code()).isEqualTo(ExitCode.USAGE);
     }
 
@@ -755,31 +713,25 @@ class CommandTest {
         for (boolean machine : new boolean[] {false, true}) {
             StringWriter err = new StringWriter();
             AtomicInteger looks = new AtomicInteger();
-            DR.steps =
-                    () -> {
-                        if (looks.incrementAndGet() == 1) {
-                            throw new IllegalStateException("it stumbles");
-                        }
-                        return List.of(new StepView("promise", 12, ""));
-                    };
-            DR.meanwhile =
-                    () -> {
-                        await("it is told", () -> err.toString().contains("promise ... 12 ms"));
-                        assertThat(err.toString()).doesNotContain("seed");
-                        int seen = looks.get();
-                        await("it is asked again", () -> looks.get() > seen + 1);
-                    };
+            DR.steps = () -> {
+                if (looks.incrementAndGet() == 1) {
+                    throw new IllegalStateException("it stumbles");
+                }
+                return List.of(new StepView("promise", 12, ""));
+            };
+            DR.meanwhile = () -> {
+                await("it is told", () -> err.toString().contains("promise ... 12 ms"));
+                assertThat(err.toString()).doesNotContain("seed");
+                int seen = looks.get();
+                await("it is asked again", () -> looks.get() > seen + 1);
+            };
             StringWriter out = new StringWriter();
             List<String> args = new ArrayList<>(List.of("failover", "--yes"));
             args.addAll(List.of("--context", context.toString()));
             if (machine) {
                 args.add("--json");
             }
-            int code =
-                    HoldfastCommand.run(
-                            new PrintWriter(out),
-                            new PrintWriter(err),
-                            args.toArray(String[]::new));
+            int code = HoldfastCommand.run(new PrintWriter(out), new PrintWriter(err), args.toArray(String[]::new));
             assertThat(code).as(err.toString()).isZero();
             assertThat(err.toString())
                     .endsWith("  promise ... 12 ms\n  seed ... 700 ms\n")
@@ -791,14 +743,13 @@ class CommandTest {
     @Test
     void aRestoreRefusesTwoMoments() {
         for (String until : List.of("latest", "2026-01-02T00:00:00Z")) {
-            Result r =
-                    asked(
-                            "restore",
-                            "crit:pgbase://main",
-                            "--until",
-                            until,
-                            "--target",
-                            "pgbase:///new?until:2026-01-01T00:00:00Z,trusted");
+            Result r = asked(
+                    "restore",
+                    "crit:pgbase://main",
+                    "--until",
+                    until,
+                    "--target",
+                    "pgbase:///new?until:2026-01-01T00:00:00Z,trusted");
             assertThat(r.code()).isEqualTo(ExitCode.USAGE);
             assertThat(r.err()).contains("another moment than --until");
         }
@@ -810,12 +761,10 @@ class CommandTest {
         SERVERS.get(1).close();
         CountDownLatch switched = new CountDownLatch(1);
         LOCAL.meanwhile = switched::countDown;
-        var command =
-                CompletableFuture.supplyAsync(() -> asked("switchover", "--to", "dr", "--yes"));
+        var command = CompletableFuture.supplyAsync(() -> asked("switchover", "--to", "dr", "--yes"));
         try {
             switched.await();
-            assertThatThrownBy(() -> command.get(2, TimeUnit.SECONDS))
-                    .isInstanceOf(TimeoutException.class);
+            assertThatThrownBy(() -> command.get(2, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
         } finally {
             SERVERS.set(1, serve("d1", port));
         }
@@ -829,30 +778,25 @@ class CommandTest {
         Result r = asked("switchover", "--to", "dr", "--yes");
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.err()).isEqualTo("  Let running jobs end ... 5 ms\n");
-        LOCAL.steps =
-                () -> List.of(new StepView("pre-flight", 3, ""), new StepView("drain", 5, ""));
-        LOCAL.meanwhile =
-                () -> {
-                    throw new ApiException(
-                            ApiException.Kind.REFUSED, "not level", "wait", "1.local", "", null);
-                };
+        LOCAL.steps = () -> List.of(new StepView("pre-flight", 3, ""), new StepView("drain", 5, ""));
+        LOCAL.meanwhile = () -> {
+            throw new ApiException(ApiException.Kind.REFUSED, "not level", "wait", "1.local", "", null);
+        };
         r = asked("switchover", "--to", "dr", "--yes");
         assertThat(r.code()).isEqualTo(ExitCode.REFUSED);
         assertThat(r.err())
-                .startsWith(
-                        "  Check the other site again ... 3 ms\n  Let running jobs end ... 5 ms\nnot level");
+                .startsWith("  Check the other site again ... 3 ms\n  Let running jobs end ... 5 ms\nnot level");
     }
 
     @Test
     void aCommandDoesNotWaitForAnAnswerAboutItsSteps() {
         CountDownLatch asked = new CountDownLatch(1);
         CountDownLatch never = new CountDownLatch(1);
-        DR.steps =
-                () -> {
-                    asked.countDown();
-                    await("the command has ended", () -> never.getCount() == 0);
-                    return List.of(new StepView("too late", 1, ""));
-                };
+        DR.steps = () -> {
+            asked.countDown();
+            await("the command has ended", () -> never.getCount() == 0);
+            return List.of(new StepView("too late", 1, ""));
+        };
         DR.meanwhile = () -> await("it is asked", () -> asked.getCount() == 0);
         Result r = asked("failover", "--yes");
         never.countDown();
@@ -863,13 +807,11 @@ class CommandTest {
     @Test
     void aLineThatStaysTakesThePlaceOfTheOneThatIsShown() {
         StringWriter err = new StringWriter();
-        try (CommandOutput.Progress progress =
-                new CommandOutput.Progress(new PrintWriter(err), true)) {
+        try (CommandOutput.Progress progress = new CommandOutput.Progress(new PrintWriter(err), true)) {
             progress.show("reads the logs");
             progress.note("read tails");
         }
-        assertThat(err.toString())
-                .isEqualTo("\rreads the logs\u001b[K\r\u001b[Kread tails" + System.lineSeparator());
+        assertThat(err.toString()).isEqualTo("\rreads the logs\u001b[K\r\u001b[Kread tails" + System.lineSeparator());
     }
 
     @Test
@@ -880,8 +822,7 @@ class CommandTest {
         Path file = Files.writeString(context.resolveSibling("narrow.json"), narrow.toString());
         Result r = holdfast("failover", "--yes", "--context", file.toString());
         assertThat(r.code()).isEqualTo(ExitCode.FAILED);
-        assertThat(r.err())
-                .contains("The context of cluster acme lists no node of site dr.", "--site");
+        assertThat(r.err()).contains("The context of cluster acme lists no node of site dr.", "--site");
     }
 
     /** A person who answers a question with this line; null: who ends the input (Ctrl-D). */
@@ -910,12 +851,8 @@ class CommandTest {
         all.addAll(List.of("--context", context.toString()));
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int code =
-                HoldfastCommand.run(
-                        new PrintWriter(out),
-                        new PrintWriter(err),
-                        () -> Optional.of(person),
-                        all.toArray(String[]::new));
+        int code = HoldfastCommand.run(
+                new PrintWriter(out), new PrintWriter(err), () -> Optional.of(person), all.toArray(String[]::new));
         return new Result(code, out.toString(), err.toString());
     }
 
@@ -937,10 +874,7 @@ class CommandTest {
             assertThat(person.prompts).hasSize(1);
             assertThat(r.err()).contains("Not confirmed; nothing was done.");
             assertThat(r.json().get("message").asText()).contains("nothing was done");
-            assertThat(DR.asked)
-                    .as("typed %s", wrong)
-                    .isNotEmpty()
-                    .noneMatch(a -> a.startsWith("failover "));
+            assertThat(DR.asked).as("typed %s", wrong).isNotEmpty().noneMatch(a -> a.startsWith("failover "));
         }
         assertThat(LOCAL.asked).isEmpty();
 
@@ -972,25 +906,17 @@ class CommandTest {
     }
 
     private static ReconcileView.Setting setting(UUID id, String name, String kind, long version) {
-        ResourceView theirs =
-                new ResourceView(
-                        id, -1, "", "", name, "policy", Map.of("keep", "P9D"), null, Map.of());
+        ResourceView theirs = new ResourceView(id, -1, "", "", name, "policy", Map.of("keep", "P9D"), null, Map.of());
         ResourceView ours =
-                new ResourceView(
-                        id, version, "", "", name, "policy", Map.of("keep", "P3D"), null, Map.of());
-        return new ReconcileView.Setting(
-                id, name, "policy", kind, "why", null, theirs, version == 0 ? null : ours);
+                new ResourceView(id, version, "", "", name, "policy", Map.of("keep", "P3D"), null, Map.of());
+        return new ReconcileView.Setting(id, name, "policy", kind, "why", null, theirs, version == 0 ? null : ours);
     }
 
     @Test
     void aReturnIsShownAppliedAndSigned() throws IOException {
         UUID fresh = new UUID(7, 1);
         UUID both = new UUID(7, 2);
-        LOCAL.returned =
-                returned(
-                        true,
-                        setting(fresh, "week", "ADDITIVE", 0),
-                        setting(both, "month", "CONFLICT", 4));
+        LOCAL.returned = returned(true, setting(fresh, "week", "ADDITIVE", 0), setting(both, "month", "CONFLICT", 4));
         Result r = asked("reconcile");
         assertThat(r.out())
                 .contains("NOT SIGNED", "keep: base -, theirs P9D, ours P3D", "(1.010)")
@@ -1005,7 +931,8 @@ class CommandTest {
         assertThat(asked("reconcile", "apply", "policy/year").code()).isEqualTo(ExitCode.FAILED);
         assertThat(asked("reconcile", "apply").code()).isEqualTo(ExitCode.USAGE);
         assertThat(asked("reconcile", "sign").code()).isEqualTo(ExitCode.USAGE);
-        assertThat(asked("reconcile", "sign", "--yes", "--reason", "seen").code()).isZero();
+        assertThat(asked("reconcile", "sign", "--yes", "--reason", "seen").code())
+                .isZero();
         assertThat(LOCAL.asked).contains("sign operator seen as operator operator");
         LOCAL.returned = returned(false);
         LOCAL.asked.clear();
@@ -1015,16 +942,8 @@ class CommandTest {
     }
 
     private static ReconcileView returnedLate(UUID client, UUID hold) {
-        var late =
-                new ReconcileView.Late(
-                        FakeNodeApi.PIECE,
-                        client,
-                        "late",
-                        "local",
-                        List.of("/data"),
-                        Moment.of(1),
-                        Moment.of(2),
-                        hold);
+        var late = new ReconcileView.Late(
+                FakeNodeApi.PIECE, client, "late", "local", List.of("/data"), Moment.of(1), Moment.of(2), hold);
         return new ReconcileView(
                 "DONE",
                 "local",
@@ -1048,9 +967,7 @@ class CommandTest {
     @Test
     void onlyTheNamedClientsLateBackupsAreReleasedAndOnlyAfterAsking() throws IOException {
         UUID hold = new UUID(7, 4);
-        var client =
-                new ResourceView(
-                        FakeNodeApi.CLIENT, 1, "", "", "late", "client", Map.of(), null, Map.of());
+        var client = new ResourceView(FakeNodeApi.CLIENT, 1, "", "", "late", "client", Map.of(), null, Map.of());
         LOCAL.resources.add(client);
         LOCAL.asked.clear();
         LOCAL.returned = returnedLate(new UUID(7, 5), hold);
@@ -1060,7 +977,8 @@ class CommandTest {
         assertThat(asked("reconcile", "release", "late").code()).isEqualTo(ExitCode.USAGE);
         assertThat(LOCAL.asked).noneMatch(a -> a.startsWith("release"));
 
-        assertThat(asked("reconcile", "release", "late", "--yes", "--reason", "merged").code())
+        assertThat(asked("reconcile", "release", "late", "--yes", "--reason", "merged")
+                        .code())
                 .isZero();
         assertThat(LOCAL.asked).anyMatch(a -> a.startsWith("release " + hold + " merged"));
         LOCAL.resources.remove(client);
@@ -1069,22 +987,15 @@ class CommandTest {
 
     @Test
     void aRevocationIsNotSignedAwayByMistake() throws IOException {
-        LOCAL.returned =
-                returned(
-                        true,
-                        new ReconcileView.Setting(
-                                new UUID(7, 3),
-                                "agent/x",
-                                "revocation",
-                                "ADDITIVE",
-                                "why",
-                                null,
-                                null,
-                                null));
+        LOCAL.returned = returned(
+                true,
+                new ReconcileView.Setting(
+                        new UUID(7, 3), "agent/x", "revocation", "ADDITIVE", "why", null, null, null));
         LOCAL.asked.clear();
         assertThat(asked("reconcile", "sign", "--yes").code()).isEqualTo(ExitCode.REFUSED);
         assertThat(LOCAL.asked).noneMatch(a -> a.startsWith("sign"));
-        assertThat(asked("reconcile", "sign", "--yes", "--drop-revocations").code()).isZero();
+        assertThat(asked("reconcile", "sign", "--yes", "--drop-revocations").code())
+                .isZero();
         LOCAL.returned = ReconcileView.NONE;
     }
 
@@ -1092,10 +1003,8 @@ class CommandTest {
     void damageIsNamedWithItsPieceAndItsRemedy() throws IOException {
         Result r = asked("verify", "--piece", FakeNodeApi.PIECE.toString());
         assertThat(r.code()).isEqualTo(ExitCode.FAILED);
-        assertThat(r.out())
-                .contains("127.10.11.44:6544", FakeNodeApi.PIECE + "  db1", "verify --heal");
-        assertThat(LOCAL.asked)
-                .contains("verify " + FakeNodeApi.PIECE + " false as operator operator");
+        assertThat(r.out()).contains("127.10.11.44:6544", FakeNodeApi.PIECE + "  db1", "verify --heal");
+        assertThat(LOCAL.asked).contains("verify " + FakeNodeApi.PIECE + " false as operator operator");
 
         Result healed = asked("verify", "--heal", "--json");
         assertThat(healed.code()).isZero();
@@ -1108,18 +1017,14 @@ class CommandTest {
         Result r = asked("storage", "failover", "disk", "--yes", "--force", "--reason", "burnt");
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.out()).contains("disk is lost since", "burnt", FakeNodeApi.JOB.toString());
-        assertThat(LOCAL.asked)
-                .contains("storage failover disk true operator burnt as operator operator");
-        assertThat(
-                        asked("storage", "failback", "disk", "--json")
-                                .json()
-                                .get("result")
-                                .get("servedAt")
-                                .asText())
+        assertThat(LOCAL.asked).contains("storage failover disk true operator burnt as operator operator");
+        assertThat(asked("storage", "failback", "disk", "--json")
+                        .json()
+                        .get("result")
+                        .get("servedAt")
+                        .asText())
                 .isEqualTo("local");
-        LOCAL.problem =
-                new ApiException(
-                        ApiException.Kind.REFUSED, "it lacks", "wait", "1.local", "", null);
+        LOCAL.problem = new ApiException(ApiException.Kind.REFUSED, "it lacks", "wait", "1.local", "", null);
         r = asked("storage", "failback", "disk");
         assertThat(r.code()).isEqualTo(ExitCode.REFUSED);
         assertThat(r.err()).contains("it lacks", "wait");
@@ -1128,22 +1033,21 @@ class CommandTest {
     @Test
     void dataEndsOnlyWhenItIsConfirmed() throws IOException {
         String piece = FakeNodeApi.PIECE.toString();
-        for (String[] args :
-                new String[][] {
-                    {"expire", piece},
-                    {"hold", "release", piece},
-                    {"retention", "set", "keep-35-days", "P1D"},
-                    {"site", "abandon", "dr"}
-                }) {
+        for (String[] args : new String[][] {
+            {"expire", piece},
+            {"hold", "release", piece},
+            {"retention", "set", "keep-35-days", "P1D"},
+            {"site", "abandon", "dr"}
+        }) {
             Result unsure = asked(args);
             assertThat(unsure.code()).as(String.join(" ", args)).isEqualTo(ExitCode.USAGE);
             assertThat(unsure.err()).contains("--yes");
         }
         assertThat(LOCAL.asked).noneMatch(a -> a.startsWith("expire") || a.startsWith("abandon"));
         assertThat(asked("expire", piece, "--yes", "--reason", "wrong").code()).isZero();
-        assertThat(LOCAL.asked)
-                .contains("expire [" + piece + "] operator wrong as operator operator");
-        assertThat(asked("site", "abandon", "dr", "--yes", "--reason", "burnt").code()).isZero();
+        assertThat(LOCAL.asked).contains("expire [" + piece + "] operator wrong as operator operator");
+        assertThat(asked("site", "abandon", "dr", "--yes", "--reason", "burnt").code())
+                .isZero();
         assertThat(LOCAL.asked).contains("abandon dr operator burnt as operator operator");
         assertThat(asked("site", "abandon", "mars", "--yes").code()).isEqualTo(ExitCode.USAGE);
         assertThat(asked("expire", "--yes").code()).isEqualTo(ExitCode.USAGE);
@@ -1152,7 +1056,8 @@ class CommandTest {
     @Test
     void whatNoCatalogListsIsEndedByItsClient() throws IOException {
         assertThat(asked("expire", "--client", "crit").code()).isEqualTo(ExitCode.USAGE);
-        assertThat(asked("expire", "--client", "crit", "--yes", "--reason", "stolen").code())
+        assertThat(asked("expire", "--client", "crit", "--yes", "--reason", "stolen")
+                        .code())
                 .isZero();
         assertThat(LOCAL.asked).contains("expire [] of crit operator stolen as operator operator");
     }
@@ -1160,9 +1065,11 @@ class CommandTest {
     @Test
     void anotherClientsPieceDoesNotExpireWithAThiefs() throws IOException {
         String piece = FakeNodeApi.PIECE.toString();
-        assertThat(asked("expire", piece, "--client", "lap7", "--yes", "--reason", "stolen").code())
+        assertThat(asked("expire", piece, "--client", "lap7", "--yes", "--reason", "stolen")
+                        .code())
                 .isEqualTo(ExitCode.USAGE);
-        assertThat(asked("expire", piece, "--client", "crit", "--yes", "--reason", "stolen").code())
+        assertThat(asked("expire", piece, "--client", "crit", "--yes", "--reason", "stolen")
+                        .code())
                 .isZero();
     }
 
@@ -1173,8 +1080,7 @@ class CommandTest {
         assertThat(asked("undelete").out()).contains(piece, "backup of crit", "wrong folder");
         Result r = asked("undelete", piece, "--reason", "needed");
         assertThat(r.out()).contains("Undeleted:", piece);
-        assertThat(LOCAL.asked)
-                .contains("take back [" + piece + "] operator needed as operator operator");
+        assertThat(LOCAL.asked).contains("take back [" + piece + "] operator needed as operator operator");
         assertThat(asked("undelete", "--all").out()).contains("Undeleted:", piece);
         assertThat(asked("undelete", "--all", piece).code()).isEqualTo(ExitCode.USAGE);
         assertThat(asked("undelete", "x").code()).isEqualTo(ExitCode.USAGE);
@@ -1184,15 +1090,8 @@ class CommandTest {
     @Test
     void aPolicyIsLocked() throws IOException {
         ForecastView costs = LOCAL.forecast;
-        LOCAL.forecast =
-                new ForecastView(
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        List.of("keep-35-days"),
-                        List.of());
+        LOCAL.forecast = new ForecastView(
+                List.of(), List.of(), List.of(), List.of(), List.of(), List.of("keep-35-days"), List.of());
         Result asked = asked("policy", "set", "keep-35-days", "--lock", "P30D");
         LOCAL.forecast = costs;
         assertThat(asked.code()).isEqualTo(ExitCode.USAGE);
@@ -1200,7 +1099,8 @@ class CommandTest {
         Result r = asked("policy", "set", "keep-35-days", "--lock", "P30D", "--yes");
         assertThat(r.out()).contains("policy keep-35-days: lock", "P30D");
         assertThat(asked("policy", "set", "keep-35-days").code()).isEqualTo(ExitCode.USAGE);
-        assertThat(asked("policy", "set", "keep-35-days", "--lock", "last 3", "--yes").err())
+        assertThat(asked("policy", "set", "keep-35-days", "--lock", "last 3", "--yes")
+                        .err())
                 .contains("a duration such as P30D");
     }
 
@@ -1211,17 +1111,8 @@ class CommandTest {
         assertThat(r.out()).contains("client crit", "case 4711");
         assertThat(LOCAL.asked).contains("hold null crit operator case 4711 as operator operator");
         assertThat(asked("hold", "add", "--reason", "x").code()).isEqualTo(ExitCode.USAGE);
-        assertThat(
-                        asked(
-                                        "hold",
-                                        "add",
-                                        "--client",
-                                        "crit",
-                                        "--piece",
-                                        FakeNodeApi.PIECE.toString(),
-                                        "--reason",
-                                        "x")
-                                .code())
+        assertThat(asked("hold", "add", "--client", "crit", "--piece", FakeNodeApi.PIECE.toString(), "--reason", "x")
+                        .code())
                 .isEqualTo(ExitCode.USAGE);
     }
 
@@ -1249,8 +1140,7 @@ class CommandTest {
         String policy = aPolicy();
         Result r = asked("retention", "set", policy, "last 3,daily 7, P30D", "--yes", "--json");
         assertThat(r.code()).as(r.err()).isZero();
-        assertThat(r.json().get("result").get("info").get("retention").asText())
-                .isEqualTo("P30D, last 3, daily 7");
+        assertThat(r.json().get("result").get("info").get("retention").asText()).isEqualTo("P30D, last 3, daily 7");
         assertThat(asked("retention", "set", policy, "30 moons", "--yes").code())
                 .isEqualTo(ExitCode.USAGE);
         assertThat(asked("retention", "set", "none", "P1D", "--yes").err()).contains("no policy");
@@ -1268,22 +1158,15 @@ class CommandTest {
         Result longer = asked("retention", "set", policy, "P91D", "--yes");
         assertThat(longer.code()).isEqualTo(ExitCode.USAGE);
         assertThat(longer.err()).contains("retentionDr", "'P91D' at local", "drMayExpireFirst");
-        assertThat(asked("retention", "set", policy, "P1D", "--dr-may-expire-first", "--yes").err())
+        assertThat(asked("retention", "set", policy, "P1D", "--dr-may-expire-first", "--yes")
+                        .err())
                 .contains("needs --dr");
-        Result leave =
-                asked(
-                        "retention",
-                        "set",
-                        policy,
-                        "P91D",
-                        "--dr",
-                        "P90D",
-                        "--dr-may-expire-first",
-                        "--yes");
+        Result leave = asked("retention", "set", policy, "P91D", "--dr", "P90D", "--dr-may-expire-first", "--yes");
         assertThat(leave.out()).contains("P91D, at DR P90D (may expire first)");
         Result same = asked("retention", "set", policy, "P30D", "--dr", "same", "--yes", "--json");
         assertThat(same.json().get("result").get("info").has("retentionDr")).isFalse();
-        assertThat(same.json().get("result").get("info").has("drMayExpireFirst")).isFalse();
+        assertThat(same.json().get("result").get("info").has("drMayExpireFirst"))
+                .isFalse();
     }
 
     @Test
@@ -1292,15 +1175,12 @@ class CommandTest {
         assertThat(asked("gc", "status").out()).contains("4 are kept by one site alone");
         assertThat(asked("retention", "show").out())
                 .contains("the same", "P90D, may expire first", "1 of the others at one site");
-        assertThat(asked("retention", "show", "--pieces").out())
-                .contains("local EXPIRE, dr KEEP", "dr: kept for P90D");
+        assertThat(asked("retention", "show", "--pieces").out()).contains("local EXPIRE, dr KEEP", "dr: kept for P90D");
     }
 
     @Test
     void refusedAndUnknownHaveTheirExitCodes() throws IOException {
-        LOCAL.problem =
-                new ApiException(
-                        ApiException.Kind.STALE_EPOCH, "m", "go on", "3.dr", "FENCED", null);
+        LOCAL.problem = new ApiException(ApiException.Kind.STALE_EPOCH, "m", "go on", "3.dr", "FENCED", null);
         Result r = asked("backup", "crit", "--json");
         assertThat(r.code()).isEqualTo(ExitCode.REFUSED);
         assertThat(r.json().get("epoch").asText()).isEqualTo("3.dr");
@@ -1327,16 +1207,8 @@ class CommandTest {
     @Test
     void anOperatorWhomNoNodeTrustsIsToldSo() throws IOException {
         Path other = temp.resolve("other");
-        assertThat(
-                        holdfast(
-                                        withPassphrase(
-                                                "init",
-                                                other.toString(),
-                                                "--name",
-                                                "other",
-                                                "--passphrase-file",
-                                                "FILE"))
-                                .code())
+        assertThat(holdfast(withPassphrase("init", other.toString(), "--name", "other", "--passphrase-file", "FILE"))
+                        .code())
                 .isZero();
         Path stranger = Files.copy(context, other.resolve("operator/stranger.json"));
         Result r = holdfast("status", "--context", stranger.toString());
@@ -1350,16 +1222,13 @@ class CommandTest {
     private static Path contextWithoutActiveNode() throws IOException {
         return Files.writeString(
                 cluster.resolve("operator/alone.json"),
-                Files.readString(context)
-                        .replace("127.0.0.1:" + SERVERS.get(0).port(), "127.0.0.1:1"));
+                Files.readString(context).replace("127.0.0.1:" + SERVERS.get(0).port(), "127.0.0.1:1"));
     }
 
     @Test
     void aStandbyWhoseActiveSiteIsAwayPointsToFailover() throws IOException {
         Path alone = contextWithoutActiveNode();
-        DR.problem =
-                new ApiException(
-                        ApiException.Kind.REFUSED, "m", "go there", "1.local", "STANDBY", null);
+        DR.problem = new ApiException(ApiException.Kind.REFUSED, "m", "go there", "1.local", "STANDBY", null);
         Result r = holdfast("backup", "crit", "--context", alone.toString());
         assertThat(r.code()).isEqualTo(ExitCode.REFUSED);
         assertThat(r.err())
@@ -1373,15 +1242,12 @@ class CommandTest {
     void aCommandWaitsForANodeThatLoadsTheClusterState() throws IOException {
         Path alone = contextWithoutActiveNode();
         DR.raft = "not loaded";
-        DR.problem =
-                new ApiException(
-                        ApiException.Kind.UNAVAILABLE, "no state", "", "1.local", "STANDBY", null);
-        DR.busy =
-                () -> {
-                    if (!Set.of("health").containsAll(DR.asked)) {
-                        DR.problem = null;
-                    }
-                };
+        DR.problem = new ApiException(ApiException.Kind.UNAVAILABLE, "no state", "", "1.local", "STANDBY", null);
+        DR.busy = () -> {
+            if (!Set.of("health").containsAll(DR.asked)) {
+                DR.problem = null;
+            }
+        };
 
         Result r = holdfast("jobs", "--context", alone.toString());
 
@@ -1393,21 +1259,12 @@ class CommandTest {
     void aCertificateThatFollowsARevocationIsValidAtOnce() throws IOException {
         try (ClusterClient client = ClusterClient.open(OperatorContext.read(context), _ -> {})) {
             var _ = RevokeSupport.fetchRevocations(client);
-            String signed =
-                    Revocation.sign(
-                                    client.identity(),
-                                    List.of("operator/ada"),
-                                    InstantSource.system())
-                            .text();
-            LOCAL.resources.add(
-                    ResourceView.of(
-                            new RevocationResource("ada", signed, "operator", "")
-                                    .toResource(new UUID(9, 9)),
-                            1));
+            String signed = Revocation.sign(client.identity(), List.of("operator/ada"), InstantSource.system())
+                    .text();
+            LOCAL.resources.add(ResourceView.of(
+                    new RevocationResource("ada", signed, "operator", "").toResource(new UUID(9, 9)), 1));
 
-            assertThat(
-                            RevokeSupport.fetchRevocations(client)
-                                    .earliestNotBefore("operator/ada", Instant.EPOCH))
+            assertThat(RevokeSupport.fetchRevocations(client).earliestNotBefore("operator/ada", Instant.EPOCH))
                     .isAfter(Instant.EPOCH)
                     .isBeforeOrEqualTo(Instant.now());
         }
@@ -1416,9 +1273,7 @@ class CommandTest {
     /** Until it answers, the standby's refusal says nothing: nobody is sent to a failover. */
     @Test
     void aBusyActiveSiteIsNotLost() throws IOException {
-        DR.problem =
-                new ApiException(
-                        ApiException.Kind.REFUSED, "m", "go there", "1.local", "STANDBY", null);
+        DR.problem = new ApiException(ApiException.Kind.REFUSED, "m", "go there", "1.local", "STANDBY", null);
         LOCAL.busy =
                 () -> await("the standby's refusal", () -> !Set.of("health").containsAll(DR.asked));
         Result r = asked("backup", "crit");
@@ -1428,7 +1283,8 @@ class CommandTest {
     @Test
     void readmitWaitsForANodeThatAnswersLaterThanTheLeader() {
         DR.busy = () -> Uninterruptibles.sleepUninterruptibly(Duration.ofSeconds(2));
-        Result r = asked("readmit", "--config", cluster.resolve("nodes/d1/node.yml").toString());
+        Result r = asked(
+                "readmit", "--config", cluster.resolve("nodes/d1/node.yml").toString());
         assertThat(r.code()).as(r.out()).isEqualTo(ExitCode.REFUSED);
         assertThat(r.err()).contains("it is running");
     }
@@ -1436,35 +1292,29 @@ class CommandTest {
     /** So it is in the first seconds of a cluster: the standby has no record, the active site no time. */
     @Test
     void aStandbyWithoutTheRecordDoesNotAnswerForABusyActiveSite() {
-        DR.problem =
-                new ApiException(
-                        ApiException.Kind.UNAVAILABLE,
-                        "Node d1 has not received the cluster state yet",
-                        "Ask another node",
-                        "1.local",
-                        "STANDBY",
-                        null);
+        DR.problem = new ApiException(
+                ApiException.Kind.UNAVAILABLE,
+                "Node d1 has not received the cluster state yet",
+                "Ask another node",
+                "1.local",
+                "STANDBY",
+                null);
         LOCAL.problem = new ApiException(ApiException.Kind.UNAVAILABLE, "no time", "later");
         AtomicInteger looks = new AtomicInteger();
-        LOCAL.busy =
-                () -> {
-                    if (looks.incrementAndGet() == 1) {
-                        await(
-                                "the standby's answer",
-                                () -> !Set.of("health").containsAll(DR.asked));
-                    } else {
-                        LOCAL.problem = null;
-                    }
-                };
+        LOCAL.busy = () -> {
+            if (looks.incrementAndGet() == 1) {
+                await("the standby's answer", () -> !Set.of("health").containsAll(DR.asked));
+            } else {
+                LOCAL.problem = null;
+            }
+        };
         Result r = asked("backup", "crit");
         assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.DONE);
     }
 
     @Test
     void aStandbysRefusalDoesNotHideWhyTheActiveSiteHasFailed() {
-        DR.problem =
-                new ApiException(
-                        ApiException.Kind.REFUSED, "m", "go there", "1.local", "STANDBY", null);
+        DR.problem = new ApiException(ApiException.Kind.REFUSED, "m", "go there", "1.local", "STANDBY", null);
         LOCAL.problem = ApiException.unavailable("Not written: no leader", "Try again");
         Result r = asked("backup", "crit");
         assertThat(r.err()).contains("Not written: no leader").doesNotContain("go there");
@@ -1474,24 +1324,15 @@ class CommandTest {
     /** A leader that was lost is followed by another one within seconds; nobody has to type it again. */
     @Test
     void aSiteBetweenTwoRolesIsAskedAgain() {
-        DR.problem =
-                new ApiException(
-                        ApiException.Kind.REFUSED, "m", "go there", "1.local", "STANDBY", null);
-        LOCAL.problem =
-                new ApiException(
-                        ApiException.Kind.REFUSED,
-                        "its site is AWAIT_CONFIRM",
-                        "go there",
-                        "1.local",
-                        "AWAIT_CONFIRM",
-                        null);
+        DR.problem = new ApiException(ApiException.Kind.REFUSED, "m", "go there", "1.local", "STANDBY", null);
+        LOCAL.problem = new ApiException(
+                ApiException.Kind.REFUSED, "its site is AWAIT_CONFIRM", "go there", "1.local", "AWAIT_CONFIRM", null);
         AtomicInteger looks = new AtomicInteger();
-        LOCAL.busy =
-                () -> {
-                    if (looks.incrementAndGet() == 3) {
-                        LOCAL.problem = null;
-                    }
-                };
+        LOCAL.busy = () -> {
+            if (looks.incrementAndGet() == 3) {
+                LOCAL.problem = null;
+            }
+        };
         Result r = asked("backup", "crit");
         assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.DONE);
         assertThat(r.err()).containsOnlyOnce("The active site is AWAIT_CONFIRM");
@@ -1500,14 +1341,13 @@ class CommandTest {
     @Test
     void aBusyNodeIsWaitedForAndIsNotCalledDead() throws IOException {
         CountDownLatch never = new CountDownLatch(1);
-        LOCAL.busy =
-                () -> {
-                    try {
-                        never.await(5, TimeUnit.SECONDS);
-                    } catch (InterruptedException e) {
-                        Thread.currentThread().interrupt();
-                    }
-                };
+        LOCAL.busy = () -> {
+            try {
+                never.await(5, TimeUnit.SECONDS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        };
         DR.busy = LOCAL.busy;
         Result r = asked("status");
         assertThat(r.code()).as(r.err()).isEqualTo(ExitCode.DONE);
@@ -1520,18 +1360,13 @@ class CommandTest {
         try (ServerSocket off = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 Socket _ = new Socket(off.getInetAddress(), off.getLocalPort());
                 Socket _ = new Socket(off.getInetAddress(), off.getLocalPort())) {
-            Path lost =
-                    Files.writeString(
-                            context.resolveSibling("lost.json"),
-                            Files.readString(context)
-                                    .replaceAll(
-                                            "127.0.0.1:\\d+", "127.0.0.1:" + off.getLocalPort()));
+            Path lost = Files.writeString(
+                    context.resolveSibling("lost.json"),
+                    Files.readString(context).replaceAll("127.0.0.1:\\d+", "127.0.0.1:" + off.getLocalPort()));
 
             Result r = holdfast("status", "--context", lost.toString());
 
-            assertThat(r.err())
-                    .contains("No node of cluster acme answers")
-                    .doesNotContain("accepts connections");
+            assertThat(r.err()).contains("No node of cluster acme answers").doesNotContain("accepts connections");
         }
     }
 
@@ -1539,24 +1374,19 @@ class CommandTest {
     @Test
     void aCommandThatIsEndedSaysThatItsJobGoesOn() throws Exception {
         LOCAL.outcome = JobView.State.OPEN;
-        Process command =
-                new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin/java").toString(),
-                                "-cp",
-                                System.getProperty(
-                                        "surefire.test.class.path",
-                                        System.getProperty("java.class.path")),
-                                HoldfastCommand.class.getName(),
-                                "backup",
-                                "crit",
-                                "--context",
-                                context.toString())
-                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                        .start();
+        Process command = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin/java").toString(),
+                        "-cp",
+                        System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
+                        HoldfastCommand.class.getName(),
+                        "backup",
+                        "crit",
+                        "--context",
+                        context.toString())
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .start();
         try {
-            await(
-                    "it watches the job",
-                    () -> LOCAL.asked.stream().anyMatch(a -> a.startsWith("job ")));
+            await("it watches the job", () -> LOCAL.asked.stream().anyMatch(a -> a.startsWith("job ")));
             command.toHandle().destroy(); // which leaves its streams open
             assertThat(new String(command.getErrorStream().readAllBytes(), UTF_8))
                     .contains("backup job " + FakeNodeApi.JOB + " continues without this command")
@@ -1569,24 +1399,25 @@ class CommandTest {
 
     @Test
     void aClientIsAddedWithSlotsThatItsAgentsOpen() throws Exception {
-        Result r =
-                asked(
-                        "client",
-                        "add",
-                        "crit",
-                        "--address",
-                        "127.10.11.22:3456",
-                        "--dr-address",
-                        "127.50.4.22:3456",
-                        "--critical",
-                        "--source",
-                        "/home",
-                        "--passphrase-file",
-                        passphrase.toString());
+        Result r = asked(
+                "client",
+                "add",
+                "crit",
+                "--address",
+                "127.10.11.22:3456",
+                "--dr-address",
+                "127.50.4.22:3456",
+                "--critical",
+                "--source",
+                "/home",
+                "--passphrase-file",
+                passphrase.toString());
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.out()).contains("agents/crit-local/agent.json", "agents/crit-dr/agent.json");
-        ResourceView stored =
-                LOCAL.resources.stream().filter(v -> v.type().equals("client")).findFirst().get();
+        ResourceView stored = LOCAL.resources.stream()
+                .filter(v -> v.type().equals("client"))
+                .findFirst()
+                .get();
         assertThat(ClientResource.of(stored.toResource()).critical()).isTrue();
         byte[] keys = Files.readAllBytes(cluster.resolve("agents/crit-local/identity/client-keys"));
         assertThat(ClientKeys.parse(keys).client()).isEqualTo(stored.id());
@@ -1595,40 +1426,35 @@ class CommandTest {
             TlsMaterial tls = TlsMaterial.load(agent.resolve("identity"));
             assertThat(tls.identity().role()).isEqualTo("agent");
             assertThat(tls.identity().id()).isEqualTo(stored.id().toString());
-            assertThat(AgentPublicKey.of(stored.toResource(), site).orElseThrow().key())
+            assertThat(AgentPublicKey.of(stored.toResource(), site)
+                            .orElseThrow()
+                            .key())
                     .isEqualTo(tls.chain().get(0).getPublicKey());
             assertThat(agent.resolve("identity/client-keys")).hasBinaryContent(keys);
             assertThat(Json.parse(Files.readString(agent.resolve("agent.json"))).string("listen"))
                     .isEqualTo(site == Site.LOCAL ? "127.10.11.22:3456" : "127.50.4.22:3456");
         }
-        assertThat(
-                        asked(
-                                        "client",
-                                        "add",
-                                        "crit",
-                                        "--address",
-                                        "127.10.11.22:3456",
-                                        "--source",
-                                        "/home",
-                                        "--passphrase-file",
-                                        passphrase.toString())
-                                .err())
+        assertThat(asked(
+                                "client",
+                                "add",
+                                "crit",
+                                "--address",
+                                "127.10.11.22:3456",
+                                "--source",
+                                "/home",
+                                "--passphrase-file",
+                                passphrase.toString())
+                        .err())
                 .contains("Client crit already exists.");
     }
 
     @Test
     void aClientNeedsAGroupThatIsThereAndMayHaveSeveralSources() {
         String[] add = {"client", "add", "web", "--address", "127.0.0.1:1", "--source", "/a"};
-        Result r =
-                asked(
-                        Stream.concat(Stream.of(add), Stream.of("--group", "gold"))
-                                .toArray(String[]::new));
-        assertThat(r.err())
-                .contains("There is no group gold; client web was not added.", "Groups: ");
-        r =
-                asked(
-                        Stream.concat(Stream.of(add), Stream.of("--source", "/b"))
-                                .toArray(String[]::new));
+        Result r = asked(
+                Stream.concat(Stream.of(add), Stream.of("--group", "gold")).toArray(String[]::new));
+        assertThat(r.err()).contains("There is no group gold; client web was not added.", "Groups: ");
+        r = asked(Stream.concat(Stream.of(add), Stream.of("--source", "/b")).toArray(String[]::new));
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(asked("client", "list").out()).contains("/a, /b");
     }
@@ -1640,8 +1466,7 @@ class CommandTest {
         add[2] = "z";
         Result r = asked(concat(add, "--dr-address", "127.50.4.29:3456"));
         assertThat(r.code()).isEqualTo(ExitCode.FAILED);
-        assertThat(r.err())
-                .contains("Address 127.10.11.29:3456 is already used by client y; z was not added");
+        assertThat(r.err()).contains("Address 127.10.11.29:3456 is already used by client y; z was not added");
         assertThat(cluster.resolve("agents/z-local")).doesNotExist();
         assertThat(asked("client", "retire", "y").code()).isZero();
         assertThat(asked(add).code()).isZero();
@@ -1650,30 +1475,27 @@ class CommandTest {
     /** The operator's share of the domain is enough, and a further operator gets it too. */
     @Test
     void aNewClientNeedsNoPassphrase() throws Exception {
-        assertThat(
-                        asked(
-                                        withPassphrase(
-                                                "operator",
-                                                "add",
-                                                "bea",
-                                                "--folder",
-                                                cluster.resolve("operators/bea").toString(),
-                                                "--passphrase-file",
-                                                "FILE"))
-                                .code())
+        assertThat(asked(withPassphrase(
+                                "operator",
+                                "add",
+                                "bea",
+                                "--folder",
+                                cluster.resolve("operators/bea").toString(),
+                                "--passphrase-file",
+                                "FILE"))
+                        .code())
                 .isZero();
         try (Stream<Path> files = Files.list(cluster.resolve("operators/bea/identity"))) {
-            assertThat(files.map(f -> f.getFileName().toString()))
-                    .anyMatch(f -> f.startsWith("domain-"));
+            assertThat(files.map(f -> f.getFileName().toString())).anyMatch(f -> f.startsWith("domain-"));
         }
-        String[] add = {
-            "client", "add", "free", "--address", "127.10.11.30:3456", "--source", "/home"
-        };
+        String[] add = {"client", "add", "free", "--address", "127.10.11.30:3456", "--source", "/home"};
         Result r = asked(add);
         assertThat(r.code()).as(r.err()).isZero();
         add[2] = "paid";
         add[4] = "127.10.11.31:3456";
-        assertThat(asked(withPassphrase(concat(add, "--passphrase-file", "FILE"))).code()).isZero();
+        assertThat(asked(withPassphrase(concat(add, "--passphrase-file", "FILE")))
+                        .code())
+                .isZero();
         ClientKeys free = keys("free-local");
         ClientKeys other = keys("paid-local");
         assertThat(free.domain()).isEqualTo(other.domain());
@@ -1687,8 +1509,7 @@ class CommandTest {
 
     private static ClientKeys keys(String agent) throws IOException {
         return ClientKeys.parse(
-                Files.readAllBytes(
-                        cluster.resolve("agents").resolve(agent).resolve("identity/client-keys")));
+                Files.readAllBytes(cluster.resolve("agents").resolve(agent).resolve("identity/client-keys")));
     }
 
     @Test
@@ -1713,15 +1534,7 @@ class CommandTest {
     }
 
     private static final String[] ADD = {
-        "client",
-        "add",
-        "y",
-        "--address",
-        "127.10.11.29:3456",
-        "--source",
-        "/home",
-        "--passphrase-file",
-        "FILE"
+        "client", "add", "y", "--address", "127.10.11.29:3456", "--source", "/home", "--passphrase-file", "FILE"
     };
 
     private static String[] withPassphrase(String... args) {
@@ -1733,22 +1546,25 @@ class CommandTest {
     @Test
     void aRevokedClientIsEnrolledAnewWithAnotherKey() throws Exception {
         assertThat(asked(withPassphrase(ADD)).code()).isZero();
-        ResourceView before =
-                LOCAL.resources.stream().filter(r -> r.name().equals("y")).findFirst().get();
+        ResourceView before = LOCAL.resources.stream()
+                .filter(r -> r.name().equals("y"))
+                .findFirst()
+                .get();
         assertThat(asked("client", "revoke", "y").code()).isEqualTo(ExitCode.USAGE);
         Result r = asked("client", "revoke", "y", "--yes", "--reason", "stolen");
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.out()).contains("Client y is revoked", "holdfast client enrol y", "Saved.");
-        assertThat(LOCAL.asked)
-                .contains("revoke agent/" + before.id() + " stolen as operator operator");
+        assertThat(LOCAL.asked).contains("revoke agent/" + before.id() + " stolen as operator operator");
         r = asked(withPassphrase("client", "enrol", "y", "--folder", "--passphrase-file", "FILE"));
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.out()).contains("agents/y-local-2/agent.json");
         assertThat(LOCAL.putVersion)
                 .as("of two who enrol it at once, one is refused, and no secret is lost")
                 .isEqualTo(before.version());
-        ResourceView after =
-                LOCAL.resources.stream().filter(v -> v.name().equals("y")).findFirst().get();
+        ResourceView after = LOCAL.resources.stream()
+                .filter(v -> v.name().equals("y"))
+                .findFirst()
+                .get();
         assertThat(after.id()).isEqualTo(before.id());
         AgentPublicKey key = AgentPublicKey.of(after.toResource(), Site.LOCAL).orElseThrow();
         AgentPublicKey old = AgentPublicKey.of(before.toResource(), Site.LOCAL).orElseThrow();
@@ -1762,8 +1578,7 @@ class CommandTest {
         Result r = asked("client", "retire", "y");
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.out()).contains("Client y is retired");
-        assertThat(asked("client", "list").out())
-                .containsPattern("(?m)^y +.* retired +.* non-critical ");
+        assertThat(asked("client", "list").out()).containsPattern("(?m)^y +.* retired +.* non-critical ");
         assertThat(asked("client", "retire", "y", "--undo").out()).contains("backed up again");
         assertThat(asked("client", "list").out()).doesNotContain("retired");
         assertThat(asked("client", "retire", "nobody").code()).isEqualTo(ExitCode.FAILED);
@@ -1771,60 +1586,51 @@ class CommandTest {
 
     @Test
     void aSecondOperatorHasAFolderThatWorksByItself() throws Exception {
-        Result r =
-                asked(
-                        withPassphrase(
-                                "operator",
-                                "add",
-                                "ada",
-                                "--folder",
-                                cluster.resolve("operators/ada").toString(),
-                                "--passphrase-file",
-                                "FILE"));
+        Result r = asked(withPassphrase(
+                "operator",
+                "add",
+                "ada",
+                "--folder",
+                cluster.resolve("operators/ada").toString(),
+                "--passphrase-file",
+                "FILE"));
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.out()).contains("export HOLDFAST_CONTEXT=\"$PWD/context.json\"");
         Path home = cluster.resolve("operators/ada");
         Path ada = home.resolve("context.json");
         assertThat(holdfast("status", "--context", ada.toString()).code()).isZero();
         assertThat(LOCAL.asked).contains("status as operator ada");
-        assertThat(
-                        PosixFilePermissions.toString(
-                                Files.getPosixFilePermissions(home.resolve("identity/key.pem"))))
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(home.resolve("identity/key.pem"))))
                 .isEqualTo("rw-------");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(home)))
                 .isEqualTo("rwx------");
         // It has the sealed issuer, too.
-        r =
-                holdfast(
-                        withPassphrase(
-                                "operator",
-                                "add",
-                                "bob",
-                                "--folder",
-                                home.resolve("operators/bob").toString(),
-                                "--passphrase-file",
-                                "FILE",
-                                "--context",
-                                ada.toString()));
+        r = holdfast(withPassphrase(
+                "operator",
+                "add",
+                "bob",
+                "--folder",
+                home.resolve("operators/bob").toString(),
+                "--passphrase-file",
+                "FILE",
+                "--context",
+                ada.toString()));
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(home.resolve("operators/bob/context.json")).exists();
-        assertThat(
-                        asked(withPassphrase("operator", "add", "ada", "--passphrase-file", "FILE"))
-                                .err())
+        assertThat(asked(withPassphrase("operator", "add", "ada", "--passphrase-file", "FILE"))
+                        .err())
                 .contains("Operator ada already exists");
-        assertThat(asked("operator", "revoke", "ada", "--yes").out())
-                .contains("Operator ada is revoked");
+        assertThat(asked("operator", "revoke", "ada", "--yes").out()).contains("Operator ada is revoked");
         assertThat(asked("operator", "revoke", "eve", "--yes").err()).contains("no operator eve");
         Path wrong = Files.writeString(temp.resolve("wrong2"), "battery staple\n");
-        r =
-                asked(
-                        "operator",
-                        "add",
-                        "eve",
-                        "--folder",
-                        cluster.resolve("operators/eve").toString(),
-                        "--passphrase-file",
-                        wrong.toString());
+        r = asked(
+                "operator",
+                "add",
+                "eve",
+                "--folder",
+                cluster.resolve("operators/eve").toString(),
+                "--passphrase-file",
+                wrong.toString());
         assertThat(r.code()).isEqualTo(ExitCode.FAILED);
         assertThat(r.err()).contains("The passphrase does not open the issuer");
         assertThat(cluster.resolve("operators/eve")).doesNotExist();
@@ -1845,15 +1651,7 @@ class CommandTest {
         assertThat(asked("certificates").out()).contains("node/l1", "EXPIRES SOON");
         Path identity = cluster.resolve("operator/identity");
         var before = TlsMaterial.load(identity).chain().get(0);
-        Result r =
-                asked(
-                        withPassphrase(
-                                "certificates",
-                                "renew",
-                                "--days",
-                                "900",
-                                "--passphrase-file",
-                                "FILE"));
+        Result r = asked(withPassphrase("certificates", "renew", "--days", "900", "--passphrase-file", "FILE"));
         assertThat(r.code()).as(r.err()).isZero();
         assertThat(r.out()).contains("Renewed: node/l1, operator/operator");
         var after = TlsMaterial.load(identity).chain().get(0);
@@ -1863,33 +1661,26 @@ class CommandTest {
 
     @Test
     void replicationRowsAreAddedOnceAndReplacedOnlyWhenAsked() {
-        assertThat(asked("replication", "add", "10.1.1.1:1", "10.2.2.2:2").code()).isZero();
-        assertThat(asked("replication", "add", "10.1.1.1:1", "10.2.2.2:2").code()).isZero();
+        assertThat(asked("replication", "add", "10.1.1.1:1", "10.2.2.2:2").code())
+                .isZero();
+        assertThat(asked("replication", "add", "10.1.1.1:1", "10.2.2.2:2").code())
+                .isZero();
         Result r = asked("replication", "add", "10.1.1.1:1", "10.2.2.2:3");
         assertThat(r.code()).isEqualTo(ExitCode.FAILED);
         assertThat(r.err()).contains("--replace");
-        assertThat(asked("replication", "add", "10.1.1.1:1", "10.2.2.2:3", "--replace").code())
+        assertThat(asked("replication", "add", "10.1.1.1:1", "10.2.2.2:3", "--replace")
+                        .code())
                 .isZero();
-        assertThat(LOCAL.resources.stream().filter(v -> v.name().equals("10.1.1.1:1"))).hasSize(1);
-        assertThat(asked("replication", "add", "10.1.1.1", "10.2.2.2:3").code())
-                .isEqualTo(ExitCode.USAGE);
+        assertThat(LOCAL.resources.stream().filter(v -> v.name().equals("10.1.1.1:1")))
+                .hasSize(1);
+        assertThat(asked("replication", "add", "10.1.1.1", "10.2.2.2:3").code()).isEqualTo(ExitCode.USAGE);
     }
 
     @Test
     void clientsAreAddedFromATableAllOrNone() throws IOException {
-        Path hosts =
-                Files.writeString(
-                        cluster.resolve("hosts.csv"),
-                        "name,group,dr-address\nh1,,h1.dr\nh2,nowhere,\n");
+        Path hosts = Files.writeString(cluster.resolve("hosts.csv"), "name,group,dr-address\nh1,,h1.dr\nh2,nowhere,\n");
         String[] add = {
-            "client",
-            "add",
-            "--from",
-            hosts.toString(),
-            "--source",
-            "/etc",
-            "--passphrase-file",
-            passphrase.toString()
+            "client", "add", "--from", hosts.toString(), "--source", "/etc", "--passphrase-file", passphrase.toString()
         };
         Result wrong = asked(add);
         assertThat(wrong.code()).isEqualTo(ExitCode.USAGE);
@@ -1898,13 +1689,9 @@ class CommandTest {
 
         Files.writeString(hosts, "name,dr-address\nh1,h1.dr\nh2,\n");
         Function<String, Result> addWith =
-                option ->
-                        asked(
-                                Stream.concat(Stream.of(add), Stream.of(option))
-                                        .toArray(String[]::new));
+                option -> asked(Stream.concat(Stream.of(add), Stream.of(option)).toArray(String[]::new));
         assertThat(addWith.apply("--critcal").err()).contains("has no option --critcal");
-        assertThat(addWith.apply("--dry-run").out())
-                .contains("+ client h1", "2 clients would be added");
+        assertThat(addWith.apply("--dry-run").out()).contains("+ client h1", "2 clients would be added");
         assertThat(asked("client", "add", "h1", "--source", "/etc", "--dry-run").code())
                 .isEqualTo(ExitCode.USAGE);
         assertThat(LOCAL.resources).noneMatch(r -> r.name().equals("h1"));
@@ -1912,8 +1699,7 @@ class CommandTest {
         Result added = asked(add);
         assertThat(added.code()).as(added.err()).isZero();
         assertThat(added.out().lines().map(line -> line.split(",", 2)[0]))
-                .containsExactly(
-                        "invitation", "client/h1/local", "client/h1/dr", "client/h2/local");
+                .containsExactly("invitation", "client/h1/local", "client/h1/dr", "client/h2/local");
 
         Files.writeString(hosts, "name\nh1\nh3\n");
         Result again = asked(add);
@@ -1927,23 +1713,17 @@ class CommandTest {
         try (RandomAccessFile sparse = new RandomAccessFile(huge.toFile(), "rw")) {
             sparse.setLength(3L << 30);
         }
-        for (String command :
-                List.of(
-                        "client add --from HUGE CONTEXT",
-                        "apply -f HUGE CONTEXT",
-                        "status --context HUGE",
-                        "method trust HUGE CONTEXT",
-                        "key check --passphrase-file HUGE CONTEXT")) {
-            Result refused =
-                    holdfast(
-                            command.replace("HUGE", huge.toString())
-                                    .replace("CONTEXT", "--context " + context)
-                                    .split(" "));
+        for (String command : List.of(
+                "client add --from HUGE CONTEXT",
+                "apply -f HUGE CONTEXT",
+                "status --context HUGE",
+                "method trust HUGE CONTEXT",
+                "key check --passphrase-file HUGE CONTEXT")) {
+            Result refused = holdfast(command.replace("HUGE", huge.toString())
+                    .replace("CONTEXT", "--context " + context)
+                    .split(" "));
             assertThat(refused.code()).as(command).isIn(ExitCode.USAGE, ExitCode.FAILED);
-            assertThat(refused.err())
-                    .as(command)
-                    .contains(huge.toString())
-                    .doesNotContain("bug", "--help");
+            assertThat(refused.err()).as(command).contains(huge.toString()).doesNotContain("bug", "--help");
         }
     }
 
@@ -1961,9 +1741,12 @@ class CommandTest {
     void historyIsShownByClientAndByDay() throws IOException {
         assertThat(asked("history").out()).contains("crit", "1,999", "99.9 %", ".M+#");
         assertThat(asked("history", "--client", "crit").out()).contains("2026-11-21");
-        assertThat(asked("history", "--json").json().at("/clients/0/total/missed").asInt()).isOne();
-        assertThat(asked("history", "--stores", "--client", "crit").code())
-                .isEqualTo(ExitCode.USAGE);
+        assertThat(asked("history", "--json")
+                        .json()
+                        .at("/clients/0/total/missed")
+                        .asInt())
+                .isOne();
+        assertThat(asked("history", "--stores", "--client", "crit").code()).isEqualTo(ExitCode.USAGE);
     }
 
     @Test
@@ -1979,10 +1762,8 @@ class CommandTest {
     @Test
     void aKeyIsAddedUnderThePassphraseOfTheClusterAlone() throws IOException {
         String right = "--passphrase-file=" + passphrase;
-        String wrong =
-                "--passphrase-file=" + Files.writeString(temp.resolve("typo"), "correct house");
-        assertThat(asked("key", "add", "payroll", wrong).err())
-                .contains("does not open key main-key");
+        String wrong = "--passphrase-file=" + Files.writeString(temp.resolve("typo"), "correct house");
+        assertThat(asked("key", "add", "payroll", wrong).err()).contains("does not open key main-key");
         assertThat(asked("key", "show", "payroll").err()).contains("There is no key payroll");
         assertThat(asked("key", "add", "payroll", right).code()).isZero();
         assertThat(asked("key", "add", "payroll", right).err()).contains("already");
@@ -1990,13 +1771,7 @@ class CommandTest {
         assertThat(asked("key", "check", wrong).code()).isEqualTo(ExitCode.FAILED);
 
         Result added =
-                asked(
-                        "client",
-                        "add",
-                        "hr",
-                        "--address=127.10.11.99:3456",
-                        "--source=/hr",
-                        "--domain-key=payroll");
+                asked("client", "add", "hr", "--address=127.10.11.99:3456", "--source=/hr", "--domain-key=payroll");
         assertThat(added.code()).as(added.err()).isZero();
         assertThat(asked("key", "show", "payroll").out()).contains("Clients: hr");
         assertThat(asked("key", "list", "--json").out()).contains("payroll").doesNotContain("slot");
@@ -2039,18 +1814,11 @@ class CommandTest {
 
     @Test
     void statusNamesAClientWithADeadAgentOnce() {
-        LOCAL.needs =
-                List.of(
-                        new StatusView.Need(
-                                "failed-backup",
-                                "client a",
-                                "a FAILED, \"No answer\"",
-                                "x",
-                                "agent-unreachable"),
-                        new StatusView.Need("agent-silent", "client a", "a is down", "x"),
-                        new StatusView.Need(
-                                "failed-backup", "client b", "b FAILED, \"No space\"", "x"),
-                        new StatusView.Need("agent-silent", "client b", "b is down", "x"));
+        LOCAL.needs = List.of(
+                new StatusView.Need("failed-backup", "client a", "a FAILED, \"No answer\"", "x", "agent-unreachable"),
+                new StatusView.Need("agent-silent", "client a", "a is down", "x"),
+                new StatusView.Need("failed-backup", "client b", "b FAILED, \"No space\"", "x"),
+                new StatusView.Need("agent-silent", "client b", "b is down", "x"));
         try {
             assertThat(asked("status").out())
                     .contains("a FAILED", "b FAILED", "b is down")
@@ -2064,15 +1832,8 @@ class CommandTest {
     void aWriteToAClusterOfOneSiteSaysThatThereIsNoSecond() {
         PrintWriter nowhere = new PrintWriter(new StringWriter());
         CommandOutput output = new CommandOutput(nowhere, nowhere, false).withOneSite(() -> true);
-        assertThat(
-                        output.protectionLine(
-                                new Saved<>(
-                                        Level.UNPROTECTED,
-                                        FakeNodeApi.RISK,
-                                        "1.local",
-                                        FakeNodeApi.JOB,
-                                        1,
-                                        "")))
+        assertThat(output.protectionLine(
+                        new Saved<>(Level.UNPROTECTED, FakeNodeApi.RISK, "1.local", FakeNodeApi.JOB, 1, "")))
                 .contains("no second site yet")
                 .doesNotContain("RPO");
     }

@@ -42,9 +42,7 @@ class DocsTest {
 
     @Test
     void aWrongCommandIsFound() {
-        assertThat(
-                        wrongCommands(
-                                """
+        assertThat(wrongCommands("""
                                 `holdfast restore --to` is named, `holdfast client forget` and `holdfast gc --now` are wrong.
                                 ```sh
                                 holdfast status ; holdfast backup      without a client
@@ -77,11 +75,10 @@ class DocsTest {
     @Test
     void everyPageIsListed() throws IOException {
         assertThat(Files.readString(DOCS.resolve("README.md")))
-                .contains(
-                        files(DOCS, ".md").stream()
-                                .map(page -> "(" + DOCS.relativize(page) + ")")
-                                .filter(link -> !link.equals("(README.md)"))
-                                .toList());
+                .contains(files(DOCS, ".md").stream()
+                        .map(page -> "(" + DOCS.relativize(page) + ")")
+                        .filter(link -> !link.equals("(README.md)"))
+                        .toList());
     }
 
     @Test
@@ -89,41 +86,30 @@ class DocsTest {
         assertThat(explained("Exit codes")).hasSameElementsAs(constants(ExitCode.class));
         assertThat(explained("Alarms")).hasSameElementsAs(constants(SecurityAlarmSink.class));
         assertThat(explained("Errors"))
-                .hasSameElementsAs(
-                        Stream.of(ApiException.Kind.values())
-                                .map(ApiException.Kind::word)
-                                .toList());
+                .hasSameElementsAs(Stream.of(ApiException.Kind.values())
+                        .map(ApiException.Kind::word)
+                        .toList());
     }
 
     @Test
     void everyKindOfLineInStatusIsExplained() throws IOException {
         List<String> kinds = new ArrayList<>();
-        for (Path source :
-                Stream.concat(
-                                files(Path.of("../cluster-node/src/main/java"), ".java").stream(),
-                                files(Path.of("../server"), ".java").stream())
-                        .filter(file -> file.toString().contains("/src/main/"))
-                        .toList()) {
+        for (Path source : Stream.concat(
+                        files(Path.of("../cluster-node/src/main/java"), ".java").stream(),
+                        files(Path.of("../server"), ".java").stream())
+                .filter(file -> file.toString().contains("/src/main/"))
+                .toList()) {
             for (String first :
-                    all(
-                            "(?:new (?:StatusView\\.)?Need|Fact\\.stated)\\(([^,]+),",
-                            Files.readString(source))) {
+                    all("(?:new (?:StatusView\\.)?Need|Fact\\.stated)\\(([^,]+),", Files.readString(source))) {
                 kinds.addAll(all("\"([a-z-]+)\"", first));
             }
         }
-        assertThat(explained("What needs attention"))
-                .as("docs/messages.md")
-                .hasSameElementsAs(kinds);
+        assertThat(explained("What needs attention")).as("docs/messages.md").hasSameElementsAs(kinds);
     }
 
     @Test
     void aCommandNamesWhatANewClusterHasOrItsPageAdds() throws IOException {
-        List<String> given =
-                List.of(
-                        "policy keep-35-days",
-                        "device backup-media",
-                        "schedule nightly",
-                        "catalog main");
+        List<String> given = List.of("policy keep-35-days", "device backup-media", "schedule nightly", "catalog main");
         for (Path file : files(DOCS, ".md")) {
             String page = Files.readString(file);
             for (String named : all(" --((?:policy|device|schedule|catalog) [a-z][\\w-]*)", page)) {
@@ -143,33 +129,25 @@ class DocsTest {
         assertThat(folder.resolve("hold.md"))
                 .content()
                 .startsWith("# holdfast hold\n")
-                .containsSubsequence(
-                        "\n## holdfast hold add\n", "--piece", "Example: holdfast hold add");
+                .containsSubsequence("\n## holdfast hold add\n", "--piece", "Example: holdfast hold add");
     }
 
     /** A command in a block must be whole. A sentence may name one without what it needs. */
     private static List<String> wrongCommands(String page) {
         List<String> wrong = new ArrayList<>();
         for (List<String> words : typed(page)) {
-            AdviceTest.refused(words)
-                    .ifPresent(why -> wrong.add(String.join(" ", words) + ": " + why));
+            AdviceTest.refused(words).ifPresent(why -> wrong.add(String.join(" ", words) + ": " + why));
         }
-        for (List<String> words :
-                commands(all("`(?:\\./)?holdfast\\s([^`]+)`", page.replaceAll(BLOCK, "")))) {
-            unknown(words)
-                    .ifPresent(
-                            word -> wrong.add(String.join(" ", words) + ": there is no " + word));
+        for (List<String> words : commands(all("`(?:\\./)?holdfast\\s([^`]+)`", page.replaceAll(BLOCK, "")))) {
+            unknown(words).ifPresent(word -> wrong.add(String.join(" ", words) + ": there is no " + word));
         }
         return wrong;
     }
 
     private static List<List<String>> typed(String page) {
         String blocks =
-                String.join("", all(BLOCK, page))
-                        .replaceAll(" *\\\\\n *", " ")
-                        .replaceAll(" ; | && | \\| ", "\n");
-        return commands(
-                all("(?m)^ *(?:\\w*\\$ |\\S+# )?(?:sudo )?(?:\\S*/)?holdfast ([a-z-].*)", blocks));
+                String.join("", all(BLOCK, page)).replaceAll(" *\\\\\n *", " ").replaceAll(" ; | && | \\| ", "\n");
+        return commands(all("(?m)^ *(?:\\w*\\$ |\\S+# )?(?:sudo )?(?:\\S*/)?holdfast ([a-z-].*)", blocks));
     }
 
     /**
@@ -180,10 +158,9 @@ class DocsTest {
         return lines.stream()
                 .filter(line -> !line.startsWith("drill"))
                 .map(line -> line.replaceAll("[\\[\\]]| [<>#&].*| {3,}.*", ""))
-                .map(line ->
-                        all("('[^']*'|\"[^\"]*\"|\\S+)", line).stream()
-                                .map(word -> word.replaceAll("^['\"]|['\"]$", ""))
-                                .toList())
+                .map(line -> all("('[^']*'|\"[^\"]*\"|\\S+)", line).stream()
+                        .map(word -> word.replaceAll("^['\"]|['\"]$", ""))
+                        .toList())
                 .toList();
     }
 
@@ -204,11 +181,8 @@ class DocsTest {
 
     /** The first column of the tables below a heading of messages.md. */
     private static List<String> explained(String heading) throws IOException {
-        String section =
-                all(
-                                "(?s)\n## " + heading + "\n(.*?)(?:\n## |$)",
-                                prose(DOCS.resolve("messages.md")))
-                        .getFirst();
+        String section = all("(?s)\n## " + heading + "\n(.*?)(?:\n## |$)", prose(DOCS.resolve("messages.md")))
+                .getFirst();
         return all("(?m)^\\| `([^`]+)`", section);
     }
 
@@ -222,10 +196,9 @@ class DocsTest {
 
     private static List<String> anchors(Path page) throws IOException {
         return all("(?m)^#+ (.*)", prose(page)).stream()
-                .map(heading ->
-                        heading.toLowerCase(Locale.ROOT)
-                                .replaceAll("[^\\w -]", "")
-                                .replace(' ', '-'))
+                .map(heading -> heading.toLowerCase(Locale.ROOT)
+                        .replaceAll("[^\\w -]", "")
+                        .replace(' ', '-'))
                 .toList();
     }
 
@@ -240,12 +213,18 @@ class DocsTest {
 
     private static List<Path> files(Path folder, String ending) throws IOException {
         try (Stream<Path> files = Files.walk(folder)) {
-            return files.filter(file -> file.toString().endsWith(ending)).sorted().toList();
+            return files.filter(file -> file.toString().endsWith(ending))
+                    .sorted()
+                    .toList();
         }
     }
 
     /** The first group of every match. */
     private static List<String> all(String regex, String text) {
-        return Pattern.compile(regex).matcher(text).results().map(match -> match.group(1)).toList();
+        return Pattern.compile(regex)
+                .matcher(text)
+                .results()
+                .map(match -> match.group(1))
+                .toList();
     }
 }

@@ -38,39 +38,28 @@ public final class HostedNode implements AutoCloseable {
         Path cluster = temp.resolve("cluster");
         Path passphrase = Files.writeString(temp.resolve("passphrase"), PASSPHRASE);
         PrintWriter nowhere = new PrintWriter(new StringWriter());
-        assertThat(
-                        HoldfastCommand.run(
-                                nowhere,
-                                nowhere,
-                                "init",
-                                cluster.toString(),
-                                "--name=acme",
-                                "--passphrase-file=" + passphrase))
+        assertThat(HoldfastCommand.run(
+                        nowhere, nowhere, "init", cluster.toString(), "--name=acme", "--passphrase-file=" + passphrase))
                 .isZero();
-        server =
-                RestServer.start(
-                        "127.0.0.1",
-                        0,
-                        TlsMaterial.load(cluster.resolve("nodes/l1/identity")),
-                        api,
-                        (_, _, _) -> {},
-                        (_, _) -> {},
-                        InstantSource.system(),
-                        PortalSessionResolver.NONE);
-        ResourceSeedFile.read(cluster.resolve("resources.json"))
-                .forEach(r -> api.resources.add(ResourceView.of(r, 1)));
+        server = RestServer.start(
+                "127.0.0.1",
+                0,
+                TlsMaterial.load(cluster.resolve("nodes/l1/identity")),
+                api,
+                (_, _, _) -> {},
+                (_, _) -> {},
+                InstantSource.system(),
+                PortalSessionResolver.NONE);
+        ResourceSeedFile.read(cluster.resolve("resources.json")).forEach(r -> api.resources.add(ResourceView.of(r, 1)));
         OperatorContext first = OperatorContext.read(ClusterFolderLayout.contextFile(cluster));
         TlsMaterial tls = TlsMaterial.load(first.identity());
-        context =
-                OperatorFolder.writeFiles(
-                        memory.getPath("/ada"),
-                        "acme",
-                        List.of(
-                                new OperatorContext.Node(
-                                        "l1", Site.LOCAL, Endpoint.of("127.0.0.1", server.port()))),
-                        first.operator(),
-                        new MemberCredentials(tls.root(), tls.chain(), tls.key()),
-                        EscrowedFiles.readMemberCa(cluster).withEnrolmentKeys(first.identity()));
+        context = OperatorFolder.writeFiles(
+                memory.getPath("/ada"),
+                "acme",
+                List.of(new OperatorContext.Node("l1", Site.LOCAL, Endpoint.of("127.0.0.1", server.port()))),
+                first.operator(),
+                new MemberCredentials(tls.root(), tls.chain(), tls.key()),
+                EscrowedFiles.readMemberCa(cluster).withEnrolmentKeys(first.identity()));
     }
 
     @Override

@@ -23,7 +23,8 @@ import picocli.CommandLine;
 /** What the command does without any cluster: parsing, help, messages, exit codes. */
 @Tag("slow")
 class OfflineCommandTest {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private record Result(int code, String out, String err) {}
 
@@ -73,16 +74,14 @@ class OfflineCommandTest {
         if (line.getSubcommands().isEmpty() && line.getCommandSpec().findOption("--json") == null) {
             into.add(command);
         }
-        line.getSubcommands()
-                .forEach((name, below) -> withoutJson((command + " " + name).strip(), below, into));
+        line.getSubcommands().forEach((name, below) -> withoutJson((command + " " + name).strip(), below, into));
     }
 
     private static void names(String command, CommandLine line, List<String> into) {
         into.add(command);
         line.getSubcommands()
                 .values()
-                .forEach(below ->
-                        names((command + " " + below.getCommandName()).strip(), below, into));
+                .forEach(below -> names((command + " " + below.getCommandName()).strip(), below, into));
     }
 
     /** Nobody runs. A lost promise may have been counted by whoever does not answer. */
@@ -99,13 +98,12 @@ class OfflineCommandTest {
         init.addAll(List.of(hosts));
         Result made = holdfast(init.toArray(String[]::new));
         assertThat(made.code()).as(made.err()).isZero();
-        List<String> readmit =
-                List.of(
-                        "readmit",
-                        "--context",
-                        cluster.resolve("operator/context.json").toString(),
-                        "--config",
-                        cluster.resolve("nodes/d2/node.yml").toString());
+        List<String> readmit = List.of(
+                "readmit",
+                "--context",
+                cluster.resolve("operator/context.json").toString(),
+                "--config",
+                cluster.resolve("nodes/d2/node.yml").toString());
         Result alone = with(readmit);
         assertThat(alone.code()).as(alone.err()).isEqualTo(3);
         assertThat(alone.err())
@@ -118,8 +116,7 @@ class OfflineCommandTest {
         for (String stranger : List.of("l1", "d2", "d9")) {
             Result unknown = with(readmit, "--lost", "d1", "--lost", "d3", "--lost", stranger);
             assertThat(unknown.code()).as(unknown.err()).isEqualTo(2);
-            assertThat(unknown.err())
-                    .contains("--lost " + stranger + ": the context lists no such other node");
+            assertThat(unknown.err()).contains("--lost " + stranger + ": the context lists no such other node");
         }
     }
 
@@ -137,10 +134,7 @@ class OfflineCommandTest {
             {"grop", "There is no command holdfast grop."},
             {"bakcup", "There is no command holdfast bakcup. Did you mean backup"},
             {"client ad x", "There is no command holdfast client ad. Did you mean add"},
-            {
-                "backup db1 --ful",
-                "Command holdfast backup has no option --ful. Did you mean --full"
-            },
+            {"backup db1 --ful", "Command holdfast backup has no option --ful. Did you mean --full"},
             {
                 "client add a --source /a --adress 10.1.1.1:1",
                 "Command holdfast client add has no option --adress. Did you mean --address"
@@ -154,10 +148,7 @@ class OfflineCommandTest {
                 "init " + dir + " --name a --local 10.1.1.1 --profile p2-small",
                 "This profile requires --dr: site DR has no hosts."
             },
-            {
-                "init " + dir + " --name a --dr 10.1.1.1",
-                "--dr requires --local: site local has no hosts."
-            },
+            {"init " + dir + " --name a --dr 10.1.1.1", "--dr requires --local: site local has no hosts."},
         };
         for (String[] mistake : mistakes) {
             Result r = holdfast(mistake[0].split(" "));
@@ -175,40 +166,29 @@ class OfflineCommandTest {
 
     @Test
     void usageMistakesEndWithTwo() {
-        for (String[] args :
-                new String[][] {
-                    {},
-                    {"bakcup"},
-                    {"backup"},
-                    {"backup", "a", "b"},
-                    {"restore", "crit:/home", "--to", "c"},
-                    {"client"},
-                    {"client", "add", "x"},
-                    {"status", "--nonsense"},
-                    {"status", "--context", "/nowhere/context.json"},
-                    {"identifier", "parse", "nonsense"},
-                    {"server", "--config", "/nowhere/node.yml"},
-                    {"agent", "--config", "/nowhere/agent.json"},
-                    {
-                        "init",
-                        temp.resolve("c").toString(),
-                        "--name",
-                        "x",
-                        "--profile",
-                        "p9",
-                        "--passphrase-file",
-                        "/nowhere"
-                    }
-                }) {
+        for (String[] args : new String[][] {
+            {},
+            {"bakcup"},
+            {"backup"},
+            {"backup", "a", "b"},
+            {"restore", "crit:/home", "--to", "c"},
+            {"client"},
+            {"client", "add", "x"},
+            {"status", "--nonsense"},
+            {"status", "--context", "/nowhere/context.json"},
+            {"identifier", "parse", "nonsense"},
+            {"server", "--config", "/nowhere/node.yml"},
+            {"agent", "--config", "/nowhere/agent.json"},
+            {"init", temp.resolve("c").toString(), "--name", "x", "--profile", "p9", "--passphrase-file", "/nowhere"}
+        }) {
             Result r = holdfast(args);
             assertThat(r.code()).as(String.join(" ", args) + ": " + r.err()).isEqualTo(2);
             assertThat(r.err()).isNotBlank().doesNotContain("Exception");
             assertThat(r.out()).isEmpty();
         }
         assertThat(holdfast("status", "--context", "/nowhere/context.json").err())
-                .startsWith(
-                        "There is no operator's context at /nowhere/context.json.\nUse the one that"
-                                + " init wrote: --context DIR/operator/context.json. For another machine,");
+                .startsWith("There is no operator's context at /nowhere/context.json.\nUse the one that"
+                        + " init wrote: --context DIR/operator/context.json. For another machine,");
     }
 
     @Test
@@ -218,38 +198,27 @@ class OfflineCommandTest {
         assertThat(r.code()).isZero();
         assertThat(r.out()).contains("method    WRITE", "param     IP = 127.10.11.45", "dedupe");
         Result json = holdfast("identifier", "parse", id, "--json");
-        assertThat(new ObjectMapper().readTree(json.out()).get("canonical").asText()).isEqualTo(id);
+        assertThat(new ObjectMapper().readTree(json.out()).get("canonical").asText())
+                .isEqualTo(id);
     }
 
     @Test
     void theWorkedExampleIsRewrittenOffline() throws Exception {
-        Path rows =
-                Files.writeString(
-                        temp.resolve("rows"),
-                        """
+        Path rows = Files.writeString(temp.resolve("rows"), """
                         # local remote
                         127.10.11.44:6543 -> 127.50.4.4:3456
 
                         127.10.11.45 127.50.4.4
                         """);
-        Result r =
-                holdfast(
-                        "identifier",
-                        "rewrite",
-                        "127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe?/mtree/backup/x",
-                        "--replication",
-                        rows.toString());
+        Result r = holdfast(
+                "identifier",
+                "rewrite",
+                "127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe?/mtree/backup/x",
+                "--replication",
+                rows.toString());
         assertThat(r.code()).as(r.err()).isZero();
-        assertThat(r.out())
-                .contains("physical  127.50.4.4:3456?WRITE:IP:127.50.4.4,dedupe?/mtree/backup/x");
-        r =
-                holdfast(
-                        "identifier",
-                        "rewrite",
-                        "127.10.11.4:6543?READ?/x",
-                        "--replication",
-                        rows.toString(),
-                        "--json");
+        assertThat(r.out()).contains("physical  127.50.4.4:3456?WRITE:IP:127.50.4.4,dedupe?/mtree/backup/x");
+        r = holdfast("identifier", "rewrite", "127.10.11.4:6543?READ?/x", "--replication", rows.toString(), "--json");
         assertThat(r.code()).isEqualTo(ExitCode.REFUSED);
         assertThat(r.out()).contains("127.10.11.4");
         Files.writeString(rows, "a b c\n");
@@ -263,25 +232,12 @@ class OfflineCommandTest {
         Path file = Files.writeString(temp.resolve("p"), "long enough\n");
         Files.writeString(Files.createDirectory(temp.resolve("full")).resolve("x"), "x");
         Result r =
-                holdfast(
-                        "init",
-                        temp.resolve("full").toString(),
-                        "--name",
-                        "x",
-                        "--passphrase-file",
-                        file.toString());
+                holdfast("init", temp.resolve("full").toString(), "--name", "x", "--passphrase-file", file.toString());
         assertThat(r.code()).isEqualTo(ExitCode.FAILED);
         assertThat(r.err()).contains("is not empty");
         assertThat(temp.resolve("full/x")).exists();
         Files.writeString(file, "short\n");
-        r =
-                holdfast(
-                        "init",
-                        temp.resolve("new").toString(),
-                        "--name",
-                        "x",
-                        "--passphrase-file",
-                        file.toString());
+        r = holdfast("init", temp.resolve("new").toString(), "--name", "x", "--passphrase-file", file.toString());
         assertThat(r.code()).isEqualTo(ExitCode.USAGE);
         assertThat(temp.resolve("new")).doesNotExist();
     }
@@ -292,13 +248,7 @@ class OfflineCommandTest {
         Path passphrase = Files.writeString(temp.resolve("pass.txt"), "correct horse\n");
 
         Result made =
-                holdfast(
-                        "init",
-                        cluster.toString(),
-                        "--name",
-                        "acme",
-                        "--passphrase-file",
-                        passphrase.toString());
+                holdfast("init", cluster.toString(), "--name", "acme", "--passphrase-file", passphrase.toString());
 
         Path mbr = NodeConfig.load(cluster.resolve("nodes/l1/node.yml")).mbr();
         assertThat(made.out()).contains("a copy of " + mbr, "after the node's first start");
@@ -307,7 +257,6 @@ class OfflineCommandTest {
     @Test
     void examplesAreNotWrappedSoThatTheyCanBePasted() {
         assertThat(holdfast("key", "rotate", "--help").out())
-                .contains(
-                        "--root /mnt/usb/root --passphrase-file old.txt --new-passphrase-file new.txt\n");
+                .contains("--root /mnt/usb/root --passphrase-file old.txt --new-passphrase-file new.txt\n");
     }
 }

@@ -43,14 +43,9 @@ class RehearsalTextTest {
     @Test
     void theReportIsKeptWholeInItsResource() throws Exception {
         RehearsalView view = FakeNodeApi.rehearsal();
-        RehearsalResource stored =
-                RehearsalResource.of(
-                        new RehearsalResource(
-                                        "2026 d1",
-                                        view.verdict().name(),
-                                        ApiJson.print(view),
-                                        RehearsalText.of(view))
-                                .toResource(new UUID(1, 1)));
+        RehearsalResource stored = RehearsalResource.of(
+                new RehearsalResource("2026 d1", view.verdict().name(), ApiJson.print(view), RehearsalText.of(view))
+                        .toResource(new UUID(1, 1)));
         RehearsalView back = ApiJson.read(stored.report(), new TypeReference<RehearsalView>() {});
         assertThat(back).isEqualTo(view);
         assertThat(back.notStored("no leader").notStored()).isEqualTo("no leader");

@@ -24,41 +24,32 @@ class UnknownOptionTest {
     private static Stream<CommandLine> withSubcommands(CommandLine line) {
         return Stream.concat(
                 Stream.of(line),
-                line.getSubcommands().values().stream()
-                        .distinct()
-                        .flatMap(UnknownOptionTest::withSubcommands));
+                line.getSubcommands().values().stream().distinct().flatMap(UnknownOptionTest::withSubcommands));
     }
 
     /** The words that give an option or a parameter a value of its type. */
     private static Stream<String> words(ArgSpec argument) {
         Class<?> type = argument.auxiliaryTypes()[0];
-        String value =
-                type.isEnum()
-                        ? type.getEnumConstants()[0].toString()
-                        : type == UUID.class || type == ShortId.class
-                                ? new UUID(1, 1).toString()
-                                : "1";
+        String value = type.isEnum()
+                ? type.getEnumConstants()[0].toString()
+                : type == UUID.class || type == ShortId.class ? new UUID(1, 1).toString() : "1";
         Stream<String> values = Collections.nCopies(argument.arity().min(), value).stream();
-        return argument instanceof OptionSpec option
-                ? Stream.concat(Stream.of(option.longestName()), values)
-                : values;
+        return argument instanceof OptionSpec option ? Stream.concat(Stream.of(option.longestName()), values) : values;
     }
 
     private static List<List<String>> commandLines(CommandSpec command) {
-        List<String> least =
-                Stream.concat(
-                                Stream.of(command.qualifiedName().split(" ")).skip(1),
-                                command.args().stream()
-                                        .filter(argument ->
-                                                argument.required() && argument.group() == null)
-                                        .flatMap(UnknownOptionTest::words))
-                        .toList();
+        List<String> least = Stream.concat(
+                        Stream.of(command.qualifiedName().split(" ")).skip(1),
+                        command.args().stream()
+                                .filter(argument -> argument.required() && argument.group() == null)
+                                .flatMap(UnknownOptionTest::words))
+                .toList();
         return Stream.concat(
                         Stream.of(least),
                         command.options().stream()
                                 .filter(option -> !option.usageHelp())
-                                .map(option ->
-                                        Stream.concat(least.stream(), words(option)).toList()))
+                                .map(option -> Stream.concat(least.stream(), words(option))
+                                        .toList()))
                 .toList();
     }
 
@@ -80,17 +71,14 @@ class UnknownOptionTest {
         List<List<String>> ignoring = new ArrayList<>();
         List<String> untried = new ArrayList<>();
         for (CommandLine command : withSubcommands(root).toList()) {
-            List<List<String>> valid =
-                    commandLines(command.getCommandSpec()).stream()
-                            .filter(words -> isAccepted(root, words))
-                            .toList();
+            List<List<String>> valid = commandLines(command.getCommandSpec()).stream()
+                    .filter(words -> isAccepted(root, words))
+                    .toList();
             if (valid.isEmpty() && command.getSubcommands().isEmpty()) {
                 untried.add(command.getCommandSpec().qualifiedName());
             }
             valid.stream()
-                    .filter(words ->
-                            isAccepted(root, words, "--no-such-option")
-                                    || isAccepted(root, words, "-Z"))
+                    .filter(words -> isAccepted(root, words, "--no-such-option") || isAccepted(root, words, "-Z"))
                     .forEach(ignoring::add);
         }
         assertThat(ignoring).isEmpty();

@@ -14,9 +14,8 @@ import picocli.CommandLine;
 
 /** Keeps the project's internal jargon out of help texts and pages. */
 class WordingTest {
-    private static final Pattern JARGON =
-            Pattern.compile(
-                    "(?i)(?<=^|[ >\"])(data pieces?|(a|the|each|its) pieces?|holdfast pieces|the record|resource DB|lineages?|thief|mend(s|ed)?|anew|four eyes|needs? (some|any)body|(is|are) told|way home|dialled|by itself|are level|make room)\\b");
+    private static final Pattern JARGON = Pattern.compile(
+            "(?i)(?<=^|[ >\"])(data pieces?|(a|the|each|its) pieces?|holdfast pieces|the record|resource DB|lineages?|thief|mend(s|ed)?|anew|four eyes|needs? (some|any)body|(is|are) told|way home|dialled|by itself|are level|make room)\\b");
 
     private static List<String> jargon(String text) {
         return JARGON.matcher(text.replaceAll("\\s+", " "))
@@ -53,14 +52,12 @@ class WordingTest {
     @Test
     void helpListsTheTenCommonCommandsFirst() {
         String help = HoldfastCommand.line().getUsageMessage(CommandLine.Help.Ansi.OFF);
-        List<String> listed =
-                Pattern.compile("(?m)^  ([a-z][a-z-]+) ")
-                        .matcher(help)
-                        .results()
-                        .map(found -> found.group(1))
-                        .toList();
-        assertThat(help)
-                .containsSubsequence("Common commands:", "  failover", "\nBackups:", "\nOther:");
+        List<String> listed = Pattern.compile("(?m)^  ([a-z][a-z-]+) ")
+                .matcher(help)
+                .results()
+                .map(found -> found.group(1))
+                .toList();
+        assertThat(help).containsSubsequence("Common commands:", "  failover", "\nBackups:", "\nOther:");
         assertThat(String.join(" ", listed))
                 .startsWith("init status client backup backups jobs find ls restore failover ");
         assertThat(listed).doesNotHaveDuplicates().contains("man").doesNotContain("pieces");

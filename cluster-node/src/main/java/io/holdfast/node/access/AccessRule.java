@@ -37,27 +37,23 @@ interface AccessRule {
     }
 
     /** Requires the permission for any client. The handler checks and makes the call. */
-    static <A> AccessRule withHandler(
-            Permission permission, BiFunction<ClientScope, A, Object> handler) {
+    static <A> AccessRule withHandler(Permission permission, BiFunction<ClientScope, A, Object> handler) {
         return anyScope(permission, calling(handler));
     }
 
     /** Like {@link #withHandler}, but a caller with the permission for the whole cluster bypasses the handler. */
-    static <A> AccessRule withHandlerIfLimited(
-            Permission permission, BiFunction<ClientScope, A, Object> handler) {
+    static <A> AccessRule withHandlerIfLimited(Permission permission, BiFunction<ClientScope, A, Object> handler) {
         return ifLimited(permission, calling(handler));
     }
 
     /** Like {@link #withHandlerIfLimited}, for a call without an argument. */
-    static AccessRule withFilterIfLimited(
-            Permission permission, Function<ClientScope, Object> handler) {
+    static AccessRule withFilterIfLimited(Permission permission, Function<ClientScope, Object> handler) {
         return ifLimited(permission, (scope, _) -> handler.apply(scope));
     }
 
     /** Requires the permission for the client that the argument names. */
     static <A> AccessRule forClient(Permission permission, Function<A, String> client) {
-        return ifLimited(
-                permission, (scope, call) -> call.on(scope.forClient(withArgument(call, client))));
+        return ifLimited(permission, (scope, call) -> call.on(scope.forClient(withArgument(call, client))));
     }
 
     /** For a call whose argument is the client's name. */
@@ -67,8 +63,7 @@ interface AccessRule {
 
     /** Requires the permission for the client of the backup that the argument names. */
     static <A> AccessRule forBackup(Permission permission, Function<A, UUID> backup) {
-        return ifLimited(
-                permission, (scope, call) -> call.on(scope.forPiece(withArgument(call, backup))));
+        return ifLimited(permission, (scope, call) -> call.on(scope.forPiece(withArgument(call, backup))));
     }
 
     /** For a call whose argument is the backup's id. */
@@ -81,9 +76,7 @@ interface AccessRule {
     }
 
     private static AccessRule ifLimited(Permission permission, AccessRule rule) {
-        return anyScope(
-                permission,
-                (scope, call) -> (scope.isClusterWide() ? ANY_USER : rule).invoke(scope, call));
+        return anyScope(permission, (scope, call) -> (scope.isClusterWide() ? ANY_USER : rule).invoke(scope, call));
     }
 
     // A function of the wrong type fails the call before it is made. Only an optional argument is

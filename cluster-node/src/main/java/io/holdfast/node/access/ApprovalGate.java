@@ -78,21 +78,18 @@ public final class ApprovalGate implements ApprovalApi {
     public NodeApi api() {
         return Apis.of(
                 this,
-                Apis.answering(call ->
-                        ApprovalReason.mayNeedApproval(call.name())
-                                ? store.atLeader(call::on, () -> invokeOrHold(call))
-                                : call.on(node)));
+                Apis.answering(call -> ApprovalReason.mayNeedApproval(call.name())
+                        ? store.atLeader(call::on, () -> invokeOrHold(call))
+                        : call.on(node)));
     }
 
     /** Returns a health fact for each pending request, for status and alerts. */
-    public static Stream<HealthChecks.Fact> healthFacts(
-            ClusterState state, RevocationLookup revocations, Instant now) {
+    public static Stream<HealthChecks.Fact> healthFacts(ClusterState state, RevocationLookup revocations, Instant now) {
         ApprovalQuorum quorum = new ApprovalQuorum(state, revocations, now);
         return quorum.requests().stream()
                 .filter(quorum::isPending)
-                .map(r ->
-                        new HealthChecks.Fact.PendingApproval(
-                                r.id(), r.requester().name(), r.danger().action()));
+                .map(r -> new HealthChecks.Fact.PendingApproval(
+                        r.id(), r.requester().name(), r.danger().action()));
     }
 
     private ApprovalQuorum quorum() {
@@ -116,8 +113,7 @@ public final class ApprovalGate implements ApprovalApi {
             Thread.currentThread().interrupt();
         }
         throw ApiException.unavailable(
-                "Nothing was done: another change is still being carried out",
-                "Try again in a moment");
+                "Nothing was done: another change is still being carried out", "Try again in a moment");
     }
 
     private <T> T atLeader(Function<NodeApi, T> remote, Supplier<T> local) {
@@ -129,10 +125,9 @@ public final class ApprovalGate implements ApprovalApi {
     }
 
     private Object invokeOrHold(Apis.Call call) {
-        Set<Resource.Type> types =
-                ResourceEditDeriver.of(call, store.state())
-                        .map(changes -> ResourceEditDeriver.types(changes, store.state()))
-                        .orElse(Set.of());
+        Set<Resource.Type> types = ResourceEditDeriver.of(call, store.state())
+                .map(changes -> ResourceEditDeriver.types(changes, store.state()))
+                .orElse(Set.of());
         if (types.contains(Resource.Type.APPROVAL) || types.contains(Resource.Type.FOUR_EYES)) {
             throw ApiException.forbidden(
                     "Refused: approval settings and requests cannot be edited directly",
@@ -148,15 +143,10 @@ public final class ApprovalGate implements ApprovalApi {
             }
             if (types.contains(Resource.Type.INVITATION)) {
                 throw refusal(
-                        "an invitation cannot be combined with changes that need approval",
-                        "Request them separately");
+                        "an invitation cannot be combined with changes that need approval", "Request them separately");
             }
-            Request pending =
-                    submit(
-                                    call.name(),
-                                    ApiJson.print(Objects.requireNonNull(call.argument())),
-                                    danger.get())
-                            .result();
+            Request pending = submit(call.name(), ApiJson.print(Objects.requireNonNull(call.argument())), danger.get())
+                    .result();
             throw ApiException.waiting(
                     "Not done yet: your request to "
                             + pending.what()
@@ -187,29 +177,27 @@ public final class ApprovalGate implements ApprovalApi {
                     waiting.size() + " requests wait already, " + own.size() + " of them yours",
                     "Have some approved or rejected. " + LIST_HINT);
         }
-        ApprovalRequest request =
-                new ApprovalRequest(
-                        UUID.randomUUID(),
-                        StateCommand.MUST_NOT_EXIST,
-                        call,
-                        argument,
-                        danger,
-                        caller().rights(),
-                        clock.instant(),
-                        List.of(requester),
-                        State.WAITING,
-                        "");
-        if (request.toCommand().resource().info().values().stream().mapToInt(String::length).sum()
+        ApprovalRequest request = new ApprovalRequest(
+                UUID.randomUUID(),
+                StateCommand.MUST_NOT_EXIST,
+                call,
+                argument,
+                danger,
+                caller().rights(),
+                clock.instant(),
+                List.of(requester),
+                State.WAITING,
+                "");
+        if (request.toCommand().resource().info().values().stream()
+                        .mapToInt(String::length)
+                        .sum()
                 > MAX_REQUEST_CHARS) {
-            throw refusal(
-                    "this needs a second person, but is too large to review",
-                    "Split it into smaller requests");
+            throw refusal("this needs a second person, but is too large to review", "Split it into smaller requests");
         }
         List<StateCommand> writes = new ArrayList<>(List.of(request.toCommand()));
         all.getOrDefault(false, List.of()).stream()
                 .skip(MAX_ENDED_REQUESTS)
-                .forEach(old ->
-                        writes.add(new StateCommand.DeleteResource(old.id(), old.version())));
+                .forEach(old -> writes.add(new StateCommand.DeleteResource(old.id(), old.version())));
         return save(request, writes);
     }
 
@@ -219,69 +207,60 @@ public final class ApprovalGate implements ApprovalApi {
 
     @Override
     public Saved<Request> switchFourEyes(Switch request) {
-        return atLeader(
-                leader -> leader.switchFourEyes(request),
-                () -> {
-                    requirePerson();
-                    if (quorum().isEnabled() == request.on()) {
-                        throw refusal(
-                                "two-person approval is already " + (request.on() ? "on" : "off"),
-                                LIST_HINT);
-                    }
-                    return request.on()
-                            ? submit(
-                                    ApprovalRequest.ENABLE_CALL,
-                                    "",
-                                    ApprovalReason.withoutDetails(
-                                            "turn on two-person approval",
-                                            "Changes that destroy data or protection will need two approvers: at first %s and whoever approves this."
-                                                    .formatted(caller().id()),
-                                            request.reason()))
-                            : submit(
-                                    ApprovalRequest.DISABLE_CALL,
-                                    "",
-                                    ApprovalReason.withoutDetails(
-                                            "turn off two-person approval",
-                                            "One person alone could destroy data or protection again.",
-                                            request.reason()));
-                });
+        return atLeader(leader -> leader.switchFourEyes(request), () -> {
+            requirePerson();
+            if (quorum().isEnabled() == request.on()) {
+                throw refusal("two-person approval is already " + (request.on() ? "on" : "off"), LIST_HINT);
+            }
+            return request.on()
+                    ? submit(
+                            ApprovalRequest.ENABLE_CALL,
+                            "",
+                            ApprovalReason.withoutDetails(
+                                    "turn on two-person approval",
+                                    "Changes that destroy data or protection will need two approvers: at first %s and whoever approves this."
+                                            .formatted(caller().id()),
+                                    request.reason()))
+                    : submit(
+                            ApprovalRequest.DISABLE_CALL,
+                            "",
+                            ApprovalReason.withoutDetails(
+                                    "turn off two-person approval",
+                                    "One person alone could destroy data or protection again.",
+                                    request.reason()));
+        });
     }
 
     @Override
     public Saved<Request> joinFourEyes(Join request) {
-        return atLeader(
-                leader -> leader.joinFourEyes(request),
-                () -> {
-                    requirePerson();
-                    Approver requester = Approver.of(caller());
-                    if (!quorum().isEnabled()) {
-                        throw refusal("two-person approval is off", "First: holdfast approval on");
-                    }
-                    if (quorum().approvers().contains(requester)) {
-                        throw refusal(requester.name() + " is already an approver", LIST_HINT);
-                    }
-                    boolean known =
-                            quorum().approvers().stream().anyMatch(requester::mayBeSamePerson);
-                    String selfApprovalNote =
-                            caller().rights().isAdministrator()
-                                    ? " Unless it is rejected within %s days, the requester can approve it alone."
-                                            .formatted(ApprovalQuorum.SELF_APPROVAL_DELAY.toDays())
-                                    : "";
-                    return submit(
-                            ApprovalRequest.JOIN_CALL,
-                            "",
-                            ApprovalReason.withoutDetails(
-                                    "become an approver" + (known ? ", with a new key" : ""),
-                                    "Confirm this request's id with %s in person: anyone with two approver accounts can approve alone.%s"
-                                            .formatted(requester.name(), selfApprovalNote),
-                                    request.reason()));
-                });
+        return atLeader(leader -> leader.joinFourEyes(request), () -> {
+            requirePerson();
+            Approver requester = Approver.of(caller());
+            if (!quorum().isEnabled()) {
+                throw refusal("two-person approval is off", "First: holdfast approval on");
+            }
+            if (quorum().approvers().contains(requester)) {
+                throw refusal(requester.name() + " is already an approver", LIST_HINT);
+            }
+            boolean known = quorum().approvers().stream().anyMatch(requester::mayBeSamePerson);
+            String selfApprovalNote = caller().rights().isAdministrator()
+                    ? " Unless it is rejected within %s days, the requester can approve it alone."
+                            .formatted(ApprovalQuorum.SELF_APPROVAL_DELAY.toDays())
+                    : "";
+            return submit(
+                    ApprovalRequest.JOIN_CALL,
+                    "",
+                    ApprovalReason.withoutDetails(
+                            "become an approver" + (known ? ", with a new key" : ""),
+                            "Confirm this request's id with %s in person: anyone with two approver accounts can approve alone.%s"
+                                    .formatted(requester.name(), selfApprovalNote),
+                            request.reason()));
+        });
     }
 
     private static void requirePerson() {
         if (Approver.of(caller()).isToken()) {
-            throw ApiException.forbidden(
-                    "Refused: a token cannot be an approver", "Use a personal account");
+            throw ApiException.forbidden("Refused: a token cannot be an approver", "Use a personal account");
         }
     }
 
@@ -304,16 +283,14 @@ public final class ApprovalGate implements ApprovalApi {
 
     private ApprovalRequest requirePending(UUID id) {
         ApprovalQuorum quorum = quorum();
-        ApprovalRequest request =
-                quorum.requests().stream()
-                        .filter(r -> r.id().equals(id) && isVisibleToCaller(r))
-                        .findFirst()
-                        .orElseThrow(() ->
-                                ApiException.notFound(
-                                        "There is no request " + id + " for you", LIST_HINT));
+        ApprovalRequest request = quorum.requests().stream()
+                .filter(r -> r.id().equals(id) && isVisibleToCaller(r))
+                .findFirst()
+                .orElseThrow(() -> ApiException.notFound("There is no request " + id + " for you", LIST_HINT));
         if (!quorum.isPending(request)) {
             throw refusal(
-                    "request " + id + " has ended. " + quorum.view(request, caller()).outcome(),
+                    "request " + id + " has ended. "
+                            + quorum.view(request, caller()).outcome(),
                     LIST_HINT);
         }
         return request;
@@ -326,14 +303,11 @@ public final class ApprovalGate implements ApprovalApi {
 
     @Override
     public Saved<Request> reject(Verdict verdict) {
-        return atLeader(
-                leader -> leader.reject(verdict),
-                () -> {
-                    ApprovalRequest ended =
-                            requirePending(verdict.request())
-                                    .ended(State.REJECTED, describeOutcome("Rejected", verdict));
-                    return save(ended, List.of(ended.toCommand()));
-                });
+        return atLeader(leader -> leader.reject(verdict), () -> {
+            ApprovalRequest ended =
+                    requirePending(verdict.request()).ended(State.REJECTED, describeOutcome("Rejected", verdict));
+            return save(ended, List.of(ended.toCommand()));
+        });
     }
 
     @Override
@@ -345,12 +319,10 @@ public final class ApprovalGate implements ApprovalApi {
         ApprovalQuorum quorum = quorum();
         Approver signer = Approver.of(caller());
         ApprovalRequest request = requirePending(verdict.request());
-        quorum.refusalReason(request, signer)
-                .ifPresent(reason -> {
-                    throw ApiException.forbidden(
-                            "Refused your approval. " + reason,
-                            "See the approvers: holdfast approval list");
-                });
+        quorum.refusalReason(request, signer).ifPresent(reason -> {
+            throw ApiException.forbidden(
+                    "Refused your approval. " + reason, "See the approvers: holdfast approval list");
+        });
         ApprovalRequest signed = request.signedBy(signer);
         if (!quorum.hasQuorum(signed) && !quorum.canSelfApprove(request, signer)) {
             return save(signed, List.of(signed.toCommand()));
@@ -359,19 +331,17 @@ public final class ApprovalGate implements ApprovalApi {
         // pending, and the cluster state applies a retry only once.
         quorum.approverListChange(signed)
                 .ifPresentOrElse(change -> store.write(List.of(change)), () -> execute(signed));
-        String signerNames =
-                signed.signers().stream().map(Approver::name).collect(Collectors.joining(", "));
-        audit.note(
-                new Deed(
-                        request.requester().name(),
-                        "carry out request",
-                        request.id().toString(),
-                        Deed.Result.DONE,
-                        "%s; signed by %s. %s"
-                                .formatted(
-                                        request.danger().action(),
-                                        signerNames,
-                                        String.join("; ", request.danger().details()))));
+        String signerNames = signed.signers().stream().map(Approver::name).collect(Collectors.joining(", "));
+        audit.note(new Deed(
+                request.requester().name(),
+                "carry out request",
+                request.id().toString(),
+                Deed.Result.DONE,
+                "%s; signed by %s. %s"
+                        .formatted(
+                                request.danger().action(),
+                                signerNames,
+                                String.join("; ", request.danger().details()))));
         ApprovalRequest done = signed.ended(State.DONE, describeOutcome("Approved", verdict));
         try {
             return save(done, List.of(done.toCommand()));
@@ -398,31 +368,20 @@ public final class ApprovalGate implements ApprovalApi {
                             .formatted(request.id()),
                     "Reject it, and submit a new request");
         }
-        Caller requester =
-                new Caller(
-                        PeerIdentity.OPERATOR_ROLE,
-                        request.requester().name(),
-                        nodeId,
-                        request::id,
-                        request.rights(),
-                        null);
-        ScopedValue.where(Caller.CURRENT, requester)
-                .run(() -> call.on(Authorizer.wrap(node, store::state, clock)));
+        Caller requester = new Caller(
+                PeerIdentity.OPERATOR_ROLE, request.requester().name(), nodeId, request::id, request.rights(), null);
+        ScopedValue.where(Caller.CURRENT, requester).run(() -> call.on(Authorizer.wrap(node, store::state, clock)));
     }
 
     private static Apis.Call parseCall(ApprovalRequest request) {
-        Method method =
-                Arrays.stream(NodeApi.class.getMethods())
-                        .filter(m -> m.getName().equals(request.call()))
-                        .findFirst()
-                        .orElseThrow();
+        Method method = Arrays.stream(NodeApi.class.getMethods())
+                .filter(m -> m.getName().equals(request.call()))
+                .findFirst()
+                .orElseThrow();
         try {
-            return new Apis.Call(
-                    method, ApiJson.read(request.argument(), method.getGenericParameterTypes()[0]));
+            return new Apis.Call(method, ApiJson.read(request.argument(), method.getGenericParameterTypes()[0]));
         } catch (JsonProcessingException e) {
-            throw refusal(
-                    "this version cannot read request " + request.id(),
-                    "Reject it, and submit a new request");
+            throw refusal("this version cannot read request " + request.id(), "Reject it, and submit a new request");
         }
     }
 }

@@ -40,8 +40,7 @@ final class ApprovalQuorum {
     }
 
     private Optional<Resource> approverResource() {
-        return state.resource(Resource.Type.FOUR_EYES, APPROVERS_KEY)
-                .map(VersionedResource::resource);
+        return state.resource(Resource.Type.FOUR_EYES, APPROVERS_KEY).map(VersionedResource::resource);
     }
 
     boolean isEnabled() {
@@ -57,27 +56,20 @@ final class ApprovalQuorum {
 
     /** Returns the command that updates the approver list, or empty if the request is not about that list. */
     Optional<StateCommand> approverListChange(ApprovalRequest request) {
-        UUID id =
-                approverResource()
-                        .map(Resource::id)
-                        .orElseGet(() ->
-                                UUID.nameUUIDFromBytes(
-                                        request.id().toString().getBytes(StandardCharsets.UTF_8)));
+        UUID id = approverResource()
+                .map(Resource::id)
+                .orElseGet(() -> UUID.nameUUIDFromBytes(request.id().toString().getBytes(StandardCharsets.UTF_8)));
         return switch (request.call()) {
             case ApprovalRequest.ENABLE_CALL -> Optional.of(putApprovers(id, request.signers()));
             case ApprovalRequest.JOIN_CALL ->
-                    Optional.of(
-                            putApprovers(
-                                    id,
-                                    Stream.concat(
-                                                    approvers().stream()
-                                                            .filter(s ->
-                                                                    !s.mayBeSamePerson(
-                                                                            request.requester())),
-                                                    Stream.of(request.requester()))
-                                            .toList()));
+                Optional.of(putApprovers(
+                        id,
+                        Stream.concat(
+                                        approvers().stream().filter(s -> !s.mayBeSamePerson(request.requester())),
+                                        Stream.of(request.requester()))
+                                .toList()));
             case ApprovalRequest.DISABLE_CALL ->
-                    Optional.of(new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION));
+                Optional.of(new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION));
             default -> Optional.empty();
         };
     }
@@ -100,10 +92,9 @@ final class ApprovalQuorum {
     List<ApprovalRequest> requests() {
         return state.resources(Resource.Type.APPROVAL).stream()
                 .map(ApprovalRequest::of)
-                .sorted(
-                        Comparator.comparing(this::isPending)
-                                .thenComparing(ApprovalRequest::requestedAt)
-                                .reversed())
+                .sorted(Comparator.comparing(this::isPending)
+                        .thenComparing(ApprovalRequest::requestedAt)
+                        .reversed())
                 .toList();
     }
 
@@ -117,8 +108,7 @@ final class ApprovalQuorum {
         }
         if (isEnabled() == request.call().equals(ApprovalRequest.ENABLE_CALL)) {
             return Optional.of(
-                    "Two-person approval was turned %s in the meantime"
-                            .formatted(isEnabled() ? "on" : "off"));
+                    "Two-person approval was turned %s in the meantime".formatted(isEnabled() ? "on" : "off"));
         }
         return Optional.of("Nobody decided within " + REQUEST_TTL.toDays() + " days")
                 .filter(_ -> now.isAfter(request.requestedAt().plus(REQUEST_TTL)));
@@ -149,8 +139,7 @@ final class ApprovalQuorum {
         if (signer.isToken()) {
             return Optional.of("A token cannot be an approver");
         }
-        if (request.signers().contains(signer)
-                || validSigners(request).stream().anyMatch(signer::mayBeSamePerson)) {
+        if (request.signers().contains(signer) || validSigners(request).stream().anyMatch(signer::mayBeSamePerson)) {
             return Optional.of("You have signed it already: it needs another person");
         }
         return Optional.of("Your key is not on the list of approvers")
@@ -159,19 +148,17 @@ final class ApprovalQuorum {
 
     /** The request as a caller sees it. Reads are unsigned, so the caller is matched by name. */
     ApprovalApi.Request view(ApprovalRequest request, Caller caller) {
-        Approver signer =
-                Stream.concat(request.signers().stream(), approvers().stream())
-                        .filter(s -> s.name().equals(caller.id()))
-                        .findFirst()
-                        .orElse(new Approver(caller.id(), "", now));
+        Approver signer = Stream.concat(request.signers().stream(), approvers().stream())
+                .filter(s -> s.name().equals(caller.id()))
+                .findFirst()
+                .orElse(new Approver(caller.id(), "", now));
         Optional<String> lapse = lapseReason(request).filter(_ -> request.state() == State.WAITING);
         ApprovalReason reason = request.danger();
-        String hindrance =
-                !isPending(request)
-                        ? "It has ended"
-                        : caller.rights().may(Permission.APPROVE)
-                                ? refusalReason(request, signer).orElse(null)
-                                : "Only administrators and security officers can approve";
+        String hindrance = !isPending(request)
+                ? "It has ended"
+                : caller.rights().may(Permission.APPROVE)
+                        ? refusalReason(request, signer).orElse(null)
+                        : "Only administrators and security officers can approve";
         return new ApprovalApi.Request(
                 request.id(),
                 lapse.isPresent() ? State.LAPSED : request.state(),

@@ -41,8 +41,12 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
     /** Names and reasons are untrusted, so each is reduced to one line. */
     ApprovalReason {
         action = LogSanitizer.of(action, MAX_TEXT_CHARS);
-        harm = harm.stream().map(line -> LogSanitizer.of(line, Integer.MAX_VALUE)).toList();
-        details = details.stream().map(line -> LogSanitizer.of(line, Integer.MAX_VALUE)).toList();
+        harm = harm.stream()
+                .map(line -> LogSanitizer.of(line, Integer.MAX_VALUE))
+                .toList();
+        details = details.stream()
+                .map(line -> LogSanitizer.of(line, Integer.MAX_VALUE))
+                .toList();
         reason = sanitize(reason);
     }
 
@@ -80,104 +84,85 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
     static Optional<ApprovalReason> of(Apis.Call call, ClusterState state, NodeApi node) {
         return switch (call.argument()) {
             case Requests.Expire e ->
-                    Optional.of(forExpiry(e, e.pieces().stream().map(node::piece).toList()));
+                Optional.of(forExpiry(e, e.pieces().stream().map(node::piece).toList()));
             case GroupRestoreApi.GroupStart start ->
-                    GroupRestoreRecord.find(state, start.id())
-                            .filter(job -> !job.terms().dryRun())
-                            .map(job -> forGroupRestore(job, start.reason()));
+                GroupRestoreRecord.find(state, start.id())
+                        .filter(job -> !job.terms().dryRun())
+                        .map(job -> forGroupRestore(job, start.reason()));
             case Requests.Release r -> Optional.of(forHoldRelease(r, state));
-            case GuestApi.GoneGuests gone when call.name().equals("releaseGuests") ->
-                    Optional.of(
-                            withoutDetails(
-                                    "release the vanished guests of client " + gone.client(),
-                                    "Retention would expire even the last backup of "
-                                            + String.join(", ", gone.guests())
-                                            + ".",
-                                    gone.reason()));
+            case GuestApi.GoneGuests gone
+            when call.name().equals("releaseGuests") ->
+                Optional.of(withoutDetails(
+                        "release the vanished guests of client " + gone.client(),
+                        "Retention would expire even the last backup of " + String.join(", ", gone.guests()) + ".",
+                        gone.reason()));
             case Requests.Abandon a ->
-                    Optional.of(
-                            withoutDetails(
-                                    "declare site " + Site.ofWord(a.site()).word() + " lost",
-                                    "What that site alone may still refer to is not kept for its sake any more.",
-                                    a.reason()));
+                Optional.of(withoutDetails(
+                        "declare site " + Site.ofWord(a.site()).word() + " lost",
+                        "What that site alone may still refer to is not kept for its sake any more.",
+                        a.reason()));
             case SiteApi.SiteChange c
-                    when c.hosts().isEmpty()
-                            && c.node() == null
-                            && StateQueries.of(state).mbr().has(Site.ofWord(c.site())) ->
-                    Optional.of(forSiteRemoval(Site.ofWord(c.site())));
+            when c.hosts().isEmpty()
+                    && c.node() == null
+                    && StateQueries.of(state).mbr().has(Site.ofWord(c.site())) ->
+                Optional.of(forSiteRemoval(Site.ofWord(c.site())));
             case Requests.ChooseAckPolicy p
-                    when state.ackPolicy() == AckPolicy.PROTECTION
-                            && AckPolicy.ofWord(p.policy()) != AckPolicy.PROTECTION ->
-                    Optional.of(
-                            withoutDetails(
-                                    "choose ack policy availability",
-                                    "Writes would be taken that one site alone has.",
-                                    p.reason()));
-            case Requests.AutoFailover a when state.autoFailover() && !a.on() ->
-                    Optional.of(
-                            withoutDetails(
-                                    "switch automatic failover off",
-                                    "DR would take over by command only.",
-                                    a.reason()));
+            when state.ackPolicy() == AckPolicy.PROTECTION && AckPolicy.ofWord(p.policy()) != AckPolicy.PROTECTION ->
+                Optional.of(withoutDetails(
+                        "choose ack policy availability",
+                        "Writes would be taken that one site alone has.",
+                        p.reason()));
+            case Requests.AutoFailover a
+            when state.autoFailover() && !a.on() ->
+                Optional.of(withoutDetails(
+                        "switch automatic failover off", "DR would take over by command only.", a.reason()));
             case null, default ->
-                    ResourceEditDeriver.of(call, state)
-                            .map(changes -> forResourceChanges(changes, state))
-                            .filter(danger -> !danger.harm.isEmpty());
+                ResourceEditDeriver.of(call, state)
+                        .map(changes -> forResourceChanges(changes, state))
+                        .filter(danger -> !danger.harm.isEmpty());
         };
     }
 
     private static ApprovalReason forExpiry(Requests.Expire request, List<PieceView> pieces) {
         List<String> what = new ArrayList<>();
         if (!pieces.isEmpty()) {
-            List<String> clients = pieces.stream().map(PieceView::clientName).distinct().toList();
+            List<String> clients =
+                    pieces.stream().map(PieceView::clientName).distinct().toList();
             String noun = pieces.size() == 1 ? "backup" : "backups";
-            what.add(
-                    "%s %s of %s"
-                            .formatted(
-                                    pieces.size(), noun, DestructiveChanges.abbreviate(clients)));
+            what.add("%s %s of %s".formatted(pieces.size(), noun, DestructiveChanges.abbreviate(clients)));
         }
         if (request.unlistedOf() != null) {
-            what.add(
-                    "all pieces of %s that the active site does not list"
-                            .formatted(request.unlistedOf()));
+            what.add("all pieces of %s that the active site does not list".formatted(request.unlistedOf()));
         }
         return new ApprovalReason(
                 "expire " + String.join(", and ", what),
                 List.of("Deleted at both sites, once the time to undelete is over."),
                 pieces.stream()
-                        .map(p ->
-                                "%s: %s of %s, %s, %s"
-                                        .formatted(
-                                                p.piece(),
-                                                p.dataPiece(),
-                                                p.clientName(),
-                                                Instant.ofEpochSecond(
-                                                        p.backupTime().micros() / 1_000_000),
-                                                Sizes.of(p.sizeBytes())))
+                        .map(p -> "%s: %s of %s, %s, %s"
+                                .formatted(
+                                        p.piece(),
+                                        p.dataPiece(),
+                                        p.clientName(),
+                                        Instant.ofEpochSecond(p.backupTime().micros() / 1_000_000),
+                                        Sizes.of(p.sizeBytes())))
                         .toList(),
                 sanitize(request.reason()));
     }
 
     private static ApprovalReason forHoldRelease(Requests.Release request, ClusterState state) {
-        LegalHold hold =
-                state.holds().stream()
-                        .filter(h -> h.id().equals(request.hold()))
-                        .findFirst()
-                        .orElseThrow(() ->
-                                ApiException.notFound(
-                                        "There is no hold " + request.hold(),
-                                        "See: holdfast hold list"));
-        String held =
-                hold.client()
-                        .map(id ->
-                                ResourceEditDeriver.findResource(state, id)
-                                        .map(ResourceEditDeriver::name)
-                                        .orElse("client " + id))
-                        .orElseGet(() -> "piece " + hold.piece().orElseThrow());
+        LegalHold hold = state.holds().stream()
+                .filter(h -> h.id().equals(request.hold()))
+                .findFirst()
+                .orElseThrow(
+                        () -> ApiException.notFound("There is no hold " + request.hold(), "See: holdfast hold list"));
+        String held = hold.client()
+                .map(id -> ResourceEditDeriver.findResource(state, id)
+                        .map(ResourceEditDeriver::name)
+                        .orElse("client " + id))
+                .orElseGet(() -> "piece " + hold.piece().orElseThrow());
         return withoutDetails(
                 "release the legal hold on " + held,
-                "What %s has held (%s) may expire again."
-                        .formatted(hold.who(), sanitize(hold.reason())),
+                "What %s has held (%s) may expire again.".formatted(hold.who(), sanitize(hold.reason())),
                 request.reason());
     }
 
@@ -186,22 +171,19 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
         List<String> details = new ArrayList<>(List.of("group restore " + job.id()));
         for (GroupRestoreApi.GroupRule rule : terms.rules()) {
             GroupRestoreApi.ReferenceBackup reference = terms.references().get(rule.reference());
-            details.add(
-                    "%s '%s': as %s was at %s, piece %s%s"
-                            .formatted(
-                                    rule.pattern() ? "tags like" : "tag",
-                                    rule.tag(),
-                                    reference.client(),
-                                    reference.backupTime(),
-                                    reference.piece(),
-                                    reference.revoked() ? "; that device was revoked since" : ""));
+            details.add("%s '%s': as %s was at %s, piece %s%s"
+                    .formatted(
+                            rule.pattern() ? "tags like" : "tag",
+                            rule.tag(),
+                            reference.client(),
+                            reference.backupTime(),
+                            reference.piece(),
+                            reference.revoked() ? "; that device was revoked since" : ""));
         }
         return new ApprovalReason(
-                "restore the settings of group %s to group %s"
-                        .formatted(terms.referenceGroup(), terms.to()),
-                List.of(
-                        "The settings of up to %s are replaced; what no backup has of them is lost."
-                                .formatted(Counts.of(terms.devices(), "device"))),
+                "restore the settings of group %s to group %s".formatted(terms.referenceGroup(), terms.to()),
+                List.of("The settings of up to %s are replaced; what no backup has of them is lost."
+                        .formatted(Counts.of(terms.devices(), "device"))),
                 details,
                 sanitize(reason));
     }
@@ -220,18 +202,13 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
 
     private static ApprovalReason forResourceChanges(Requests.Changes changes, ClusterState state) {
         List<String> harm = DestructiveChanges.of(state, changes).describe();
-        List<String> names =
-                Stream.concat(
-                                changes.put().stream().map(ResourceView::toResource),
-                                changes.delete().stream()
-                                        .flatMap(id ->
-                                                ResourceEditDeriver.findResource(state, id)
-                                                        .stream()))
-                        .map(ResourceEditDeriver::name)
-                        .toList();
+        List<String> names = Stream.concat(
+                        changes.put().stream().map(ResourceView::toResource),
+                        changes.delete().stream().flatMap(id -> ResourceEditDeriver.findResource(state, id).stream()))
+                .map(ResourceEditDeriver::name)
+                .toList();
         return new ApprovalReason(
-                (changes.put().isEmpty() ? "remove " : "change ")
-                        + DestructiveChanges.abbreviate(names),
+                (changes.put().isEmpty() ? "remove " : "change ") + DestructiveChanges.abbreviate(names),
                 harm,
                 ResourceEditDeriver.describe(changes, state),
                 "");

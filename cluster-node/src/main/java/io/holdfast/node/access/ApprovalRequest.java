@@ -74,15 +74,7 @@ record ApprovalRequest(
         info.put("state", state.name());
         info.put("outcome", outcome);
         return new StateCommand.PutResource(
-                new Resource(
-                        id,
-                        "",
-                        "",
-                        id.toString(),
-                        Resource.Type.APPROVAL,
-                        info,
-                        Optional.empty(),
-                        Map.of()),
+                new Resource(id, "", "", id.toString(), Resource.Type.APPROVAL, info, Optional.empty(), Map.of()),
                 version);
     }
 

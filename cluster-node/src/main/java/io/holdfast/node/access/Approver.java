@@ -41,9 +41,7 @@ record Approver(String name, String key, Instant since) {
     }
 
     static String format(List<Approver> signers) {
-        return signers.stream()
-                .map(s -> s.name + " " + s.key + " " + s.since)
-                .collect(Collectors.joining("\n"));
+        return signers.stream().map(s -> s.name + " " + s.key + " " + s.since).collect(Collectors.joining("\n"));
     }
 
     boolean mayBeSamePerson(Approver other) {

@@ -19,29 +19,18 @@ public final class Authorizer {
     private Authorizer() {}
 
     /** Wraps a node's API so that each call is authorized for the current caller. */
-    public static NodeApi wrap(
-            NodeApi node, Supplier<ClusterState> clusterState, InstantSource clock) {
+    public static NodeApi wrap(NodeApi node, Supplier<ClusterState> clusterState, InstantSource clock) {
         return Apis.answering(call -> {
-            Caller caller =
-                    Caller.current()
-                            .orElseThrow(() ->
-                                    ApiException.forbidden(
-                                            "Refused " + call.route() + ": not authenticated",
-                                            "Log in"));
+            Caller caller = Caller.current()
+                    .orElseThrow(
+                            () -> ApiException.forbidden("Refused " + call.route() + ": not authenticated", "Log in"));
             if (caller.isNode() || caller.rights().isAdministrator()) {
                 return call.on(node);
             }
             if (caller.rights().isOwner()) {
-                return new OwnerAccessRules(caller, clusterState.get(), node, clock.instant())
-                        .invoke(call);
+                return new OwnerAccessRules(caller, clusterState.get(), node, clock.instant()).invoke(call);
             }
-            var scope =
-                    new ClientScope(
-                            caller,
-                            Permission.ADMINISTER,
-                            clusterState.get(),
-                            node,
-                            clock.instant());
+            var scope = new ClientScope(caller, Permission.ADMINISTER, clusterState.get(), node, clock.instant());
             return CallPolicies.of(call.name()).access().invoke(scope, call);
         });
     }

@@ -57,12 +57,11 @@ public final class CallPolicies {
 
     /** Wraps this node's services so that each call is served at the node that its policy names. */
     public static NodeApi routed(NodeApi local, LeaderRouter router) {
-        return Apis.answering(call ->
-                switch (of(call.name()).routing()) {
-                    case LOCAL, BY_SERVICE -> call.on(local);
-                    case PREFER_LEADER -> router.read(call::on, () -> call.on(local));
-                    case LEADER -> router.write(call::on, () -> call.on(local));
-                });
+        return Apis.answering(call -> switch (of(call.name()).routing()) {
+            case LOCAL, BY_SERVICE -> call.on(local);
+            case PREFER_LEADER -> router.read(call::on, () -> call.on(local));
+            case LEADER -> router.write(call::on, () -> call.on(local));
+        });
     }
 
     private static List<CallPolicy> table() {
@@ -85,8 +84,7 @@ public final class CallPolicies {
 
                 // Configuration
                 unaudited("resources", PREFER_LEADER, withHandler(VIEW, ScopedCalls::resources)),
-                unaudited(
-                        "clients", PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::clients)),
+                unaudited("clients", PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::clients)),
                 unaudited("forecast", LEADER, withHandler(VIEW, ScopedCalls::forecast)),
                 audited("putResource", LEADER, ScopedCalls::writeResources),
                 audited("deleteResource", LEADER, ScopedCalls::writeResources),
@@ -119,32 +117,19 @@ public final class CallPolicies {
                 audited("warm", LEADER, forClient(RESTORE, PlanApi.WarmRequest::client))
                         .as("update stand-in"),
                 unaudited("plans", PREFER_LEADER, withFilterIfLimited(VIEW, PlanAccess::plans)),
-                unaudited(
-                        "planRuns", PREFER_LEADER, withFilterIfLimited(VIEW, PlanAccess::planRuns)),
+                unaudited("planRuns", PREFER_LEADER, withFilterIfLimited(VIEW, PlanAccess::planRuns)),
                 unaudited("planRun", PREFER_LEADER, withHandler(VIEW, PlanAccess::planRun)),
-                unaudited(
-                        "planScreens",
-                        PREFER_LEADER,
-                        withHandler(RESTORE, PlanAccess::planScreens)),
+                unaudited("planScreens", PREFER_LEADER, withHandler(RESTORE, PlanAccess::planScreens)),
 
                 // Backups
                 unaudited("pieces", PREFER_LEADER, withHandlerIfLimited(VIEW, ScopedViews::pieces)),
-                unaudited(
-                        "listPieces",
-                        PREFER_LEADER,
-                        withHandlerIfLimited(VIEW, ScopedViews::listPieces)),
+                unaudited("listPieces", PREFER_LEADER, withHandlerIfLimited(VIEW, ScopedViews::listPieces)),
                 unaudited("piece", PREFER_LEADER, forBackup(VIEW)),
-                unaudited(
-                        "restorePoint",
-                        PREFER_LEADER,
-                        forClient(RESTORE, RestorePointApi.Wish::client)),
+                unaudited("restorePoint", PREFER_LEADER, forClient(RESTORE, RestorePointApi.Wish::client)),
                 audited("ls", PREFER_LEADER, withHandlerIfLimited(RESTORE, ScopedCalls::ls))
                         .as("list files")
                         .when(Audit.IF_FORBIDDEN),
-                audited(
-                                "changes",
-                                PREFER_LEADER,
-                                withHandlerIfLimited(RESTORE, ScopedCalls::changes))
+                audited("changes", PREFER_LEADER, withHandlerIfLimited(RESTORE, ScopedCalls::changes))
                         .as("compare backups")
                         .when(Audit.IF_FORBIDDEN),
                 unaudited("find", LEADER, withHandlerIfLimited(RESTORE, ScopedCalls::find)),
@@ -163,8 +148,7 @@ public final class CallPolicies {
 
                 // Retention
                 unaudited("retention", LEADER, withFilterIfLimited(VIEW, ScopedViews::retention)),
-                unaudited(
-                        "endings", PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::endings)),
+                unaudited("endings", PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::endings)),
                 unaudited("holds", PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::holds)),
                 audited("hold", LEADER, withHandlerIfLimited(HOLD, ScopedCalls::hold))
                         .as("add hold"),
@@ -201,10 +185,7 @@ public final class CallPolicies {
                 audited("abandonSite", LEADER, clusterWide(MOVE)),
                 audited("ackPolicy", LEADER, ADMIN).as("set ack policy"),
                 audited("changeSite", LEADER, ADMIN),
-                unaudited(
-                        "reconcileReport",
-                        PREFER_LEADER,
-                        anyScope(VIEW, ScopedCalls::reconcileReport)),
+                unaudited("reconcileReport", PREFER_LEADER, anyScope(VIEW, ScopedCalls::reconcileReport)),
                 audited("reconcileApply", LEADER, anyScope(MOVE, ScopedCalls::writeResources)),
                 audited("reconcileSign", LEADER, withHandler(MOVE, ScopedCalls::reconcileSign)),
 
@@ -216,10 +197,7 @@ public final class CallPolicies {
 
                 // Certificates and accounts
                 unaudited("certificates", BY_SERVICE, clusterWide(VIEW)),
-                audited(
-                        "certifyAgent",
-                        LEADER,
-                        withHandlerIfLimited(CLIENTS, ScopedCalls::certifyAgent)),
+                audited("certifyAgent", LEADER, withHandlerIfLimited(CLIENTS, ScopedCalls::certifyAgent)),
                 audited("renewCertificates", BY_SERVICE, ADMIN).when(Audit.AT_FIRST_NODE),
                 audited("revoke", LEADER, clusterWide(REVOKE)).as("revoke certificates"),
                 unaudited("accounts", PREFER_LEADER, clusterWide(AUDIT)),

@@ -9,8 +9,7 @@ import io.holdfast.standard.Letters;
  * @param access applies to callers who are neither administrators, nodes nor data owners
  * @param action the call's name in the audit log
  */
-public record CallPolicy(
-        String name, Routing routing, AccessRule access, Audit audit, String action) {
+public record CallPolicy(String name, Routing routing, AccessRule access, Audit audit, String action) {
     /** Which node serves a call. A call is forwarded at most once. */
     public enum Routing {
         /** The node that received it. */

@@ -27,8 +27,7 @@ final class ClientScope {
     private final NodeApi api;
     private final Instant now;
 
-    ClientScope(
-            Caller caller, Permission permission, ClusterState state, NodeApi api, Instant now) {
+    ClientScope(Caller caller, Permission permission, ClusterState state, NodeApi api, Instant now) {
         this.now = now;
         this.caller = caller;
         this.permission = permission;
@@ -75,9 +74,8 @@ final class ClientScope {
     boolean contains(@Nullable String client) {
         return isClusterWide()
                 || (client != null
-                        && contains(
-                                state.resource(Resource.Type.CLIENT, client)
-                                        .or(() -> Uuids.parse(client).flatMap(state::resource))));
+                        && contains(state.resource(Resource.Type.CLIENT, client)
+                                .or(() -> Uuids.parse(client).flatMap(state::resource))));
     }
 
     private boolean contains(Optional<VersionedResource> client) {
@@ -124,20 +122,17 @@ final class ClientScope {
     /** Returns the API if {@code allowed}, and otherwise throws a refusal that names {@code target}. */
     NodeApi require(boolean allowed, String target) {
         if (!allowed) {
-            throw refusal(
-                    permission.deed()
-                            + (rights().maySomewhere(permission) ? " for " + target : ""));
+            throw refusal(permission.deed() + (rights().maySomewhere(permission) ? " for " + target : ""));
         }
         return api;
     }
 
     /** @param action phrased to follow "may not" */
     ApiException refusal(String action) {
-        String roles =
-                Arrays.stream(Rights.Role.values())
-                        .filter(role -> role.permissions().contains(permission))
-                        .map(Rights.Role::title)
-                        .collect(Collectors.joining(" or "));
+        String roles = Arrays.stream(Rights.Role.values())
+                .filter(role -> role.permissions().contains(permission))
+                .map(Rights.Role::title)
+                .collect(Collectors.joining(" or "));
         return ApiException.forbidden(
                 "Refused: " + caller.id() + " (" + rights().title() + ") may not " + action,
                 permission == Permission.VIEW

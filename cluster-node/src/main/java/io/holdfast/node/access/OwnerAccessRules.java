@@ -60,35 +60,26 @@ final class OwnerAccessRules {
     Object invoke(Apis.Call call) {
         return switch (call.name()) {
             // These calls reveal no client, or only the caller's own.
-            case "standing",
-                    "systems",
-                    "changeOwnAccount",
-                    "settings",
-                    "changeSettings",
-                    "readDownload" ->
-                    call.on(node);
+            case "standing", "systems", "changeOwnAccount", "settings", "changeSettings", "readDownload" ->
+                call.on(node);
             case "messages" ->
-                    node.messages(ownedClient(argument(call, String.class)).id().toString());
+                node.messages(ownedClient(argument(call, String.class)).id().toString());
             case "writeMessage" -> {
                 OwnerApi.Writing writing = argument(call, OwnerApi.Writing.class);
                 yield node.writeMessage(
-                        new OwnerApi.Writing(
-                                ownedClient(writing.client()).id().toString(), writing.text()));
+                        new OwnerApi.Writing(ownedClient(writing.client()).id().toString(), writing.text()));
             }
             case "acknowledge" -> {
-                argument(call, OwnerApi.Acknowledgement.class)
-                        .ids()
-                        .forEach(id -> {
-                            var _ = ownedClient(String.valueOf(id));
-                        });
+                argument(call, OwnerApi.Acknowledgement.class).ids().forEach(id -> {
+                    var _ = ownedClient(String.valueOf(id));
+                });
                 yield call.on(node);
             }
             case "find" -> findVersions(argument(call, FindApi.Search.class));
             case "history" -> history(argument(call, HistoryApi.Period.class));
             case "verdicts" ->
-                    node.verdicts(ownedClient(argument(call, String.class)).id().toString());
-            case "pieces" ->
-                    node.pieces(restrictToOwned(argument(call, Requests.PieceFilter.class)));
+                node.verdicts(ownedClient(argument(call, String.class)).id().toString());
+            case "pieces" -> node.pieces(restrictToOwned(argument(call, Requests.PieceFilter.class)));
             case "listPieces" -> listPieces(argument(call, Requests.PieceFilter.class));
             case "piece" -> ownedBackup(argument(call, UUID.class));
             case "ls" -> list(argument(call, Requests.Listing.class));
@@ -98,7 +89,8 @@ final class OwnerAccessRules {
             }
             case "downloadable" -> invokeIfOwned(call, argument(call, UUID.class));
             case "startDownload" ->
-                    invokeIfOwned(call, argument(call, BrowseApi.DownloadRequest.class).piece());
+                invokeIfOwned(
+                        call, argument(call, BrowseApi.DownloadRequest.class).piece());
             case "job" -> ownedJob(argument(call, UUID.class));
             case "jobCourse", "restoreTest" -> {
                 var _ = ownedJob(argument(call, UUID.class));
@@ -127,9 +119,7 @@ final class OwnerAccessRules {
 
     private Resource ownedClient(@Nullable String nameOrId) {
         String key = Objects.toString(nameOrId, "");
-        return Stream.of(
-                        Uuids.parse(key).flatMap(state::resource),
-                        state.resource(Resource.Type.CLIENT, key))
+        return Stream.of(Uuids.parse(key).flatMap(state::resource), state.resource(Resource.Type.CLIENT, key))
                 .flatMap(Optional::stream)
                 .map(VersionedResource::resource)
                 .filter(client -> owns(client.id()))
@@ -156,11 +146,9 @@ final class OwnerAccessRules {
     private JobView ownedJob(UUID id) {
         JobView job = fetchOwned("job", () -> node.job(id), JobView::client);
         if (job.jobKind() == JobKind.RESTORE
-                && !owns(
-                        ClientOwnership.sourceClientOf(
-                                        Identifier.parse(
-                                                job.identifiers().getFirst().input().logical()))
-                                .orElse(job.client()))) {
+                && !owns(ClientOwnership.sourceClientOf(Identifier.parse(
+                                job.identifiers().getFirst().input().logical()))
+                        .orElse(job.client()))) {
             throw notFound("job");
         }
         return job;
@@ -168,8 +156,7 @@ final class OwnerAccessRules {
 
     private FoundView findVersions(FindApi.Search search) {
         Resource client = ownedClient(search.client());
-        return node.find(
-                new FindApi.Search(search.pattern(), true, client.id().toString(), null, 1));
+        return node.find(new FindApi.Search(search.pattern(), true, client.id().toString(), null, 1));
     }
 
     private <T> T fetchOwned(String what, Supplier<T> fetch, Function<T, @Nullable UUID> client) {
@@ -186,9 +173,7 @@ final class OwnerAccessRules {
     }
 
     private HistoryView history(HistoryApi.Period period) {
-        require(
-                period.days() <= MAX_HISTORY_DAYS,
-                "ask a node for more than a month: the portal has the statistics");
+        require(period.days() <= MAX_HISTORY_DAYS, "ask a node for more than a month: the portal has the statistics");
         return node.history(
                 period.client() == null
                         ? period
@@ -240,12 +225,8 @@ final class OwnerAccessRules {
         require(
                 request.source() == null && !request.snapshot() && !request.acceptMissing(),
                 "choose what is backed up, or how");
-        var backup =
-                new Requests.Backup(
-                        client.id().toString(),
-                        null,
-                        request.level(),
-                        admitJob(client, "backup", request.operation()));
+        var backup = new Requests.Backup(
+                client.id().toString(), null, request.level(), admitJob(client, "backup", request.operation()));
         RecordGrowthLimit.check(state, backup);
         return node.startBackup(backup);
     }
@@ -261,8 +242,7 @@ final class OwnerAccessRules {
         boolean isOwn = client.equals(source);
         require(
                 request.grant() == null
-                        && ClientOwnership.ownerOf(state, client)
-                                .equals(ClientOwnership.ownerOf(state, source)),
+                        && ClientOwnership.ownerOf(state, client).equals(ClientOwnership.ownerOf(state, source)),
                 "restore one owner's backup to another owner's system");
         require(
                 isOwn
@@ -270,28 +250,26 @@ final class OwnerAccessRules {
                                 && OwnerRestoreParams.isCoveredByPermit(state, client)),
                 "restore one system's backup to another without a permit for both");
         String target = request.targetPath();
-        boolean isCopy =
-                ClientOwnership.ownerOf(state, client)
-                                .flatMap(owner -> OwnerRestoreParams.copyName(owner, target))
-                                .isPresent()
-                        && Objects.toString(request.overwrite(), "refuse").equals("refuse");
+        boolean isCopy = ClientOwnership.ownerOf(state, client)
+                        .flatMap(owner -> OwnerRestoreParams.copyName(owner, target))
+                        .isPresent()
+                && Objects.toString(request.overwrite(), "refuse").equals("refuse");
         require(
                 (isCopy || (isOwn && target.equals(piece.root())))
                         && Objects.toString(request.from(), "").isEmpty()
                         && !request.numericOwners(),
                 "restore to any place but where the files were, or a new folder in the test folder");
-        var restore =
-                new Requests.Restore(
-                        piece.piece(),
-                        client.id().toString(),
-                        target,
-                        null,
-                        request.include(),
-                        request.overwrite(),
-                        request.dryRun(),
-                        false,
-                        admitJob(client, "restore", request.operation()),
-                        null);
+        var restore = new Requests.Restore(
+                piece.piece(),
+                client.id().toString(),
+                target,
+                null,
+                request.include(),
+                request.overwrite(),
+                request.dryRun(),
+                false,
+                admitJob(client, "restore", request.operation()),
+                null);
         RecordGrowthLimit.check(state, restore);
         return node.startRestore(restore);
     }
@@ -299,24 +277,20 @@ final class OwnerAccessRules {
     /** An owner sees only the undo copies of restores that owners have started. */
     private List<UndoApi.Undoable> undoables(String id) {
         return node.undoables(id).stream()
-                .filter(copy ->
-                        owns(copy.client()) && ClientOwnership.isOwnerJob(copy.id(), copy.client()))
+                .filter(copy -> owns(copy.client()) && ClientOwnership.isOwnerJob(copy.id(), copy.client()))
                 .toList();
     }
 
     private UndoApi.UndoJobs undo(UndoApi.UndoStart request) {
         List<UndoApi.Undoable> copies = undoables(request.id());
-        require(
-                !copies.isEmpty() && !request.noUndo(),
-                "undo anything but an owner's restore that has replaced files");
+        require(!copies.isEmpty() && !request.noUndo(), "undo anything but an owner's restore that has replaced files");
         Resource client = ownedClient(copies.getFirst().client().toString());
-        var undo =
-                new UndoApi.UndoStart(
-                        request.id(),
-                        request.dryRun(),
-                        false,
-                        admitJob(client, "restore", request.operation()),
-                        request.reason());
+        var undo = new UndoApi.UndoStart(
+                request.id(),
+                request.dryRun(),
+                false,
+                admitJob(client, "restore", request.operation()),
+                request.reason());
         RecordGrowthLimit.check(state, undo);
         return node.startUndo(undo);
     }
@@ -324,17 +298,14 @@ final class OwnerAccessRules {
     /** Checks the client's job limits and returns the id for a new job. */
     private UUID admitJob(Resource client, String kind, @Nullable UUID requestedId) {
         require(requestedId == null, "choose the id of a job");
-        UUID id =
-                ClientOwnership.jobId(
-                        Caller.operation()
-                                .orElseThrow(() -> refusal("start a job without a signature")),
-                        client.id());
-        List<JobRecord> others =
-                state.jobsOf(client.id()).stream().filter(job -> !job.id().equals(id)).toList();
-        OwnerJobLimits.refusal(client.name(), others, kind, now)
-                .ifPresent(refusal -> {
-                    throw refusal;
-                });
+        UUID id = ClientOwnership.jobId(
+                Caller.operation().orElseThrow(() -> refusal("start a job without a signature")), client.id());
+        List<JobRecord> others = state.jobsOf(client.id()).stream()
+                .filter(job -> !job.id().equals(id))
+                .toList();
+        OwnerJobLimits.refusal(client.name(), others, kind, now).ifPresent(refusal -> {
+            throw refusal;
+        });
         return id;
     }
 
@@ -345,12 +316,10 @@ final class OwnerAccessRules {
     }
 
     private static ApiException refusal(String action) {
-        return ApiException.forbidden(
-                "Refused: a data owner may not " + action, "Ask the backup team for it");
+        return ApiException.forbidden("Refused: a data owner may not " + action, "Ask the backup team for it");
     }
 
     private static ApiException notFound(String what) {
-        return ApiException.notFound(
-                "You have no such " + what, "If it should be yours, tell the backup team");
+        return ApiException.notFound("You have no such " + what, "If it should be yours, tell the backup team");
     }
 }

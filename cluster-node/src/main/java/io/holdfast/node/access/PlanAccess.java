@@ -16,12 +16,12 @@ final class PlanAccess {
 
     static PlanRun startPlan(ClientScope scope, PlanApi.PlanStart request) {
         StateQueries queries = StateQueries.of(scope.state());
-        List<UUID> clients =
-                Plans.require(queries, request.plan()).clients().stream()
-                        .map(name -> queries.client(name).id())
-                        .toList();
+        List<UUID> clients = Plans.require(queries, request.plan()).clients().stream()
+                .map(name -> queries.client(name).id())
+                .toList();
         RunStore.find(scope.state(), request.id())
-                .ifPresent(known -> authorize(scope, known.run().request(), known.run().clients()));
+                .ifPresent(known ->
+                        authorize(scope, known.run().request(), known.run().clients()));
         return authorize(scope, request, clients).startPlan(request);
     }
 
@@ -30,8 +30,7 @@ final class PlanAccess {
         return authorize(scope, run.request(), run.clients()).controlPlan(request);
     }
 
-    private static NodeApi authorize(
-            ClientScope scope, PlanApi.PlanStart request, List<UUID> clients) {
+    private static NodeApi authorize(ClientScope scope, PlanApi.PlanStart request, List<UUID> clients) {
         if (request.to() != null) {
             var _ = scope.withPermission(Permission.MOVE).forCluster();
             var _ = forAll(scope.withPermission(Permission.BACK_UP), request.plan(), clients);
@@ -60,7 +59,8 @@ final class PlanAccess {
     private static NodeApi forRun(ClientScope scope, UUID id) {
         return scope.require(
                 scope.isClusterWide()
-                        || containsAll(scope, RunStore.require(scope.state(), id).run().clients()),
+                        || containsAll(
+                                scope, RunStore.require(scope.state(), id).run().clients()),
                 "run " + id);
     }
 

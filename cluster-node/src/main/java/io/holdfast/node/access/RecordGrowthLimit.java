@@ -33,25 +33,19 @@ final class RecordGrowthLimit {
     private static final int SMALL_JOB_CHARS = 500;
 
     private static final Set<Resource.Type> SEPARATELY_LIMITED_TYPES =
-            Set.of(
-                    Resource.Type.VERDICT,
-                    Resource.Type.OWNER,
-                    Resource.Type.OWNER_NOTE,
-                    Resource.Type.ACCOUNT);
+            Set.of(Resource.Type.VERDICT, Resource.Type.OWNER, Resource.Type.OWNER_NOTE, Resource.Type.ACCOUNT);
 
     private RecordGrowthLimit() {}
 
     static void check(ClusterState state, Requests.Changes changes) {
-        long more =
-                changes.put().stream()
-                        .mapToLong(view ->
-                                Math.max(
-                                        0,
-                                        estimateBytes(view.toResource())
-                                                - ResourceEditDeriver.findResource(state, view.id())
-                                                        .map(RecordGrowthLimit::estimateBytes)
-                                                        .orElse(0L)))
-                        .sum();
+        long more = changes.put().stream()
+                .mapToLong(view -> Math.max(
+                        0,
+                        estimateBytes(view.toResource())
+                                - ResourceEditDeriver.findResource(state, view.id())
+                                        .map(RecordGrowthLimit::estimateBytes)
+                                        .orElse(0L)))
+                .sum();
         if (more > 0
                 && more
                                 + state.resources().stream()
@@ -79,8 +73,7 @@ final class RecordGrowthLimit {
                 restore.operation(),
                 ClusterState.MAX_JOBS,
                 Stream.<@Nullable String>concat(
-                        restore.include().stream(),
-                        Stream.of(restore.targetPath(), restore.from(), restore.grant())));
+                        restore.include().stream(), Stream.of(restore.targetPath(), restore.from(), restore.grant())));
     }
 
     static void check(ClusterState state, UndoApi.UndoStart undo) {
@@ -88,25 +81,21 @@ final class RecordGrowthLimit {
     }
 
     private static void checkJob(
-            ClusterState state,
-            @Nullable UUID operation,
-            int maxOpen,
-            Stream<@Nullable String> paths) {
-        if (Optional.ofNullable(operation).or(Caller::operation).flatMap(state::job).isPresent()) {
+            ClusterState state, @Nullable UUID operation, int maxOpen, Stream<@Nullable String> paths) {
+        if (Optional.ofNullable(operation)
+                .or(Caller::operation)
+                .flatMap(state::job)
+                .isPresent()) {
             return; // a retry gets the result of the first request
         }
         if (state.openJobs().size() >= maxOpen) {
-            throw limitExceeded(
-                    maxOpen + " jobs are open",
-                    "Wait for them, or cancel some; see: holdfast jobs");
+            throw limitExceeded(maxOpen + " jobs are open", "Wait for them, or cancel some; see: holdfast jobs");
         }
-        if (paths.mapToLong(text -> Objects.toString(text, "").length() + 10).sum()
-                        > SMALL_JOB_CHARS
+        if (paths.mapToLong(text -> Objects.toString(text, "").length() + 10).sum() > SMALL_JOB_CHARS
                 && state.jobs().stream()
                                 .flatMap(job -> job.job().pairs().stream())
-                                .mapToLong(pair ->
-                                        pair.input().toString().length()
-                                                + pair.output().toString().length())
+                                .mapToLong(pair -> pair.input().toString().length()
+                                        + pair.output().toString().length())
                                 .sum()
                         > MAX_TOTAL_JOB_CHARS) {
             throw limitExceeded(
@@ -127,7 +116,8 @@ final class RecordGrowthLimit {
 
     private static long estimateBytes(Map<String, String> fields) {
         return fields.entrySet().stream()
-                .mapToLong(field -> 64L + field.getKey().length() + field.getValue().length())
+                .mapToLong(field ->
+                        64L + field.getKey().length() + field.getValue().length())
                 .sum();
     }
 

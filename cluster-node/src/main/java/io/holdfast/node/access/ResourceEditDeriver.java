@@ -29,12 +29,10 @@ final class ResourceEditDeriver {
             case UUID id when call.name().equals("deleteResource") -> Optional.of(delete(id));
             case Requests.Changes changes when call.name().equals("change") -> Optional.of(changes);
             case Requests.Reapply again ->
-                    Optional.of(
-                            ReturnedChange.of(state, again.item())
-                                    .result()
-                                    .map(merged ->
-                                            put(ResourceView.of(merged, StateCommand.ANY_VERSION)))
-                                    .orElseGet(() -> delete(again.item())));
+                Optional.of(ReturnedChange.of(state, again.item())
+                        .result()
+                        .map(merged -> put(ResourceView.of(merged, StateCommand.ANY_VERSION)))
+                        .orElseGet(() -> delete(again.item())));
             case null, default -> Optional.empty();
         };
     }
@@ -74,23 +72,16 @@ final class ResourceEditDeriver {
             Map<String, String> was = old.map(ResourceEditDeriver::fields).orElse(Map.of());
             Map<String, String> now = fields(next);
             changedKeys(was, now)
-                    .forEach(key ->
-                            lines.add(
-                                    what
-                                            + key
-                                            + (key.startsWith(ScopedViews.SLOT_PREFIX)
-                                                    ? " changes"
-                                                    : " from '%s' to '%s'"
-                                                            .formatted(
-                                                                    was.getOrDefault(key, ""),
-                                                                    now.getOrDefault(key, "")))));
+                    .forEach(key -> lines.add(what
+                            + key
+                            + (key.startsWith(ScopedViews.SLOT_PREFIX)
+                                    ? " changes"
+                                    : " from '%s' to '%s'"
+                                            .formatted(was.getOrDefault(key, ""), now.getOrDefault(key, "")))));
             changedKeys(old.map(Resource::optional).orElse(Map.of()), next.optional())
                     .forEach(key -> lines.add(what + key + " changes"));
         }
-        changes.delete()
-                .forEach(id ->
-                        findResource(state, id)
-                                .ifPresent(old -> lines.add(name(old) + " is removed")));
+        changes.delete().forEach(id -> findResource(state, id).ifPresent(old -> lines.add(name(old) + " is removed")));
         return lines;
     }
 
@@ -100,16 +91,15 @@ final class ResourceEditDeriver {
 
     private static Map<String, String> fields(Resource resource) {
         Map<String, String> fields = new HashMap<>(resource.info());
-        fields.putAll(
-                Map.of(
-                        "name",
-                        resource.name(),
-                        "region",
-                        resource.domain(),
-                        "category",
-                        resource.category(),
-                        "catalog",
-                        resource.catalog().orElse("")));
+        fields.putAll(Map.of(
+                "name",
+                resource.name(),
+                "region",
+                resource.domain(),
+                "category",
+                resource.category(),
+                "catalog",
+                resource.catalog().orElse("")));
         return fields;
     }
 

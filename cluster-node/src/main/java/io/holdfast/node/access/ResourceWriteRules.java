@@ -61,8 +61,7 @@ final class ResourceWriteRules {
 
     /** Returns the underlying API if the caller may make all of the changes. */
     static NodeApi authorize(ClientScope scope, Requests.Changes changes) {
-        if (Stream.of(Permission.CLIENTS, Permission.PLAN, Permission.MOVE)
-                .noneMatch(scope.rights()::maySomewhere)) {
+        if (Stream.of(Permission.CLIENTS, Permission.PLAN, Permission.MOVE).noneMatch(scope.rights()::maySomewhere)) {
             throw scope.withPermission(Permission.CLIENTS).refusal("change the configuration");
         }
         ResourceWriteRules writes = new ResourceWriteRules(scope);
@@ -73,8 +72,7 @@ final class ResourceWriteRules {
         for (StateQueries.Client client :
                 DestructiveChanges.of(scope.state(), changes).clientsWithShorterRetention()) {
             if (!expires.contains(client.id())) {
-                throw expires.refusal(
-                        "let backups of client " + client.view().name() + " expire sooner");
+                throw expires.refusal("let backups of client " + client.view().name() + " expire sooner");
             }
         }
         return scope.api();
@@ -94,26 +92,20 @@ final class ResourceWriteRules {
     }
 
     private void checkDelete(UUID id) {
-        requireInScope(
-                ResourceEditDeriver.findResource(state, id)
-                        .orElseThrow(() ->
-                                ApiException.notFound(
-                                        "There is no resource " + id, "Check the id")));
+        requireInScope(ResourceEditDeriver.findResource(state, id)
+                .orElseThrow(() -> ApiException.notFound("There is no resource " + id, "Check the id")));
     }
 
     private void requireInScope(Resource resource) {
-        ClientScope scope =
-                clientScope.withPermission(
-                        switch (resource.type()) {
-                            case CLIENT, INVITATION -> Permission.CLIENTS;
-                            case GROUP, SCHEDULE, POLICY -> Permission.PLAN;
-                            case REPLICATION, CONTACT -> Permission.MOVE;
-                            default -> Permission.ADMINISTER;
-                        });
+        ClientScope scope = clientScope.withPermission(
+                switch (resource.type()) {
+                    case CLIENT, INVITATION -> Permission.CLIENTS;
+                    case GROUP, SCHEDULE, POLICY -> Permission.PLAN;
+                    case REPLICATION, CONTACT -> Permission.MOVE;
+                    default -> Permission.ADMINISTER;
+                });
         if (resource.type() == Resource.Type.INVITATION) {
-            refuseIf(
-                    !isOwnInvitation(scope, resource),
-                    "withdraw " + ResourceEditDeriver.name(resource));
+            refuseIf(!isOwnInvitation(scope, resource), "withdraw " + ResourceEditDeriver.name(resource));
         } else if (!scope.isClusterWide() && !scope.contains(resource)) {
             throw scope.refusal("change " + ResourceEditDeriver.name(resource) + " in this way");
         }
@@ -125,9 +117,8 @@ final class ResourceWriteRules {
         return clientScope.rights().maySomewhere(Permission.CLIENTS)
                 && subject.startsWith(AGENT_PREFIX)
                 && Uuids.parse(subject.substring(AGENT_PREFIX.length()))
-                        .filter(id ->
-                                clientScope.contains(id)
-                                        || clientScope.state().resource(id).isEmpty())
+                        .filter(id -> clientScope.contains(id)
+                                || clientScope.state().resource(id).isEmpty())
                         .isPresent();
     }
 
@@ -138,11 +129,7 @@ final class ResourceWriteRules {
                 client == null
                         || !invitation
                                 .name()
-                                .equals(
-                                        "client/"
-                                                + client.name()
-                                                + "/"
-                                                + invitation.field(Invitation.SITE_KEY))
+                                .equals("client/" + client.name() + "/" + invitation.field(Invitation.SITE_KEY))
                         || !invitation.invitedBy().equals(clientScope.callerId()),
                 "invite anybody but the agents of a client that is added with it");
         requireNotInFuture(invitation.since());
@@ -151,8 +138,7 @@ final class ResourceWriteRules {
     /** A credential with a future start date would survive a revocation. */
     private void requireNotInFuture(Instant since) {
         refuseIf(
-                since.isAfter(clientScope.now().plus(CertificateAuthority.BACKDATE)),
-                "enrol an agent for a later day");
+                since.isAfter(clientScope.now().plus(CertificateAuthority.BACKDATE)), "enrol an agent for a later day");
     }
 
     private void checkClient(Optional<Resource> old, Resource next) {
@@ -167,26 +153,22 @@ final class ResourceWriteRules {
         ClientScope restores = clientScope.withPermission(Permission.RESTORE);
         if (now.warm()
                 && !restores.contains(next)
-                && was.filter(w ->
-                                w.warm()
-                                        && w.sources().equals(now.sources())
-                                        && w.drAddress().equals(now.drAddress()))
+                && was.filter(w -> w.warm()
+                                && w.sources().equals(now.sources())
+                                && w.drAddress().equals(now.drAddress()))
                         .isEmpty()) {
             throw restores.refusal("choose what is written to the stand-in of " + name);
         }
         refuseIf(Uuids.parse(next.name()).isPresent(), "name a client like an id");
         refuseIf(
                 foreignAddresses.contains(now.address())
-                        && was.filter(w ->
-                                        w.address().equals(now.address())
-                                                && w.drAddress().equals(now.drAddress())
-                                                && w.name().equals(now.name()))
+                        && was.filter(w -> w.address().equals(now.address())
+                                        && w.drAddress().equals(now.drAddress())
+                                        && w.name().equals(now.name()))
                                 .isEmpty(),
                 "give " + name + " an address that is somebody else's");
         if (old.isEmpty()) {
-            agentKeys(next)
-                    .forEach(key ->
-                            key.map(AgentPublicKey::since).ifPresent(this::requireNotInFuture));
+            agentKeys(next).forEach(key -> key.map(AgentPublicKey::since).ifPresent(this::requireNotInFuture));
             addedClients.put(AGENT_PREFIX + next.id(), next);
             return;
         }
@@ -208,7 +190,9 @@ final class ResourceWriteRules {
     }
 
     private static List<Optional<AgentPublicKey>> agentKeys(Resource client) {
-        return Arrays.stream(Site.values()).map(site -> AgentPublicKey.of(client, site)).toList();
+        return Arrays.stream(Site.values())
+                .map(site -> AgentPublicKey.of(client, site))
+                .toList();
     }
 
     private static List<Object> keys(Resource client) {

@@ -23,16 +23,14 @@ final class ScopedCalls {
     private ScopedCalls() {}
 
     static Object writeResources(ClientScope scope, Apis.Call call) {
-        return call.on(
-                ResourceWriteRules.authorize(
-                        scope, ResourceEditDeriver.of(call, scope.state()).orElseThrow()));
+        return call.on(ResourceWriteRules.authorize(
+                scope, ResourceEditDeriver.of(call, scope.state()).orElseThrow()));
     }
 
     /** Cancels a job if the caller has the permission to start it. */
     static JobView cancelJob(ClientScope callerScope, UUID id) {
         JobView job = callerScope.api().job(id);
-        ClientScope scope =
-                callerScope.withPermission(job.jobKind().writesBackup() ? BACK_UP : RESTORE);
+        ClientScope scope = callerScope.withPermission(job.jobKind().writesBackup() ? BACK_UP : RESTORE);
         return ScopedViews.job(
                 scope, scope.require(scope.contains(job.client()), "job " + id).cancelJob(id));
     }
@@ -64,8 +62,7 @@ final class ScopedCalls {
 
     static Object ownApproval(ClientScope scope, Apis.Call call) {
         return call.on(
-                scope.withPermission(Permission.APPROVE)
-                        .require(scope.rights().mayChange(), "anybody"));
+                scope.withPermission(Permission.APPROVE).require(scope.rights().mayChange(), "anybody"));
     }
 
     static Object resources(ClientScope scope, @Nullable String type) {
@@ -101,11 +98,15 @@ final class ScopedCalls {
     }
 
     static Object endings(ClientScope scope) {
-        return scope.api().endings().stream().filter(e -> isInScope(scope, e.id())).toList();
+        return scope.api().endings().stream()
+                .filter(e -> isInScope(scope, e.id()))
+                .toList();
     }
 
     static Object holds(ClientScope scope) {
-        return scope.api().holds().stream().filter(h -> isInScope(scope, h.id())).toList();
+        return scope.api().holds().stream()
+                .filter(h -> isInScope(scope, h.id()))
+                .toList();
     }
 
     static Object hold(ClientScope scope, Requests.Hold hold) {
@@ -126,7 +127,6 @@ final class ScopedCalls {
 
     static Object expire(ClientScope scope, Requests.Expire request) {
         request.pieces().forEach(scope::forPiece);
-        return (request.unlistedOf() == null ? scope.api() : scope.forClient(request.unlistedOf()))
-                .expire(request);
+        return (request.unlistedOf() == null ? scope.api() : scope.forClient(request.unlistedOf())).expire(request);
     }
 }

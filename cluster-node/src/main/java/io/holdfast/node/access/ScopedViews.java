@@ -50,7 +50,9 @@ final class ScopedViews {
     private ScopedViews() {}
 
     static List<ResourceView> resources(ClientScope scope, List<ResourceView> all) {
-        return all.stream().flatMap(view -> filterResource(scope, view).stream()).toList();
+        return all.stream()
+                .flatMap(view -> filterResource(scope, view).stream())
+                .toList();
     }
 
     private static Optional<ResourceView> filterResource(ClientScope scope, ResourceView view) {
@@ -60,35 +62,25 @@ final class ScopedViews {
         Optional<ResourceView> whole = Optional.of(view);
         return switch (resource.type()) {
             case GROUP, SCHEDULE, POLICY, DEVICE, CATALOG, CONTACT, LINK -> whole;
-            case PLAN,
-                    REPLICATION,
-                    REHEARSAL,
-                    REVOCATION,
-                    OPERATOR,
-                    OWNER,
-                    PORTAL,
-                    METHOD,
-                    VENDOR ->
-                    whole.filter(_ -> scope.isClusterWide());
+            case PLAN, REPLICATION, REHEARSAL, REVOCATION, OPERATOR, OWNER, PORTAL, METHOD, VENDOR ->
+                whole.filter(_ -> scope.isClusterWide());
             // A user who may edit a client must be able to write its secrets back unchanged.
             case CLIENT ->
-                    whole.filter(_ -> scope.contains(resource))
-                            .map(v ->
-                                    changes.contains(resource)
-                                            ? v
-                                            : blank(
-                                                    v,
-                                                    EscrowedClientSecrets.secretFields(resource)
-                                                            .keySet()));
+                whole.filter(_ -> scope.contains(resource))
+                        .map(v -> changes.contains(resource)
+                                ? v
+                                : blank(
+                                        v,
+                                        EscrowedClientSecrets.secretFields(resource)
+                                                .keySet()));
             case ALERT ->
-                    whole.filter(_ -> scope.isClusterWide())
-                            .map(v -> blank(v, v.optional().keySet()));
+                whole.filter(_ -> scope.isClusterWide())
+                        .map(v -> blank(v, v.optional().keySet()));
             // The slots allow offline guessing of the passphrase.
             case DOMAIN_KEY -> whole.map(v -> rights.may(Permission.MOVE) ? v : withoutSlots(v));
             case INVITATION ->
-                    whole.filter(_ ->
-                            rights.may(Permission.AUDIT)
-                                    || ResourceWriteRules.isOwnInvitation(changes, resource));
+                whole.filter(
+                        _ -> rights.may(Permission.AUDIT) || ResourceWriteRules.isOwnInvitation(changes, resource));
             case SIGN_ON -> whole.filter(_ -> rights.may(Permission.AUDIT));
             default -> Optional.empty();
         };
@@ -127,13 +119,11 @@ final class ScopedViews {
                 redactVersion(scope, s.ours()));
     }
 
-    private static @Nullable ResourceView redactVersion(
-            ClientScope scope, @Nullable ResourceView view) {
+    private static @Nullable ResourceView redactVersion(ClientScope scope, @Nullable ResourceView view) {
         return view == null
                 ? null
                 : filterResource(scope.withPermission(Permission.VIEW), view)
-                        .orElseGet(
-                                () -> with(view, Map.of("info", Map.of(), "optional", Map.of())));
+                        .orElseGet(() -> with(view, Map.of("info", Map.of(), "optional", Map.of())));
     }
 
     static StatusView status(ClientScope scope) {
@@ -149,23 +139,23 @@ final class ScopedViews {
                                 .toList(),
                         "alarms",
                         all.alarms().stream()
-                                .filter(a ->
-                                        clientOfSubject(a.subject())
-                                                .filter(scope::contains)
-                                                .isPresent())
+                                .filter(a -> clientOfSubject(a.subject())
+                                        .filter(scope::contains)
+                                        .isPresent())
                                 .toList(),
                         "openJobs",
-                        scope.filter(scope.state().openJobs(), JobRecord::client).size(),
+                        scope.filter(scope.state().openJobs(), JobRecord::client)
+                                .size(),
                         "unprotectedPieces",
-                        scope.filter(scope.state().unprotectedPieces(), JobRecord::client).size(),
+                        scope.filter(scope.state().unprotectedPieces(), JobRecord::client)
+                                .size(),
                         "warm",
-                        scope.filter(
-                                Objects.requireNonNullElse(all.warm(), List.of()),
-                                WarmCopyView::client),
+                        scope.filter(Objects.requireNonNullElse(all.warm(), List.of()), WarmCopyView::client),
                         "waiting",
                         NULL_VALUE,
                         "notes",
-                        List.of("You are shown the clients of a " + scope.rights().title() + ".")));
+                        List.of("You are shown the clients of a "
+                                + scope.rights().title() + ".")));
     }
 
     /** Filters one health finding. Everyone sees cluster problems, but text that may name other clients is removed. */
@@ -183,8 +173,7 @@ final class ScopedViews {
                         : new Need(
                                 need.kind(),
                                 need.subject(),
-                                "An administrator has to attend to %s (%s)"
-                                        .formatted(need.subject(), need.kind()),
+                                "An administrator has to attend to %s (%s)".formatted(need.subject(), need.kind()),
                                 "holdfast status"));
     }
 
@@ -200,9 +189,7 @@ final class ScopedViews {
         if (filter.client() != null) {
             return scope.forClient(filter.client()).pieces(filter);
         }
-        return newest(
-                filterPerClient(scope, filter).flatMap(own -> scope.api().pieces(own).stream()),
-                filter);
+        return newest(filterPerClient(scope, filter).flatMap(own -> scope.api().pieces(own).stream()), filter);
     }
 
     static CatalogApi.PieceList listPieces(ClientScope scope, Requests.PieceFilter filter) {
@@ -214,12 +201,10 @@ final class ScopedViews {
         Map<String, CatalogApi.Silent> silent = new TreeMap<>();
         lists.forEach(list -> list.silent().forEach(one -> silent.put(one.catalog(), one)));
         return new CatalogApi.PieceList(
-                newest(lists.stream().flatMap(list -> list.pieces().stream()), filter),
-                List.copyOf(silent.values()));
+                newest(lists.stream().flatMap(list -> list.pieces().stream()), filter), List.copyOf(silent.values()));
     }
 
-    private static Stream<Requests.PieceFilter> filterPerClient(
-            ClientScope scope, Requests.PieceFilter filter) {
+    private static Stream<Requests.PieceFilter> filterPerClient(ClientScope scope, Requests.PieceFilter filter) {
         return scope.clients().stream().map(c -> with(filter, Map.of("client", c.id().toString())));
     }
 
@@ -236,7 +221,9 @@ final class ScopedViews {
         RetentionView all = scope.api().retention();
         return new RetentionView(
                 all.policies(),
-                all.pieces().stream().filter(p -> scope.contains(p.clientName())).toList());
+                all.pieces().stream()
+                        .filter(p -> scope.contains(p.clientName()))
+                        .toList());
     }
 
     /** Whether the hold or pending expiry belongs to a client in scope. */
@@ -245,18 +232,12 @@ final class ScopedViews {
                 .pendingExpiry(id)
                 .flatMap(PendingExpiry::piece)
                 .map(StateCommand.Expiring::client)
-                .or(() ->
-                        scope.state().holds().stream()
-                                .filter(h -> h.id().equals(id))
-                                .findFirst()
-                                .flatMap(h ->
-                                        h.client()
-                                                .or(() ->
-                                                        h.piece()
-                                                                .map(p ->
-                                                                        scope.api()
-                                                                                .piece(p)
-                                                                                .client()))))
+                .or(() -> scope.state().holds().stream()
+                        .filter(h -> h.id().equals(id))
+                        .findFirst()
+                        .flatMap(h -> h.client()
+                                .or(() ->
+                                        h.piece().map(p -> scope.api().piece(p).client()))))
                 .filter(scope::contains)
                 .isPresent();
     }
@@ -290,31 +271,24 @@ final class ScopedViews {
         List<JobView.LogLine> log = new ArrayList<>(job.log());
         log.removeIf(line -> !backup || !line.path().isEmpty() || line.message().contains("/"));
         if (log.size() < job.log().size()) {
-            log.add(
-                    new JobView.LogLine(
-                            "INFO",
-                            "",
-                            "Lines that may contain file names require restore permission; hidden: "
-                                    + (job.log().size() - log.size())));
+            log.add(new JobView.LogLine(
+                    "INFO",
+                    "",
+                    "Lines that may contain file names require restore permission; hidden: "
+                            + (job.log().size() - log.size())));
         }
         return backup
                 ? job.withLog(log)
-                : with(
-                        job,
-                        Map.of(
-                                "log",
-                                log,
-                                "identifiers",
-                                List.of(),
-                                "message",
-                                redactMessage(job.message())));
+                : with(job, Map.of("log", log, "identifiers", List.of(), "message", redactMessage(job.message())));
     }
 
     static JobSearchApi.Found searchJobs(ClientScope scope, JobSearchApi.Search search) {
         JobSearchApi.Found found = scope.api().searchJobs(search);
         return with(
                 found,
-                Map.of("rows", found.rows().stream().map(row -> redactRow(scope, row)).toList()));
+                Map.of(
+                        "rows",
+                        found.rows().stream().map(row -> redactRow(scope, row)).toList()));
     }
 
     static JobSearchApi.Course jobCourse(ClientScope scope, UUID id) {
@@ -353,13 +327,10 @@ final class ScopedViews {
             if (!left.isEmpty()) {
                 throw new NoSuchFieldException(left.keySet().toString());
             }
-            return (R)
-                    record.getClass()
-                            .getConstructor(
-                                    Arrays.stream(fields)
-                                            .map(RecordComponent::getType)
-                                            .toArray(Class<?>[]::new))
-                            .newInstance(values);
+            return (R) record.getClass()
+                    .getConstructor(
+                            Arrays.stream(fields).map(RecordComponent::getType).toArray(Class<?>[]::new))
+                    .newInstance(values);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(
                     "Cannot narrow a " + record.getClass().getSimpleName(), e);

@@ -19,8 +19,7 @@ final class UndoAccess {
         }
         List<UndoApi.Undoable> copies = scope.api().undoables(request.id());
         return scope.require(
-                        !copies.isEmpty()
-                                && copies.stream().allMatch(copy -> scope.contains(copy.client())),
+                        !copies.isEmpty() && copies.stream().allMatch(copy -> scope.contains(copy.client())),
                         "all clients of that undo")
                 .startUndo(request);
     }

@@ -39,17 +39,13 @@ final class AuditArchive {
     }
 
     Path file(long part) {
-        return folder.resolve(
-                String.format(Locale.ROOT, "%012d.jsonl", part * AuditEntry.PART + 1));
+        return folder.resolve(String.format(Locale.ROOT, "%012d.jsonl", part * AuditEntry.PART + 1));
     }
 
     /** Returns the complete lines in the first {@code maxBytes} of a file, or none if the file is missing. */
     static List<String> readLines(Path file, int maxBytes) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            List<String> lines =
-                    List.of(
-                            new String(in.readNBytes(maxBytes), StandardCharsets.UTF_8)
-                                    .split("\n", -1));
+            List<String> lines = List.of(new String(in.readNBytes(maxBytes), StandardCharsets.UTF_8).split("\n", -1));
             return lines.subList(0, lines.size() - 1);
         } catch (NoSuchFileException e) {
             return List.of();
@@ -80,8 +76,7 @@ final class AuditArchive {
     boolean write(long part, List<String> verified, ClusterState state) throws IOException {
         List<String> found = read(part);
         int same = 0;
-        while (same < Math.min(found.size(), verified.size())
-                && found.get(same).equals(verified.get(same))) {
+        while (same < Math.min(found.size(), verified.size()) && found.get(same).equals(verified.get(same))) {
             same++;
         }
         if (same == verified.size() && found.size() <= AuditEntry.PART) {
@@ -124,8 +119,7 @@ final class AuditArchive {
             known.add(epoch.change().epoch().toString());
         }
         return entries.size() == lines.size()
-                && entries.stream()
-                        .allMatch(e -> forked.contains(e.epoch()) || !known.contains(e.epoch()));
+                && entries.stream().allMatch(e -> forked.contains(e.epoch()) || !known.contains(e.epoch()));
     }
 
     /** Sets aside all later parts, last first, so that the remaining ones are still found after a crash. */
@@ -145,34 +139,32 @@ final class AuditArchive {
         DurableFile.syncParent(aside);
         byte[] bytes = bytes(lines);
         DurableFile.writePrivate(
-                aside.resolve(
-                        file(part).getFileName() + "." + UUID.nameUUIDFromBytes(bytes) + suffix),
-                bytes);
+                aside.resolve(file(part).getFileName() + "." + UUID.nameUUIDFromBytes(bytes) + suffix), bytes);
     }
 
     /** Returns the oldest events that a failover left behind and that the chain still lacks. */
     List<NotedDeed> eventsToCarryOver(AuditChain chain, int limit) throws IOException {
         List<Path> files;
         try (Stream<Path> all = Files.list(folder.resolve("aside"))) {
-            files = all.filter(f -> f.toString().endsWith(CARRY_OVER_SUFFIX)).sorted().toList();
+            files = all.filter(f -> f.toString().endsWith(CARRY_OVER_SUFFIX))
+                    .sorted()
+                    .toList();
         } catch (NoSuchFileException e) {
             return List.of();
         }
         for (Path file : files) {
-            List<NotedDeed> lacking =
-                    readLines(file, MAX_PART_BYTES).stream()
-                            .flatMap(l -> AuditEntry.read(l).stream())
-                            .map(AuditEntry::noted)
-                            .filter(n -> !chain.contains(n, true))
-                            .limit(limit)
-                            .toList();
+            List<NotedDeed> lacking = readLines(file, MAX_PART_BYTES).stream()
+                    .flatMap(l -> AuditEntry.read(l).stream())
+                    .map(AuditEntry::noted)
+                    .filter(n -> !chain.contains(n, true))
+                    .limit(limit)
+                    .toList();
             if (!lacking.isEmpty()) {
                 return lacking;
             }
             Files.move(
                     file,
-                    file.resolveSibling(
-                            file.getFileName().toString().replace(CARRY_OVER_SUFFIX, ".carried")),
+                    file.resolveSibling(file.getFileName().toString().replace(CARRY_OVER_SUFFIX, ".carried")),
                     StandardCopyOption.ATOMIC_MOVE);
         }
         return List.of();

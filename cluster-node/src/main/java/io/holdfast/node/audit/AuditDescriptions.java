@@ -49,44 +49,42 @@ import org.jspecify.annotations.Nullable;
 final class AuditDescriptions {
 
     /** The first of these fields present in a request becomes the event's subject. */
-    private static final List<String> SUBJECT_FIELDS =
-            List.of(
-                    "name",
-                    "plan",
-                    "client",
-                    "targetClient",
-                    "alert",
-                    "device",
-                    "site",
-                    "to",
-                    "policy",
-                    "hold",
-                    "item",
-                    "request",
-                    "piece",
-                    "run",
-                    "id");
+    private static final List<String> SUBJECT_FIELDS = List.of(
+            "name",
+            "plan",
+            "client",
+            "targetClient",
+            "alert",
+            "device",
+            "site",
+            "to",
+            "policy",
+            "hold",
+            "item",
+            "request",
+            "piece",
+            "run",
+            "id");
 
     /** Request fields that are safe to log as details. */
-    private static final Set<String> DETAIL_FIELDS =
-            Set.of(
-                    "reason",
-                    "action",
-                    "referenceGroup",
-                    "origin",
-                    "source",
-                    "level",
-                    "targetPath",
-                    "overwrite",
-                    "requires",
-                    "hosts",
-                    "guests",
-                    "pieces",
-                    "ids",
-                    "text",
-                    "rights",
-                    "role",
-                    "says");
+    private static final Set<String> DETAIL_FIELDS = Set.of(
+            "reason",
+            "action",
+            "referenceGroup",
+            "origin",
+            "source",
+            "level",
+            "targetPath",
+            "overwrite",
+            "requires",
+            "hosts",
+            "guests",
+            "pieces",
+            "ids",
+            "text",
+            "rights",
+            "role",
+            "says");
 
     private static final Pattern KEY_PATTERN = Pattern.compile("[A-Za-z0-9+/_=-]{60,}");
     private static final int MAX_VALUE_CHARS = 300;
@@ -94,19 +92,16 @@ final class AuditDescriptions {
     private AuditDescriptions() {}
 
     /** Describes a request as if it had succeeded: one event, or one per resource. */
-    static List<Deed> describeRequest(
-            String actor, String method, @Nullable Object request, ClusterState before) {
+    static List<Deed> describeRequest(String actor, String method, @Nullable Object request, ClusterState before) {
         return switch (request) {
-            case ResourceView put when method.equals("putResource") ->
-                    List.of(describePut(actor, put, before));
-            case UUID id when method.equals("deleteResource") ->
-                    List.of(describeDelete(actor, id, before));
-            case Requests.Changes all when !all.put().isEmpty() || !all.delete().isEmpty() ->
-                    Stream.concat(
-                                    all.put().stream().map(r -> describePut(actor, r, before)),
-                                    all.delete().stream()
-                                            .map(id -> describeDelete(actor, id, before)))
-                            .toList();
+            case ResourceView put when method.equals("putResource") -> List.of(describePut(actor, put, before));
+            case UUID id when method.equals("deleteResource") -> List.of(describeDelete(actor, id, before));
+            case Requests.Changes all
+            when !all.put().isEmpty() || !all.delete().isEmpty() ->
+                Stream.concat(
+                                all.put().stream().map(r -> describePut(actor, r, before)),
+                                all.delete().stream().map(id -> describeDelete(actor, id, before)))
+                        .toList();
             case null, default -> List.of(describeOther(actor, method, request, before));
         };
     }
@@ -136,54 +131,38 @@ final class AuditDescriptions {
         return switch (response) {
             case Saved<?> saved -> withResponse(event, saved.result());
             case JobView job ->
-                    event.ended(
-                            job.state() == JobView.State.FAILED
-                                    ? Deed.Result.FAILED
-                                    : Deed.Result.DONE,
-                            "job " + job.id());
+                event.ended(
+                        job.state() == JobView.State.FAILED ? Deed.Result.FAILED : Deed.Result.DONE, "job " + job.id());
             case ImportApi.ImportJob begun -> event.ended(Deed.Result.DONE, "job " + begun.job());
             case AccountView account ->
-                    event.ended(
-                            Deed.Result.DONE,
-                            "rights: %s; opened by: %s"
-                                    .formatted(
-                                            account.rights(),
-                                            account.way()
-                                                    .name()
-                                                    .toLowerCase(Locale.ROOT)
-                                                    .replace('_', ' ')));
+                event.ended(
+                        Deed.Result.DONE,
+                        "rights: %s; opened by: %s"
+                                .formatted(
+                                        account.rights(),
+                                        account.way()
+                                                .name()
+                                                .toLowerCase(Locale.ROOT)
+                                                .replace('_', ' ')));
             case GroupRestoreApi.GroupRestore job ->
-                    new Deed(
-                                    event.who(),
-                                    event.action(),
-                                    job.to(),
-                                    Deed.Result.DONE,
-                                    event.detail())
-                            .ended(
-                                    Deed.Result.DONE,
-                                    "%s %s, %s"
-                                            .formatted(
-                                                    job.dryRun() ? "dry run" : "job",
-                                                    job.id(),
-                                                    Counts.of(job.size(), "device")));
+                new Deed(event.who(), event.action(), job.to(), Deed.Result.DONE, event.detail())
+                        .ended(
+                                Deed.Result.DONE,
+                                "%s %s, %s"
+                                        .formatted(
+                                                job.dryRun() ? "dry run" : "job",
+                                                job.id(),
+                                                Counts.of(job.size(), "device")));
             case OwnerApi.Verdict verdict -> withVerdict(event, verdict);
-            case RehearsalView report ->
-                    event.ended(Deed.Result.DONE, "verdict " + report.verdict());
+            case RehearsalView report -> event.ended(Deed.Result.DONE, "verdict " + report.verdict());
             case List<?> all
-                    when all.stream()
-                            .anyMatch(one ->
-                                    one instanceof AlertApi.AlertTried tried
-                                            && tried.problem() != null) ->
-                    event.ended(Deed.Result.FAILED, "not every node could send it");
-            case HoldView hold when event.action().equals("add hold") ->
-                    event.ended(Deed.Result.DONE, "hold " + hold.id());
-            case ResourceView made when event.subject().isEmpty() ->
-                    new Deed(
-                            event.who(),
-                            event.action(),
-                            made.name(),
-                            event.result(),
-                            event.detail());
+            when all.stream().anyMatch(one -> one instanceof AlertApi.AlertTried tried && tried.problem() != null) ->
+                event.ended(Deed.Result.FAILED, "not every node could send it");
+            case HoldView hold
+            when event.action().equals("add hold") -> event.ended(Deed.Result.DONE, "hold " + hold.id());
+            case ResourceView made
+            when event.subject().isEmpty() ->
+                new Deed(event.who(), event.action(), made.name(), event.result(), event.detail());
             case null, default -> event;
         };
     }
@@ -207,10 +186,7 @@ final class AuditDescriptions {
                                         test.bytes(),
                                         test.millis(),
                                         Counts.of(test.warnings(), "warning")),
-                        (test.whole() ? "backup " : "incomplete backup ")
-                                + test.piece()
-                                + " of "
-                                + test.point(),
+                        (test.whole() ? "backup " : "incomplete backup ") + test.piece() + " of " + test.point(),
                         "root " + test.root(),
                         "signature " + Objects.requireNonNull(verdict.proof()).signature(),
                         "comment: " + judgement.comment()));
@@ -220,18 +196,16 @@ final class AuditDescriptions {
     static Deed withFailure(Deed event, RuntimeException thrown) {
         return switch (thrown) {
             case ApiException e ->
-                    event.ended(
-                            result(e),
-                            LogSanitizer.of(
-                                    redact(String.valueOf(e.getMessage())).replaceFirst("\\.$", ""),
-                                    2 * MAX_VALUE_CHARS));
-            case FormatException e ->
-                    event.ended(Deed.Result.REFUSED, "malformed; expected " + redact(e.expected()));
+                event.ended(
+                        result(e),
+                        LogSanitizer.of(
+                                redact(String.valueOf(e.getMessage())).replaceFirst("\\.$", ""), 2 * MAX_VALUE_CHARS));
+            case FormatException e -> event.ended(Deed.Result.REFUSED, "malformed; expected " + redact(e.expected()));
             default ->
-                    event.ended(
-                            Deed.Result.UNKNOWN,
-                            "broken off by %s; see the node's log"
-                                    .formatted(thrown.getClass().getSimpleName()));
+                event.ended(
+                        Deed.Result.UNKNOWN,
+                        "broken off by %s; see the node's log"
+                                .formatted(thrown.getClass().getSimpleName()));
         };
     }
 
@@ -252,15 +226,13 @@ final class AuditDescriptions {
                 .replaceAll("...");
     }
 
-    private static Deed describeOther(
-            String actor, String method, @Nullable Object request, ClusterState state) {
+    private static Deed describeOther(String actor, String method, @Nullable Object request, ClusterState state) {
         Map<String, Object> fields = fields(request);
-        Object subject =
-                SUBJECT_FIELDS.stream()
-                        .filter(fields::containsKey)
-                        .findFirst()
-                        .map(fields::remove)
-                        .orElse("");
+        Object subject = SUBJECT_FIELDS.stream()
+                .filter(fields::containsKey)
+                .findFirst()
+                .map(fields::remove)
+                .orElse("");
         StringJoiner detail = new StringJoiner("; ");
         fields.forEach((name, value) -> {
             if (value instanceof Boolean on) {
@@ -275,13 +247,11 @@ final class AuditDescriptions {
                 detail.add("another client's piece, by a grant");
             }
         });
-        String name =
-                Uuids.parse(subject.toString())
-                        .flatMap(state::resource)
-                        .map(r -> r.resource().name())
-                        .orElse(formatValue(subject));
-        return new Deed(
-                actor, nameOnly(actor, method).action(), name, Deed.Result.DONE, detail.toString());
+        String name = Uuids.parse(subject.toString())
+                .flatMap(state::resource)
+                .map(r -> r.resource().name())
+                .orElse(formatValue(subject));
+        return new Deed(actor, nameOnly(actor, method).action(), name, Deed.Result.DONE, detail.toString());
     }
 
     private static String formatValue(Object value) {
@@ -294,8 +264,7 @@ final class AuditDescriptions {
                                 3 * MAX_VALUE_CHARS)
                 : value instanceof Record
                         ? "..."
-                        : LogSanitizer.of(
-                                String.valueOf(value).replace("\n", ", "), MAX_VALUE_CHARS);
+                        : LogSanitizer.of(String.valueOf(value).replace("\n", ", "), MAX_VALUE_CHARS);
     }
 
     /** Returns the request's non-empty fields by name. */
@@ -334,22 +303,13 @@ final class AuditDescriptions {
         Map<String, String> was = old.map(AuditDescriptions::loggableFields).orElse(Map.of());
         Map<String, String> is = loggableFields(now);
         StringJoiner detail = new StringJoiner("; ");
-        old.filter(o -> !o.name().equals(now.name()))
-                .ifPresent(o -> detail.add("was called " + o.name()));
+        old.filter(o -> !o.name().equals(now.name())).ifPresent(o -> detail.add("was called " + o.name()));
         for (String key : changedKeys(was, is)) {
-            String oldValuePrefix =
-                    old.isEmpty() ? "" : formatValue(was.getOrDefault(key, "(none)")) + " -> ";
-            detail.add(
-                    "%s: %s%s"
-                            .formatted(
-                                    key,
-                                    oldValuePrefix,
-                                    formatValue(is.getOrDefault(key, "(none)"))));
+            String oldValuePrefix = old.isEmpty() ? "" : formatValue(was.getOrDefault(key, "(none)")) + " -> ";
+            detail.add("%s: %s%s".formatted(key, oldValuePrefix, formatValue(is.getOrDefault(key, "(none)"))));
         }
         Set<String> hidden =
-                changedKeys(
-                        old.map(AuditDescriptions::hiddenFields).orElse(Map.of()),
-                        hiddenFields(now));
+                changedKeys(old.map(AuditDescriptions::hiddenFields).orElse(Map.of()), hiddenFields(now));
         if (old.isPresent() && !hidden.isEmpty()) {
             detail.add("changed, and not shown: " + String.join(", ", hidden));
         }
@@ -366,9 +326,7 @@ final class AuditDescriptions {
         Optional<EditableResourceType> kind = EditableResourceType.of(resource.type());
         Map<String, String> fields =
                 new TreeMap<>(kind.map(k -> k.fieldValues(resource)).orElse(resource.info()));
-        fields.keySet()
-                .removeIf(key ->
-                        kind.isPresent() ? key.startsWith("notes.") : !DETAIL_FIELDS.contains(key));
+        fields.keySet().removeIf(key -> kind.isPresent() ? key.startsWith("notes.") : !DETAIL_FIELDS.contains(key));
         return fields;
     }
 

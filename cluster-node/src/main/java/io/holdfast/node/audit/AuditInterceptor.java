@@ -31,16 +31,14 @@ public final class AuditInterceptor {
     /** Verifications that are already audited. Callers repeat the request to poll for progress. */
     private final Set<List<Object>> auditedPolls = ConcurrentHashMap.newKeySet();
 
-    private AuditInterceptor(
-            NodeApi delegate, AuditSpool spool, Supplier<ClusterState> clusterState) {
+    private AuditInterceptor(NodeApi delegate, AuditSpool spool, Supplier<ClusterState> clusterState) {
         this.delegate = delegate;
         this.spool = spool;
         this.clusterState = clusterState;
     }
 
     /** Wraps the API so that its calls are audited. */
-    public static NodeApi wrap(
-            NodeApi node, AuditSpool spool, Supplier<ClusterState> clusterState) {
+    public static NodeApi wrap(NodeApi node, AuditSpool spool, Supplier<ClusterState> clusterState) {
         return Apis.answering(new AuditInterceptor(node, spool, clusterState)::intercept);
     }
 
@@ -72,8 +70,7 @@ public final class AuditInterceptor {
         } catch (ApiException e) {
             if (e.isForbidden() && auditOf(call) == Audit.IF_FORBIDDEN) {
                 spool.note(
-                        AuditDescriptions.withFailure(
-                                AuditDescriptions.nameOnly(caller.id(), call.name()), e),
+                        AuditDescriptions.withFailure(AuditDescriptions.nameOnly(caller.id(), call.name()), e),
                         origin(caller));
             }
             throw e;
@@ -89,24 +86,18 @@ public final class AuditInterceptor {
             spool.awaitWritten();
         }
         SentOn sentOn = new SentOn();
-        List<Deed> outcome =
-                List.of(combined.ended(Deed.Result.UNKNOWN, "broken off; see the node's log"));
+        List<Deed> outcome = List.of(combined.ended(Deed.Result.UNKNOWN, "broken off; see the node's log"));
         try {
             Object answer = sentOn.during(() -> call.on(delegate));
-            outcome =
-                    events.stream()
-                            .map(deed -> AuditDescriptions.withResponse(deed, answer))
-                            .toList();
+            outcome = events.stream()
+                    .map(deed -> AuditDescriptions.withResponse(deed, answer))
+                    .toList();
             return answer;
         } catch (RuntimeException e) {
             outcome = List.of(AuditDescriptions.withFailure(combined, e));
             throw e;
         } finally {
-            spool.end(
-                    draft,
-                    sentOn.wasAnswered() && auditOf(call) != Audit.AT_FIRST_NODE
-                            ? List.of()
-                            : outcome);
+            spool.end(draft, sentOn.wasAnswered() && auditOf(call) != Audit.AT_FIRST_NODE ? List.of() : outcome);
             if (!urgent) {
                 spool.awaitWritten();
             }
@@ -115,8 +106,7 @@ public final class AuditInterceptor {
 
     private List<Deed> describe(Apis.Call call, Caller caller) {
         try {
-            return AuditDescriptions.describeRequest(
-                    caller.id(), call.name(), call.argument(), clusterState.get());
+            return AuditDescriptions.describeRequest(caller.id(), call.name(), call.argument(), clusterState.get());
         } catch (RuntimeException e) {
             // Rejecting a malformed request is left to the service that handles it.
             return List.of(AuditDescriptions.nameOnly(caller.id(), call.name()));
@@ -125,9 +115,7 @@ public final class AuditInterceptor {
 
     private static Origin origin(Caller caller) {
         String from = caller.from();
-        return from == null || !Origin.current().equals(Origin.NONE)
-                ? Origin.current()
-                : new Origin(from, "");
+        return from == null || !Origin.current().equals(Origin.NONE) ? Origin.current() : new Origin(from, "");
     }
 
     private static Audit auditOf(Apis.Call call) {

@@ -45,8 +45,7 @@ public final class AuditLogSync implements AutoCloseable {
     private final InstantSource clock;
 
     /** Parts whose files fail verification, each with the earliest time to fetch it. */
-    private final Map<Long, Instant> partsToRepair =
-            new java.util.concurrent.ConcurrentSkipListMap<>();
+    private final Map<Long, Instant> partsToRepair = new java.util.concurrent.ConcurrentSkipListMap<>();
 
     private final Object appendLock = new Object();
     private List<String> lastReachablePeers = List.of();
@@ -75,19 +74,16 @@ public final class AuditLogSync implements AutoCloseable {
 
     /** Starts the background thread that runs the sync rounds. */
     public void start(IdleBackoff backoff) {
-        thread =
-                Thread.ofVirtual()
-                        .name("audit")
-                        .start(() -> {
-                            try {
-                                while (true) {
-                                    Duration pause = runRound() ? BUSY_INTERVAL : RETRY_DELAY;
-                                    backoff.sleep(pause, isFetching() ? pause : IDLE_INTERVAL);
-                                }
-                            } catch (InterruptedException e) {
-                                LOG.debug("stopped");
-                            }
-                        });
+        thread = Thread.ofVirtual().name("audit").start(() -> {
+            try {
+                while (true) {
+                    Duration pause = runRound() ? BUSY_INTERVAL : RETRY_DELAY;
+                    backoff.sleep(pause, isFetching() ? pause : IDLE_INTERVAL);
+                }
+            } catch (InterruptedException e) {
+                LOG.debug("stopped");
+            }
+        });
     }
 
     /**
@@ -128,8 +124,7 @@ public final class AuditLogSync implements AutoCloseable {
 
     /** Returns a health fact while this node cannot write the audit log. */
     public Stream<HealthChecks.Fact> healthFacts() {
-        return problem().stream()
-                .map(why -> new HealthChecks.Fact.AuditNotKept(peers.nodeId(), why));
+        return problem().stream().map(why -> new HealthChecks.Fact.AuditNotKept(peers.nodeId(), why));
     }
 
     Optional<String> problem() {
@@ -150,10 +145,7 @@ public final class AuditLogSync implements AutoCloseable {
         ClusterState state = peers.state();
         AuditChain chain = state.auditChain();
         if (!chain.headHash().equals(archivedChain.headHash())) {
-            long first =
-                    state.epoch().equals(archivedEpoch)
-                            ? Math.max(0, archivedChain.newestPart())
-                            : 0;
+            long first = state.epoch().equals(archivedEpoch) ? Math.max(0, archivedChain.newestPart()) : 0;
             for (long part = first; part <= chain.newestPart(); part++) {
                 if (part >= chain.newestPart() - 1) {
                     archivePart(part, chain.lines(part), state);
@@ -167,8 +159,7 @@ public final class AuditLogSync implements AutoCloseable {
         return chain;
     }
 
-    private synchronized void archivePart(long part, List<String> verified, ClusterState state)
-            throws IOException {
+    private synchronized void archivePart(long part, List<String> verified, ClusterState state) throws IOException {
         carryOverPending = true;
         if (archive.write(part, verified, state)) {
             LOG.warn(
@@ -207,25 +198,21 @@ public final class AuditLogSync implements AutoCloseable {
         if (partsToRepair.isEmpty()) {
             return;
         }
-        List<String> reachable = peers.otherNodes().stream().filter(peers::isReachable).toList();
+        List<String> reachable =
+                peers.otherNodes().stream().filter(peers::isReachable).toList();
         if (!reachable.equals(lastReachablePeers)) {
             partsToRepair.keySet().forEach(this::repairSoon);
             lastReachablePeers = reachable;
         }
         Instant now = clock.instant();
-        for (long part :
-                partsToRepair.entrySet().stream()
-                        .filter(e -> !e.getValue().isAfter(now))
-                        .map(Map.Entry::getKey)
-                        .limit(MAX_PARTS_PER_ROUND)
-                        .toList()) {
+        for (long part : partsToRepair.entrySet().stream()
+                .filter(e -> !e.getValue().isAfter(now))
+                .map(Map.Entry::getKey)
+                .limit(MAX_PARTS_PER_ROUND)
+                .toList()) {
             // The first try may meet a node that is just starting.
             partsToRepair.put(
-                    part,
-                    now.plus(
-                            Instant.EPOCH.equals(partsToRepair.get(part))
-                                    ? IDLE_INTERVAL
-                                    : REFETCH_DELAY));
+                    part, now.plus(Instant.EPOCH.equals(partsToRepair.get(part)) ? IDLE_INTERVAL : REFETCH_DELAY));
             if (archiveIfValid(part, peers.state().auditChain().lines(part))
                     || archiveIfValid(part, archive.read(part))) {
                 continue;
@@ -272,17 +259,14 @@ public final class AuditLogSync implements AutoCloseable {
             }
         } else if (!events.isEmpty()) {
             peers.clientFor(leader.get())
-                    .enterDeeds(
-                            new AuditApi.NotedDeeds(
-                                    events.stream().map(NotedDeed::line).toList(), carried));
+                    .enterDeeds(new AuditApi.NotedDeeds(
+                            events.stream().map(NotedDeed::line).toList(), carried));
         }
     }
 
     private synchronized List<NotedDeed> eventsToCarryOver(AuditChain chain) throws IOException {
         List<NotedDeed> events =
-                carryOverPending
-                        ? archive.eventsToCarryOver(chain, StateCommand.MAX_DEEDS)
-                        : List.of();
+                carryOverPending ? archive.eventsToCarryOver(chain, StateCommand.MAX_DEEDS) : List.of();
         carryOverPending = !events.isEmpty();
         return events;
     }

@@ -42,20 +42,14 @@ final class AuditService implements AuditApi {
     @Override
     public AuditPage audit(AuditFilter filter) {
         Predicate<AuditView> matcher = matcher(filter);
-        List<NotedDeed> spooled =
-                spool.all(); // read first, so an event appended meanwhile is in the spool or the
+        List<NotedDeed> spooled = spool.all(); // read first, so an event appended meanwhile is in the spool or the
         // chain
         AuditChain chain = peers.state().auditChain();
         int limit = Math.clamp(filter.limit(), 1, AuditFilter.MOST);
-        long next =
-                filter.before() == null
-                        ? chain.size() + 1
-                        : Math.clamp(filter.before(), 1, chain.size() + 1);
+        long next = filter.before() == null ? chain.size() + 1 : Math.clamp(filter.before(), 1, chain.size() + 1);
         List<AuditView> found = new ArrayList<>();
         List<String> problems = new ArrayList<>();
-        for (int parts = 0;
-                next > 1 && found.size() < limit && parts < MAX_PARTS_PER_CALL;
-                parts++) {
+        for (int parts = 0; next > 1 && found.size() < limit && parts < MAX_PARTS_PER_CALL; parts++) {
             long part = AuditEntry.partOf(next - 1);
             long first = part * AuditEntry.PART + 1;
             try {
@@ -66,8 +60,7 @@ final class AuditService implements AuditApi {
                     Optional.of(AuditView.of(entry.number(), entry.noted(), entry.carriedBy()))
                             .filter(matcher)
                             .ifPresent(found::add);
-                    if (filter.since() != null
-                            && Moment.isToCome(filter.since(), Micros.of(entry.entered()))) {
+                    if (filter.since() != null && Moment.isToCome(filter.since(), Micros.of(entry.entered()))) {
                         next = 1; // earlier entries are older still: events are appended after
                         // they occur
                     }
@@ -77,11 +70,9 @@ final class AuditService implements AuditApi {
                 next = first;
             }
         }
-        List<NotedDeed> waiting = spooled.stream().filter(n -> !chain.contains(n, false)).toList();
-        sync.problem()
-                .ifPresent(why ->
-                        problems.add(
-                                "Node " + peers.nodeId() + " cannot write the audit log: " + why));
+        List<NotedDeed> waiting =
+                spooled.stream().filter(n -> !chain.contains(n, false)).toList();
+        sync.problem().ifPresent(why -> problems.add("Node " + peers.nodeId() + " cannot write the audit log: " + why));
         Optional.of(sync.submitProblem())
                 .filter(why -> !why.isEmpty() && !waiting.isEmpty())
                 .ifPresent(problems::add);
@@ -101,23 +92,17 @@ final class AuditService implements AuditApi {
     }
 
     private static Predicate<AuditView> matcher(AuditFilter filter) {
-        String result = filter.result() == null ? null : Deed.Result.ofWord(filter.result()).word();
+        String result = filter.result() == null
+                ? null
+                : Deed.Result.ofWord(filter.result()).word();
         String text = Objects.requireNonNullElse(filter.text(), "").transform(Letters::lower);
         long since = Objects.requireNonNullElse(filter.since(), 0L);
-        return e ->
-                (filter.who() == null || e.who().equals(filter.who()))
-                        && (result == null || e.result().equals(result))
-                        && e.time().micros() >= since
-                        && String.join(
-                                        " ",
-                                        e.who(),
-                                        e.action(),
-                                        e.subject(),
-                                        e.detail(),
-                                        e.from(),
-                                        e.said())
-                                .transform(Letters::lower)
-                                .contains(text);
+        return e -> (filter.who() == null || e.who().equals(filter.who()))
+                && (result == null || e.result().equals(result))
+                && e.time().micros() >= since
+                && String.join(" ", e.who(), e.action(), e.subject(), e.detail(), e.from(), e.said())
+                        .transform(Letters::lower)
+                        .contains(text);
     }
 
     @Override
@@ -142,10 +127,9 @@ final class AuditService implements AuditApi {
         try {
             List<String> all = archive.read(part);
             // The newest file may have grown since.
-            List<String> lines =
-                    part < chain.newestPart()
-                            ? all
-                            : all.stream().limit(chain.size() - part * AuditEntry.PART).toList();
+            List<String> lines = part < chain.newestPart()
+                    ? all
+                    : all.stream().limit(chain.size() - part * AuditEntry.PART).toList();
             flaw = chain.findMismatch(part, lines).orElse("");
             if (flaw.isEmpty()) {
                 return lines;
@@ -177,10 +161,9 @@ final class AuditService implements AuditApi {
             problems.add("Node " + peers.nodeId() + " cannot write its copy: " + ErrorText.of(e));
         }
         chain.missingEventsByNode()
-                .forEach((node, count) ->
-                        problems.add(
-                                "%s audit entries of node %s are missing after a failover. They are added when a node that has them returns"
-                                        .formatted(count, node)));
+                .forEach((node, count) -> problems.add(
+                        "%s audit entries of node %s are missing after a failover. They are added when a node that has them returns"
+                                .formatted(count, node)));
         int bad = 0;
         synchronized (scanLock) {
             for (long part = 0; part <= chain.newestPart(); part++) {
@@ -196,8 +179,7 @@ final class AuditService implements AuditApi {
         }
         if (bad > MAX_PROBLEMS) {
             problems.add(
-                    "%s more files of node %s are damaged or missing"
-                            .formatted(bad - MAX_PROBLEMS, peers.nodeId()));
+                    "%s more files of node %s are damaged or missing".formatted(bad - MAX_PROBLEMS, peers.nodeId()));
         }
         return new AuditProof(peers.nodeId(), true, chain.size(), chain.headHash(), problems);
     }
@@ -215,8 +197,7 @@ final class AuditService implements AuditApi {
                 if (common > 0
                         && !(common == proof.size()
                                 ? containsHash(verifiedLines(chain, part), proof.head())
-                                : containsHash(
-                                        peers.clientFor(node).auditPart(part), chain.headHash()))) {
+                                : containsHash(peers.clientFor(node).auditPart(part), chain.headHash()))) {
                     problems.add(
                             "Nodes %s and %s have different chains at entry %s: one has not reconciled after a failover, or its state was changed"
                                     .formatted(node, peers.nodeId(), common));
@@ -226,12 +207,7 @@ final class AuditService implements AuditApi {
         } catch (ApiException e) {
             why = e.getMessage();
         }
-        return new AuditProof(
-                node,
-                false,
-                0,
-                "",
-                List.of("The copy of node " + node + " was not checked: " + why));
+        return new AuditProof(node, false, 0, "", List.of("The copy of node " + node + " was not checked: " + why));
     }
 
     private static boolean containsHash(List<String> lines, String hash) {
@@ -240,13 +216,10 @@ final class AuditService implements AuditApi {
 
     @Override
     public AuditSize enterDeeds(NotedDeeds deeds) {
-        Caller node =
-                Caller.current()
-                        .filter(Caller::isNode)
-                        .orElseThrow(() ->
-                                ApiException.refused(
-                                        "Refused: only nodes write into the audit log",
-                                        "See: holdfast audit --help"));
+        Caller node = Caller.current()
+                .filter(Caller::isNode)
+                .orElseThrow(() -> ApiException.refused(
+                        "Refused: only nodes write into the audit log", "See: holdfast audit --help"));
         try {
             sync.append(
                     node.id(),

@@ -53,8 +53,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
      *
      * @param onNewEvent called when an event is queued
      */
-    public AuditSpool(Path folder, String nodeId, InstantSource clock, Runnable onNewEvent)
-            throws IOException {
+    public AuditSpool(Path folder, String nodeId, InstantSource clock, Runnable onNewEvent) throws IOException {
         this.nodeId = nodeId;
         this.clock = clock;
         this.onNewEvent = onNewEvent;
@@ -67,10 +66,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
 
                 // If the folder was copied from another node, that node submits its own events.
                 if (found.node().equals(nodeId)) {
-                    NotedDeed noted =
-                            found.run().equals(DRAFT_PREFIX)
-                                    ? withNextSerial(found, found.deed())
-                                    : found;
+                    NotedDeed noted = found.run().equals(DRAFT_PREFIX) ? withNextSerial(found, found.deed()) : found;
                     pending.put(key(noted), noted);
                 }
             } catch (FormatException e) {
@@ -93,14 +89,10 @@ public final class AuditSpool implements Audit, AutoCloseable {
 
     /** Persists a draft for a call that is starting. */
     synchronized Draft begin(Deed event, Origin origin) {
-        Draft draft =
-                new Draft(
-                        DRAFT_PREFIX + draftCount++,
-                        withTimestamp(
-                                event.ended(
-                                        Deed.Result.UNKNOWN,
-                                        "node " + nodeId + " ended before it had answered"),
-                                origin));
+        Draft draft = new Draft(
+                DRAFT_PREFIX + draftCount++,
+                withTimestamp(
+                        event.ended(Deed.Result.UNKNOWN, "node " + nodeId + " ended before it had answered"), origin));
         file.put(draft.key(), draft.noted().line());
         return draft;
     }
@@ -130,14 +122,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
 
     private NotedDeed withNextSerial(NotedDeed template, Deed event) {
         return new NotedDeed(
-                nodeId,
-                runId,
-                ++serial,
-                template.time(),
-                template.from(),
-                template.said(),
-                template.times(),
-                event);
+                nodeId, runId, ++serial, template.time(), template.from(), template.said(), template.times(), event);
     }
 
     private static String key(NotedDeed noted) {
@@ -157,9 +142,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
             return;
         }
         Optional<RefusalAggregator.Sum> sum =
-                refused
-                        ? aggregator.count(event, new Origin(template.from(), template.said()))
-                        : Optional.empty();
+                refused ? aggregator.count(event, new Origin(template.from(), template.said())) : Optional.empty();
         if (sum.isEmpty()) {
             enqueue(withNextSerial(template, event));
             return;
@@ -187,27 +170,25 @@ public final class AuditSpool implements Audit, AutoCloseable {
 
     private void aggregate(RefusalAggregator.Sum sum, Deed event) {
         Draft old = aggregates.get(sum);
-        Draft next =
-                old == null
-                        ? new Draft(DRAFT_PREFIX + draftCount++, withTimestamp(event, sum.origin()))
-                        : new Draft(
-                                old.key(),
-                                new NotedDeed(
-                                        nodeId,
-                                        DRAFT_PREFIX,
-                                        1,
-                                        old.noted().time(),
-                                        old.noted().from(),
-                                        old.noted().said(),
-                                        old.noted().times() + 1,
-                                        event));
+        Draft next = old == null
+                ? new Draft(DRAFT_PREFIX + draftCount++, withTimestamp(event, sum.origin()))
+                : new Draft(
+                        old.key(),
+                        new NotedDeed(
+                                nodeId,
+                                DRAFT_PREFIX,
+                                1,
+                                old.noted().time(),
+                                old.noted().from(),
+                                old.noted().said(),
+                                old.noted().times() + 1,
+                                event));
         aggregates.put(sum, next);
         file.put(next.key(), next.noted().line());
     }
 
     private void closeWindowIfDue() {
-        if (Duration.between(windowStart, clock.instant()).abs().compareTo(RefusalAggregator.WINDOW)
-                        < 0
+        if (Duration.between(windowStart, clock.instant()).abs().compareTo(RefusalAggregator.WINDOW) < 0
                 || pending.size() >= MAX_PENDING) {
             return;
         }
@@ -235,8 +216,9 @@ public final class AuditSpool implements Audit, AutoCloseable {
 
     /** Removes the events that the chain now contains. */
     synchronized void removeCommitted(AuditChain chain) {
-        for (NotedDeed noted :
-                pending.values().stream().takeWhile(n -> chain.contains(n, false)).toList()) {
+        for (NotedDeed noted : pending.values().stream()
+                .takeWhile(n -> chain.contains(n, false))
+                .toList()) {
             pending.remove(key(noted));
             file.remove(key(noted));
         }
@@ -245,8 +227,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
     /** Returns why events may be lost, or an empty string. */
     synchronized String problem() {
         return pending.size() >= MAX_PENDING / 2
-                ? pending.size()
-                        + " audit entries are queued; further ones will soon only be counted"
+                ? pending.size() + " audit entries are queued; further ones will soon only be counted"
                 : file.problem();
     }
 

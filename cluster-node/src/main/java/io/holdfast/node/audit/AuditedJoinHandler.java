@@ -13,8 +13,7 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /** Audits each attempt to join with a token, and whether the token was valid. */
-public record AuditedJoinHandler(
-        JoinHandler delegate, Audit audit, Supplier<ClusterState> clusterState)
+public record AuditedJoinHandler(JoinHandler delegate, Audit audit, Supplier<ClusterState> clusterState)
         implements JoinHandler {
     @Override
     public Optional<String> installScript(UUID invitation) {
@@ -23,12 +22,11 @@ public record AuditedJoinHandler(
 
     @Override
     public Json claim(JoinRequest request, String from) {
-        String name =
-                clusterState
-                        .get()
-                        .resource(request.invitation())
-                        .map(r -> r.resource().name())
-                        .orElse("");
+        String name = clusterState
+                .get()
+                .resource(request.invitation())
+                .map(r -> r.resource().name())
+                .orElse("");
         Deed deed = new Deed("(newcomer)", "use invitation", name, Deed.Result.DONE, "");
         Origin origin = new Origin(from, "");
         try {
@@ -36,9 +34,7 @@ public record AuditedJoinHandler(
             audit.note(deed, origin);
             return answer;
         } catch (ApiException e) {
-            if (e.kind()
-                    != ApiException.Kind
-                            .UNAVAILABLE) { // a joining machine tries each node until it finds the
+            if (e.kind() != ApiException.Kind.UNAVAILABLE) { // a joining machine tries each node until it finds the
                 // leader
                 audit.note(AuditDescriptions.withFailure(deed, e), origin);
             }

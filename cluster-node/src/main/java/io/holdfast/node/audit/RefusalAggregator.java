@@ -31,14 +31,11 @@ final class RefusalAggregator {
      * @return the aggregate to add it to, or empty if it gets its own entry
      */
     Optional<Sum> count(Deed deed, Origin origin) {
-        Map<Sum, Integer> senders =
-                countsByAction.computeIfAbsent(deed.action(), _ -> new HashMap<>());
+        Map<Sum, Integer> senders = countsByAction.computeIfAbsent(deed.action(), _ -> new HashMap<>());
         Sum sender = new Sum(deed.who(), deed.action(), origin);
         if (!senders.containsKey(sender) && senders.size() >= MAX_SENDERS) {
             return Optional.of(new Sum("(several)", deed.action(), Origin.NONE));
         }
-        return senders.merge(sender, 1, Integer::sum) > MAX_ENTRIES_PER_SENDER
-                ? Optional.of(sender)
-                : Optional.empty();
+        return senders.merge(sender, 1, Integer::sum) > MAX_ENTRIES_PER_SENDER ? Optional.of(sender) : Optional.empty();
     }
 }

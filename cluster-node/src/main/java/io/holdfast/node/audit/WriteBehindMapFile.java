@@ -86,10 +86,7 @@ final class WriteBehindMapFile implements AutoCloseable {
         long wanted = changeCount;
         long end = System.nanoTime() + timeout.toNanos();
         try {
-            while (writtenCount < wanted
-                    && problem.isEmpty()
-                    && !closed
-                    && end - System.nanoTime() > 0) {
+            while (writtenCount < wanted && problem.isEmpty() && !closed && end - System.nanoTime() > 0) {
                 TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
             }
         } catch (InterruptedException e) {
@@ -141,8 +138,8 @@ final class WriteBehindMapFile implements AutoCloseable {
             rewrite = needsRewrite;
             if (rewrite) {
                 unwritten.setLength(0);
-                lines.forEach(
-                        (key, line) -> unwritten.append(key).append(' ').append(line).append('\n'));
+                lines.forEach((key, line) ->
+                        unwritten.append(key).append(' ').append(line).append('\n'));
                 linesInFile = lines.size();
             }
             bytes = unwritten.toString().getBytes(StandardCharsets.UTF_8);

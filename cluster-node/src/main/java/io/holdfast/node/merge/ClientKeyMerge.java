@@ -24,7 +24,9 @@ final class ClientKeyMerge {
     static boolean isChangedOnlyByReturnedSite(ReturnedResources returned, Resource ours) {
         Optional<Resource> base = returned.base(ours.id());
         return hasSameKeys(base, ours)
-                && returned.get(ours.id()).filter(theirs -> !hasSameKeys(base, theirs)).isPresent();
+                && returned.get(ours.id())
+                        .filter(theirs -> !hasSameKeys(base, theirs))
+                        .isPresent();
     }
 
     private static boolean hasSameKeys(Optional<Resource> one, Resource other) {
@@ -44,11 +46,8 @@ final class ClientKeyMerge {
             return withKey(withKeysOf(ours, theirs), key.get().name());
         }
         Map<String, String> optional = new TreeMap<>(ours.optional());
-        optional.putAll(
-                FieldMerge.mergeFields(
-                        base.map(ClientKeyMerge::agentKeys).orElse(Map.of()),
-                        agentKeys(ours),
-                        agentKeys(theirs)));
+        optional.putAll(FieldMerge.mergeFields(
+                base.map(ClientKeyMerge::agentKeys).orElse(Map.of()), agentKeys(ours), agentKeys(theirs)));
         return withFormerDomains(
                 state,
                 returned.keysOf(theirs),
@@ -61,8 +60,7 @@ final class ClientKeyMerge {
     }
 
     /** Returns this site's key for the domain that a client has at the returned site, unless it is retired. */
-    static Optional<Resource> usableKey(
-            ClusterState state, ReturnedResources returned, Resource theirs) {
+    static Optional<Resource> usableKey(ClusterState state, ReturnedResources returned, Resource theirs) {
         return returned.keyOf(theirs)
                 .flatMap(key -> DomainKeyMerge.counterpart(state, key))
                 .filter(key -> !RetiredDomainKeys.isRetired(key));
@@ -70,21 +68,19 @@ final class ClientKeyMerge {
 
     /** Records that a client has used these keys. An enrolment tries them on its secrets, and nobody can remove them. */
     static Resource withFormerDomains(ClusterState state, List<Resource> keys, Resource client) {
-        Optional<UUID> present =
-                state.resource(Resource.Type.DOMAIN_KEY, ClientResource.of(client).domainKey())
-                        .map(key -> DomainKeyMerge.domain(key.resource()));
-        List<UUID> former =
-                keys.stream()
-                        .map(DomainKeyMerge::domain)
-                        .filter(domain -> !present.equals(Optional.of(domain)))
-                        .toList();
+        Optional<UUID> present = state.resource(
+                        Resource.Type.DOMAIN_KEY, ClientResource.of(client).domainKey())
+                .map(key -> DomainKeyMerge.domain(key.resource()));
+        List<UUID> former = keys.stream()
+                .map(DomainKeyMerge::domain)
+                .filter(domain -> !present.equals(Optional.of(domain)))
+                .toList();
         return former.isEmpty() ? client : DedupDomainMoveFields.withFormerDomains(client, former);
     }
 
     /** Returns a client with the keys of another version of it. */
     static Resource withKeysOf(Resource client, Resource source) {
-        Map<String, String> optional =
-                FieldMerge.mergeFields(keyFields(client), keyFields(source), client.optional());
+        Map<String, String> optional = FieldMerge.mergeFields(keyFields(client), keyFields(source), client.optional());
         return withKey(
                 FieldMerge.with(client, client.info(), optional),
                 ClientResource.of(source).domainKey());
@@ -95,24 +91,19 @@ final class ClientKeyMerge {
     }
 
     static String missedRotationNote(Resource client) {
-        return "Client %s has missed a rotation of keys. Finish it: holdfast key rotate"
-                .formatted(client.name());
+        return "Client %s has missed a rotation of keys. Finish it: holdfast key rotate".formatted(client.name());
     }
 
     private static Map<String, String> keyFields(Resource client) {
         Map<String, String> fields =
-                selectFields(
-                        client,
-                        DedupDomainMoveFields.MOVE_KEY,
-                        DedupDomainMoveFields.FORMER_DOMAINS_KEY);
+                selectFields(client, DedupDomainMoveFields.MOVE_KEY, DedupDomainMoveFields.FORMER_DOMAINS_KEY);
         fields.putAll(agentKeys(client));
         fields.putAll(EscrowedClientSecrets.secretFields(client));
         return fields;
     }
 
     private static Map<String, String> agentKeys(Resource client) {
-        return selectFields(
-                client, AgentPublicKey.fieldName(Site.LOCAL), AgentPublicKey.fieldName(Site.DR));
+        return selectFields(client, AgentPublicKey.fieldName(Site.LOCAL), AgentPublicKey.fieldName(Site.DR));
     }
 
     private static Map<String, String> selectFields(Resource client, String... names) {

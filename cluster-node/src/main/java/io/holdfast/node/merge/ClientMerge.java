@@ -32,9 +32,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
         }
         if (ClientKeyMerge.isChangedOnlyByReturnedSite(returned, ours)) {
             // One shared note, because a rotation changes every client.
-            plan.add(
-                    plan.putCommand(merged),
-                    "Took over the clients' keys that only that site had changed.");
+            plan.add(plan.putCommand(merged), "Took over the clients' keys that only that site had changed.");
         } else {
             plan.add(
                     plan.putCommand(merged),
@@ -51,8 +49,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
         Optional<String> group = nameAtThisSite(Resource.Type.GROUP, client.group());
         Optional<Resource> usable = ClientKeyMerge.usableKey(state, returned, theirs);
         Optional<String> key =
-                usable.map(Resource::name)
-                        .or(() -> nameAtThisSite(Resource.Type.DOMAIN_KEY, client.domainKey()));
+                usable.map(Resource::name).or(() -> nameAtThisSite(Resource.Type.DOMAIN_KEY, client.domainKey()));
         if (group.isEmpty() || key.isEmpty()) {
             plan.addNote(
                     "Client %s was not added: there is no group or no key. Add one, then: holdfast reconcile apply %s"
@@ -60,39 +57,27 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
             return;
         }
         holdUnlessSamePolicy(theirs, group.get());
-        Resource added =
-                ClientKeyMerge.withFormerDomains(
-                        state,
-                        returned.keysOf(theirs),
-                        FieldMerge.withInfo(
-                                ClientKeyMerge.withKey(theirs, key.get()), "group", group.get()));
+        Resource added = ClientKeyMerge.withFormerDomains(
+                state,
+                returned.keysOf(theirs),
+                FieldMerge.withInfo(ClientKeyMerge.withKey(theirs, key.get()), "group", group.get()));
         boolean isNameTaken =
-                clients()
-                        .anyMatch(other ->
-                                !Collections.disjoint(names(other.resource()), names(theirs)));
+                clients().anyMatch(other -> !Collections.disjoint(names(other.resource()), names(theirs)));
         boolean isAddressTaken =
-                clients()
-                        .anyMatch(other ->
-                                !Collections.disjoint(
-                                        addresses(other.asClient()), addresses(client)));
+                clients().anyMatch(other -> !Collections.disjoint(addresses(other.asClient()), addresses(client)));
         boolean wasRemovedHere = returned.base(theirs.id()).isPresent();
-        if (!isNameTaken
-                && !isAddressTaken
-                && !wasRemovedHere
-                && !ClientKeyMerge.lacksKey(state, returned, theirs)) {
+        if (!isNameTaken && !isAddressTaken && !wasRemovedHere && !ClientKeyMerge.lacksKey(state, returned, theirs)) {
             if (usable.isEmpty()) {
                 plan.addNote(ClientKeyMerge.missedRotationNote(theirs));
             }
-            if (plan.add(plan.putCommand(added), "Added client " + theirs.name() + ".")
-                    instanceof CommandReply.Done) {
+            if (plan.add(plan.putCommand(added), "Added client " + theirs.name() + ".") instanceof CommandReply.Done) {
                 return;
             }
         }
-        String name =
-                isNameTaken
-                        ? "%.180s-returned-%s"
-                                .formatted(theirs.name(), theirs.id().toString().substring(28))
-                        : theirs.name();
+        String name = isNameTaken
+                ? "%.180s-returned-%s"
+                        .formatted(theirs.name(), theirs.id().toString().substring(28))
+                : theirs.name();
         plan.add(
                 plan.putCommand(asRetiredClient(added, name)),
                 "Added client %s as the retired client %s. Restore its backups to another client, with the passphrase."
@@ -109,7 +94,8 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
     }
 
     private static List<Endpoint> addresses(ClientResource client) {
-        return Stream.concat(Stream.of(client.address()), client.drAddress().stream()).toList();
+        return Stream.concat(Stream.of(client.address()), client.drAddress().stream())
+                .toList();
     }
 
     /** Whether a merge has added this client only for restores. */
@@ -130,14 +116,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
         Map<String, String> optional = new TreeMap<>(client.optional());
         optional.remove(ClientNames.FORMER_NAMES_KEY);
         return new Resource(
-                client.id(),
-                client.domain(),
-                client.category(),
-                name,
-                client.type(),
-                info,
-                Optional.empty(),
-                optional);
+                client.id(), client.domain(), client.category(), name, client.type(), info, Optional.empty(), optional);
     }
 
     /** Adds the group, schedule, policy, device and catalog that a resource names, where this site has none of that name. */
@@ -153,8 +132,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
                 addReferences(needed.get());
                 plan.add(
                         plan.putCommand(needed.get()),
-                        "Added %s %s, which %s needs."
-                                .formatted(type.word(), name, resource.name()));
+                        "Added %s %s, which %s needs.".formatted(type.word(), name, resource.name()));
             }
         }
     }
@@ -171,19 +149,15 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
 
     private void holdUnlessSamePolicy(Resource client, String group) {
         ClusterState state = plan.state();
-        Optional<UUID> there =
-                returned.named(Resource.Type.GROUP, ClientResource.of(client).group())
-                        .flatMap(found ->
-                                returned.named(
-                                        Resource.Type.POLICY, GroupResource.of(found).policy()))
-                        .map(Resource::id);
-        Optional<UUID> here =
-                state.resource(Resource.Type.GROUP, group)
-                        .flatMap(found ->
-                                state.resource(
-                                        Resource.Type.POLICY,
-                                        GroupResource.of(found.resource()).policy()))
-                        .map(policy -> policy.resource().id());
+        Optional<UUID> there = returned.named(
+                        Resource.Type.GROUP, ClientResource.of(client).group())
+                .flatMap(found -> returned.named(
+                        Resource.Type.POLICY, GroupResource.of(found).policy()))
+                .map(Resource::id);
+        Optional<UUID> here = state.resource(Resource.Type.GROUP, group)
+                .flatMap(found -> state.resource(
+                        Resource.Type.POLICY, GroupResource.of(found.resource()).policy()))
+                .map(policy -> policy.resource().id());
         if (!there.equals(here)) {
             UUID id = StateQueries.idOf("return/" + client.id());
             plan.add(

@@ -27,8 +27,7 @@ import java.util.stream.Stream;
  *
  * @param isSigned see {@link KeyringSlots#isSigned}
  */
-record DomainKeyMerge(
-        MergePlan plan, ReturnedResources returned, Predicate<DomainKeyResource> isSigned) {
+record DomainKeyMerge(MergePlan plan, ReturnedResources returned, Predicate<DomainKeyResource> isSigned) {
     static UUID domain(Resource key) {
         return DomainKeyResource.of(key).domain();
     }
@@ -44,17 +43,18 @@ record DomainKeyMerge(
     /** Returns this site's key of the same domain, preferably one that is not retired. */
     static Optional<Resource> counterpart(ClusterState state, Resource key) {
         return keys(state).stream()
-                .filter(own -> Objects.equals(own.info().get("domain"), key.info().get("domain")))
+                .filter(own ->
+                        Objects.equals(own.info().get("domain"), key.info().get("domain")))
                 .min(Comparator.comparing(RetiredDomainKeys::isRetired));
     }
 
     /** Whether this site's passphrases open a key of the returned site. */
     static boolean canUnlock(ClusterState state, ReturnedResources returned, Resource key) {
-        Optional<Keyring> own =
-                state.resource(Resource.Type.DOMAIN_KEY, ClusterFolderCreator.DEFAULT_DOMAIN_KEY)
-                        .flatMap(r -> keyring(r.resource()));
+        Optional<Keyring> own = state.resource(Resource.Type.DOMAIN_KEY, ClusterFolderCreator.DEFAULT_DOMAIN_KEY)
+                .flatMap(r -> keyring(r.resource()));
         return KeyringSlots.isUnderMasterSecret(DomainKeyResource.of(key))
-                ? own.flatMap(ring -> returned.keyring().filter(ring::hasSecretsOf)).isPresent()
+                ? own.flatMap(ring -> returned.keyring().filter(ring::hasSecretsOf))
+                        .isPresent()
                 : own.isEmpty();
     }
 
@@ -64,16 +64,13 @@ record DomainKeyMerge(
      * @param clients the clients whose keys are added even if this site has removed them
      */
     void merge(List<Resource> clients) {
-        List<Resource> added =
-                returned.changed(Resource.Type.DOMAIN_KEY).stream()
-                        .filter(returned::isNewDomain)
-                        .toList();
+        List<Resource> added = returned.changed(Resource.Type.DOMAIN_KEY).stream()
+                .filter(returned::isNewDomain)
+                .toList();
         if (added.stream().anyMatch(key -> !canUnlock(plan.state(), returned, key))) {
             plan.allOrNone(this::adoptKeyring);
         }
-        Stream.concat(
-                        added.stream(),
-                        clients.stream().flatMap(client -> returned.keysOf(client).stream()))
+        Stream.concat(added.stream(), clients.stream().flatMap(client -> returned.keysOf(client).stream()))
                 .distinct()
                 .forEach(this::addKey);
     }
@@ -83,27 +80,23 @@ record DomainKeyMerge(
             return;
         }
         Resource copy = ReturnedDomainKeys.copyForMerge(key, keys(plan.state()));
-        boolean fitsAsItIs =
-                copy.id().equals(key.id()) && copy.name().equals(key.name()) && isAllowed(key);
+        boolean fitsAsItIs = copy.id().equals(key.id()) && copy.name().equals(key.name()) && isAllowed(key);
         plan.add(plan.putCommand(fitsAsItIs ? key : copy), "Added key " + copy.name() + ".");
     }
 
     /** Repeats the returned site's change of master secret, unless this site has changed the same keys. */
     private boolean adoptKeyring() {
-        List<Resource> replacing =
-                returned.changed(Resource.Type.DOMAIN_KEY).stream()
-                        .filter(key ->
-                                returned.base(key.id()).isPresent()
-                                        && plan.resource(key.id()).isPresent())
-                        // The keyring goes last: until it is written, an interrupted merge resumes
-                        // here.
-                        .sorted(Comparator.comparing(key -> keyring(key).isPresent()))
-                        .toList();
+        List<Resource> replacing = returned.changed(Resource.Type.DOMAIN_KEY).stream()
+                .filter(key -> returned.base(key.id()).isPresent()
+                        && plan.resource(key.id()).isPresent())
+                // The keyring goes last: until it is written, an interrupted merge resumes
+                // here.
+                .sorted(Comparator.comparing(key -> keyring(key).isPresent()))
+                .toList();
         if (replacing.isEmpty() || keyring(replacing.getLast()).isEmpty()) {
             return false;
         }
-        plan.addNote(
-                "Took over that site's keys. Its passphrases apply now, in place of this site's.");
+        plan.addNote("Took over that site's keys. Its passphrases apply now, in place of this site's.");
         return replacing.stream().allMatch(this::replace);
     }
 
@@ -121,20 +114,16 @@ record DomainKeyMerge(
      */
     private boolean retire(Resource key) {
         Optional<Resource> found =
-                returned.named(
-                        Resource.Type.DOMAIN_KEY,
-                        RetiredDomainKeys.retiredName(DomainKeyResource.of(key)));
+                returned.named(Resource.Type.DOMAIN_KEY, RetiredDomainKeys.retiredName(DomainKeyResource.of(key)));
         if (found.isEmpty()) {
             return false;
         }
         Resource copy = found.get();
-        List<Resource> staying =
-                plan.state().resources(Resource.Type.CLIENT).stream()
-                        .filter(client -> client.asClient().domainKey().equals(key.name()))
-                        .map(VersionedResource::resource)
-                        .filter(client ->
-                                !ClientKeyMerge.isChangedOnlyByReturnedSite(returned, client))
-                        .toList();
+        List<Resource> staying = plan.state().resources(Resource.Type.CLIENT).stream()
+                .filter(client -> client.asClient().domainKey().equals(key.name()))
+                .map(VersionedResource::resource)
+                .filter(client -> !ClientKeyMerge.isChangedOnlyByReturnedSite(returned, client))
+                .toList();
         if (plan.resource(copy.id()).isEmpty()
                 && !put(staying.isEmpty() ? copy : FieldMerge.with(copy, copy.info(), Map.of()))) {
             return false;

@@ -10,20 +10,19 @@ import java.util.function.Function;
 /** The three-way merge of a resource, field by field. Pure. */
 final class FieldMerge {
     /** The fields of other types are signed, sealed or valid only together. */
-    private static final Set<Resource.Type> MERGEABLE_TYPES =
-            Set.of(
-                    Resource.Type.CLIENT,
-                    Resource.Type.GROUP,
-                    Resource.Type.SCHEDULE,
-                    Resource.Type.POLICY,
-                    Resource.Type.DEVICE,
-                    Resource.Type.CONTACT,
-                    Resource.Type.LINK,
-                    Resource.Type.PLAN,
-                    Resource.Type.OWNER_NOTE,
-                    Resource.Type.BACKUP_MARKS,
-                    Resource.Type.MACHINES_IN_SERVICE,
-                    Resource.Type.FOUND_GUESTS);
+    private static final Set<Resource.Type> MERGEABLE_TYPES = Set.of(
+            Resource.Type.CLIENT,
+            Resource.Type.GROUP,
+            Resource.Type.SCHEDULE,
+            Resource.Type.POLICY,
+            Resource.Type.DEVICE,
+            Resource.Type.CONTACT,
+            Resource.Type.LINK,
+            Resource.Type.PLAN,
+            Resource.Type.OWNER_NOTE,
+            Resource.Type.BACKUP_MARKS,
+            Resource.Type.MACHINES_IN_SERVICE,
+            Resource.Type.FOUND_GUESTS);
 
     private FieldMerge() {}
 
@@ -40,16 +39,12 @@ final class FieldMerge {
                 ours.type(),
                 mergeFields(base.map(Resource::info).orElse(Map.of()), theirs.info(), ours.info()),
                 mergeColumn(Resource::catalog, base, theirs, ours),
-                mergeFields(
-                        base.map(Resource::optional).orElse(Map.of()),
-                        theirs.optional(),
-                        ours.optional()));
+                mergeFields(base.map(Resource::optional).orElse(Map.of()), theirs.optional(), ours.optional()));
     }
 
     private static <T> T mergeColumn(
             Function<Resource, T> column, Optional<Resource> base, Resource theirs, Resource ours) {
-        return column.apply(
-                base.map(column).equals(Optional.of(column.apply(theirs))) ? ours : theirs);
+        return column.apply(base.map(column).equals(Optional.of(column.apply(theirs))) ? ours : theirs);
     }
 
     /** Returns {@code target} with the differences between {@code base} and {@code changed}. */
@@ -72,7 +67,6 @@ final class FieldMerge {
     }
 
     static Resource with(Resource r, Map<String, String> info, Map<String, String> optional) {
-        return new Resource(
-                r.id(), r.domain(), r.category(), r.name(), r.type(), info, r.catalog(), optional);
+        return new Resource(r.id(), r.domain(), r.category(), r.name(), r.type(), info, r.catalog(), optional);
     }
 }

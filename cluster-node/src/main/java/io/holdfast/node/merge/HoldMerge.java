@@ -28,73 +28,56 @@ final class HoldMerge {
         // Both states begin with the same audit records, so these show the fork even if the log was
         // purged or a clock has jumped.
         Set<AuditRecord> known = new HashSet<>(ours.audit());
-        List<AuditRecord> unseen =
-                theirs.audit().reversed().stream()
-                        .takeWhile(note -> !known.contains(note))
-                        .toList();
+        List<AuditRecord> unseen = theirs.audit().reversed().stream()
+                .takeWhile(note -> !known.contains(note))
+                .toList();
         boolean isForkUnknown = unseen.size() == theirs.audit().size();
         Set<Long> times = unseen.stream().map(AuditRecord::timeMicros).collect(Collectors.toSet());
-        Set<String> subjects =
-                unseen.stream().map(AuditRecord::subject).collect(Collectors.toSet());
-        Predicate<UUID> wasUndeleted =
-                id ->
-                        subjects.contains(id.toString())
-                                && theirs.pendingExpiry(id).isEmpty()
-                                && theirs.expiry(id).isEmpty();
+        Set<String> subjects = unseen.stream().map(AuditRecord::subject).collect(Collectors.toSet());
+        Predicate<UUID> wasUndeleted = id -> subjects.contains(id.toString())
+                && theirs.pendingExpiry(id).isEmpty()
+                && theirs.expiry(id).isEmpty();
 
         Set<UUID> held = ours.holds().stream().map(LegalHold::id).collect(Collectors.toSet());
         for (LegalHold hold : theirs.holds()) {
             if (!held.contains(hold.id())
-                    && (isForkUnknown
-                            || times.contains(hold.timeMicros())
-                            || wasUndeleted.test(hold.id()))) {
+                    && (isForkUnknown || times.contains(hold.timeMicros()) || wasUndeleted.test(hold.id()))) {
                 addHold(plan, hold, describe(hold, theirs));
             }
         }
         for (PendingExpiry ending : ours.pendingExpiries()) {
             if (wasUndeleted.test(ending.id())) {
                 plan.add(
-                        new StateCommand.TakeBack(
-                                List.of(ending.id()), "system", "undeleted at the returned site"),
+                        new StateCommand.TakeBack(List.of(ending.id()), "system", "undeleted at the returned site"),
                         "Undeleted %s %s, as that site had."
-                                .formatted(
-                                        ending.piece().isPresent() ? "backup" : "hold",
-                                        ending.id()));
+                                .formatted(ending.piece().isPresent() ? "backup" : "hold", ending.id()));
             }
         }
-        Set<String> released =
-                report.notes().stream().map(AuditRecord::subject).collect(Collectors.toSet());
+        Set<String> released = report.notes().stream().map(AuditRecord::subject).collect(Collectors.toSet());
         for (LegalHold hold : plan.state().holds()) {
             if (ours.pendingExpiry(hold.id()).isEmpty()
                     && (released.contains(hold.id().toString())
                             || theirs.pendingExpiry(hold.id()).isPresent())) {
-                plan.addNote(
-                        "Kept %s, which that site had released. To release it: holdfast hold release %s"
-                                .formatted(describe(hold, theirs), hold.id()));
+                plan.addNote("Kept %s, which that site had released. To release it: holdfast hold release %s"
+                        .formatted(describe(hold, theirs), hold.id()));
             }
         }
     }
 
     private static void addHold(MergePlan plan, LegalHold hold, String described) {
-        CommandReply reply =
-                plan.add(
-                        new StateCommand.HoldAdd(
-                                hold.id(), hold.piece(), hold.client(), hold.who(), hold.reason()),
-                        "Added " + described + ".");
+        CommandReply reply = plan.add(
+                new StateCommand.HoldAdd(hold.id(), hold.piece(), hold.client(), hold.who(), hold.reason()),
+                "Added " + described + ".");
         if (reply instanceof CommandReply.Refused refused) {
-            plan.addNote(
-                    "NOT IN FORCE: " + described + ". " + refused.message() + " " + refused.next());
+            plan.addNote("NOT IN FORCE: " + described + ". " + refused.message() + " " + refused.next());
         }
     }
 
     private static String describe(LegalHold hold, ClusterState state) {
-        String subject =
-                hold.piece()
-                        .map(piece -> "backup " + piece)
-                        .orElseGet(() ->
-                                "client "
-                                        + ApiViewFactory.clientName(
-                                                state, hold.client().orElseThrow()));
+        String subject = hold.piece()
+                .map(piece -> "backup " + piece)
+                .orElseGet(() -> "client "
+                        + ApiViewFactory.clientName(state, hold.client().orElseThrow()));
         return "the hold of %s on %s (%s)".formatted(hold.who(), subject, hold.reason());
     }
 }

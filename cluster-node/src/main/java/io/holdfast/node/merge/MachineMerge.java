@@ -28,22 +28,18 @@ final class MachineMerge {
         MachinesInService ours = MachinesInService.of(state, theirs.recordedClient());
         return read(theirs).changes().stream()
                 .filter(change -> !ours.changes().contains(change))
-                .filter(change ->
-                        !ours.unconfirmedSources(
-                                        List.of(change.source()),
-                                        change.machine(),
-                                        change.fromMicros())
-                                .isEmpty())
+                .filter(change -> !ours.unconfirmedSources(
+                                List.of(change.source()), change.machine(), change.fromMicros())
+                        .isEmpty())
                 .findFirst();
     }
 
     /** Adds this site's changes, without which a replaced machine's backups would be the default again. */
     static Resource withOurChanges(Resource merged, Resource ours) {
         MachinesInService machines = read(merged);
-        List<Change> changes =
-                Stream.concat(read(ours).changes().stream(), machines.changes().stream())
-                        .distinct()
-                        .toList();
+        List<Change> changes = Stream.concat(read(ours).changes().stream(), machines.changes().stream())
+                .distinct()
+                .toList();
         return new MachinesInService(
                         machines.client(),
                         changes,
@@ -58,8 +54,7 @@ final class MachineMerge {
         return ("both machines were in service: the %1$s there, from %3$s, and the %2$s here."
                         + " Apply this only if the %1$s has the right data: restores then skip the %2$s's backups from that time on."
                         + " Otherwise they skip the %1$s's")
-                .formatted(
-                        name(disputed.machine()), name(disputed.machine().peer()), time(disputed));
+                .formatted(name(disputed.machine()), name(disputed.machine().peer()), time(disputed));
     }
 
     /** Replaces the stored form of a view's changes with words. */
@@ -68,11 +63,7 @@ final class MachineMerge {
                 MachinesInService.CHANGES_KEY,
                 read(view.toResource()).changes().reversed().stream()
                         .map(change ->
-                                "%s from %s: %s"
-                                        .formatted(
-                                                name(change.machine()),
-                                                time(change),
-                                                change.source()))
+                                "%s from %s: %s".formatted(name(change.machine()), time(change), change.source()))
                         .collect(Collectors.joining("; ")));
     }
 

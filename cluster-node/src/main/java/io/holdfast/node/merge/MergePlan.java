@@ -36,8 +36,7 @@ final class MergePlan {
     /** Returns the notes of a lineage's merge, as far as the cluster state still has them. */
     static List<String> notes(ClusterState state, UUID lineage) {
         return state.audit().stream()
-                .filter(note ->
-                        note.who().equals(AUDIT_ACTOR) && note.subject().equals(lineage.toString()))
+                .filter(note -> note.who().equals(AUDIT_ACTOR) && note.subject().equals(lineage.toString()))
                 .map(AuditRecord::what)
                 .toList();
     }
@@ -57,9 +56,7 @@ final class MergePlan {
     /** Adds a write, unless the state machine refuses it. */
     CommandReply add(StateCommand command) {
         LogEntryResult result =
-                state.apply(
-                        new CommandEntry(new UUID(0, commands.size()), state.epoch(), 0, command),
-                        0);
+                state.apply(new CommandEntry(new UUID(0, commands.size()), state.epoch(), 0, command), 0);
         if (result.reply() instanceof CommandReply.Done) {
             state = result.state();
             commands.add(command);
@@ -80,9 +77,7 @@ final class MergePlan {
     StateCommand putCommand(Resource resource) {
         return new StateCommand.PutResource(
                 resource,
-                state.resource(resource.id())
-                        .map(VersionedResource::version)
-                        .orElse(StateCommand.MUST_NOT_EXIST));
+                state.resource(resource.id()).map(VersionedResource::version).orElse(StateCommand.MUST_NOT_EXIST));
     }
 
     /** Adds a sentence for the report. Returns false if the report has it already. */

@@ -23,10 +23,7 @@ final class ProtectionMerge {
     private ProtectionMerge() {}
 
     static List<StateCommand> plan(
-            ClusterState ours,
-            ClusterState theirs,
-            DivergenceReport report,
-            Predicate<DomainKeyResource> isSigned) {
+            ClusterState ours, ClusterState theirs, DivergenceReport report, Predicate<DomainKeyResource> isSigned) {
         // A member whose log ends before the fork has only outdated facts.
         if (DivergenceDetector.forkOf(report.lineage(), theirs, ours)
                 .filter(fork -> fork.isBefore(report.lastTerm(), report.lastIndex()))
@@ -40,23 +37,19 @@ final class ProtectionMerge {
         returned.changed(Resource.Type.POLICY).forEach(policy -> mergeLock(plan, returned, policy));
 
         List<Resource> changed = returned.changed(Resource.Type.CLIENT);
-        List<Resource> backedUp =
-                report.jobs().stream()
-                        .filter(job ->
-                                theirs.job(job.job())
-                                        .filter(ProtectionMerge::mayHaveData)
-                                        .isPresent())
-                        .map(DivergentJob::client)
-                        .distinct()
-                        .flatMap(id -> returned.get(id).stream())
-                        .toList();
+        List<Resource> backedUp = report.jobs().stream()
+                .filter(job -> theirs.job(job.job())
+                        .filter(ProtectionMerge::mayHaveData)
+                        .isPresent())
+                .map(DivergentJob::client)
+                .distinct()
+                .flatMap(id -> returned.get(id).stream())
+                .toList();
         new DomainKeyMerge(plan, returned, isSigned)
                 .merge(Stream.concat(changed.stream(), backedUp.stream()).toList());
         ClientMerge clients = new ClientMerge(plan, returned);
         changed.forEach(clients::mergeKeys);
-        backedUp.stream()
-                .filter(client -> ours.resource(client.id()).isEmpty())
-                .forEach(clients::addClient);
+        backedUp.stream().filter(client -> ours.resource(client.id()).isEmpty()).forEach(clients::addClient);
         return plan.commands();
     }
 

@@ -45,19 +45,16 @@ public final class ReconcileReport {
             Predicate<JobRecord> isProtected,
             ShipStatus.CatchUp catchUp) {
         Optional<DivergenceReport> report = ReturnedSiteViews.report(state, failover);
-        List<UUID> aborted =
-                state.lossLedger().stream()
-                        .map(e -> e.job())
-                        .filter(id ->
-                                state.job(id).filter(j -> !j.state().isComplete()).isPresent())
-                        .toList();
-        List<UUID> unseen =
-                report.stream()
-                        .flatMap(r -> r.jobs().stream())
-                        .filter(j -> j.fate() == DivergentJob.Fate.ABORTED)
-                        .map(DivergentJob::job)
-                        .filter(id -> !aborted.contains(id))
-                        .toList();
+        List<UUID> aborted = state.lossLedger().stream()
+                .map(e -> e.job())
+                .filter(id -> state.job(id).filter(j -> !j.state().isComplete()).isPresent())
+                .toList();
+        List<UUID> unseen = report.stream()
+                .flatMap(r -> r.jobs().stream())
+                .filter(j -> j.fate() == DivergentJob.Fate.ABORTED)
+                .map(DivergentJob::job)
+                .filter(id -> !aborted.contains(id))
+                .toList();
         List<LateBackup> late = LateBackupHolds.unreleased(state);
         return new ReconcileView(
                 stage,
@@ -67,9 +64,7 @@ public final class ReconcileReport {
                 report.map(r -> List.copyOf(r.members())).orElse(List.of()),
                 state.jobs().stream()
                         .filter(JobRecord::recovered)
-                        .flatMap(j ->
-                                j.row().stream()
-                                        .map(row -> mergedBackupView(j, row, isProtected.test(j))))
+                        .flatMap(j -> j.row().stream().map(row -> mergedBackupView(j, row, isProtected.test(j))))
                         .toList(),
                 Stream.concat(aborted.stream(), unseen.stream()).toList(),
                 state.divergenceReports().stream()
@@ -79,28 +74,23 @@ public final class ReconcileReport {
                 report.stream()
                         .flatMap(r -> r.jobs().stream())
                         .filter(j -> j.fate() == DivergentJob.Fate.CORRUPTION)
-                        .map(j ->
-                                new ReconcileView.Corrupt(
-                                        j.job(),
-                                        ApiViewFactory.clientName(state, j.client()),
-                                        j.theirs().map(Object::toString).orElse(""),
-                                        j.ours().map(Object::toString).orElse("")))
+                        .map(j -> new ReconcileView.Corrupt(
+                                j.job(),
+                                ApiViewFactory.clientName(state, j.client()),
+                                j.theirs().map(Object::toString).orElse(""),
+                                j.ours().map(Object::toString).orElse("")))
                         .toList(),
                 state.divergenceReports().stream().anyMatch(DivergenceReport::isOpen),
                 report.flatMap(DivergenceReport::signature)
-                        .map(s ->
-                                new ReconcileView.Signature(
-                                        s.who(), Moment.of(s.timeMicros()), s.reason()))
+                        .map(s -> new ReconcileView.Signature(s.who(), Moment.of(s.timeMicros()), s.reason()))
                         .orElse(null),
                 catchUp.bytesMissing(),
                 catchUp.bytesMoved(),
                 catchUp.framesMissing(),
                 catchUp.framesMoved(),
                 Stream.concat(
-                                report.stream()
-                                        .flatMap(r -> MergePlan.notes(state, r.lineage()).stream()),
-                                LateBackupAdvice.of(state, late).stream()
-                                        .map(LateBackupAdvice::text))
+                                report.stream().flatMap(r -> MergePlan.notes(state, r.lineage()).stream()),
+                                LateBackupAdvice.of(state, late).stream().map(LateBackupAdvice::text))
                         .toList(),
                 lateViews(state, late));
     }
@@ -109,28 +99,28 @@ public final class ReconcileReport {
     public static ReconcileView withoutReturn(ClusterState state) {
         List<LateBackup> late = LateBackupHolds.unreleased(state);
         return ReconcileView.withoutReturn(
-                LateBackupAdvice.of(state, late).stream().map(LateBackupAdvice::text).toList(),
+                LateBackupAdvice.of(state, late).stream()
+                        .map(LateBackupAdvice::text)
+                        .toList(),
                 lateViews(state, late));
     }
 
     private static List<ReconcileView.Late> lateViews(ClusterState state, List<LateBackup> all) {
         Set<UUID> holds = LateBackupHolds.holdIds(state);
         return all.stream()
-                .map(late ->
-                        new ReconcileView.Late(
-                                late.piece(),
-                                late.client(),
-                                ApiViewFactory.clientName(state, late.client()),
-                                late.machine().word(),
-                                late.clientSources(),
-                                Moment.of(late.fromMicros()),
-                                Moment.of(late.untilMicros()),
-                                holds.contains(late.hold()) ? late.hold() : null))
+                .map(late -> new ReconcileView.Late(
+                        late.piece(),
+                        late.client(),
+                        ApiViewFactory.clientName(state, late.client()),
+                        late.machine().word(),
+                        late.clientSources(),
+                        Moment.of(late.fromMicros()),
+                        Moment.of(late.untilMicros()),
+                        holds.contains(late.hold()) ? late.hold() : null))
                 .toList();
     }
 
-    private static ReconcileView.Merged mergedBackupView(
-            JobRecord job, CatalogRecord row, boolean isProtected) {
+    private static ReconcileView.Merged mergedBackupView(JobRecord job, CatalogRecord row, boolean isProtected) {
         return new ReconcileView.Merged(
                 row.piece(),
                 job.id(),
@@ -142,11 +132,9 @@ public final class ReconcileReport {
                 isProtected ? Protection.DR_PROTECTED : Protection.UNPROTECTED);
     }
 
-    private static Stream<ReconcileView.Setting> settings(
-            DivergenceReport report, ClusterState state) {
+    private static Stream<ReconcileView.Setting> settings(DivergenceReport report, ClusterState state) {
         ReturnedResources returned = new ReturnedResources(report, state);
-        return report.resources().stream()
-                .map(item -> setting(new ReturnedChange(state, returned, item)));
+        return report.resources().stream().map(item -> setting(new ReturnedChange(state, returned, item)));
     }
 
     /** Describes one divergent resource relative to its current version at this site. */
@@ -165,11 +153,7 @@ public final class ReconcileReport {
                         .filter(_ -> kind == DivergenceDetector.Kind.CONFLICT)
                         .map(MachineMerge::describeConflict)
                         .orElseGet(() ->
-                                detail(
-                                        item,
-                                        ours.map(VersionedResource::resource),
-                                        kind,
-                                        change.needsPassphrase())),
+                                detail(item, ours.map(VersionedResource::resource), kind, change.needsPassphrase())),
                 item.base().map(r -> view(r, -1)).orElse(null),
                 item.theirs().map(r -> view(r, -1)).orElse(null),
                 ours.map(o -> view(o.resource(), o.version())).orElse(null));
@@ -183,39 +167,28 @@ public final class ReconcileReport {
 
     private static ResourceView view(Resource resource, long version) {
         ResourceView view = Invitation.redactedView(resource, version);
-        return resource.type() == Resource.Type.MACHINES_IN_SERVICE
-                ? MachineMerge.inWords(view)
-                : view;
+        return resource.type() == Resource.Type.MACHINES_IN_SERVICE ? MachineMerge.inWords(view) : view;
     }
 
     private static String detail(
-            DivergentResource item,
-            Optional<Resource> ours,
-            DivergenceDetector.Kind kind,
-            boolean needsPassphrase) {
+            DivergentResource item, Optional<Resource> ours, DivergenceDetector.Kind kind, boolean needsPassphrase) {
         String there = describeChange(item.base(), item.theirs()) + " there";
         String times = item.changes().size() > 1 ? " (" + item.changes().size() + " writes)" : "";
         if (needsPassphrase) {
-            return there
-                    + times
-                    + "; backups with its key stay unprotected until: "
-                    + ReturnedChange.ADD_KEYS_COMMAND;
+            return there + times + "; backups with its key stay unprotected until: " + ReturnedChange.ADD_KEYS_COMMAND;
         }
-        String here =
-                switch (kind) {
-                    case IDENTICAL -> ours.equals(item.theirs()) ? "the same here" : "merged here";
-                    case ADDITIVE -> "its name is free here";
-                    case OBSOLETE ->
-                            item.theirs().equals(item.base())
-                                    ? "nothing is left to apply"
-                                    : "deleted here since the failover";
-                    case CONFLICT ->
-                            ours.isEmpty()
-                                    ? "another resource has its name here"
-                                    : ours.equals(item.base())
-                                            ? "not changed here"
-                                            : describeChange(item.base(), ours) + " here too";
-                };
+        String here = switch (kind) {
+            case IDENTICAL -> ours.equals(item.theirs()) ? "the same here" : "merged here";
+            case ADDITIVE -> "its name is free here";
+            case OBSOLETE ->
+                item.theirs().equals(item.base()) ? "nothing is left to apply" : "deleted here since the failover";
+            case CONFLICT ->
+                ours.isEmpty()
+                        ? "another resource has its name here"
+                        : ours.equals(item.base())
+                                ? "not changed here"
+                                : describeChange(item.base(), ours) + " here too";
+        };
         return there + times + "; " + here;
     }
 

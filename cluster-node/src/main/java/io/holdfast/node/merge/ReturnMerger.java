@@ -63,9 +63,7 @@ public final class ReturnMerger implements NodeSiteRpcHandler.ReportGate {
     public static MemberStates remoteStates(PeerMonitor peerMonitor, Supplier<Mbr> mbr) {
         return (member, lineage, epoch) -> {
             NodeAddress node =
-                    mbr.get()
-                            .node(member)
-                            .orElseThrow(() -> new IOException("The MBR lists no node " + member));
+                    mbr.get().node(member).orElseThrow(() -> new IOException("The MBR lists no node " + member));
             Context served = Context.ROOT.attach();
             try {
                 return peerMonitor.client(node).readTail(lineage, epoch).materialize();
@@ -82,8 +80,7 @@ public final class ReturnMerger implements NodeSiteRpcHandler.ReportGate {
         if (accepted.reply() instanceof CommandReply.Refused refused) {
             throw new SubmitException.Unavailable(refused.message() + " " + refused.next(), null);
         }
-        before.divergenceReports()
-                .forEach(report -> mergedLogs.add(LogEnd.of(end.epoch(), report)));
+        before.divergenceReports().forEach(report -> mergedLogs.add(LogEnd.of(end.epoch(), report)));
         for (DivergenceReport report : accepted.state().divergenceReports()) {
             LogEnd logEnd = LogEnd.of(end.epoch(), report);
             if (!mergedLogs.contains(logEnd)) {
@@ -92,9 +89,7 @@ public final class ReturnMerger implements NodeSiteRpcHandler.ReportGate {
                     ProtectionMerge.plan(state.get(), theirs, report, isSigned).forEach(writer);
                 } catch (ApiException e) {
                     throw new SubmitException.Unavailable(
-                            "The merge of holds and keys is repeated: %s %s"
-                                    .formatted(e.getMessage(), e.next()),
-                            e);
+                            "The merge of holds and keys is repeated: %s %s".formatted(e.getMessage(), e.next()), e);
                 }
                 mergedLogs.add(logEnd);
             }

@@ -47,15 +47,15 @@ public final class ReturnedChange {
                 }
             }
         }
-        throw ApiException.notFound(
-                "No report of a return names resource " + id, "See: holdfast reconcile");
+        throw ApiException.notFound("No report of a return names resource " + id, "See: holdfast reconcile");
     }
 
     /** Classifies the item. It is IDENTICAL once applying it would change nothing. */
     DivergenceDetector.Kind kind() {
         DivergenceDetector.Kind kind = DivergenceDetector.classify(item, state);
         if (needsPassphrase()
-                || (kind != DivergenceDetector.Kind.OBSOLETE && disputedMachine().isPresent())) {
+                || (kind != DivergenceDetector.Kind.OBSOLETE
+                        && disputedMachine().isPresent())) {
             return DivergenceDetector.Kind.CONFLICT;
         }
         return kind != DivergenceDetector.Kind.OBSOLETE && result().equals(ours)
@@ -74,47 +74,38 @@ public final class ReturnedChange {
     boolean needsPassphrase() {
         return item.theirs().stream()
                 .flatMap(theirs ->
-                        theirs.type() == Resource.Type.CLIENT
-                                ? returned.keysOf(theirs).stream()
-                                : Stream.of(theirs))
-                .anyMatch(key ->
-                        key.type() == Resource.Type.DOMAIN_KEY
-                                && DomainKeyMerge.counterpart(state, key).isEmpty()
-                                && !DomainKeyMerge.canUnlock(state, returned, key));
+                        theirs.type() == Resource.Type.CLIENT ? returned.keysOf(theirs).stream() : Stream.of(theirs))
+                .anyMatch(key -> key.type() == Resource.Type.DOMAIN_KEY
+                        && DomainKeyMerge.counterpart(state, key).isEmpty()
+                        && !DomainKeyMerge.canUnlock(state, returned, key));
     }
 
     /** Returns the resource after the change, or empty if it would not exist. */
     public Optional<Resource> result() {
-        return item.theirs()
-                .flatMap(theirs -> {
-                    if (theirs.type() == Resource.Type.DOMAIN_KEY) {
-                        boolean addsDomain = item.base().isEmpty() || returned.isNewDomain(theirs);
-                        return addsDomain && DomainKeyMerge.counterpart(state, theirs).isPresent()
-                                ? ours
-                                : Optional.of(theirs);
-                    }
-                    return Optional.of(
-                            ours.filter(own -> !ClientMerge.isOnlyForRestores(own))
-                                    .map(own -> mergeResource(theirs, own))
-                                    .orElseGet(() -> resourceToAdd(theirs)));
-                });
+        return item.theirs().flatMap(theirs -> {
+            if (theirs.type() == Resource.Type.DOMAIN_KEY) {
+                boolean addsDomain = item.base().isEmpty() || returned.isNewDomain(theirs);
+                return addsDomain && DomainKeyMerge.counterpart(state, theirs).isPresent() ? ours : Optional.of(theirs);
+            }
+            return Optional.of(ours.filter(own -> !ClientMerge.isOnlyForRestores(own))
+                    .map(own -> mergeResource(theirs, own))
+                    .orElseGet(() -> resourceToAdd(theirs)));
+        });
     }
 
     private Resource resourceToAdd(Resource theirs) {
         if (theirs.type() != Resource.Type.CLIENT) {
             return theirs;
         }
-        Resource client =
-                ClientKeyMerge.withFormerDomains(
-                        state,
-                        returned.keysOf(theirs),
-                        ClientKeyMerge.usableKey(state, returned, theirs)
-                                .map(key -> ClientKeyMerge.withKey(theirs, key.name()))
-                                .orElse(theirs));
+        Resource client = ClientKeyMerge.withFormerDomains(
+                state,
+                returned.keysOf(theirs),
+                ClientKeyMerge.usableKey(state, returned, theirs)
+                        .map(key -> ClientKeyMerge.withKey(theirs, key.name()))
+                        .orElse(theirs));
         // A rotation since the merge has given the retired client a secret, too.
         return ours.filter(own ->
-                        !EscrowedClientSecrets.secretFields(own)
-                                .equals(EscrowedClientSecrets.secretFields(theirs)))
+                        !EscrowedClientSecrets.secretFields(own).equals(EscrowedClientSecrets.secretFields(theirs)))
                 .map(own -> ClientKeyMerge.withKeysOf(client, own))
                 .orElse(client);
     }
@@ -122,11 +113,8 @@ public final class ReturnedChange {
     private Resource mergeResource(Resource theirs, Resource own) {
         Resource merged = FieldMerge.of(item.base(), theirs, own);
         if (theirs.type() == Resource.Type.CLIENT) {
-            merged =
-                    ClientKeyMerge.withKeysOf(
-                            merged, ClientKeyMerge.mergeKeys(state, returned, own));
-            merged =
-                    DedupDomainMoveFields.withPending(merged, DedupDomainMoveFields.isPending(own));
+            merged = ClientKeyMerge.withKeysOf(merged, ClientKeyMerge.mergeKeys(state, returned, own));
+            merged = DedupDomainMoveFields.withPending(merged, DedupDomainMoveFields.isPending(own));
             Set<String> former = new LinkedHashSet<>(ClientMerge.names(own));
             former.addAll(ClientNames.formerNames(theirs));
             former.remove(merged.name());
@@ -150,22 +138,16 @@ public final class ReturnedChange {
      */
     public Optional<StateCommand> toCommand(long oursVersion) {
         if (needsPassphrase()) {
-            throw refusal(
-                    "this site's passphrases do not open its key",
-                    "Add it with: " + ADD_KEYS_COMMAND);
+            throw refusal("this site's passphrases do not open its key", "Add it with: " + ADD_KEYS_COMMAND);
         }
         Optional<Resource> result = result();
         if (result.equals(ours)) {
             return Optional.empty();
         }
         try {
-            var _ =
-                    result.filter(_ -> !result.equals(item.theirs()))
-                            .map(ResourceFields::canonical);
+            var _ = result.filter(_ -> !result.equals(item.theirs())).map(ResourceFields::canonical);
         } catch (FormatException e) {
-            throw refusal(
-                    "the two sites' changes do not fit together: " + e.getMessage(),
-                    "Make the change by hand");
+            throw refusal("the two sites' changes do not fit together: " + e.getMessage(), "Make the change by hand");
         }
         return Optional.of(
                 result.isPresent()
@@ -175,7 +157,6 @@ public final class ReturnedChange {
 
     private ApiException refusal(String reason, String hint) {
         Resource named = item.lastKnown().orElseThrow();
-        return ApiException.refused(
-                "Refused %s '%s': %s".formatted(named.type().word(), named.name(), reason), hint);
+        return ApiException.refused("Refused %s '%s': %s".formatted(named.type().word(), named.name(), reason), hint);
     }
 }

@@ -33,14 +33,12 @@ final class ReturnedResources {
         DivergenceDetector.forkOf(report.lineage(), ours, ours)
                 .ifPresentOrElse(
                         fork -> byId.putAll(fork.base()),
-                        () ->
-                                ours.resources()
-                                        .forEach(r -> byId.put(r.resource().id(), r.resource())));
-        domainsAtFork =
-                byId.values().stream()
-                        .filter(r -> r.type() == Resource.Type.DOMAIN_KEY)
-                        .map(DomainKeyMerge::domain)
-                        .collect(Collectors.toSet());
+                        () -> ours.resources()
+                                .forEach(r -> byId.put(r.resource().id(), r.resource())));
+        domainsAtFork = byId.values().stream()
+                .filter(r -> r.type() == Resource.Type.DOMAIN_KEY)
+                .map(DomainKeyMerge::domain)
+                .collect(Collectors.toSet());
         report.resources().forEach(item -> changes.put(item.id(), item));
         byId.keySet().removeAll(changes.keySet());
         List.copyOf(byId.values()).forEach(this::add);
@@ -94,9 +92,8 @@ final class ReturnedResources {
 
     /** Returns the keys of a client's present and former dedup domains. */
     List<Resource> keysOf(Resource client) {
-        Stream<Resource> former =
-                DedupDomainMoveFields.formerDomains(client).stream()
-                        .flatMap(domain -> Stream.ofNullable(keysByDomain.get(domain)));
+        Stream<Resource> former = DedupDomainMoveFields.formerDomains(client).stream()
+                .flatMap(domain -> Stream.ofNullable(keysByDomain.get(domain)));
         return Stream.concat(keyOf(client).stream(), former).toList();
     }
 }

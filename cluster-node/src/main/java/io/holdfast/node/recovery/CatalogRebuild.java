@@ -84,30 +84,27 @@ final class CatalogRebuild {
     static Predicate<CatalogRecord> rowFilter(NodeConfig node, ClusterState state) {
         StateQueries queries = StateQueries.of(state);
         // The state may be from before the node moved.
-        String host =
-                state.mbr()
-                        .flatMap(mbr -> mbr.node(node.node()))
-                        .map(NodeAddress::host)
-                        .orElse(node.listen().host());
-        Set<String> elsewhere =
-                queries.catalogs().stream()
-                        .filter(c ->
-                                queries.addressAt(c.address(), node.site())
-                                        .filter(at -> !at.host().equals(host))
-                                        .isPresent())
-                        .map(CatalogResource::name)
-                        .collect(Collectors.toSet());
+        String host = state.mbr()
+                .flatMap(mbr -> mbr.node(node.node()))
+                .map(NodeAddress::host)
+                .orElse(node.listen().host());
+        Set<String> elsewhere = queries.catalogs().stream()
+                .filter(c -> queries.addressAt(c.address(), node.site())
+                        .filter(at -> !at.host().equals(host))
+                        .isPresent())
+                .map(CatalogResource::name)
+                .collect(Collectors.toSet());
         return row -> !elsewhere.contains(row.originCatalog());
     }
 
     /** Adds the missing rows and leaves existing ones unchanged. An expired backup also gets a row, which its tombstone needs. */
-    void rebuildInto(CatalogDatabase catalog, Predicate<CatalogRecord> belongs, Visitor visitor)
-            throws IOException {
+    void rebuildInto(CatalogDatabase catalog, Predicate<CatalogRecord> belongs, Visitor visitor) throws IOException {
         store.damageMessages().forEach(report::addProblem);
         Optional<PoolResource> pool = poolOfStore();
         pooled = pool.isPresent();
         pool.ifPresent(of -> {
-            List<String> members = of.members().stream().map(PoolMap.Member::node).toList();
+            List<String> members =
+                    of.members().stream().map(PoolMap.Member::node).toList();
             report.addProblem(
                     "This store is one of a pool of %s. It has the list of all backups, and a share of their chunks: they were not verified. Once all members run: holdfast verify"
                             .formatted(String.join(", ", members)));
@@ -134,8 +131,7 @@ final class CatalogRebuild {
         for (CatalogRow row : rows.rowsWithoutFrames()) {
             if (state.expiry(row.piece()).isEmpty()) {
                 complete &= isRevoked(row);
-                report.addProblem(
-                        describe(row) + " is in the cluster state, and not in this store.");
+                report.addProblem(describe(row) + " is in the cluster state, and not in this store.");
             } else if (belongs.test(row.record())) {
                 addRow(catalog, row);
             }
@@ -148,12 +144,9 @@ final class CatalogRebuild {
                             .formatted(clients),
                     Map.of("unproven", clients));
         }
-        rows.duplicatesWarning()
-                .ifPresent(message -> report.addResult(message, Map.of("twins", message)));
+        rows.duplicatesWarning().ifPresent(message -> report.addResult(message, Map.of("twins", message)));
         String skippedNote =
-                skippedBackups == 0
-                        ? ""
-                        : " Skipped: " + skippedBackups + " of jobs that failed or have not ended.";
+                skippedBackups == 0 ? "" : " Skipped: " + skippedBackups + " of jobs that failed or have not ended.";
         report.addResult(
                 String.format(
                                 Locale.ROOT,
@@ -162,15 +155,7 @@ final class CatalogRebuild {
                                 fileCount,
                                 addedRows)
                         + skippedNote,
-                Map.of(
-                        "pieces",
-                        backupCount,
-                        "files",
-                        fileCount,
-                        "added",
-                        addedRows,
-                        "passedOver",
-                        skippedBackups));
+                Map.of("pieces", backupCount, "files", fileCount, "added", addedRows, "passedOver", skippedBackups));
     }
 
     private Optional<PoolResource> poolOfStore() {
@@ -196,8 +181,7 @@ final class CatalogRebuild {
         try {
             return Optional.of(PieceHeader.parse(store.read(id)));
         } catch (IOException e) {
-            report.addProblem(
-                    "The header " + id + " of a backup cannot be read: " + e.getMessage());
+            report.addProblem("The header " + id + " of a backup cannot be read: " + e.getMessage());
             return Optional.empty();
         }
     }
@@ -206,11 +190,10 @@ final class CatalogRebuild {
     private boolean isNotExpiredAsUnlisted(PieceHeader header) {
         UUID unlisted = ExpiredPiece.unlistedId(header.id());
         if (state.pendingExpiry(unlisted).isPresent()) {
-            report.addProblem(
-                    describe(new CatalogRow(header.record(), header.id()))
-                            + " was not added: it was expired because no catalog listed it. To keep it: holdfast undelete "
-                            + unlisted
-                            + ", and rebuild again.");
+            report.addProblem(describe(new CatalogRow(header.record(), header.id()))
+                    + " was not added: it was expired because no catalog listed it. To keep it: holdfast undelete "
+                    + unlisted
+                    + ", and rebuild again.");
             return false;
         }
         return state.expiry(unlisted).isEmpty();
@@ -219,8 +202,7 @@ final class CatalogRebuild {
     private boolean accepts(CatalogRowBuilder.Found found, Visitor visitor) throws IOException {
         Optional<ExpiredPiece> expiry = state.expiry(found.row().piece());
         boolean backup =
-                found.kind() != CatalogRowBuilder.Kind.LEFT_BEHIND
-                        && found.kind() != CatalogRowBuilder.Kind.TWIN;
+                found.kind() != CatalogRowBuilder.Kind.LEFT_BEHIND && found.kind() != CatalogRowBuilder.Kind.TWIN;
         if (backup && expiry.filter(ExpiredPiece::isExpiredEverywhere).isPresent()) {
             return true;
         }
@@ -230,16 +212,13 @@ final class CatalogRebuild {
         }
         if (shouldSkipVerification(found)) {
             report.addResult(
-                    describe(found.row())
-                            + " was not verified: its client was revoked, and it is about to expire.",
+                    describe(found.row()) + " was not verified: its client was revoked, and it is about to expire.",
                     Map.of());
         } else if (!pooled && lacksChunks(found)) {
-            complete &=
-                    found.kind() == CatalogRowBuilder.Kind.RECORDED
-                            && (state.isJobDropped(found.header().job()) || isRevoked(found.row()));
-            report.addProblem(
-                    describe(found.row())
-                            + " lacks chunks in this store. See, once the node runs: holdfast verify --heal");
+            complete &= found.kind() == CatalogRowBuilder.Kind.RECORDED
+                    && (state.isJobDropped(found.header().job()) || isRevoked(found.row()));
+            report.addProblem(describe(found.row())
+                    + " lacks chunks in this store. See, once the node runs: holdfast verify --heal");
         }
         backupCount++;
         fileCount += CatalogRowBuilder.fileCount(found.row().record());
@@ -261,13 +240,11 @@ final class CatalogRebuild {
         CatalogRecord row = found.row().record();
         long began = System.nanoTime() - verifyNanosByClient.getOrDefault(row.client(), 0L);
         try {
-            return !store.isComplete(
-                    found.header().root(),
-                    () -> {
-                        if (System.nanoTime() - began >= maxNanosPerClient) {
-                            throw new CancellationException();
-                        }
-                    });
+            return !store.isComplete(found.header().root(), () -> {
+                if (System.nanoTime() - began >= maxNanosPerClient) {
+                    throw new CancellationException();
+                }
+            });
         } catch (CancellationException e) {
             unverifiedClients.add(row.clientName());
             complete = false;
@@ -288,9 +265,7 @@ final class CatalogRebuild {
     /** Writes a batch. A rejected row does not block the others. */
     private void writeRows(CatalogDatabase catalog, List<CatalogRow> rows) throws IOException {
         try {
-            addedRows +=
-                    catalog.rebuildFrom(
-                            catalog.status().maxEpoch().orElse(state.epoch()), rows.stream());
+            addedRows += catalog.rebuildFrom(catalog.status().maxEpoch().orElse(state.epoch()), rows.stream());
         } catch (CatalogException.Corrupt | CatalogException.Refused e) {
             if (rows.size() == 1) {
                 report.addProblem(describe(rows.getFirst()) + " was not added: " + e.getMessage());
@@ -300,8 +275,7 @@ final class CatalogRebuild {
                 writeRows(catalog, List.of(row));
             }
         } catch (CatalogException e) {
-            throw new IOException(
-                    "The catalog is rebuilt in part; repeat it. " + e.getMessage(), e);
+            throw new IOException("The catalog is rebuilt in part; repeat it. " + e.getMessage(), e);
         }
     }
 

@@ -34,10 +34,7 @@ public final class DefaultRecoveryRunner implements RecoveryRunner {
 
     @Override
     public void recover(
-            UnlockedMbr mbr,
-            RecoveryRunner.Request request,
-            Consumer<String> confirm,
-            RecoveryReport report)
+            UnlockedMbr mbr, RecoveryRunner.Request request, Consumer<String> confirm, RecoveryReport report)
             throws IOException, ConfigException, InterruptedException {
         new NodeRecovery(mbr, request, report, clock, random).run(confirm);
     }
@@ -55,11 +52,9 @@ public final class DefaultRecoveryRunner implements RecoveryRunner {
     }
 
     @Override
-    public List<DomainKeyResource> domainKeys(
-            UnlockedMbr mbr, Path store, Consumer<String> onUnreadable) {
+    public List<DomainKeyResource> domainKeys(UnlockedMbr mbr, Path store, Consumer<String> onUnreadable) {
         return StateBackupFile.read(store, mbr.clusterKey().getPrivate(), onUnreadable).stream()
-                .flatMap(copy ->
-                        copy.tail().materialize().resources(Resource.Type.DOMAIN_KEY).stream())
+                .flatMap(copy -> copy.tail().materialize().resources(Resource.Type.DOMAIN_KEY).stream())
                 .map(key -> DomainKeyResource.of(key.resource()))
                 .toList();
     }
@@ -68,29 +63,23 @@ public final class DefaultRecoveryRunner implements RecoveryRunner {
     public Optional<Function<CatalogRecord, StoredFacts>> backupFacts(
             UnlockedMbr mbr, List<Path> stores, Consumer<String> onUnreadable) {
         return stores.stream()
-                .flatMap(store ->
-                        StateBackupFile.read(store, mbr.clusterKey().getPrivate(), onUnreadable)
-                                .stream())
-                .max(
-                        Comparator.comparing(StateBackupFile::promise)
-                                .thenComparingLong(copy -> copy.tail().lastIndex()))
+                .flatMap(store -> StateBackupFile.read(store, mbr.clusterKey().getPrivate(), onUnreadable).stream())
+                .max(Comparator.comparing(StateBackupFile::promise)
+                        .thenComparingLong(copy -> copy.tail().lastIndex()))
                 .map(copy -> copy.tail().materialize())
                 .map(state -> header -> factsOf(state, header));
     }
 
     /** Prefers the job's row to the header, because it includes the leader's findings, such as a missing source. */
     private static StoredFacts factsOf(ClusterState state, CatalogRecord header) {
-        CatalogRecord row =
-                JobPlanner.findBackupJob(state, header.piece())
-                        .flatMap(JobRecord::row)
-                        .orElse(header);
-        return new StoredFacts(
-                ClientNames.currentName(state, row), BackupFactsReader.of(state, row));
+        CatalogRecord row = JobPlanner.findBackupJob(state, header.piece())
+                .flatMap(JobRecord::row)
+                .orElse(header);
+        return new StoredFacts(ClientNames.currentName(state, row), BackupFactsReader.of(state, row));
     }
 
     @Override
-    public void rebuildCatalog(
-            NodeConfig node, Path store, boolean fromScratch, RecoveryReport report)
+    public void rebuildCatalog(NodeConfig node, Path store, boolean fromScratch, RecoveryReport report)
             throws IOException {
         try (OfflineCatalog catalog = new OfflineCatalog(node, report, clock)) {
             catalog.rebuild(store, fromScratch);

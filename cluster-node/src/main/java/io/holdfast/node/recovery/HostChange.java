@@ -47,11 +47,8 @@ record HostChange(String node, String host, RecoveryReport findings) {
         Mbr mbr = rollForward.state().mbr().orElseThrow();
         if (!isDone(mbr)) {
             rollForward.apply(new StateCommand.PutMbr(mbr.withHost(node, host)));
-            rollForward.apply(
-                    new StateCommand.AuditNote(
-                            "recovery",
-                            "moved node " + node + " to " + host,
-                            "revision " + (mbr.revision() + 1)));
+            rollForward.apply(new StateCommand.AuditNote(
+                    "recovery", "moved node " + node + " to " + host, "revision " + (mbr.revision() + 1)));
         }
     }
 
@@ -66,26 +63,21 @@ record HostChange(String node, String host, RecoveryReport findings) {
             return;
         }
         findings.addNextStep("once it runs, put a new copy of its mbr.json into the safe");
-        String otherSiteNote =
-                queries.mbr().has(Site.DR)
-                        ? "operators' contexts learn the address from the other site; without it, "
-                        : "";
-        findings.addNextStep(
-                "%sin each other operator's context.json, set node %s's \"rest\": \"%s\""
-                        .formatted(otherSiteNote, node, now.rest()));
-        findings.addNextStep(
-                "change the address in portal.yml, monitoring and single sign-on, if you use them");
+        String otherSiteNote = queries.mbr().has(Site.DR)
+                ? "operators' contexts learn the address from the other site; without it, "
+                : "";
+        findings.addNextStep("%sin each other operator's context.json, set node %s's \"rest\": \"%s\""
+                .formatted(otherSiteNote, node, now.rest()));
+        findings.addNextStep("change the address in portal.yml, monitoring and single sign-on, if you use them");
         String formerHost = now.formerHosts().getLast();
         queries.clients().stream()
                 .map(StateQueries.Client::view)
                 .filter(client -> !client.retired())
-                .filter(client ->
-                        Stream.concat(Stream.of(client.address()), client.drAddress().stream())
-                                .anyMatch(at -> at.host().equals(formerHost)))
-                .forEach(client ->
-                        findings.addNextStep(
-                                "client %s is still dialled at %s; if it has moved too: holdfast client enrol --help"
-                                        .formatted(client.name(), formerHost)));
+                .filter(client -> Stream.concat(Stream.of(client.address()), client.drAddress().stream())
+                        .anyMatch(at -> at.host().equals(formerHost)))
+                .forEach(client -> findings.addNextStep(
+                        "client %s is still dialled at %s; if it has moved too: holdfast client enrol --help"
+                                .formatted(client.name(), formerHost)));
     }
 
     private void refuse(NodeMoveRules.Refusal refusal) {

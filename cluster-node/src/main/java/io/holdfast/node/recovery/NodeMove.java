@@ -96,16 +96,13 @@ final class NodeMove {
         hostChange.requirePossible(keys.mbr());
         requireStopped();
         byte[] yaml = updatedYaml();
-        SiteRoleFile role =
-                SiteRoleFile.read(config.roleFile())
-                        .orElseThrow(() ->
-                                hostChange.refused(
-                                        config.roleFile() + " is missing",
-                                        "Mount its data folder. If that is lost: holdfast recover --help"));
-        EpochGuard guard =
-                Files.exists(raftFolder)
-                        ? EpochGuard.open(promiseFile())
-                        : EpochGuard.openOrCreate(promiseFile(), role.epoch());
+        SiteRoleFile role = SiteRoleFile.read(config.roleFile())
+                .orElseThrow(() -> hostChange.refused(
+                        config.roleFile() + " is missing",
+                        "Mount its data folder. If that is lost: holdfast recover --help"));
+        EpochGuard guard = Files.exists(raftFolder)
+                ? EpochGuard.open(promiseFile())
+                : EpochGuard.openOrCreate(promiseFile(), role.epoch());
 
         ClusterState moved = keys.mbr().has(Site.DR) ? rejoin(role, guard) : takeOver(guard);
 
@@ -113,10 +110,9 @@ final class NodeMove {
         reissueCertificate(PeerIdentity.NODE_ROLE, Optional.of(config.identity()));
         reissueCertificate(PeerIdentity.STORAGE_ROLE, config.storageIdentity());
         reissueCertificate(PeerIdentity.REHEARSAL_ROLE, config.rehearsalIdentity());
-        String sealed =
-                MbrFormat.keys(TextFiles.decode(Files.readAllBytes(config.mbr())))
-                        .map(MbrFormat::keysLine)
-                        .orElseThrow();
+        String sealed = MbrFormat.keys(TextFiles.decode(Files.readAllBytes(config.mbr())))
+                .map(MbrFormat::keysLine)
+                .orElseThrow();
         DurableFile.writePrivate(
                 config.mbr(), utf8(MbrFormat.print(mbr, keys.clusterKey().getPrivate()) + sealed));
         DurableFile.write(config.file(), yaml);
@@ -125,10 +121,7 @@ final class NodeMove {
         DurableFile.syncFolder(config.data());
 
         report.addNextStep(
-                "systemctl start holdfast-server@"
-                        + config.node()
-                        + ", or: holdfast server --config "
-                        + config.file());
+                "systemctl start holdfast-server@" + config.node() + ", or: holdfast server --config " + config.file());
         hostChange.report(moved);
     }
 
@@ -155,10 +148,7 @@ final class NodeMove {
 
     /** Returns the new {@code node.yml}, after checking that it parses to the new host. */
     private byte[] updatedYaml() throws IOException, ConfigException {
-        byte[] text =
-                utf8(
-                        NodeYamlEditor.withHost(
-                                TextFiles.decode(Files.readAllBytes(config.file())), host));
+        byte[] text = utf8(NodeYamlEditor.withHost(TextFiles.decode(Files.readAllBytes(config.file())), host));
         Path draft = config.file().resolveSibling("node.yml.moving");
         try {
             Files.write(draft, text);
@@ -181,24 +171,23 @@ final class NodeMove {
             List<NodeDescription> answers = others.describeRunning(List.of(peer));
             if (answers.isEmpty()) {
                 throw hostChange.refused(
-                        "node %s does not answer at %s, and must record the move"
-                                .formatted(peer.id(), peer.site()),
+                        "node %s does not answer at %s, and must record the move".formatted(peer.id(), peer.site()),
                         "Start it, and open its ports to this machine. If it is lost, recover from this node's store: holdfast recover --help");
             }
             NodeDescription leader = answers.getFirst();
             if (!leader.leader()
                     || !leader.state().equals("ACTIVE")
-                    || leader.epoch().filter(e -> e.compareTo(role.epoch()) >= 0).isEmpty()) {
+                    || leader.epoch()
+                            .filter(e -> e.compareTo(role.epoch()) >= 0)
+                            .isEmpty()) {
                 throw hostChange.refused(
-                        "the other site must be active, and node %s is %s"
-                                .formatted(peer.id(), leader.state()),
+                        "the other site must be active, and node %s is %s".formatted(peer.id(), leader.state()),
                         "Start this node at its old address, and run: holdfast switchover --to %s. If that address is gone: holdfast failover"
                                 .formatted(leader.site().word()));
             }
             ClusterState before = others.readState(leader).materialize();
             RecoveryCertIssuer issuer =
-                    new RecoveryCertIssuer(
-                            keys, before, OPERATOR_NAME, Set.of(config.node()), clock);
+                    new RecoveryCertIssuer(keys, before, OPERATOR_NAME, Set.of(config.node()), clock);
             hostChange.record(before, issuer, peer);
             LogTail active = others.readState(leader);
 
@@ -218,30 +207,23 @@ final class NodeMove {
 
     /** With one site: the move is added to this node's own state, from which it takes over in a new epoch. */
     private ClusterState takeOver(EpochGuard guard) throws IOException {
-        List<LogTail> logs =
-                Stream.concat(
-                                readRaftLogs().stream(),
-                                PostRecoveryFailover.readSavedTails(config.data()).stream())
-                        .toList();
-        LogTail newest =
-                LogTail.newest(logs)
-                        .orElseThrow(() ->
-                                hostChange.refused(
-                                        "it has no cluster state",
-                                        "If it has never run, repeat holdfast init with the new host. Otherwise: holdfast recover --help"));
+        List<LogTail> logs = Stream.concat(
+                        readRaftLogs().stream(), PostRecoveryFailover.readSavedTails(config.data()).stream())
+                .toList();
+        LogTail newest = LogTail.newest(logs)
+                .orElseThrow(
+                        () -> hostChange.refused(
+                                "it has no cluster state",
+                                "If it has never run, repeat holdfast init with the new host. Otherwise: holdfast recover --help"));
         if (newest.materialize().mbr().orElseThrow().has(Site.DR)) {
             throw hostChange.refused(
                     config.mbr() + " is older than the cluster state, which has a site dr",
                     "Start the node once at its old address.");
         }
         StateRollForward rollForward =
-                new StateRollForward(
-                        newest,
-                        clock.instant(),
-                        () -> Uuid7.of(clock.millis(), random),
-                        why -> {
-                            throw hostChange.refused(why, "See: holdfast node move --help");
-                        });
+                new StateRollForward(newest, clock.instant(), () -> Uuid7.of(clock.millis(), random), why -> {
+                    throw hostChange.refused(why, "See: holdfast node move --help");
+                });
         hostChange.record(rollForward);
         ClusterState moved = rollForward.state();
 
@@ -252,10 +234,7 @@ final class NodeMove {
         raisePromise(guard, moved.epoch());
         new SiteRoleFile("STANDBY", moved.epoch(), newest.lineage()).write(config.roleFile());
         PostRecoveryFailover.writeOrder(
-                config.data(),
-                guard.max(),
-                OPERATOR_NAME,
-                "move of node " + config.node() + " to " + host);
+                config.data(), guard.max(), OPERATOR_NAME, "move of node " + config.node() + " to " + host);
         return moved;
     }
 
@@ -270,23 +249,21 @@ final class NodeMove {
             return logs;
         }
         AtomicReference<String> broken = new AtomicReference<>("");
-        try (RaftHost server =
-                RaftHost.start(
-                        config.node(),
-                        RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
-                        raftFolder,
-                        Endpoint.of(host, config.listen().raft()),
-                        TlsMaterial.load(config.identity()),
-                        RaftSettings.LOOPBACK,
-                        clock,
-                        broken::set)) {
+        try (RaftHost server = RaftHost.start(
+                config.node(),
+                RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
+                raftFolder,
+                Endpoint.of(host, config.listen().raft()),
+                TlsMaterial.load(config.identity()),
+                RaftSettings.LOOPBACK,
+                clock,
+                broken::set)) {
             for (UUID lineage : server.openLineages()) {
                 logs.add(server.readTail(lineage));
             }
         }
         if (!broken.get().isEmpty()) {
-            throw new IOException(
-                    "The Raft log in " + raftFolder + " cannot be read: " + broken.get());
+            throw new IOException("The Raft log in " + raftFolder + " cannot be read: " + broken.get());
         }
         return logs;
     }
@@ -339,13 +316,10 @@ final class NodeMove {
             OperatorContext context = OperatorContext.read(file);
             if (context.cluster().equals(mbr.cluster())) {
                 context.withNodes(SitesView.of(mbr)).save();
-                report.addResult(
-                        "The context " + file + " has the new address.",
-                        Map.of("context", file.toString()));
+                report.addResult("The context " + file + " has the new address.", Map.of("context", file.toString()));
             }
         } catch (IOException | FormatException e) {
-            report.addResult(
-                    "The context " + file + " is not updated: " + ErrorText.of(e), Map.of());
+            report.addResult("The context " + file + " is not updated: " + ErrorText.of(e), Map.of());
         }
     }
 

@@ -102,29 +102,22 @@ final class NodeRecovery {
         this.clock = clock;
         this.random = random;
         this.store = findStore(keys.mbr(), request);
-        this.stateBackup =
-                store.isEmpty()
-                        ? Optional.empty()
-                        : Optional.of(readStateBackup(store.get(), keys, report));
-        this.mbr =
-                stateBackup
-                        .flatMap(c -> c.tail().materialize().mbr())
-                        .filter(m -> !m.isOlderThan(keys.mbr()))
-                        .orElse(keys.mbr());
+        this.stateBackup = store.isEmpty() ? Optional.empty() : Optional.of(readStateBackup(store.get(), keys, report));
+        this.mbr = stateBackup
+                .flatMap(c -> c.tail().materialize().mbr())
+                .filter(m -> !m.isOlderThan(keys.mbr()))
+                .orElse(keys.mbr());
         this.nodeId = resolveNodeId(mbr, request);
         this.hostChange = request.host().map(host -> new HostChange(nodeId, host, report));
         this.site = mbr.siteOf(nodeId).orElseThrow();
     }
 
-    private static Optional<Path> findStore(Mbr mbr, RecoveryRunner.Request request)
-            throws IOException {
+    private static Optional<Path> findStore(Mbr mbr, RecoveryRunner.Request request) throws IOException {
         if (request.store().isPresent()) {
             return request.store();
         }
-        Path own =
-                RecoveryStagingFolder.storePath(
-                        request.folder(),
-                        request.node().orElseGet(() -> resolveNodeId(mbr, request)));
+        Path own = RecoveryStagingFolder.storePath(
+                request.folder(), request.node().orElseGet(() -> resolveNodeId(mbr, request)));
         return FolderChunkStore.findIncarnation(own).map(_ -> own);
     }
 
@@ -138,35 +131,30 @@ final class NodeRecovery {
         Optional<StateBackupFile> stateBackup =
                 StateBackupFile.read(store, keys.clusterKey().getPrivate(), unread::add);
         unread.forEach(report::addProblem);
-        return stateBackup.orElseThrow(() ->
-                ApiException.failed(
-                        unread.isEmpty()
-                                ? "There is no copy of the cluster state in " + store + "."
-                                : String.join(". ", unread) + ".",
-                        "Name the folder of a store of cluster %s: it has the files STORE and RECORD."
-                                .formatted(keys.mbr().name())));
+        return stateBackup.orElseThrow(() -> ApiException.failed(
+                unread.isEmpty()
+                        ? "There is no copy of the cluster state in " + store + "."
+                        : String.join(". ", unread) + ".",
+                "Name the folder of a store of cluster %s: it has the files STORE and RECORD."
+                        .formatted(keys.mbr().name())));
     }
 
     private static String resolveNodeId(Mbr mbr, RecoveryRunner.Request request) {
         Optional<String> named = request.node();
         List<NodeAddress> all = mbr.others("");
         if (request.host().isPresent()) {
-            return (named.isEmpty() && all.size() == 1
-                            ? Optional.of(all.getFirst())
-                            : named.flatMap(mbr::node))
-                    .orElseThrow(() ->
-                            ApiException.usage(
-                                    "The MBR lists " + MbrNodeBootstrap.describeNodes(all) + ".",
-                                    "Say which of them moves to this machine: --node ID."))
+            return (named.isEmpty() && all.size() == 1 ? Optional.of(all.getFirst()) : named.flatMap(mbr::node))
+                    .orElseThrow(() -> ApiException.usage(
+                            "The MBR lists " + MbrNodeBootstrap.describeNodes(all) + ".",
+                            "Say which of them moves to this machine: --node ID."))
                     .id();
         }
         UnaryOperator<String> bindHost = named.isPresent() ? BindAddressChooser::bindHost : h -> h;
-        List<String> here =
-                all.stream()
-                        .filter(n -> named.map(n.id()::equals).orElse(true))
-                        .filter(n -> MbrNodeBootstrap.canBind(bindHost.apply(n.host())))
-                        .map(NodeAddress::id)
-                        .toList();
+        List<String> here = all.stream()
+                .filter(n -> named.map(n.id()::equals).orElse(true))
+                .filter(n -> MbrNodeBootstrap.canBind(bindHost.apply(n.host())))
+                .map(NodeAddress::id)
+                .toList();
         if (here.size() > 1) {
             throw ApiException.usage(
                     "This machine has the addresses of nodes " + String.join(", ", here) + ".",
@@ -175,9 +163,7 @@ final class NodeRecovery {
         if (here.isEmpty()) {
             throw ApiException.usage(
                     "This machine has the address of no node%s; the MBR lists %s."
-                            .formatted(
-                                    named.map(id -> " " + id).orElse(""),
-                                    MbrNodeBootstrap.describeNodes(all)),
+                            .formatted(named.map(id -> " " + id).orElse(""), MbrNodeBootstrap.describeNodes(all)),
                     "Give it the lost node's address, or point that node's host name at it; behind NAT, say --node ID. To move the node here instead: --node ID --host HOST.");
         }
         return here.getFirst();
@@ -191,15 +177,20 @@ final class NodeRecovery {
             hostChange.ifPresent(to -> to.requirePossible(mbr));
             report.addResult(
                     "Node " + nodeId + " of cluster " + mbr.name() + " is recovered.",
-                    Map.of("cluster", mbr.name(), "node", nodeId, "way", plan.strategy().name()));
+                    Map.of(
+                            "cluster",
+                            mbr.name(),
+                            "node",
+                            nodeId,
+                            "way",
+                            plan.strategy().name()));
             switch (plan.strategy()) {
                 case JOIN -> joinActiveSite(staging, survivors, plan.peer().orElseThrow());
                 case FAIL_OVER ->
-                        joinActiveSite(
-                                staging,
-                                survivors,
-                                failOver(survivors, plan.peer().orElseThrow(), confirm));
-                case FOLLOW -> followRecoveredNode(staging, survivors, plan.peer().orElseThrow());
+                    joinActiveSite(
+                            staging, survivors, failOver(survivors, plan.peer().orElseThrow(), confirm));
+                case FOLLOW ->
+                    followRecoveredNode(staging, survivors, plan.peer().orElseThrow());
                 case ALONE -> recoverFromStore(staging, confirm);
             }
         }
@@ -222,16 +213,12 @@ final class NodeRecovery {
         }
         if (!node.roles().contains(NodeConfig.STORAGE_ROLE)) {
             throw RecoveryPlan.refusal(
-                    nodeId,
-                    "it has no storage",
-                    "Bring the store to a node that has, and omit --store here.");
+                    nodeId, "it has no storage", "Bring the store to a node that has, and omit --store here.");
         }
         Path own = RecoveryStagingFolder.storePath(request.folder(), nodeId);
         if (ClusterFolderLayout.isOccupied(own) && !Files.isSameFile(own, store.get())) {
             throw RecoveryPlan.refusal(
-                    nodeId,
-                    own + " is not empty, and --store names another folder",
-                    "Move it away, or omit --store.");
+                    nodeId, own + " is not empty, and --store names another folder", "Move it away, or omit --store.");
         }
         FolderChunkStore.requireUnused(store.get());
     }
@@ -240,14 +227,9 @@ final class NodeRecovery {
         report.progress("Asking the other nodes of cluster " + mbr.name());
         peerDescriptions = survivors.describeRunning(mbr.others(nodeId));
         for (NodeDescription answer : peerDescriptions) {
-            Optional<Mbr> newer =
-                    answer.epoch().isEmpty()
-                            ? Optional.empty()
-                            : survivors
-                                    .readState(answer)
-                                    .materialize()
-                                    .mbr()
-                                    .filter(mbr::isOlderThan);
+            Optional<Mbr> newer = answer.epoch().isEmpty()
+                    ? Optional.empty()
+                    : survivors.readState(answer).materialize().mbr().filter(mbr::isOlderThan);
             if (newer.isPresent()) {
                 requireListed(newer.get());
                 mbr = newer.get();
@@ -257,9 +239,7 @@ final class NodeRecovery {
         }
         RecoveryPlan plan = RecoveryPlan.of(mbr, nodeId, peerDescriptions, request.lostNodes());
         Optional<Epoch> running =
-                plan.peer()
-                        .flatMap(NodeDescription::epoch)
-                        .filter(epoch -> epoch.compareTo(mbr.epoch()) < 0);
+                plan.peer().flatMap(NodeDescription::epoch).filter(epoch -> epoch.compareTo(mbr.epoch()) < 0);
         if (running.isPresent()) {
             throw RecoveryPlan.refusal(
                     nodeId,
@@ -274,14 +254,12 @@ final class NodeRecovery {
         // Compare only the host, so that an old MBR still works for a node that has moved away and
         // back.
         if (other.node(nodeId)
-                .filter(node ->
-                        hostChange.isPresent()
-                                || node.host().equals(mbr.node(nodeId).orElseThrow().host()))
+                .filter(node -> hostChange.isPresent()
+                        || node.host().equals(mbr.node(nodeId).orElseThrow().host()))
                 .isEmpty()) {
             throw RecoveryPlan.refusal(
                     nodeId,
-                    "the cluster state to recover from lists "
-                            + MbrNodeBootstrap.describeNodes(other.others("")),
+                    "the cluster state to recover from lists " + MbrNodeBootstrap.describeNodes(other.others("")),
                     "Recover one of those. If the node has moved, add --node ID --host HOST.");
         }
     }
@@ -289,31 +267,25 @@ final class NodeRecovery {
     // Recovery from running nodes
 
     /** Makes the candidate's site take over, and returns its leader. */
-    private NodeDescription failOver(
-            SurvivingNodeClient survivors, NodeDescription candidate, Consumer<String> confirm)
+    private NodeDescription failOver(SurvivingNodeClient survivors, NodeDescription candidate, Consumer<String> confirm)
             throws IOException, InterruptedException {
         ClusterState state = survivors.readState(candidate).materialize();
         hostChange.ifPresent(to -> to.requirePossible(state));
-        confirm.accept(
-                "No site is active. Site %s takes over first, and node %s joins it."
-                        .formatted(candidate.site().word(), nodeId));
+        confirm.accept("No site is active. Site %s takes over first, and node %s joins it."
+                .formatted(candidate.site().word(), nodeId));
         report.progress("Site " + candidate.site().word() + " takes over");
         var failover = new Requests.Failover(true, request.operator(), reason(), null);
         FailoverView done =
-                newIssuer(state)
-                        .callAsOperator(
-                                survivors.address(candidate), api -> api.failover(failover));
+                newIssuer(state).callAsOperator(survivors.address(candidate), api -> api.failover(failover));
         report.addResult(
                 "Site %s has taken over. What had not reached it: holdfast loss-ledger"
                         .formatted(candidate.site().word()),
                 Map.of());
         for (int i = 0; i < MAX_LEADER_POLLS; i++) {
-            peerDescriptions =
-                    survivors.describeRunning(
-                            peerDescriptions.stream().map(survivors::address).toList());
+            peerDescriptions = survivors.describeRunning(
+                    peerDescriptions.stream().map(survivors::address).toList());
             for (NodeDescription answer : peerDescriptions) {
-                if (answer.leader()
-                        && answer.epoch().equals(Optional.of(Epoch.parse(done.epoch())))) {
+                if (answer.leader() && answer.epoch().equals(Optional.of(Epoch.parse(done.epoch())))) {
                     return answer;
                 }
             }
@@ -325,8 +297,7 @@ final class NodeRecovery {
                 "Repeat this command.");
     }
 
-    private void joinActiveSite(
-            RecoveryStagingFolder staging, SurvivingNodeClient survivors, NodeDescription leader)
+    private void joinActiveSite(RecoveryStagingFolder staging, SurvivingNodeClient survivors, NodeDescription leader)
             throws IOException, ConfigException {
         if (hostChange.isPresent()) {
             ClusterState before = survivors.readState(leader).materialize();
@@ -335,24 +306,19 @@ final class NodeRecovery {
         LogTail active = survivors.readState(leader);
         ClusterState state = active.materialize();
         RecoveryCertIssuer issuer = newIssuer(state);
-        report.addResult(
-                summary("The cluster state of node " + leader.node(), state), counts(state));
+        report.addResult(summary("The cluster state of node " + leader.node(), state), counts(state));
         NodeConfig config = staging.write(keys, issuer.nodeIssuer(), state, settings());
         registerCredentials(issuer, state, survivors.address(leader));
-        Optional<LogTail> left =
-                stateBackup
-                        .map(StateBackupFile::tail)
-                        .filter(own -> !own.lineage().equals(active.lineage()));
+        Optional<LogTail> left = stateBackup
+                .map(StateBackupFile::tail)
+                .filter(own -> !own.lineage().equals(active.lineage()));
         LogTail standsIn = active;
         if (left.isPresent()) {
             // Treat it as a returning site: merge the backups that only its store has, and report
             // its changes.
             StateRollForward rollForward = rollForward(left.get());
             if (rebuildCatalog(
-                    config,
-                    left.get().materialize(),
-                    Duration.ofNanos(Long.MAX_VALUE),
-                    rollForward::addBackup)) {
+                    config, left.get().materialize(), Duration.ofNanos(Long.MAX_VALUE), rollForward::addBackup)) {
                 standsIn = rollForward.tail();
                 PostRecoveryFailover.saveTail(config.data(), standsIn);
             } else {
@@ -363,49 +329,37 @@ final class NodeRecovery {
             var _ = rebuildCatalog(config, state, VERIFY_TIMEOUT, CatalogRebuild.SKIP_RUNNING);
         }
         writeRoleAndPromise(config, "FENCED", standsIn, highestPromise());
-        report.addResult(
-                "It joins as a new member; what it lacks comes from the others once it runs.",
-                Map.of());
-        int unsure =
-                (int)
-                        state.unprotectedPieces().stream()
-                                .filter(job -> job.epoch().site() == site)
-                                .count();
+        report.addResult("It joins as a new member; what it lacks comes from the others once it runs.", Map.of());
+        int unsure = (int) state.unprotectedPieces().stream()
+                .filter(job -> job.epoch().site() == site)
+                .count();
         if (unsure > 0 && store.isEmpty() && config.hasRole(NodeConfig.STORAGE_ROLE)) {
-            report.addProblem(
-                    unsure
-                            + " backups of this site were not known to be at the other one."
-                            + " Where they are lost, SYNC waits for them."
-                            + " To give them up once this node runs:"
-                            + " holdfast storage failover DEVICE --force;"
-                            + " then: holdfast storage failback DEVICE");
+            report.addProblem(unsure
+                    + " backups of this site were not known to be at the other one."
+                    + " Where they are lost, SYNC waits for them."
+                    + " To give them up once this node runs:"
+                    + " holdfast storage failover DEVICE --force;"
+                    + " then: holdfast storage failback DEVICE");
         }
         installFoldersAndReport(staging, Optional.of(issuer), state);
     }
 
     /** Writes the operator and the revocation to the running cluster. Either write may be refused while a site is down. */
-    private void registerCredentials(
-            RecoveryCertIssuer issuer, ClusterState state, NodeAddress leader) {
+    private void registerCredentials(RecoveryCertIssuer issuer, ClusterState state, NodeAddress leader) {
         RevocationResource revocation = issuer.revocation();
         try {
-            var revoke =
-                    new CertificateApi.Revoke(
-                            revocation.signed(), revocation.who(), revocation.reason());
+            var revoke = new CertificateApi.Revoke(revocation.signed(), revocation.who(), revocation.reason());
             var _ = issuer.callAsOperator(leader, api -> api.revoke(revoke));
         } catch (ApiException e) {
             report.addProblem(
-                    "The lost machine's certificates may still be valid; never start it again. "
-                            + e.getMessage());
+                    "The lost machine's certificates may still be valid; never start it again. " + e.getMessage());
         }
         try {
-            ResourceView operator =
-                    ResourceView.of(
-                            issuer.operatorResource(state, newId()), StateCommand.ANY_VERSION);
+            ResourceView operator = ResourceView.of(issuer.operatorResource(state, newId()), StateCommand.ANY_VERSION);
             var _ = issuer.callAsOperator(leader, api -> api.putResource(operator));
         } catch (ApiException e) {
-            report.addProblem(
-                    "Operator %s can work, and may not be listed in the cluster state. %s"
-                            .formatted(request.operator(), e.getMessage()));
+            report.addProblem("Operator %s can work, and may not be listed in the cluster state. %s"
+                    .formatted(request.operator(), e.getMessage()));
         }
     }
 
@@ -413,13 +367,11 @@ final class NodeRecovery {
 
     private void recoverFromStore(RecoveryStagingFolder staging, Consumer<String> confirm)
             throws IOException, ConfigException {
-        StateBackupFile from =
-                stateBackup.orElseThrow(() ->
-                        RecoveryPlan.refusal(
-                                nodeId,
-                                "no site answers with a majority of its nodes, and there is no store at "
-                                        + RecoveryStagingFolder.storePath(request.folder(), nodeId),
-                                "Mount one there, or name one with --store; or start the other nodes."));
+        StateBackupFile from = stateBackup.orElseThrow(() -> RecoveryPlan.refusal(
+                nodeId,
+                "no site answers with a majority of its nodes, and there is no store at "
+                        + RecoveryStagingFolder.storePath(request.folder(), nodeId),
+                "Mount one there, or name one with --store; or start the other nodes."));
         StateRollForward rollForward = rollForward(from.tail());
         hostChange.ifPresent(to -> to.record(rollForward));
         ClusterState state = rollForward.state();
@@ -439,32 +391,21 @@ final class NodeRecovery {
         NodeConfig config = staging.write(keys, issuer.nodeIssuer(), state, settings());
         var _ = rebuildCatalog(config, state, VERIFY_TIMEOUT, rollForward::addBackup);
         rollForward.apply(
-                new StateCommand.PutResource(
-                        issuer.operatorResource(state, newId()), StateCommand.ANY_VERSION));
+                new StateCommand.PutResource(issuer.operatorResource(state, newId()), StateCommand.ANY_VERSION));
         rollForward.apply(
-                new StateCommand.PutResource(
-                        issuer.revocation().toResource(newId()), StateCommand.MUST_NOT_EXIST));
-        Epoch promise =
-                RecoveryPlan.leapEpoch(
-                        Collections.max(
-                                List.of(
-                                        highestPromise(),
-                                        from.promise(),
-                                        request.aboveEpoch().orElse(from.promise()))),
-                        site,
-                        random);
+                new StateCommand.PutResource(issuer.revocation().toResource(newId()), StateCommand.MUST_NOT_EXIST));
+        Epoch promise = RecoveryPlan.leapEpoch(
+                Collections.max(List.of(
+                        highestPromise(), from.promise(), request.aboveEpoch().orElse(from.promise()))),
+                site,
+                random);
         // Save the promise in the store first, so that a later recovery from it picks a higher
         // epoch.
-        var _ =
-                new StateBackupFile(
-                                from.node(), from.written(), promise, from.settings(), from.tail())
-                        .write(store.orElseThrow(), keys.clusterKey().getPrivate(), random);
+        var _ = new StateBackupFile(from.node(), from.written(), promise, from.settings(), from.tail())
+                .write(store.orElseThrow(), keys.clusterKey().getPrivate(), random);
         initStandby(config, rollForward.tail(), promise);
         PostRecoveryFailover.writeOrder(config.data(), promise, request.operator(), reason());
-        Instant until =
-                clock.instant()
-                        .plus(config.collection().undelete())
-                        .truncatedTo(ChronoUnit.SECONDS);
+        Instant until = clock.instant().plus(config.collection().undelete()).truncatedTo(ChronoUnit.SECONDS);
         report.addResult(
                 "It takes over above epoch %s once it runs. Holds, revocations and other changes made after %s are missing: make them again. Nothing expires before %s."
                         .formatted(promise, from.written(), until),
@@ -477,11 +418,10 @@ final class NodeRecovery {
                         until.toString()));
         installFoldersAndReport(staging, Optional.of(issuer), state);
         if (hostChange.isPresent() && mbr.has(Site.DR)) {
-            report.addNextStep(
-                    "site "
-                            + site.peer().word()
-                            + " may not know the new address. Once this node is active, take its mbr.json there:"
-                            + " recover with it; or stop the node that has survived, and replace its mbr.json");
+            report.addNextStep("site "
+                    + site.peer().word()
+                    + " may not know the new address. Once this node is active, take its mbr.json there:"
+                    + " recover with it; or stop the node that has survived, and replace its mbr.json");
         }
         if (mbr.nodes(site).size() > 1) {
             report.addNextStep(
@@ -496,9 +436,7 @@ final class NodeRecovery {
         ClusterState state = tail.materialize();
         if (first.promise().orElseThrow().n() < state.epoch().n() + RecoveryPlan.MIN_EPOCH_LEAP) {
             throw RecoveryPlan.refusal(
-                    nodeId,
-                    "node " + first.node() + " is in the middle of a failover",
-                    "Repeat it in a minute.");
+                    nodeId, "node " + first.node() + " is in the middle of a failover", "Repeat it in a minute.");
         }
         NodeConfig config = staging.write(keys, newIssuer(state).nodeIssuer(), state, settings());
         if (store.isPresent()) {
@@ -506,14 +444,12 @@ final class NodeRecovery {
         }
         initStandby(config, tail, highestPromise());
         report.addResult(
-                summary("The cluster state that node " + first.node() + " has recovered", state),
-                counts(state));
+                summary("The cluster state that node " + first.node() + " has recovered", state), counts(state));
         installFoldersAndReport(staging, Optional.empty(), state);
     }
 
     /** Sets the node up as a standby member whose state a failover may use. */
-    private static void initStandby(NodeConfig config, LogTail tail, Epoch promise)
-            throws IOException {
+    private static void initStandby(NodeConfig config, LogTail tail, Epoch promise) throws IOException {
         Path raft = config.data().resolve("raft");
         var _ = RaftStorageIncarnation.readOrCreate(raft, UUID::randomUUID);
         PromotionEligibilityTracker.of(raft).admit();
@@ -523,46 +459,36 @@ final class NodeRecovery {
 
     // Shared steps
 
-    private static void writeRoleAndPromise(
-            NodeConfig config, String role, LogTail tail, Epoch promise) throws IOException {
+    private static void writeRoleAndPromise(NodeConfig config, String role, LogTail tail, Epoch promise)
+            throws IOException {
         Epoch epoch = tail.materialize().epoch();
         new SiteRoleFile(role, epoch, tail.lineage()).write(config.roleFile());
-        EpochGuard.create(
-                config.data().resolve("promise"), Collections.max(List.of(promise, epoch)));
+        EpochGuard.create(config.data().resolve("promise"), Collections.max(List.of(promise, epoch)));
     }
 
     /** Rebuilds the catalog from the store, and returns {@link CatalogRebuild#hasAllExpectedBackups}. */
     private boolean rebuildCatalog(
-            NodeConfig config,
-            ClusterState state,
-            Duration timeoutPerClient,
-            CatalogRebuild.Visitor visitor)
+            NodeConfig config, ClusterState state, Duration timeoutPerClient, CatalogRebuild.Visitor visitor)
             throws IOException, ConfigException {
         Path folder = store.orElseThrow();
         report.progress("Reading the indexes of " + folder);
         try (StoreReader reader = new StoreReader(folder);
-                CatalogDatabase catalog =
-                        CatalogDatabase.open(CatalogLocation.databaseConfig(config))) {
+                CatalogDatabase catalog = CatalogDatabase.open(CatalogLocation.databaseConfig(config))) {
             new NodeStoreBinding(config)
                     .bind(FolderChunkStore.findIncarnation(folder).orElseThrow());
             CatalogRebuild rebuild =
-                    new CatalogRebuild(reader, config.node(), state, report)
-                            .withVerifyTimeout(timeoutPerClient);
+                    new CatalogRebuild(reader, config.node(), state, report).withVerifyTimeout(timeoutPerClient);
             rebuild.rebuildInto(catalog, CatalogRebuild.rowFilter(config, state), visitor);
             return rebuild.hasAllExpectedBackups();
         }
     }
 
     private void installFoldersAndReport(
-            RecoveryStagingFolder staging, Optional<RecoveryCertIssuer> issuer, ClusterState state)
-            throws IOException {
+            RecoveryStagingFolder staging, Optional<RecoveryCertIssuer> issuer, ClusterState state) throws IOException {
         Optional<Path> context =
-                issuer.isEmpty()
-                        ? Optional.empty()
-                        : Optional.of(writeOperatorFolder(issuer.get(), state));
+                issuer.isEmpty() ? Optional.empty() : Optional.of(writeOperatorFolder(issuer.get(), state));
         Path config = staging.finish(store);
-        report.addResult(
-                "Its folder is " + config.getParent() + ".", Map.of("config", config.toString()));
+        report.addResult("Its folder is " + config.getParent() + ".", Map.of("config", config.toString()));
         report.addNextStep("holdfast server --config " + config);
         context.ifPresent(file -> {
             report.addResult(
@@ -574,15 +500,12 @@ final class NodeRecovery {
         // Alert secrets were sealed for the node's lost key.
         StateResources.all(state, Resource.Type.ALERT)
                 .filter(alert -> AlertResource.of(alert).needsSecret())
-                .forEach(alert ->
-                        report.addNextStep(
-                                "this node cannot send an alert without its secret: "
-                                        + AlertSecretCipher.setSecretCommand(alert.name())));
+                .forEach(alert -> report.addNextStep("this node cannot send an alert without its secret: "
+                        + AlertSecretCipher.setSecretCommand(alert.name())));
     }
 
     /** Writes a new operator folder, next to any that has survived, and returns its context file. */
-    private Path writeOperatorFolder(RecoveryCertIssuer issuer, ClusterState state)
-            throws IOException {
+    private Path writeOperatorFolder(RecoveryCertIssuer issuer, ClusterState state) throws IOException {
         Path folder = request.folder().resolve("operator");
         for (int n = 2; ClusterFolderLayout.isOccupied(folder); n++) {
             folder = request.folder().resolve("operator-" + n);
@@ -596,8 +519,7 @@ final class NodeRecovery {
     }
 
     /** Unlocks the keys of each dedup domain, and reports those that the passphrase does not open. */
-    static Map<UUID, UnlockedDomainKeys> unlockDomains(
-            UnlockedMbr keys, ClusterState state, RecoveryReport report) {
+    static Map<UUID, UnlockedDomainKeys> unlockDomains(UnlockedMbr keys, ClusterState state, RecoveryReport report) {
         Map<UUID, UnlockedDomainKeys> opened = new HashMap<>();
         for (VersionedResource resource : state.resources(Resource.Type.DOMAIN_KEY)) {
             DomainKeyResource key = DomainKeyResource.of(resource.resource());
@@ -657,8 +579,7 @@ final class NodeRecovery {
     }
 
     private String reason() {
-        return "recovery of node %s%s"
-                .formatted(nodeId, request.reason().isEmpty() ? "" : ": " + request.reason());
+        return "recovery of node %s%s".formatted(nodeId, request.reason().isEmpty() ? "" : ": " + request.reason());
     }
 
     private UUID newId() {

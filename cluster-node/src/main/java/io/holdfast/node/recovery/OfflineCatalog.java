@@ -41,25 +41,21 @@ final class OfflineCatalog implements AutoCloseable {
         this.node = node;
         this.report = report;
         this.clock = clock;
-        this.catalog =
-                node.catalog()
-                        .orElseThrow(() ->
-                                ApiException.usage(
-                                        "Node " + node.node() + " serves no catalog.",
-                                        "See where each is served: holdfast catalog list"));
+        this.catalog = node.catalog()
+                .orElseThrow(() -> ApiException.usage(
+                        "Node " + node.node() + " serves no catalog.",
+                        "See where each is served: holdfast catalog list"));
         String owner = Files.getOwner(node.data()).getName();
         if (System.getProperty("user.name", "").equals("root") && !owner.equals("root")) {
             throw ApiException.usage(
-                    "%s belongs to %s, who could not use what root writes there."
-                            .formatted(node.data(), owner),
+                    "%s belongs to %s, who could not use what root writes there.".formatted(node.data(), owner),
                     "Run this as that user: runuser -u " + owner + " -- ...");
         }
         int number = node.listen().catalog().orElseThrow();
         this.portLock = new ServerSocket();
         try {
-            portLock.bind(
-                    new InetSocketAddress(
-                            BindAddressChooser.bindHost(node.listen().host()), number));
+            portLock.bind(new InetSocketAddress(
+                    BindAddressChooser.bindHost(node.listen().host()), number));
         } catch (IOException e) {
             portLock.close();
             throw ApiException.refused(
@@ -77,38 +73,28 @@ final class OfflineCatalog implements AutoCloseable {
         }
         report.progress("Reading the indexes of " + store);
         try (StoreReader reader = new StoreReader(store)) {
-            Optional<StateBackupFile> copy =
-                    StateBackupFile.read(
-                            store,
-                            ClusterFolderLayout.readClusterKey(node.identity()),
-                            report::addProblem);
+            Optional<StateBackupFile> copy = StateBackupFile.read(
+                    store, ClusterFolderLayout.readClusterKey(node.identity()), report::addProblem);
             if (copy.isEmpty()) {
-                report.addProblem(
-                        "Store %s has no copy of the cluster state: what failed jobs left is listed, too."
-                                .formatted(store));
+                report.addProblem("Store %s has no copy of the cluster state: what failed jobs left is listed, too."
+                        .formatted(store));
             }
             if (fromScratch) {
                 setAside();
             }
             try (CatalogDatabase database = CatalogLocation.open(node)) {
-                ClusterState state =
-                        copy.map(c -> c.tail().materialize()).orElse(ClusterState.empty());
+                ClusterState state = copy.map(c -> c.tail().materialize()).orElse(ClusterState.empty());
                 new CatalogRebuild(reader, node.node(), state, report)
-                        .rebuildInto(
-                                database,
-                                CatalogRebuild.rowFilter(node, state),
-                                CatalogRebuild.SKIP_RUNNING);
+                        .rebuildInto(database, CatalogRebuild.rowFilter(node, state), CatalogRebuild.SKIP_RUNNING);
             }
         }
         report.addNextStep("holdfast server --config " + node.file());
     }
 
     void move(Optional<NodeConfig.MariaDb> to) throws IOException, ConfigException {
-        if (to.map(NodeConfig.MariaDb::url)
-                .equals(catalog.mariaDb().map(NodeConfig.MariaDb::url))) {
+        if (to.map(NodeConfig.MariaDb::url).equals(catalog.mariaDb().map(NodeConfig.MariaDb::url))) {
             throw ApiException.usage(
-                    "According to %s, catalog %s is in that database already."
-                            .formatted(node.file(), catalog.name()),
+                    "According to %s, catalog %s is in that database already.".formatted(node.file(), catalog.name()),
                     "Let the file name the database that has the rows: the move changes it.");
         }
         Path next = Path.of(node.file() + ".moved");
@@ -124,14 +110,10 @@ final class OfflineCatalog implements AutoCloseable {
                 setAside();
             }
             Map<String, Long> rows =
-                    CatalogDatabaseCopier.move(
-                            CatalogLocation.databaseConfig(node),
-                            target,
-                            report::progress,
-                            () -> {
-                                Files.move(next, node.file(), StandardCopyOption.ATOMIC_MOVE);
-                                DurableFile.syncParent(node.file());
-                            });
+                    CatalogDatabaseCopier.move(CatalogLocation.databaseConfig(node), target, report::progress, () -> {
+                        Files.move(next, node.file(), StandardCopyOption.ATOMIC_MOVE);
+                        DurableFile.syncParent(node.file());
+                    });
             report.addResult(
                     "Catalog %s is in %s now: %d backups, %d rows in all, each read back and compared. The old database is no longer used."
                             .formatted(
@@ -155,7 +137,8 @@ final class OfflineCatalog implements AutoCloseable {
         for (String name : List.of("catalog.db-wal", "catalog.db-shm", "catalog.db")) {
             if (Files.exists(aside.resolveSibling(name))) {
                 Files.move(
-                        aside.resolveSibling(name), Files.createDirectories(aside).resolve(name));
+                        aside.resolveSibling(name),
+                        Files.createDirectories(aside).resolve(name));
             }
         }
         if (Files.exists(aside)) {

@@ -50,55 +50,43 @@ final class RecoveryCertIssuer {
     private final UnlockedMbr keys;
     private final InstantSource clock;
     private final Map<String, Instant> revokedUntil = new HashMap<>();
-    private final RevocationLookup revocations =
-            subject -> Optional.ofNullable(revokedUntil.get(subject));
+    private final RevocationLookup revocations = subject -> Optional.ofNullable(revokedUntil.get(subject));
     private final MemberCredentials credentials;
     private final TlsMaterial operator;
     private final Revocation lostNodesRevocation;
 
-    RecoveryCertIssuer(
-            UnlockedMbr keys,
-            ClusterState state,
-            String name,
-            Set<String> lostNodes,
-            InstantSource clock)
+    RecoveryCertIssuer(UnlockedMbr keys, ClusterState state, String name, Set<String> lostNodes, InstantSource clock)
             throws IOException {
         requireCurrentCa(keys, state, clock);
         this.keys = keys;
         this.clock = clock;
         revocationsIn(state, keys, clock).forEach(this::addRevocation);
-        this.credentials =
-                keys.memberCa()
-                        .enrol(
-                                PeerIdentity.OPERATOR_ROLE,
-                                name,
-                                revocations.earliestNotBefore(
-                                        "operator/" + name,
-                                        clock.instant().minus(CertificateAuthority.BACKDATE)),
-                                ClusterFolderCreator.MEMBER_VALIDITY,
-                                List.of());
+        this.credentials = keys.memberCa()
+                .enrol(
+                        PeerIdentity.OPERATOR_ROLE,
+                        name,
+                        revocations.earliestNotBefore(
+                                "operator/" + name, clock.instant().minus(CertificateAuthority.BACKDATE)),
+                        ClusterFolderCreator.MEMBER_VALIDITY,
+                        List.of());
         this.operator = keys.toTlsMaterial(credentials);
-        this.lostNodesRevocation =
-                Revocation.sign(
-                        operator,
-                        lostNodes.stream()
-                                .flatMap(node ->
-                                        NodeCredentialIssuer.revocationSubjects(node).stream())
-                                .toList(),
-                        InstantSource.offset(clock, REVOCATION_BACKDATE.negated()));
+        this.lostNodesRevocation = Revocation.sign(
+                operator,
+                lostNodes.stream()
+                        .flatMap(node -> NodeCredentialIssuer.revocationSubjects(node).stream())
+                        .toList(),
+                InstantSource.offset(clock, REVOCATION_BACKDATE.negated()));
         addRevocation(lostNodesRevocation);
     }
 
-    private static List<Revocation> revocationsIn(
-            ClusterState state, UnlockedMbr keys, InstantSource clock) throws IOException {
-        TlsMaterial verifier =
-                keys.temporaryIdentity(PeerIdentity.OPERATOR_ROLE, "recovery", clock.instant());
+    private static List<Revocation> revocationsIn(ClusterState state, UnlockedMbr keys, InstantSource clock)
+            throws IOException {
+        TlsMaterial verifier = keys.temporaryIdentity(PeerIdentity.OPERATOR_ROLE, "recovery", clock.instant());
         List<Revocation> all = new ArrayList<>();
         for (VersionedResource resource : state.resources(Resource.Type.REVOCATION)) {
             try {
-                all.add(
-                        verifier.verifyRevocation(
-                                RevocationResource.of(resource.resource()).signed()));
+                all.add(verifier.verifyRevocation(
+                        RevocationResource.of(resource.resource()).signed()));
             } catch (CertificateException e) {
                 // Nodes ignore an invalid revocation too.
             }
@@ -107,8 +95,7 @@ final class RecoveryCertIssuer {
     }
 
     /** Refuses an MBR whose CA this state has revoked: nobody would accept the node or the operator that it certifies. */
-    static void requireCurrentCa(UnlockedMbr keys, ClusterState state, InstantSource clock)
-            throws IOException {
+    static void requireCurrentCa(UnlockedMbr keys, ClusterState state, InstantSource clock) throws IOException {
         X509Certificate ca = keys.memberCa().chain().getFirst();
         String subject;
         try {
@@ -131,10 +118,7 @@ final class RecoveryCertIssuer {
         revocation
                 .subjects()
                 .forEach(subject ->
-                        revokedUntil.merge(
-                                subject,
-                                revocation.until(),
-                                BinaryOperator.maxBy(Instant::compareTo)));
+                        revokedUntil.merge(subject, revocation.until(), BinaryOperator.maxBy(Instant::compareTo)));
     }
 
     MemberCredentials credentials() {
@@ -162,15 +146,15 @@ final class RecoveryCertIssuer {
                         operator.chain().getFirst().getNotAfter().toInstant().toString(),
                         name,
                         Rights.ADMINISTRATOR)
-                .toResource(
-                        state.resource(Resource.Type.OPERATOR, name)
-                                .map(r -> r.resource().id())
-                                .orElse(newId));
+                .toResource(state.resource(Resource.Type.OPERATOR, name)
+                        .map(r -> r.resource().id())
+                        .orElse(newId));
     }
 
     <T> T callAsOperator(NodeAddress node, Function<NodeApi, T> call) {
         try (HttpClient pool = TlsIdentity.newHttpClient(operator)) {
-            return call.apply(RestClient.of(pool, new TlsIdentity(operator), node.rest()).api());
+            return call.apply(
+                    RestClient.of(pool, new TlsIdentity(operator), node.rest()).api());
         }
     }
 }

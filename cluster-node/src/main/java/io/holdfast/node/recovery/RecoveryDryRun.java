@@ -61,8 +61,7 @@ final class RecoveryDryRun {
 
     private record Sample(CatalogRow row, Reference root) {}
 
-    RecoveryDryRun(
-            UnlockedMbr keys, RecoveryReport report, InstantSource clock, SecureRandom random) {
+    RecoveryDryRun(UnlockedMbr keys, RecoveryReport report, InstantSource clock, SecureRandom random) {
         this.keys = keys;
         this.report = report;
         this.clock = clock;
@@ -71,14 +70,12 @@ final class RecoveryDryRun {
 
     void run(Optional<Path> store, int samples) throws IOException, InterruptedException {
         report.addResult(
-                "The passphrase opens the keys in the MBR of cluster " + keys.mbr().name() + ".",
+                "The passphrase opens the keys in the MBR of cluster "
+                        + keys.mbr().name() + ".",
                 Map.of("cluster", keys.mbr().name()));
         Path sandbox = Files.createTempDirectory("holdfast-verify-mbr-");
         try {
-            LogTail tail =
-                    store.isPresent()
-                            ? readStateFromStore(store.get(), samples, sandbox)
-                            : readStateFromNodes();
+            LogTail tail = store.isPresent() ? readStateFromStore(store.get(), samples, sandbox) : readStateFromNodes();
             Mbr now = tail.materialize().mbr().orElseThrow();
             if (keys.mbr().isOlderThan(now) && !keys.mbr().sites().equals(now.sites())) {
                 report.addProblem(
@@ -87,23 +84,20 @@ final class RecoveryDryRun {
             }
             report.progress("Taking over in the sandbox");
             String node = now.nodes(now.activeSite()).getFirst().id();
-            Epoch epoch =
-                    StandaloneSandbox.takeOver(
-                            sandbox,
-                            tail,
-                            RecoveryPlan.leapEpoch(now.epoch(), now.activeSite(), random),
-                            keys.temporaryIdentity(
-                                    PeerIdentity.REHEARSAL_ROLE, node, clock.instant()),
-                            clock,
-                            random);
+            Epoch epoch = StandaloneSandbox.takeOver(
+                    sandbox,
+                    tail,
+                    RecoveryPlan.leapEpoch(now.epoch(), now.activeSite(), random),
+                    keys.temporaryIdentity(PeerIdentity.REHEARSAL_ROLE, node, clock.instant()),
+                    clock,
+                    random);
             report.addResult(
                     "With a new certificate, a sandbox took over from that state and committed a write.",
                     Map.of("sandboxEpoch", epoch.toString()));
         } finally {
             ClusterFolderLayout.deleteRecursively(sandbox);
         }
-        report.addResult(
-                report.isClean() ? "PASSED" : "FAILED", Map.of("passed", report.isClean()));
+        report.addResult(report.isClean() ? "PASSED" : "FAILED", Map.of("passed", report.isClean()));
     }
 
     private LogTail readStateFromNodes() throws IOException {
@@ -112,19 +106,14 @@ final class RecoveryDryRun {
         try (SurvivingNodeClient survivors =
                 new SurvivingNodeClient(keys, nodes.getFirst().id(), clock)) {
             List<NodeDescription> answers = survivors.describeRunning(nodes);
-            NodeDescription newest =
-                    answers.stream()
-                            .filter(d -> d.epoch().isPresent())
-                            .max(
-                                    Comparator.<NodeDescription, Epoch>comparing(
-                                                    d -> d.epoch().orElseThrow())
-                                            .thenComparing(NodeDescription::leader))
-                            .orElseThrow(() ->
-                                    ApiException.unavailable(
-                                            "None of "
-                                                    + MbrNodeBootstrap.describeNodes(nodes)
-                                                    + " answers with the cluster state.",
-                                            "Name a store with --store."));
+            NodeDescription newest = answers.stream()
+                    .filter(d -> d.epoch().isPresent())
+                    .max(Comparator.<NodeDescription, Epoch>comparing(
+                                    d -> d.epoch().orElseThrow())
+                            .thenComparing(NodeDescription::leader))
+                    .orElseThrow(() -> ApiException.unavailable(
+                            "None of " + MbrNodeBootstrap.describeNodes(nodes) + " answers with the cluster state.",
+                            "Name a store with --store."));
             LogTail tail = survivors.readState(newest);
             StateQueries queries = StateQueries.of(tail.materialize());
             if (!queries.mbr().has(Site.DR)) {
@@ -134,22 +123,18 @@ final class RecoveryDryRun {
                         "Name it with --store.");
             }
             report.addResult(
-                    NodeRecovery.summary(
-                            "The cluster state of node " + newest.node(), queries.state()),
+                    NodeRecovery.summary("The cluster state of node " + newest.node(), queries.state()),
                     NodeRecovery.counts(queries.state()));
             var _ = NodeRecovery.unlockDomains(keys, queries.state(), report);
             Map<String, Long> listed = new TreeMap<>();
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
-                for (Endpoint at :
-                        NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)) {
+                for (Endpoint at : NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)) {
                     catalogStatus(survivors, answers, at)
                             .ifPresent(status -> listed.put(at.toString(), status.pieces()));
                 }
             }
             listed.forEach((at, pieces) ->
-                    report.addResult(
-                            "Catalog " + at + " opens, and lists " + pieces + " backups.",
-                            Map.of()));
+                    report.addResult("Catalog " + at + " opens, and lists " + pieces + " backups.", Map.of()));
             report.addResult("No backup was read: that needs --store.", Map.of("catalogs", listed));
             return tail;
         }
@@ -176,30 +161,23 @@ final class RecoveryDryRun {
         ClusterState state = copy.tail().materialize();
         RecoveryCertIssuer.requireCurrentCa(keys, state, clock);
         report.addResult(
-                NodeRecovery.summary("The cluster state of " + copy.written(), state),
-                NodeRecovery.counts(state));
+                NodeRecovery.summary("The cluster state of " + copy.written(), state), NodeRecovery.counts(state));
         Map<UUID, UnlockedDomainKeys> domains = NodeRecovery.unlockDomains(keys, state, report);
         StateRollForward rollForward =
-                new StateRollForward(
-                        copy.tail(), clock.instant(), UUID::randomUUID, report::addProblem);
+                new StateRollForward(copy.tail(), clock.instant(), UUID::randomUUID, report::addProblem);
         Deque<Sample> newest = new ArrayDeque<>();
         report.progress("Reading the indexes of " + folder);
         try (StoreReader store = new StoreReader(folder);
-                CatalogDatabase catalog =
-                        CatalogDatabase.open(CatalogDatabaseConfig.embedded(sandbox))) {
-            new CatalogRebuild(store, copy.node(), state, report)
-                    .rebuildInto(
-                            catalog,
-                            _ -> true,
-                            found -> {
-                                Optional.ofNullable(domains.get(found.header().domain()))
-                                        .flatMap(domain -> open(found, domain))
-                                        .ifPresent(newest::add);
-                                if (newest.size() > samples) {
-                                    newest.removeFirst();
-                                }
-                                return rollForward.addBackup(found);
-                            });
+                CatalogDatabase catalog = CatalogDatabase.open(CatalogDatabaseConfig.embedded(sandbox))) {
+            new CatalogRebuild(store, copy.node(), state, report).rebuildInto(catalog, _ -> true, found -> {
+                Optional.ofNullable(domains.get(found.header().domain()))
+                        .flatMap(domain -> open(found, domain))
+                        .ifPresent(newest::add);
+                if (newest.size() > samples) {
+                    newest.removeFirst();
+                }
+                return rollForward.addBackup(found);
+            });
             int read = 0;
             for (Sample sample : newest) {
                 read += read(store, sample) ? 1 : 0;
@@ -226,8 +204,7 @@ final class RecoveryDryRun {
             openedBackups++;
             return Optional.of(new Sample(found.row(), root));
         } catch (WrongKey | FormatException e) {
-            report.addProblem(
-                    CatalogRebuild.describe(found.row()) + " does not open: " + e.getMessage());
+            report.addProblem(CatalogRebuild.describe(found.row()) + " does not open: " + e.getMessage());
             return Optional.empty();
         }
     }
@@ -235,21 +212,16 @@ final class RecoveryDryRun {
     /** Reads and decrypts every chunk of a backup. */
     private boolean read(StoreReader store, Sample sample) {
         try {
-            store.decryptAll(
-                    sample.root(),
-                    more -> {
-                        if (bytesRead / PROGRESS_STEP_BYTES
-                                != (bytesRead + more) / PROGRESS_STEP_BYTES) {
-                            report.progress(
-                                    "Reading backup %s: %s"
-                                            .formatted(sample.row().piece(), Sizes.of(bytesRead)));
-                        }
-                        bytesRead += more;
-                    });
+            store.decryptAll(sample.root(), more -> {
+                if (bytesRead / PROGRESS_STEP_BYTES != (bytesRead + more) / PROGRESS_STEP_BYTES) {
+                    report.progress(
+                            "Reading backup %s: %s".formatted(sample.row().piece(), Sizes.of(bytesRead)));
+                }
+                bytesRead += more;
+            });
             return true;
         } catch (IOException | FormatException e) {
-            report.addProblem(
-                    CatalogRebuild.describe(sample.row()) + " cannot be read: " + ErrorText.of(e));
+            report.addProblem(CatalogRebuild.describe(sample.row()) + " cannot be read: " + ErrorText.of(e));
             return false;
         }
     }

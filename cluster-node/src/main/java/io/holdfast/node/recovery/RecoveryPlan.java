@@ -47,14 +47,12 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
      * @param lost other nodes of its site whose disks are lost
      * @throws ApiException if no strategy is currently safe
      */
-    static RecoveryPlan of(
-            Mbr mbr, String nodeId, List<NodeDescription> answers, Set<String> lost) {
+    static RecoveryPlan of(Mbr mbr, String nodeId, List<NodeDescription> answers, Set<String> lost) {
         Site site = mbr.siteOf(nodeId).orElseThrow();
-        Set<String> silent =
-                mbr.nodes(site).stream()
-                        .map(NodeAddress::id)
-                        .filter(id -> !id.equals(nodeId))
-                        .collect(Collectors.toCollection(TreeSet::new));
+        Set<String> silent = mbr.nodes(site).stream()
+                .map(NodeAddress::id)
+                .filter(id -> !id.equals(nodeId))
+                .collect(Collectors.toCollection(TreeSet::new));
         answers.forEach(answer -> silent.remove(answer.node()));
         if (!silent.containsAll(lost)) {
             throw ApiException.usage(
@@ -64,8 +62,7 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
         }
         silent.removeAll(lost);
         RecoveryPlan plan = choose(mbr, site, answers);
-        if (!silent.isEmpty()
-                && (plan.strategy == Strategy.JOIN || plan.strategy == Strategy.FAIL_OVER)) {
+        if (!silent.isEmpty() && (plan.strategy == Strategy.JOIN || plan.strategy == Strategy.FAIL_OVER)) {
             throw refusal(
                     nodeId,
                     String.join(", ", silent)
@@ -74,7 +71,8 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
                             .formatted(String.join(" --lost ", silent)));
         }
         if (plan.strategy == Strategy.FAIL_OVER
-                && !Set.of("STANDBY", "AWAIT_CONFIRM").contains(plan.peer.orElseThrow().state())) {
+                && !Set.of("STANDBY", "AWAIT_CONFIRM")
+                        .contains(plan.peer.orElseThrow().state())) {
             NodeDescription other = plan.peer.orElseThrow();
             throw refusal(
                     nodeId,
@@ -84,54 +82,44 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
         if (plan.strategy != Strategy.JOIN
                 && mbr.node(nodeId).filter(NodeAddress::isStorageNode).isPresent()) {
             throw refusal(
-                    nodeId,
-                    "it is a storage node, and no site is active",
-                    "Recover the first node of a site first.");
+                    nodeId, "it is a storage node, and no site is active", "Recover the first node of a site first.");
         }
         if (plan.strategy == Strategy.ALONE && site == Site.WITNESS) {
-            throw refusal(
-                    nodeId,
-                    "it is the witness, and no site is active",
-                    "Recover a node with a store first.");
+            throw refusal(nodeId, "it is the witness, and no site is active", "Recover a node with a store first.");
         }
         return plan;
     }
 
     private static RecoveryPlan choose(Mbr mbr, Site site, List<NodeDescription> answers) {
-        Comparator<NodeDescription> newest =
-                Comparator.<NodeDescription, Epoch>comparing(d -> d.epoch().orElseThrow())
-                        .thenComparing(d -> !d.state().equals("STANDBY"));
-        List<NodeDescription> knowing =
-                answers.stream()
-                        .filter(d -> d.site() != Site.WITNESS && d.epoch().isPresent())
-                        .filter(d ->
-                                mbr.node(d.node()).filter(NodeAddress::isStorageNode).isEmpty())
-                        .toList();
-        Optional<NodeDescription> leader =
-                knowing.stream().filter(d -> d.leader() && d.state().equals("ACTIVE")).max(newest);
+        Comparator<NodeDescription> newest = Comparator.<NodeDescription, Epoch>comparing(
+                        d -> d.epoch().orElseThrow())
+                .thenComparing(d -> !d.state().equals("STANDBY"));
+        List<NodeDescription> knowing = answers.stream()
+                .filter(d -> d.site() != Site.WITNESS && d.epoch().isPresent())
+                .filter(d ->
+                        mbr.node(d.node()).filter(NodeAddress::isStorageNode).isEmpty())
+                .toList();
+        Optional<NodeDescription> leader = knowing.stream()
+                .filter(d -> d.leader() && d.state().equals("ACTIVE"))
+                .max(newest);
         if (leader.isPresent()) {
             return new RecoveryPlan(Strategy.JOIN, leader);
         }
-        Optional<NodeDescription> able =
-                knowing.stream()
-                        .filter(d ->
-                                knowing.stream().filter(o -> o.site() == d.site()).count()
-                                        > mbr.nodes(d.site()).size() / 2)
-                        .max(newest);
+        Optional<NodeDescription> able = knowing.stream()
+                .filter(d -> knowing.stream().filter(o -> o.site() == d.site()).count()
+                        > mbr.nodes(d.site()).size() / 2)
+                .max(newest);
         if (able.isPresent()) {
             return new RecoveryPlan(Strategy.FAIL_OVER, able);
         }
-        Optional<NodeDescription> waiting =
-                answers.stream()
-                        .filter(d ->
-                                d.site() == site
-                                        && d.state().equals("STANDBY")
-                                        && d.epoch().isEmpty())
-                        .filter(d ->
-                                d.promise()
-                                        .filter(p -> p.n() > MIN_EPOCH_LEAP && p.site() == site)
-                                        .isPresent())
-                        .findFirst();
+        Optional<NodeDescription> waiting = answers.stream()
+                .filter(d -> d.site() == site
+                        && d.state().equals("STANDBY")
+                        && d.epoch().isEmpty())
+                .filter(d -> d.promise()
+                        .filter(p -> p.n() > MIN_EPOCH_LEAP && p.site() == site)
+                        .isPresent())
+                .findFirst();
         return new RecoveryPlan(waiting.isPresent() ? Strategy.FOLLOW : Strategy.ALONE, waiting);
     }
 

@@ -76,7 +76,8 @@ final class RecoveryStagingFolder implements AutoCloseable {
 
     private static List<Path> list(Path folder) throws IOException {
         try (Stream<Path> all = Files.list(folder)) {
-            return all.sorted(Comparator.comparing(path -> path.endsWith(CONFIG_FILE))).toList();
+            return all.sorted(Comparator.comparing(path -> path.endsWith(CONFIG_FILE)))
+                    .toList();
         }
     }
 
@@ -86,39 +87,32 @@ final class RecoveryStagingFolder implements AutoCloseable {
      * @param settings further sections of {@code node.yml}
      * @return the configuration, with paths in the staging folder
      */
-    NodeConfig write(
-            UnlockedMbr keys, NodeCredentialIssuer issuer, ClusterState state, String settings)
+    NodeConfig write(UnlockedMbr keys, NodeCredentialIssuer issuer, ClusterState state, String settings)
             throws IOException, ConfigException {
         StateQueries queries = StateQueries.of(state);
         Mbr mbr = queries.mbr();
         NodeAddress self = mbr.node(nodeId).orElseThrow();
         Site site = mbr.siteOf(nodeId).orElseThrow();
-        Function<Endpoint, Optional<Integer>> port =
-                logical ->
-                        site == Site.WITNESS
-                                ? Optional.empty()
-                                : queries.addressAt(logical, site)
-                                        .filter(at -> at.host().equals(self.host()))
-                                        .map(at -> at.port().orElseThrow());
-        List<DeviceResource> devices =
-                queries.devices().stream()
-                        .filter(d -> port.apply(d.storage()).isPresent())
-                        .toList();
-        int storagePort =
-                devices.stream()
-                        .findFirst()
-                        .flatMap(d -> port.apply(d.storage()))
-                        .orElse(NodeConfig.DEFAULT_STORAGE_PORT);
-        Path file =
-                new NodeFolderInitializer(mbr, keys.clusterKey(), nodeId, storagePort, self.host())
-                        .write(staging, issuer, Optional.empty());
+        Function<Endpoint, Optional<Integer>> port = logical -> site == Site.WITNESS
+                ? Optional.empty()
+                : queries.addressAt(logical, site)
+                        .filter(at -> at.host().equals(self.host()))
+                        .map(at -> at.port().orElseThrow());
+        List<DeviceResource> devices = queries.devices().stream()
+                .filter(d -> port.apply(d.storage()).isPresent())
+                .toList();
+        int storagePort = devices.stream()
+                .findFirst()
+                .flatMap(d -> port.apply(d.storage()))
+                .orElse(NodeConfig.DEFAULT_STORAGE_PORT);
+        Path file = new NodeFolderInitializer(mbr, keys.clusterKey(), nodeId, storagePort, self.host())
+                .write(staging, issuer, Optional.empty());
         keys.sealedMemberCa().forSite(site).save(staging);
         String yaml = TextFiles.decode(Files.readAllBytes(file));
-        List<String> media =
-                devices.stream()
-                        .flatMap(device -> deviceAddress(queries, device, site).stream())
-                        .distinct()
-                        .toList();
+        List<String> media = devices.stream()
+                .flatMap(device -> deviceAddress(queries, device, site).stream())
+                .distinct()
+                .toList();
         if (!media.isEmpty()) {
             yaml = NodeYamlEditor.withDevices(yaml, media);
         }
@@ -127,9 +121,7 @@ final class RecoveryStagingFolder implements AutoCloseable {
             if (here.isPresent()) {
                 yaml = NodeYamlEditor.withCatalogPort(yaml, here.get());
                 if (site == Site.LOCAL) {
-                    yaml =
-                            NodeYamlEditor.withCatalog(
-                                    yaml, new NodeConfig.Catalog(catalog.name(), Optional.empty()));
+                    yaml = NodeYamlEditor.withCatalog(yaml, new NodeConfig.Catalog(catalog.name(), Optional.empty()));
                 }
             }
         }
@@ -137,14 +129,9 @@ final class RecoveryStagingFolder implements AutoCloseable {
         return NodeConfig.load(file);
     }
 
-    private static Optional<String> deviceAddress(
-            StateQueries queries, DeviceResource device, Site site) {
+    private static Optional<String> deviceAddress(StateQueries queries, DeviceResource device, Site site) {
         Identifier logical =
-                new Identifier(
-                        device.storage(),
-                        "WRITE",
-                        List.of(new KeyValue("IP", device.ip())),
-                        device.folder());
+                new Identifier(device.storage(), "WRITE", List.of(new KeyValue("IP", device.ip())), device.folder());
         return Optional.ofNullable(queries.view(logical, site).physical())
                 .flatMap(physical -> Identifier.parse(physical).param("IP"));
     }
@@ -168,8 +155,7 @@ final class RecoveryStagingFolder implements AutoCloseable {
     /** Moves file by file, because a subfolder may be on another disk. */
     private static void move(Path from, Path to) throws IOException {
         if (Files.isDirectory(from)) {
-            Files.createDirectories(
-                    to, PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(from)));
+            Files.createDirectories(to, PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(from)));
             for (Path below : list(from)) {
                 move(below, to.resolve(from.relativize(below)));
             }

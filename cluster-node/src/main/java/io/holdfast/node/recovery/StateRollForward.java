@@ -44,8 +44,7 @@ final class StateRollForward {
     private ClusterState state;
     private long index;
 
-    StateRollForward(
-            LogTail copy, Instant now, Supplier<UUID> idGenerator, Consumer<String> problems) {
+    StateRollForward(LogTail copy, Instant now, Supplier<UUID> idGenerator, Consumer<String> problems) {
         this.copy = copy;
         this.nowMicros = Micros.of(now);
         this.idGenerator = idGenerator;
@@ -68,10 +67,7 @@ final class StateRollForward {
         }
         StateQueries.of(state)
                 .client(row.client())
-                .ifPresent(client ->
-                        apply(
-                                new StateCommand.PieceRecovered(
-                                        job(found, client.view()), copy.lineage())));
+                .ifPresent(client -> apply(new StateCommand.PieceRecovered(job(found, client.view()), copy.lineage())));
         return true;
     }
 
@@ -81,10 +77,7 @@ final class StateRollForward {
         }
         CatalogRecord row = found.row().record();
         UUID id = found.header().job();
-        Job job =
-                state.job(id)
-                        .map(JobRecord::job)
-                        .orElseGet(() -> JobPlanner.reconstructBackup(row, client, id));
+        Job job = state.job(id).map(JobRecord::job).orElseGet(() -> JobPlanner.reconstructBackup(row, client, id));
         return new JobRecord(
                 job,
                 "backup",
@@ -113,12 +106,11 @@ final class StateRollForward {
      */
     private void addClient(PieceHeader header) {
         CatalogRecord row = header.record();
-        Optional<String> key =
-                StateResources.all(state, Resource.Type.DOMAIN_KEY)
-                        .map(DomainKeyResource::of)
-                        .filter(k -> k.domain().equals(header.domain()))
-                        .map(DomainKeyResource::name)
-                        .findFirst();
+        Optional<String> key = StateResources.all(state, Resource.Type.DOMAIN_KEY)
+                .map(DomainKeyResource::of)
+                .filter(k -> k.domain().equals(header.domain()))
+                .map(DomainKeyResource::name)
+                .findFirst();
         List<VersionedResource> groups = state.resources(Resource.Type.GROUP);
         if (key.isEmpty() || groups.isEmpty()) {
             problems.accept(
@@ -127,34 +119,32 @@ final class StateRollForward {
             return;
         }
         String name = "found-" + row.client();
-        apply(
-                new StateCommand.PutResource(
-                        new ClientResource(
-                                        name,
-                                        Endpoint.of(name + ".invalid", 1),
-                                        Optional.empty(),
-                                        List.of("/"),
-                                        false,
-                                        row.owner(),
-                                        key.get(),
-                                        groups.getFirst().resource().name(),
-                                        Optional.empty(),
-                                        true,
-                                        BackupRules.NONE,
-                                        Optional.empty(),
-                                        false,
-                                        ClientResource.DEFAULT_AWAY_LIMIT,
-                                        false,
-                                        false)
-                                .toResource(row.client()),
-                        StateCommand.MUST_NOT_EXIST));
-        apply(
-                new StateCommand.HoldAdd(
-                        idGenerator.get(),
-                        Optional.empty(),
-                        Optional.of(row.client()),
-                        "recovery",
-                        "the policy of client " + row.clientName() + " is not known"));
+        apply(new StateCommand.PutResource(
+                new ClientResource(
+                                name,
+                                Endpoint.of(name + ".invalid", 1),
+                                Optional.empty(),
+                                List.of("/"),
+                                false,
+                                row.owner(),
+                                key.get(),
+                                groups.getFirst().resource().name(),
+                                Optional.empty(),
+                                true,
+                                BackupRules.NONE,
+                                Optional.empty(),
+                                false,
+                                ClientResource.DEFAULT_AWAY_LIMIT,
+                                false,
+                                false)
+                        .toResource(row.client()),
+                StateCommand.MUST_NOT_EXIST));
+        apply(new StateCommand.HoldAdd(
+                idGenerator.get(),
+                Optional.empty(),
+                Optional.of(row.client()),
+                "recovery",
+                "the policy of client " + row.clientName() + " is not known"));
         problems.accept(
                 "Client %s is not in the saved cluster state: add it again. Its backups are held under the name %s, and can be restored with the passphrase."
                         .formatted(row.clientName(), name));
@@ -163,9 +153,7 @@ final class StateRollForward {
     /** Applies a command, and reports a refusal as a problem. */
     void apply(StateCommand command) {
         LogEntryResult applied =
-                state.apply(
-                        new CommandEntry(idGenerator.get(), state.epoch(), nowMicros, command),
-                        ++index);
+                state.apply(new CommandEntry(idGenerator.get(), state.epoch(), nowMicros, command), ++index);
         state = applied.state();
         if (applied.reply() instanceof CommandReply.Refused refused) {
             problems.accept(refused.message());

@@ -46,19 +46,14 @@ final class SurvivingNodeClient implements AutoCloseable {
         this.keys = keys;
         this.nodeId = nodeId;
         this.clock = clock;
-        this.channels =
-                new ChannelCache(
-                        keys.temporaryIdentity(
-                                PeerIdentity.NODE_ROLE,
-                                nodeId,
-                                clock.instant().minus(CERT_BACKDATE)));
+        this.channels = new ChannelCache(keys.temporaryIdentity(
+                PeerIdentity.NODE_ROLE, nodeId, clock.instant().minus(CERT_BACKDATE)));
     }
 
     /** Whether the node's site port accepts connections. */
     static boolean isListening(NodeAddress node) {
         try (Socket socket = new Socket()) {
-            socket.connect(
-                    new InetSocketAddress(node.host(), node.sitePort()), CONNECT_TIMEOUT_MILLIS);
+            socket.connect(new InetSocketAddress(node.host(), node.sitePort()), CONNECT_TIMEOUT_MILLIS);
             return true;
         } catch (IOException e) {
             return false;
@@ -87,19 +82,14 @@ final class SurvivingNodeClient implements AutoCloseable {
         } catch (RemoteException e) {
             // The lost node may have been revoked just now.
             channels.close();
-            channels =
-                    new ChannelCache(
-                            keys.temporaryIdentity(
-                                    PeerIdentity.NODE_ROLE, nodeId, clock.instant()));
+            channels = new ChannelCache(keys.temporaryIdentity(PeerIdentity.NODE_ROLE, nodeId, clock.instant()));
         }
         try {
             return client(node).describe(Optional.empty());
         } catch (RemoteException e) {
-            if (e instanceof RemoteException.Refused refused
-                    && refused.code() == ErrorDetail.Code.UNAUTHORIZED) {
+            if (e instanceof RemoteException.Refused refused && refused.code() == ErrorDetail.Code.UNAUTHORIZED) {
                 throw ApiException.unavailable(
-                        "Cannot authenticate with node %s at %s: %s"
-                                .formatted(node.id(), node.site(), e.getMessage()),
+                        "Cannot authenticate with node %s at %s: %s".formatted(node.id(), node.site(), e.getMessage()),
                         "If the keys were rotated since this MBR was copied, use that node's mbr.json and the current passphrase. Otherwise compare the clocks of both machines.");
             }
             throw ApiException.unavailable(
@@ -125,13 +115,13 @@ final class SurvivingNodeClient implements AutoCloseable {
     CatalogStatus catalogStatus(NodeDescription node, Endpoint at) throws RemoteException {
         return new CatalogClient(
                         channels.channel(at, PeerIdentity.NODE_ROLE, node.node()),
-                        () -> WireCodec.context(keys.mbr().cluster(), node.promise().orElseThrow()))
+                        () -> WireCodec.context(
+                                keys.mbr().cluster(), node.promise().orElseThrow()))
                 .status();
     }
 
     private SiteRpcClient client(NodeAddress node) {
-        return new SiteRpcClient(
-                channels.channel(node.site(), PeerIdentity.NODE_ROLE, node.id()), RPC_TIMEOUT);
+        return new SiteRpcClient(channels.channel(node.site(), PeerIdentity.NODE_ROLE, node.id()), RPC_TIMEOUT);
     }
 
     @Override

@@ -66,10 +66,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
     private record LastCheck(List<Object> inputs, long nanos, Map<String, Long> waitingSince) {}
 
     AbsentMemberMonitor(
-            PeerMonitor peerMonitor,
-            NodeRpcClients rpcClients,
-            StoreGcClients gcClients,
-            InstantSource clock) {
+            PeerMonitor peerMonitor, NodeRpcClients rpcClients, StoreGcClients gcClients, InstantSource clock) {
         this.peerMonitor = peerMonitor;
         this.rpcClients = rpcClients;
         this.gcClients = gcClients;
@@ -78,23 +75,18 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
 
     @Override
     public List<AbsentMember> find(
-            StateQueries queries,
-            DeviceResource device,
-            PoolResource pool,
-            List<PoolMap.Member> configured)
+            StateQueries queries, DeviceResource device, PoolResource pool, List<PoolMap.Member> configured)
             throws RemoteException, InterruptedException {
         List<AbsentMember> before = PoolQueries.absentMembers(queries.state(), pool);
         List<String> nodes = configured.stream().map(PoolMap.Member::node).toList();
-        Set<String> silent =
-                peerMonitor.all().stream()
-                        .filter(peer -> !peer.reachable())
-                        .map(peer -> peer.node().id())
-                        .collect(Collectors.toSet());
+        Set<String> silent = peerMonitor.all().stream()
+                .filter(peer -> !peer.reachable())
+                .map(peer -> peer.node().id())
+                .collect(Collectors.toSet());
         boolean nodesAnswer = before.isEmpty() && nodes.stream().noneMatch(silent::contains);
-        List<Object> inputs =
-                nodesAnswer
-                        ? List.of()
-                        : List.of(device, pool, before, silent, queries.state().pendingExpiries());
+        List<Object> inputs = nodesAnswer
+                ? List.of()
+                : List.of(device, pool, before, silent, queries.state().pendingExpiries());
         LastCheck last = lastChecksByPool.get(pool.storage());
         if (last != null
                 && last.inputs.equals(inputs)
@@ -102,13 +94,9 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
             return before;
         }
         if (nodesAnswer) {
-            lastChecksByPool.put(
-                    pool.storage(), new LastCheck(inputs, System.nanoTime(), Map.of()));
+            lastChecksByPool.put(pool.storage(), new LastCheck(inputs, System.nanoTime(), Map.of()));
             // A node that has just started gets one interval to open its store.
-            if (last == null
-                    || !last.inputs.equals(inputs)
-                    || configured.size() < 2
-                    || areStoresHealthy(configured)) {
+            if (last == null || !last.inputs.equals(inputs) || configured.size() < 2 || areStoresHealthy(configured)) {
                 return before;
             }
         }
@@ -117,33 +105,27 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
         Map<String, Long> since = last == null ? Map.of() : last.waitingSince;
         Map<String, Duration> waited = new HashMap<>();
         since.forEach((node, nanos) -> waited.put(node, Duration.ofNanos(now - nanos)));
-        List<AbsentMember> next =
-                PoolRebuildRules.nextAbsentMembers(
-                        pool,
-                        new PoolRebuildRules.Settings(nodes, device.rebuildAfter()),
-                        before,
-                        seen,
-                        waited,
-                        clock.instant());
-        Map<String, Long> waiting =
-                next.stream()
-                        .filter(one -> one.state() == AbsentMember.State.WAITING)
-                        .map(AbsentMember::node)
-                        .collect(
-                                Collectors.toMap(
-                                        node -> node, node -> since.getOrDefault(node, now)));
+        List<AbsentMember> next = PoolRebuildRules.nextAbsentMembers(
+                pool,
+                new PoolRebuildRules.Settings(nodes, device.rebuildAfter()),
+                before,
+                seen,
+                waited,
+                clock.instant());
+        Map<String, Long> waiting = next.stream()
+                .filter(one -> one.state() == AbsentMember.State.WAITING)
+                .map(AbsentMember::node)
+                .collect(Collectors.toMap(node -> node, node -> since.getOrDefault(node, now)));
         lastChecksByPool.put(pool.storage(), new LastCheck(inputs, now, waiting));
         return next;
     }
 
     private boolean areStoresHealthy(List<PoolMap.Member> configured) throws RemoteException {
         Map<String, Endpoint> members =
-                configured.stream()
-                        .collect(Collectors.toMap(PoolMap.Member::node, PoolMap.Member::endpoint));
+                configured.stream().collect(Collectors.toMap(PoolMap.Member::node, PoolMap.Member::endpoint));
         Map<String, StoreStatus> answers =
                 callEach(members, members.keySet(), at -> rpcClients.store(at).status());
-        return answers.size() == members.size()
-                && answers.values().stream().noneMatch(StoreStatus::failed);
+        return answers.size() == members.size() && answers.values().stream().noneMatch(StoreStatus::failed);
     }
 
     private static Duration checkInterval(DeviceResource device) {
@@ -154,10 +136,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
     }
 
     private Observation observe(
-            StateQueries queries,
-            DeviceResource device,
-            PoolResource pool,
-            List<PoolMap.Member> configured)
+            StateQueries queries, DeviceResource device, PoolResource pool, List<PoolMap.Member> configured)
             throws RemoteException, InterruptedException {
         Map<String, Endpoint> members = new HashMap<>();
         Stream.concat(pool.members().stream(), configured.stream())
@@ -165,7 +144,10 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
         Map<String, StoreStatus> answering =
                 callEach(members, members.keySet(), at -> rpcClients.store(at).status());
         Set<String> heard =
-                callEach(members, answering.keySet(), at -> rpcClients.poolMember(at).census())
+                callEach(
+                                members,
+                                answering.keySet(),
+                                at -> rpcClients.poolMember(at).census())
                         .values()
                         .stream()
                         .flatMap(census -> census.keySet().stream())
@@ -178,12 +160,11 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
         List<JobRecord> backups = backups(queries, pool, site);
         List<ChunkId> headers =
                 backups.stream().map(job -> job.pieceHeader().orElseThrow()).toList();
-        List<Response> there =
-                gcClients.queryStatus(
-                        StoreGcClients.stores(queries).stream()
-                                .filter(store -> other.equals(Optional.of(store.name())))
-                                .toList(),
-                        headers);
+        List<Response> there = gcClients.queryStatus(
+                StoreGcClients.stores(queries).stream()
+                        .filter(store -> other.equals(Optional.of(store.name())))
+                        .toList(),
+                headers);
         BitSet held =
                 other.map(name -> StoreGcClients.completeAtAll(there, name)).orElseGet(BitSet::new);
         return new Observation(
@@ -204,8 +185,8 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
         T invoke(Endpoint member) throws RemoteException;
     }
 
-    private static <T> Map<String, T> callEach(
-            Map<String, Endpoint> members, Set<String> nodes, Call<T> call) throws RemoteException {
+    private static <T> Map<String, T> callEach(Map<String, Endpoint> members, Set<String> nodes, Call<T> call)
+            throws RemoteException {
         return PoolResponses.of(
                         nodes,
                         PoolResponses.SHORT_GRACE,
@@ -217,21 +198,18 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
     private static List<JobRecord> backups(StateQueries queries, PoolResource pool, Site site) {
         ClusterState state = queries.state();
         Set<UUID> lost = state.lostPieces();
-        Set<UUID> expired =
-                state.expiries().stream().map(ExpiredPiece::piece).collect(Collectors.toSet());
-        List<JobRecord> all =
-                state.jobs().stream()
-                        .filter(job -> job.isProtected() || job.isUnprotectedPiece())
-                        .filter(job -> !job.isExpired() && !lost.contains(job.id()))
-                        .filter(job -> job.pieceHeader().isPresent())
-                        .filter(job ->
-                                job.row()
-                                        .filter(row -> !expired.contains(row.piece()))
-                                        .filter(row -> state.pendingExpiry(row.piece()).isEmpty())
-                                        .flatMap(row -> queries.storageAt(row, site))
-                                        .equals(Optional.of(pool.storage())))
-                        .sorted(Comparator.comparingLong(JobRecord::endedMicros).reversed())
-                        .toList();
+        Set<UUID> expired = state.expiries().stream().map(ExpiredPiece::piece).collect(Collectors.toSet());
+        List<JobRecord> all = state.jobs().stream()
+                .filter(job -> job.isProtected() || job.isUnprotectedPiece())
+                .filter(job -> !job.isExpired() && !lost.contains(job.id()))
+                .filter(job -> job.pieceHeader().isPresent())
+                .filter(job -> job.row()
+                        .filter(row -> !expired.contains(row.piece()))
+                        .filter(row -> state.pendingExpiry(row.piece()).isEmpty())
+                        .flatMap(row -> queries.storageAt(row, site))
+                        .equals(Optional.of(pool.storage())))
+                .sorted(Comparator.comparingLong(JobRecord::endedMicros).reversed())
+                .toList();
         return Stream.concat(
                         all.stream().filter(JobRecord::isUnprotectedPiece),
                         all.stream().filter(JobRecord::isProtected).limit(MAX_PROTECTED_CHECKED))
@@ -240,10 +218,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
 
     private static Unreplicated toUnreplicatedBackup(ClusterState state, JobRecord job) {
         CatalogRecord row = job.row().orElseThrow();
-        return new Unreplicated(
-                row.piece(),
-                ClientNames.currentName(state, row),
-                Micros.toInstant(job.openedMicros()));
+        return new Unreplicated(row.piece(), ClientNames.currentName(state, row), Micros.toInstant(job.openedMicros()));
     }
 
     private static OtherSite otherSite(ClusterState state, List<Response> stores) {

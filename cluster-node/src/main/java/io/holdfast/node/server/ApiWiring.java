@@ -79,34 +79,30 @@ final class ApiWiring {
         CertificateManager certificates = services.certificates;
         // A service that calls another one goes through the routing, too.
         NodeApi api = Apis.answering(call -> call.on(wholeApi.get()));
-        var resources =
-                new ResourceService(
-                        stateStore,
-                        router,
-                        site.gc,
-                        pieces::isNeededByBackups,
-                        certificates::isSigned,
-                        clock,
-                        client ->
-                                jobs.wal.withWalStatus(
-                                        jobs.dialInListener.withConnectionStatus(client)));
+        var resources = new ResourceService(
+                stateStore,
+                router,
+                site.gc,
+                pieces::isNeededByBackups,
+                certificates::isSigned,
+                clock,
+                client -> jobs.wal.withWalStatus(jobs.dialInListener.withConnectionStatus(client)));
         List<Object> apis = new ArrayList<>(List.of(resources, pieces, services.jobApi));
 
-        apis.add(
-                new SiteService(
-                        config.node(),
-                        router,
-                        api,
-                        stateStore,
-                        controller,
-                        site.switchService,
-                        services.survivors,
-                        status,
-                        services.rehearsals,
-                        site.topology,
-                        resources,
-                        jobService,
-                        new ForwardedSwitchovers()));
+        apis.add(new SiteService(
+                config.node(),
+                router,
+                api,
+                stateStore,
+                controller,
+                site.switchService,
+                services.survivors,
+                status,
+                services.rehearsals,
+                site.topology,
+                resources,
+                jobService,
+                new ForwardedSwitchovers()));
         var marks = new BackupMarkService(stateStore, pieces);
         var confirmations = new ConfirmationService(stateStore, clock);
         apis.add(new LifetimeService(router, site.gc, jobService, marks, confirmations));
@@ -114,18 +110,9 @@ final class ApiWiring {
         var failovers = new StorageFailoverManager(stateStore, core.rpcClients);
         var verifications = new StoreVerifyService(stateStore, core.rpcClients);
         apis.add(new StorageAdminService(router, failovers, verifications, pieces));
-        apis.add(
-                new CertificateService(
-                        config.node(), router, certificates, status, jobService::newId));
-        apis.add(
-                new DrStatusService(
-                        router,
-                        stateStore,
-                        core.peerMonitor,
-                        controller,
-                        services.survivors,
-                        core.mbrFile::current,
-                        clock));
+        apis.add(new CertificateService(config.node(), router, certificates, status, jobService::newId));
+        apis.add(new DrStatusService(
+                router, stateStore, core.peerMonitor, controller, services.survivors, core.mbrFile::current, clock));
         apis.add(services.fileSearch);
         apis.add(services.plans);
         apis.add(new RestorePointService(router::queries, pieces, jobs.wal::status, clock));
@@ -135,36 +122,20 @@ final class ApiWiring {
         apis.add(new GroupRestoreService(router, stateStore, pieces, clock));
         accounts = new AccountService(router, stateStore, core.tls, config.identity(), clock);
         apis.add(accounts);
-        owners =
-                parts.own(
-                        new OwnerWiring(
-                                config,
-                                core.tls,
-                                router,
-                                api,
-                                stateStore,
-                                core.rpcClients,
-                                controller,
-                                clock));
+        owners = parts.own(
+                new OwnerWiring(config, core.tls, router, api, stateStore, core.rpcClients, controller, clock));
         apis.add(owners.api);
         apis.add(services.auditSync.api());
-        apis.add(
-                HistoryService.of(
-                        core.site,
-                        stateStore::state,
-                        core.rpcClients,
-                        services.status::stores,
-                        jobs.protectionRecorder,
-                        services.agentMonitor::healthFacts,
-                        other -> core.peerMonitor.unreachableSinceMicros(other).isPresent(),
-                        clock));
-        apis.add(
-                new JobSearch(
-                        stateStore::state,
-                        api,
-                        jobs.progressTracker,
-                        jobs.protectionRecorder,
-                        clock));
+        apis.add(HistoryService.of(
+                core.site,
+                stateStore::state,
+                core.rpcClients,
+                services.status::stores,
+                jobs.protectionRecorder,
+                services.agentMonitor::healthFacts,
+                other -> core.peerMonitor.unreachableSinceMicros(other).isPresent(),
+                clock));
+        apis.add(new JobSearch(stateStore::state, api, jobs.progressTracker, jobs.protectionRecorder, clock));
         apis.add(jobs.methodPush);
         apis.add(new DiagnosticsService(config, recentLog, clock));
 
@@ -174,63 +145,38 @@ final class ApiWiring {
         wholeApi.bind(whole);
     }
 
-    void serve(NodeParts parts, CoreWiring core, JobWiring jobs, ServiceWiring services)
-            throws IOException {
+    void serve(NodeParts parts, CoreWiring core, JobWiring jobs, ServiceWiring services) throws IOException {
         NodeConfig config = core.config;
         RaftClusterStateStore stateStore = core.stateStore;
         InstantSource clock = core.clock;
         var clusterAccess = ApprovalClusterAccess.of(stateStore, services.router);
         ApprovalGate approvals =
-                new ApprovalGate(
-                        config.node(),
-                        whole,
-                        clusterAccess,
-                        core.revocations,
-                        services.audit,
-                        clock);
-        NodeApi gated =
-                AuditInterceptor.wrap(
-                        Authorizer.wrap(approvals.api(), stateStore::state, clock),
-                        services.audit,
-                        stateStore::state);
+                new ApprovalGate(config.node(), whole, clusterAccess, core.revocations, services.audit, clock);
+        NodeApi gated = AuditInterceptor.wrap(
+                Authorizer.wrap(approvals.api(), stateStore::state, clock), services.audit, stateStore::state);
         if (core.site == Site.WITNESS || config.roles().equals(Set.of(NodeConfig.STORAGE_ROLE))) {
             parts.own(
-                    RestServer.start(
-                            config,
-                            core.tls,
-                            gated,
-                            core.alarms,
-                            services.audit,
-                            PortalSessionResolver.NONE));
+                    RestServer.start(config, core.tls, gated, core.alarms, services.audit, PortalSessionResolver.NONE));
         } else {
             jobs.dialInListener.start(core.backoff);
-            SessionManager sessions =
-                    parts.own(new SessionManager(config, core.tls, accounts, clock));
-            PortalSessionResolver portals =
-                    new PortalSignInService(
-                            sessions,
+            SessionManager sessions = parts.own(new SessionManager(config, core.tls, accounts, clock));
+            PortalSessionResolver portals = new PortalSignInService(
+                    sessions, services.audit, whole, owners.feed, WebConsoleLauncher.localRestEndpoint(config));
+            parts.own(RestServer.start(config, core.tls, gated, core.alarms, services.audit, portals));
+            parts.own(JoinServer.open(
+                    config,
+                    core.tls,
+                    new AuditedJoinHandler(
+                            JoinAdmissionService.of(
+                                    config,
+                                    core.tls,
+                                    services.router,
+                                    whole,
+                                    jobs.dialInListener::isConnected,
+                                    core.alarms,
+                                    clock),
                             services.audit,
-                            whole,
-                            owners.feed,
-                            WebConsoleLauncher.localRestEndpoint(config));
-            parts.own(
-                    RestServer.start(
-                            config, core.tls, gated, core.alarms, services.audit, portals));
-            parts.own(
-                    JoinServer.open(
-                            config,
-                            core.tls,
-                            new AuditedJoinHandler(
-                                    JoinAdmissionService.of(
-                                            config,
-                                            core.tls,
-                                            services.router,
-                                            whole,
-                                            jobs.dialInListener::isConnected,
-                                            core.alarms,
-                                            clock),
-                                    services.audit,
-                                    stateStore::state)));
+                            stateStore::state)));
             parts.own(services.console)
                     .start(
                             core.mbrFile.current().name(),

@@ -91,10 +91,7 @@ final class CatalogServer implements AutoCloseable {
                         return;
                     }
                 } catch (IOException | RuntimeException e) {
-                    LOG.warn(
-                            "Node {} cannot serve its catalog, and tries again: {}",
-                            config.node(),
-                            e.getMessage());
+                    LOG.warn("Node {} cannot serve its catalog, and tries again: {}", config.node(), e.getMessage());
                     pause = RETRY_DELAY;
                 }
             }
@@ -106,21 +103,13 @@ final class CatalogServer implements AutoCloseable {
     /** Serves the catalog that the cluster state assigns to this node, and returns whether there is one. */
     private boolean serveIfAssigned(StateQueries queries) throws IOException {
         Optional<String> own =
-                queries.state()
-                        .mbr()
-                        .flatMap(mbr -> mbr.node(config.node()))
-                        .map(NodeAddress::host);
+                queries.state().mbr().flatMap(mbr -> mbr.node(config.node())).map(NodeAddress::host);
         for (CatalogResource catalog : queries.catalogs()) {
-            Optional<Endpoint> here =
-                    queries.addressAt(catalog.address(), config.site())
-                            .filter(at -> own.equals(Optional.of(at.host())));
+            Optional<Endpoint> here = queries.addressAt(catalog.address(), config.site())
+                    .filter(at -> own.equals(Optional.of(at.host())));
             if (here.isPresent()) {
                 if (serve(here.get().requirePort()).isPresent()) {
-                    LOG.info(
-                            "Node {} serves catalog {} at {} from now on",
-                            config.node(),
-                            catalog.name(),
-                            here.get());
+                    LOG.info("Node {} serves catalog {} at {} from now on", config.node(), catalog.name(), here.get());
                     saveAssignment(catalog.name(), here.get().requirePort());
                 }
                 return true;
@@ -150,21 +139,14 @@ final class CatalogServer implements AutoCloseable {
         CatalogDatabase open = database == null ? CatalogLocation.open(config) : database;
         database = open;
         open.onBroken(why -> onFatal.accept("The catalog must be opened again: " + why));
-        grpcServer =
-                GrpcServerHost.builder(tls)
-                        .alarms(alarms)
-                        .listen(
-                                new InetSocketAddress(
-                                        BindAddressChooser.bindHost(config.listen().host()), port))
-                        .service(
-                                new CatalogService(
-                                        open,
-                                        tls.identity().cluster(),
-                                        guard,
-                                        presenceCheck,
-                                        alarms),
-                                Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.OPERATOR_ROLE))
-                        .start();
+        grpcServer = GrpcServerHost.builder(tls)
+                .alarms(alarms)
+                .listen(new InetSocketAddress(
+                        BindAddressChooser.bindHost(config.listen().host()), port))
+                .service(
+                        new CatalogService(open, tls.identity().cluster(), guard, presenceCheck, alarms),
+                        Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.OPERATOR_ROLE))
+                .start();
         return Optional.of(open);
     }
 

@@ -81,18 +81,15 @@ final class ChunkStoreServer {
                 report.lacksLock());
     }
 
-    Optional<FolderChunkStore> openStore(NodeStoreBinding storeBinding)
-            throws IOException, ConfigException {
+    Optional<FolderChunkStore> openStore(NodeStoreBinding storeBinding) throws IOException, ConfigException {
         if (!config.hasRole(NodeConfig.STORAGE_ROLE)) {
             return Optional.empty();
         }
-        FolderChunkStore store =
-                FolderChunkStore.open(
-                        storeBinding.storeFolder(),
-                        new FolderChunkStore.Options(
-                                FolderChunkStore.Options.DEFAULT.packBytes(),
-                                new GcState.Config(
-                                        config.collection().grace(), StoreGcClients.MAX_SKEW)));
+        FolderChunkStore store = FolderChunkStore.open(
+                storeBinding.storeFolder(),
+                new FolderChunkStore.Options(
+                        FolderChunkStore.Options.DEFAULT.packBytes(),
+                        new GcState.Config(config.collection().grace(), StoreGcClients.MAX_SKEW)));
         parts.own(store);
         storeBinding.bind(store.incarnation());
         store.findings().forEach(f -> LOG.warn("Store {}: {}", config.data(), f));
@@ -105,9 +102,8 @@ final class ChunkStoreServer {
     private GcService.Local localGcState(Epoch epoch, boolean rehearsing) {
         RaftClusterStateStore stateStore = core.stateStore;
         String role = core.authority.role().name();
-        boolean settled =
-                (role.equals("ACTIVE") || role.equals("STANDBY"))
-                        && stateStore.state().epoch().equals(epoch);
+        boolean settled = (role.equals("ACTIVE") || role.equals("STANDBY"))
+                && stateStore.state().epoch().equals(epoch);
         return new GcService.Local(
                 settled,
                 settled || !(role.equals("ACTIVE") || role.equals("STANDBY"))
@@ -128,46 +124,34 @@ final class ChunkStoreServer {
         UUID cluster = tls.identity().cluster();
         SecurityAlarmSink alarms = core.alarms;
         Set<String> devices = Set.copyOf(config.devices());
-        StorageService service =
-                parts.own(
-                        new StorageService(
-                                store,
-                                guard,
-                                tls,
-                                () -> devices,
-                                StorageLimits.of(
-                                        config.streams(), config.collection().sessionIdle()),
-                                alarms));
+        StorageService service = parts.own(new StorageService(
+                store,
+                guard,
+                tls,
+                () -> devices,
+                StorageLimits.of(config.streams(), config.collection().sessionIdle()),
+                alarms));
         service.persistBudgetsTo(config.data().resolve("sent"));
         member.attach(service);
-        GcService collector =
-                parts.own(
-                        new GcService(
-                                store,
-                                verifier,
-                                service,
-                                guard,
-                                cluster,
-                                epoch ->
-                                        member.withPoolPins(
-                                                localGcState(epoch, rehearsing.getAsBoolean())),
-                                core.clock,
-                                alarms));
+        GcService collector = parts.own(new GcService(
+                store,
+                verifier,
+                service,
+                guard,
+                cluster,
+                epoch -> member.withPoolPins(localGcState(epoch, rehearsing.getAsBoolean())),
+                core.clock,
+                alarms));
         member.grid().registerCollector(collector);
         RequestContextCheck check = new RequestContextCheck(cluster, guard, alarms);
-        parts.own(
-                GrpcServerHost.builder(tls)
-                        .alarms(alarms)
-                        .listen(core.address(config.listen().storage().orElseThrow()))
-                        .service(service, StorageService.ROLES)
-                        .service(collector, GcService.ROLES)
-                        .service(
-                                new PoolService(store, member.rebalancer(), member.grid(), check),
-                                PoolService.ROLES)
-                        .service(
-                                new PoolTaskService(member.grid()::execute, check),
-                                PoolTaskService.ROLES)
-                        .start());
+        parts.own(GrpcServerHost.builder(tls)
+                .alarms(alarms)
+                .listen(core.address(config.listen().storage().orElseThrow()))
+                .service(service, StorageService.ROLES)
+                .service(collector, GcService.ROLES)
+                .service(new PoolService(store, member.rebalancer(), member.grid(), check), PoolService.ROLES)
+                .service(new PoolTaskService(member.grid()::execute, check), PoolTaskService.ROLES)
+                .start());
         return service.budgets();
     }
 
@@ -182,18 +166,14 @@ final class ChunkStoreServer {
             Site site,
             SiteAuthority authority) {
         PiecePresenceCheck durable = durableAt(store, rpcClients, stateStore, site);
-        return header ->
-                durable.isDurable(header)
-                        || StorageFailoverManager.isLost(stateStore.state(), header)
-                        || RetentionService.acceptsRowWithoutPiece(
-                                stateStore.state(), header, site, authority.role().name());
+        return header -> durable.isDurable(header)
+                || StorageFailoverManager.isLost(stateStore.state(), header)
+                || RetentionService.acceptsRowWithoutPiece(
+                        stateStore.state(), header, site, authority.role().name());
     }
 
     private static PiecePresenceCheck durableAt(
-            Optional<ChunkStore> store,
-            NodeRpcClients rpcClients,
-            RaftClusterStateStore stateStore,
-            Site site) {
+            Optional<ChunkStore> store, NodeRpcClients rpcClients, RaftClusterStateStore stateStore, Site site) {
         return header -> {
             // A store that has left its pool is given no more pieces.
             if (store.isPresent()
@@ -220,21 +200,13 @@ final class ChunkStoreServer {
      * @return a supplier of health facts about that copy
      */
     Supplier<List<Fact>> startStateBackup(
-            RaftHost raft,
-            RaftClusterStateStore stateStore,
-            EpochGuard guard,
-            RaftEventFanout events)
+            RaftHost raft, RaftClusterStateStore stateStore, EpochGuard guard, RaftEventFanout events)
             throws IOException {
         if (!config.hasRole(NodeConfig.STORAGE_ROLE)) {
             return List::of;
         }
-        StateBackupWriter copier =
-                parts.own(
-                        new StateBackupWriter(
-                                config,
-                                () -> raft.readTail(stateStore.lineage()),
-                                guard::max,
-                                core.clock));
+        StateBackupWriter copier = parts.own(
+                new StateBackupWriter(config, () -> raft.readTail(stateStore.lineage()), guard::max, core.clock));
         events.addListener(copier);
         copier.start();
         return copier::facts;

@@ -32,8 +32,7 @@ public final class ClusterEventLogger implements RaftHostEventListener {
     }
 
     @Override
-    public void changed(
-            UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
+    public void changed(UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
         if (timeMicros >= startMicros) {
             StateQueries queries = StateQueries.of(state);
             events.forEach(event -> describe(queries, event).ifPresent(LOG::info));
@@ -45,28 +44,21 @@ public final class ClusterEventLogger implements RaftHostEventListener {
         return switch (event) {
             // Written every second during a group restore. The leader logs the outcome.
             case StateChangeEvent.ResourceWritten e
-                    when e.after().type() == Resource.Type.GROUP_RESTORE
-                            || e.after().type() == Resource.Type.PLAN_RUN ->
-                    Optional.empty();
+            when e.after().type() == Resource.Type.GROUP_RESTORE || e.after().type() == Resource.Type.PLAN_RUN ->
+                Optional.empty();
             case StateChangeEvent.ResourceRemoved e
-                    when e.resource().type() == Resource.Type.GROUP_RESTORE
-                            || e.resource().type() == Resource.Type.PLAN_RUN ->
-                    Optional.empty();
+            when e.resource().type() == Resource.Type.GROUP_RESTORE
+                    || e.resource().type() == Resource.Type.PLAN_RUN -> Optional.empty();
             case StateChangeEvent.ResourceWritten e ->
-                    Optional.of(
-                            name(e.after())
-                                    + (e.before().isEmpty()
-                                            ? " is new"
-                                            : e.before().get().equals(e.after())
-                                                    ? " was written again"
-                                                    : " was changed"));
-            case StateChangeEvent.ResourceRemoved e ->
-                    Optional.of(name(e.resource()) + " was removed");
+                Optional.of(name(e.after())
+                        + (e.before().isEmpty()
+                                ? " is new"
+                                : e.before().get().equals(e.after()) ? " was written again" : " was changed"));
+            case StateChangeEvent.ResourceRemoved e -> Optional.of(name(e.resource()) + " was removed");
             case StateChangeEvent.JobChanged e -> describeJob(queries, e.before(), e.after());
             case StateChangeEvent.ReplicationChanged e ->
-                    Optional.of(
-                            "Replication is %s, and was %s"
-                                    .formatted(e.after().mode(), e.before().mode()));
+                Optional.of("Replication is %s, and was %s"
+                        .formatted(e.after().mode(), e.before().mode()));
             case StateChangeEvent.Noted e -> Optional.of(describeAudit(queries, e.record()));
         };
     }
@@ -79,13 +71,10 @@ public final class ClusterEventLogger implements RaftHostEventListener {
         return word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1);
     }
 
-    private static Optional<String> describeJob(
-            StateQueries queries, Optional<JobRecord> before, JobRecord job) {
+    private static Optional<String> describeJob(StateQueries queries, Optional<JobRecord> before, JobRecord job) {
         String jobTitle = job.isLogShipping() ? "WAL job" : capitalize(job.kind());
         String clientName =
-                queries.client(job.client())
-                        .map(c -> LogSanitizer.of(c.name()))
-                        .orElse("client " + job.client());
+                queries.client(job.client()).map(c -> LogSanitizer.of(c.name())).orElse("client " + job.client());
         String what = jobTitle + " of " + clientName;
         if (before.map(JobRecord::state).orElse(null) != job.state()) {
             return Optional.of(
@@ -104,7 +93,9 @@ public final class ClusterEventLogger implements RaftHostEventListener {
         if (!job.state().isComplete()) {
             return messageSuffix;
         }
-        long bytes = job.row().isPresent() ? job.totals().sourceBytes() : job.totals().bytesRead();
+        long bytes = job.row().isPresent()
+                ? job.totals().sourceBytes()
+                : job.totals().bytesRead();
         return ", %s files, %s%s".formatted(job.totals().files(), Sizes.of(bytes), messageSuffix);
     }
 

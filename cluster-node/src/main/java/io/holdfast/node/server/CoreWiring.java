@@ -84,25 +84,20 @@ final class CoreWiring {
         tls.setRevocations(revocations);
         cluster = tls.identity().cluster();
         var lateStateStore = parts.lateReference(RaftClusterStateStore.class);
-        alarms =
-                new SecurityAlarmLog(
-                        clock,
-                        subject ->
-                                lateStateStore
-                                        .ifBound()
-                                        .map(known ->
-                                                StateQueries.of(known.state()).displayName(subject))
-                                        .orElse(subject));
+        alarms = new SecurityAlarmLog(
+                clock,
+                subject -> lateStateStore
+                        .ifBound()
+                        .map(known -> StateQueries.of(known.state()).displayName(subject))
+                        .orElse(subject));
         mbrFile = parts.own(MasterBackupRecordFile.open(config.mbr(), config.identity(), cluster));
-        rpcClients =
-                parts.own(
-                        new NodeRpcClients(
-                                tls,
-                                guard::max,
-                                mbrFile::current,
-                                alarms,
-                                clock,
-                                () -> lateStateStore.get().state()));
+        rpcClients = parts.own(new NodeRpcClients(
+                tls,
+                guard::max,
+                mbrFile::current,
+                alarms,
+                clock,
+                () -> lateStateStore.get().state()));
         ChannelCache siteChannels = parts.own(new ChannelCache(tls, alarms));
 
         // Raft and its listeners
@@ -110,82 +105,67 @@ final class CoreWiring {
         incarnation = RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID);
         PromotionEligibilityTracker admission = PromotionEligibilityTracker.of(raftFolder);
         var lateRaft = parts.lateReference(RaftHost.class);
-        peerMonitor =
-                new PeerMonitor(
-                        config.node(),
-                        site,
-                        mbrFile::current,
-                        guard::max,
-                        siteChannels,
-                        alarms,
-                        clock);
+        peerMonitor = new PeerMonitor(config.node(), site, mbrFile::current, guard::max, siteChannels, alarms, clock);
         parts.own(peerMonitor::close);
-        ackSender =
-                parts.own(
-                        new SiteAckSender(
-                                config.node(),
-                                incarnation,
-                                guard.max(),
-                                lineage ->
-                                        lateRaft.ifBound()
-                                                .flatMap(host -> host.leader(lineage))
-                                                .filter(id -> !id.equals(config.node()))
-                                                .flatMap(mbrFile.current()::node)
-                                                .map(peerMonitor::channel),
-                                answer -> {
-                                    if (answer.admitted()) {
-                                        admission.admit();
-                                    }
-                                }));
-        events = new RaftEventFanout();
-        events.addListener(new ClusterEventLogger(clock));
-        events.addListener(
-                new RaftHostEventListener() {
-                    @Override
-                    public void leaderReady(UUID lineage, long term) {
+        ackSender = parts.own(new SiteAckSender(
+                config.node(),
+                incarnation,
+                guard.max(),
+                lineage -> lateRaft.ifBound()
+                        .flatMap(host -> host.leader(lineage))
+                        .filter(id -> !id.equals(config.node()))
+                        .flatMap(mbrFile.current()::node)
+                        .map(peerMonitor::channel),
+                answer -> {
+                    if (answer.admitted()) {
                         admission.admit();
                     }
-                });
-        raft =
-                parts.own(
-                        RaftHost.start(
-                                config.node(),
-                                incarnation,
-                                raftFolder,
-                                config.listen().endpointAt(config.listen().raft()),
-                                tls,
-                                files.raftSettings(),
-                                clock,
-                                onFatal,
-                                ackSender,
-                                events));
+                }));
+        events = new RaftEventFanout();
+        events.addListener(new ClusterEventLogger(clock));
+        events.addListener(new RaftHostEventListener() {
+            @Override
+            public void leaderReady(UUID lineage, long term) {
+                admission.admit();
+            }
+        });
+        raft = parts.own(RaftHost.start(
+                config.node(),
+                incarnation,
+                raftFolder,
+                config.listen().endpointAt(config.listen().raft()),
+                tls,
+                files.raftSettings(),
+                clock,
+                onFatal,
+                ackSender,
+                events));
         lateRaft.bind(raft);
-        stateStore =
-                new RaftClusterStateStore(
-                        raft,
-                        role.lineage(),
-                        guard::max,
-                        authority::higherEpochSeen,
-                        alarms,
-                        new MixedVersionGuard(peerMonitor::versions));
+        stateStore = new RaftClusterStateStore(
+                raft,
+                role.lineage(),
+                guard::max,
+                authority::higherEpochSeen,
+                alarms,
+                new MixedVersionGuard(peerMonitor::versions));
         lateStateStore.bind(stateStore);
-        switchSteps =
-                new SiteSwitchSteps(
-                        config.node(),
-                        site,
-                        mbrFile::current,
-                        guard,
-                        raft,
-                        ackSender,
-                        peerMonitor,
-                        admission,
-                        config.roleFile(),
-                        config.data().resolve("site"));
+        switchSteps = new SiteSwitchSteps(
+                config.node(),
+                site,
+                mbrFile::current,
+                guard,
+                raft,
+                ackSender,
+                peerMonitor,
+                admission,
+                config.roleFile(),
+                config.data().resolve("site"));
 
         switchSteps.stateOfLastClosedLineage().ifPresent(stateStore::setLastKnownState);
         var pool = TlsIdentity.newHttpClient(tls);
         parts.own(pool::shutdownNow);
-        restClients = endpoint -> RestClient.of(pool, new TlsIdentity(tls), endpoint).api();
+        restClients =
+                endpoint -> RestClient.of(pool, new TlsIdentity(tls), endpoint).api();
     }
 
     InetSocketAddress address(int port) {

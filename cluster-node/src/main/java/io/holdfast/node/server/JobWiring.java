@@ -46,65 +46,42 @@ final class JobWiring {
         RaftClusterStateStore stateStore = core.stateStore;
         InstantSource clock = core.clock;
         progressTracker = new JobProgressTracker(config.data().resolve("job-logs"), clock);
-        var methodPeers =
-                new NodeMethodPeers(
-                        config, core.mbrFile, core.peerMonitor, core.authority, core.restClients);
-        methodPush =
-                new MethodPushService(
-                        config,
-                        core.mbrFile.current(),
-                        stateStore::state,
-                        core.rpcClients,
-                        methodPeers,
-                        clock);
+        var methodPeers = new NodeMethodPeers(config, core.mbrFile, core.peerMonitor, core.authority, core.restClients);
+        methodPush = new MethodPushService(
+                config, core.mbrFile.current(), stateStore::state, core.rpcClients, methodPeers, clock);
         dialInListener = new DialInListener(config, core.tls, stateStore::state, core.alarms);
         issuer = core.files.agentIssuer(clock);
         var credentials =
-                new AgentCredentialUpdater(
-                        config, core.tls, issuer, core.revocations, stateStore::state, clock);
-        JobRunner.Preparation preparation =
-                (job, lines) -> {
-                    // Until then, the storage of a node that has just started refuses every agent.
-                    core.revocations.awaitCurrent(Duration.ofSeconds(5));
-                    dialInListener.requireAgentNotRefused(job);
-                    credentials.renewIfRefused(job, core.rpcClients);
-                    methodPush.prepare(job, lines);
-                    new GuestDiscovery(stateStore, core.rpcClients).prepare(job, lines);
-                };
-        runner =
-                parts.own(
-                        new JobRunner(
-                                stateStore,
-                                core.rpcClients,
-                                progressTracker,
-                                core.alarms,
-                                core.authority::mayCommand,
-                                preparation,
-                                core.timing.durationOf(Timing.Wait.AGENT_LOST)));
-        protectionRecorder =
-                new DrProtectionRecorder(
-                        stateStore,
-                        core.rpcClients,
-                        () -> storage.shipping.isReplicaDamaged(core.peerMonitor));
+                new AgentCredentialUpdater(config, core.tls, issuer, core.revocations, stateStore::state, clock);
+        JobRunner.Preparation preparation = (job, lines) -> {
+            // Until then, the storage of a node that has just started refuses every agent.
+            core.revocations.awaitCurrent(Duration.ofSeconds(5));
+            dialInListener.requireAgentNotRefused(job);
+            credentials.renewIfRefused(job, core.rpcClients);
+            methodPush.prepare(job, lines);
+            new GuestDiscovery(stateStore, core.rpcClients).prepare(job, lines);
+        };
+        runner = parts.own(new JobRunner(
+                stateStore,
+                core.rpcClients,
+                progressTracker,
+                core.alarms,
+                core.authority::mayCommand,
+                preparation,
+                core.timing.durationOf(Timing.Wait.AGENT_LOST)));
+        protectionRecorder = new DrProtectionRecorder(
+                stateStore, core.rpcClients, () -> storage.shipping.isReplicaDamaged(core.peerMonitor));
         catalogReplicator = new CatalogReplicator(stateStore::state, core.rpcClients, core.timing);
-        scheduler =
-                new JobScheduler(
-                        stateStore::state,
-                        clock,
-                        backup -> jobApi.get().startScheduled(backup),
-                        rehearsal -> api.get().rehearse(rehearsal),
-                        runner::isAgentActive,
-                        runner::isReading,
-                        dialInListener::isConnected,
-                        catalogReplicator::unreachableCatalogs,
-                        runner::capacityOf);
-        wal =
-                new WalShipping(
-                        stateStore,
-                        core.rpcClients,
-                        runner,
-                        progressTracker,
-                        core.authority::serves,
-                        clock);
+        scheduler = new JobScheduler(
+                stateStore::state,
+                clock,
+                backup -> jobApi.get().startScheduled(backup),
+                rehearsal -> api.get().rehearse(rehearsal),
+                runner::isAgentActive,
+                runner::isReading,
+                dialInListener::isConnected,
+                catalogReplicator::unreachableCatalogs,
+                runner::capacityOf);
+        wal = new WalShipping(stateStore, core.rpcClients, runner, progressTracker, core.authority::serves, clock);
     }
 }

@@ -60,8 +60,7 @@ import org.slf4j.LoggerFactory;
  * monitoring replication. They run only while the site state machine allows it ({@link #enable}) and this node is the Raft leader.
  * Each has its own thread, so an unresponsive peer blocks no other task.
  */
-public final class LeaderBackgroundTasks
-        implements SiteDependencies.Services, RaftHostEventListener, AutoCloseable {
+public final class LeaderBackgroundTasks implements SiteDependencies.Services, RaftHostEventListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderBackgroundTasks.class);
     private static final Duration FAST_INTERVAL = Duration.ofMillis(100);
     private static final Duration SLOW_INTERVAL = Duration.ofMillis(500);
@@ -73,8 +72,7 @@ public final class LeaderBackgroundTasks
     private static final Duration ACK_TIMEOUT = Duration.ofSeconds(3);
 
     /** How long the other site may be silent while no write is pending. */
-    private static final Duration MAX_PEER_SILENCE =
-            SiteAckSender.IDLE_RESEND_INTERVAL.plusSeconds(1);
+    private static final Duration MAX_PEER_SILENCE = SiteAckSender.IDLE_RESEND_INTERVAL.plusSeconds(1);
 
     private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(30);
 
@@ -168,8 +166,7 @@ public final class LeaderBackgroundTasks
         Epoch epoch = allowedEpoch;
         if (epoch == null) {
             if (mbr.get().nodes(Site.WITNESS).isEmpty()) {
-                transferToActiveSite(
-                        lineage); // with a witness, the site state machine places the leader
+                transferToActiveSite(lineage); // with a witness, the site state machine places the leader
             }
             return;
         }
@@ -179,8 +176,7 @@ public final class LeaderBackgroundTasks
             ackWaiter = null;
         }
         if (ackWaiter == null) {
-            SiteAckWaiter next =
-                    new SiteAckWaiter(newAckTracker(mbr.get(), site, nodeId, lineage, epoch));
+            SiteAckWaiter next = new SiteAckWaiter(newAckTracker(mbr.get(), site, nodeId, lineage, epoch));
             ackWaiter = next;
             handler.setAckWaiter(Optional.of(next));
             stateStore.setAckProgress(new SiteAckProgress(next, stateStore.appliedIndex()));
@@ -189,8 +185,7 @@ public final class LeaderBackgroundTasks
     }
 
     /** An entry is protected once a quorum of each site has it; this leader counts towards its own site's. */
-    static SiteAckTracker newAckTracker(
-            Mbr mbr, Site site, String nodeId, UUID lineage, Epoch epoch) {
+    static SiteAckTracker newAckTracker(Mbr mbr, Site site, String nodeId, UUID lineage, Epoch epoch) {
         Set<String> peers = nodeIds(mbr, site.peer());
         Set<String> own = nodeIds(mbr, site);
         int ownQuorum = own.size() / 2 + 1;
@@ -199,9 +194,7 @@ public final class LeaderBackgroundTasks
     }
 
     static Set<String> nodeIds(Mbr mbr, Site of) {
-        return mbr.nodes(of).stream()
-                .map(NodeAddress::id)
-                .collect(Collectors.toCollection(TreeSet::new));
+        return mbr.nodes(of).stream().map(NodeAddress::id).collect(Collectors.toCollection(TreeSet::new));
     }
 
     @Override
@@ -221,21 +214,18 @@ public final class LeaderBackgroundTasks
 
     /** Transfers leadership to the active site after a node of the passive site was elected. */
     private void transferToActiveSite(UUID lineage) {
-        oneOffThreads.start(
-                "hand-home",
-                () -> {
-                    ClusterState state = stateStore.state();
-                    Site active = state.epoch().site();
-                    if (state.isSeeded() && active != site) {
-                        switchSteps.transferLeadershipWhile(
-                                () ->
-                                        !closed
-                                                && raft.isLeader(lineage)
-                                                && stateStore.state().epoch().site() == active,
-                                () -> lineage,
-                                active);
-                    }
-                });
+        oneOffThreads.start("hand-home", () -> {
+            ClusterState state = stateStore.state();
+            Site active = state.epoch().site();
+            if (state.isSeeded() && active != site) {
+                switchSteps.transferLeadershipWhile(
+                        () -> !closed
+                                && raft.isLeader(lineage)
+                                && stateStore.state().epoch().site() == active,
+                        () -> lineage,
+                        active);
+            }
+        });
     }
 
     /** Whether this node leads the active site with a complete cluster state, and so may serve requests. */
@@ -346,13 +336,8 @@ public final class LeaderBackgroundTasks
         }
         writeUntil(
                 () -> stateStore.state().isSeeded(),
-                () ->
-                        switchSteps.seedInitialState(
-                                stateStore.lineage(),
-                                epoch,
-                                mbr.get(),
-                                initialResources,
-                                Micros.now(clock)));
+                () -> switchSteps.seedInitialState(
+                        stateStore.lineage(), epoch, mbr.get(), initialResources, Micros.now(clock)));
     }
 
     /** One attempt to write the first state. */
@@ -360,8 +345,7 @@ public final class LeaderBackgroundTasks
         void write() throws IOException, CommandRefusedException;
     }
 
-    static void writeUntil(BooleanSupplier isSeeded, Seed seed)
-            throws IOException, InterruptedException {
+    static void writeUntil(BooleanSupplier isSeeded, Seed seed) throws IOException, InterruptedException {
         while (!isSeeded.getAsBoolean()) {
             try {
                 seed.write();
@@ -395,7 +379,11 @@ public final class LeaderBackgroundTasks
             }
         }
         topology.finishSiteRemoval();
-        if (stateStore.state().mbr().filter(m -> m.revision() != mbr.get().revision()).isEmpty()) {
+        if (stateStore
+                .state()
+                .mbr()
+                .filter(m -> m.revision() != mbr.get().revision())
+                .isEmpty()) {
             membership.adoptReadyNodes();
         }
     }
@@ -417,16 +405,13 @@ public final class LeaderBackgroundTasks
             if (current != null
                     && stateStore.isLeader()
                     && current.tracker().needsNoOpEntry(raft.lastIndex(stateStore.lineage()))) {
-                stateStore.submit(
-                        new StateCommand.AuditNote(
-                                nodeId,
-                                "asked which storage of a node is alive",
-                                stateStore.lineage().toString()));
+                stateStore.submit(new StateCommand.AuditNote(
+                        nodeId,
+                        "asked which storage of a node is alive",
+                        stateStore.lineage().toString()));
             }
         } catch (SubmitException.Unavailable | ApiException e) {
-            LOG.info(
-                    "Cannot determine a node's current Raft storage; will retry: {}",
-                    e.getMessage());
+            LOG.info("Cannot determine a node's current Raft storage; will retry: {}", e.getMessage());
         }
     }
 
@@ -439,8 +424,7 @@ public final class LeaderBackgroundTasks
                 && authority.role() != SiteRole.DRAINING
                 && SwitchoverDrain.isStale(drain.get(), clock.instant())) {
             try {
-                stateStore.submit(
-                        new StateCommand.SwitchAbort("who had prepared it did not end it"));
+                stateStore.submit(new StateCommand.SwitchAbort("who had prepared it did not end it"));
                 LOG.warn("Rolled back an interrupted switchover: {}", drain.get());
             } catch (ApiException e) {
                 LOG.info("An interrupted switchover was not rolled back: {}", e.getMessage());
@@ -467,8 +451,7 @@ public final class LeaderBackgroundTasks
     private void syncCatalogs() {
         long index = stateStore.appliedIndex();
         long now = System.nanoTime();
-        if (index != catalogSyncIndex
-                || now - catalogSyncNanos > CATALOG_RECHECK_INTERVAL.toNanos()) {
+        if (index != catalogSyncIndex || now - catalogSyncNanos > CATALOG_RECHECK_INTERVAL.toNanos()) {
             catalogSyncIndex = catalogReplicator.runOnce() ? index : -1;
             catalogSyncNanos = now;
         }
@@ -477,7 +460,8 @@ public final class LeaderBackgroundTasks
     /** Notifies the site state machine when the other site acknowledges in time. */
     @Override
     public void checkReplication(SiteStateMachineDriver controller) {
-        List<String> passive = mbr.get().nodes(site.peer()).stream().map(NodeAddress::id).toList();
+        List<String> passive =
+                mbr.get().nodes(site.peer()).stream().map(NodeAddress::id).toList();
         if (!hasOverdueWrite.test(ACK_TIMEOUT)
                 && handler.countAckedWithin(passive, MAX_PEER_SILENCE) >= passive.size() / 2 + 1) {
             controller.post(new SiteEvent.PeerInTime());
@@ -488,17 +472,18 @@ public final class LeaderBackgroundTasks
     @Override
     public void commitReplication(ReplicationState state) throws InterruptedException {
         while (!closed && !(stateStore.isLeader() && stateStore.state().isSeeded())) {
-            if (raft.leader(stateStore.lineage()).filter(id -> !id.equals(nodeId)).isPresent()) {
+            if (raft.leader(stateStore.lineage())
+                    .filter(id -> !id.equals(nodeId))
+                    .isPresent()) {
                 return;
             }
             Thread.sleep(FAST_INTERVAL);
         }
         stateStore.submitWhileLeading(
-                new StateCommand.ReplStateChange(
-                        new ReplicationStatus(
-                                ReplicationStatus.Mode.valueOf(state.name()),
-                                Micros.now(clock),
-                                Math.max(0, stateStore.protectedIndex()))),
+                new StateCommand.ReplStateChange(new ReplicationStatus(
+                        ReplicationStatus.Mode.valueOf(state.name()),
+                        Micros.now(clock),
+                        Math.max(0, stateStore.protectedIndex()))),
                 UUID.randomUUID());
     }
 
@@ -510,15 +495,12 @@ public final class LeaderBackgroundTasks
     @Override
     public boolean awaitCaughtUp() throws InterruptedException {
         long index = stateStore.appliedIndex();
-        Set<UUID> pieces =
-                stateStore.state().awaitedPieces().stream()
-                        .map(j -> j.id())
-                        .collect(Collectors.toCollection(TreeSet::new));
+        Set<UUID> pieces = stateStore.state().awaitedPieces().stream()
+                .map(j -> j.id())
+                .collect(Collectors.toCollection(TreeSet::new));
         while (!closed && stateStore.isLeader()) {
-            boolean caughtUp =
-                    stateStore.protectedIndex() >= index
-                            && stateStore.state().awaitedPieces().stream()
-                                    .noneMatch(j -> pieces.contains(j.id()));
+            boolean caughtUp = stateStore.protectedIndex() >= index
+                    && stateStore.state().awaitedPieces().stream().noneMatch(j -> pieces.contains(j.id()));
             try {
                 if (caughtUp && catalogReplicator.runOnce()) {
                     return true;

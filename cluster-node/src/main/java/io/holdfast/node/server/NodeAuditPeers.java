@@ -37,9 +37,7 @@ record NodeAuditPeers(
     @Override
     public void submit(StateCommand.DeedsNoted command) {
         if (!siteDriver.isServing() || state().pendingSwitchover().isPresent()) {
-            throw unavailable(
-                    nodeId,
-                    "accepts no audit entries now: it is not the leader, or is switching over");
+            throw unavailable(nodeId, "accepts no audit entries now: it is not the leader, or is switching over");
         }
         stateStore.submit(command, UUID.randomUUID());
     }
@@ -49,8 +47,10 @@ record NodeAuditPeers(
         ClusterState state = state();
         return peerMonitor.all().stream()
                 .map(seen -> seen.node().id())
-                .filter(id ->
-                        state.mbr().flatMap(m -> m.siteOf(id)).filter(state::isAbandoned).isEmpty())
+                .filter(id -> state.mbr()
+                        .flatMap(m -> m.siteOf(id))
+                        .filter(state::isAbandoned)
+                        .isEmpty())
                 .toList();
     }
 
@@ -61,13 +61,16 @@ record NodeAuditPeers(
 
     @Override
     public AuditApi clientFor(String node) {
-        NodeAddress address =
-                peerStatus(node).orElseThrow(() -> unavailable(node, "is not a member")).node();
+        NodeAddress address = peerStatus(node)
+                .orElseThrow(() -> unavailable(node, "is not a member"))
+                .node();
         return restClients.apply(Endpoint.of(address.host(), address.restPort()));
     }
 
     private Optional<PeerMonitor.PeerStatus> peerStatus(String node) {
-        return peerMonitor.all().stream().filter(s -> s.node().id().equals(node)).findFirst();
+        return peerMonitor.all().stream()
+                .filter(s -> s.node().id().equals(node))
+                .findFirst();
     }
 
     private static ApiException unavailable(String node, String why) {

@@ -32,9 +32,10 @@ record NodeMethodPeers(
 
     @Override
     public List<MethodApi> otherNodes() {
-        return Stream.concat(reachableNodes(config.site()), reachableNodes(config.site().peer()))
-                .<MethodApi>map(
-                        node -> restClients.apply(Endpoint.of(node.host(), node.restPort())))
+        return Stream.concat(
+                        reachableNodes(config.site()),
+                        reachableNodes(config.site().peer()))
+                .<MethodApi>map(node -> restClients.apply(Endpoint.of(node.host(), node.restPort())))
                 .toList();
     }
 

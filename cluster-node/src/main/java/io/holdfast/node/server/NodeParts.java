@@ -44,8 +44,7 @@ final class NodeParts implements AutoCloseable {
         /** @throws ApiException UNAVAILABLE until it is bound */
         @Override
         public T get() {
-            return part.orElseThrow(
-                    () -> ApiException.unavailable("Node " + nodeId + " is starting", ""));
+            return part.orElseThrow(() -> ApiException.unavailable("Node " + nodeId + " is starting", ""));
         }
     }
 

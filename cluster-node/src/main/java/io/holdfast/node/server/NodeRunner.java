@@ -21,30 +21,25 @@ public final class NodeRunner implements ServerRunner {
             System.setErr(new PrintStream(recentLog.tee(System.err), true, StandardCharsets.UTF_8));
         }
         // Halt on a fatal error so that the supervisor restarts the process.
-        NodeServer server =
-                NodeServer.start(
-                        config,
-                        Timing.REAL,
-                        why -> {
-                            System.err.println(
-                                    "holdfast server " + config.node() + " ends: " + why);
-                            var _ = recentLog.flush();
-                            Runtime.getRuntime().halt(70);
-                        },
-                        recentLog);
-        Thread hook =
-                Thread.ofPlatform()
-                        .unstarted(() -> {
-                            server.close();
-                            var _ = recentLog.flush();
-                        });
+        NodeServer server = NodeServer.start(
+                config,
+                Timing.REAL,
+                why -> {
+                    System.err.println("holdfast server " + config.node() + " ends: " + why);
+                    var _ = recentLog.flush();
+                    Runtime.getRuntime().halt(70);
+                },
+                recentLog);
+        Thread hook = Thread.ofPlatform().unstarted(() -> {
+            server.close();
+            var _ = recentLog.flush();
+        });
         Runtime.getRuntime().addShutdownHook(hook);
-        System.out.println(
-                "holdfast server %s (%s) listens on %s"
-                        .formatted(
-                                config.node(),
-                                config.site().word(),
-                                config.listen().endpointAt(config.listen().rest())));
+        System.out.println("holdfast server %s (%s) listens on %s"
+                .formatted(
+                        config.node(),
+                        config.site().word(),
+                        config.listen().endpointAt(config.listen().rest())));
         System.out.flush();
         server.join();
         return 0;

@@ -21,19 +21,13 @@ final class NodeSelfReport {
     private final CertificateManager certificates;
     private final DiskSpaceMonitor disks;
 
-    NodeSelfReport(
-            CoreWiring core,
-            StorageWiring storage,
-            AlertService alerts,
-            CertificateManager certificates) {
+    NodeSelfReport(CoreWiring core, StorageWiring storage, AlertService alerts, CertificateManager certificates) {
         this.core = core;
         this.storage = storage;
         this.alerts = alerts;
         this.certificates = certificates;
         Path data = core.config.data();
-        this.disks =
-                new DiskSpaceMonitor(
-                        List.of(data, data.resolve("store"), data.resolve("catalog")), core.clock);
+        this.disks = new DiskSpaceMonitor(List.of(data, data.resolve("store"), data.resolve("catalog")), core.clock);
     }
 
     NodeSiteStatus status() {
@@ -55,9 +49,7 @@ final class NodeSelfReport {
                 disks.disks(),
                 certificates.expiringSoon(),
                 alerts.unsentAlerts(),
-                storage.folderStore
-                        .flatMap(FolderChunkStore::bucketUploader)
-                        .map(ChunkStoreServer::bucketState),
+                storage.folderStore.flatMap(FolderChunkStore::bucketUploader).map(ChunkStoreServer::bucketState),
                 storage.intake(disks),
                 HandshakeLimiter.floods(),
                 core.alarms.alarms());

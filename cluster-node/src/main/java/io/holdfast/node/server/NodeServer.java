@@ -36,8 +36,7 @@ public final class NodeServer implements AutoCloseable {
         return start(config, timing, onFatal, new RecentLog(config.data()));
     }
 
-    static NodeServer start(
-            NodeConfig config, Timing timing, Consumer<String> onFatal, RecentLog recentLog)
+    static NodeServer start(NodeConfig config, Timing timing, Consumer<String> onFatal, RecentLog recentLog)
             throws IOException, ConfigException {
         NodeParts parts = new NodeParts(config.node());
         try {
@@ -50,16 +49,14 @@ public final class NodeServer implements AutoCloseable {
         }
     }
 
-    private static void wire(
-            NodeParts parts, CoreWiring core, Consumer<String> onFatal, RecentLog recentLog)
+    private static void wire(NodeParts parts, CoreWiring core, Consumer<String> onFatal, RecentLog recentLog)
             throws IOException, ConfigException {
         var lateServices = parts.lateReference(ServiceWiring.class);
         var wholeApi = parts.lateReference(NodeApi.class);
-        BooleanSupplier rehearsing =
-                () -> lateServices.ifBound().filter(s -> s.rehearsals.isRunning()).isPresent();
+        BooleanSupplier rehearsing = () ->
+                lateServices.ifBound().filter(s -> s.rehearsals.isRunning()).isPresent();
         StorageWiring storage = new StorageWiring(parts, core, rehearsing, onFatal);
-        JobWiring jobs =
-                new JobWiring(parts, core, storage, () -> lateServices.get().jobApi, wholeApi);
+        JobWiring jobs = new JobWiring(parts, core, storage, () -> lateServices.get().jobApi, wholeApi);
         SiteWiring site = new SiteWiring(parts, core, jobs, lateServices, onFatal);
         ServiceWiring services = new ServiceWiring(parts, core, storage, jobs, site, wholeApi);
         lateServices.bind(services);

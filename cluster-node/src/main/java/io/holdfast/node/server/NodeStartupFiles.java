@@ -41,8 +41,7 @@ record NodeStartupFiles(NodeConfig config) {
         Path data = config.data();
         Optional<String> denied = UnreadableFileExplainer.explainUnreadable(data);
         if (denied.isPresent()) {
-            throw new ConfigException(
-                    denied.get() + "\nNothing is lost: correct the owner, and restart the node.");
+            throw new ConfigException(denied.get() + "\nNothing is lost: correct the owner, and restart the node.");
         }
         if (Files.exists(config.moveFile())) {
             throw new ConfigException(
@@ -56,20 +55,18 @@ record NodeStartupFiles(NodeConfig config) {
         Optional<SiteRoleFile> role = SiteRoleFile.read(config.roleFile());
         if (role.isEmpty()) {
             String @Nullable [] names = data.toFile().list();
-            throw new MissingEpochException(
-                    """
+            throw new MissingEpochException("""
                     Node %s has no durable role, and may not act: %s.
                     If a disk belongs there, mount it, and start the node again. Only if what it held is lost for good, \
                     admit the node again: holdfast readmit --config %s\
-                    """
-                            .formatted(
-                                    config.node(),
-                                    names == null
-                                            ? "there is no folder " + data
-                                            : names.length == 0
-                                                    ? "its data folder " + data + " is empty"
-                                                    : config.roleFile() + " is missing",
-                                    config.file()));
+                    """.formatted(
+                            config.node(),
+                            names == null
+                                    ? "there is no folder " + data
+                                    : names.length == 0
+                                            ? "its data folder " + data + " is empty"
+                                            : config.roleFile() + " is missing",
+                            config.file()));
         }
         return role.get();
     }
@@ -107,7 +104,8 @@ record NodeStartupFiles(NodeConfig config) {
                 config.site(),
                 config.node(),
                 LeaderBackgroundTasks.nodeIds(mbr, witness ? Site.LOCAL : config.site()),
-                LeaderBackgroundTasks.nodeIds(mbr, witness ? Site.DR : config.site().peer()),
+                LeaderBackgroundTasks.nodeIds(
+                        mbr, witness ? Site.DR : config.site().peer()),
                 config.replication().degradeAfter().toMillis(),
                 Math.max(1, config.replication().stableFor().toMillis()),
                 SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS,
@@ -133,12 +131,8 @@ record NodeStartupFiles(NodeConfig config) {
         if (config.issuer().isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(
-                AgentCertIssuer.load(
-                        config.issuer().get(),
-                        config.certificates().validity(),
-                        clock,
-                        new SecureRandom()));
+        return Optional.of(AgentCertIssuer.load(
+                config.issuer().get(), config.certificates().validity(), clock, new SecureRandom()));
     }
 
     CertificateManager certificateManager(
@@ -155,14 +149,6 @@ record NodeStartupFiles(NodeConfig config) {
             others.add(TlsMaterial.load(config.rehearsalIdentity().get(), clock));
         }
         return new CertificateManager(
-                config,
-                tls,
-                others,
-                issuer,
-                revocations,
-                stateStore::state,
-                stateStore::submit,
-                role,
-                clock);
+                config, tls, others, issuer, revocations, stateStore::state, stateStore::submit, role, clock);
     }
 }

@@ -49,32 +49,16 @@ final class OwnerWiring implements AutoCloseable {
             InstantSource clock)
             throws IOException {
         // A witness has no cluster key, serves no portal, and never leads.
-        SealingKey seal =
-                config.site() == Site.WITNESS
-                        ? SealingKey.random(new SecureRandom())
-                        : SealingKey.of(ClusterFolderLayout.readClusterKey(config.identity()));
+        SealingKey seal = config.site() == Site.WITNESS
+                ? SealingKey.random(new SecureRandom())
+                : SealingKey.of(ClusterFolderLayout.readClusterKey(config.identity()));
         this.api = new OwnerService(router, stateStore, pieces, tls, seal, clock);
-        this.feed =
-                new PortalJobFeed(
-                        stateStore::state,
-                        at -> rpcClients.catalog(at, CATALOG_TIMEOUT),
-                        seal,
-                        clock);
-        OwnerNotifier notifier =
-                new OwnerNotifier(
-                        stateStore,
-                        OwnerMessageSender.of(config.node(), config.data(), tls.key()),
-                        seal,
-                        clock);
-        this.notifierThread =
-                Thread.ofVirtual()
-                        .name("owner-post")
-                        .start(() -> runNotifier(notifier, controller));
+        this.feed = new PortalJobFeed(stateStore::state, at -> rpcClients.catalog(at, CATALOG_TIMEOUT), seal, clock);
+        OwnerNotifier notifier = new OwnerNotifier(
+                stateStore, OwnerMessageSender.of(config.node(), config.data(), tls.key()), seal, clock);
+        this.notifierThread = Thread.ofVirtual().name("owner-post").start(() -> runNotifier(notifier, controller));
         this.verdictThread =
-                Thread.ofPlatform()
-                        .daemon()
-                        .name("owner-verdicts")
-                        .unstarted(() -> runVerdictChecks(api, controller));
+                Thread.ofPlatform().daemon().name("owner-verdicts").unstarted(() -> runVerdictChecks(api, controller));
         if (config.site() != Site.WITNESS) {
             verdictThread.start();
         }

@@ -11,8 +11,7 @@ import java.util.UUID;
 
 /** Forwards Raft events to components that are created after Raft has started. */
 final class RaftEventFanout implements RaftHostEventListener {
-    private final Set<RaftHostEventListener> listeners =
-            java.util.Collections.synchronizedSet(new LinkedHashSet<>());
+    private final Set<RaftHostEventListener> listeners = java.util.Collections.synchronizedSet(new LinkedHashSet<>());
 
     void addListener(RaftHostEventListener listener) {
         listeners.add(listener);
@@ -30,8 +29,7 @@ final class RaftEventFanout implements RaftHostEventListener {
     }
 
     @Override
-    public void changed(
-            UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
+    public void changed(UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
         snapshot().forEach(t -> t.changed(lineage, state, timeMicros, events));
     }
 

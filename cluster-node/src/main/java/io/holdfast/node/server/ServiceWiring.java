@@ -85,236 +85,166 @@ final class ServiceWiring {
         RaftClusterStateStore stateStore = core.stateStore;
         InstantSource clock = core.clock;
         SiteStateMachineDriver controller = site.controller;
-        ackWaiter =
-                new WriteAckWaiter(
-                        new WriteAckLogAdapter(stateStore, controller, clock),
-                        config.replication().degradeAfter());
+        ackWaiter = new WriteAckWaiter(
+                new WriteAckLogAdapter(stateStore, controller, clock),
+                config.replication().degradeAfter());
         Path auditFolder = config.data().resolve("audit");
-        audit =
-                parts.own(
-                        new AuditSpool(
-                                auditFolder, config.node(), clock, core.backoff::recordActivity));
-        auditSync =
-                new AuditLogSync(
-                        auditFolder,
-                        audit,
-                        new NodeAuditPeers(
-                                config.node(),
-                                stateStore,
-                                controller,
-                                core.peerMonitor,
-                                core.restClients),
-                        clock);
+        audit = parts.own(new AuditSpool(auditFolder, config.node(), clock, core.backoff::recordActivity));
+        auditSync = new AuditLogSync(
+                auditFolder,
+                audit,
+                new NodeAuditPeers(config.node(), stateStore, controller, core.peerMonitor, core.restClients),
+                clock);
         parts.own(jobs.dialInListener);
-        agentMonitor =
-                parts.own(AgentLivenessMonitor.start(core.site, stateStore::state, core.timing));
+        agentMonitor = parts.own(AgentLivenessMonitor.start(core.site, stateStore::state, core.timing));
         console = new WebConsoleLauncher(config);
         parts.own(jobs.methodPush).start(core.backoff);
-        alerts =
-                new AlertService(
-                        config,
-                        core.tls.key(),
-                        stateStore,
-                        core.peerMonitor,
-                        wholeApi,
-                        core.timing);
-        certificates =
-                core.files.certificateManager(
-                        jobs.issuer,
-                        core.tls,
-                        storage.tls,
-                        core.revocations,
-                        stateStore,
-                        controller::role,
-                        clock);
+        alerts = new AlertService(config, core.tls.key(), stateStore, core.peerMonitor, wholeApi, core.timing);
+        certificates = core.files.certificateManager(
+                jobs.issuer, core.tls, storage.tls, core.revocations, stateStore, controller::role, clock);
         selfReport = new NodeSelfReport(core, storage, alerts, certificates);
-        List<HealthSource> health =
-                List.of(
-                        () -> jobs.catalogReplicator.facts().stream(),
-                        () -> site.gc.facts().stream(),
-                        () ->
-                                ApprovalGate.healthFacts(
-                                        stateStore.state(), core.revocations, clock.instant()),
-                        () -> OwnerHealthCollector.of(stateStore.state(), clock.instant()),
-                        () -> AddressChainCheck.healthFacts(stateStore.state()),
-                        auditSync::healthFacts,
-                        agentMonitor::healthFacts,
-                        jobs.dialInListener::healthFacts,
-                        jobs.wal::healthFacts,
-                        () -> PendingDomainMoves.healthFacts(stateStore.state()),
-                        console::healthFacts,
-                        () -> MethodHealthChecks.facts(jobs.methodPush.failures()),
-                        storage::healthFacts);
-        healthCollector =
-                new HealthCollector(
-                        config.node(),
-                        core.site,
-                        stateStore,
-                        core.peerMonitor,
-                        storage.shipping,
-                        ackWaiter,
-                        core.mbrFile::current,
-                        controller,
-                        selfReport::hostHealth,
-                        health,
-                        core.alarms,
-                        clock);
-        metrics =
-                new NodeMetrics(
-                        config.node(),
-                        core.site,
-                        stateStore,
-                        controller,
-                        ackWaiter,
-                        storage.shipping,
-                        storage.folderStore,
-                        jobs.protectionRecorder::isShownProtected,
-                        healthCollector,
-                        core.alarms,
-                        clock,
-                        certificates::knownCertificates,
-                        storage.budgets);
-        status =
-                new StatusService(
-                        config.node(),
-                        core.site,
-                        stateStore,
-                        core.peerMonitor,
-                        core.rpcClients,
-                        core.restClients,
-                        jobs.protectionRecorder,
-                        storage.shipping,
-                        ackWaiter,
-                        core.mbrFile::current,
-                        healthCollector,
-                        clock,
-                        controller,
-                        storage.keyring::fingerprintOnDisk,
-                        () ->
-                                Stream.concat(
-                                        jobs.scheduler.waitReasons(), jobs.runner.waitReasons()));
+        List<HealthSource> health = List.of(
+                () -> jobs.catalogReplicator.facts().stream(),
+                () -> site.gc.facts().stream(),
+                () -> ApprovalGate.healthFacts(stateStore.state(), core.revocations, clock.instant()),
+                () -> OwnerHealthCollector.of(stateStore.state(), clock.instant()),
+                () -> AddressChainCheck.healthFacts(stateStore.state()),
+                auditSync::healthFacts,
+                agentMonitor::healthFacts,
+                jobs.dialInListener::healthFacts,
+                jobs.wal::healthFacts,
+                () -> PendingDomainMoves.healthFacts(stateStore.state()),
+                console::healthFacts,
+                () -> MethodHealthChecks.facts(jobs.methodPush.failures()),
+                storage::healthFacts);
+        healthCollector = new HealthCollector(
+                config.node(),
+                core.site,
+                stateStore,
+                core.peerMonitor,
+                storage.shipping,
+                ackWaiter,
+                core.mbrFile::current,
+                controller,
+                selfReport::hostHealth,
+                health,
+                core.alarms,
+                clock);
+        metrics = new NodeMetrics(
+                config.node(),
+                core.site,
+                stateStore,
+                controller,
+                ackWaiter,
+                storage.shipping,
+                storage.folderStore,
+                jobs.protectionRecorder::isShownProtected,
+                healthCollector,
+                core.alarms,
+                clock,
+                certificates::knownCertificates,
+                storage.budgets);
+        status = new StatusService(
+                config.node(),
+                core.site,
+                stateStore,
+                core.peerMonitor,
+                core.rpcClients,
+                core.restClients,
+                jobs.protectionRecorder,
+                storage.shipping,
+                ackWaiter,
+                core.mbrFile::current,
+                healthCollector,
+                clock,
+                controller,
+                storage.keyring::fingerprintOnDisk,
+                () -> Stream.concat(jobs.scheduler.waitReasons(), jobs.runner.waitReasons()));
         parts.own(status::close);
-        rehearsals =
-                new RehearsalRunner(
-                        config,
-                        core.raft,
-                        core.files.raftSettings(),
-                        stateStore,
-                        core.guard,
-                        controller,
-                        core.files.machineConfig(core.mbrFile.current()),
-                        storage.store,
-                        storage.catalog,
-                        clock,
-                        new SecureRandom(),
-                        jobs.dialInListener);
+        rehearsals = new RehearsalRunner(
+                config,
+                core.raft,
+                core.files.raftSettings(),
+                stateStore,
+                core.guard,
+                controller,
+                core.files.machineConfig(core.mbrFile.current()),
+                storage.store,
+                storage.catalog,
+                clock,
+                new SecureRandom(),
+                jobs.dialInListener);
         parts.own(certificates);
-        survivors =
-                parts.own(
-                        new SurvivorMonitor(
-                                core.site, stateStore, core.rpcClients, controller::isServing));
-        router =
-                new LeaderRouter(
-                        config.node(), stateStore, controller, ackWaiter, core.restClients);
-        pieces =
-                new PieceService(router::queries, core.rpcClients, jobs.protectionRecorder, status);
-        jobService =
-                new JobService(
-                        router::queries,
-                        stateStore,
-                        jobs.runner,
-                        jobs.progressTracker,
-                        jobs.protectionRecorder,
-                        ackWaiter,
-                        pieces,
-                        clock,
-                        new SecureRandom());
+        survivors = parts.own(new SurvivorMonitor(core.site, stateStore, core.rpcClients, controller::isServing));
+        router = new LeaderRouter(config.node(), stateStore, controller, ackWaiter, core.restClients);
+        pieces = new PieceService(router::queries, core.rpcClients, jobs.protectionRecorder, status);
+        jobService = new JobService(
+                router::queries,
+                stateStore,
+                jobs.runner,
+                jobs.progressTracker,
+                jobs.protectionRecorder,
+                ackWaiter,
+                pieces,
+                clock,
+                new SecureRandom());
         jobApi = new JobApiService(config.node(), router, jobService, jobs.progressTracker, status);
         fileSearch = new FileSearchService(stateStore, core.rpcClients);
 
-        StoreGcClients stores =
-                new StoreGcClients(config.node(), stateStore, core.rpcClients, clock);
-        Supplier<Runnable> pools =
-                () ->
-                        PoolReconciler.usingGrid(
-                                        stateStore,
-                                        core.rpcClients,
-                                        new AbsentMemberMonitor(
-                                                core.peerMonitor, core.rpcClients, stores, clock))
-                                ::runOnce;
-        Supplier<Runnable> groups =
-                GroupRestorer.factory(
+        StoreGcClients stores = new StoreGcClients(config.node(), stateStore, core.rpcClients, clock);
+        Supplier<Runnable> pools = () -> PoolReconciler.usingGrid(
                         stateStore,
                         core.rpcClients,
-                        new UndoCopier(stateStore, jobs.progressTracker, jobs.runner),
-                        controller::mayCommand,
-                        core.alarms,
-                        audit,
-                        clock);
+                        new AbsentMemberMonitor(core.peerMonitor, core.rpcClients, stores, clock))::runOnce;
+        Supplier<Runnable> groups = GroupRestorer.factory(
+                stateStore,
+                core.rpcClients,
+                new UndoCopier(stateStore, jobs.progressTracker, jobs.runner),
+                controller::mayCommand,
+                core.alarms,
+                audit,
+                clock);
         Supplier<Runnable> walRounds =
                 () -> jobs.wal.newLeaderTask(core.backoff::recordActivity, jobApi::startScheduled);
         Supplier<Runnable> history =
-                () ->
-                        new HistoryWriter(
-                                        stateStore::state,
-                                        core.rpcClients::catalog,
-                                        status::stores,
-                                        clock)
-                                ::runRound;
-        Runnable indexing =
-                new SearchIndexScheduler(stateStore::state, fileSearch::updateIndex, clock);
-        BackupResumer resumer =
-                new BackupResumer(stateStore, jobs.runner, jobService::requireProtectionPossible);
-        Runnable successors =
-                () -> {
-                    if (site.leaderTasks.isReady()) { // only then are the epoch's suspensions known
-                        resumer.runOnce();
-                    }
-                };
-        PlanContext planContext =
-                new PlanContext(
-                        stateStore,
-                        core.rpcClients,
-                        jobs.runner,
-                        jobs.progressTracker,
-                        jobService::openBackup,
-                        jobs.wal::status,
-                        pieces::ls,
-                        request -> wholeApi.get().changes(request),
-                        request -> wholeApi.get().switchover(request),
-                        audit,
-                        clock);
+                () -> new HistoryWriter(stateStore::state, core.rpcClients::catalog, status::stores, clock)::runRound;
+        Runnable indexing = new SearchIndexScheduler(stateStore::state, fileSearch::updateIndex, clock);
+        BackupResumer resumer = new BackupResumer(stateStore, jobs.runner, jobService::requireProtectionPossible);
+        Runnable successors = () -> {
+            if (site.leaderTasks.isReady()) { // only then are the epoch's suspensions known
+                resumer.runOnce();
+            }
+        };
+        PlanContext planContext = new PlanContext(
+                stateStore,
+                core.rpcClients,
+                jobs.runner,
+                jobs.progressTracker,
+                jobService::openBackup,
+                jobs.wal::status,
+                pieces::ls,
+                request -> wholeApi.get().changes(request),
+                request -> wholeApi.get().switchover(request),
+                audit,
+                clock);
         WarmFollower follower = new WarmFollower(planContext);
         plans = new PlanService(router::queries, planContext, follower);
-        leaderTasks =
-                List.of(
-                        LeaderTask.of("warm-stand-ins", ofSeconds(1), follower::runOnce),
-                        new LeaderTask(
-                                "plans",
-                                ofMillis(10),
-                                ofSeconds(5),
-                                () -> new PlanRunner(planContext, core.backoff::recordActivity)),
-                        new LeaderTask(
-                                "scheduler",
-                                ofSeconds(1),
-                                ofSeconds(5),
-                                () -> jobs.scheduler::runOnce),
-                        LeaderTask.of("indexing", LeaderTask.DEFAULT_IDLE_PERIOD, indexing),
-                        LeaderTask.of(
-                                "domain-moves",
-                                ofSeconds(1),
-                                () -> PendingDomainMoves.release(stateStore)),
-                        LeaderTask.of(
-                                "late-backups",
-                                ofSeconds(1),
-                                () -> LateBackupHolds.placeHolds(stateStore)),
-                        LeaderTask.of("garbage", ofSeconds(1), site.gc::runOnce),
-                        new LeaderTask("pools", ofSeconds(1), ofSeconds(5), pools),
-                        LeaderTask.of("successors", ofMillis(500), successors),
-                        new LeaderTask("group-restores", ofMillis(500), ofSeconds(5), groups),
-                        new LeaderTask(
-                                "wal", ofMillis(500), LeaderTask.DEFAULT_IDLE_PERIOD, walRounds),
-                        new LeaderTask(
-                                "history", ofSeconds(2), LeaderTask.DEFAULT_IDLE_PERIOD, history));
+        leaderTasks = List.of(
+                LeaderTask.of("warm-stand-ins", ofSeconds(1), follower::runOnce),
+                new LeaderTask(
+                        "plans",
+                        ofMillis(10),
+                        ofSeconds(5),
+                        () -> new PlanRunner(planContext, core.backoff::recordActivity)),
+                new LeaderTask("scheduler", ofSeconds(1), ofSeconds(5), () -> jobs.scheduler::runOnce),
+                LeaderTask.of("indexing", LeaderTask.DEFAULT_IDLE_PERIOD, indexing),
+                LeaderTask.of("domain-moves", ofSeconds(1), () -> PendingDomainMoves.release(stateStore)),
+                LeaderTask.of("late-backups", ofSeconds(1), () -> LateBackupHolds.placeHolds(stateStore)),
+                LeaderTask.of("garbage", ofSeconds(1), site.gc::runOnce),
+                new LeaderTask("pools", ofSeconds(1), ofSeconds(5), pools),
+                LeaderTask.of("successors", ofMillis(500), successors),
+                new LeaderTask("group-restores", ofMillis(500), ofSeconds(5), groups),
+                new LeaderTask("wal", ofMillis(500), LeaderTask.DEFAULT_IDLE_PERIOD, walRounds),
+                new LeaderTask("history", ofSeconds(2), LeaderTask.DEFAULT_IDLE_PERIOD, history));
     }
 }

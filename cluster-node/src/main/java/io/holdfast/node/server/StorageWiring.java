@@ -47,8 +47,7 @@ final class StorageWiring {
     private final Optional<PoolMemberRunner> poolMember;
     private final Optional<StoreRepairService> repair;
 
-    StorageWiring(
-            NodeParts parts, CoreWiring core, BooleanSupplier rehearsing, Consumer<String> onFatal)
+    StorageWiring(NodeParts parts, CoreWiring core, BooleanSupplier rehearsing, Consumer<String> onFatal)
             throws IOException, ConfigException {
         config = core.config;
         RaftClusterStateStore stateStore = core.stateStore;
@@ -60,86 +59,65 @@ final class StorageWiring {
         core.events.addListener(keyring); // before the store's listener, which copies the MBR file
         keyring.synchronize(stateStore.state());
         stateBackupFacts = data.startStateBackup(core.raft, stateStore, core.guard, core.events);
-        tls =
-                folderStore.isEmpty()
-                        ? Optional.empty()
-                        : Optional.of(
-                                TlsMaterial.load(config.storageIdentity().orElseThrow(), clock));
+        tls = folderStore.isEmpty()
+                ? Optional.empty()
+                : Optional.of(TlsMaterial.load(config.storageIdentity().orElseThrow(), clock));
         tls.ifPresent(identity -> identity.setRevocations(core.revocations));
-        shipping =
-                parts.own(
-                        new StoreReplicationService(
-                                config.site(),
-                                store,
-                                folderStore.map(_ -> storageEndpoint()),
-                                stateStore,
-                                core.guard::max,
-                                core.cluster,
-                                tls.orElse(null),
-                                core.mbrFile::current,
-                                core.alarms,
-                                config.data().resolve("ship"),
-                                config.collection().grace(),
-                                clock,
-                                this::damageReport));
+        shipping = parts.own(new StoreReplicationService(
+                config.site(),
+                store,
+                folderStore.map(_ -> storageEndpoint()),
+                stateStore,
+                core.guard::max,
+                core.cluster,
+                tls.orElse(null),
+                core.mbrFile::current,
+                core.alarms,
+                config.data().resolve("ship"),
+                config.collection().grace(),
+                clock,
+                this::damageReport));
         if (folderStore.isEmpty()) {
             poolMember = Optional.empty();
             repair = Optional.empty();
             budgets = Optional.empty();
         } else {
             TlsMaterial identity = tls.orElseThrow();
-            PoolMemberRunner pooled =
-                    parts.own(
-                            new PoolMemberRunner(
-                                    folderStore.get(),
-                                    storageEndpoint(),
-                                    config.site(),
-                                    stateStore::state,
-                                    identity,
-                                    core.guard::max,
-                                    shipping.otherSiteStore(),
-                                    piece ->
-                                            CatalogResponses.piece(
-                                                    core.rpcClients, stateStore.queries(), piece),
-                                    () -> core.authority.role() == SiteRole.BOOT,
-                                    config.data().resolve("grid"),
-                                    core.alarms,
-                                    clock));
-            StoreRepairService repairs =
-                    parts.own(
-                            new StoreRepairService(
-                                    folderStore.get(),
-                                    storageEndpoint(),
-                                    config.site(),
-                                    stateStore,
-                                    pooled,
-                                    config.data().resolve("ship"),
-                                    clock));
+            PoolMemberRunner pooled = parts.own(new PoolMemberRunner(
+                    folderStore.get(),
+                    storageEndpoint(),
+                    config.site(),
+                    stateStore::state,
+                    identity,
+                    core.guard::max,
+                    shipping.otherSiteStore(),
+                    piece -> CatalogResponses.piece(core.rpcClients, stateStore.queries(), piece),
+                    () -> core.authority.role() == SiteRole.BOOT,
+                    config.data().resolve("grid"),
+                    core.alarms,
+                    clock));
+            StoreRepairService repairs = parts.own(new StoreRepairService(
+                    folderStore.get(),
+                    storageEndpoint(),
+                    config.site(),
+                    stateStore,
+                    pooled,
+                    config.data().resolve("ship"),
+                    clock));
             poolMember = Optional.of(pooled);
             repair = Optional.of(repairs);
             budgets =
-                    Optional.of(
-                            data.serveStorage(
-                                    folderStore.get(),
-                                    repairs.verifier(),
-                                    pooled,
-                                    identity,
-                                    rehearsing));
+                    Optional.of(data.serveStorage(folderStore.get(), repairs.verifier(), pooled, identity, rehearsing));
         }
         PiecePresenceCheck gate =
-                ChunkStoreServer.presenceCheck(
-                        store, core.rpcClients, stateStore, core.site, core.authority);
-        catalog =
-                parts.own(
-                                new CatalogServer(
-                                        config, core.tls, core.guard, gate, core.alarms, onFatal))
-                        .start(stateStore::state);
+                ChunkStoreServer.presenceCheck(store, core.rpcClients, stateStore, core.site, core.authority);
+        catalog = parts.own(new CatalogServer(config, core.tls, core.guard, gate, core.alarms, onFatal))
+                .start(stateStore::state);
     }
 
     void startShipping(SiteStateMachineDriver controller) {
-        poolMember.ifPresent(pooled ->
-                shipping.start(
-                        controller, () -> pooled.updateGridMembership(controller.idleBackoff())));
+        poolMember.ifPresent(
+                pooled -> shipping.start(controller, () -> pooled.updateGridMembership(controller.idleBackoff())));
     }
 
     void startScrubbing() {
@@ -152,14 +130,11 @@ final class StorageWiring {
 
     /** Returns the clients' upload status for the health report. Does not call the store, which may be blocked on its disk. */
     Optional<HostHealthReport.Intake> intake(DiskSpaceMonitor disks) {
-        return budgets.flatMap(clients ->
-                disks.diskOf(config.data().resolve("store"))
-                        .map(disk ->
-                                new HostHealthReport.Intake(
-                                        disk.folder(),
-                                        clients.isRefusingBackups(
-                                                disk.freeBytes(), disk.totalBytes()),
-                                        clients.topSenders())));
+        return budgets.flatMap(clients -> disks.diskOf(config.data().resolve("store"))
+                .map(disk -> new HostHealthReport.Intake(
+                        disk.folder(),
+                        clients.isRefusingBackups(disk.freeBytes(), disk.totalBytes()),
+                        clients.topSenders())));
     }
 
     Stream<Fact> healthFacts() {

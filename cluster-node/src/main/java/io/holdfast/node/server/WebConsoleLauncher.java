@@ -32,8 +32,7 @@ final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
 
     private final PageReloadNotifier reloadNotifier = new PageReloadNotifier();
     private final NodeConfig config;
-    private CompletableFuture<Optional<PageServer>> server =
-            CompletableFuture.completedFuture(Optional.empty());
+    private CompletableFuture<Optional<PageServer>> server = CompletableFuture.completedFuture(Optional.empty());
     private volatile Optional<Fact> startupProblem = Optional.empty();
 
     WebConsoleLauncher(NodeConfig config) {
@@ -42,10 +41,8 @@ final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
 
     /** @param beans the beans for {@link ConsoleApp#start}, except those derived from the configuration */
     void start(String cluster, TlsMaterial tls, Object... beans) {
-        server =
-                CompletableFuture.supplyAsync(
-                        () -> open(cluster, tls, beans),
-                        Thread.ofPlatform().name("console-start")::start);
+        server = CompletableFuture.supplyAsync(
+                () -> open(cluster, tls, beans), Thread.ofPlatform().name("console-start")::start);
     }
 
     /** Returns a health fact if the console had a problem at startup. */
@@ -69,42 +66,26 @@ final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
     private Optional<PageServer> open(String cluster, TlsMaterial tls, Object... extraBeans) {
         Endpoint rest = config.listen().endpointAt(config.listen().rest());
         try {
-            Endpoint bound =
-                    Endpoint.of(BindAddressChooser.bindHost(rest.host()), rest.requirePort());
+            Endpoint bound = Endpoint.of(BindAddressChooser.bindHost(rest.host()), rest.requirePort());
 
             List<Object> beans = new ArrayList<>(List.of(extraBeans));
             beans.add(reloadNotifier);
+            beans.add(new ConsoleNodeInfo(cluster, config.node(), config.site().word(), localRestEndpoint(config)));
             beans.add(
-                    new ConsoleNodeInfo(
-                            cluster,
-                            config.node(),
-                            config.site().word(),
-                            localRestEndpoint(config)));
-            beans.add(
-                    HttpsCertificate.of(
-                            config.file().resolveSibling("console"),
-                            tls,
-                            this::reportCertificateProblem));
+                    HttpsCertificate.of(config.file().resolveSibling("console"), tls, this::reportCertificateProblem));
             PageServer started = ConsoleApp.start(NodeAddress.console(bound), beans.toArray());
             LOG.info("The console is at https://{}", NodeAddress.console(rest));
             return Optional.of(started);
         } catch (IOException | RuntimeException e) {
             LOG.error("This node continues without a console", e);
-            startupProblem =
-                    Optional.of(
-                            new Fact.Console(
-                                    config.node(),
-                                    false,
-                                    e instanceof IOException
-                                            ? String.valueOf(e.getMessage())
-                                            : ErrorText.of(e)));
+            startupProblem = Optional.of(new Fact.Console(
+                    config.node(), false, e instanceof IOException ? String.valueOf(e.getMessage()) : ErrorText.of(e)));
             return Optional.empty();
         }
     }
 
     @Override
-    public void changed(
-            UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
+    public void changed(UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
         reloadNotifier.notifyChanged();
     }
 

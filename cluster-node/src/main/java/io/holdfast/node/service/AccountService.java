@@ -43,12 +43,11 @@ public final class AccountService implements PeopleApi, AccountStore {
     /** Each account takes about 3 kB of memory on every node. */
     private static final int MAX_ACCOUNTS = 12_000;
 
-    private static final Set<String> SELF_EDITABLE_FIELDS =
-            Set.of(
-                    UserAccount.AUTH_METHOD_FIELD,
-                    UserAccount.AUTH_DETAIL_FIELD,
-                    UserAccount.WRAPPED_KEY_FIELD,
-                    UserAccount.SECRETS_FIELD);
+    private static final Set<String> SELF_EDITABLE_FIELDS = Set.of(
+            UserAccount.AUTH_METHOD_FIELD,
+            UserAccount.AUTH_DETAIL_FIELD,
+            UserAccount.WRAPPED_KEY_FIELD,
+            UserAccount.SECRETS_FIELD);
 
     private final LeaderRouter router;
     private final ClusterStateStore stateStore;
@@ -67,9 +66,7 @@ public final class AccountService implements PeopleApi, AccountStore {
         this.stateStore = stateStore;
         this.tls = tls;
         this.clusterPublicKey =
-                EcKeys.toBase64(
-                        ClusterFolderLayout.readPublicKey(
-                                identityFolder.resolve("cluster-pub.pem")));
+                EcKeys.toBase64(ClusterFolderLayout.readPublicKey(identityFolder.resolve("cluster-pub.pem")));
         this.clock = clock;
     }
 
@@ -86,10 +83,7 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     @Override
     public Optional<UserAccount> account(String name) {
-        return stateStore
-                .state()
-                .resource(Resource.Type.ACCOUNT, name)
-                .map(r -> UserAccount.of(r.resource()));
+        return stateStore.state().resource(Resource.Type.ACCOUNT, name).map(r -> UserAccount.of(r.resource()));
     }
 
     @Override
@@ -103,8 +97,9 @@ public final class AccountService implements PeopleApi, AccountStore {
     public Dates dateStyleOf(String name) {
         ClusterState state = stateStore.state();
         return state.resource(Resource.Type.ACCOUNT, name)
-                .map(account ->
-                        OwnerPortalData.settings(state, account.resource()).settings().dates())
+                .map(account -> OwnerPortalData.settings(state, account.resource())
+                        .settings()
+                        .dates())
                 .orElse(Dates.ENGLISH);
     }
 
@@ -144,9 +139,7 @@ public final class AccountService implements PeopleApi, AccountStore {
         UserAccount old = before.orElse(new UserAccount(change.id(), change.name(), Map.of()));
         UserAccount next = applyChange(old, UserAccount.CHAIN_FIELD, change);
         try {
-            if (!tls.verifySigner(next.chain(), PeerIdentity.OPERATOR_ROLE)
-                    .id()
-                    .equals(next.name())) {
+            if (!tls.verifySigner(next.chain(), PeerIdentity.OPERATOR_ROLE).id().equals(next.name())) {
                 throw new CertificateException("its certificate is somebody else's");
             }
         } catch (CertificateException | FormatException e) {
@@ -160,10 +153,7 @@ public final class AccountService implements PeopleApi, AccountStore {
         if (state.resource(change.id()).isPresent()
                 || account(change.name()).isPresent()
                 || state.resource(Resource.Type.OPERATOR, change.name()).isPresent()) {
-            throw refusal(
-                    change.name(),
-                    "an operator, a user or a token has that name already",
-                    "Choose another name");
+            throw refusal(change.name(), "an operator, a user or a token has that name already", "Choose another name");
         }
         if (state.resources(Resource.Type.ACCOUNT).size() >= MAX_ACCOUNTS) {
             throw refusal(
@@ -173,12 +163,10 @@ public final class AccountService implements PeopleApi, AccountStore {
         }
     }
 
-    private static UserAccount applyChange(
-            UserAccount old, String guardField, AccountChange change) {
+    private static UserAccount applyChange(UserAccount old, String guardField, AccountChange change) {
         UserAccount next = old.withFields(change.fields());
         if (!old.name().equals(change.name())
-                || !(next.equals(old)
-                        || JoinToken.digest(old.field(guardField)).equals(change.replaces()))) {
+                || !(next.equals(old) || JoinToken.digest(old.field(guardField)).equals(change.replaces()))) {
             throw refusal(change.name(), "it was changed meanwhile", "Look at it, and try again");
         }
         return next;
@@ -191,18 +179,14 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     private synchronized AccountView changeOwn(AccountChange change) {
         UserAccount old = requireAccount(change.id());
-        if (Caller.current().filter(c -> !c.isNode() && c.id().equals(old.name())).isEmpty()
+        if (Caller.current()
+                        .filter(c -> !c.isNode() && c.id().equals(old.name()))
+                        .isEmpty()
                 || !change.fields().keySet().equals(SELF_EDITABLE_FIELDS)
                 || !(old.authMethod().hasPassword() || old.authMethod() == AccountView.Way.LINK)
                 || Stream.of(AccountView.Way.values())
-                        .noneMatch(w ->
-                                w.hasPassword()
-                                        && w.name()
-                                                .equals(
-                                                        change.fields()
-                                                                .get(
-                                                                        UserAccount
-                                                                                .AUTH_METHOD_FIELD)))) {
+                        .noneMatch(w -> w.hasPassword()
+                                && w.name().equals(change.fields().get(UserAccount.AUTH_METHOD_FIELD)))) {
             throw refusal(
                     change.name(),
                     "users can change only their own password and second factor",
@@ -230,15 +214,12 @@ public final class AccountService implements PeopleApi, AccountStore {
     private synchronized UUID markUsed(UsedUp used) {
         UserAccount account = requireAccount(used.account());
         UsedTokenMarks known =
-                UsedTokenMarks.parse(account.field(UserAccount.SPENT_FIELD))
-                        .unexpiredAt(clock.instant());
-        UsedTokenMarks all =
-                known.merge(UsedTokenMarks.parse(used.marks()).unexpiredAt(clock.instant()));
+                UsedTokenMarks.parse(account.field(UserAccount.SPENT_FIELD)).unexpiredAt(clock.instant());
+        UsedTokenMarks all = known.merge(UsedTokenMarks.parse(used.marks()).unexpiredAt(clock.instant()));
         if (all.expiryByMark().size() > UsedTokenMarks.MAX_PER_ACCOUNT) {
             throw refusal(
                     account.name(),
-                    "more than %s of its sessions and codes are used up"
-                            .formatted(UsedTokenMarks.MAX_PER_ACCOUNT),
+                    "more than %s of its sessions and codes are used up".formatted(UsedTokenMarks.MAX_PER_ACCOUNT),
                     "Give it a new key: holdfast user set " + account.name() + " --reset");
         }
         if (!all.equals(known)) {
@@ -258,9 +239,7 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     private UserAccount requireAccount(UUID id) {
         return account(id)
-                .orElseThrow(() ->
-                        ApiException.notFound(
-                                "There is no account " + id, "See: holdfast user list"));
+                .orElseThrow(() -> ApiException.notFound("There is no account " + id, "See: holdfast user list"));
     }
 
     private AccountView view(UserAccount account) {
@@ -272,8 +251,6 @@ public final class AccountService implements PeopleApi, AccountStore {
     }
 
     private static ApiException invalid(String name, Exception why) {
-        return ApiException.usage(
-                "Refused account " + name + ": " + why.getMessage(),
-                "See: holdfast user add --help");
+        return ApiException.usage("Refused account " + name + ": " + why.getMessage(), "See: holdfast user add --help");
     }
 }

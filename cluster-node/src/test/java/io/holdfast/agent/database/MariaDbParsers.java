@@ -16,29 +16,25 @@ import java.util.stream.Stream;
 public final class MariaDbParsers {
     private static final Instant UNTIL = Instant.parse("2030-01-01T00:00:00Z");
 
-    private static final List<MariaDbTable> TABLES =
-            List.of(
-                    new MariaDbTable(
-                            "all",
-                            Stream.of(Kind.values())
-                                    .map(kind -> new Column(kind.name(), kind))
-                                    .toList(),
-                            true,
-                            false),
-                    new MariaDbTable("one", List.of(new Column("x", Kind.TEXT)), false, false));
+    private static final List<MariaDbTable> TABLES = List.of(
+            new MariaDbTable(
+                    "all",
+                    Stream.of(Kind.values())
+                            .map(kind -> new Column(kind.name(), kind))
+                            .toList(),
+                    true,
+                    false),
+            new MariaDbTable("one", List.of(new Column("x", Kind.TEXT)), false, false));
 
     private MariaDbParsers() {}
 
     /** Chooses the transactions of database {@code a}. What the survey has taken must be readable, and be whole events without XA. */
     public static void binlog(byte[] log) throws IOException {
         BinlogTimeFilter.Log surveyed =
-                new BinlogTimeFilter("a", UNTIL, _ -> {})
-                        .scan("bin.1", new ByteArrayInputStream(log), 400);
+                new BinlogTimeFilter("a", UNTIL, _ -> {}).scan("bin.1", new ByteArrayInputStream(log), 400);
         try (InputStream in = surveyed.filter(new ByteArrayInputStream(log))) {
             in.skipNBytes(4);
-            for (var next = BinlogEventHead.read(in);
-                    next.isPresent();
-                    next = BinlogEventHead.read(in)) {
+            for (var next = BinlogEventHead.read(in); next.isPresent(); next = BinlogEventHead.read(in)) {
                 if (next.get().beginsXa() || next.get().beginsXaCompletion()) {
                     throw new AssertionError("an XA transaction is played");
                 }
@@ -52,12 +48,9 @@ public final class MariaDbParsers {
     /** Keeps the part of database {@code a}. That must be as long as the survey says, and be whole events. */
     public static void ownBinlog(byte[] log) throws IOException {
         BinlogDatabaseFilter own =
-                new BinlogDatabaseFilter(
-                        new BinlogDatabaseMatcher("a"), new ByteArrayInputStream(log));
-        BinlogEventReader walk =
-                new BinlogEventReader(
-                        new ByteArrayInputStream(
-                                own.filter(new ByteArrayInputStream(log)).readAllBytes()));
+                new BinlogDatabaseFilter(new BinlogDatabaseMatcher("a"), new ByteArrayInputStream(log));
+        BinlogEventReader walk = new BinlogEventReader(new ByteArrayInputStream(
+                own.filter(new ByteArrayInputStream(log)).readAllBytes()));
         try {
             while (walk.next().isPresent()) {
                 // Only its end counts.
@@ -72,8 +65,7 @@ public final class MariaDbParsers {
 
     /** Makes statements of what the client prints for a table with each kind of column, and one with a text. */
     public static void rows(byte[] printed) throws IOException {
-        try (MariaDbRowDumper rows =
-                new MariaDbRowDumper(new ByteArrayInputStream(printed), TABLES)) {
+        try (MariaDbRowDumper rows = new MariaDbRowDumper(new ByteArrayInputStream(printed), TABLES)) {
             var _ = rows.readLogPosition();
             rows.transferTo(OutputStream.nullOutputStream());
         }

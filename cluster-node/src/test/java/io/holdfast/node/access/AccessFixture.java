@@ -53,21 +53,11 @@ final class AccessFixture implements ApprovalClusterAccess {
     static final UUID WWW = FakeNodeApi.CLIENT;
     static final UUID HOLD = new UUID(9, 9);
 
-    static final JobSearchApi.Course RESTORE =
-            new JobSearchApi.Course(
-                    new JobSearchApi.Row(
-                            FakeNodeApi.JOB,
-                            "restore",
-                            "",
-                            "www",
-                            "failed",
-                            FakeNodeApi.NOON,
-                            "a/b exists",
-                            0,
-                            null,
-                            null),
-                    1,
-                    List.of());
+    static final JobSearchApi.Course RESTORE = new JobSearchApi.Course(
+            new JobSearchApi.Row(
+                    FakeNodeApi.JOB, "restore", "", "www", "failed", FakeNodeApi.NOON, "a/b exists", 0, null, null),
+            1,
+            List.of());
 
     static final UUID RUN = new UUID(9, 5);
     final TestCluster cluster = TestCluster.create();
@@ -79,39 +69,33 @@ final class AccessFixture implements ApprovalClusterAccess {
     Instant now = Instant.now();
 
     private final TestPki pki = new TestPki(TestCluster.CLUSTER);
-    private final NodeApi gated =
-            Authorizer.wrap(
-                    new ApprovalGate(
-                                    "l1",
-                                    Apis.answering(this::answer),
-                                    this,
-                                    revocations,
-                                    (deed, _) -> deeds.add(deed),
-                                    () -> now)
-                            .api(),
-                    cluster::state,
-                    () -> now);
+    private final NodeApi gated = Authorizer.wrap(
+            new ApprovalGate(
+                            "l1",
+                            Apis.answering(this::answer),
+                            this,
+                            revocations,
+                            (deed, _) -> deeds.add(deed),
+                            () -> now)
+                    .api(),
+            cluster::state,
+            () -> now);
 
     AccessFixture() {
-        cluster.put(
-                new GroupResource("web", "nightly", "month", "disk").toResource(new UUID(9, 1)));
-        cluster.put(
-                TestCluster.client("www", "127.10.11.24:3456", "")
-                        .toResource(WWW, "Asia", Map.of("clientSecret.1", "c2VjcmV0")));
+        cluster.put(new GroupResource("web", "nightly", "month", "disk").toResource(new UUID(9, 1)));
+        cluster.put(TestCluster.client("www", "127.10.11.24:3456", "")
+                .toResource(WWW, "Asia", Map.of("clientSecret.1", "c2VjcmV0")));
         cluster.set(WWW, Map.of("group", "web"));
-        cluster.apply(
-                new StateCommand.HoldAdd(
-                        HOLD, Optional.empty(), Optional.of(WWW), "ada", "case 7"));
-        cluster.put(
-                new Resource(
-                        new UUID(9, 2),
-                        "",
-                        "",
-                        "ops",
-                        Resource.Type.ALERT,
-                        Map.of("via", "slack"),
-                        Optional.empty(),
-                        Map.of("sealed.00.l1", "c2VjcmV0")));
+        cluster.apply(new StateCommand.HoldAdd(HOLD, Optional.empty(), Optional.of(WWW), "ada", "case 7"));
+        cluster.put(new Resource(
+                new UUID(9, 2),
+                "",
+                "",
+                "ops",
+                Resource.Type.ALERT,
+                Map.of("via", "slack"),
+                Optional.empty(),
+                Map.of("sealed.00.l1", "c2VjcmV0")));
     }
 
     static PlanApi.PlanStart planStart(String plan, String to) {
@@ -121,23 +105,15 @@ final class AccessFixture implements ApprovalClusterAccess {
     /** Adds a plan with one client, named like it, and a run of it. */
     void addPlanWithRun(String client) {
         PlanStep step = PlanStep.of("all", List.of(PlanStep.Member.parse(client)));
-        cluster.put(
-                new PlanResource(client, List.of(step), false, Optional.empty())
-                        .toResource(new UUID(9, 4)));
-        PlanRun run =
-                RunPlanner.plan(cluster.lookup(), planStart(client, null), "ada", Moment.of(1));
+        cluster.put(new PlanResource(client, List.of(step), false, Optional.empty()).toResource(new UUID(9, 4)));
+        PlanRun run = RunPlanner.plan(cluster.lookup(), planStart(client, null), "ada", Moment.of(1));
         cluster.apply(new RunStore.Stored(run, StateCommand.MUST_NOT_EXIST).update(run));
     }
 
     /** Makes finance the owner of www, with this one person. */
     void giveWwwTo(String person) {
-        cluster.put(
-                new OwnerResource(
-                                "finance",
-                                List.of(person),
-                                Optional.of("/srv/tests"),
-                                Optional.empty())
-                        .toResource(new UUID(9, 3)));
+        cluster.put(new OwnerResource("finance", List.of(person), Optional.of("/srv/tests"), Optional.empty())
+                .toResource(new UUID(9, 3)));
         cluster.set(WWW, Map.of("owner", "finance"));
     }
 
@@ -146,58 +122,37 @@ final class AccessFixture implements ApprovalClusterAccess {
         UUID id = ClientOwnership.jobId(Uuid7.of(number, number, number), WWW);
         StateQueries record = cluster.lookup();
         cluster.open(
-                JobPlanner.backup(record, record.client("www"), id, JobPlanner.pieceIdFor(id)),
-                "backup",
-                WWW,
-                "full");
+                JobPlanner.backup(record, record.client("www"), id, JobPlanner.pieceIdFor(id)), "backup", WWW, "full");
         meanwhile.run();
-        cluster.apply(
-                new StateCommand.JobEnded(
-                        id,
-                        JobState.FAILED,
-                        Optional.empty(),
-                        Optional.empty(),
-                        JobTotals.NONE,
-                        "no",
-                        Optional.empty()));
+        cluster.apply(new StateCommand.JobEnded(
+                id, JobState.FAILED, Optional.empty(), Optional.empty(), JobTotals.NONE, "no", Optional.empty()));
         return id;
     }
 
     private Object answer(Apis.Call call) {
         fake.resources.clear();
-        state().resources()
-                .forEach(r -> fake.resources.add(ResourceView.of(r.resource(), r.version())));
-        Object answer =
-                switch (call.name()) {
-                    case "jobCourse" -> RESTORE;
-                    case "startGroupRestore" -> write(List.of());
-                    default -> call.on(fake);
-                };
+        state().resources().forEach(r -> fake.resources.add(ResourceView.of(r.resource(), r.version())));
+        Object answer = switch (call.name()) {
+            case "jobCourse" -> RESTORE;
+            case "startGroupRestore" -> write(List.of());
+            default -> call.on(fake);
+        };
         if (!call.route().startsWith("GET")) {
             reached.add(call.name() + " by " + Caller.current().orElseThrow().id());
         }
-        ResourceEditDeriver.of(call, state())
-                .ifPresent(changes -> {
-                    changes.put().forEach(view -> cluster.put(view.toResource()));
-                    changes.delete().forEach(cluster::delete);
-                });
+        ResourceEditDeriver.of(call, state()).ifPresent(changes -> {
+            changes.put().forEach(view -> cluster.put(view.toResource()));
+            changes.delete().forEach(cluster::delete);
+        });
         return answer;
     }
 
     /** The API as somebody with a new key sees it. */
     NodeApi person(String name, String rights) {
-        Caller caller =
-                Caller.operator(name, Rights.parse(rights), null)
-                        .with(
-                                SignedRequest.sign(
-                                        new TlsIdentity(pki.operator(name, rights)),
-                                        "POST",
-                                        "/",
-                                        new byte[0],
-                                        now,
-                                        FakeNodeApi.JOB));
-        return Apis.answering(
-                call -> ScopedValue.where(Caller.CURRENT, caller).call(() -> call.on(gated)));
+        Caller caller = Caller.operator(name, Rights.parse(rights), null)
+                .with(SignedRequest.sign(
+                        new TlsIdentity(pki.operator(name, rights)), "POST", "/", new byte[0], now, FakeNodeApi.JOB));
+        return Apis.answering(call -> ScopedValue.where(Caller.CURRENT, caller).call(() -> call.on(gated)));
     }
 
     ResourceView view(String type, String name) {
@@ -207,9 +162,7 @@ final class AccessFixture implements ApprovalClusterAccess {
 
     void assertForbidden(ThrowingCallable call, String words) {
         List<String> before = List.copyOf(reached);
-        assertThatThrownBy(call)
-                .hasMessageContaining(words)
-                .matches(e -> ((ApiException) e).isForbidden());
+        assertThatThrownBy(call).hasMessageContaining(words).matches(e -> ((ApiException) e).isForbidden());
         assertThat(reached).isEqualTo(before);
     }
 

@@ -37,8 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ApprovalGateTest {
-    private static final Requests.Expire EXPIRE =
-            new Requests.Expire(List.of(FakeNodeApi.PIECE), "ada", "old", null);
+    private static final Requests.Expire EXPIRE = new Requests.Expire(List.of(FakeNodeApi.PIECE), "ada", "old", null);
     private static final ApprovalApi.Join JOIN = new ApprovalApi.Join(null);
     private final AccessFixture fixture = new AccessFixture();
     private final NodeApi ada = fixture.person("ada", "administrator");
@@ -46,11 +45,10 @@ class ApprovalGateTest {
 
     @BeforeEach
     void switchOn() {
-        UUID on = ada.switchFourEyes(new ApprovalApi.Switch(true, null)).result().id();
-        fixture.assertForbidden(
-                () -> approve(fixture.person("token.ci", "administrator"), on), "token");
-        fixture.assertForbidden(
-                () -> approve(fixture.person("ada", "administrator"), on), "another person");
+        UUID on =
+                ada.switchFourEyes(new ApprovalApi.Switch(true, null)).result().id();
+        fixture.assertForbidden(() -> approve(fixture.person("token.ci", "administrator"), on), "token");
+        fixture.assertForbidden(() -> approve(fixture.person("ada", "administrator"), on), "another person");
         approve(sam, on);
     }
 
@@ -67,8 +65,7 @@ class ApprovalGateTest {
 
     private List<StatusView.Need> needs() {
         return HealthChecks.evaluate(
-                ApprovalGate.healthFacts(
-                                fixture.cluster.reread().state(), fixture.revocations, fixture.now)
+                ApprovalGate.healthFacts(fixture.cluster.reread().state(), fixture.revocations, fixture.now)
                         .toList(),
                 0);
     }
@@ -79,20 +76,13 @@ class ApprovalGateTest {
         fleet.house("any");
         UUID job = fleet.prepare(fleet.plan(false));
 
-        UUID id =
-                waits(() ->
-                        ada.startGroupRestore(new GroupRestoreApi.GroupStart(job, "new street")));
+        UUID id = waits(() -> ada.startGroupRestore(new GroupRestoreApi.GroupStart(job, "new street")));
 
         assertThat(sam.approvals().waiting().getFirst().toString())
-                .contains(
-                        "group Model house to group New houses",
-                        "User info: South': as south was at",
-                        "new street");
+                .contains("group Model house to group New houses", "User info: South': as south was at", "new street");
         assertThat(approve(sam, id)).isEqualTo(State.DONE);
-        ada.startGroupRestore(
-                new GroupRestoreApi.GroupStart(fleet.prepare(fleet.plan(true)), null));
-        assertThat(fixture.reached)
-                .containsExactly("startGroupRestore by ada", "startGroupRestore by ada");
+        ada.startGroupRestore(new GroupRestoreApi.GroupStart(fleet.prepare(fleet.plan(true)), null));
+        assertThat(fixture.reached).containsExactly("startGroupRestore by ada", "startGroupRestore by ada");
     }
 
     @Test
@@ -135,14 +125,12 @@ class ApprovalGateTest {
         assertThat(ada.approvals().people()).containsExactly("ada", "sam");
         approve(sam, join);
 
-        UUID off = ada.switchFourEyes(new ApprovalApi.Switch(false, null)).result().id();
+        UUID off =
+                ada.switchFourEyes(new ApprovalApi.Switch(false, null)).result().id();
         ResourceView list = fixture.view("four-eyes", "people");
         fixture.assertForbidden(() -> ada.deleteResource(list.id()), "edited directly");
-        fixture.assertForbidden(
-                () -> ada.change(new Requests.Changes(List.of(list), List.of())),
-                "edited directly");
-        fixture.assertForbidden(
-                () -> ada.putResource(fixture.view("approval", off.toString())), "edited directly");
+        fixture.assertForbidden(() -> ada.change(new Requests.Changes(List.of(list), List.of())), "edited directly");
+        fixture.assertForbidden(() -> ada.putResource(fixture.view("approval", off.toString())), "edited directly");
         assertThat(ada.approvals().on()).isTrue();
         approve(eve, off);
 
@@ -171,16 +159,13 @@ class ApprovalGateTest {
         assertThatThrownBy(() -> fixture.person("vic", "backup-operator").reject(no))
                 .hasMessageContaining("no request");
         sam.reject(no);
-        assertThatThrownBy(() -> approve(sam, first))
-                .hasMessageContaining("Rejected by sam: needed");
+        assertThatThrownBy(() -> approve(sam, first)).hasMessageContaining("Rejected by sam: needed");
 
-        UUID second =
-                waits(() -> ada.release(new Requests.Release(AccessFixture.HOLD, "ada", null)));
+        UUID second = waits(() -> ada.release(new Requests.Release(AccessFixture.HOLD, "ada", null)));
         fixture.now = fixture.now.plus(ApprovalQuorum.REQUEST_TTL).plusSeconds(1);
         assertThatThrownBy(() -> approve(sam, second)).hasMessageContaining("30 days");
 
-        UUID third =
-                waits(() -> ada.changeSite(new SiteApi.SiteChange("dr", List.of(), null, null)));
+        UUID third = waits(() -> ada.changeSite(new SiteApi.SiteChange("dr", List.of(), null, null)));
         fixture.revoked.put("operator/ada", fixture.now);
         assertThatThrownBy(() -> approve(sam, third)).hasMessageContaining("ada was revoked");
     }
@@ -211,17 +196,17 @@ class ApprovalGateTest {
 
     @Test
     void aMoveToAnotherDedupDomainWaits() {
-        fixture.cluster.put(
-                DomainKeyResource.of("payroll", new UUID(7, 7), 1, Map.of("secret", new byte[1]))
-                        .toResource(new UUID(9, 7)));
+        fixture.cluster.put(DomainKeyResource.of("payroll", new UUID(7, 7), 1, Map.of("secret", new byte[1]))
+                .toResource(new UUID(9, 7)));
         ResourceView www = fixture.view("client", "www");
-        UUID before =
-                DomainKeyResource.of(fixture.view("domain-key", "main").toResource()).domain();
-        Resource moved =
-                DedupDomainMoveFields.withMoveFrom(
-                        www.with("domainKey", "payroll").toResource(),
-                        before,
-                        DomainMove.newBuilder().setSignature(ByteString.copyFromUtf8("x")).build());
+        UUID before = DomainKeyResource.of(fixture.view("domain-key", "main").toResource())
+                .domain();
+        Resource moved = DedupDomainMoveFields.withMoveFrom(
+                www.with("domainKey", "payroll").toResource(),
+                before,
+                DomainMove.newBuilder()
+                        .setSignature(ByteString.copyFromUtf8("x"))
+                        .build());
 
         UUID id = waits(() -> ada.putResource(ResourceView.of(moved, www.version())));
 
@@ -235,28 +220,24 @@ class ApprovalGateTest {
     @Test
     void harmThatALaterWriteOfTheRequestUndoesCounts() {
         ResourceView month = fixture.view("policy", "month");
-        Requests.Changes twice =
-                new Requests.Changes(List.of(month.with("retention", "P1D"), month), List.of());
+        Requests.Changes twice = new Requests.Changes(List.of(month.with("retention", "P1D"), month), List.of());
         assertThatThrownBy(() -> ada.change(twice)).hasMessageContaining("written twice");
 
-        fixture.cluster.put(
-                new Resource(
-                        new UUID(9, 6),
-                        "",
-                        "",
-                        "day",
-                        Resource.Type.POLICY,
-                        month.with("retention", "P1D").info(),
-                        Optional.empty(),
-                        Map.of()));
-        Requests.Changes undone =
-                new Requests.Changes(
-                        List.of(
-                                fixture.view("group", "web").with("policy", "day"),
-                                fixture.view("policy", "day").with("retention", "P60D")),
-                        List.of());
-        fixture.assertForbidden(
-                () -> fixture.person("bob", "backup-operator").change(undone), "expire sooner");
+        fixture.cluster.put(new Resource(
+                new UUID(9, 6),
+                "",
+                "",
+                "day",
+                Resource.Type.POLICY,
+                month.with("retention", "P1D").info(),
+                Optional.empty(),
+                Map.of()));
+        Requests.Changes undone = new Requests.Changes(
+                List.of(
+                        fixture.view("group", "web").with("policy", "day"),
+                        fixture.view("policy", "day").with("retention", "P60D")),
+                List.of());
+        fixture.assertForbidden(() -> fixture.person("bob", "backup-operator").change(undone), "expire sooner");
         waits(() -> ada.change(undone));
         ada.change(new Requests.Changes(undone.put().reversed(), List.of()));
         assertThat(fixture.reached).containsExactly("change by ada");
@@ -273,13 +254,9 @@ class ApprovalGateTest {
 
     @Test
     void whatWouldDoMoreThanItSaysIsNotCarriedOut() {
-        UUID id =
-                waits(() ->
-                        ada.putResource(fixture.view("policy", "month").with("retention", "P7D")));
-        fixture.cluster.put(
-                TestCluster.client("vault", "127.10.11.25:3456", "").toResource(new UUID(9, 5)));
-        assertThatThrownBy(() -> approve(sam, id))
-                .hasMessageContaining("no longer do what it says");
+        UUID id = waits(() -> ada.putResource(fixture.view("policy", "month").with("retention", "P7D")));
+        fixture.cluster.put(TestCluster.client("vault", "127.10.11.25:3456", "").toResource(new UUID(9, 5)));
+        assertThatThrownBy(() -> approve(sam, id)).hasMessageContaining("no longer do what it says");
         assertThat(fixture.reached).isEmpty();
     }
 

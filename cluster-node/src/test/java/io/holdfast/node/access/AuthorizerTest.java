@@ -41,15 +41,13 @@ class AuthorizerTest {
     @Test
     void whoIsNotKnownGetsNothing() {
         fixture.assertForbidden(
-                () ->
-                        Authorizer.wrap(Apis.of(fixture.fake), fixture::state, () -> fixture.now)
-                                .status(),
+                () -> Authorizer.wrap(Apis.of(fixture.fake), fixture::state, () -> fixture.now)
+                        .status(),
                 "not authenticated");
     }
 
     private static Requests.Restore restore(String to) {
-        return new Requests.Restore(
-                FakeNodeApi.PIECE, to, "/r", null, List.of(), null, false, false, null, null);
+        return new Requests.Restore(FakeNodeApi.PIECE, to, "/r", null, List.of(), null, false, false, null, null);
     }
 
     @Test
@@ -58,25 +56,17 @@ class AuthorizerTest {
         assertThat(asia.startRestore(restore("www")).id()).isEqualTo(FakeNodeApi.JOB);
         fixture.assertForbidden(() -> asia.startRestore(restore("crit")), "client crit");
         fixture.assertForbidden(
-                () -> asia.ls(new Requests.Listing(FakeNodeApi.PIECE, "", false, "crit", null)),
-                "client crit");
-        fixture.assertForbidden(
-                () -> as("restore-operator:group=daily").startRestore(restore("crit")),
-                "for backup");
+                () -> asia.ls(new Requests.Listing(FakeNodeApi.PIECE, "", false, "crit", null)), "client crit");
+        fixture.assertForbidden(() -> as("restore-operator:group=daily").startRestore(restore("crit")), "for backup");
     }
 
     @Test
     void aScopeSeesItsOwnClientsAlone() {
-        fixture.fake.needs =
-                List.of(
-                        new StatusView.Need("rpo", "client www", "www is late", ""),
-                        new StatusView.Need("rpo", "client crit", "crit is late", ""),
-                        new StatusView.Need("damage", "store", "a piece of www", ""),
-                        new StatusView.Need(
-                                "disk",
-                                "node l1",
-                                "It is full. Sent most within two weeks: client www 5 GB",
-                                ""));
+        fixture.fake.needs = List.of(
+                new StatusView.Need("rpo", "client www", "www is late", ""),
+                new StatusView.Need("rpo", "client crit", "crit is late", ""),
+                new StatusView.Need("damage", "store", "a piece of www", ""),
+                new StatusView.Need("disk", "node l1", "It is full. Sent most within two weeks: client www 5 GB", ""));
         NodeApi daily = as("viewer:group=daily");
 
         assertThat(daily.status().needs())
@@ -84,27 +74,22 @@ class AuthorizerTest {
                 .containsExactly("client crit", "store", "node l1");
         assertThat(daily.status().needs().getLast().what()).isEqualTo("It is full");
         assertThat(daily.status().waiting()).as("unknown, not empty").isNull();
-        assertThat(daily.clients())
-                .extracting(ClientView::name)
-                .containsExactlyInAnyOrder("crit", "noncrit");
-        assertThat(
-                        ApiJson.print(
-                                List.of(
-                                        daily.status(),
-                                        daily.resources(null),
-                                        daily.holds(),
-                                        daily.jobs(new Requests.JobFilter(null, null, 1)))))
+        assertThat(daily.clients()).extracting(ClientView::name).containsExactlyInAnyOrder("crit", "noncrit");
+        assertThat(ApiJson.print(List.of(
+                        daily.status(),
+                        daily.resources(null),
+                        daily.holds(),
+                        daily.jobs(new Requests.JobFilter(null, null, 1)))))
                 .doesNotContain("www", AccessFixture.WWW.toString());
-        assertThat(as("viewer:group=web").jobs(new Requests.JobFilter(null, null, 1))).hasSize(1);
+        assertThat(as("viewer:group=web").jobs(new Requests.JobFilter(null, null, 1)))
+                .hasSize(1);
         fixture.assertForbidden(() -> daily.job(FakeNodeApi.JOB), "job");
     }
 
     @Test
     void anotherOnesJobIsNotShownByGivingItsIdToANewOne() {
-        assertThatThrownBy(() ->
-                        as("dr-operator:group=daily")
-                                .startBackup(
-                                        new Requests.Backup("crit", null, "full", FakeNodeApi.JOB)))
+        assertThatThrownBy(() -> as("dr-operator:group=daily")
+                        .startBackup(new Requests.Backup("crit", null, "full", FakeNodeApi.JOB)))
                 .hasMessageContaining("may not see job");
     }
 
@@ -128,8 +113,7 @@ class AuthorizerTest {
             assertThat(ApiJson.print(as(rights).resources(null)))
                     .contains("domain-key")
                     .doesNotContain("slot.");
-            fixture.assertForbidden(
-                    () -> ReadGrantInputs.fetchDomainKeys(as(rights)), "for another client");
+            fixture.assertForbidden(() -> ReadGrantInputs.fetchDomainKeys(as(rights)), "for another client");
         }
     }
 
@@ -137,8 +121,7 @@ class AuthorizerTest {
     void aBackupOperatorCannotFillTheRecord() {
         NodeApi bob = as("backup-operator");
         Resource group = fixture.view("group", "web").toResource();
-        Resource large =
-                group.withOptional("note", "x".repeat((int) RecordGrowthLimit.MAX_RESOURCE_BYTES));
+        Resource large = group.withOptional("note", "x".repeat((int) RecordGrowthLimit.MAX_RESOURCE_BYTES));
         assertThatThrownBy(() -> bob.putResource(ResourceView.of(large, -1)))
                 .hasMessageContaining("MiB of the cluster state");
         assertThat(fixture.reached).isEmpty();
@@ -159,8 +142,7 @@ class AuthorizerTest {
         for (int n = 0; n < ClusterState.MAX_JOBS / 2; n++) {
             boolean isLong = n <= RecordGrowthLimit.MAX_TOTAL_JOB_CHARS / path.length();
             if (n == 3_000) {
-                assertThatThrownBy(() ->
-                                bob.startBackup(new Requests.Backup("www", path, "full", null)))
+                assertThatThrownBy(() -> bob.startBackup(new Requests.Backup("www", path, "full", null)))
                         .hasMessageContaining("long lists of paths");
                 bob.startBackup(new Requests.Backup("www", null, "full", null));
             }
@@ -196,33 +178,20 @@ class AuthorizerTest {
                 "backup-operator|policy|month|retention|last 1|expire sooner",
                 "dr-operator|client|www|owner|bob|change client"
             })
-    void noWriteEscalatesPrivileges(
-            String rights, String type, String name, String field, String value, String why) {
+    void noWriteEscalatesPrivileges(String rights, String type, String name, String field, String value, String why) {
         ResourceView changed = fixture.view(type, name).with(field, value);
         fixture.assertForbidden(() -> as(rights).putResource(changed), why);
-        fixture.assertForbidden(
-                () -> as(rights).change(new Requests.Changes(List.of(changed), List.of())), why);
+        fixture.assertForbidden(() -> as(rights).change(new Requests.Changes(List.of(changed), List.of())), why);
     }
 
     @Test
     void allOtherTypesAreTheAdministrators() {
         NodeApi bob = as(ALL_BUT);
         for (Resource.Type type : Resource.Type.values()) {
-            if (!type.word()
-                    .matches("client|invitation|group|schedule|policy|replication|contact")) {
+            if (!type.word().matches("client|invitation|group|schedule|policy|replication|contact")) {
                 fixture.assertForbidden(
-                        () ->
-                                bob.putResource(
-                                        new ResourceView(
-                                                NEW,
-                                                0,
-                                                "",
-                                                "",
-                                                "x",
-                                                type.word(),
-                                                Map.of(),
-                                                null,
-                                                Map.of())),
+                        () -> bob.putResource(
+                                new ResourceView(NEW, 0, "", "", "x", type.word(), Map.of(), null, Map.of())),
                         type.word());
             }
         }
@@ -233,33 +202,25 @@ class AuthorizerTest {
     @Test
     void nobodyMakesHimselfTheAgentOfAClientThatIsThere() {
         Resource www = fixture.view("client", "www").toResource();
-        String key =
-                new AgentPublicKey(fixture.now, EcKeys.generate(new SecureRandom()).getPublic())
-                        .toFieldValue();
+        String key = new AgentPublicKey(
+                        fixture.now, EcKeys.generate(new SecureRandom()).getPublic())
+                .toFieldValue();
         fixture.assertForbidden(
-                () ->
-                        as(ALL_BUT)
-                                .putResource(
-                                        ResourceView.of(www.withOptional("agentKey.dr", key), -1)),
-                "keys");
-        fixture.assertForbidden(
-                () -> as(ALL_BUT).change(invite(www, "bob", fixture.now)), "invite");
+                () -> as(ALL_BUT).putResource(ResourceView.of(www.withOptional("agentKey.dr", key), -1)), "keys");
+        fixture.assertForbidden(() -> as(ALL_BUT).change(invite(www, "bob", fixture.now)), "invite");
     }
 
     private static Requests.Changes invite(Resource client, String by, Instant since) {
-        Invitation invitation =
-                new Invitation(
-                        "client/" + client.name() + "/local",
-                        "agent/" + client.id(),
-                        "v",
-                        since,
-                        since.plusSeconds(60),
-                        by,
-                        Map.of(Invitation.SITE_KEY, "local"));
+        Invitation invitation = new Invitation(
+                "client/" + client.name() + "/local",
+                "agent/" + client.id(),
+                "v",
+                since,
+                since.plusSeconds(60),
+                by,
+                Map.of(Invitation.SITE_KEY, "local"));
         return new Requests.Changes(
-                List.of(
-                        ResourceView.of(client, -1),
-                        ResourceView.of(invitation.toResource(new UUID(9, 6)), 0)),
+                List.of(ResourceView.of(client, -1), ResourceView.of(invitation.toResource(new UUID(9, 6)), 0)),
                 List.of());
     }
 
@@ -268,8 +229,7 @@ class AuthorizerTest {
         NodeApi bob = as("backup-operator:group=daily");
         Resource added = TestCluster.client("new", "127.10.11.25:3456", "").toResource(NEW);
         fixture.assertForbidden(() -> bob.change(invite(added, "ada", fixture.now)), "invite");
-        fixture.assertForbidden(
-                () -> bob.change(invite(added, "bob", fixture.now.plusSeconds(3600))), "later day");
+        fixture.assertForbidden(() -> bob.change(invite(added, "bob", fixture.now.plusSeconds(3600))), "later day");
 
         bob.change(invite(added, "bob", fixture.now));
 

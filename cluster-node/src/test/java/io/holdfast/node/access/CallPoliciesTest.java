@@ -27,27 +27,21 @@ class CallPoliciesTest {
     void aNodeMayAskTheLeaderForEveryReadThatItForwards() throws Exception {
         Set<String> allowed = new HashSet<>();
         for (ClassPath.ClassInfo info :
-                ClassPath.from(getClass().getClassLoader())
-                        .getTopLevelClasses("io.holdfast.node.rest")) {
+                ClassPath.from(getClass().getClassLoader()).getTopLevelClasses("io.holdfast.node.rest")) {
             if (!info.getName().endsWith("Controller")) {
                 continue;
             }
             for (Method method : info.load().getDeclaredMethods()) {
                 Optional<String> path = pathOf(method, "Get");
-                if (path.isPresent()
-                        && Arrays.toString(method.getAnnotations()).contains("AllowNodes")) {
-                    allowed.add(
-                            shapeOf(pathOf(info.load(), "Controller").orElseThrow() + path.get()));
+                if (path.isPresent() && Arrays.toString(method.getAnnotations()).contains("AllowNodes")) {
+                    allowed.add(shapeOf(pathOf(info.load(), "Controller").orElseThrow() + path.get()));
                 }
             }
         }
-        assertThat(
-                        Stream.of(NodeApi.class.getMethods())
-                                .filter(m ->
-                                        CallPolicies.of(m.getName()).routing()
-                                                == CallPolicy.Routing.PREFER_LEADER)
-                                .map(m -> m.getAnnotation(Route.class).value())
-                                .map(route -> shapeOf(route.replace("GET ", "/api/v1"))))
+        assertThat(Stream.of(NodeApi.class.getMethods())
+                        .filter(m -> CallPolicies.of(m.getName()).routing() == CallPolicy.Routing.PREFER_LEADER)
+                        .map(m -> m.getAnnotation(Route.class).value())
+                        .map(route -> shapeOf(route.replace("GET ", "/api/v1"))))
                 .isNotEmpty()
                 .isSubsetOf(allowed);
     }
@@ -71,12 +65,10 @@ class CallPoliciesTest {
     @Test
     void everyCallThatChangesSomethingIsAudited() {
         Set<Audit> always = Set.of(Audit.ALWAYS, Audit.AT_FIRST_NODE);
-        assertThat(
-                        Stream.of(NodeApi.class.getMethods())
-                                .filter(m ->
-                                        !m.getAnnotation(Route.class).value().startsWith("GET "))
-                                .map(Method::getName)
-                                .filter(name -> !always.contains(CallPolicies.of(name).audit())))
+        assertThat(Stream.of(NodeApi.class.getMethods())
+                        .filter(m -> !m.getAnnotation(Route.class).value().startsWith("GET "))
+                        .map(Method::getName)
+                        .filter(name -> !always.contains(CallPolicies.of(name).audit())))
                 .containsOnly("forecast", "uploadPackage", "reportImport");
     }
 }

@@ -18,14 +18,13 @@ class FindScopeTest {
         AccessFixture fixture = new AccessFixture();
         Rights own = Rights.parse("restore-operator:group=web");
         List<Object> asked = new ArrayList<>();
-        NodeApi gated =
-                Authorizer.wrap(
-                        Apis.answering(call -> {
-                            asked.add(call.argument());
-                            return new FoundView(List.of(), 0, 0, 0, List.of());
-                        }),
-                        fixture::state,
-                        () -> fixture.now);
+        NodeApi gated = Authorizer.wrap(
+                Apis.answering(call -> {
+                    asked.add(call.argument());
+                    return new FoundView(List.of(), 0, 0, 0, List.of());
+                }),
+                fixture::state,
+                () -> fixture.now);
         FindApi.Search search = new FindApi.Search("pay", false, null, null, 50);
 
         ScopedValue.where(Caller.CURRENT, Caller.operator("bob", own, null))

@@ -33,32 +33,22 @@ import org.junit.jupiter.api.Test;
 /** Makes every call of the API with every role, for everything and within a scope, and compares with {@code ROLES.md}. */
 class RightsTableTest {
     /** As an owner must ask; for the other roles it makes no difference. */
-    private static final Map<String, Object> OWNERS =
-            Map.of(
-                    "startBackup",
-                    new Requests.Backup("www", null, "full", null),
-                    "startRestore",
-                    new Requests.Restore(
-                            FakeNodeApi.PIECE,
-                            "www",
-                            "/srv/tests/test-1",
-                            null,
-                            List.of(),
-                            null,
-                            false,
-                            false,
-                            null,
-                            null),
-                    "ls",
-                    new Requests.Listing(FakeNodeApi.PIECE, "", false, null, null),
-                    "acknowledge",
-                    new OwnerApi.Acknowledgement(List.of(AccessFixture.WWW), false),
-                    "job",
-                    FakeNodeApi.JOB,
-                    "jobCourse",
-                    FakeNodeApi.JOB,
-                    "restoreTest",
-                    FakeNodeApi.JOB);
+    private static final Map<String, Object> OWNERS = Map.of(
+            "startBackup",
+            new Requests.Backup("www", null, "full", null),
+            "startRestore",
+            new Requests.Restore(
+                    FakeNodeApi.PIECE, "www", "/srv/tests/test-1", null, List.of(), null, false, false, null, null),
+            "ls",
+            new Requests.Listing(FakeNodeApi.PIECE, "", false, null, null),
+            "acknowledge",
+            new OwnerApi.Acknowledgement(List.of(AccessFixture.WWW), false),
+            "job",
+            FakeNodeApi.JOB,
+            "jobCourse",
+            FakeNodeApi.JOB,
+            "restoreTest",
+            FakeNodeApi.JOB);
 
     private final AccessFixture fixture = new AccessFixture();
     private final UUID asked = fixture.ownersJob(0, () -> {});
@@ -73,40 +63,32 @@ class RightsTableTest {
         fixture.addPlanWithRun("www");
         List<String> found = new ArrayList<>();
         for (Method method : NodeApi.class.getMethods()) {
-            Apis.Call call =
-                    new Apis.Call(
-                            method,
-                            method.getParameterCount() == 0
-                                    ? null
-                                    : sample(
-                                            method.getName(),
-                                            method.getGenericParameterTypes()[0]));
+            Apis.Call call = new Apis.Call(
+                    method,
+                    method.getParameterCount() == 0
+                            ? null
+                            : sample(method.getName(), method.getGenericParameterTypes()[0]));
             found.add(row(call, ""));
             if (call.name().equals("putResource")) {
                 for (Resource.Type type :
-                        List.of(
-                                Resource.Type.POLICY,
-                                Resource.Type.REPLICATION,
-                                Resource.Type.ALERT)) {
-                    found.add(
-                            row(
-                                    new Apis.Call(
-                                            method,
-                                            ResourceView.of(
-                                                    fixture.state()
-                                                            .resources(type)
-                                                            .getFirst()
-                                                            .resource(),
-                                                    -1)),
-                                    " " + type.word()));
+                        List.of(Resource.Type.POLICY, Resource.Type.REPLICATION, Resource.Type.ALERT)) {
+                    found.add(row(
+                            new Apis.Call(
+                                    method,
+                                    ResourceView.of(
+                                            fixture.state()
+                                                    .resources(type)
+                                                    .getFirst()
+                                                    .resource(),
+                                            -1)),
+                            " " + type.word()));
                 }
             }
         }
-        Path table =
-                Files.write(Path.of("target/rights-table.md"), found.stream().sorted().toList());
-        assertThat(
-                        Files.readAllLines(Path.of("ROLES.md")).stream()
-                                .filter(line -> line.matches("\\| (GET|POST|PUT|DELETE) .*")))
+        Path table = Files.write(
+                Path.of("target/rights-table.md"), found.stream().sorted().toList());
+        assertThat(Files.readAllLines(Path.of("ROLES.md")).stream()
+                        .filter(line -> line.matches("\\| (GET|POST|PUT|DELETE) .*")))
                 .as("ROLES.md; the rows as found are in %s", table)
                 .containsExactlyInAnyOrderElementsOf(found);
     }
@@ -115,18 +97,13 @@ class RightsTableTest {
     void aMoveTakesTheRightToSwitchOverAndAWarmStandInTheRightToRestore() {
         fixture.addPlanWithRun("www");
         fixture.assertForbidden(
-                () ->
-                        fixture.person("bob", "restore-operator")
-                                .startPlan(AccessFixture.planStart("www", "dr")),
-                "bob");
+                () -> fixture.person("bob", "restore-operator").startPlan(AccessFixture.planStart("www", "dr")), "bob");
         fixture.cluster.set(AccessFixture.WWW, Map.of("drAddress", "127.50.4.24:3456"));
         Resource cold = fixture.view("client", "www").toResource();
         Map<String, String> info = new HashMap<>(cold.info());
         info.put(ClientResource.WARM_KEY, "true");
         fixture.assertForbidden(
-                () ->
-                        fixture.person("eve", "backup-operator")
-                                .putResource(ResourceView.of(cold.withInfo(info), -1)),
+                () -> fixture.person("eve", "backup-operator").putResource(ResourceView.of(cold.withInfo(info), -1)),
                 "stand-in of");
     }
 
@@ -134,10 +111,7 @@ class RightsTableTest {
         return Arrays.stream(Rights.Role.values())
                 .map(role -> cell(call, role.word()))
                 .collect(
-                        Collectors.joining(
-                                " | ",
-                                "| " + call.route().replaceAll("\\?.*", "") + variant + " | ",
-                                " |"));
+                        Collectors.joining(" | ", "| " + call.route().replaceAll("\\?.*", "") + variant + " | ", " |"));
     }
 
     private String cell(Apis.Call call, String role) {
@@ -147,7 +121,9 @@ class RightsTableTest {
         boolean own = passes(call, role + ":group=web");
         boolean foreign = passes(call, role + ":group=daily");
         if (!passes(call, role)) {
-            assertThat(own || foreign).as("%s as %s with a scope", call.name(), role).isFalse();
+            assertThat(own || foreign)
+                    .as("%s as %s with a scope", call.name(), role)
+                    .isFalse();
             return "–";
         }
         return foreign ? "any" : own ? "own" : "yes";
@@ -164,36 +140,23 @@ class RightsTableTest {
     private boolean passes(Apis.Call call, String rights) {
         // The gate itself asks whose piece or job it is, so these have passed when they are
         // answered.
-        NodeApi behind =
-                Apis.answering(inner -> {
-                    if (inner.name().equals("jobCourse")) {
-                        return AccessFixture.RESTORE;
-                    }
-                    if (inner.name().equals("undoables") && !call.name().equals("undoables")) {
-                        return List.of(
-                                new UndoApi.Undoable(
-                                        asked,
-                                        asked,
-                                        AccessFixture.WWW,
-                                        "www",
-                                        "local",
-                                        "/srv",
-                                        asked,
-                                        Moment.of(0),
-                                        Moment.of(0)));
-                    }
-                    if (inner.name().equals(call.name()) && !inner.name().matches("piece|job")) {
-                        throw new Passed();
-                    }
-                    return inner.name().equals("job")
-                            ? fixture.fake.job(FakeNodeApi.JOB)
-                            : inner.on(fixture.fake);
-                });
+        NodeApi behind = Apis.answering(inner -> {
+            if (inner.name().equals("jobCourse")) {
+                return AccessFixture.RESTORE;
+            }
+            if (inner.name().equals("undoables") && !call.name().equals("undoables")) {
+                return List.of(new UndoApi.Undoable(
+                        asked, asked, AccessFixture.WWW, "www", "local", "/srv", asked, Moment.of(0), Moment.of(0)));
+            }
+            if (inner.name().equals(call.name()) && !inner.name().matches("piece|job")) {
+                throw new Passed();
+            }
+            return inner.name().equals("job") ? fixture.fake.job(FakeNodeApi.JOB) : inner.on(fixture.fake);
+        });
         try {
             ScopedValue.where(
                             Caller.CURRENT,
-                            Caller.operator("bob", Rights.parse(rights), null)
-                                    .with(() -> FakeNodeApi.JOB))
+                            Caller.operator("bob", Rights.parse(rights), null).with(() -> FakeNodeApi.JOB))
                     .run(() -> call.on(Authorizer.wrap(behind, fixture::state, () -> fixture.now)));
             return true;
         } catch (Passed e) {
@@ -212,9 +175,7 @@ class RightsTableTest {
         if (type instanceof ParameterizedType many) {
             return many.getRawType() == Map.class
                     ? Map.of()
-                    : name.equals("delete")
-                            ? List.of()
-                            : List.of(sample(name, many.getActualTypeArguments()[0]));
+                    : name.equals("delete") ? List.of() : List.of(sample(name, many.getActualTypeArguments()[0]));
         }
         if (OWNERS.containsKey(name)) {
             return OWNERS.get(name);
@@ -223,13 +184,11 @@ class RightsTableTest {
         return switch (plain.getSimpleName()) {
             case "ResourceView" -> fixture.view("client", "www");
             case "UUID" ->
-                    name.equals("cancelJob")
-                            ? asked
-                            : name.matches("run|planRun|planScreens")
-                                    ? AccessFixture.RUN
-                                    : name.matches("hold|ids")
-                                            ? AccessFixture.HOLD
-                                            : AccessFixture.WWW;
+                name.equals("cancelJob")
+                        ? asked
+                        : name.matches("run|planRun|planScreens")
+                                ? AccessFixture.RUN
+                                : name.matches("hold|ids") ? AccessFixture.HOLD : AccessFixture.WWW;
             case "PlanStart" -> AccessFixture.planStart("www", null);
             case "UndoStart" -> new UndoApi.UndoStart("01a2e7", false, false, null, null);
             case "String" -> "www";
@@ -245,10 +204,9 @@ class RightsTableTest {
         for (RecordComponent field : type.getRecordComponents()) {
             values.add(sample(field.getName(), field.getGenericType()));
         }
-        return type.getConstructor(
-                        Arrays.stream(type.getRecordComponents())
-                                .map(RecordComponent::getType)
-                                .toArray(Class<?>[]::new))
+        return type.getConstructor(Arrays.stream(type.getRecordComponents())
+                        .map(RecordComponent::getType)
+                        .toArray(Class<?>[]::new))
                 .newInstance(values.toArray());
     }
 }

@@ -46,13 +46,11 @@ class AuditDescriptionsTest {
         cluster.apply(
                 cluster.state.epoch(),
                 new StateCommand.PutResource(alert("warning", "SECRET").toResource(), 0));
-        assertThat(
-                        AuditDescriptions.describeRequest(
-                                "ada",
-                                "change",
-                                new Requests.Changes(
-                                        List.of(alert("critical", "SECRET2")), List.of(ID)),
-                                cluster.state))
+        assertThat(AuditDescriptions.describeRequest(
+                        "ada",
+                        "change",
+                        new Requests.Changes(List.of(alert("critical", "SECRET2")), List.of(ID)),
+                        cluster.state))
                 .containsExactly(
                         new Deed(
                                 "ada",
@@ -71,72 +69,52 @@ class AuditDescriptionsTest {
         Deed wish = of("putAccount", new NewWish("bob", "SECRET", "SECRET"));
         assertThat(wish).isEqualTo(new Deed("ada", "set account", "bob", Deed.Result.DONE, ""));
         FormatException malformed = new FormatException("key", "SECRET", 0, "base64");
-        Deed restore =
-                of(
-                        "startRestore",
-                        new Requests.Restore(
-                                ID,
-                                "db2",
-                                "/tmp/x",
-                                "SECRET",
-                                List.of("SECRET"),
-                                "always",
-                                true,
-                                false,
-                                null,
-                                "SECRET"));
+        Deed restore = of(
+                "startRestore",
+                new Requests.Restore(
+                        ID, "db2", "/tmp/x", "SECRET", List.of("SECRET"), "always", true, false, null, "SECRET"));
         assertThat(restore.detail())
                 .isEqualTo(
                         "piece: "
                                 + ID
                                 + "; target path: /tmp/x; chosen paths only; overwrite: always; dry run; another client's piece, by a grant");
-        assertThat(
-                        List.of(
-                                        of("putResource", alert("warning", "SECRET")),
-                                        of(
-                                                "putResource",
-                                                new ResourceView(
-                                                        ID,
-                                                        0,
-                                                        "",
-                                                        "",
-                                                        "k",
-                                                        "domain-key",
-                                                        Map.of("slot.secret", "SECRET"),
-                                                        null,
-                                                        Map.of())),
-                                        AuditDescriptions.withFailure(wish, malformed),
-                                        AuditDescriptions.withFailure(
-                                                wish, new IllegalStateException("SECRET")),
-                                        AuditDescriptions.withFailure(
-                                                wish,
-                                                new ApiException(
-                                                        ApiException.Kind.USAGE,
-                                                        malformed.getMessage()
-                                                                + "SECRET".repeat(10),
-                                                        "")))
-                                .toString())
+        assertThat(List.of(
+                                of("putResource", alert("warning", "SECRET")),
+                                of(
+                                        "putResource",
+                                        new ResourceView(
+                                                ID,
+                                                0,
+                                                "",
+                                                "",
+                                                "k",
+                                                "domain-key",
+                                                Map.of("slot.secret", "SECRET"),
+                                                null,
+                                                Map.of())),
+                                AuditDescriptions.withFailure(wish, malformed),
+                                AuditDescriptions.withFailure(wish, new IllegalStateException("SECRET")),
+                                AuditDescriptions.withFailure(
+                                        wish,
+                                        new ApiException(
+                                                ApiException.Kind.USAGE,
+                                                malformed.getMessage() + "SECRET".repeat(10),
+                                                "")))
+                        .toString())
                 .doesNotContain("SECRET");
     }
 
     @Test
     void onlyAddressesAreTakenFromWhatIsSaid() {
-        assertThat(
-                        Origin.of(
-                                        new InetSocketAddress("127.0.0.1", 1),
-                                        "1.1.1.1 2.2.2.2 <b> ::3 4.4.4.4")
-                                .onward())
+        assertThat(Origin.of(new InetSocketAddress("127.0.0.1", 1), "1.1.1.1 2.2.2.2 <b> ::3 4.4.4.4")
+                        .onward())
                 .isEqualTo("2.2.2.2 ::3 4.4.4.4 127.0.0.1");
     }
 
     @Test
     void aRunOfAPlanNamesThePlanAndWhatWasDoneToIt() {
-        Deed move =
-                of(
-                        "startPlan",
-                        new PlanApi.PlanStart(
-                                ID, "shop", false, "local", false, null, false, false, null,
-                                false));
+        Deed move = of(
+                "startPlan", new PlanApi.PlanStart(ID, "shop", false, "local", false, null, false, false, null, false));
         assertThat(move.subject()).isEqualTo("shop");
         assertThat(move.detail()).contains("to: local");
         Deed skip = of("controlPlan", new PlanApi.PlanControl(ID, PlanApi.PlanAction.SKIP, null));

@@ -35,7 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class AuditLogSyncTest {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private MemoryCluster cluster;
     private Node l1;
     private Node d1;
@@ -57,8 +59,7 @@ class AuditLogSyncTest {
         d1.did("add client", 1_600);
         cluster.settle();
         AuditChain chain = ClusterState.parse(cluster.state.toBytes()).auditChain();
-        assertThat(IntStream.range(0, 4).map(part -> chain.lines(part).size()))
-                .containsExactly(0, 0, 500, 101);
+        assertThat(IntStream.range(0, 4).map(part -> chain.lines(part).size())).containsExactly(0, 0, 500, 101);
         assertThat(chain.partHash(0))
                 .isEqualTo(AuditEntry.hashOf(Files.readAllLines(l1.file(0)).getLast()));
 
@@ -79,17 +80,14 @@ class AuditLogSyncTest {
     void eachKindOfTamperingIsFoundNeverShownAndMended() throws IOException {
         l1.did("expire", 1_100);
         cluster.settle();
-        Map<String, Consumer<List<String>>> kinds =
-                Map.of(
-                        "entry 8 was changed",
-                                lines -> lines.set(7, lines.get(7).replace("\"ada\"", "\"eve\"")),
-                        "entry 9 stands in the place of entry 8", lines -> lines.remove(7),
-                        "entry 5 stands in the place of entry 4",
-                                lines -> Collections.swap(lines, 3, 4),
-                        "entries 500 to 500 are missing", List::removeLast,
-                        "in the place of entry 501", lines -> lines.add(lines.getFirst()),
-                        "entry 9 does not follow", lines -> forge(lines, 7, 8),
-                        "are not those that the record proves", lines -> forge(lines, 7, 500));
+        Map<String, Consumer<List<String>>> kinds = Map.of(
+                "entry 8 was changed", lines -> lines.set(7, lines.get(7).replace("\"ada\"", "\"eve\"")),
+                "entry 9 stands in the place of entry 8", lines -> lines.remove(7),
+                "entry 5 stands in the place of entry 4", lines -> Collections.swap(lines, 3, 4),
+                "entries 500 to 500 are missing", List::removeLast,
+                "in the place of entry 501", lines -> lines.add(lines.getFirst()),
+                "entry 9 does not follow", lines -> forge(lines, 7, 8),
+                "are not those that the record proves", lines -> forge(lines, 7, 500));
         for (var kind : kinds.entrySet()) {
             List<String> lines = new ArrayList<>(Files.readAllLines(d1.file(0)));
             kind.getValue().accept(lines);
@@ -113,13 +111,7 @@ class AuditLogSyncTest {
             NotedDeed forged = NotedDeed.parse(e.noted().line().replace("\"ada\"", "\"eve\""));
             lines.set(
                     i,
-                    new AuditEntry(
-                                    e.number(),
-                                    AuditEntry.hashOf(lines.get(i - 1)),
-                                    e.entered(),
-                                    e.epoch(),
-                                    "",
-                                    forged)
+                    new AuditEntry(e.number(), AuditEntry.hashOf(lines.get(i - 1)), e.entered(), e.epoch(), "", forged)
                             .line());
         }
     }
@@ -143,8 +135,7 @@ class AuditLogSyncTest {
         cluster.settle();
         assertThat(l1.find(""))
                 .extracting(e -> e.action() + " " + e.result())
-                .containsExactly(
-                        "log out done", "fail over unknown", "log in done", "earlier note done");
+                .containsExactly("log out done", "fail over unknown", "log in done", "earlier note done");
         d1.behind = Optional.empty();
         cluster.settle();
         assertThat(cluster.start("d1").spool.all()).isEmpty();
@@ -162,10 +153,7 @@ class AuditLogSyncTest {
         l2.behind = Optional.of(cluster.state);
         cluster.failOver(atDr);
         d1.up = true;
-        assertThat(d1.problems())
-                .singleElement()
-                .asString()
-                .contains("l2 and d1 have different chains");
+        assertThat(d1.problems()).singleElement().asString().contains("l2 and d1 have different chains");
 
         l2.behind = Optional.empty();
         l1.did("afterwards", 1);
@@ -181,9 +169,7 @@ class AuditLogSyncTest {
                 .extracting(AuditView::subject)
                 .doesNotHaveDuplicates();
         assertThat(d1.find("before")).hasSize(2);
-        assertThat(d1.find("begin epoch"))
-                .extracting(AuditView::detail)
-                .containsExactly("epoch 2.dr: fire");
+        assertThat(d1.find("begin epoch")).extracting(AuditView::detail).containsExactly("epoch 2.dr: fire");
         assertThat(d1.problems()).isEmpty();
     }
 
@@ -214,8 +200,7 @@ class AuditLogSyncTest {
     void nobodySpeaksForAnotherNodeOrTakesItsPlace() {
         l1.did("expire", 1);
         List<String> forged = List.of(l1.spool.all().getFirst().line().replace("expire", "look"));
-        assertThatThrownBy(
-                        () -> d1.clientFor("l1").enterDeeds(new AuditApi.NotedDeeds(forged, false)))
+        assertThatThrownBy(() -> d1.clientFor("l1").enterDeeds(new AuditApi.NotedDeeds(forged, false)))
                 .hasMessageContaining("the node's own");
         assertThatThrownBy(() -> l1.api.enterDeeds(new AuditApi.NotedDeeds(forged, true)))
                 .hasMessageContaining("only nodes");
@@ -263,19 +248,17 @@ class AuditLogSyncTest {
     /** What is hashed is a format: programs of two versions must make the same line. */
     @Test
     void aLineStaysWhatItIs() {
-        NotedDeed noted =
-                new NotedDeed(
-                        "l1",
-                        "r",
-                        1,
-                        cluster.now,
-                        "::1",
-                        "",
-                        1,
-                        new Deed("ä\n\u001b\ud800", "log in", "\"", Deed.Result.DONE, ""));
+        NotedDeed noted = new NotedDeed(
+                "l1",
+                "r",
+                1,
+                cluster.now,
+                "::1",
+                "",
+                1,
+                new Deed("ä\n\u001b\ud800", "log in", "\"", Deed.Result.DONE, ""));
         assertThat(new AuditEntry(1, "p", cluster.now, "1.local", "", noted).line())
-                .isEqualTo(
-"""
+                .isEqualTo("""
 {"action":"log in","carriedBy":"","detail":"","entered":"2026-12-25T10:00:00Z",\
 "epoch":"1.local","from":"::1","node":"l1","number":1,"previous":"p","result":"done",\
 "run":"r","said":"","serial":1,"subject":"\\"","time":"2026-12-25T10:00:00Z","times":1,"who":"ä  ?",\

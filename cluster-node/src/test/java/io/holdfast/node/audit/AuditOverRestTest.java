@@ -60,9 +60,7 @@ class AuditOverRestTest {
         StringWriter out = new StringWriter();
         return new Result(
                 HoldfastCommand.run(
-                        new PrintWriter(out),
-                        new PrintWriter(System.err, true, StandardCharsets.UTF_8),
-                        args),
+                        new PrintWriter(out), new PrintWriter(System.err, true, StandardCharsets.UTF_8), args),
                 out.toString());
     }
 
@@ -74,53 +72,47 @@ class AuditOverRestTest {
     void start(@TempDir Path folder) throws IOException {
         temp = folder;
         Path home = temp.resolve("c");
-        assertThat(
-                        run(
-                                        "init",
-                                        home.toString(),
-                                        "--name",
-                                        "acme",
-                                        "--operator",
-                                        "ada",
-                                        "--passphrase-file",
-                                        Files.writeString(temp.resolve("p"), "correct horse")
-                                                .toString())
-                                .code())
+        assertThat(run(
+                                "init",
+                                home.toString(),
+                                "--name",
+                                "acme",
+                                "--operator",
+                                "ada",
+                                "--passphrase-file",
+                                Files.writeString(temp.resolve("p"), "correct horse")
+                                        .toString())
+                        .code())
                 .isZero();
         cluster = new MemoryCluster(temp);
         open.add(cluster);
         l1 = cluster.start("l1");
         Endpoint leader = serve(l1, Apis.of(l1.api, fake));
         asNode = client(home.resolve("nodes/d1/identity"), leader);
-        Endpoint dr =
-                serve(
-                        cluster.start("d1"),
-                        Apis.answering(call -> {
-                            if (answerIsLost) {
-                                throw ApiException.unknown("no answer", "");
-                            }
-                            return call.on(asNode);
-                        }));
-        context =
-                Files.writeString(
-                        home.resolve("operator/test.json"),
-                        Files.readString(ClusterFolderLayout.contextFile(home))
-                                .replace("127.10.11.44:8443", leader.toString())
-                                .replace("127.50.4.4:8443", "127.0.0.1:1"));
+        Endpoint dr = serve(cluster.start("d1"), Apis.answering(call -> {
+            if (answerIsLost) {
+                throw ApiException.unknown("no answer", "");
+            }
+            return call.on(asNode);
+        }));
+        context = Files.writeString(
+                home.resolve("operator/test.json"),
+                Files.readString(ClusterFolderLayout.contextFile(home))
+                        .replace("127.10.11.44:8443", leader.toString())
+                        .replace("127.50.4.4:8443", "127.0.0.1:1"));
         byWayOfDr = client(OperatorContext.read(context).identity(), dr);
     }
 
     private Endpoint serve(Node node, NodeApi api) throws IOException {
-        RestServer server =
-                RestServer.start(
-                        "127.0.0.1",
-                        0,
-                        TlsMaterial.load(temp.resolve("c/nodes/" + node.id + "/identity")),
-                        AuditInterceptor.wrap(api, node.spool, node::state),
-                        (_, _, _) -> {},
-                        node.spool,
-                        InstantSource.system(),
-                        PortalSessionResolver.NONE);
+        RestServer server = RestServer.start(
+                "127.0.0.1",
+                0,
+                TlsMaterial.load(temp.resolve("c/nodes/" + node.id + "/identity")),
+                AuditInterceptor.wrap(api, node.spool, node::state),
+                (_, _, _) -> {},
+                node.spool,
+                InstantSource.system(),
+                PortalSessionResolver.NONE);
         open.add(server);
         return Endpoint.of("127.0.0.1", server.port());
     }
@@ -172,26 +164,25 @@ class AuditOverRestTest {
                     }
                 });
         cluster.settle();
-        assertThat(l1.find("poller"))
-                .extracting(AuditView::action)
-                .containsExactly("verify stores");
+        assertThat(l1.find("poller")).extracting(AuditView::action).containsExactly("verify stores");
     }
 
     @Test
     void anExportProvesItselfUntilSomebodyChangesIt() throws IOException {
         l1.did("expire", 1_100);
         cluster.settle();
-        String head =
-                cluster.state.auditChain().size() + ":" + cluster.state.auditChain().headHash();
-        Path file =
-                Files.writeString(
-                        temp.resolve("export"),
-                        audit("export --to 700").out() + audit("export --from 701").out());
+        String head = cluster.state.auditChain().size() + ":"
+                + cluster.state.auditChain().headHash();
+        Path file = Files.writeString(
+                temp.resolve("export"),
+                audit("export --to 700").out() + audit("export --from 701").out());
         assertThat(audit("verify --head " + head))
                 .matches(r -> r.code() == 0 && r.out().contains(head));
         assertThat(audit("verify --head 5:" + AuditEntry.START).code()).isEqualTo(1);
         assertThat(audit("verify --file " + file).code()).isZero();
-        assertThat(Json.parse(audit("export --from 499 --to 502 --json").out()).view().list())
+        assertThat(Json.parse(audit("export --from 499 --to 502 --json").out())
+                        .view()
+                        .list())
                 .hasSize(4);
         assertThat(Json.parse(audit("list --limit 1050 --json").out()).list("entries"))
                 .hasSize(1_050);
@@ -201,8 +192,7 @@ class AuditOverRestTest {
         assertThat(audit("verify --file " + file + " --head " + head))
                 .matches(r -> r.code() == 1 && r.out().contains("ends with 900:"));
         AuditLogSyncTest.forge(lines, 600, 601);
-        assertThat(audit("verify --file " + Files.write(file, lines)).out())
-                .contains("entry 602 does not follow");
+        assertThat(audit("verify --file " + Files.write(file, lines)).out()).contains("entry 602 does not follow");
         AuditLogSyncTest.forge(lines, 600, lines.size());
         assertThat(audit("verify --file " + Files.write(file, lines)))
                 .matches(r -> r.code() == 1 && r.out().contains("has no entry"));

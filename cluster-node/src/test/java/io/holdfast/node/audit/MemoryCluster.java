@@ -44,10 +44,7 @@ final class MemoryCluster implements AutoCloseable {
 
     void apply(Epoch epoch, StateCommand command) {
         LogEntryResult applied =
-                state.apply(
-                        new CommandEntry(
-                                UUID.randomUUID(), epoch, now.toEpochMilli() * 1000, command),
-                        ++index);
+                state.apply(new CommandEntry(UUID.randomUUID(), epoch, now.toEpochMilli() * 1000, command), ++index);
         assertThat(applied.reply()).isInstanceOf(CommandReply.Done.class);
         state = applied.state();
     }
@@ -117,10 +114,9 @@ final class MemoryCluster implements AutoCloseable {
         }
 
         void did(String action, int times) {
-            List<Deed> deeds =
-                    IntStream.range(0, times)
-                            .mapToObj(i -> new Deed("ada", action, "db" + i, Deed.Result.DONE, ""))
-                            .toList();
+            List<Deed> deeds = IntStream.range(0, times)
+                    .mapToObj(i -> new Deed("ada", action, "db" + i, Deed.Result.DONE, ""))
+                    .toList();
             spool.end(spool.begin(deeds.getFirst(), new Origin("192.0.2.7", "")), deeds);
         }
 
@@ -128,8 +124,7 @@ final class MemoryCluster implements AutoCloseable {
         List<AuditView> find(String text) {
             List<AuditView> found = new ArrayList<>();
             for (Long next = Long.MAX_VALUE; next != null; ) {
-                AuditApi.AuditPage page =
-                        api.audit(new AuditApi.AuditFilter(null, text, null, null, next, 333));
+                AuditApi.AuditPage page = api.audit(new AuditApi.AuditFilter(null, text, null, null, next, 333));
                 found.addAll(page.entries());
                 next = page.next();
             }
@@ -137,7 +132,9 @@ final class MemoryCluster implements AutoCloseable {
         }
 
         List<String> problems() {
-            return api.verifyAudit().stream().flatMap(p -> p.problems().stream()).toList();
+            return api.verifyAudit().stream()
+                    .flatMap(p -> p.problems().stream())
+                    .toList();
         }
 
         Path file(long part) {
@@ -163,9 +160,7 @@ final class MemoryCluster implements AutoCloseable {
         public void submit(StateCommand.DeedsNoted command) {
             apply(
                     state.epoch(),
-                    CommandEntry.parse(
-                                    new CommandEntry(UUID.randomUUID(), state.epoch(), 0, command)
-                                            .toBytes())
+                    CommandEntry.parse(new CommandEntry(UUID.randomUUID(), state.epoch(), 0, command).toBytes())
                             .command());
         }
 
@@ -181,9 +176,8 @@ final class MemoryCluster implements AutoCloseable {
 
         @Override
         public AuditApi clientFor(String node) {
-            return Apis.answering(call ->
-                    ScopedValue.where(Caller.CURRENT, new Caller("node", id, id))
-                            .call(() -> call.on(nodes.get(node).api)));
+            return Apis.answering(call -> ScopedValue.where(Caller.CURRENT, new Caller("node", id, id))
+                    .call(() -> call.on(nodes.get(node).api)));
         }
     }
 }

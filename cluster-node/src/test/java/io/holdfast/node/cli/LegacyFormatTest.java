@@ -30,7 +30,8 @@ class LegacyFormatTest {
     private static final Path SAMPLES = Path.of("../ops/frozen/samples");
 
     /** Has the cluster of format 1 as {@code cl}, and as {@code new} one of 0.2 whose node l1 has a store of format 1. */
-    @TempDir static Path dir;
+    @TempDir
+    static Path dir;
 
     @BeforeAll
     static void unpack() throws Exception {
@@ -50,19 +51,11 @@ class LegacyFormatTest {
     private static void unpack(String sample, Path to, String member) throws Exception {
         int strip = Path.of(member).getNameCount();
         Files.createDirectories(to);
-        Process tar =
-                new ProcessBuilder(
-                                "tar",
-                                "-x",
-                                "--no-same-owner",
-                                "--strip-components=" + strip,
-                                member)
-                        .directory(to.toFile())
-                        .redirectError(ProcessBuilder.Redirect.DISCARD)
-                        .start();
-        try (InputStream in =
-                        new ZstdInputStream(
-                                Files.newInputStream(SAMPLES.resolve(sample + ".tar.zst")));
+        Process tar = new ProcessBuilder("tar", "-x", "--no-same-owner", "--strip-components=" + strip, member)
+                .directory(to.toFile())
+                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .start();
+        try (InputStream in = new ZstdInputStream(Files.newInputStream(SAMPLES.resolve(sample + ".tar.zst")));
                 OutputStream out = tar.getOutputStream()) {
             in.transferTo(out);
         }
@@ -104,8 +97,7 @@ class LegacyFormatTest {
     @ParameterizedTest
     @ValueSource(strings = {"verify-mbr", "recover --dir @recovered --yes"})
     void anMbrAloneIsSaidToBePossiblyOfFormatOne(String command) throws IOException {
-        assertThat(refusal(command + " --mbr @rescued-mbr.json"))
-                .contains("has no keys", "or of format 1");
+        assertThat(refusal(command + " --mbr @rescued-mbr.json")).contains("has no keys", "or of format 1");
     }
 
     @Test
@@ -113,7 +105,9 @@ class LegacyFormatTest {
         Map<Path, String> before = tree();
         ByteArrayOutputStream said = new ByteArrayOutputStream();
         PrintStream to = new PrintStream(said, true, StandardCharsets.UTF_8);
-        String[] args = {"--config", dir.resolve("cl/agents/alpha-local/agent.json").toString()};
+        String[] args = {
+            "--config", dir.resolve("cl/agents/alpha-local/agent.json").toString()
+        };
 
         assertThat(AgentMain.run(args, to, to)).isEqualTo(ExitCode.FAILED);
 
@@ -145,9 +139,7 @@ class LegacyFormatTest {
         try (Stream<Path> paths = Files.walk(dir)) {
             for (Path path : paths.toList()) {
                 byte[] content = Files.isRegularFile(path) ? Files.readAllBytes(path) : new byte[0];
-                tree.put(
-                        dir.relativize(path),
-                        Files.getLastModifiedTime(path) + " " + Arrays.hashCode(content));
+                tree.put(dir.relativize(path), Files.getLastModifiedTime(path) + " " + Arrays.hashCode(content));
             }
         }
         return tree;

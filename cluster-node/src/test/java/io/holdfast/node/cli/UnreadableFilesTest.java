@@ -20,7 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Tag("seldom")
 class UnreadableFilesTest {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private Path cluster;
     private Path config;
@@ -35,13 +36,7 @@ class UnreadableFilesTest {
         data = cluster.resolve("nodes/d1/data");
         Path passphrase = Files.writeString(temp.resolve("pass.txt"), "correct horse\n");
         Result made =
-                holdfast(
-                        "init",
-                        cluster.toString(),
-                        "--name",
-                        "acme",
-                        "--passphrase-file",
-                        passphrase.toString());
+                holdfast("init", cluster.toString(), "--name", "acme", "--passphrase-file", passphrase.toString());
         assertThat(made.code()).as(made.said()).isZero();
     }
 
@@ -60,17 +55,15 @@ class UnreadableFilesTest {
     private static Result as(String user, String... args) throws Exception {
         List<String> command = new ArrayList<>();
         if (System.getProperty("user.name").equals("root")) {
-            command.addAll(
-                    List.of("setpriv", "--bounding-set", "-dac_override,-dac_read_search", "--"));
+            command.addAll(List.of("setpriv", "--bounding-set", "-dac_override,-dac_read_search", "--"));
         }
-        command.addAll(
-                List.of(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx256m",
-                        "-Duser.name=" + user,
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        HoldfastCommand.class.getName()));
+        command.addAll(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx256m",
+                "-Duser.name=" + user,
+                "-cp",
+                System.getProperty("java.class.path"),
+                HoldfastCommand.class.getName()));
         command.addAll(List.of(args));
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().put("HOME", "/nonexistent");
@@ -102,11 +95,10 @@ class UnreadableFilesTest {
     @Test
     void theFolderThatClosesAConfigurationIsNamed() throws Exception {
         Path context = cluster.resolve("operator/context.json");
-        for (String[] args :
-                new String[][] {
-                    {"server", "--config", config.toString()},
-                    {"status", "--context", context.toString()}
-                }) {
+        for (String[] args : new String[][] {
+            {"server", "--config", config.toString()},
+            {"status", "--context", context.toString()}
+        }) {
             Result closed = whileClosed(cluster, args);
             assertThat(closed.code()).as(closed.said()).isEqualTo(2);
             assertThat(closed.said())
@@ -120,7 +112,8 @@ class UnreadableFilesTest {
         assertThat(as("ann", "status").said()).contains("no operator's context", "try with sudo");
         mode(cluster, "---------");
         try {
-            assertThat(as("ann", "status", "--context", cluster + "/operator/context.json").said())
+            assertThat(as("ann", "status", "--context", cluster + "/operator/context.json")
+                            .said())
                     .contains(
                             "User ann may not read",
                             "To run it as " + Files.getOwner(cluster).getName() + ", put 'sudo");

@@ -25,25 +25,25 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class NodeStoreBindingTest {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private NodeConfig config;
     private NodeStoreBinding own;
 
     @BeforeEach
     void aNodeThatHasNotStartedYet() throws Exception {
-        ClusterPlan plan =
-                new ClusterPlan(
-                        "acme",
-                        "p2-small",
-                        ClusterPlan.exampleHosts("p2-small", Site.LOCAL),
-                        ClusterPlan.exampleHosts("p2-small", Site.DR),
-                        6543,
-                        3456,
-                        "127.10.11.45",
-                        "127.50.4.4",
-                        "0 1 * * *",
-                        Optional.empty());
+        ClusterPlan plan = new ClusterPlan(
+                "acme",
+                "p2-small",
+                ClusterPlan.exampleHosts("p2-small", Site.LOCAL),
+                ClusterPlan.exampleHosts("p2-small", Site.DR),
+                6543,
+                3456,
+                "127.10.11.45",
+                "127.50.4.4",
+                "0 1 * * *",
+                Optional.empty());
         new ClusterFolderCreator(InstantSource.system(), new SecureRandom())
                 .create(temp.resolve("c"), plan, "ada", "correct horse".toCharArray());
         config = NodeConfig.load(temp.resolve("c/nodes/d1/node.yml"));
@@ -53,8 +53,7 @@ class NodeStoreBindingTest {
     /** What a start does once it may. */
     private UUID open() throws Exception {
         own.requirePresent();
-        try (FolderChunkStore store =
-                FolderChunkStore.open(own.storeFolder(), FolderChunkStore.Options.DEFAULT)) {
+        try (FolderChunkStore store = FolderChunkStore.open(own.storeFolder(), FolderChunkStore.Options.DEFAULT)) {
             own.bind(store.incarnation());
             return store.incarnation();
         }
@@ -101,13 +100,12 @@ class NodeStoreBindingTest {
         assertThat(open()).isEqualTo(store);
         Path disk = unmount();
         StringWriter err = new StringWriter();
-        int code =
-                HoldfastCommand.run(
-                        new PrintWriter(new StringWriter()),
-                        new PrintWriter(err),
-                        "server",
-                        "--config",
-                        config.file().toString());
+        int code = HoldfastCommand.run(
+                new PrintWriter(new StringWriter()),
+                new PrintWriter(err),
+                "server",
+                "--config",
+                config.file().toString());
         assertThat(code).as(err.toString()).isEqualTo(2);
         assertThat(err.toString())
                 .contains("Chunk store " + store + " of node d1 is not at " + own.storeFolder())
@@ -146,9 +144,7 @@ class NodeStoreBindingTest {
         UUID second = open();
         unmount();
         own.unbindLost(first);
-        assertThatThrownBy(this::open)
-                .isInstanceOf(ConfigException.class)
-                .hasMessageContaining(second.toString());
+        assertThatThrownBy(this::open).isInstanceOf(ConfigException.class).hasMessageContaining(second.toString());
     }
 
     @Test

@@ -25,7 +25,8 @@ class FuzzTest {
 
     private static final Duration TURN = Duration.ofSeconds(5);
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     @Test
     void noInputBreaksAParser() throws Exception {
@@ -59,7 +60,8 @@ class FuzzTest {
     void forAsLongAsWanted() throws Exception {
         String wanted = System.getProperty("fuzz.target", "");
         long seed = Long.getLong("fuzz.seed", 1);
-        long end = System.nanoTime() + Duration.ofMinutes(Long.getLong("fuzz.minutes")).toNanos();
+        long end = System.nanoTime()
+                + Duration.ofMinutes(Long.getLong("fuzz.minutes")).toNanos();
         Set<String> found = new TreeSet<>();
         try (ServedCluster cluster = new ServedCluster(temp.resolve("served"));
                 HttpClient operator = RequestTargets.operator(cluster)) {
@@ -67,13 +69,19 @@ class FuzzTest {
             targets.addAll(RequestTargets.all(cluster, operator));
             List<String> names = targets.stream().map(Target::name).toList();
             targets.removeIf(t -> !t.name().startsWith(wanted));
-            assertThat(targets).as("targets that begin with %s, of %s", wanted, names).isNotEmpty();
+            assertThat(targets)
+                    .as("targets that begin with %s, of %s", wanted, names)
+                    .isNotEmpty();
             for (; System.nanoTime() < end; seed++) {
                 for (Target target : targets) {
                     Fuzzer.Run run = Fuzzer.run(target, seed, TURN);
                     System.out.printf(
                             "%-32s seed %d: %,d inputs, %,d taken, %d findings%n",
-                            target.name(), seed, run.inputs(), run.taken(), run.findings().size());
+                            target.name(),
+                            seed,
+                            run.inputs(),
+                            run.taken(),
+                            run.findings().size());
                     for (Fuzzer.Finding finding : run.findings()) {
                         if (found.add(finding.kind())) {
                             System.out.println("  " + finding + "\n  kept as " + finding.keep());

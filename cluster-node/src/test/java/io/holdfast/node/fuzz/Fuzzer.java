@@ -40,9 +40,7 @@ final class Fuzzer {
         Path keep() throws IOException {
             try {
                 byte[] digest = MessageDigest.getInstance("SHA-256").digest(input);
-                Path file =
-                        CORPUS.resolve(target.name())
-                                .resolve(HexFormat.of().formatHex(digest, 0, 6));
+                Path file = CORPUS.resolve(target.name()).resolve(HexFormat.of().formatHex(digest, 0, 6));
                 Files.createDirectories(CORPUS.resolve(target.name()));
                 return Files.write(file, input);
             } catch (NoSuchAlgorithmException e) {
@@ -78,8 +76,7 @@ final class Fuzzer {
     }
 
     /** Tries what is kept, the samples, and then new inputs for a time. */
-    static Run run(Target target, long seed, Duration time)
-            throws IOException, InterruptedException {
+    static Run run(Target target, long seed, Duration time) throws IOException, InterruptedException {
         List<byte[]> kept = new ArrayList<>(target.samples());
         Path folder = CORPUS.resolve(target.name());
         if (Files.isDirectory(folder)) {
@@ -95,26 +92,21 @@ final class Fuzzer {
     private Run run(List<byte[]> kept, Mutator mutator, Duration time) throws InterruptedException {
         long end = System.nanoTime() + time.toNanos();
         began = System.nanoTime();
-        Thread thread =
-                Thread.ofPlatform()
-                        .daemon()
-                        .name("fuzz-" + target.name())
-                        .start(() -> {
-                            kept.forEach(this::one);
-                            while (System.nanoTime() < end) {
-                                one(mutator.next(target));
-                            }
-                        });
+        Thread thread = Thread.ofPlatform()
+                .daemon()
+                .name("fuzz-" + target.name())
+                .start(() -> {
+                    kept.forEach(this::one);
+                    while (System.nanoTime() < end) {
+                        one(mutator.next(target));
+                    }
+                });
         while (!thread.join(Duration.ofSeconds(1))) {
             byte[] input = current.get();
             if (input != null && System.nanoTime() - began > HANGS.toNanos()) {
                 List<Finding> all = new ArrayList<>(findings());
-                all.add(
-                        new Finding(
-                                target,
-                                input,
-                                target.name() + " hangs",
-                                "no end, at " + place(thread.getStackTrace())));
+                all.add(new Finding(
+                        target, input, target.name() + " hangs", "no end, at " + place(thread.getStackTrace())));
                 return new Run(inputs.get(), 0, all);
             }
         }
@@ -166,9 +158,8 @@ final class Fuzzer {
     /** Where in the product it was. */
     private static String place(StackTraceElement[] stack) {
         return Arrays.stream(stack)
-                .filter(e ->
-                        e.getClassName().startsWith("io.holdfast.")
-                                && !e.getClassName().startsWith("io.holdfast.node.fuzz."))
+                .filter(e -> e.getClassName().startsWith("io.holdfast.")
+                        && !e.getClassName().startsWith("io.holdfast.node.fuzz."))
                 .findFirst()
                 .map(StackTraceElement::toString)
                 .orElse("");

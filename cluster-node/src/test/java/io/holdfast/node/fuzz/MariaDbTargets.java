@@ -16,8 +16,7 @@ import java.util.Set;
 final class MariaDbTargets {
     private static final Path LOGS = Path.of("../libs/database-methods/src/test/resources/binlogs");
 
-    private static final String ROWS =
-            """
+    private static final String ROWS = """
             Binlog_snapshot_file\tbin.000002
             Binlog_snapshot_position\t4042
             begun\t0
@@ -45,7 +44,6 @@ final class MariaDbTargets {
     }
 
     private static Target target(String name, Target.Parser parser, byte[]... samples) {
-        return new Target(
-                name, List.of(samples), Optional.empty(), parser, Set.of(JobFailed.class));
+        return new Target(name, List.of(samples), Optional.empty(), parser, Set.of(JobFailed.class));
     }
 }

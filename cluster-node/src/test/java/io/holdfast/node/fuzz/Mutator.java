@@ -12,44 +12,43 @@ import java.util.random.RandomGenerator;
 
 /** Makes bad inputs of good ones. The same seed makes the same ones. Not thread-safe. */
 final class Mutator {
-    private static final List<String> WORDS =
-            List.of(
-                    "",
-                    "0",
-                    "-1",
-                    "1e999999999",
-                    "99999999999999999999",
-                    "null",
-                    "{",
-                    "}",
-                    "[",
-                    "]",
-                    "\"",
-                    "\\",
-                    "\\u0000",
-                    "\ud800",
-                    "\n",
-                    ":",
-                    "?",
-                    ",",
-                    "/",
-                    "../",
-                    "%",
-                    "*/0",
-                    "-",
-                    "&a",
-                    "*a",
-                    "<<",
-                    "!!java.lang.Object",
-                    "dedupe",
-                    "IP:",
-                    "[::1]",
-                    "[fe80::1%1]",
-                    "1.dr",
-                    "36028797018963967.dr",
-                    "P1D",
-                    "last 0",
-                    "monthly 2147483647");
+    private static final List<String> WORDS = List.of(
+            "",
+            "0",
+            "-1",
+            "1e999999999",
+            "99999999999999999999",
+            "null",
+            "{",
+            "}",
+            "[",
+            "]",
+            "\"",
+            "\\",
+            "\\u0000",
+            "\ud800",
+            "\n",
+            ":",
+            "?",
+            ",",
+            "/",
+            "../",
+            "%",
+            "*/0",
+            "-",
+            "&a",
+            "*a",
+            "<<",
+            "!!java.lang.Object",
+            "dedupe",
+            "IP:",
+            "[::1]",
+            "[fe80::1%1]",
+            "1.dr",
+            "36028797018963967.dr",
+            "P1D",
+            "last 0",
+            "monthly 2147483647");
     private static final long[] NUMBERS = {
         0,
         1,
@@ -118,26 +117,18 @@ final class Mutator {
             case 5 -> splice(bytes, at, number(), Math.min(bytes.length, at + 8));
             case 6 -> {
                 int from = random.nextInt(other.length + 1);
-                yield splice(
-                        bytes, at, Arrays.copyOfRange(other, from, other.length), bytes.length);
+                yield splice(bytes, at, Arrays.copyOfRange(other, from, other.length), bytes.length);
             }
             case 7 ->
-                    random.nextInt(50) > 0
-                            ? bytes
-                            : splice(
-                                    bytes,
-                                    at,
-                                    repeated(word(), DEEP),
-                                    random.nextBoolean() ? at : end);
+                random.nextInt(50) > 0
+                        ? bytes
+                        : splice(bytes, at, repeated(word(), DEEP), random.nextBoolean() ? at : end);
             default -> {
                 byte[] changed = bytes.clone();
                 if (changed.length > 0) {
                     int one = random.nextInt(changed.length);
                     changed[one] =
-                            (byte)
-                                    (random.nextBoolean()
-                                            ? random.nextInt(256)
-                                            : changed[one] ^ 1 << random.nextInt(8));
+                            (byte) (random.nextBoolean() ? random.nextInt(256) : changed[one] ^ 1 << random.nextInt(8));
                 }
                 yield changed;
             }
@@ -160,9 +151,7 @@ final class Mutator {
     }
 
     private static byte[] repeated(byte[] word, int times) {
-        return new String(word, StandardCharsets.ISO_8859_1)
-                .repeat(times)
-                .getBytes(StandardCharsets.ISO_8859_1);
+        return new String(word, StandardCharsets.ISO_8859_1).repeat(times).getBytes(StandardCharsets.ISO_8859_1);
     }
 
     private byte[] number() {
@@ -200,18 +189,13 @@ final class Mutator {
                     : builder.setRepeatedField(field, at, value(builder, field, old, depth))
                             .build();
         }
-        return builder.addRepeatedField(field, value(builder, field, null, depth)).build();
+        return builder.addRepeatedField(field, value(builder, field, null, depth))
+                .build();
     }
 
     private Object value(
-            Message.Builder in,
-            FieldDescriptor field,
-            @org.jspecify.annotations.Nullable Object old,
-            int depth) {
-        long number =
-                random.nextInt(3) == 0
-                        ? random.nextInt(20)
-                        : NUMBERS[random.nextInt(NUMBERS.length)];
+            Message.Builder in, FieldDescriptor field, @org.jspecify.annotations.Nullable Object old, int depth) {
+        long number = random.nextInt(3) == 0 ? random.nextInt(20) : NUMBERS[random.nextInt(NUMBERS.length)];
         return switch (field.getJavaType()) {
             case INT -> (int) number;
             case LONG -> number;
@@ -219,16 +203,15 @@ final class Mutator {
             case DOUBLE -> (double) number;
             case BOOLEAN -> random.nextBoolean();
             case STRING ->
-                    old instanceof String text && !text.isEmpty() && random.nextBoolean()
-                            ? text.substring(random.nextInt(text.length())) + pick(WORDS)
-                            : pick(WORDS);
+                old instanceof String text && !text.isEmpty() && random.nextBoolean()
+                        ? text.substring(random.nextInt(text.length())) + pick(WORDS)
+                        : pick(WORDS);
             case BYTE_STRING -> bytes(old);
             case ENUM -> pick(field.getEnumType().getValues());
             case MESSAGE -> {
-                Message inner =
-                        old instanceof Message known
-                                ? known
-                                : in.newBuilderForField(field).buildPartial();
+                Message inner = old instanceof Message known
+                        ? known
+                        : in.newBuilderForField(field).buildPartial();
                 yield depth > 6 ? inner : change(inner, depth + 1);
             }
         };

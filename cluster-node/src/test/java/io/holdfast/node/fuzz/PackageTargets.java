@@ -32,41 +32,32 @@ final class PackageTargets {
         ByteArrayOutputStream zip = new ByteArrayOutputStream();
         PackageFile.pack(EXAMPLE, vendor.getPrivate(), zip);
         Release one = new Release(1, 0, 0);
-        MethodRollout rollout =
-                MethodRollout.none("tar")
-                        .withPackage(
-                                new MethodRollout.Item(
-                                        one, "acme", List.of("linux-x64"), "0".repeat(64), 7))
-                        .rolledBack(Optional.of(one))
-                        .withStagedVersion(new Release(1, 1, 0), 5, List.of());
-        VendorTrustStatement trust =
-                new VendorTrustStatement("acme", 1, List.of(vendor.getPublic()));
-        targets.add(
-                texts(
-                        "method-manifest",
-                        text -> PackageManifest.parse(text).describeAccess(),
-                        Files.readString(EXAMPLE.resolve(PackageManifest.FILE_NAME))));
-        targets.add(
-                texts(
-                        "statement",
-                        text -> AdminStatement.parse(text).summary(),
-                        rollout.json().print(),
-                        trust.json().print()));
+        MethodRollout rollout = MethodRollout.none("tar")
+                .withPackage(new MethodRollout.Item(one, "acme", List.of("linux-x64"), "0".repeat(64), 7))
+                .rolledBack(Optional.of(one))
+                .withStagedVersion(new Release(1, 1, 0), 5, List.of());
+        VendorTrustStatement trust = new VendorTrustStatement("acme", 1, List.of(vendor.getPublic()));
+        targets.add(texts(
+                "method-manifest",
+                text -> PackageManifest.parse(text).describeAccess(),
+                Files.readString(EXAMPLE.resolve(PackageManifest.FILE_NAME))));
+        targets.add(texts(
+                "statement",
+                text -> AdminStatement.parse(text).summary(),
+                rollout.json().print(),
+                trust.json().print()));
         targets.add(texts("vendor-key", VendorKeys::ofPem, VendorKeys.pem(vendor.getPublic())));
-        targets.add(
-                new Target(
-                        "package",
-                        List.of(zip.toByteArray()),
-                        Optional.empty(),
-                        bytes -> {
-                            try (PackageFile file =
-                                    PackageFile.open(
-                                            Files.write(temp.resolve("package.zip"), bytes))) {
-                                file.isSignedBy(trust.keys());
-                                file.verify();
-                            }
-                        },
-                        Set.of(PackageFile.InvalidPackage.class)));
+        targets.add(new Target(
+                "package",
+                List.of(zip.toByteArray()),
+                Optional.empty(),
+                bytes -> {
+                    try (PackageFile file = PackageFile.open(Files.write(temp.resolve("package.zip"), bytes))) {
+                        file.isSignedBy(trust.keys());
+                        file.verify();
+                    }
+                },
+                Set.of(PackageFile.InvalidPackage.class)));
     }
 
     private static Target texts(String name, Consumer<String> parser, String... samples) {

@@ -42,27 +42,24 @@ final class RequestTargets {
     private static final String STAYS_OPEN = DialInGrpc.getAttachMethod().getFullMethodName();
 
     /** All fields that any body has. */
-    private static final String BODY =
-            """
+    private static final String BODY = """
             {"client":"crit","source":"/data","level":"full","operation":"%1$s","piece":"%1$s",\
             "targetClient":"crit","targetPath":"/restore","include":["a"],"overwrite":"older","dryRun":true,\
             "pieces":["%1$s"],"reason":"why","hold":"%1$s","item":"%1$s","oursVersion":1,\
             "device":"none","force":false,"id":"%1$s","version":1,"domain":"main","category":"",\
             "name":"month","type":"policy","info":{"retention":"P30D"},"optional":{}}\
-            """
-                    .formatted(ID);
+            """.formatted(ID);
 
-    private static final List<String> WRITES =
-            List.of(
-                    "POST /backups",
-                    "POST /restores",
-                    "POST /expiries",
-                    "POST /expiries/take-back",
-                    "POST /holds",
-                    "POST /holds/release",
-                    "POST /reconcile/apply",
-                    "POST /storages/failover",
-                    "PUT /resources/" + ID);
+    private static final List<String> WRITES = List.of(
+            "POST /backups",
+            "POST /restores",
+            "POST /expiries",
+            "POST /expiries/take-back",
+            "POST /holds",
+            "POST /holds/release",
+            "POST /reconcile/apply",
+            "POST /storages/failover",
+            "PUT /resources/" + ID);
 
     private RequestTargets() {}
 
@@ -72,28 +69,25 @@ final class RequestTargets {
         for (Map.Entry<String, ServedCluster.Call> call : cluster.calls().entrySet()) {
             targets.add(request(cluster, call.getKey(), call.getValue()));
         }
-        targets.add(
-                new Target(
-                        "rest-body",
-                        List.of(BODY.getBytes(StandardCharsets.UTF_8)),
-                        Optional.empty(),
-                        body -> rest(cluster.rest(), operator, body),
-                        Set.of()));
+        targets.add(new Target(
+                "rest-body",
+                List.of(BODY.getBytes(StandardCharsets.UTF_8)),
+                Optional.empty(),
+                body -> rest(cluster.rest(), operator, body),
+                Set.of()));
         return targets;
     }
 
     private static void rest(Endpoint node, HttpClient operator, byte[] body) throws Exception {
         for (String write : WRITES) {
             String[] words = write.split(" ");
-            HttpResponse<String> answer =
-                    operator.send(
-                            HttpRequest.newBuilder(
-                                            URI.create("https://" + node + "/api/v1" + words[1]))
-                                    .timeout(Duration.ofSeconds(PATIENCE_SECONDS))
-                                    .header("Content-Type", "application/json")
-                                    .method(words[0], HttpRequest.BodyPublishers.ofByteArray(body))
-                                    .build(),
-                            HttpResponse.BodyHandlers.ofString());
+            HttpResponse<String> answer = operator.send(
+                    HttpRequest.newBuilder(URI.create("https://" + node + "/api/v1" + words[1]))
+                            .timeout(Duration.ofSeconds(PATIENCE_SECONDS))
+                            .header("Content-Type", "application/json")
+                            .method(words[0], HttpRequest.BodyPublishers.ofByteArray(body))
+                            .build(),
+                    HttpResponse.BodyHandlers.ofString());
             if (answer.statusCode() >= 500 && !REASONS.contains(answer.statusCode())) {
                 throw new AssertionError(write + ": " + answer.statusCode() + " " + answer.body());
             }
@@ -107,8 +101,7 @@ final class RequestTargets {
 
     private record Answer(Status status, Optional<ErrorDetail.Code> reason) {
         boolean refusesRole() {
-            return reason.filter(r ->
-                            r == ErrorDetail.Code.UNAUTHORIZED || r == ErrorDetail.Code.REHEARSAL)
+            return reason.filter(r -> r == ErrorDetail.Code.UNAUTHORIZED || r == ErrorDetail.Code.REHEARSAL)
                             .isPresent()
                     || isNotServed()
                     || isCut();
@@ -117,8 +110,7 @@ final class RequestTargets {
         /** A port closes the connection of a role that it does not admit, possibly during a call. */
         boolean isCut() {
             return reason.isEmpty()
-                    && (status.getCode() == Status.Code.UNAVAILABLE
-                            || status.getCause() instanceof IOException);
+                    && (status.getCode() == Status.Code.UNAVAILABLE || status.getCause() instanceof IOException);
         }
 
         boolean isNotServed() {
@@ -126,14 +118,11 @@ final class RequestTargets {
         }
     }
 
-    private static Target request(ServedCluster cluster, String name, ServedCluster.Call call)
-            throws Exception {
+    private static Target request(ServedCluster cluster, String name, ServedCluster.Call call) throws Exception {
         for (String role : List.of("agent", "node", "rehearsal", "operator", "storage")) {
             Optional<TlsMaterial> peer = Optional.of(cluster.pki.of(role, "client"));
             UnaryOperator<Message> context =
-                    role.equals(PeerIdentity.REHEARSAL_ROLE)
-                            ? cluster::inDrill
-                            : cluster::inContext;
+                    role.equals(PeerIdentity.REHEARSAL_ROLE) ? cluster::inDrill : cluster::inContext;
             for (Endpoint server : cluster.servers()) {
                 Message first = context.apply(call.message());
                 if (!send(cluster, server, peer, call, first).refusesRole()) {
@@ -143,9 +132,8 @@ final class RequestTargets {
                             List.of(call.message().toByteArray()),
                             Optional.of(prototype),
                             bytes -> {
-                                Message request =
-                                        context.apply(
-                                                prototype.getParserForType().parseFrom(bytes));
+                                Message request = context.apply(
+                                        prototype.getParserForType().parseFrom(bytes));
                                 Answer answer = send(cluster, server, peer, call, request);
                                 if (!answer.status().isOk() && answer.reason().isEmpty()) {
                                     throw new AssertionError(name + ": " + answer.status());
@@ -165,12 +153,8 @@ final class RequestTargets {
             ServedCluster.Call call,
             Message request)
             throws Exception {
-        ClientCall<Object, Object> sent =
-                cluster.channel(server, peer)
-                        .newCall(
-                                call.method(),
-                                CallOptions.DEFAULT.withDeadlineAfter(
-                                        PATIENCE_SECONDS, TimeUnit.SECONDS));
+        ClientCall<Object, Object> sent = cluster.channel(server, peer)
+                .newCall(call.method(), CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS));
         CompletableFuture<Answer> answer = new CompletableFuture<>();
         sent.start(
                 new ClientCall.Listener<>() {
@@ -188,14 +172,12 @@ final class RequestTargets {
                     public void onClose(Status status, Metadata trailers) {
                         byte[] detail = trailers.get(RpcErrors.DETAIL_KEY);
                         try {
-                            answer.complete(
-                                    new Answer(
-                                            status,
-                                            detail == null
-                                                    ? Optional.empty()
-                                                    : Optional.of(
-                                                            ErrorDetail.parseFrom(detail)
-                                                                    .getCode())));
+                            answer.complete(new Answer(
+                                    status,
+                                    detail == null
+                                            ? Optional.empty()
+                                            : Optional.of(ErrorDetail.parseFrom(detail)
+                                                    .getCode())));
                         } catch (com.google.protobuf.InvalidProtocolBufferException e) {
                             answer.completeExceptionally(e);
                         }

@@ -40,31 +40,24 @@ final class SettingsTargets {
     private SettingsTargets() {}
 
     static List<Target> all(Path temp) throws Exception {
-        Path folder = Files.createDirectories(temp.resolve("settings/app/conf.d")).getParent();
+        Path folder =
+                Files.createDirectories(temp.resolve("settings/app/conf.d")).getParent();
         Files.writeString(folder.resolve("conf.d/a.conf"), "a = 1\n");
         Files.createSymbolicLink(folder.resolve("b.conf"), Path.of("conf.d/a.conf"));
-        String ofFolder =
-                "{\"folder\": \"" + folder + "\", \"tag\": \"South\", \"keep\": [\"*.key\"]}";
+        String ofFolder = "{\"folder\": \"" + folder + "\", \"tag\": \"South\", \"keep\": [\"*.key\"]}";
         String ofUrls =
                 "{\"urls\": {\"a\": \"http://h/a\"}, \"tagUrl\": \"http://h/\", \"tagFields\": [\"m\"], \"headers\": {\"A\": \"b\"}}";
         SettingsAdapter adapter = SettingsAdapterFactory.parse(ofFolder);
         ClientKeys keys = TestCluster.keys(ID);
-        CatalogRecord ordered =
-                WireCodec.record(
-                        ID, PieceFields.newBuilder().setClient(WireCodec.bytes(ID)).build());
-        SettingsPiece piece =
-                SettingsPieceCodec.seal("South", adapter.readSettings(), ordered, ID, keys);
+        CatalogRecord ordered = WireCodec.record(
+                ID, PieceFields.newBuilder().setClient(WireCodec.bytes(ID)).build());
+        SettingsPiece piece = SettingsPieceCodec.seal("South", adapter.readSettings(), ordered, ID, keys);
         Reference root = PieceHeader.parse(piece.getHeader().toByteArray()).open(keys);
         TlsMaterial operator = new TestPki(ID).of("operator", "ada");
-        GroupRestoreOrderCrypto.Maker maker =
-                new GroupRestoreOrderCrypto.Maker(ID, new SecureRandom());
-        GroupOrder order =
-                maker.sign(
-                        List.of(root),
-                        List.of(new TagRule("S*", true, 0)),
-                        Instant.now(),
-                        operator);
-        List<ByteString> pads = List.of(maker.pad(ID, operator.chain().getFirst().getPublicKey()));
+        GroupRestoreOrderCrypto.Maker maker = new GroupRestoreOrderCrypto.Maker(ID, new SecureRandom());
+        GroupOrder order = maker.sign(List.of(root), List.of(new TagRule("S*", true, 0)), Instant.now(), operator);
+        List<ByteString> pads =
+                List.of(maker.pad(ID, operator.chain().getFirst().getPublicKey()));
         return List.of(
                 new Target(
                         "settings-json",
@@ -72,40 +65,25 @@ final class SettingsTargets {
                                 .map(text -> text.getBytes(StandardCharsets.UTF_8))
                                 .toList(),
                         Optional.empty(),
-                        bytes ->
-                                SettingsAdapterFactory.parse(
-                                        new String(bytes, StandardCharsets.UTF_8)),
+                        bytes -> SettingsAdapterFactory.parse(new String(bytes, StandardCharsets.UTF_8)),
                         Set.of(FormatException.class)),
-                of(
-                        "settings-piece",
-                        piece,
-                        bytes -> {
-                            SettingsPiece sent = SettingsPiece.parseFrom(bytes);
-                            var _ =
-                                    SettingsPieceCodec.requireMatchesOrder(
-                                            sent, "South", ordered, ID, keys.domain());
-                            var _ = SettingsPieceCodec.open(sent, header -> header.open(keys));
-                        }),
+                of("settings-piece", piece, bytes -> {
+                    SettingsPiece sent = SettingsPiece.parseFrom(bytes);
+                    var _ = SettingsPieceCodec.requireMatchesOrder(sent, "South", ordered, ID, keys.domain());
+                    var _ = SettingsPieceCodec.open(sent, header -> header.open(keys));
+                }),
                 of(
                         "settings-folder",
                         SettingsPieceCodec.open(piece, _ -> root),
-                        bytes ->
-                                adapter.writeSettings(
-                                        SettingsPieceCodec.parseDocument(bytes).getSettingsList())),
+                        bytes -> adapter.writeSettings(
+                                SettingsPieceCodec.parseDocument(bytes).getSettingsList())),
                 of(
                         "group-order",
                         GroupOrderBody.parseFrom(order.getBody()),
-                        bytes ->
-                                GroupRestoreOrderCrypto.parseUnverified(
-                                                order.toBuilder()
-                                                        .setBody(ByteString.copyFrom(bytes))
-                                                        .build())
-                                        .openRoot(
-                                                "South",
-                                                ID,
-                                                GroupRestoreOrderCrypto.Agreement.of(
-                                                        operator.key()),
-                                                pads)));
+                        bytes -> GroupRestoreOrderCrypto.parseUnverified(order.toBuilder()
+                                        .setBody(ByteString.copyFrom(bytes))
+                                        .build())
+                                .openRoot("South", ID, GroupRestoreOrderCrypto.Agreement.of(operator.key()), pads)));
     }
 
     private static Target of(String name, Message sample, Target.Parser parser) {

@@ -125,8 +125,7 @@ import java.util.stream.Stream;
 final class Targets {
     private static final UUID ID = new UUID(0x0198_0f2c_0000_7000L, 0x8000_0000_0000_0001L);
     private static final Set<Class<? extends Throwable>> FORMAT = Set.of(FormatException.class);
-    private static final Set<Class<? extends Throwable>> IO =
-            Set.of(IOException.class, FormatException.class);
+    private static final Set<Class<? extends Throwable>> IO = Set.of(IOException.class, FormatException.class);
 
     private static final Set<Class<? extends Throwable>> RECORD =
             Set.of(FormatException.class, UnknownVersionException.class);
@@ -156,13 +155,12 @@ final class Targets {
     }
 
     private void text(String name, Consumer<String> parser, String... samples) {
-        targets.add(
-                new Target(
-                        name,
-                        Stream.of(samples).map(s -> s.getBytes(StandardCharsets.UTF_8)).toList(),
-                        Optional.empty(),
-                        bytes -> parser.accept(new String(bytes, StandardCharsets.UTF_8)),
-                        FORMAT));
+        targets.add(new Target(
+                name,
+                Stream.of(samples).map(s -> s.getBytes(StandardCharsets.UTF_8)).toList(),
+                Optional.empty(),
+                bytes -> parser.accept(new String(bytes, StandardCharsets.UTF_8)),
+                FORMAT));
     }
 
     private void sources() {
@@ -170,17 +168,12 @@ final class Targets {
                 "source",
                 text -> {
                     String printed = Source.parse(text).toString();
-                    require(
-                            Source.parse(printed).equals(Source.parse(text)),
-                            "it is read as it is printed");
-                    require(
-                            Source.at(Source.path(printed)).equals(Optional.of(printed)),
-                            "its folder names it");
+                    require(Source.parse(printed).equals(Source.parse(text)), "it is read as it is printed");
+                    require(Source.at(Source.path(printed)).equals(Optional.of(printed)), "its folder names it");
                 },
                 "postgres://orders?server:two",
                 "snap:///SN/.snap1%3F?10.10.11.99,Disk1");
-        String dump =
-                """
+        String dump = """
                 INSERT INTO `a` (`x`) VALUES (1);
                   `id` int DEFAULT nextval(`shop`.`s`),
                 ALTER DATABASE `shop` COLLATE x ;
@@ -188,19 +181,16 @@ final class Targets {
                 /*!50003 CREATE*/ /*!50017 DEFINER=`a`@`b`*/ /*!50003 TRIGGER shop.t FOR EACH ROW */;;
                 /*!50106 CREATE*/ /*!50106 EVENT `e` ON SCHEDULE EVERY 1 DAY ENABLE DO DO 1 */ ;;
                 """;
-        targets.add(
-                new Target(
-                        "mariadb-dump",
-                        List.of(dump.getBytes(StandardCharsets.UTF_8)),
-                        Optional.empty(),
-                        bytes ->
-                                MariaDbDumpRewriter.of(
-                                                MariaDbEventDisabler.filterDump(
-                                                        new ByteArrayInputStream(bytes),
-                                                        MariaDbEventDisabler.Change.DISABLE),
-                                                "shop")
-                                        .readAllBytes(),
-                        Set.of()));
+        targets.add(new Target(
+                "mariadb-dump",
+                List.of(dump.getBytes(StandardCharsets.UTF_8)),
+                Optional.empty(),
+                bytes -> MariaDbDumpRewriter.of(
+                                MariaDbEventDisabler.filterDump(
+                                        new ByteArrayInputStream(bytes), MariaDbEventDisabler.Change.DISABLE),
+                                "shop")
+                        .readAllBytes(),
+                Set.of()));
     }
 
     private void people() throws Exception {
@@ -210,72 +200,39 @@ final class Targets {
         text("pass", AccountToken::parse, pass.print());
         text(
                 "cookie",
-                text ->
-                        require(
-                                seal.open("p", text).orElse("ada").equals("ada"),
-                                "it opens as sealed, or not"),
+                text -> require(seal.open("p", text).orElse("ada").equals("ada"), "it opens as sealed, or not"),
                 seal.seal("p", "ada", random));
-        Permit permit =
-                OwnerPermitCrypto.sign(
-                        Map.of(ID, List.of(EcKeys.generate(random).getPublic())),
-                        new TestPki(ID).of("operator", "permit.x"));
-        Resource owner =
-                new OwnerResource("finance", List.of(), Optional.empty(), Optional.empty())
-                        .toResource(ID);
+        Permit permit = OwnerPermitCrypto.sign(
+                Map.of(ID, List.of(EcKeys.generate(random).getPublic())), new TestPki(ID).of("operator", "permit.x"));
+        Resource owner = new OwnerResource("finance", List.of(), Optional.empty(), Optional.empty()).toResource(ID);
         text(
                 "permit",
-                text ->
-                        OwnerPermitCrypto.clients(
-                                OwnerPermitCrypto.of(
-                                        owner.withOptional(OwnerResource.PERMIT, text))),
+                text -> OwnerPermitCrypto.clients(OwnerPermitCrypto.of(owner.withOptional(OwnerResource.PERMIT, text))),
                 Base64.getEncoder().encodeToString(permit.toByteArray()));
         text(
                 "owners-address",
-                text ->
-                        AlertResource.of(
-                                        new Resource(
-                                                ID,
-                                                "",
-                                                "",
-                                                "ops",
-                                                Resource.Type.ALERT,
-                                                Map.of(
-                                                        "via",
-                                                        "slack",
-                                                        "ownersAt",
-                                                        "https://hooks.example/a/"),
-                                                Optional.empty(),
-                                                Map.of()))
-                                .allowing(text)
-                                .ifPresent(_ ->
-                                        require(
-                                                URI.create(text)
-                                                        .normalize()
-                                                        .toString()
-                                                        .startsWith("https://hooks.example/a/"),
-                                                "it stays where it is allowed")),
+                text -> AlertResource.of(new Resource(
+                                ID,
+                                "",
+                                "",
+                                "ops",
+                                Resource.Type.ALERT,
+                                Map.of("via", "slack", "ownersAt", "https://hooks.example/a/"),
+                                Optional.empty(),
+                                Map.of()))
+                        .allowing(text)
+                        .ifPresent(_ -> require(
+                                URI.create(text).normalize().toString().startsWith("https://hooks.example/a/"),
+                                "it stays where it is allowed")),
                 "https://hooks.example/a/b/c?d=e");
-        text(
-                "marks",
-                UsedTokenMarks::parse,
-                seal.keyedHash("a") + ":17 " + seal.keyedHash("b") + ":18");
+        text("marks", UsedTokenMarks::parse, seal.keyedHash("a") + ":17 " + seal.keyedHash("b") + ":18");
         try (MockProvider mock = new MockProvider()) {
-            SsoConfig provider =
-                    new SsoConfig(
-                            mock.issuer, MockProvider.CLIENT, "", "email", "", mock.authority);
-            UserAccount account =
-                    UserAccount.create(ID, "ada", Pem.certificates(mock.authority), "bob")
-                            .withFields(
-                                    Map.of(
-                                            UserAccount.AUTH_METHOD_FIELD,
-                                            "LINK",
-                                            UserAccount.AUTH_DETAIL_FIELD,
-                                            "17"));
+            SsoConfig provider = new SsoConfig(mock.issuer, MockProvider.CLIENT, "", "email", "", mock.authority);
+            UserAccount account = UserAccount.create(ID, "ada", Pem.certificates(mock.authority), "bob")
+                    .withFields(Map.of(UserAccount.AUTH_METHOD_FIELD, "LINK", UserAccount.AUTH_DETAIL_FIELD, "17"));
             text(
                     "account",
-                    text ->
-                            new UserAccount(ID, "ada", Json.parse(text).view().strings())
-                                    .toResource(),
+                    text -> new UserAccount(ID, "ada", Json.parse(text).view().strings()).toResource(),
                     Json.strings(account.fields()).print());
             text(
                     "sign-on",
@@ -298,123 +255,73 @@ final class Targets {
     private void names() throws IOException {
         text(
                 "name-pattern",
-                text ->
-                        new FileNameSearchPattern(text)
-                                .match(text.getBytes(StandardCharsets.ISO_8859_1)),
+                text -> new FileNameSearchPattern(text).match(text.getBytes(StandardCharsets.ISO_8859_1)),
                 "*.xls?",
                 "hr/Müller\\x0a");
         // One piece, which has the file /a.
-        byte[] index =
-                HexFormat.of()
-                        .parseHex(
-                                "020100"
-                                        + "00".repeat(32)
-                                        + "00022f61"
-                                        + "0f"
-                                        + "00000502"
-                                        + "00".repeat(8)
-                                        + "010000");
-        FindOrder order =
-                FindOrder.newBuilder()
-                        .setPattern("*")
-                        .setPieces(ByteString.copyFrom(new byte[32]))
-                        .build();
-        require(
-                IndexSearch.run(new ByteArrayInputStream(index), order).paths().size() == 1,
-                "the sample is no index");
-        targets.add(
-                new Target(
-                        "name-index",
-                        List.of(index),
-                        Optional.empty(),
-                        bytes -> IndexSearch.run(new ByteArrayInputStream(bytes), order),
-                        IO));
+        byte[] index = HexFormat.of()
+                .parseHex("020100" + "00".repeat(32) + "00022f61" + "0f" + "00000502" + "00".repeat(8) + "010000");
+        FindOrder order = FindOrder.newBuilder()
+                .setPattern("*")
+                .setPieces(ByteString.copyFrom(new byte[32]))
+                .build();
+        require(IndexSearch.run(new ByteArrayInputStream(index), order).paths().size() == 1, "the sample is no index");
+        targets.add(new Target(
+                "name-index",
+                List.of(index),
+                Optional.empty(),
+                bytes -> IndexSearch.run(new ByteArrayInputStream(bytes), order),
+                IO));
         ClientKeys keys = TestCluster.keys(ID);
         ByteArrayOutputStream sealed = new ByteArrayOutputStream();
         try (OutputStream plain = SealedStream.seal(sealed, keys, new SecureRandom())) {
             plain.write(index);
         }
-        targets.add(
-                new Target(
-                        "sealed-stream",
-                        List.of(sealed.toByteArray()),
-                        Optional.empty(),
-                        bytes ->
-                                require(
-                                        Arrays.equals(
-                                                SealedStream.open(
-                                                                new ByteArrayInputStream(bytes),
-                                                                keys)
-                                                        .readAllBytes(),
-                                                index),
-                                        "changed, and taken"),
-                        IO));
+        targets.add(new Target(
+                "sealed-stream",
+                List.of(sealed.toByteArray()),
+                Optional.empty(),
+                bytes -> require(
+                        Arrays.equals(
+                                SealedStream.open(new ByteArrayInputStream(bytes), keys)
+                                        .readAllBytes(),
+                                index),
+                        "changed, and taken"),
+                IO));
     }
 
     private void texts() throws IOException {
         String mbr = Files.readString(Path.of("../standard/src/test/resources/golden/mbr.txt"));
         KeyPair clusterKey = EcKeys.generate(new SecureRandom());
-        Json keys =
-                new MbrRecoveryKeys(
-                                new EscrowedFiles(Map.of("ca/ca.pem", "text")),
-                                clusterKey.getPublic(),
-                                "c2xvdA==")
-                        .toJson();
+        Json keys = new MbrRecoveryKeys(
+                        new EscrowedFiles(Map.of("ca/ca.pem", "text")), clusterKey.getPublic(), "c2xvdA==")
+                .toJson();
         text("mbr", MbrFormat::parseUnverified, mbr, mbr + MbrFormat.keysLine(keys));
-        NotedDeed noted =
-                new NotedDeed(
-                        "l1",
-                        "r",
-                        1,
-                        Instant.EPOCH,
-                        "::1",
-                        "",
-                        1,
-                        new Deed("ada", "log in", "", Deed.Result.DONE, ""));
+        NotedDeed noted = new NotedDeed(
+                "l1", "r", 1, Instant.EPOCH, "::1", "", 1, new Deed("ada", "log in", "", Deed.Result.DONE, ""));
         text(
                 "noted-deed",
                 text -> {
                     AuditEntry entry =
-                            new AuditEntry(
-                                    1,
-                                    AuditEntry.START,
-                                    Instant.EPOCH,
-                                    "1.local",
-                                    "",
-                                    NotedDeed.parse(text));
-                    require(
-                            AuditEntry.read(entry.line()).equals(Optional.of(entry)),
-                            "entered, and not read back");
+                            new AuditEntry(1, AuditEntry.START, Instant.EPOCH, "1.local", "", NotedDeed.parse(text));
+                    require(AuditEntry.read(entry.line()).equals(Optional.of(entry)), "entered, and not read back");
                 },
                 noted.line());
-        String link =
-                new AuditEntry(1, AuditEntry.START, Instant.EPOCH, "1.local", "", noted).line();
+        String link = new AuditEntry(1, AuditEntry.START, Instant.EPOCH, "1.local", "", noted).line();
         text(
                 "audit-entry",
-                text ->
-                        require(
-                                AuditEntry.read(text).isPresent() == text.equals(link),
-                                "changed, and taken"),
+                text -> require(AuditEntry.read(text).isPresent() == text.equals(link), "changed, and taken"),
                 link);
         text("mbr-keys", text -> MbrRecoveryKeys.fromJson(Json.parse(text)), keys.print());
-        StateBackupFile copy =
-                new StateBackupFile(
-                        "l1",
-                        Instant.EPOCH,
-                        ClusterState.NO_EPOCH,
-                        "",
-                        LogTail.of(ID, 1, 1, ClusterState.empty(), List.of()));
-        targets.add(
-                new Target(
-                        "record-copy",
-                        List.of(copy.seal(clusterKey.getPrivate(), new SecureRandom())),
-                        Optional.empty(),
-                        bytes ->
-                                require(
-                                        StateBackupFile.open(bytes, clusterKey.getPrivate())
-                                                .equals(copy),
-                                        "changed, and taken"),
-                        IO));
+        StateBackupFile copy = new StateBackupFile(
+                "l1", Instant.EPOCH, ClusterState.NO_EPOCH, "", LogTail.of(ID, 1, 1, ClusterState.empty(), List.of()));
+        targets.add(new Target(
+                "record-copy",
+                List.of(copy.seal(clusterKey.getPrivate(), new SecureRandom())),
+                Optional.empty(),
+                bytes -> require(
+                        StateBackupFile.open(bytes, clusterKey.getPrivate()).equals(copy), "changed, and taken"),
+                IO));
         text(
                 "json",
                 text -> {
@@ -427,23 +334,14 @@ final class Targets {
                 "identifier",
                 text -> {
                     Identifier identifier = Identifier.parse(text);
-                    require(
-                            Identifier.parse(identifier.toString()).equals(identifier),
-                            "printed and read: another");
+                    require(Identifier.parse(identifier.toString()).equals(identifier), "printed and read: another");
                 },
                 Files.readString(Path.of("../standard/src/test/resources/golden/identifiers.txt"))
                         .lines()
                         .filter(line -> line.contains("?") && !line.startsWith(" "))
                         .toArray(String[]::new));
-        text(
-                "endpoint",
-                Endpoint::parse,
-                "127.0.0.1:6543",
-                "[fe80::1%eth0]:6543",
-                "db1.example.org");
-        JoinToken token =
-                JoinToken.parse(
-                        "holdfast1.agent." + "A".repeat(64) + "@backup1.example:8445,[::1]:8445");
+        text("endpoint", Endpoint::parse, "127.0.0.1:6543", "[fe80::1%eth0]:6543", "db1.example.org");
+        JoinToken token = JoinToken.parse("holdfast1.agent." + "A".repeat(64) + "@backup1.example:8445,[::1]:8445");
         SecureRandom chance = new SecureRandom();
         text("token", JoinToken::parse, token.print());
         text("parcel", token::open, token.seal(Json.of("keys"), chance));
@@ -458,10 +356,7 @@ final class Targets {
                                 List.of())
                         .toJson());
         text("release", Release::parse, "0.2", "1.10.3");
-        text(
-                "rights",
-                Rights::parse,
-                "viewer,dr-operator:domain=North%2C Africa,administrator:group=a");
+        text("rights", Rights::parse, "viewer,dr-operator:domain=North%2C Africa,administrator:group=a");
         text("epoch", Epoch::parse, "3.dr", "1.local");
         text("retention", Retention::parse, "P30D, last 3, monthly 12", "P35D");
         ZonedDateTime now = ZonedDateTime.of(2026, 12, 17, 19, 0, 0, 0, ZoneOffset.UTC);
@@ -472,42 +367,25 @@ final class Targets {
                 "0 0 29 2 *",
                 "0 4 * * 0");
         text("window", BackupWindow::parse, "22:00-06:00");
-        text(
-                "pool-map",
-                PoolMap::parse,
-                "2 l1@10.0.0.1:3456,l4@[::1]:3456 " + "01".repeat(PoolMap.PARTITIONS / 2));
+        text("pool-map", PoolMap::parse, "2 l1@10.0.0.1:3456,l4@[::1]:3456 " + "01".repeat(PoolMap.PARTITIONS / 2));
         text("peer-uri", PeerIdentity::parse, "holdfast://" + ID + "/operator/ada");
-        text(
-                "catalog-record",
-                text -> CatalogRecordFormat.fromJson(Json.parse(text)),
-                """
+        text("catalog-record", text -> CatalogRecordFormat.fromJson(Json.parse(text)), """
                 {"piece":"%1$s","client":"%1$s","clientName":"crit","dataPiece":"/data","type":"full",\
                 "owner":"ada","location":"127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe?/x",\
                 "backupTimeMicros":1700000000000000,"expiryMicros":1800000000000000,"sizeBytes":7,\
                 "originCatalog":"main","optional":{"job":"%1$s"}}\
-                """
-                        .formatted(ID));
-        text(
-                "resource",
-                text -> ResourceFormat.fromJson(Json.parse(text)),
-                """
+                """.formatted(ID));
+        text("resource", text -> ResourceFormat.fromJson(Json.parse(text)), """
                 {"id":"%s","domain":"","category":"critical","name":"crit","type":"client",\
                 "info":{"address":"127.10.11.22:3456","source":"/data"},"catalog":"main","optional":{}}\
-                """
-                        .formatted(ID));
-        targets.add(
-                new Target(
-                        "agent-json",
-                        List.of(
-                                "{\"listen\": \"127.0.0.1:3456\", \"dataDir\": \"d\", \"identityDir\": \"i\"}"
-                                        .getBytes(StandardCharsets.UTF_8)),
-                        Optional.empty(),
-                        bytes ->
-                                AgentConfig.parse(
-                                        new String(bytes, StandardCharsets.UTF_8),
-                                        temp,
-                                        "agent.json"),
-                        Set.of(AgentConfig.Invalid.class)));
+                """.formatted(ID));
+        targets.add(new Target(
+                "agent-json",
+                List.of("{\"listen\": \"127.0.0.1:3456\", \"dataDir\": \"d\", \"identityDir\": \"i\"}"
+                        .getBytes(StandardCharsets.UTF_8)),
+                Optional.empty(),
+                bytes -> AgentConfig.parse(new String(bytes, StandardCharsets.UTF_8), temp, "agent.json"),
+                Set.of(AgentConfig.Invalid.class)));
         X509Certificate ada = new TestPki(ID).of("operator", "ada").chain().getFirst();
         byte[] certificate;
         try {
@@ -515,27 +393,19 @@ final class Targets {
         } catch (CertificateException e) {
             throw new IllegalStateException(e);
         }
-        targets.add(
-                new Target(
-                        "certificate",
-                        List.of(
-                                certificate,
-                                Pem.text(List.of(ada)).getBytes(StandardCharsets.US_ASCII)),
-                        Optional.empty(),
-                        bytes ->
-                                PeerIdentity.from(
-                                        (X509Certificate)
-                                                CertificateFactory.getInstance("X.509")
-                                                        .generateCertificate(
-                                                                new ByteArrayInputStream(bytes))),
-                        Set.of(CertificateException.class)));
-        targets.add(
-                new Target(
-                        "certificate-key",
-                        List.of(ada.getPublicKey().getEncoded()),
-                        Optional.empty(),
-                        bytes -> EcKeys.publicKey(Base64.getEncoder().encodeToString(bytes)),
-                        Set.of(FormatException.class)));
+        targets.add(new Target(
+                "certificate",
+                List.of(certificate, Pem.text(List.of(ada)).getBytes(StandardCharsets.US_ASCII)),
+                Optional.empty(),
+                bytes -> PeerIdentity.from((X509Certificate)
+                        CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(bytes))),
+                Set.of(CertificateException.class)));
+        targets.add(new Target(
+                "certificate-key",
+                List.of(ada.getPublicKey().getEncoded()),
+                Optional.empty(),
+                bytes -> EcKeys.publicKey(Base64.getEncoder().encodeToString(bytes)),
+                Set.of(FormatException.class)));
     }
 
     // ---------------------------------------------------------------- chunk-store
@@ -543,10 +413,9 @@ final class Targets {
     private static List<byte[]> golden(String module, String prefix) throws IOException {
         try (Stream<Path> files = Files.list(Path.of("..", module, "src/test/resources/golden"))) {
             List<byte[]> samples = new ArrayList<>();
-            for (Path file :
-                    files.filter(f -> String.valueOf(f.getFileName()).startsWith(prefix))
-                            .sorted()
-                            .toList()) {
+            for (Path file : files.filter(f -> String.valueOf(f.getFileName()).startsWith(prefix))
+                    .sorted()
+                    .toList()) {
                 samples.add(HexFormat.of().parseHex(Files.readString(file).replaceAll("\\s", "")));
             }
             require(!samples.isEmpty(), "no golden file " + prefix + " in " + module);
@@ -555,10 +424,7 @@ final class Targets {
     }
 
     private void bytes(
-            String name,
-            List<byte[]> samples,
-            Target.Parser parser,
-            Set<Class<? extends Throwable>> refusals) {
+            String name, List<byte[]> samples, Target.Parser parser, Set<Class<? extends Throwable>> refusals) {
         targets.add(new Target(name, samples, Optional.empty(), parser, refusals));
     }
 
@@ -573,25 +439,16 @@ final class Targets {
 
     private void frames() throws IOException {
         Set<Class<? extends Throwable>> corrupt = Set.of(StoreException.Corrupt.class);
-        bytes(
-                "frame",
-                golden("libs/chunk-store", "frame-"),
-                bytes -> Frame.parse(bytes, 0, bytes.length),
-                corrupt);
-        bytes(
-                "piece-header",
-                golden("libs/chunk-store", "frame-piece"),
-                PieceHeader::parse,
-                corrupt);
+        bytes("frame", golden("libs/chunk-store", "frame-"), bytes -> Frame.parse(bytes, 0, bytes.length), corrupt);
+        bytes("piece-header", golden("libs/chunk-store", "frame-piece"), PieceHeader::parse, corrupt);
         bytes(
                 "key-slot",
                 golden("libs/chunk-store", "key-slot-passphrase"),
-                bytes ->
-                        KeySlot.openWithPassphrase(
-                                bytes,
-                                "correct horse".toCharArray(),
-                                KeySlot.Content.RECOVERY_KEY,
-                                Arrays.copyOfRange(Arrays.copyOf(bytes, 40), 8, 40)),
+                bytes -> KeySlot.openWithPassphrase(
+                        bytes,
+                        "correct horse".toCharArray(),
+                        KeySlot.Content.RECOVERY_KEY,
+                        Arrays.copyOfRange(Arrays.copyOf(bytes, 40), 8, 40)),
                 Set.of(FormatException.class, WrongPassphrase.class));
         bytes(
                 "client-keys",
@@ -620,8 +477,7 @@ final class Targets {
         ChunkId child = ChunkId.of(new byte[ChunkId.BYTES]);
         Reference id = Reference.of(child, new byte[Reference.KEY_BYTES]);
         FrameDecoder.Opened opened =
-                new FrameDecoder.Opened(
-                        FrameKind.NODE, node, Collections.nCopies(children(node), child));
+                new FrameDecoder.Opened(FrameKind.NODE, node, Collections.nCopies(children(node), child));
         ManifestReader reader = new ManifestReader(_ -> opened);
         int left = 10_000;
         try {
@@ -645,8 +501,7 @@ final class Targets {
         List<byte[]> states = new ArrayList<>();
         try (Stream<Path> files = Files.list(Path.of("..", folder))) {
             for (Path file : files.sorted().toList()) {
-                byte[] bytes =
-                        HexFormat.of().parseHex(Files.readString(file).replaceAll("\\s", ""));
+                byte[] bytes = HexFormat.of().parseHex(Files.readString(file).replaceAll("\\s", ""));
                 if (String.valueOf(file.getFileName()).startsWith("entry-")) {
                     entries.add(bytes);
                 } else {
@@ -673,24 +528,14 @@ final class Targets {
                 RECORD);
         List<byte[]> reports = new ArrayList<>(List.of(new byte[0]));
         base.divergenceReports().forEach(report -> reports.add(report.toBytes().toByteArray()));
-        bytes(
-                "return-report",
-                reports,
-                bytes -> DivergenceReport.parse(ByteString.copyFrom(bytes)),
-                RECORD);
+        bytes("return-report", reports, bytes -> DivergenceReport.parse(ByteString.copyFrom(bytes)), RECORD);
     }
 
     /** What is in the log is applied by every node: a command that breaks one breaks all. */
     private static void apply(ClusterState state, CommandEntry entry) {
         try {
-            LogEntryResult applied =
-                    state.apply(
-                            new CommandEntry(
-                                    entry.operation(),
-                                    state.epoch(),
-                                    entry.timeMicros(),
-                                    entry.command()),
-                            1L << 40);
+            LogEntryResult applied = state.apply(
+                    new CommandEntry(entry.operation(), state.epoch(), entry.timeMicros(), entry.command()), 1L << 40);
             reread(applied.state());
         } catch (RuntimeException e) {
             throw new AssertionError("applying " + entry.command() + ": " + e, e);
@@ -714,14 +559,9 @@ final class Targets {
         void read(Path file) throws Exception;
     }
 
-    private void file(
-            String name, Path sample, Reader reader, Set<Class<? extends Throwable>> refusals)
+    private void file(String name, Path sample, Reader reader, Set<Class<? extends Throwable>> refusals)
             throws IOException {
-        bytes(
-                name,
-                List.of(Files.readAllBytes(sample)),
-                bytes -> reader.read(Files.write(sample, bytes)),
-                refusals);
+        bytes(name, List.of(Files.readAllBytes(sample)), bytes -> reader.read(Files.write(sample, bytes)), refusals);
     }
 
     private void files() throws IOException {
@@ -733,9 +573,7 @@ final class Targets {
         new SiteRoleFile("ACTIVE", new Epoch(3, Site.DR), ID).write(role);
         file("role-file", role, SiteRoleFile::read, IO);
 
-        FileCache.Key key =
-                new FileCache.Key(
-                        ID, 1, Chunking.DEFAULT, "/data".getBytes(StandardCharsets.UTF_8));
+        FileCache.Key key = new FileCache.Key(ID, 1, Chunking.DEFAULT, "/data".getBytes(StandardCharsets.UTF_8));
         Path cache = temp.resolve("cache");
         try (FileCache.Writer writer = new FileCache.Writer(cache, key)) {
             writer.addFolder(new byte[0], List.of());
@@ -753,14 +591,10 @@ final class Targets {
 
         Path home = Files.createDirectories(temp.resolve("node/identity")).getParent();
         Files.writeString(home.resolve("mbr.json"), "{}");
-        for (String name :
-                List.of("ca.pem", "cert.pem", "key.pem", "cluster-key.pem", "cluster-pub.pem")) {
+        for (String name : List.of("ca.pem", "cert.pem", "key.pem", "cluster-key.pem", "cluster-pub.pem")) {
             Files.writeString(home.resolve("identity").resolve(name), "x");
         }
-        Path yaml =
-                Files.writeString(
-                        home.resolve("node.yml"),
-                        """
+        Path yaml = Files.writeString(home.resolve("node.yml"), """
                         node: d2
                         site: dr
                         roles: [backup-server]
@@ -774,10 +608,7 @@ final class Targets {
                           electionMinMillis: 500
                         """);
         file("node-yaml", yaml, NodeConfig::load, Set.of(ConfigException.class, IOException.class));
-        Path record =
-                Files.writeString(
-                        home.resolve("cluster.yaml"),
-                        """
+        Path record = Files.writeString(home.resolve("cluster.yaml"), """
                         groups:
                           # People and their machines.
                           sales:
@@ -792,21 +623,11 @@ final class Targets {
                 "holdfastBucket 1\nlocation s3://backups/a/b\nregion eu-1\ntailSeconds 300\ncacheBytes 0\nscrubDays 90\nendpoint https://[::1]:9000\ncredentials /etc/key\n");
         file(
                 "hosts-file",
-                Files.writeString(
-                        home.resolve("hosts.csv"),
-                        "name,source,critical\r\ndb1,\"/a,\"\"b;/c\",true\r\n"),
-                file ->
-                        ClientCsvFile.parse(
-                                "hosts.csv", TextFiles.decode(Files.readAllBytes(file)), _ -> {}),
+                Files.writeString(home.resolve("hosts.csv"), "name,source,critical\r\ndb1,\"/a,\"\"b;/c\",true\r\n"),
+                file -> ClientCsvFile.parse("hosts.csv", TextFiles.decode(Files.readAllBytes(file)), _ -> {}),
                 Set.of(ConfigException.class, IOException.class));
-        text(
-                "alert-book",
-                SentAlertsFile::parse,
-                "{\"messages\":2,\"open\":{\"no-leader: cluster\":17}}");
-        text(
-                "alert-hook",
-                AlertSecretCipher.Hook::parse,
-                "https://example.org:8443/a?b=c\nBearer x");
+        text("alert-book", SentAlertsFile::parse, "{\"messages\":2,\"open\":{\"no-leader: cluster\":17}}");
+        text("alert-hook", AlertSecretCipher.Hook::parse, "https://example.org:8443/a?b=c\nBearer x");
         file(
                 "record-file",
                 record,
@@ -848,8 +669,7 @@ final class Targets {
                 Files.createDirectories(path.getParent());
                 Files.write(path, file.getKey().equals(damaged) ? bytes : file.getValue());
             }
-            try (ChunkStore store =
-                    FolderChunkStore.open(folder, FolderChunkStore.Options.DEFAULT)) {
+            try (ChunkStore store = FolderChunkStore.open(folder, FolderChunkStore.Options.DEFAULT)) {
                 for (ChunkStore.TailEntry frame : store.inventory()) {
                     store.read(frame.id());
                 }

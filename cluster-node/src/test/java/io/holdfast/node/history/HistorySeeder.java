@@ -90,8 +90,7 @@ public final class HistorySeeder {
     private long index;
     private long now;
 
-    private record Source(
-            StateQueries.Client client, ClientKeys keys, Reference root, long bytes) {}
+    private record Source(StateQueries.Client client, ClientKeys keys, Reference root, long bytes) {}
 
     private HistorySeeder(LogTail tail, List<FolderChunkStore> stores) {
         this.state = tail.materialize();
@@ -103,13 +102,12 @@ public final class HistorySeeder {
     public static void main(String[] args) throws Exception {
         NodeConfig local = NodeConfig.load(Path.of(args[0], "nodes/l1/node.yml"));
         NodeConfig dr = NodeConfig.load(Path.of(args[0], "nodes/d1/node.yml"));
-        LogTail tail =
-                StateBackupFile.read(
-                                new NodeStoreBinding(local).storeFolder(),
-                                ClusterFolderLayout.readClusterKey(local.identity()),
-                                System.err::println)
-                        .orElseThrow()
-                        .tail();
+        LogTail tail = StateBackupFile.read(
+                        new NodeStoreBinding(local).storeFolder(),
+                        ClusterFolderLayout.readClusterKey(local.identity()),
+                        System.err::println)
+                .orElseThrow()
+                .tail();
         try (FolderChunkStore one = store(local);
                 FolderChunkStore other = store(dr);
                 CatalogDatabase catalog = CatalogLocation.open(local)) {
@@ -120,16 +118,15 @@ public final class HistorySeeder {
                     Integer.parseInt(args[2]),
                     Integer.parseInt(args[3]));
             if (args.length > 4) {
-                new OwnerSeeder(Path.of(args[0]), Files.readString(Path.of(args[1])).strip(), local)
+                new OwnerSeeder(
+                                Path.of(args[0]),
+                                Files.readString(Path.of(args[1])).strip(),
+                                local)
                         .grow(grown.state, Path.of(args[4]), grown::put);
             }
             for (NodeConfig node : List.of(local, dr)) {
                 SnapshotInstaller.plant(
-                        node.data().resolve("raft"),
-                        tail.lineage(),
-                        grown.state,
-                        tail.lastTerm(),
-                        grown.index);
+                        node.data().resolve("raft"), tail.lineage(), grown.state, tail.lastTerm(), grown.index);
             }
             System.out.printf(
                     "%,d clients, %,d pieces, %,d jobs in the record, %,d of them restores%n",
@@ -142,61 +139,49 @@ public final class HistorySeeder {
     }
 
     private static FolderChunkStore store(NodeConfig node) throws IOException {
-        return FolderChunkStore.open(
-                new NodeStoreBinding(node).storeFolder(), FolderChunkStore.Options.DEFAULT);
+        return FolderChunkStore.open(new NodeStoreBinding(node).storeFolder(), FolderChunkStore.Options.DEFAULT);
     }
 
     private static void copyRows(Path from, Path to) throws SQLException {
-        try (Connection database =
-                        DriverManager.getConnection("jdbc:sqlite:" + to.resolve("catalog.db"));
+        try (Connection database = DriverManager.getConnection("jdbc:sqlite:" + to.resolve("catalog.db"));
                 Statement sql = database.createStatement()) {
-            sql.execute(
-                    "ATTACH '"
-                            + from.resolve("catalog.db").toString().replace("'", "''")
-                            + "' AS made");
+            sql.execute("ATTACH '" + from.resolve("catalog.db").toString().replace("'", "''") + "' AS made");
             for (String table : List.of("piece", "piece_optional", "history_run", "history_day")) {
                 sql.execute("INSERT INTO main." + table + " SELECT * FROM made." + table);
             }
         }
     }
 
-    private void grow(CatalogDatabase catalog, String passphrase, int clients, int backups)
-            throws Exception {
+    private void grow(CatalogDatabase catalog, String passphrase, int clients, int backups) throws Exception {
         // The next start is hours away, so that none falls into a measurement.
         Instant last = Instant.now().truncatedTo(ChronoUnit.HOURS).minus(Duration.ofHours(1));
         now = last.minus(APART.multipliedBy(backups)).toEpochMilli() * 1000;
-        Resource schedule =
-                state.resources(Resource.Type.SCHEDULE).stream()
-                        .map(VersionedResource::resource)
-                        .filter(s -> !ScheduleResource.of(s).isOfRehearsals())
-                        .findFirst()
-                        .orElseThrow();
+        Resource schedule = state.resources(Resource.Type.SCHEDULE).stream()
+                .map(VersionedResource::resource)
+                .filter(s -> !ScheduleResource.of(s).isOfRehearsals())
+                .findFirst()
+                .orElseThrow();
         int hour = last.atZone(ZoneOffset.UTC).getHour() % 8;
-        put(
-                new ScheduleResource(
-                                schedule.name(),
-                                CronSchedule.parse(
-                                        "0 %d,%d,%d * * *".formatted(hour, hour + 8, hour + 16)),
-                                ZoneOffset.UTC,
-                                "incremental")
-                        .toResource(schedule.id()));
-        put(
-                ResourceView.of(state.resources(Resource.Type.POLICY).getFirst().resource(), 0)
-                        .with("rpo", "4d")
-                        .with("rto", "4h")
-                        .toResource());
-        DomainKeyResource key =
-                DomainKeyResource.of(
-                        state.resources(Resource.Type.DOMAIN_KEY).getFirst().resource());
+        put(new ScheduleResource(
+                        schedule.name(),
+                        CronSchedule.parse("0 %d,%d,%d * * *".formatted(hour, hour + 8, hour + 16)),
+                        ZoneOffset.UTC,
+                        "incremental")
+                .toResource(schedule.id()));
+        put(ResourceView.of(state.resources(Resource.Type.POLICY).getFirst().resource(), 0)
+                .with("rpo", "4d")
+                .with("rto", "4h")
+                .toResource());
+        DomainKeyResource key = DomainKeyResource.of(
+                state.resources(Resource.Type.DOMAIN_KEY).getFirst().resource());
         UnlockedDomainKeys domain = UnlockedDomainKeys.open(key, passphrase.toCharArray());
         for (int n = 0; n < clients; n++) {
             addClient(n, key, domain);
         }
         for (int age = backups - 1; age >= 0; age--) {
-            for (List<Source> some :
-                    sources.stream()
-                            .gather(Gatherers.windowFixed(CatalogDatabase.MAX_BATCH))
-                            .toList()) {
+            for (List<Source> some : sources.stream()
+                    .gather(Gatherers.windowFixed(CatalogDatabase.MAX_BATCH))
+                    .toList()) {
                 backUp(
                         some,
                         last.minus(APART.multipliedBy(age)),
@@ -206,63 +191,47 @@ public final class HistorySeeder {
         }
     }
 
-    private void addClient(int n, DomainKeyResource key, UnlockedDomainKeys domain)
-            throws IOException {
+    private void addClient(int n, DomainKeyResource key, UnlockedDomainKeys domain) throws IOException {
         UUID id = Uuid7.of(now / 1000, dice);
         String host = "." + n / 250 + "." + (1 + n % 250);
         boolean critical = n % 3 == 0;
         String kind = List.of("db", "files", "mail", "web").get(n % 4);
-        ClientResource client =
-                new ClientResource(
-                        kind + "-" + n,
-                        Endpoint.of("127.71" + host, 3456),
-                        Optional.of(Endpoint.of("127.72" + host, 3456)).filter(_ -> critical),
-                        List.of("/srv/" + kind),
-                        critical,
-                        "ada",
-                        key.name(),
-                        ClusterFolderCreator.DEFAULT_GROUP,
-                        Optional.empty(),
-                        false,
-                        BackupRules.NONE,
-                        Optional.empty(),
-                        false,
-                        ClientResource.DEFAULT_AWAY_LIMIT,
-                        false,
-                        false);
+        ClientResource client = new ClientResource(
+                kind + "-" + n,
+                Endpoint.of("127.71" + host, 3456),
+                Optional.of(Endpoint.of("127.72" + host, 3456)).filter(_ -> critical),
+                List.of("/srv/" + kind),
+                critical,
+                "ada",
+                key.name(),
+                ClusterFolderCreator.DEFAULT_GROUP,
+                Optional.empty(),
+                false,
+                BackupRules.NONE,
+                Optional.empty(),
+                false,
+                ClientResource.DEFAULT_AWAY_LIMIT,
+                false,
+                false);
         put(client.toResource(id));
-        ClientKeys keys =
-                ClientKeys.create(
-                        key.domain(),
-                        id,
-                        domain.secret(),
-                        domain.recoveryKey().publicKey(),
-                        new SecureRandom());
+        ClientKeys keys = ClientKeys.create(
+                key.domain(), id, domain.secret(), domain.recoveryKey().publicKey(), new SecureRandom());
         try (ChunkSealer sealer = new ChunkSealer(keys)) {
-            ManifestWriter tree =
-                    new ManifestWriter((plain, children) -> {
-                        ChunkSealer.Sealed node = sealer.node(plain, children);
-                        for (FolderChunkStore store : stores) {
-                            store.append(session, node.frame(), 0, node.frame().length);
-                        }
-                        return node.reference();
-                    });
+            ManifestWriter tree = new ManifestWriter((plain, children) -> {
+                ChunkSealer.Sealed node = sealer.node(plain, children);
+                for (FolderChunkStore store : stores) {
+                    store.append(session, node.frame(), 0, node.frame().length);
+                }
+                return node.reference();
+            });
             Reference root =
-                    tree.writeRoot(
-                            ManifestEntry.directory(
-                                    new byte[0], PLAIN, tree.writeDirectory(List.of())));
-            sources.add(
-                    new Source(
-                            new StateQueries.Client(id, client),
-                            keys,
-                            root,
-                            dice.nextLong(1L << 30, 1L << 39)));
+                    tree.writeRoot(ManifestEntry.directory(new byte[0], PLAIN, tree.writeDirectory(List.of())));
+            sources.add(new Source(new StateQueries.Client(id, client), keys, root, dice.nextLong(1L << 30, 1L << 39)));
         }
     }
 
     /** One start of the schedule. Each client fails for two days in a row, about once in 200. */
-    private void backUp(List<Source> some, Instant due, boolean recorded, CatalogDatabase catalog)
-            throws Exception {
+    private void backUp(List<Source> some, Instant due, boolean recorded, CatalogDatabase catalog) throws Exception {
         List<CatalogPiece> rows = new ArrayList<>();
         AddHistoryRequest.Builder history = AddHistoryRequest.newBuilder();
         List<Future<?>> commits = new ArrayList<>();
@@ -271,39 +240,30 @@ public final class HistorySeeder {
                 ClusterState before = state;
                 long at = index;
                 JobRecord job = open(source, due);
-                if (Math.floorMod(
-                                source.client().id().hashCode() + due.getEpochSecond() / 172_800,
-                                100)
-                        == 0) {
-                    apply(
-                            new StateCommand.JobEnded(
-                                    job.id(),
-                                    JobState.FAILED,
-                                    Optional.empty(),
-                                    Optional.empty(),
-                                    JobTotals.NONE,
-                                    "The agent did not answer for 30 s. Start the agent, then run the job again",
-                                    EndReason.AGENT_UNREACHABLE,
-                                    Optional.empty()));
+                if (Math.floorMod(source.client().id().hashCode() + due.getEpochSecond() / 172_800, 100) == 0) {
+                    apply(new StateCommand.JobEnded(
+                            job.id(),
+                            JobState.FAILED,
+                            Optional.empty(),
+                            Optional.empty(),
+                            JobTotals.NONE,
+                            "The agent did not answer for 30 s. Start the agent, then run the job again",
+                            EndReason.AGENT_UNREACHABLE,
+                            Optional.empty()));
                 } else {
                     PieceHeader piece = complete(source, job);
-                    rows.add(
-                            new CatalogPiece(
-                                    new CatalogRow(piece.record(), piece.id()), Optional.empty()));
+                    rows.add(new CatalogPiece(new CatalogRow(piece.record(), piece.id()), Optional.empty()));
                     if (recorded && dice.nextInt(21) == 0) {
                         restore(source, piece.record());
                     }
                     if (recorded) {
-                        stores.forEach(store ->
-                                commits.add(
-                                        together.submit(
-                                                () -> store.commitPiece(session, piece.frame()))));
+                        stores.forEach(
+                                store -> commits.add(together.submit(() -> store.commitPiece(session, piece.frame()))));
                     }
                 }
                 JobRecord ended = state.job(job.id()).orElseThrow();
-                history.addRuns(
-                        HistoryRunExtractor.of(
-                                ended, HistoryRunExtractor.outcome(ended).orElseThrow()));
+                history.addRuns(HistoryRunExtractor.of(
+                        ended, HistoryRunExtractor.outcome(ended).orElseThrow()));
                 if (!recorded) {
                     state = before;
                     index = at;
@@ -320,59 +280,47 @@ public final class HistorySeeder {
     private JobRecord open(Source source, Instant due) {
         UUID id = ScheduledJobIds.jobId(source.client().id(), due.toEpochMilli());
         now = due.toEpochMilli() * 1000 + dice.nextInt(60_000_000);
-        apply(
-                new StateCommand.JobOpened(
-                        JobPlanner.backup(
-                                StateQueries.of(state),
-                                source.client(),
-                                id,
-                                JobPlanner.pieceIdFor(id)),
-                        "backup",
-                        source.client().id(),
-                        "incremental"));
+        apply(new StateCommand.JobOpened(
+                JobPlanner.backup(StateQueries.of(state), source.client(), id, JobPlanner.pieceIdFor(id)),
+                "backup",
+                source.client().id(),
+                "incremental"));
         now += dice.nextInt(30_000_000, 600_000_000);
         return state.job(id).orElseThrow();
     }
 
     private PieceHeader complete(Source source, JobRecord job) {
-        CatalogRecord row =
-                JobPlanner.catalogRow(StateQueries.of(state), job, source.bytes(), Map.of());
-        PieceHeader piece =
-                PieceHeader.seal(
-                        row, job.id(), false, Chunking.DEFAULT, source.root(), source.keys());
+        CatalogRecord row = JobPlanner.catalogRow(StateQueries.of(state), job, source.bytes(), Map.of());
+        PieceHeader piece = PieceHeader.seal(row, job.id(), false, Chunking.DEFAULT, source.root(), source.keys());
         long read = source.bytes() / dice.nextInt(50, 200);
-        apply(
-                new StateCommand.JobEnded(
-                        job.id(),
-                        JobState.COMPLETE,
-                        Optional.of(row),
-                        Optional.of(piece.id()),
-                        new JobTotals(
-                                184_220, 183_902, source.bytes(), read, read / 2, read / 3, 0),
-                        "",
-                        Optional.empty()));
+        apply(new StateCommand.JobEnded(
+                job.id(),
+                JobState.COMPLETE,
+                Optional.of(row),
+                Optional.of(piece.id()),
+                new JobTotals(184_220, 183_902, source.bytes(), read, read / 2, read / 3, 0),
+                "",
+                Optional.empty()));
         apply(new StateCommand.ProtectedMark(job.id()));
         return piece;
     }
 
     private void restore(Source source, CatalogRecord row) {
         UUID id = Uuid7.of(now / 1000, dice);
-        apply(
-                new StateCommand.JobOpened(
-                        JobPlanner.restore(row, source.client(), RestoreSpec.to("/restored"), id),
-                        "restore",
-                        source.client().id(),
-                        ""));
+        apply(new StateCommand.JobOpened(
+                JobPlanner.restore(row, source.client(), RestoreSpec.to("/restored"), id),
+                "restore",
+                source.client().id(),
+                ""));
         now += dice.nextInt(60_000_000, 1_800_000_000);
-        apply(
-                new StateCommand.JobEnded(
-                        id,
-                        JobState.COMPLETE,
-                        Optional.empty(),
-                        Optional.empty(),
-                        new JobTotals(184_220, 0, source.bytes(), source.bytes(), 0, 0, 0),
-                        "",
-                        Optional.empty()));
+        apply(new StateCommand.JobEnded(
+                id,
+                JobState.COMPLETE,
+                Optional.empty(),
+                Optional.empty(),
+                new JobTotals(184_220, 0, source.bytes(), source.bytes(), 0, 0, 0),
+                "",
+                Optional.empty()));
     }
 
     private void put(Resource resource) {
@@ -381,9 +329,7 @@ public final class HistorySeeder {
 
     private void apply(StateCommand command) {
         LogEntryResult applied =
-                state.apply(
-                        new CommandEntry(new UUID(14, ++index), state.epoch(), now, command),
-                        index);
+                state.apply(new CommandEntry(new UUID(14, ++index), state.epoch(), now, command), index);
         if (applied.reply() instanceof CommandReply.Refused refused) {
             throw new IllegalStateException(refused.message());
         }

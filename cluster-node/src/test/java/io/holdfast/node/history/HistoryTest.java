@@ -69,7 +69,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Real catalog databases of two sites, and the record as a value. */
 @Tag("slow")
 class HistoryTest {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private final List<Database> all = new ArrayList<>();
     private TestCluster cluster = TestCluster.create();
@@ -86,29 +87,23 @@ class HistoryTest {
         int writes;
 
         Database() throws IOException {
-            sql =
-                    CatalogDatabase.open(
-                            CatalogDatabaseConfig.embedded(Files.createTempDirectory(temp, "c")));
+            sql = CatalogDatabase.open(CatalogDatabaseConfig.embedded(Files.createTempDirectory(temp, "c")));
             all.add(this);
         }
 
         @Override
-        public void addHistory(List<HistoryRun> runs, List<StoreFill> fills)
-                throws RemoteException {
+        public void addHistory(List<HistoryRun> runs, List<StoreFill> fills) throws RemoteException {
             writes++;
-            var _ =
-                    answer(() ->
-                            sql.addHistory(
-                                    cluster.state().epoch(),
-                                    AddHistoryRequest.newBuilder()
-                                            .addAllRuns(runs)
-                                            .addAllFills(fills)
-                                            .build()));
+            var _ = answer(() -> sql.addHistory(
+                    cluster.state().epoch(),
+                    AddHistoryRequest.newBuilder()
+                            .addAllRuns(runs)
+                            .addAllFills(fills)
+                            .build()));
         }
 
         @Override
-        public ReadHistoryReply readHistory(ReadHistoryRequest.Builder question)
-                throws RemoteException {
+        public ReadHistoryReply readHistory(ReadHistoryRequest.Builder question) throws RemoteException {
             return answer(() -> sql.readHistory(question.build()));
         }
 
@@ -142,9 +137,7 @@ class HistoryTest {
     }
 
     private List<StatusView.Store> stores() {
-        return List.of(
-                new StatusView.Store(
-                        "local", TestCluster.STORAGE, true, used, 0, 10_000, -1, null, null, null));
+        return List.of(new StatusView.Store("local", TestCluster.STORAGE, true, used, 0, 10_000, -1, null, null, null));
     }
 
     private HistoryWriter newLeader() {
@@ -186,11 +179,9 @@ class HistoryTest {
         HistoryService node = node(Site.DR);
         JobRecord good = backUp(1);
         cluster.end(cluster.backup(CRIT, 2), JobState.FAILED, "no");
-        cluster.complete(
-                cluster.backup(CRIT, 3), 1, Map.of(JobRecord.MISSING_SOURCES_KEY, "/data"));
+        cluster.complete(cluster.backup(CRIT, 3), 1, Map.of(JobRecord.MISSING_SOURCES_KEY, "/data"));
         leader.runRound();
-        assertThat(node.history(HistoryApi.Period.MONTH).total())
-                .isEqualTo(new Outcomes(1, 0, 0, 2, 0, 0, 500));
+        assertThat(node.history(HistoryApi.Period.MONTH).total()).isEqualTo(new Outcomes(1, 0, 0, 2, 0, 0, 500));
 
         cluster.expire(cluster.markProtected(good));
         leader.runRound();
@@ -209,11 +200,10 @@ class HistoryTest {
         JobRecord good = cluster.markProtected(backUp(1));
         leader.runRound();
         for (int n = 0; n < ClusterState.MAX_JOBS; n++) {
-            Job later =
-                    new Job(
-                            Uuid7.of(cluster.now() / 1000 + n, 1, 1),
-                            Optional.empty(),
-                            good.job().pairs());
+            Job later = new Job(
+                    Uuid7.of(cluster.now() / 1000 + n, 1, 1),
+                    Optional.empty(),
+                    good.job().pairs());
             cluster.end(cluster.open(later, "restore", new UUID(7, n), ""), JobState.CANCELLED, "");
         }
         assertThat(cluster.state().job(good.id())).isEmpty();
@@ -260,17 +250,13 @@ class HistoryTest {
         assertThat(crit(Site.DR).last24h().missed()).isOne();
         assertThat(crit(Site.DR).trouble()).contains("was missed");
 
-        UUID id = ScheduledJobIds.jobId(CRIT, Instant.parse("2023-11-17T02:00:00Z").toEpochMilli());
-        cluster.complete(
-                cluster.open(
-                        JobPlanner.backup(
-                                cluster.lookup(),
-                                cluster.lookup().client("crit"),
-                                id,
-                                TestCluster.pieceId(1)),
-                        "backup",
-                        CRIT,
-                        "full"));
+        UUID id = ScheduledJobIds.jobId(
+                CRIT, Instant.parse("2023-11-17T02:00:00Z").toEpochMilli());
+        cluster.complete(cluster.open(
+                JobPlanner.backup(cluster.lookup(), cluster.lookup().client("crit"), id, TestCluster.pieceId(1)),
+                "backup",
+                CRIT,
+                "full"));
         cluster.set(TestCluster.NIGHTLY, Map.of("cron", "0 * * * *"));
         new HistoryWriter(() -> cluster.reread().state(), this::at, this::stores, clock).runRound();
 
@@ -287,28 +273,23 @@ class HistoryTest {
     void anIncompleteBackupAfterTheNewestGoodOneIsNoPoint() throws Exception {
         var _ = backUp(1);
         roundAfter(Duration.ofMinutes(10));
-        JobRecord empty =
-                cluster.complete(
-                        cluster.backup(CRIT, 2), 0, Map.of(JobRecord.MISSING_SOURCES_KEY, "/data"));
+        JobRecord empty = cluster.complete(cluster.backup(CRIT, 2), 0, Map.of(JobRecord.MISSING_SOURCES_KEY, "/data"));
         local.sql.record(
                 TestCluster.FIRST,
                 new CatalogRow(empty.row().orElseThrow(), empty.pieceHeader().orElseThrow()));
-        assertThat(sentence())
-                .startsWith("Can be restored from one backup, 22:13 UTC today, at one site only.");
+        assertThat(sentence()).startsWith("Can be restored from one backup, 22:13 UTC today, at one site only.");
     }
 
     @Test
     void theSentenceFollowsWhatCanBeRestoredAndSilenceIsNamed() throws Exception {
         assertThat(sentence()).startsWith("Cannot be restored");
         JobRecord first = backUp(1);
-        assertThat(sentence())
-                .startsWith("Can be restored from one backup, 22:13 UTC today, at one site only.");
+        assertThat(sentence()).startsWith("Can be restored from one backup, 22:13 UTC today, at one site only.");
         cluster.markProtected(first);
         roundAfter(Duration.ofMinutes(10));
         JobRecord second = backUp(2);
         assertThat(sentence())
-                .contains(
-                        "any of 2 backups up to 22:23 UTC today; the newest is at one site only, 1 backup at both.");
+                .contains("any of 2 backups up to 22:23 UTC today; the newest is at one site only, 1 backup at both.");
         cluster.markProtected(second);
         assertThat(sentence()).contains(", at both sites. The time for a full restore");
         cluster.expireAt(Site.LOCAL, first);
@@ -319,10 +300,8 @@ class HistoryTest {
         dr.dead = true;
         cluster.expire(second);
         leader.runRound();
-        assertThat(node(Site.LOCAL).history(HistoryApi.Period.MONTH).unknown())
-                .contains("127.50.4.4:9873");
-        assertThat(sentence())
-                .startsWith("Can be restored up to 22:13 UTC today, at one site only.");
+        assertThat(node(Site.LOCAL).history(HistoryApi.Period.MONTH).unknown()).contains("127.50.4.4:9873");
+        assertThat(sentence()).startsWith("Can be restored up to 22:13 UTC today, at one site only.");
 
         dr.dead = false;
         leader.runRound();
@@ -330,7 +309,8 @@ class HistoryTest {
     }
 
     private String sentence() {
-        return Recoverability.of(crit(Site.LOCAL), clock.instant().atZone(ZoneId.of("UTC"))).text();
+        return Recoverability.of(crit(Site.LOCAL), clock.instant().atZone(ZoneId.of("UTC")))
+                .text();
     }
 
     @Test
@@ -352,11 +332,9 @@ class HistoryTest {
         backUp(1);
         leader.runRound();
         for (var seen : Map.of("daily", 1L, "web", 0L).entrySet()) {
-            Caller caller =
-                    Caller.operator("eve", Rights.parse("viewer:group=" + seen.getKey()), "");
-            HistoryView view =
-                    ScopedValue.where(Caller.CURRENT, caller)
-                            .call(() -> node(Site.LOCAL).history(HistoryApi.Period.MONTH));
+            Caller caller = Caller.operator("eve", Rights.parse("viewer:group=" + seen.getKey()), "");
+            HistoryView view = ScopedValue.where(Caller.CURRENT, caller)
+                    .call(() -> node(Site.LOCAL).history(HistoryApi.Period.MONTH));
             assertThat(view.days().getLast().outcomes().good()).isEqualTo(seen.getValue());
         }
     }
@@ -364,14 +342,12 @@ class HistoryTest {
     private final SealingKey seal = SealingKey.random(new SecureRandom());
 
     private FeedApi.Page feed(String cursor, Long system) {
-        return new PortalJobFeed(() -> cluster.state(), this::at, seal, clock)
-                .runs(new FeedApi.Ask(cursor, system));
+        return new PortalJobFeed(() -> cluster.state(), this::at, seal, clock).runs(new FeedApi.Ask(cursor, system));
     }
 
     private void own(UUID client) {
-        cluster.put(
-                        new OwnerResource("finance", List.of(), Optional.empty(), Optional.empty())
-                                .toResource(new UUID(9, 3)))
+        cluster.put(new OwnerResource("finance", List.of(), Optional.empty(), Optional.empty())
+                        .toResource(new UUID(9, 3)))
                 .set(client, Map.of("owner", "finance"));
     }
 
@@ -399,11 +375,7 @@ class HistoryTest {
         FeedApi.Page first = feed("", null);
         long crit = PortalJobFeed.opaqueId(seal, CRIT);
         assertThat(Set.copyOf(first.runs()))
-                .extracting(
-                        FeedApi.Run::system,
-                        FeedApi.Run::outcome,
-                        FeedApi.Run::millis,
-                        FeedApi.Run::bytes)
+                .extracting(FeedApi.Run::system, FeedApi.Run::outcome, FeedApi.Run::millis, FeedApi.Run::bytes)
                 .containsExactlyInAnyOrder(
                         tuple(crit, FeedApi.Outcome.GOOD, 1000L, 1000L),
                         tuple(crit, FeedApi.Outcome.RESTORED, 1000L, 0L));
@@ -439,9 +411,7 @@ class HistoryTest {
         cluster.end(cluster.backup(CRIT, 3), JobState.CANCELLED, "");
         newLeader().runRound();
         FeedApi.Page atDr = feed(cursor, null);
-        assertThat(atDr.runs())
-                .extracting(FeedApi.Run::outcome)
-                .containsExactly(FeedApi.Outcome.CANCELLED);
+        assertThat(atDr.runs()).extracting(FeedApi.Run::outcome).containsExactly(FeedApi.Outcome.CANCELLED);
         local.dead = false;
         assertThat(feed(atDr.cursor(), null).runs())
                 .extracting(FeedApi.Run::outcome)
@@ -462,39 +432,28 @@ class HistoryTest {
 
     @Test
     void storageShowsTheSizeOfAllBackupsBesideTheirSizeOnDisk() throws Exception {
-        long size =
-                backUp(1).row().orElseThrow().sizeBytes()
-                        + backUp(2).row().orElseThrow().sizeBytes();
+        long size = backUp(1).row().orElseThrow().sizeBytes()
+                + backUp(2).row().orElseThrow().sizeBytes();
         assertThat(crit(Site.LOCAL).backupBytes()).isPositive().isEqualTo(size);
-        StoragePage page =
-                new StoragePage(
-                        List.of(
-                                new StatusView.Store(
-                                        "local", "s", true, size / 2, size / 2, size / 2, -1, null,
-                                        null, null)),
-                        List.of(),
-                        null,
-                        null,
-                        null,
-                        null,
-                        null,
-                        new AnswerOrError<>(
-                                node(Site.LOCAL).history(HistoryApi.Period.MONTH), null));
-        assertThat(page.savingsSummary("local"))
-                .contains(Sizes.of(size), Sizes.of(size / 2), "2.0 to 1");
+        StoragePage page = new StoragePage(
+                List.of(new StatusView.Store("local", "s", true, size / 2, size / 2, size / 2, -1, null, null, null)),
+                List.of(),
+                null,
+                null,
+                null,
+                null,
+                null,
+                new AnswerOrError<>(node(Site.LOCAL).history(HistoryApi.Period.MONTH), null));
+        assertThat(page.savingsSummary("local")).contains(Sizes.of(size), Sizes.of(size / 2), "2.0 to 1");
         assertThat(page.savingsSummary("dr")).contains("not known");
     }
 
     @Test
     void aRefusedRestoreDoesNotCountAsFailed() throws Exception {
         JobRecord backup = backUp(1);
-        assertThat(
-                        HistoryRunExtractor.outcome(
-                                failedRestore(backup, 2, "/x is not empty", EndReason.REFUSED)))
+        assertThat(HistoryRunExtractor.outcome(failedRestore(backup, 2, "/x is not empty", EndReason.REFUSED)))
                 .isEmpty();
-        assertThat(
-                        HistoryRunExtractor.outcome(
-                                failedRestore(backup, 3, "A chunk is damaged", EndReason.OTHER)))
+        assertThat(HistoryRunExtractor.outcome(failedRestore(backup, 3, "A chunk is damaged", EndReason.OTHER)))
                 .get()
                 .hasToString("RESTORE_FAILED");
     }
@@ -502,31 +461,22 @@ class HistoryTest {
     @Test
     void theReasonDecidesWhetherARestoreHasFailedAndNotTheWording() throws Exception {
         JobRecord backup = backUp(1);
-        JobRecord failed =
-                failedRestore(
-                        backup, 2, "The server has stopped; nothing was restored", EndReason.OTHER);
+        JobRecord failed = failedRestore(backup, 2, "The server has stopped; nothing was restored", EndReason.OTHER);
         assertThat(HistoryRunExtractor.outcome(failed)).get().hasToString("RESTORE_FAILED");
 
         JobRecord refused = failedRestore(backup, 3, "It exists", EndReason.REFUSED);
-        assertThat(
-                        HistoryRunExtractor.outcome(
-                                cluster.reread().state().job(refused.id()).orElseThrow()))
+        assertThat(HistoryRunExtractor.outcome(
+                        cluster.reread().state().job(refused.id()).orElseThrow()))
                 .isEmpty();
         assertThat(refused.message()).isEqualTo("It exists");
     }
 
-    private JobRecord failedRestore(
-            JobRecord backup, int number, String message, EndReason reason) {
-        var job =
-                JobPlanner.restore(
-                        backup.row().orElseThrow(),
-                        cluster.lookup().client("crit"),
-                        RestoreSpec.to("/x"),
-                        TestCluster.jobId(number));
-        return cluster.end(
-                cluster.open(job, "restore", TestCluster.CRIT, ""),
-                JobState.FAILED,
-                message,
-                reason);
+    private JobRecord failedRestore(JobRecord backup, int number, String message, EndReason reason) {
+        var job = JobPlanner.restore(
+                backup.row().orElseThrow(),
+                cluster.lookup().client("crit"),
+                RestoreSpec.to("/x"),
+                TestCluster.jobId(number));
+        return cluster.end(cluster.open(job, "restore", TestCluster.CRIT, ""), JobState.FAILED, message, reason);
     }
 }

@@ -31,18 +31,20 @@ class DomainKeyMergeTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final UUID MAIN = new UUID(0x6b, 9);
     private static final String NAME = ClusterFolderCreator.DEFAULT_DOMAIN_KEY;
-    private static final Keyring.Author ADA =
-            new Keyring.Author("ada", Instant.EPOCH, TestCluster.FIRST);
+    private static final Keyring.Author ADA = new Keyring.Author("ada", Instant.EPOCH, TestCluster.FIRST);
     private static final Keyring.Unlocked FIRST =
-            Keyring.create(
-                    TestCluster.CLUSTER, "first".toCharArray(), _ -> new byte[1], ADA, RANDOM);
+            Keyring.create(TestCluster.CLUSTER, "first".toCharArray(), _ -> new byte[1], ADA, RANDOM);
 
     private final TestCluster local = TestCluster.create();
     private final Resource original = holder(FIRST);
     private final SplitSites sites;
 
     DomainKeyMergeTest() {
-        UUID sample = local.state().resources(Resource.Type.DOMAIN_KEY).getFirst().resource().id();
+        UUID sample = local.state()
+                .resources(Resource.Type.DOMAIN_KEY)
+                .getFirst()
+                .resource()
+                .id();
         local.put(original)
                 .set(CRIT, Map.of("domainKey", NAME))
                 .set(NONCRIT, Map.of("domainKey", NAME))
@@ -86,8 +88,7 @@ class DomainKeyMergeTest {
         assertThat(sites.ours(MAIN)).isEqualTo(sites.theirs(MAIN));
         assertThat(sites.ours(CRIT)).isEqualTo(sites.theirs(CRIT));
         assertThat(domainOf(NONCRIT)).isEqualTo(DomainKeyMerge.domain(original));
-        assertThat(sites.notes())
-                .contains("Its passphrases apply now", "noncrit has missed a rotation");
+        assertThat(sites.notes()).contains("Its passphrases apply now", "noncrit has missed a rotation");
         assertAllMerged(MAIN, CRIT, NONCRIT);
     }
 
@@ -99,15 +100,12 @@ class DomainKeyMergeTest {
 
         assertThat(sites.merge().resources()).isEqualTo(before);
         assertThat(sites.notes()).isEmpty();
-        assertThat(ReconcileReport.setting(sites.change(MAIN)).detail())
-                .contains("holdfast reconcile keys");
+        assertThat(ReconcileReport.setting(sites.change(MAIN)).detail()).contains("holdfast reconcile keys");
         assertThatThrownBy(() -> sites.apply(MAIN)).hasMessageContaining("do not open its key");
     }
 
     private void assertAllMerged(UUID... items) {
-        assertThat(items)
-                .extracting(id -> sites.change(id).kind())
-                .containsOnly(DivergenceDetector.Kind.IDENTICAL);
+        assertThat(items).extracting(id -> sites.change(id).kind()).containsOnly(DivergenceDetector.Kind.IDENTICAL);
     }
 
     private UUID domainOf(UUID client) {
@@ -117,11 +115,8 @@ class DomainKeyMergeTest {
 
     private void rotate(TestCluster site) {
         DomainKeyResource old = DomainKeyResource.of(original);
-        site.put(
-                RetiredDomainKeys.markRetired(
-                        KeyringSlots.copyAs(old, RetiredDomainKeys.retiredName(old))
-                                .toResource(UUID.randomUUID()),
-                        MAIN));
+        site.put(RetiredDomainKeys.markRetired(
+                KeyringSlots.copyAs(old, RetiredDomainKeys.retiredName(old)).toResource(UUID.randomUUID()), MAIN));
         site.put(holder(FIRST.rotated("next".toCharArray(), _ -> new byte[1], ADA, RANDOM)));
         move(site, CRIT, NAME);
         move(site, NONCRIT, NAME);
@@ -129,25 +124,22 @@ class DomainKeyMergeTest {
 
     private void move(TestCluster site, UUID id, String key) {
         String unique = Base64.getEncoder().encodeToString(ClientKeys.newSecret(RANDOM));
-        site.put(
-                ClientKeyMerge.withKey(site.state().resource(id).orElseThrow().resource(), key)
-                        .withOptional("domainMove", unique)
-                        .withOptional("clientSecret.2", unique)
-                        .withOptional("formerDomains", DomainKeyMerge.domain(original).toString()));
+        site.put(ClientKeyMerge.withKey(site.state().resource(id).orElseThrow().resource(), key)
+                .withOptional("domainMove", unique)
+                .withOptional("clientSecret.2", unique)
+                .withOptional("formerDomains", DomainKeyMerge.domain(original).toString()));
     }
 
     private static Resource addKey(TestCluster site, String name) {
-        Resource key =
-                UnlockedDomainKeys.create(name, UUID.randomUUID(), FIRST, RANDOM)
-                        .toResource(UUID.randomUUID());
+        Resource key = UnlockedDomainKeys.create(name, UUID.randomUUID(), FIRST, RANDOM)
+                .toResource(UUID.randomUUID());
         site.put(key);
         return key;
     }
 
     private static Resource holder(Keyring.Unlocked keyring) {
         return KeyringSlots.withKeyring(
-                        UnlockedDomainKeys.create(NAME, UUID.randomUUID(), keyring, RANDOM),
-                        keyring.keyring())
+                        UnlockedDomainKeys.create(NAME, UUID.randomUUID(), keyring, RANDOM), keyring.keyring())
                 .withSlot(DomainKeyResource.SIGNATURE, new byte[1])
                 .toResource(MAIN);
     }

@@ -38,10 +38,8 @@ class ProtectionMergeTest {
     private static final UUID POLICY = new UUID(0x70, 1);
     private static final UUID SHOP = new UUID(0xc11, 7);
     private static final StateCommand ADD =
-            new StateCommand.HoldAdd(
-                    HOLD, Optional.of(TestCluster.pieceId(1)), Optional.empty(), "ada", "lawsuit");
-    private static final StateCommand RELEASE =
-            new StateCommand.HoldRelease(HOLD, "ada", "settled");
+            new StateCommand.HoldAdd(HOLD, Optional.of(TestCluster.pieceId(1)), Optional.empty(), "ada", "lawsuit");
+    private static final StateCommand RELEASE = new StateCommand.HoldRelease(HOLD, "ada", "settled");
 
     private final TestCluster local = TestCluster.create();
 
@@ -86,9 +84,7 @@ class ProtectionMergeTest {
     @Test
     void anUndeleteIsRepeated() {
         local.apply(ADD)
-                .apply(
-                        new StateCommand.EndLater(
-                                List.of(), Optional.of(HOLD), Long.MAX_VALUE, "ada", "settled"));
+                .apply(new StateCommand.EndLater(List.of(), Optional.of(HOLD), Long.MAX_VALUE, "ada", "settled"));
         SplitSites sites = SplitSites.after(local);
         local.apply(new StateCommand.TakeBack(List.of(HOLD), "ada", "appeal"));
 
@@ -114,9 +110,7 @@ class ProtectionMergeTest {
         sites.active().set(POLICY, Map.of("lock", ours));
         sites.merge();
 
-        assertThat(sites.ours(POLICY).info())
-                .containsEntry("lock", merged)
-                .doesNotContainKey("rpo");
+        assertThat(sites.ours(POLICY).info()).containsEntry("lock", merged).doesNotContainKey("rpo");
         assertThat(sites.apply(POLICY).info()).containsEntry("lock", merged).containsKey("rpo");
     }
 
@@ -202,13 +196,11 @@ class ProtectionMergeTest {
             BackupMarks marks = BackupMarks.of(site.state(), CRIT);
             char letter = letters.charAt(i);
             if (letter == 'S') {
-                site.apply(
-                        marks.withSuspect(row.piece(), row.backupTimeMicros(), "encrypted")
-                                .toCommand());
+                site.apply(marks.withSuspect(row.piece(), row.backupTimeMicros(), "encrypted")
+                        .toCommand());
             } else if (letter != '-') {
-                site.apply(
-                        marks.withJudgement(row.piece(), row.backupTimeMicros(), letter == 'G')
-                                .toCommand());
+                site.apply(marks.withJudgement(row.piece(), row.backupTimeMicros(), letter == 'G')
+                        .toCommand());
             }
         }
     }
@@ -238,15 +230,9 @@ class ProtectionMergeTest {
     }
 
     private static void addLegalGroup(TestCluster site, int number) {
-        site.put(
-                new PolicyResource(
-                                "long",
-                                Retention.of(Duration.ofDays(900 / number)),
-                                PolicyResource.GreenAt.LOCAL)
-                        .toResource(new UUID(0x71, number)));
-        site.put(
-                new GroupResource("legal", "nightly", "long", "disk")
-                        .toResource(new UUID(0x72, number)));
+        site.put(new PolicyResource("long", Retention.of(Duration.ofDays(900 / number)), PolicyResource.GreenAt.LOCAL)
+                .toResource(new UUID(0x71, number)));
+        site.put(new GroupResource("legal", "nightly", "long", "disk").toResource(new UUID(0x72, number)));
     }
 
     @Test
@@ -266,7 +252,11 @@ class ProtectionMergeTest {
         backUp(SHOP, 1);
         sites.active().put(TestCluster.client(other, address, "").toResource(new UUID(0xc11, 8)));
 
-        assertThat(sites.merge().addresses().clientAt(Endpoint.parse(address)).orElseThrow().name())
+        assertThat(sites.merge()
+                        .addresses()
+                        .clientAt(Endpoint.parse(address))
+                        .orElseThrow()
+                        .name())
                 .isEqualTo(other);
         assertThat(sites.ours(SHOP).name()).isEqualTo(name);
         assertThat(ClientResource.of(sites.ours(SHOP)).retired()).isTrue();
@@ -293,9 +283,7 @@ class ProtectionMergeTest {
 
         Resource applied = sites.apply(CRIT);
 
-        assertThat(applied.info())
-                .containsEntry("sourcePath", "/srv")
-                .containsEntry("owner", "bob");
+        assertThat(applied.info()).containsEntry("sourcePath", "/srv").containsEntry("owner", "bob");
         assertThat(applied.optional()).containsKey("clientSecret.2");
     }
 
@@ -303,17 +291,21 @@ class ProtectionMergeTest {
     void applyingKeepsThisSitesConfirmationOfAMachine() {
         SplitSites sites = SplitSites.after(local);
         MachinesInService before = MachinesInService.of(local.state(), CRIT);
-        local.apply(before.withMachineInService(List.of("/etc"), Site.DR, 1, _ -> 0).toCommand());
+        local.apply(
+                before.withMachineInService(List.of("/etc"), Site.DR, 1, _ -> 0).toCommand());
         sites.active()
-                .apply(
-                        before.withMachineInService(List.of("/data"), Site.DR, 2, _ -> 0)
-                                .toCommand());
+                .apply(before.withMachineInService(List.of("/data"), Site.DR, 2, _ -> 0)
+                        .toCommand());
 
-        sites.apply(sites.merge().divergenceReports().getFirst().resources().getFirst().id());
+        sites.apply(sites.merge()
+                .divergenceReports()
+                .getFirst()
+                .resources()
+                .getFirst()
+                .id());
 
-        assertThat(
-                        MachinesInService.of(sites.active().state(), CRIT)
-                                .unconfirmedSources(List.of("/etc", "/data"), Site.DR, 3))
+        assertThat(MachinesInService.of(sites.active().state(), CRIT)
+                        .unconfirmedSources(List.of("/etc", "/data"), Site.DR, 3))
                 .isEmpty();
     }
 
@@ -322,11 +314,15 @@ class ProtectionMergeTest {
     @CsvSource({"/data, /data", "/data/db, /data"})
     void twoMachinesInServiceAreAConflict(String confirmed, String source) {
         SplitSites sites = SplitSites.after(local);
-        local.apply(
-                MachinesInService.of(local.state(), CRIT)
-                        .withMachineInService(List.of(confirmed), Site.DR, 60_000_000, _ -> 0)
-                        .toCommand());
-        UUID item = sites.merge().divergenceReports().getFirst().resources().getFirst().id();
+        local.apply(MachinesInService.of(local.state(), CRIT)
+                .withMachineInService(List.of(confirmed), Site.DR, 60_000_000, _ -> 0)
+                .toCommand());
+        UUID item = sites.merge()
+                .divergenceReports()
+                .getFirst()
+                .resources()
+                .getFirst()
+                .id();
 
         ReconcileView.Setting setting = ReconcileReport.setting(sites.change(item));
 
@@ -338,9 +334,8 @@ class ProtectionMergeTest {
                 .contains("stand-in from 1970-01-01T00:01:00Z: " + confirmed);
 
         sites.apply(item);
-        assertThat(
-                        MachinesInService.of(sites.active().state(), CRIT)
-                                .unconfirmedSources(List.of(source), Site.LOCAL, Long.MAX_VALUE))
+        assertThat(MachinesInService.of(sites.active().state(), CRIT)
+                        .unconfirmedSources(List.of(source), Site.LOCAL, Long.MAX_VALUE))
                 .containsExactly(confirmed);
     }
 
@@ -348,12 +343,16 @@ class ProtectionMergeTest {
     @Test
     void aStandInThatWasInServiceOnlyForAWhileIsAConflictToo() {
         SplitSites sites = SplitSites.after(local);
-        local.apply(
-                MachinesInService.of(local.state(), CRIT)
-                        .withMachineInService(List.of("/data"), Site.DR, 1, _ -> 0)
-                        .withMachineInService(List.of("/data"), Site.LOCAL, 2, _ -> 0)
-                        .toCommand());
-        UUID item = sites.merge().divergenceReports().getFirst().resources().getFirst().id();
+        local.apply(MachinesInService.of(local.state(), CRIT)
+                .withMachineInService(List.of("/data"), Site.DR, 1, _ -> 0)
+                .withMachineInService(List.of("/data"), Site.LOCAL, 2, _ -> 0)
+                .toCommand());
+        UUID item = sites.merge()
+                .divergenceReports()
+                .getFirst()
+                .resources()
+                .getFirst()
+                .id();
 
         assertThat(sites.change(item).kind()).isEqualTo(DivergenceDetector.Kind.CONFLICT);
     }
@@ -361,11 +360,15 @@ class ProtectionMergeTest {
     @Test
     void aSharedSourceTakesNoMachineOutOfService() {
         SplitSites sites = SplitSites.after(local);
-        local.apply(
-                MachinesInService.of(local.state(), CRIT)
-                        .withReplicated(List.of("/data"), true)
-                        .toCommand());
-        UUID item = sites.merge().divergenceReports().getFirst().resources().getFirst().id();
+        local.apply(MachinesInService.of(local.state(), CRIT)
+                .withReplicated(List.of("/data"), true)
+                .toCommand());
+        UUID item = sites.merge()
+                .divergenceReports()
+                .getFirst()
+                .resources()
+                .getFirst()
+                .id();
 
         assertThat(sites.change(item).kind()).isEqualTo(DivergenceDetector.Kind.ADDITIVE);
     }

@@ -35,8 +35,7 @@ class ReconcileReportTest {
     }
 
     private static Resource row(String remote) {
-        return new ReplicationResource(Endpoint.parse("127.10.11.99"), Endpoint.parse(remote))
-                .toResource(ROW);
+        return new ReplicationResource(Endpoint.parse("127.10.11.99"), Endpoint.parse(remote)).toResource(ROW);
     }
 
     private static ReconcileView view(TestCluster active) {
@@ -98,10 +97,7 @@ class ReconcileReportTest {
                         tuple("new", "ADDITIVE", "added there; its name is free here"),
                         tuple("renamed", "CONFLICT", "changed there; not changed here"),
                         tuple("127.10.11.99", "CONFLICT", "changed there; changed here too"),
-                        tuple(
-                                "crit2",
-                                "OBSOLETE",
-                                "changed there; deleted here since the failover"));
+                        tuple("crit2", "OBSOLETE", "changed there; deleted here since the failover"));
         Setting conflict = setting(active, ROW);
         assertThat(conflict.base().info()).containsValue("127.50.4.9");
         assertThat(conflict.theirs().info()).containsValue("127.50.4.10");
@@ -119,16 +115,15 @@ class ReconcileReportTest {
         split.lost.delete(TestCluster.NONCRIT);
         TestCluster active = split.returned();
         long seen = setting(active, ROW).ours().version();
-        StateCommand write = ReturnedChange.of(active.state(), ROW).toCommand(seen).get();
+        StateCommand write =
+                ReturnedChange.of(active.state(), ROW).toCommand(seen).get();
         assertThat(write).isEqualTo(new StateCommand.PutResource(row("127.50.4.10"), seen));
         active.apply(write);
         assertThat(setting(active, ROW).classification()).isEqualTo("IDENTICAL");
         assertThat(ReturnedChange.of(active.state(), ROW).toCommand(seen)).isEmpty();
         assertThat(ReturnedChange.of(active.state(), NEW).toCommand(0))
-                .contains(
-                        new StateCommand.PutResource(
-                                client(NEW, "new", "127.10.11.24:3456"),
-                                StateCommand.MUST_NOT_EXIST));
+                .contains(new StateCommand.PutResource(
+                        client(NEW, "new", "127.10.11.24:3456"), StateCommand.MUST_NOT_EXIST));
         assertThat(ReturnedChange.of(active.state(), TestCluster.NONCRIT).toCommand(1))
                 .contains(new StateCommand.DeleteResource(TestCluster.NONCRIT, 1));
         assertThatThrownBy(() -> ReturnedChange.of(active.state(), TestCluster.CRIT))
@@ -143,14 +138,11 @@ class ReconcileReportTest {
         TestCluster active = split.returned();
         assertThat(view(active).needsSignature()).isTrue();
         assertThatThrownBy(() -> ReturnedSiteViews.requireReportsSigned(active.state(), "ACTIVE"))
-                .isInstanceOfSatisfying(
-                        ApiException.class,
-                        e -> {
-                            assertThat(e.kind()).isEqualTo(ApiException.Kind.REFUSED);
-                            assertThat(e.next()).contains("holdfast reconcile sign");
-                        });
-        active.apply(
-                new StateCommand.ReportSigned(TestCluster.LOCAL_LINEAGE, "ada", "not wanted here"));
+                .isInstanceOfSatisfying(ApiException.class, e -> {
+                    assertThat(e.kind()).isEqualTo(ApiException.Kind.REFUSED);
+                    assertThat(e.next()).contains("holdfast reconcile sign");
+                });
+        active.apply(new StateCommand.ReportSigned(TestCluster.LOCAL_LINEAGE, "ada", "not wanted here"));
         ReturnedSiteViews.requireReportsSigned(active.state(), "ACTIVE");
         ReconcileView view = view(active);
         assertThat(view.needsSignature()).isFalse();
@@ -165,31 +157,28 @@ class ReconcileReportTest {
         TestCluster cluster = TestCluster.create();
         Mbr one = TestCluster.mbr();
         NodeAddress first = one.nodes(Site.LOCAL).getFirst();
-        cluster.apply(
-                new StateCommand.PutMbr(
-                        new Mbr(
-                                one.cluster(),
-                                one.name(),
-                                "p2",
-                                Map.of(
-                                        Site.LOCAL,
-                                        List.of(first, node("l2"), node("l3")),
-                                        Site.DR,
-                                        one.nodes(Site.DR)),
-                                one.resourceDb(),
-                                one.defaultCatalog(),
-                                one.methodRepository(),
-                                one.epoch(),
-                                one.lineage(),
-                                one.chunking())));
+        cluster.apply(new StateCommand.PutMbr(new Mbr(
+                one.cluster(),
+                one.name(),
+                "p2",
+                Map.of(Site.LOCAL, List.of(first, node("l2"), node("l3")), Site.DR, one.nodes(Site.DR)),
+                one.resourceDb(),
+                one.defaultCatalog(),
+                one.methodRepository(),
+                one.epoch(),
+                one.lineage(),
+                one.chunking())));
         Split split = Split.after(cluster);
         StateCommand.EpochChange forced =
                 ReturnedSiteViews.lastForcedFailover(split.active.state()).orElseThrow();
-        assertThat(ReturnedSiteViews.isHandoverComplete(split.active.state(), forced)).isFalse();
+        assertThat(ReturnedSiteViews.isHandoverComplete(split.active.state(), forced))
+                .isFalse();
         split.active.handOver("l1", split.lost);
-        assertThat(ReturnedSiteViews.isHandoverComplete(split.active.state(), forced)).isFalse();
+        assertThat(ReturnedSiteViews.isHandoverComplete(split.active.state(), forced))
+                .isFalse();
         split.active.handOver("l3", split.lost);
-        assertThat(ReturnedSiteViews.isHandoverComplete(split.active.state(), forced)).isTrue();
+        assertThat(ReturnedSiteViews.isHandoverComplete(split.active.state(), forced))
+                .isTrue();
         assertThat(view(split.active).handedOver()).containsExactly("l1", "l3");
     }
 

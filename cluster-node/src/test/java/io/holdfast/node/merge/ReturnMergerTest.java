@@ -27,17 +27,14 @@ class ReturnMergerTest {
     void theNextLeaderFinishesAnInterruptedMerge() throws IOException {
         hold(CRIT);
         hold(NONCRIT);
-        Consumer<StateCommand> deposed =
-                command -> {
-                    if (!active.state().holds().isEmpty()) {
-                        throw new ApiException(
-                                ApiException.Kind.UNAVAILABLE, "Not the leader.", "");
-                    }
-                    active.apply(command);
-                };
+        Consumer<StateCommand> deposed = command -> {
+            if (!active.state().holds().isEmpty()) {
+                throw new ApiException(ApiException.Kind.UNAVAILABLE, "Not the leader.", "");
+            }
+            active.apply(command);
+        };
 
-        assertThatThrownBy(() -> handOver("l1", deposed))
-                .isInstanceOf(SubmitException.Unavailable.class);
+        assertThatThrownBy(() -> handOver("l1", deposed)).isInstanceOf(SubmitException.Unavailable.class);
         assertThat(active.state().holds()).hasSize(1);
 
         handOver("l1", active::apply);
@@ -67,22 +64,19 @@ class ReturnMergerTest {
     }
 
     private void hold(UUID client) {
-        lost.apply(
-                new StateCommand.HoldAdd(
-                        client, Optional.empty(), Optional.of(client), "ada", "lawsuit"));
+        lost.apply(new StateCommand.HoldAdd(client, Optional.empty(), Optional.of(client), "ada", "lawsuit"));
     }
 
     /** Each call meets a leader that has just started. */
     private void handOver(String member, Consumer<StateCommand> writer) throws IOException {
         ByteString bytes = sites.report(member).toBytes();
         UUID id = UUID.randomUUID();
-        active.apply(
-                new StateCommand.ReportBegin(
-                        member,
-                        id,
-                        bytes.size(),
-                        ByteString.copyFrom(
-                                Hashing.sha256().hashBytes(bytes.toByteArray()).asBytes())));
+        active.apply(new StateCommand.ReportBegin(
+                member,
+                id,
+                bytes.size(),
+                ByteString.copyFrom(
+                        Hashing.sha256().hashBytes(bytes.toByteArray()).asBytes())));
         active.apply(new StateCommand.ReportChunk(id, 0, bytes));
         StateCommand end = new StateCommand.ReportEnd(id);
         new ReturnMerger(active::state, writer, (_, _, _) -> lost.state(), _ -> false)

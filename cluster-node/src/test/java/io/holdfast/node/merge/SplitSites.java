@@ -27,8 +27,7 @@ import java.util.UUID;
 record SplitSites(TestCluster lost, TestCluster active, TestCluster untouched) {
     static SplitSites after(TestCluster cluster) {
         Epoch epoch = new Epoch(2, Site.DR);
-        return new SplitSites(
-                cluster, cluster.failover(epoch).pass(Duration.ofDays(1)), cluster.failover(epoch));
+        return new SplitSites(cluster, cluster.failover(epoch).pass(Duration.ofDays(1)), cluster.failover(epoch));
     }
 
     DivergenceReport report(String member) {
@@ -47,9 +46,7 @@ record SplitSites(TestCluster lost, TestCluster active, TestCluster untouched) {
                 plan.stream().map(command -> active.apply(command).state()).toList();
         for (ClusterState state : interrupted) {
             MergePlan resumed = new MergePlan(state, TestCluster.CLUSTER);
-            plan(state)
-                    .forEach(command ->
-                            assertThat(resumed.add(command)).isInstanceOf(CommandReply.Done.class));
+            plan(state).forEach(command -> assertThat(resumed.add(command)).isInstanceOf(CommandReply.Done.class));
             assertThat(outcome(resumed.state())).isEqualTo(outcome(active.state()));
         }
         return active.handOver("l1", lost).state();
@@ -57,10 +54,7 @@ record SplitSites(TestCluster lost, TestCluster active, TestCluster untouched) {
 
     private List<StateCommand> plan(ClusterState state) {
         return ProtectionMerge.plan(
-                state,
-                lost.state(),
-                report("l1"),
-                key -> key.slots().containsKey(DomainKeyResource.SIGNATURE));
+                state, lost.state(), report("l1"), key -> key.slots().containsKey(DomainKeyResource.SIGNATURE));
     }
 
     private static List<Object> outcome(ClusterState state) {

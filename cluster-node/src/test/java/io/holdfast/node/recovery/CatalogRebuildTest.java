@@ -39,17 +39,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class CatalogRebuildTest {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private static List<StateCommand.Expiring> unlisted(Piece piece) {
         ChunkId header = piece.row().header();
-        return List.of(
-                new StateCommand.Expiring(
-                        ExpiredPiece.unlistedId(header),
-                        header,
-                        TestCluster.CRIT,
-                        Optional.empty(),
-                        "left"));
+        return List.of(new StateCommand.Expiring(
+                ExpiredPiece.unlistedId(header), header, TestCluster.CRIT, Optional.empty(), "left"));
     }
 
     @Test
@@ -61,13 +57,8 @@ class CatalogRebuildTest {
             sites.local.stores(twin, backup, ending).store().close();
             sites.cluster
                     .apply(new StateCommand.Expire(unlisted(twin), "ada"))
-                    .apply(
-                            new StateCommand.EndLater(
-                                    unlisted(ending),
-                                    Optional.empty(),
-                                    Long.MAX_VALUE,
-                                    "ada",
-                                    "left"));
+                    .apply(new StateCommand.EndLater(
+                            unlisted(ending), Optional.empty(), Long.MAX_VALUE, "ada", "left"));
             RecoveryReport findings = TestFindings.unheard();
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
@@ -75,14 +66,15 @@ class CatalogRebuildTest {
                         .rebuildInto(sites.local.catalog(), _ -> true, _ -> true);
             }
 
-            assertThat(
-                            sites.local
-                                    .catalog()
-                                    .list(CatalogFilter.all(), Optional.empty(), 9)
-                                    .pieces())
+            assertThat(sites.local
+                            .catalog()
+                            .list(CatalogFilter.all(), Optional.empty(), 9)
+                            .pieces())
                     .extracting(piece -> piece.row().header())
                     .containsExactly(backup.row().header());
-            assertThat(findings.isClean()).as("it tells of what can be taken back").isFalse();
+            assertThat(findings.isClean())
+                    .as("it tells of what can be taken back")
+                    .isFalse();
         }
     }
 
@@ -93,50 +85,45 @@ class CatalogRebuildTest {
             TestCluster cluster = sites.cluster;
             ClusterState before = cluster.state();
             UUID id = Uuid7.of(cluster.now() / 1000, new Random(1));
-            JobRecord open =
-                    cluster.open(
-                            JobPlanner.backup(
-                                    cluster.lookup(),
-                                    cluster.lookup().client("crit"),
-                                    "pgwal://main",
-                                    id,
-                                    JobPlanner.pieceIdFor(id)),
-                            "backup",
-                            TestCluster.CRIT,
-                            WalSource.LEVEL);
+            JobRecord open = cluster.open(
+                    JobPlanner.backup(
+                            cluster.lookup(),
+                            cluster.lookup().client("crit"),
+                            "pgwal://main",
+                            id,
+                            JobPlanner.pieceIdFor(id)),
+                    "backup",
+                    TestCluster.CRIT,
+                    WalSource.LEVEL);
             CatalogRecord row = JobPlanner.catalogRow(cluster.lookup(), open, 0, Map.of());
-            Piece[] checkpoints =
-                    Stream.of(10, 30, 20)
-                            .map(size ->
-                                    RealSites.piece(
-                                            id,
-                                            new CatalogRecord(
-                                                    WalSource.checkpointId(
-                                                            row.piece(), "root" + size),
-                                                    row.client(),
-                                                    row.clientName(),
-                                                    row.dataPiece(),
-                                                    row.type(),
-                                                    row.owner(),
-                                                    row.location(),
-                                                    row.backupTimeMicros(),
-                                                    row.expiryMicros(),
-                                                    size,
-                                                    row.originCatalog(),
-                                                    row.optional())))
-                            .toArray(Piece[]::new);
+            Piece[] checkpoints = Stream.of(10, 30, 20)
+                    .map(size -> RealSites.piece(
+                            id,
+                            new CatalogRecord(
+                                    WalSource.checkpointId(row.piece(), "root" + size),
+                                    row.client(),
+                                    row.clientName(),
+                                    row.dataPiece(),
+                                    row.type(),
+                                    row.owner(),
+                                    row.location(),
+                                    row.backupTimeMicros(),
+                                    row.expiryMicros(),
+                                    size,
+                                    row.originCatalog(),
+                                    row.optional())))
+                    .toArray(Piece[]::new);
             sites.local.stores(checkpoints).store().close();
             if (job.equals("failed")) {
                 cluster.end(open, JobState.FAILED, "cut off");
             }
             ClusterState saved = job.equals("unknown") ? before : cluster.state();
             RecoveryReport findings = TestFindings.unheard();
-            StateRollForward forward =
-                    new StateRollForward(
-                            LogTail.of(TestCluster.LOCAL_LINEAGE, 1, 1000, saved, List.of()),
-                            Instant.ofEpochMilli(cluster.now() / 1000),
-                            UUID::randomUUID,
-                            findings::addProblem);
+            StateRollForward forward = new StateRollForward(
+                    LogTail.of(TestCluster.LOCAL_LINEAGE, 1, 1000, saved, List.of()),
+                    Instant.ofEpochMilli(cluster.now() / 1000),
+                    UUID::randomUUID,
+                    findings::addProblem);
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 new CatalogRebuild(store, "l1", saved, findings)
@@ -145,11 +132,10 @@ class CatalogRebuildTest {
 
             CatalogRow last = WalCheckpoints.row(checkpoints[1].header());
             assertThat(findings.isClean()).as(TestFindings.text(findings)).isTrue();
-            assertThat(
-                            sites.local
-                                    .catalog()
-                                    .list(CatalogFilter.all(), Optional.empty(), 9)
-                                    .pieces())
+            assertThat(sites.local
+                            .catalog()
+                            .list(CatalogFilter.all(), Optional.empty(), 9)
+                            .pieces())
                     .extracting(piece -> piece.row())
                     .containsExactly(last);
             assertThat(JobPlanner.findBackupJob(forward.state(), last.piece())).isPresent();
@@ -159,8 +145,7 @@ class CatalogRebuildTest {
     private static boolean isFitToMerge(RealSites sites) throws Exception {
         try (StoreReader store = new StoreReader(sites.local.folder())) {
             RecoveryReport findings = TestFindings.unheard();
-            CatalogRebuild rebuild =
-                    new CatalogRebuild(store, "l1", sites.cluster.state(), findings);
+            CatalogRebuild rebuild = new CatalogRebuild(store, "l1", sites.cluster.state(), findings);
             rebuild.rebuildInto(sites.local.catalog(), _ -> true, _ -> true);
             assertThat(TestFindings.text(findings)).contains("lacks chunks in this store");
             return rebuild.hasAllExpectedBackups();
@@ -188,22 +173,12 @@ class CatalogRebuildTest {
         try (RealSites sites = new RealSites(temp)) {
             Piece his = sites.completed(1);
             keepsHollow(sites, his);
-            var ended =
-                    new StateCommand.Expiring(
-                            his.row().piece(),
-                            his.row().header(),
-                            TestCluster.CRIT,
-                            Optional.empty(),
-                            "stolen");
+            var ended = new StateCommand.Expiring(
+                    his.row().piece(), his.row().header(), TestCluster.CRIT, Optional.empty(), "stolen");
             sites.cluster
                     .apply(sites.cluster.revocation(TestCluster.CRIT))
-                    .apply(
-                            new StateCommand.EndLater(
-                                    List.of(ended),
-                                    Optional.empty(),
-                                    Long.MAX_VALUE,
-                                    "ada",
-                                    "stolen"));
+                    .apply(new StateCommand.EndLater(
+                            List.of(ended), Optional.empty(), Long.MAX_VALUE, "ada", "stolen"));
             RecoveryReport findings = TestFindings.unheard();
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
@@ -211,9 +186,7 @@ class CatalogRebuildTest {
                         .rebuildInto(sites.local.catalog(), _ -> true, _ -> true);
             }
 
-            assertThat(TestFindings.text(findings))
-                    .contains("was not verified")
-                    .doesNotContain("lacks chunks");
+            assertThat(TestFindings.text(findings)).contains("was not verified").doesNotContain("lacks chunks");
         }
     }
 
@@ -224,11 +197,7 @@ class CatalogRebuildTest {
             keepsHollow(sites, piece);
             assertThat(isFitToMerge(sites)).isFalse();
             for (int n = 2; n < ClusterState.MAX_JOBS + 9; n++) {
-                var _ =
-                        sites.cluster.end(
-                                sites.cluster.backup(TestCluster.NONCRIT, n),
-                                JobState.FAILED,
-                                "no");
+                var _ = sites.cluster.end(sites.cluster.backup(TestCluster.NONCRIT, n), JobState.FAILED, "no");
             }
             assertThat(sites.cluster.state().isJobDropped(piece.header().job())).isTrue();
             assertThat(isFitToMerge(sites)).isTrue();
@@ -240,7 +209,10 @@ class CatalogRebuildTest {
         try (RealSites sites = new RealSites(temp)) {
             Piece first = sites.ofNoJob(TestCluster.CRIT, 1);
             Piece other = sites.ofNoJob(TestCluster.CRIT, 2);
-            sites.local.stores(first, sites.ofNoJob(TestCluster.CRIT, 1), other).store().close();
+            sites.local
+                    .stores(first, sites.ofNoJob(TestCluster.CRIT, 1), other)
+                    .store()
+                    .close();
             RecoveryReport findings = TestFindings.unheard();
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
@@ -248,11 +220,10 @@ class CatalogRebuildTest {
                         .rebuildInto(sites.local.catalog(), _ -> true, _ -> true);
             }
 
-            assertThat(
-                            sites.local
-                                    .catalog()
-                                    .list(CatalogFilter.all(), Optional.empty(), 9)
-                                    .pieces())
+            assertThat(sites.local
+                            .catalog()
+                            .list(CatalogFilter.all(), Optional.empty(), 9)
+                            .pieces())
                     .extracting(piece -> piece.row().header())
                     .containsExactlyInAnyOrder(first.row().header(), other.row().header());
             assertThat(findings.isClean()).isTrue();
@@ -269,8 +240,7 @@ class CatalogRebuildTest {
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 var rebuild = new CatalogRebuild(store, "l1", sites.cluster.state(), findings);
-                rebuild.withVerifyTimeout(Duration.ZERO)
-                        .rebuildInto(sites.local.catalog(), _ -> true, _ -> true);
+                rebuild.withVerifyTimeout(Duration.ZERO).rebuildInto(sites.local.catalog(), _ -> true, _ -> true);
                 assertThat(rebuild.hasAllExpectedBackups()).isFalse();
             }
 

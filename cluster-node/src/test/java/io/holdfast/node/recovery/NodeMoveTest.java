@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Moves on the files of a cluster of which no server runs. {@code NodeMoveIT} starts what they write. */
 @Tag("slow")
 class NodeMoveTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private StoredCluster.Said move(StoredCluster cluster, String host) {
         return StoredCluster.holdfast(
@@ -45,20 +46,19 @@ class NodeMoveTest {
         lost.close();
         Path bare = folder.resolve("bare");
 
-        StoredCluster.Said recovered =
-                StoredCluster.holdfast(
-                        "recover",
-                        "--mbr",
-                        lost.mbr,
-                        "--store",
-                        lost.store,
-                        "--passphrase-file",
-                        lost.passphrase,
-                        "--dir",
-                        bare,
-                        "--host",
-                        "127.61.1.50",
-                        "--yes");
+        StoredCluster.Said recovered = StoredCluster.holdfast(
+                "recover",
+                "--mbr",
+                lost.mbr,
+                "--store",
+                lost.store,
+                "--passphrase-file",
+                lost.passphrase,
+                "--dir",
+                bare,
+                "--host",
+                "127.61.1.50",
+                "--yes");
 
         assertThat(recovered.exit()).as("%s", recovered).isZero();
         Path file = bare.resolve("nodes/l1/node.yml");
@@ -101,8 +101,7 @@ class NodeMoveTest {
         assertThat(raft.resolve("incarnation")).content().isNotEqualTo(incarnation);
         assertThat(NodeConfig.load(file).listen().host()).isEqualTo("127.61.1.51");
         Mbr mbr = MbrNodeBootstrap.readUnverified(node.mbr());
-        assertThat(mbr.node("l1").orElseThrow().formerHosts())
-                .containsExactly("127.61.1.44", "127.61.1.50");
+        assertThat(mbr.node("l1").orElseThrow().formerHosts()).containsExactly("127.61.1.44", "127.61.1.50");
         assertThat(PostRecoveryFailover.readSavedTails(node.data()))
                 .singleElement()
                 .satisfies(tail -> assertThat(tail.materialize().mbr()).contains(mbr));

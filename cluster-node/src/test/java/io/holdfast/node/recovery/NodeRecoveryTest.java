@@ -45,20 +45,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** The commands, on the files of a cluster of which no server runs. {@code RecoverIT} starts what they write. */
 @Tag("slow")
 class NodeRecoveryTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private static StoredCluster.Said withMbr(StoredCluster lost, Object... args) {
-        return StoredCluster.holdfast(
-                Stream.concat(
-                                Stream.of(args),
-                                Stream.of(
-                                        "--mbr",
-                                        lost.mbr,
-                                        "--passphrase-file",
-                                        lost.passphrase,
-                                        "--store",
-                                        lost.store))
-                        .toArray());
+        return StoredCluster.holdfast(Stream.concat(
+                        Stream.of(args),
+                        Stream.of("--mbr", lost.mbr, "--passphrase-file", lost.passphrase, "--store", lost.store))
+                .toArray());
     }
 
     static List<UUID> listed(NodeConfig node) throws Exception {
@@ -79,9 +73,7 @@ class NodeRecoveryTest {
     void whatTheStoreHasBeyondItsRecordIsKept() throws Exception {
         StoredCluster lost = new StoredCluster(folder);
         Files.writeString(
-                lost.node.file(),
-                "collection:\n# two weeks\n  undeleteSeconds: 1209600\n",
-                StandardOpenOption.APPEND);
+                lost.node.file(), "collection:\n# two weeks\n  undeleteSeconds: 1209600\n", StandardOpenOption.APPEND);
         ClientKeys db = lost.client("db");
         JobRecord job = lost.open(db);
         PieceHeader unreported = lost.commit(job, db, 1);
@@ -102,10 +94,7 @@ class NodeRecoveryTest {
 
         assertThat(said.exit()).as("%s", said).isEqualTo(ExitCode.INCOMPLETE);
         assertThat(said.out())
-                .contains(
-                        "4 backups of 25 files",
-                        "Skipped: 1",
-                        "Client late is not in the saved cluster state");
+                .contains("4 backups of 25 files", "Skipped: 1", "Client late is not in the saved cluster state");
         NodeConfig node = NodeConfig.load(bare.resolve("nodes/l1/node.yml"));
         assertThat(node.listen()).isEqualTo(lost.node.listen());
         assertThat(node.collection().undelete()).hasDays(14);
@@ -113,27 +102,26 @@ class NodeRecoveryTest {
         assertThat(listed(node))
                 .containsExactlyInAnyOrderElementsOf(
                         backups.stream().map(p -> p.record().piece()).toList());
-        ClusterState state =
-                LogTailFile.read(node.data().resolve("site/tail-" + lost.tail().lineage()))
-                        .materialize();
+        ClusterState state = LogTailFile.read(
+                        node.data().resolve("site/tail-" + lost.tail().lineage()))
+                .materialize();
         EndedJobPieces ended = StoreGcClients.endedJobPieces(state, Long.MAX_VALUE);
-        assertThat(backups)
-                .allSatisfy(p ->
-                        assertThat(ended.pieces()).containsEntry(p.job(), Optional.of(p.id())));
+        assertThat(backups).allSatisfy(p -> assertThat(ended.pieces()).containsEntry(p.job(), Optional.of(p.id())));
         assertThat(ended.isOrphaned(job.id(), unreported.id())).isTrue();
         assertThat(state.job(running.job()).orElseThrow().isGoodBackup()).isTrue();
         assertThat(state.job(shrunk.job()).orElseThrow().isGoodBackup()).isFalse();
         assertThat(state.holdOn(ofLate.record().piece(), late.client())).isPresent();
-        assertThat(JobPlanner.domainKeyOf(StateQueries.of(state), ofLate.record()).domain())
+        assertThat(JobPlanner.domainKeyOf(StateQueries.of(state), ofLate.record())
+                        .domain())
                 .isEqualTo(ofLate.domain());
 
-        assertThat(withMbr(lost, "recover", "--dir", bare, "--yes").err())
-                .contains("overwrites nothing");
+        assertThat(withMbr(lost, "recover", "--dir", bare, "--yes").err()).contains("overwrites nothing");
         withMbr(lost, "recover", "--dir", folder.resolve("again"), "--yes");
-        assertThat(EpochGuard.open(folder.resolve("again/nodes/l1/data/promise")).max().n())
+        assertThat(EpochGuard.open(folder.resolve("again/nodes/l1/data/promise"))
+                        .max()
+                        .n())
                 .isGreaterThanOrEqualTo(
-                        EpochGuard.open(node.data().resolve("promise")).max().n()
-                                + RecoveryPlan.MIN_EPOCH_LEAP);
+                        EpochGuard.open(node.data().resolve("promise")).max().n() + RecoveryPlan.MIN_EPOCH_LEAP);
     }
 
     @Test
@@ -151,8 +139,7 @@ class NodeRecoveryTest {
             flip(lost.store.resolve("packs/0000000001.pack"), 150);
             StoredCluster.Said bad = withMbr(lost, "verify-mbr");
             assertThat(bad.exit()).isEqualTo(ExitCode.FAILED);
-            assertThat(bad.out())
-                    .contains("RECORD cannot be read", "lacks chunks", "0 were read", "FAILED");
+            assertThat(bad.out()).contains("RECORD cannot be read", "lacks chunks", "0 were read", "FAILED");
 
             String text = Files.readString(lost.mbr);
             Files.writeString(
@@ -185,29 +172,29 @@ class NodeRecoveryTest {
                             .resolve("catalog.db"),
                     "rot".repeat(999));
 
-            assertThat(StoredCluster.holdfast("catalog", "rebuild", "--config", config).err())
+            assertThat(StoredCluster.holdfast("catalog", "rebuild", "--config", config)
+                            .err())
                     .contains("--anew");
-            assertThat(
-                            StoredCluster.holdfast(
-                                            "catalog", "rebuild", "--config", config, "--anew")
-                                    .out())
+            assertThat(StoredCluster.holdfast("catalog", "rebuild", "--config", config, "--anew")
+                            .out())
                     .contains("set aside", "got 1 rows", "Skipped: 1");
-            assertThat(StoredCluster.holdfast("catalog", "rebuild", "--config", config).out())
+            assertThat(StoredCluster.holdfast("catalog", "rebuild", "--config", config)
+                            .out())
                     .contains("got 0 rows");
 
-            assertThat(
-                            StoredCluster.holdfast(
-                                            "catalog",
-                                            "move",
-                                            "--config",
-                                            config,
-                                            "--to",
-                                            "jdbc:mariadb://127.0.0.1:1/none",
-                                            "--password-file",
-                                            cluster.passphrase)
-                                    .err())
+            assertThat(StoredCluster.holdfast(
+                                    "catalog",
+                                    "move",
+                                    "--config",
+                                    config,
+                                    "--to",
+                                    "jdbc:mariadb://127.0.0.1:1/none",
+                                    "--password-file",
+                                    cluster.passphrase)
+                            .err())
                     .contains("127.0.0.1:1");
-            assertThat(listed(NodeConfig.load(config))).containsExactly(piece.record().piece());
+            assertThat(listed(NodeConfig.load(config)))
+                    .containsExactly(piece.record().piece());
         }
     }
 
@@ -219,19 +206,15 @@ class NodeRecoveryTest {
             cluster.client("payroll");
             Files.writeString(cluster.store.resolve("RECORD"), "of another cluster");
             cluster.copier().close();
-            new StateBackupWriter(
-                            cluster.node,
-                            () -> older,
-                            older.materialize()::epoch,
-                            InstantSource.system())
+            new StateBackupWriter(cluster.node, () -> older, older.materialize()::epoch, InstantSource.system())
                     .close();
 
-            assertThat(StateBackupFile.read(cluster.store, key, _ -> {}).orElseThrow().tail())
+            assertThat(StateBackupFile.read(cluster.store, key, _ -> {})
+                            .orElseThrow()
+                            .tail())
                     .isEqualTo(cluster.tail());
             assertThat(cluster.store).isDirectoryContaining("glob:**RECORD.unread-*");
-            assertThat(
-                            Files.readString(
-                                    cluster.store.resolve("RECORD"), StandardCharsets.ISO_8859_1))
+            assertThat(Files.readString(cluster.store.resolve("RECORD"), StandardCharsets.ISO_8859_1))
                     .doesNotContain("payroll");
 
             cluster.client("more");
@@ -254,7 +237,9 @@ class NodeRecoveryTest {
 
             Files.writeString(copies.getFirst(), whole.replace("acme", "acne"));
             List<String> unread = new ArrayList<>();
-            assertThat(StoreKeysFile.read(cluster.store, unread::add).orElseThrow().mbr())
+            assertThat(StoreKeysFile.read(cluster.store, unread::add)
+                            .orElseThrow()
+                            .mbr())
                     .isEqualTo(Files.readString(cluster.node.mbr()));
             assertThat(unread).singleElement().asString().contains("it is damaged");
 

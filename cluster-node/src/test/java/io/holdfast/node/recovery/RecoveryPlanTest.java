@@ -21,20 +21,12 @@ import org.junit.jupiter.api.Test;
 
 /** Node l1, of three at its site, comes back. */
 class RecoveryPlanTest {
-    private static final Mbr MBR =
-            TestCluster.mbr()
-                    .withSite(
-                            Site.LOCAL,
-                            Stream.of("l1", "l2", "l3")
-                                    .map(id ->
-                                            new NodeAddress(
-                                                    id,
-                                                    id + ".example",
-                                                    1,
-                                                    2,
-                                                    3,
-                                                    Set.of("backup-server")))
-                                    .toList());
+    private static final Mbr MBR = TestCluster.mbr()
+            .withSite(
+                    Site.LOCAL,
+                    Stream.of("l1", "l2", "l3")
+                            .map(id -> new NodeAddress(id, id + ".example", 1, 2, 3, Set.of("backup-server")))
+                            .toList());
 
     private static NodeDescription says(
             String node, String role, boolean leader, Optional<Epoch> epoch, Epoch promise) {
@@ -71,12 +63,11 @@ class RecoveryPlanTest {
 
     @Test
     void aRecordThatRunsGoesBeforeAStore() {
-        assertThat(
-                        plan(
-                                Set.of(),
-                                says("l2", "ACTIVE", false),
-                                says("l3", "ACTIVE", true),
-                                says("d1", "STANDBY", false)))
+        assertThat(plan(
+                        Set.of(),
+                        says("l2", "ACTIVE", false),
+                        says("l3", "ACTIVE", true),
+                        says("d1", "STANDBY", false)))
                 .isEqualTo("JOIN l3");
         assertThat(plan(Set.of("l3"), says("l2", "ACTIVE", false), says("d1", "STANDBY", false)))
                 .isEqualTo("FAIL_OVER d1");
@@ -86,12 +77,11 @@ class RecoveryPlanTest {
 
     @Test
     void nobodyTakesOverFromASiteThatOnlyElects() {
-        assertThatThrownBy(() ->
-                        plan(
-                                Set.of(),
-                                says("d1", "STANDBY", false),
-                                says("l2", "ACTIVE", false),
-                                says("l3", "ACTIVE", false)))
+        assertThatThrownBy(() -> plan(
+                        Set.of(),
+                        says("d1", "STANDBY", false),
+                        says("l2", "ACTIVE", false),
+                        says("l3", "ACTIVE", false)))
                 .hasMessageContaining("there is no leader");
     }
 
@@ -109,10 +99,7 @@ class RecoveryPlanTest {
         assertThat(leap.mayFollow(TestCluster.FIRST)).isTrue();
         assertThat(plan(Set.of(), says("l2", "STANDBY", false, Optional.empty(), leap)))
                 .isEqualTo("FOLLOW l2");
-        assertThat(
-                        plan(
-                                Set.of(),
-                                says("l2", "STANDBY", false, Optional.empty(), TestCluster.FIRST)))
+        assertThat(plan(Set.of(), says("l2", "STANDBY", false, Optional.empty(), TestCluster.FIRST)))
                 .isEqualTo("ALONE");
     }
 }

@@ -84,18 +84,17 @@ public final class StoredCluster implements AutoCloseable {
     StoredCluster(Path folder) throws Exception {
         Path cluster = folder.resolve("cluster");
         passphrase = Files.writeString(folder.resolve("passphrase"), PASSPHRASE);
-        Said init =
-                holdfast(
-                        "init",
-                        cluster,
-                        "--name",
-                        "acme",
-                        "--local",
-                        "127.61.1.44",
-                        "--storage-port",
-                        7654,
-                        "--passphrase-file",
-                        passphrase);
+        Said init = holdfast(
+                "init",
+                cluster,
+                "--name",
+                "acme",
+                "--local",
+                "127.61.1.44",
+                "--storage-port",
+                7654,
+                "--passphrase-file",
+                passphrase);
         if (init.exit() != 0) {
             throw new IOException(init.err());
         }
@@ -105,10 +104,10 @@ public final class StoredCluster implements AutoCloseable {
         first = MbrNodeBootstrap.readUnverified(mbr);
         apply(StateCommand.EpochChange.first(first.epoch(), first.lineage(), "init"));
         apply(new StateCommand.PutMbr(first));
-        ReferentialIntegrity.inDependencyOrder(
-                        ResourceSeedFile.read(cluster.resolve("resources.json")))
+        ReferentialIntegrity.inDependencyOrder(ResourceSeedFile.read(cluster.resolve("resources.json")))
                 .forEach(r -> apply(new StateCommand.PutResource(r, StateCommand.MUST_NOT_EXIST)));
-        key = DomainKeyResource.of(state.resources(Resource.Type.DOMAIN_KEY).getFirst().resource());
+        key = DomainKeyResource.of(
+                state.resources(Resource.Type.DOMAIN_KEY).getFirst().resource());
         domain = UnlockedDomainKeys.open(key, PASSPHRASE.toCharArray());
         frames = FolderChunkStore.open(store, FolderChunkStore.Options.DEFAULT);
     }
@@ -119,9 +118,7 @@ public final class StoredCluster implements AutoCloseable {
         try (StoredCluster cluster = new StoredCluster(Path.of(args[0]))) {
             ClientKeys client = cluster.client("bench");
             for (int i = 0; i < backups; i++) {
-                cluster.end(
-                        cluster.commit(
-                                cluster.open(client), client, Integer.parseInt(args[1]) / backups));
+                cluster.end(cluster.commit(cluster.open(client), client, Integer.parseInt(args[1]) / backups));
             }
             cluster.copier().close();
         }
@@ -130,23 +127,17 @@ public final class StoredCluster implements AutoCloseable {
     static Said holdfast(Object... args) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        int exit =
-                HoldfastCommand.run(
-                        new PrintWriter(out),
-                        new PrintWriter(err),
-                        Stream.of(args).map(String::valueOf).toArray(String[]::new));
+        int exit = HoldfastCommand.run(
+                new PrintWriter(out),
+                new PrintWriter(err),
+                Stream.of(args).map(String::valueOf).toArray(String[]::new));
         return new Said(exit, out.toString(), err.toString());
     }
 
     void apply(StateCommand command) {
-        LogEntryResult applied =
-                state.apply(
-                        new CommandEntry(
-                                UUID.randomUUID(),
-                                first.epoch(),
-                                System.currentTimeMillis() * 1_000,
-                                command),
-                        ++index);
+        LogEntryResult applied = state.apply(
+                new CommandEntry(UUID.randomUUID(), first.epoch(), System.currentTimeMillis() * 1_000, command),
+                ++index);
         if (applied.reply() instanceof CommandReply.Refused refused) {
             throw new IllegalStateException(refused.message());
         }
@@ -155,27 +146,26 @@ public final class StoredCluster implements AutoCloseable {
 
     ClientKeys client(String name) {
         UUID id = UUID.randomUUID();
-        apply(
-                new StateCommand.PutResource(
-                        new ClientResource(
-                                        name,
-                                        Endpoint.of(name + ".example", 3456),
-                                        Optional.empty(),
-                                        List.of("/data"),
-                                        false,
-                                        "ada",
-                                        key.name(),
-                                        ClusterFolderCreator.DEFAULT_GROUP,
-                                        Optional.empty(),
-                                        false,
-                                        BackupRules.NONE,
-                                        Optional.empty(),
-                                        false,
-                                        ClientResource.DEFAULT_AWAY_LIMIT,
-                                        false,
-                                        false)
-                                .toResource(id),
-                        StateCommand.MUST_NOT_EXIST));
+        apply(new StateCommand.PutResource(
+                new ClientResource(
+                                name,
+                                Endpoint.of(name + ".example", 3456),
+                                Optional.empty(),
+                                List.of("/data"),
+                                false,
+                                "ada",
+                                key.name(),
+                                ClusterFolderCreator.DEFAULT_GROUP,
+                                Optional.empty(),
+                                false,
+                                BackupRules.NONE,
+                                Optional.empty(),
+                                false,
+                                ClientResource.DEFAULT_AWAY_LIMIT,
+                                false,
+                                false)
+                        .toResource(id),
+                StateCommand.MUST_NOT_EXIST));
         return ClientKeys.create(
                 key.domain(), id, domain.secret(), domain.recoveryKey().publicKey(), random);
     }
@@ -184,16 +174,11 @@ public final class StoredCluster implements AutoCloseable {
     JobRecord open(ClientKeys client) {
         StateQueries lookup = StateQueries.of(state);
         UUID id = Uuid7.of(System.currentTimeMillis(), random);
-        apply(
-                new StateCommand.JobOpened(
-                        JobPlanner.backup(
-                                lookup,
-                                lookup.client(client.client()).orElseThrow(),
-                                id,
-                                JobPlanner.pieceIdFor(id)),
-                        "backup",
-                        client.client(),
-                        "full"));
+        apply(new StateCommand.JobOpened(
+                JobPlanner.backup(lookup, lookup.client(client.client()).orElseThrow(), id, JobPlanner.pieceIdFor(id)),
+                "backup",
+                client.client(),
+                "full"));
         return state.job(id).orElseThrow();
     }
 
@@ -205,42 +190,35 @@ public final class StoredCluster implements AutoCloseable {
     /** The same, with files that name their one chunk so many times. */
     PieceHeader commit(JobRecord job, ClientKeys client, int files, int times) throws IOException {
         try (ChunkSealer sealer = new ChunkSealer(client)) {
-            ManifestWriter manifest =
-                    new ManifestWriter((plain, children) -> put(sealer.node(plain, children)));
+            ManifestWriter manifest = new ManifestWriter((plain, children) -> put(sealer.node(plain, children)));
             List<ManifestEntry> folders = new ArrayList<>();
             for (int from = 0; from < files; from += FILES_A_FOLDER) {
                 List<ManifestEntry> entries = new ArrayList<>();
                 for (int i = from; i < Math.min(files, from + FILES_A_FOLDER); i++) {
-                    byte[] content = ByteBuffer.allocate(Long.BYTES).putLong(++written).array();
-                    entries.add(
-                            ManifestEntry.file(
-                                    name(i),
-                                    PLAIN,
-                                    content.length,
-                                    0,
-                                    Collections.nCopies(
-                                            times, put(sealer.data(content, 0, content.length)))));
+                    byte[] content =
+                            ByteBuffer.allocate(Long.BYTES).putLong(++written).array();
+                    entries.add(ManifestEntry.file(
+                            name(i),
+                            PLAIN,
+                            content.length,
+                            0,
+                            Collections.nCopies(times, put(sealer.data(content, 0, content.length)))));
                 }
-                folders.add(
-                        ManifestEntry.directory(
-                                name(from), PLAIN, manifest.writeDirectory(entries)));
+                folders.add(ManifestEntry.directory(name(from), PLAIN, manifest.writeDirectory(entries)));
             }
             Reference root =
-                    manifest.writeRoot(
-                            ManifestEntry.directory(
-                                    new byte[0], PLAIN, manifest.writeDirectory(folders)));
-            PieceHeader header =
-                    PieceHeader.seal(
-                            JobPlanner.catalogRow(
-                                    StateQueries.of(state),
-                                    job,
-                                    (long) files * Long.BYTES,
-                                    Map.of("files", Integer.toString(files))),
-                            job.id(),
-                            false,
-                            first.chunking(),
-                            root,
-                            client);
+                    manifest.writeRoot(ManifestEntry.directory(new byte[0], PLAIN, manifest.writeDirectory(folders)));
+            PieceHeader header = PieceHeader.seal(
+                    JobPlanner.catalogRow(
+                            StateQueries.of(state),
+                            job,
+                            (long) files * Long.BYTES,
+                            Map.of("files", Integer.toString(files))),
+                    job.id(),
+                    false,
+                    first.chunking(),
+                    root,
+                    client);
             frames.commitPiece(session, header.frame());
             return header;
         }
@@ -257,15 +235,14 @@ public final class StoredCluster implements AutoCloseable {
 
     /** Ends its job in the record. */
     void end(PieceHeader piece) {
-        apply(
-                new StateCommand.JobEnded(
-                        piece.job(),
-                        JobState.COMPLETE,
-                        Optional.of(piece.record()),
-                        Optional.of(piece.id()),
-                        JobTotals.NONE,
-                        "",
-                        Optional.empty()));
+        apply(new StateCommand.JobEnded(
+                piece.job(),
+                JobState.COMPLETE,
+                Optional.of(piece.record()),
+                Optional.of(piece.id()),
+                JobTotals.NONE,
+                "",
+                Optional.empty()));
     }
 
     LogTail tail() {

@@ -51,7 +51,9 @@ class ConsoleAccountsTest {
     private static final String PASSWORD = "a long password";
     private static final String SESSION = "__Host-session";
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private final Map<String, NodeServer> nodes = new HashMap<>();
     private HttpClient http;
 
@@ -61,12 +63,8 @@ class ConsoleAccountsTest {
 
         HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
             request.header(
-                    "Cookie",
-                    cookies.entrySet().stream()
-                            .map(Object::toString)
-                            .collect(Collectors.joining("; ")));
-            HttpResponse<String> answer =
-                    http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+                    "Cookie", cookies.entrySet().stream().map(Object::toString).collect(Collectors.joining("; ")));
+            HttpResponse<String> answer = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
             answer.headers().allValues("Set-Cookie").stream()
                     .map(c -> c.split("[=;]", 3))
                     .forEach(c -> cookies.put(c[0], c[1]));
@@ -78,10 +76,9 @@ class ConsoleAccountsTest {
         }
 
         HttpResponse<String> post(String address, String form) throws Exception {
-            return send(
-                    HttpRequest.newBuilder(URI.create(address))
-                            .header("Content-Type", "application/x-www-form-urlencoded")
-                            .POST(HttpRequest.BodyPublishers.ofString(form)));
+            return send(HttpRequest.newBuilder(URI.create(address))
+                    .header("Content-Type", "application/x-www-form-urlencoded")
+                    .POST(HttpRequest.BodyPublishers.ofString(form)));
         }
 
         HttpResponse<String> submit(String node, String path, String form) throws Exception {
@@ -117,18 +114,14 @@ class ConsoleAccountsTest {
     @Test
     void fromTheFirstLinkToTheLossOfASite() throws Exception {
         Files.writeString(folder.resolve("secret"), PASSWORD);
-        String link =
-                found(
-                        run(
-                                "init @c --name acme --local 127.77.8.1 --dr 127.77.9.1 --passphrase-file @secret"),
-                        "(https://\\S+)");
-        try (HttpClient client =
-                HttpClient.newBuilder()
-                        .sslContext(
-                                TlsMaterial.load(folder.resolve("c/operator/identity"))
-                                        .sslContext(PeerIdentity.PRODUCTION_ROLES))
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .build()) {
+        String link = found(
+                run("init @c --name acme --local 127.77.8.1 --dr 127.77.9.1 --passphrase-file @secret"),
+                "(https://\\S+)");
+        try (HttpClient client = HttpClient.newBuilder()
+                .sslContext(TlsMaterial.load(folder.resolve("c/operator/identity"))
+                        .sslContext(PeerIdentity.PRODUCTION_ROLES))
+                .version(HttpClient.Version.HTTP_1_1)
+                .build()) {
             http = client;
             start("l1");
             start("d1");
@@ -138,10 +131,8 @@ class ConsoleAccountsTest {
             singleSignOn();
             aPortalIsRenewed();
             String spare = aCodeIsUsedOnce(admin);
-            assertThat(holdfast("certificates renew --passphrase-file @secret"))
-                    .contains("operator/admin");
-            assertThat(admin.get(LOCAL + "/access").body())
-                    .contains("password and second factor", "ada@acme.example");
+            assertThat(holdfast("certificates renew --passphrase-file @secret")).contains("operator/admin");
+            assertThat(admin.get(LOCAL + "/access").body()).contains("password and second factor", "ada@acme.example");
             await(() -> holdfast("audit list --json").contains("single sign-on as ada"));
             aRequestWaitsAndIsToldByMail(admin);
             withoutALeader(admin, spare);
@@ -151,7 +142,8 @@ class ConsoleAccountsTest {
     private Browser theLinkWorksOnceAndAtAnyNode(String link) throws Exception {
         Browser admin = new Browser();
         await(() -> admin.get(link).statusCode() == 200 && !admin.isIn(LOCAL));
-        assertThat(api(found(link, "pass=(.*)"), "GET", "status", "").statusCode()).isEqualTo(401);
+        assertThat(api(found(link, "pass=(.*)"), "GET", "status", "").statusCode())
+                .isEqualTo(401);
         assertThat(admin.post(link, "new=short&again=short").body()).contains("12 to 256");
         await(() -> admin.post(link, "new=" + PASSWORD + "&again=" + PASSWORD).statusCode() == 303);
         await(() -> admin.isIn(DR) && admin.isIn(LOCAL));
@@ -170,12 +162,9 @@ class ConsoleAccountsTest {
         await(() -> !thief.isIn(LOCAL));
 
         bob.cookies.putAll(thief.cookies);
-        assertThat(
-                        bob.post(
-                                        LOCAL + "/login?back=//evil.example",
-                                        "name=bob&password=" + PASSWORD)
-                                .headers()
-                                .firstValue("Location"))
+        assertThat(bob.post(LOCAL + "/login?back=//evil.example", "name=bob&password=" + PASSWORD)
+                        .headers()
+                        .firstValue("Location"))
                 .contains("/");
         assertThat(thief.isIn(LOCAL)).as("with a cookie that was planted").isFalse();
 
@@ -187,11 +176,11 @@ class ConsoleAccountsTest {
 
         Browser other = bob.stolen();
         String change = "&new=quite another one&again=quite another one";
-        assertThat(bob.submit(LOCAL, "/account/password", "password=guess" + change).statusCode())
+        assertThat(bob.submit(LOCAL, "/account/password", "password=guess" + change)
+                        .statusCode())
                 .isEqualTo(403);
-        assertThat(
-                        bob.submit(LOCAL, "/account/password", "password=" + PASSWORD + change)
-                                .statusCode())
+        assertThat(bob.submit(LOCAL, "/account/password", "password=" + PASSWORD + change)
+                        .statusCode())
                 .isEqualTo(303);
         assertThat(other.isIn(LOCAL)).isFalse();
         assertThat(other.signIn(LOCAL, "bob", PASSWORD).statusCode()).isEqualTo(403);
@@ -213,18 +202,14 @@ class ConsoleAccountsTest {
         await(() -> api(root, "GET", "status", "").statusCode() == 200);
         assertThat(api(viewer, "GET", "status", "").body()).contains("\"acme\"");
         assertThat(api(viewer, "POST", "gc", "").statusCode()).isEqualTo(403);
-        for (HttpResponse<String> unknown :
-                List.of(
-                        api(root, "GET", "nothing", ""),
-                        api(root, "GET", "no/such.thing", ""),
-                        api(root, "PATCH", "status", ""),
-                        new Browser().get(DR + "/api/v2/status"),
-                        admin.get(DR + "/api"))) {
+        for (HttpResponse<String> unknown : List.of(
+                api(root, "GET", "nothing", ""),
+                api(root, "GET", "no/such.thing", ""),
+                api(root, "PATCH", "status", ""),
+                new Browser().get(DR + "/api/v2/status"),
+                admin.get(DR + "/api"))) {
             assertThat(unknown.statusCode()).as(unknown.toString()).isEqualTo(404);
-            assertThat(unknown.body())
-                    .as(unknown.toString())
-                    .startsWith("{")
-                    .contains("openapi.yml");
+            assertThat(unknown.body()).as(unknown.toString()).startsWith("{").contains("openapi.yml");
         }
         assertThat(api(viewer, "GET", "accounts", "").statusCode()).isEqualTo(403);
         assertThat(api(root, "GET", "resources?type=account", "").body())
@@ -235,16 +220,11 @@ class ConsoleAccountsTest {
                 .isEqualTo(401);
 
         String id = found(holdfast("user list --json"), "\"id\" : \"([^\"]+)");
-        String change =
-                ApiJson.print(
-                        new PeopleApi.AccountChange(
-                                UUID.fromString(id),
-                                "admin",
-                                "",
-                                Map.of("way", "PASSWORD", "detail", "", "lock", "", "wallet", "")));
-        assertThat(api(viewer, "POST", "accounts/own", change).body())
-                .contains("their own password");
-        assertThat(api(root, "DELETE", "accounts/" + found(viewer, "_([^_]+)"), "").statusCode())
+        String change = ApiJson.print(new PeopleApi.AccountChange(
+                UUID.fromString(id), "admin", "", Map.of("way", "PASSWORD", "detail", "", "lock", "", "wallet", "")));
+        assertThat(api(viewer, "POST", "accounts/own", change).body()).contains("their own password");
+        assertThat(api(root, "DELETE", "accounts/" + found(viewer, "_([^_]+)"), "")
+                        .statusCode())
                 .as("signed, and sent on to the leader")
                 .isEqualTo(200);
         holdfast("token revoke root --yes");
@@ -254,39 +234,32 @@ class ConsoleAccountsTest {
     }
 
     private String token(String words) {
-        return found(
-                holdfast("token add " + words + " --passphrase-file @secret"), "(holdfast_\\S+)");
+        return found(holdfast("token add " + words + " --passphrase-file @secret"), "(holdfast_\\S+)");
     }
 
-    private HttpResponse<String> api(String token, String method, String path, String body)
-            throws Exception {
+    private HttpResponse<String> api(String token, String method, String path, String body) throws Exception {
         return new Browser()
-                .send(
-                        HttpRequest.newBuilder(URI.create(DR + "/api/v1/" + path))
-                                .header("Authorization", "Bearer " + token)
-                                .header("Content-Type", "application/json")
-                                .method(method, HttpRequest.BodyPublishers.ofString(body)));
+                .send(HttpRequest.newBuilder(URI.create(DR + "/api/v1/" + path))
+                        .header("Authorization", "Bearer " + token)
+                        .header("Content-Type", "application/json")
+                        .method(method, HttpRequest.BodyPublishers.ofString(body)));
     }
 
     private void singleSignOn() throws Exception {
         try (MockProvider provider = new MockProvider()) {
             Files.writeString(folder.resolve("authority"), provider.authority);
             Files.writeString(folder.resolve("client"), MockProvider.SECRET);
-            String set =
-                    "sso set "
-                            + provider.issuer
-                            + " --client-id holdfast --secret-file @client --file @authority";
+            String set = "sso set " + provider.issuer + " --client-id holdfast --secret-file @client --file @authority";
             holdfast(set);
             holdfast("user add ada --role viewer --sso ada@acme.example --passphrase-file @secret");
-            assertThatThrownBy(() ->
-                            holdfast(
-                                    "user add bob --role administrator --sso bob@acme.example --passphrase-file @secret"))
+            assertThatThrownBy(() -> holdfast(
+                            "user add bob --role administrator --sso bob@acme.example --passphrase-file @secret"))
                     .hasMessageContaining("--trust-nodes");
-            assertThatThrownBy(() ->
-                            holdfast("user set ada --role administrator --passphrase-file @secret"))
+            assertThatThrownBy(() -> holdfast("user set ada --role administrator --passphrase-file @secret"))
                     .hasMessageContaining("--trust-nodes");
             Browser ada = new Browser();
-            assertThat(ada.get(trip(ada, provider, Map.of("email", "eve@acme.example"))).body())
+            assertThat(ada.get(trip(ada, provider, Map.of("email", "eve@acme.example")))
+                            .body())
                     .contains("not a user here");
             String back = trip(ada, provider, Map.of());
             Browser victim = new Browser();
@@ -296,61 +269,51 @@ class ConsoleAccountsTest {
             assertThat(ada.get(LOCAL + "/account").body()).contains("You are ada, viewer");
 
             // Authelia tells the address only at the UserInfo endpoint.
-            provider.userInfo =
-                    "{\"sub\":\"17\",\"email\":\"Ada@acme.example\",\"email_verified\":true}";
-            Map<String, Object> minimal =
-                    Map.of("email", MockProvider.ABSENT, "email_verified", MockProvider.ABSENT);
+            provider.userInfo = "{\"sub\":\"17\",\"email\":\"Ada@acme.example\",\"email_verified\":true}";
+            Map<String, Object> minimal = Map.of("email", MockProvider.ABSENT, "email_verified", MockProvider.ABSENT);
             assertThat(ada.get(trip(ada, provider, minimal)).statusCode()).isEqualTo(303);
 
             holdfast(set + " --key-claim hf");
-            String key =
-                    found(
-                            holdfast(
-                                    "user set ada --sso ada@acme.example --passphrase-file @secret --json"),
-                            "\"claim\" : \"([^\"]+)");
-            assertThat(ada.get(trip(ada, provider, Map.of())).body())
-                    .contains("has not sent its key");
-            assertThat(ada.get(trip(ada, provider, Map.of("hf", key))).statusCode()).isEqualTo(303);
+            String key = found(
+                    holdfast("user set ada --sso ada@acme.example --passphrase-file @secret --json"),
+                    "\"claim\" : \"([^\"]+)");
+            assertThat(ada.get(trip(ada, provider, Map.of())).body()).contains("has not sent its key");
+            assertThat(ada.get(trip(ada, provider, Map.of("hf", key))).statusCode())
+                    .isEqualTo(303);
         }
-        assertThat(new Browser().get(LOCAL + "/login/sso").body())
-                .contains("it is unreachable", "name=\"password\"");
+        assertThat(new Browser().get(LOCAL + "/login/sso").body()).contains("it is unreachable", "name=\"password\"");
     }
 
     private void aPortalIsRenewed() throws Exception {
-        String add =
-                "portal add main --address portal.example --passphrase-file @secret --folder @";
+        String add = "portal add main --address portal.example --passphrase-file @secret --folder @";
         holdfast(add + "old");
         holdfast(add + "new --renew");
         assertThat(holdfast("portal list"))
                 .containsOnlyOnce("main")
-                .contains(
-                        TlsMaterial.load(folder.resolve("new/identity"))
-                                .chain()
-                                .getFirst()
-                                .getNotAfter()
-                                .toInstant()
-                                .toString());
+                .contains(TlsMaterial.load(folder.resolve("new/identity"))
+                        .chain()
+                        .getFirst()
+                        .getNotAfter()
+                        .toInstant()
+                        .toString());
     }
 
-    private static String trip(Browser browser, MockProvider provider, Map<String, Object> claims)
-            throws Exception {
+    private static String trip(Browser browser, MockProvider provider, Map<String, Object> claims) throws Exception {
         HttpResponse<String> answer = browser.get(LOCAL + "/login/sso?back=/jobs");
-        return provider.signIn(
-                answer.headers().firstValue("Location").orElse(answer.body()), claims);
+        return provider.signIn(answer.headers().firstValue("Location").orElse(answer.body()), claims);
     }
 
     private String aCodeIsUsedOnce(Browser admin) throws Exception {
         HttpResponse<String> scan = admin.get(LOCAL + "/account/factor");
         String secret = found(scan.body(), "id=\"secret\">(\\w+)");
         String form = "password=" + PASSWORD + "&ticket=" + field(scan, "ticket") + "&code=";
-        assertThat(
-                        admin.submit(
-                                        LOCAL,
-                                        "/account/factor",
-                                        form
-                                                + FakeAuthenticator.code(
-                                                        secret, InstantSource.system().instant()))
-                                .statusCode())
+        assertThat(admin.submit(
+                                LOCAL,
+                                "/account/factor",
+                                form
+                                        + FakeAuthenticator.code(
+                                                secret, InstantSource.system().instant()))
+                        .statusCode())
                 .isEqualTo(303);
 
         Browser thief = new Browser();
@@ -372,33 +335,28 @@ class ConsoleAccountsTest {
 
     private void aRequestWaitsAndIsToldByMail(Browser admin) throws Exception {
         List<String> mails = new CopyOnWriteArrayList<>();
-        SMTPServer smtp =
-                SMTPServer.port(0)
-                        .bindAddress(InetAddress.getLoopbackAddress())
-                        .hostName("mail")
-                        .insertReceivedHeaders(false)
-                        .messageHandler((_, _, _, mail) ->
-                                mails.add(new String(mail, StandardCharsets.UTF_8)))
-                        .build();
+        SMTPServer smtp = SMTPServer.port(0)
+                .bindAddress(InetAddress.getLoopbackAddress())
+                .hostName("mail")
+                .insertReceivedHeaders(false)
+                .messageHandler((_, _, _, mail) -> mails.add(new String(mail, StandardCharsets.UTF_8)))
+                .build();
         smtp.start();
         try {
             holdfast(
                     "alert add ops --via mail --to ops@acme.example --from backup@acme.example --tls none --gather 1s --smtp 127.0.0.1:"
                             + smtp.getPortAllocated());
-            String run =
-                    admin.submit(LOCAL, "/do/approval/on", "")
-                            .headers()
-                            .firstValue("Location")
-                            .orElseThrow();
+            String run = admin.submit(LOCAL, "/do/approval/on", "")
+                    .headers()
+                    .firstValue("Location")
+                    .orElseThrow();
             await(() -> !admin.get(LOCAL + run).body().contains(": running"));
             assertThat(admin.get(LOCAL + run).body()).contains(": waits for a second person");
             String request = found(holdfast("approval list"), "([0-9a-f-]{36})");
-            await(() ->
-                    mails.stream()
-                            .map(mail -> mail.replace("=\r\n", ""))
-                            .anyMatch(mail ->
-                                    mail.contains("admin asks to")
-                                            && mail.contains("holdfast approval show " + request)));
+            await(() -> mails.stream()
+                    .map(mail -> mail.replace("=\r\n", ""))
+                    .anyMatch(mail ->
+                            mail.contains("admin asks to") && mail.contains("holdfast approval show " + request)));
         } finally {
             smtp.stop();
         }
@@ -433,10 +391,9 @@ class ConsoleAccountsTest {
     /** A word with {@code @} before it is a file of this test. */
     private String run(String line) {
         StringWriter said = new StringWriter();
-        String[] words =
-                Stream.of(line.split(" ", -1))
-                        .map(w -> w.startsWith("@") ? folder.resolve(w.substring(1)).toString() : w)
-                        .toArray(String[]::new);
+        String[] words = Stream.of(line.split(" ", -1))
+                .map(w -> w.startsWith("@") ? folder.resolve(w.substring(1)).toString() : w)
+                .toArray(String[]::new);
         assertThat(HoldfastCommand.run(new PrintWriter(said), new PrintWriter(said), words))
                 .as("%s: %s", line, said)
                 .isZero();

@@ -47,21 +47,13 @@ class LeaderBackgroundTasksTest {
 
     private static List<NodeAddress> three(String letter) {
         return Stream.of(1, 2, 3)
-                .map(n ->
-                        new NodeAddress(
-                                letter + n,
-                                "127.0.0." + n,
-                                8443,
-                                9871,
-                                9872,
-                                Set.of("backup-server")))
+                .map(n -> new NodeAddress(letter + n, "127.0.0." + n, 8443, 9871, 9872, Set.of("backup-server")))
                 .toList();
     }
 
     private static void enter(SiteAckTracker book, String... nodes) {
         for (String node : nodes) {
-            UUID storage =
-                    UUID.nameUUIDFromBytes(node.getBytes(java.nio.charset.StandardCharsets.UTF_8));
+            UUID storage = UUID.nameUUIDFromBytes(node.getBytes(java.nio.charset.StandardCharsets.UTF_8));
             book.recordAck(new SiteAck(LINEAGE, FIRST, 9, node, storage, FIRST), 5);
         }
     }
@@ -69,8 +61,7 @@ class LeaderBackgroundTasksTest {
     /** Otherwise the own site, promoted again from two of its logs, might lack a protected entry. */
     @Test
     void protectedNeedsAnotherMemberOfTheOwnSite() {
-        SiteAckTracker book =
-                LeaderBackgroundTasks.newAckTracker(six(), Site.LOCAL, "l1", LINEAGE, FIRST);
+        SiteAckTracker book = LeaderBackgroundTasks.newAckTracker(six(), Site.LOCAL, "l1", LINEAGE, FIRST);
         enter(book, "d1", "d2", "d3");
         assertThat(book.protectedIndex()).isEqualTo(-1);
         enter(book, "l3");
@@ -103,8 +94,7 @@ class LeaderBackgroundTasksTest {
     private static RaftMember adopted(Mbr mbr, List<RaftMember> now, String node) {
         NodeAddress address = mbr.node(node).orElseThrow();
         Site of = mbr.siteOf(node).orElseThrow();
-        return RaftMembershipManager.membershipFor(
-                mbr, Site.LOCAL, now, address, standby(node, of));
+        return RaftMembershipManager.membershipFor(mbr, Site.LOCAL, now, address, standby(node, of));
     }
 
     /** Two and two voters would leave local without a majority of its own when DR is lost. */
@@ -119,7 +109,9 @@ class LeaderBackgroundTasksTest {
         now.add(adopted(mbr, now, "d2"));
         assertThat(now).extracting(RaftMember::voter).containsExactly(true, true, true, false);
         now.add(adopted(mbr, now, "l3"));
-        assertThat(adopted(mbr, now, "d2").voter()).as("the listener may vote now").isTrue();
+        assertThat(adopted(mbr, now, "d2").voter())
+                .as("the listener may vote now")
+                .isTrue();
         now.set(3, adopted(mbr, now, "d2"));
         assertThat(adopted(mbr, now, "d3").voter()).isFalse();
         assertThat(adopted(mbr, now, "l2").voter()).isTrue();
@@ -127,9 +119,7 @@ class LeaderBackgroundTasksTest {
 
     @Test
     void aSiteOfOneMemberNeedsTheOtherSiteOnly() {
-        SiteAckTracker book =
-                LeaderBackgroundTasks.newAckTracker(
-                        TestCluster.mbr(), Site.DR, "d1", LINEAGE, FIRST);
+        SiteAckTracker book = LeaderBackgroundTasks.newAckTracker(TestCluster.mbr(), Site.DR, "d1", LINEAGE, FIRST);
         enter(book, "l1");
         assertThat(book.protectedIndex()).isEqualTo(9);
     }
@@ -137,17 +127,13 @@ class LeaderBackgroundTasksTest {
     @Test
     void aSeedThatAnotherTermHasReplacedIsWrittenAgain() throws Exception {
         AtomicInteger attempts = new AtomicInteger();
-        var replaced =
-                new CommandReply.Refused(
-                        CommandReply.Code.CONFLICT, "Another seed has begun.", "", FIRST);
+        var replaced = new CommandReply.Refused(CommandReply.Code.CONFLICT, "Another seed has begun.", "", FIRST);
 
-        LeaderBackgroundTasks.writeUntil(
-                () -> attempts.get() == 2,
-                () -> {
-                    if (attempts.incrementAndGet() == 1) {
-                        throw new CommandRefusedException(replaced);
-                    }
-                });
+        LeaderBackgroundTasks.writeUntil(() -> attempts.get() == 2, () -> {
+            if (attempts.incrementAndGet() == 1) {
+                throw new CommandRefusedException(replaced);
+            }
+        });
 
         assertThat(attempts).hasValue(2);
     }

@@ -15,15 +15,13 @@ class NodePartsTest {
 
     @Test
     void anUnboundAuthorityPermitsNothingAndFailsTheStart() {
-        SiteAuthority authority =
-                new SiteAuthority(parts.lateReference(SiteStateMachineDriver.class));
+        SiteAuthority authority = new SiteAuthority(parts.lateReference(SiteStateMachineDriver.class));
 
         assertThat(authority.mayCommand()).isFalse();
         assertThat(authority.serves()).isFalse();
         assertThat(authority.role()).isEqualTo(SiteRole.BOOT);
         assertThatThrownBy(authority.driver()::get).hasMessage("Node l1 is starting");
-        assertThatThrownBy(parts::requireBound)
-                .hasMessageContaining("SiteStateMachineDriver was never bound");
+        assertThatThrownBy(parts::requireBound).hasMessageContaining("SiteStateMachineDriver was never bound");
     }
 
     @Test

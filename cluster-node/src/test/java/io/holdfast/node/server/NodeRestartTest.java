@@ -35,19 +35,19 @@ class NodeRestartTest {
 
     /** Fixed pools of the JDK, Ratis' timers and the event loops, which all nodes of a JVM share. */
     private static final Pattern SHARED =
-            Pattern.compile(
-                    "(ForkJoinPool|VirtualThread-|awaitility|process reaper).*|.*Poller|timer\\d"
-                            + "|(grpc|raft)-[a-z]+-\\d+-\\d+");
+            Pattern.compile("(ForkJoinPool|VirtualThread-|awaitility|process reaper).*|.*Poller|timer\\d"
+                    + "|(grpc|raft)-[a-z]+-\\d+-\\d+");
 
-    @TempDir private Path folder;
+    @TempDir
+    private Path folder;
+
     private final List<String> fatal = new CopyOnWriteArrayList<>();
 
     @Test
     void closedNodesLeaveNoThreadOrOpenFileAndStartAgain() throws Exception {
         Path secret = Files.writeString(folder.resolve("secret"), "correct horse battery staple");
-        run(
-                "init %s --name acme --local 127.77.8.1 --dr 127.77.8.2 --passphrase-file %s"
-                        .formatted(folder.resolve("c"), secret));
+        run("init %s --name acme --local 127.77.8.1 --dr 127.77.8.2 --passphrase-file %s"
+                .formatted(folder.resolve("c"), secret));
         Set<String> before = threads().keySet();
 
         for (String target : List.of("dr", "local")) {
@@ -55,21 +55,15 @@ class NodeRestartTest {
                     var _ = start("d1")) {
                 await().pollInterval(Duration.ofMillis(500))
                         .atMost(Duration.ofMinutes(2))
-                        .untilAsserted(() ->
-                                run(
-                                        "switchover --to %s --yes --context %s"
-                                                .formatted(
-                                                        target,
-                                                        folder.resolve(
-                                                                "c/operator/context.json"))));
+                        .untilAsserted(() -> run("switchover --to %s --yes --context %s"
+                                .formatted(target, folder.resolve("c/operator/context.json"))));
             }
 
-            await().atMost(PROMPTLY)
-                    .untilAsserted(() -> {
-                        Map<String, String> left = threads();
-                        left.keySet().removeAll(before);
-                        assertThat(left.values()).isEmpty();
-                    });
+            await().atMost(PROMPTLY).untilAsserted(() -> {
+                Map<String, String> left = threads();
+                left.keySet().removeAll(before);
+                assertThat(left.values()).isEmpty();
+            });
             assertThat(openFiles()).isEmpty();
         }
         assertThat(fatal).isEmpty();
@@ -77,15 +71,15 @@ class NodeRestartTest {
 
     private NodeServer start(String node) throws Exception {
         return NodeServer.start(
-                NodeConfig.load(folder.resolve("c/nodes/" + node + "/node.yml")),
-                Timing.REAL,
-                fatal::add);
+                NodeConfig.load(folder.resolve("c/nodes/" + node + "/node.yml")), Timing.REAL, fatal::add);
     }
 
     private static void run(String line) {
         StringWriter said = new StringWriter();
         PrintWriter out = new PrintWriter(said);
-        assertThat(HoldfastCommand.run(out, out, line.split(" ", -1))).as("%s", said).isZero();
+        assertThat(HoldfastCommand.run(out, out, line.split(" ", -1)))
+                .as("%s", said)
+                .isZero();
     }
 
     /** Names and stacks by thread id. Only a dump lists virtual threads. */

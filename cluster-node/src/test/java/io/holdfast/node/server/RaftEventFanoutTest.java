@@ -15,15 +15,11 @@ class RaftEventFanoutTest {
     void forwardsEveryKindOfEvent() throws Exception {
         List<Method> received = new ArrayList<>();
         RaftEventFanout fanout = new RaftEventFanout();
-        fanout.addListener(
-                (RaftHostEventListener)
-                        Proxy.newProxyInstance(
-                                getClass().getClassLoader(),
-                                new Class<?>[] {RaftHostEventListener.class},
-                                (_, method, _) -> {
-                                    received.add(method);
-                                    return 0; // for hashCode
-                                }));
+        fanout.addListener((RaftHostEventListener) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {RaftHostEventListener.class}, (_, method, _) -> {
+                    received.add(method);
+                    return 0; // for hashCode
+                }));
 
         Method[] events = RaftHostEventListener.class.getMethods();
         for (Method event : events) {

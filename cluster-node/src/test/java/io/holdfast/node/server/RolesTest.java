@@ -46,7 +46,8 @@ import org.junit.jupiter.api.io.TempDir;
 class RolesTest {
     private static final long PATIENCE_SECONDS = 30;
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private final Map<String, Optional<TlsMaterial>> certificates = new HashMap<>();
 
@@ -68,9 +69,7 @@ class RolesTest {
             table.found("Raft", raft(cluster));
             certificates.put(
                     "lesser",
-                    Optional.of(
-                            cluster.pki.operator(
-                                    "lesser", "backup-operator,dr-operator,security-officer")));
+                    Optional.of(cluster.pki.operator("lesser", "backup-operator,dr-operator,security-officer")));
             for (ServedCluster.Call request : rows(cluster).values()) {
                 for (Endpoint server : cluster.servers()) {
                     assertThat(call(cluster, server, "lesser", request))
@@ -89,9 +88,7 @@ class RolesTest {
         Map<String, ServedCluster.Call> rows = new TreeMap<>(cluster.calls());
         ServedCluster.Call open = Objects.requireNonNull(rows.remove("Storage.OpenSession"));
         for (Purpose purpose : List.of(Purpose.BACKUP, Purpose.RESTORE, Purpose.REPLICATE)) {
-            rows.put(
-                    "Storage.OpenSession " + purpose,
-                    ServedCluster.Call.of(open.method(), session(cluster, purpose)));
+            rows.put("Storage.OpenSession " + purpose, ServedCluster.Call.of(open.method(), session(cluster, purpose)));
         }
         return rows;
     }
@@ -101,13 +98,12 @@ class RolesTest {
                 .setContext(cluster.context)
                 .setPurpose(purpose)
                 .setJob(WireCodec.bytes(new UUID(1, 1)))
-                .setIdentifier(
-                        "%s:%d?%s:IP:%s,dedupe?/mtree/backup/x"
-                                .formatted(
-                                        ServedCluster.HOST,
-                                        ServedCluster.STORAGE,
-                                        purpose == Purpose.BACKUP ? "WRITE" : "READ",
-                                        ServedCluster.DEVICE))
+                .setIdentifier("%s:%d?%s:IP:%s,dedupe?/mtree/backup/x"
+                        .formatted(
+                                ServedCluster.HOST,
+                                ServedCluster.STORAGE,
+                                purpose == Purpose.BACKUP ? "WRITE" : "READ",
+                                ServedCluster.DEVICE))
                 .build();
     }
 
@@ -144,66 +140,50 @@ class RolesTest {
     }
 
     /** A session with the ticket that a node would give to whoever asks for it. */
-    private static ServedCluster.Call withTicket(
-            ServedCluster cluster, String column, ServedCluster.Call request) {
-        if (!(request.message() instanceof OpenSessionRequest open)
-                || open.getPurpose() == Purpose.REPLICATE) {
+    private static ServedCluster.Call withTicket(ServedCluster cluster, String column, ServedCluster.Call request) {
+        if (!(request.message() instanceof OpenSessionRequest open) || open.getPurpose() == Purpose.REPLICATE) {
             return request;
         }
-        String who =
-                RoleTable.certificate(cluster.pki, column)
-                        .map(tls -> tls.identity().id())
-                        .orElse("nobody");
-        TicketBody body =
-                TicketBody.newBuilder()
-                        .setCluster(cluster.context.getCluster())
-                        .setEpoch(cluster.context.getEpoch())
-                        .setStorage("l1")
-                        .setEndMicros(JobTickets.expiryMicros(InstantSource.system()))
-                        .setJob(open.getJob())
-                        .setClient(WireCodec.bytes(new UUID(1, 2)))
-                        .setAgent(who)
-                        .setPurpose(open.getPurpose())
-                        .setDomain(WireCodec.bytes(new UUID(1, 3)))
-                        .setPiece(WireCodec.bytes(new UUID(1, 4)))
-                        .setMaxBytes(1)
-                        .build();
+        String who = RoleTable.certificate(cluster.pki, column)
+                .map(tls -> tls.identity().id())
+                .orElse("nobody");
+        TicketBody body = TicketBody.newBuilder()
+                .setCluster(cluster.context.getCluster())
+                .setEpoch(cluster.context.getEpoch())
+                .setStorage("l1")
+                .setEndMicros(JobTickets.expiryMicros(InstantSource.system()))
+                .setJob(open.getJob())
+                .setClient(WireCodec.bytes(new UUID(1, 2)))
+                .setAgent(who)
+                .setPurpose(open.getPurpose())
+                .setDomain(WireCodec.bytes(new UUID(1, 3)))
+                .setPiece(WireCodec.bytes(new UUID(1, 4)))
+                .setMaxBytes(1)
+                .build();
         return ServedCluster.Call.of(
                 request.method(),
                 open.toBuilder()
-                        .setTicket(
-                                JobTickets.sign(body, cluster.pki.of(PeerIdentity.NODE_ROLE, "l1")))
+                        .setTicket(JobTickets.sign(body, cluster.pki.of(PeerIdentity.NODE_ROLE, "l1")))
                         .build());
     }
 
     /** Raft's own calls are not ours: who may connect may call them. */
     private List<String> raft(ServedCluster cluster) throws Exception {
-        ServedCluster.Call any =
-                ServedCluster.Call.of(
-                        SiteGrpc.getDescribeMethod(),
-                        io.holdfast.replication.proto.site.v1.DescribeRequest.getDefaultInstance());
+        ServedCluster.Call any = ServedCluster.Call.of(
+                SiteGrpc.getDescribeMethod(),
+                io.holdfast.replication.proto.site.v1.DescribeRequest.getDefaultInstance());
         List<String> cells = new ArrayList<>();
         for (String column : RoleTable.COLUMNS) {
-            cells.add(
-                    call(cluster, cluster.raft(), column, any) == Outcome.NOT_SERVED
-                            ? RoleTable.YES
-                            : RoleTable.NO);
+            cells.add(call(cluster, cluster.raft(), column, any) == Outcome.NOT_SERVED ? RoleTable.YES : RoleTable.NO);
         }
         return cells;
     }
 
-    private Outcome call(
-            ServedCluster cluster, Endpoint to, String column, ServedCluster.Call request)
+    private Outcome call(ServedCluster cluster, Endpoint to, String column, ServedCluster.Call request)
             throws Exception {
-        ClientCall<Object, Object> call =
-                cluster.channel(
-                                to,
-                                certificates.computeIfAbsent(
-                                        column, c -> RoleTable.certificate(cluster.pki, c)))
-                        .newCall(
-                                request.method(),
-                                CallOptions.DEFAULT.withDeadlineAfter(
-                                        PATIENCE_SECONDS, TimeUnit.SECONDS));
+        ClientCall<Object, Object> call = cluster.channel(
+                        to, certificates.computeIfAbsent(column, c -> RoleTable.certificate(cluster.pki, c)))
+                .newCall(request.method(), CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS));
         CompletableFuture<Outcome> outcome = new CompletableFuture<>();
         call.start(
                 new ClientCall.Listener<>() {
@@ -224,17 +204,14 @@ class RolesTest {
                 new Metadata());
         call.request(1);
         call.sendMessage(
-                column.equals(PeerIdentity.REHEARSAL_ROLE)
-                        ? cluster.inDrill(request.message())
-                        : request.message());
+                column.equals(PeerIdentity.REHEARSAL_ROLE) ? cluster.inDrill(request.message()) : request.message());
         call.halfClose();
         Outcome found = outcome.get(2 * PATIENCE_SECONDS, TimeUnit.SECONDS);
         call.cancel("seen enough", null);
         return found;
     }
 
-    private static Outcome outcome(Status status, Metadata trailers)
-            throws InvalidProtocolBufferException {
+    private static Outcome outcome(Status status, Metadata trailers) throws InvalidProtocolBufferException {
         byte[] detail = trailers.get(RpcErrors.DETAIL_KEY);
         if (detail != null) {
             return switch (ErrorDetail.parseFrom(detail).getCode()) {

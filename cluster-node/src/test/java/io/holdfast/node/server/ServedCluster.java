@@ -83,23 +83,22 @@ public final class ServedCluster implements AutoCloseable {
 
     /** Starts both, with all that they write in {@code folder}. */
     public ServedCluster(Path folder) throws Exception {
-        Mbr mbr =
-                new ClusterFolderCreator(InstantSource.system(), new SecureRandom())
-                        .create(
-                                folder.resolve("c"),
-                                new ClusterPlan(
-                                        "served",
-                                        "p2-small",
-                                        List.of(HOST),
-                                        List.of("127.77.5.1"),
-                                        STORAGE,
-                                        STORAGE,
-                                        DEVICE,
-                                        "127.77.5.45",
-                                        "0 1 * * *",
-                                        Optional.empty()),
-                                "ada",
-                                "correct horse".toCharArray());
+        Mbr mbr = new ClusterFolderCreator(InstantSource.system(), new SecureRandom())
+                .create(
+                        folder.resolve("c"),
+                        new ClusterPlan(
+                                "served",
+                                "p2-small",
+                                List.of(HOST),
+                                List.of("127.77.5.1"),
+                                STORAGE,
+                                STORAGE,
+                                DEVICE,
+                                "127.77.5.45",
+                                "0 1 * * *",
+                                Optional.empty()),
+                        "ada",
+                        "correct horse".toCharArray());
         pki = new TestPki(mbr.cluster());
         context = WireCodec.context(mbr.cluster(), new Epoch(1, Site.LOCAL));
         Path home = folder.resolve("c/nodes/l1");
@@ -119,21 +118,12 @@ public final class ServedCluster implements AutoCloseable {
         node = NodeServer.start(config, Timing.REAL, why -> {});
         node.revocations().setCurrent(true);
         try {
-            dialIn =
-                    GrpcServerHost.builder(pki.of(PeerIdentity.NODE_ROLE, "l1"))
-                            .listen(new InetSocketAddress(HOST, 0))
-                            .service(
-                                    new DialInService((_, _) -> Optional.empty()),
-                                    DialInService.ROLES)
-                            .start();
-            agent =
-                    AgentServer.start(
-                            new AgentConfig(
-                                    AGENT,
-                                    folder.resolve("agent/data"),
-                                    folder.resolve("agent/identity"),
-                                    Optional.empty(),
-                                    1));
+            dialIn = GrpcServerHost.builder(pki.of(PeerIdentity.NODE_ROLE, "l1"))
+                    .listen(new InetSocketAddress(HOST, 0))
+                    .service(new DialInService((_, _) -> Optional.empty()), DialInService.ROLES)
+                    .start();
+            agent = AgentServer.start(new AgentConfig(
+                    AGENT, folder.resolve("agent/data"), folder.resolve("agent/identity"), Optional.empty(), 1));
         } catch (IOException | RuntimeException e) {
             node.close();
             throw e;
@@ -161,9 +151,7 @@ public final class ServedCluster implements AutoCloseable {
     /** How often the node has named a client for a call that was not for it. */
     long alarmsOfClients() {
         return node.alarms().stream()
-                .filter(a ->
-                        a.subject().startsWith("client ")
-                                && a.kind().equals(SecurityAlarmSink.REQUEST))
+                .filter(a -> a.subject().startsWith("client ") && a.kind().equals(SecurityAlarmSink.REQUEST))
                 .mapToLong(SecurityAlarmLog.Alarm::count)
                 .sum();
     }
@@ -185,16 +173,12 @@ public final class ServedCluster implements AutoCloseable {
         if (known != null) {
             return known;
         }
-        SslContextBuilder ssl =
-                SslContextBuilder.forClient()
-                        .trustManager(
-                                pki.of(PeerIdentity.OPERATOR_ROLE, "x")
-                                        .trustManager(PeerIdentity.ROLES));
+        SslContextBuilder ssl = SslContextBuilder.forClient()
+                .trustManager(pki.of(PeerIdentity.OPERATOR_ROLE, "x").trustManager(PeerIdentity.ROLES));
         as.ifPresent(own -> ssl.keyManager(own.key(), own.chain().toArray(X509Certificate[]::new)));
-        ManagedChannel channel =
-                NettyChannelBuilder.forAddress(to.host(), to.requirePort())
-                        .sslContext(GrpcSslContexts.configure(ssl).build())
-                        .build();
+        ManagedChannel channel = NettyChannelBuilder.forAddress(to.host(), to.requirePort())
+                .sslContext(GrpcSslContexts.configure(ssl).build())
+                .build();
         channels.put(key, channel);
         return channel;
     }
@@ -221,10 +205,8 @@ public final class ServedCluster implements AutoCloseable {
     }
 
     private Message empty(MethodDescriptor<?, ?> method) {
-        return inContext(
-                (Message)
-                        ((MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller())
-                                .getMessagePrototype());
+        return inContext((Message)
+                ((MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller()).getMessagePrototype());
     }
 
     /** The request with the present context, where it has one. */
@@ -239,7 +221,9 @@ public final class ServedCluster implements AutoCloseable {
 
     private static Message with(RequestContext context, Message request) {
         FieldDescriptor field = request.getDescriptorForType().findFieldByName("context");
-        return field == null ? request : request.toBuilder().setField(field, context).build();
+        return field == null
+                ? request
+                : request.toBuilder().setField(field, context).build();
     }
 
     private static List<ServiceDescriptor> services() throws Exception {
@@ -260,18 +244,14 @@ public final class ServedCluster implements AutoCloseable {
     private static List<ServiceDescriptor> services(Path root) throws Exception {
         List<ServiceDescriptor> services = new ArrayList<>();
         try (Stream<Path> files = Files.walk(root)) {
-            for (Path file :
-                    files.filter(f -> f.toString().matches(".*/proto/.*Grpc\\.class"))
-                            .sorted()
-                            .toList()) {
+            for (Path file : files.filter(f -> f.toString().matches(".*/proto/.*Grpc\\.class"))
+                    .sorted()
+                    .toList()) {
                 String path = root.relativize(file).toString();
-                services.add(
-                        (ServiceDescriptor)
-                                Class.forName(
-                                                path.substring(0, path.length() - 6)
-                                                        .replace('/', '.'))
-                                        .getMethod("getServiceDescriptor")
-                                        .invoke(null));
+                services.add((ServiceDescriptor)
+                        Class.forName(path.substring(0, path.length() - 6).replace('/', '.'))
+                                .getMethod("getServiceDescriptor")
+                                .invoke(null));
             }
         }
         assertThat(services).as("services in %s", root).isNotEmpty();

@@ -33,8 +33,7 @@ class DestructiveStatementsTest {
             new VendorTrustStatement("acme", 1, List.of(VendorKeys.generate().getPublic()));
 
     private ResourceView signed(VendorTrustStatement statement) {
-        return ResourceView.of(
-                SignedAdminStatement.sign(statement, ada).toResource(), StateCommand.ANY_VERSION);
+        return ResourceView.of(SignedAdminStatement.sign(statement, ada).toResource(), StateCommand.ANY_VERSION);
     }
 
     private static List<String> harm(ClusterState state, ResourceView put) {
@@ -45,25 +44,19 @@ class DestructiveStatementsTest {
     @Test
     void newsNeedASecondPersonAndANewSignatureDoesNot() {
         ClusterState before = TestCluster.create().state();
-        StateCommand put =
-                new StateCommand.PutResource(
-                        signed(trust).toResource(), StateCommand.MUST_NOT_EXIST);
-        ClusterState after =
-                before.apply(new CommandEntry(UUID.randomUUID(), before.epoch(), 1, put), 1 << 20)
-                        .state();
+        StateCommand put = new StateCommand.PutResource(signed(trust).toResource(), StateCommand.MUST_NOT_EXIST);
+        ClusterState after = before.apply(new CommandEntry(UUID.randomUUID(), before.epoch(), 1, put), 1 << 20)
+                .state();
 
-        assertThat(harm(before, signed(trust)))
-                .singleElement()
-                .asString()
-                .contains("as root", "vendor acme");
+        assertThat(harm(before, signed(trust))).singleElement().asString().contains("as root", "vendor acme");
         assertThat(harm(after, signed(trust))).isEmpty();
-        assertThat(harm(after, signed(new VendorTrustStatement("acme", 2, List.of())))).hasSize(1);
+        assertThat(harm(after, signed(new VendorTrustStatement("acme", 2, List.of()))))
+                .hasSize(1);
     }
 
     @Test
     void whoApprovesIsShownWhatIsSigned() {
-        assertThatThrownBy(
-                        () -> ResourceService.validate(signed(trust).with("says", "not trusted")))
+        assertThatThrownBy(() -> ResourceService.validate(signed(trust).with("says", "not trusted")))
                 .hasMessageContaining("the fields of its statement");
     }
 
@@ -80,22 +73,19 @@ class DestructiveStatementsTest {
         assertThat(warnings(cluster, "/data\npostgresql://orders"))
                 .singleElement()
                 .asString()
-                .startsWith(
-                        "Client crit: method 'postgresql' is neither built in (files, snap, postgres,");
+                .startsWith("Client crit: method 'postgresql' is neither built in (files, snap, postgres,");
         assertThat(warnings(cluster, "/etc\npostgresql://orders")).isEmpty();
 
         Release one = new Release(1, 0, 0);
-        MethodRollout tar =
-                MethodRollout.none("tar")
-                        .withPackage(
-                                new MethodRollout.Item(
-                                        one, "acme", List.of("linux-x64"), "0".repeat(64), 1))
-                        .withStagedVersion(one, 100, List.of())
-                        .withTimestamp(Instant.EPOCH);
+        MethodRollout tar = MethodRollout.none("tar")
+                .withPackage(new MethodRollout.Item(one, "acme", List.of("linux-x64"), "0".repeat(64), 1))
+                .withStagedVersion(one, 100, List.of())
+                .withTimestamp(Instant.EPOCH);
         cluster.put(SignedAdminStatement.sign(tar, ada).toResource());
         assertThat(warnings(cluster, "tar:///srv")).isEmpty();
         StateQueries before = cluster.lookup();
-        cluster.put(SignedAdminStatement.sign(tar.withoutVersions(List.of(one)), ada).toResource());
+        cluster.put(SignedAdminStatement.sign(tar.withoutVersions(List.of(one)), ada)
+                .toResource());
         assertThat(ProtectionDowngradeFinder.of(before, cluster.lookup()))
                 .singleElement()
                 .asString()

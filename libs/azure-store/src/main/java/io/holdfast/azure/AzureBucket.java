@@ -37,8 +37,7 @@ final class AzureBucket implements Bucket {
     private static final int MAX_CONCURRENT_BLOCKS = 4;
     private static final int RANGE_NOT_SATISFIABLE = 416;
     private static final int MAX_READ_ATTEMPTS = 3;
-    private static final Set<String> ALREADY_EXISTS_CODES =
-            Set.of("BlobAlreadyExists", "ConditionNotMet");
+    private static final Set<String> ALREADY_EXISTS_CODES = Set.of("BlobAlreadyExists", "ConditionNotMet");
 
     private interface Call<T> {
         T run(BlobContainerClient container) throws IOException;
@@ -114,32 +113,25 @@ final class AzureBucket implements Bucket {
     @Override
     public String create(String key, long bytes, Content source) throws IOException {
         BlobRequestConditions onlyNew = new BlobRequestConditions().setIfNoneMatch("*");
-        return call(
-                "write to",
-                container -> {
-                    try {
-                        if (bytes > PART_BYTES) {
-                            putInBlocks(blob(container, key), bytes, source, onlyNew);
-                        } else {
-                            put(blob(container, key), source.part(0, bytes), onlyNew);
-                        }
-                    } catch (BlobStorageException e) {
-                        if (!ALREADY_EXISTS_CODES.contains(AzureConnection.errorCode(e))) {
-                            throw e;
-                        }
-                        // An earlier attempt may have succeeded although its response was lost.
-                        requireSameContent(
-                                key,
-                                blob(container, key).getProperties().getBlobSize(),
-                                bytes,
-                                source);
-                    }
-                    return LATEST_VERSION;
-                });
+        return call("write to", container -> {
+            try {
+                if (bytes > PART_BYTES) {
+                    putInBlocks(blob(container, key), bytes, source, onlyNew);
+                } else {
+                    put(blob(container, key), source.part(0, bytes), onlyNew);
+                }
+            } catch (BlobStorageException e) {
+                if (!ALREADY_EXISTS_CODES.contains(AzureConnection.errorCode(e))) {
+                    throw e;
+                }
+                // An earlier attempt may have succeeded although its response was lost.
+                requireSameContent(key, blob(container, key).getProperties().getBlobSize(), bytes, source);
+            }
+            return LATEST_VERSION;
+        });
     }
 
-    private void requireSameContent(String key, long existingBytes, long bytes, Content source)
-            throws IOException {
+    private void requireSameContent(String key, long existingBytes, long bytes, Content source) throws IOException {
         if (existingBytes != bytes || !source.matches(this, key, LATEST_VERSION, bytes)) {
             throw new KeyExists(location.key(key));
         }
@@ -147,10 +139,7 @@ final class AzureBucket implements Bucket {
 
     @Override
     public void replace(String key, byte[] bytes) throws IOException {
-        var _ =
-                call(
-                        "write to",
-                        container -> put(blob(container, key), bytes, new BlobRequestConditions()));
+        var _ = call("write to", container -> put(blob(container, key), bytes, new BlobRequestConditions()));
     }
 
     private long put(BlockBlobClient blob, byte[] bytes, BlobRequestConditions conditions) {
@@ -164,8 +153,7 @@ final class AzureBucket implements Bucket {
     }
 
     /** Needs no cleanup on failure: Azure discards uncommitted blocks after a week. */
-    private void putInBlocks(
-            BlockBlobClient blob, long bytes, Content source, BlobRequestConditions conditions)
+    private void putInBlocks(BlockBlobClient blob, long bytes, Content source, BlobRequestConditions conditions)
             throws IOException {
         List<String> ids = new ArrayList<>();
         for (long at = 0; at < bytes; ) {
@@ -174,26 +162,19 @@ final class AzureBucket implements Bucket {
                 blocks.add(source.part(at, bytes));
             }
             blocks.stream()
-                    .gather(
-                            Gatherers.mapConcurrent(
-                                    MAX_CONCURRENT_BLOCKS, block -> stageBlock(blob, block)))
+                    .gather(Gatherers.mapConcurrent(MAX_CONCURRENT_BLOCKS, block -> stageBlock(blob, block)))
                     .forEach(ids::add);
         }
         blob.commitBlockListWithResponse(
-                new BlockBlobCommitBlockListOptions(ids).setRequestConditions(conditions),
-                null,
-                Context.NONE);
+                new BlockBlobCommitBlockListOptions(ids).setRequestConditions(conditions), null, Context.NONE);
     }
 
     /** @return the block's id, which no other upload to this blob has */
     private String stageBlock(BlockBlobClient blob, byte[] block) {
         String id =
-                Base64.getEncoder()
-                        .encodeToString(
-                                UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII));
+                Base64.getEncoder().encodeToString(UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII));
         blob.stageBlockWithResponse(
-                new BlockBlobStageBlockOptions(id, BinaryData.fromBytes(block))
-                        .setContentMd5(md5(block)),
+                new BlockBlobStageBlockOptions(id, BinaryData.fromBytes(block)).setContentMd5(md5(block)),
                 null,
                 Context.NONE);
         bytesWritten.addAndGet(block.length);
@@ -210,24 +191,22 @@ final class AzureBucket implements Bucket {
 
     @Override
     public byte[] read(String key, String version, long offset, int length) throws IOException {
-        return call(
-                "read from",
-                container -> {
-                    for (int tries = 1; ; tries++) {
-                        try {
-                            return readRange(blob(container, key), offset, length);
-                        } catch (BlobStorageException e) {
-                            if (e.getStatusCode() != RANGE_NOT_SATISFIABLE) {
-                                throw e;
-                            }
-                            return new byte[0];
-                        } catch (WrongRange e) {
-                            if (tries == MAX_READ_ATTEMPTS) {
-                                throw e;
-                            }
-                        }
+        return call("read from", container -> {
+            for (int tries = 1; ; tries++) {
+                try {
+                    return readRange(blob(container, key), offset, length);
+                } catch (BlobStorageException e) {
+                    if (e.getStatusCode() != RANGE_NOT_SATISFIABLE) {
+                        throw e;
                     }
-                });
+                    return new byte[0];
+                } catch (WrongRange e) {
+                    if (tries == MAX_READ_ATTEMPTS) {
+                        throw e;
+                    }
+                }
+            }
+        });
     }
 
     /** A truncated or wrong-range response, which must not be mistaken for a damaged object. */
@@ -235,16 +214,9 @@ final class AzureBucket implements Bucket {
 
     private byte[] readRange(BlockBlobClient blob, long offset, int length) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(Math.min(length, PART_BYTES));
-        var headers =
-                blob.downloadStreamWithResponse(
-                                bytes,
-                                new BlobRange(offset, (long) length),
-                                null,
-                                null,
-                                false,
-                                null,
-                                Context.NONE)
-                        .getDeserializedHeaders();
+        var headers = blob.downloadStreamWithResponse(
+                        bytes, new BlobRange(offset, (long) length), null, null, false, null, Context.NONE)
+                .getDeserializedHeaders();
         bytesRead.addAndGet(bytes.size());
         if (bytes.size() > length
                 || !String.valueOf(headers.getContentRange())
@@ -261,12 +233,11 @@ final class AzureBucket implements Bucket {
                 call("list", container -> container.listBlobs(options, null).iterator());
         while (call("list", _ -> blobs.hasNext())) {
             BlobItem blob = blobs.next();
-            consumer.accept(
-                    new Item(
-                            blob.getName().substring(location.key("").length()),
-                            LATEST_VERSION,
-                            blob.getProperties().getContentLength(),
-                            blob.getProperties().getLastModified().toInstant()));
+            consumer.accept(new Item(
+                    blob.getName().substring(location.key("").length()),
+                    LATEST_VERSION,
+                    blob.getProperties().getContentLength(),
+                    blob.getProperties().getLastModified().toInstant()));
         }
     }
 
@@ -278,12 +249,9 @@ final class AzureBucket implements Bucket {
     @Override
     public boolean delete(String key, String version) throws IOException {
         try {
-            var _ =
-                    call(
-                            "delete from",
-                            container ->
-                                    blob(container, key)
-                                            .deleteWithResponse(null, null, null, Context.NONE));
+            var _ = call(
+                    "delete from",
+                    container -> blob(container, key).deleteWithResponse(null, null, null, Context.NONE));
         } catch (NoSuchFileException e) {
             // Already deleted.
         }
@@ -292,11 +260,7 @@ final class AzureBucket implements Bucket {
 
     @Override
     public Traffic traffic() {
-        return new Traffic(
-                connection.requests.get(),
-                connection.failures.get(),
-                bytesWritten.get(),
-                bytesRead.get());
+        return new Traffic(connection.requests.get(), connection.failures.get(), bytesWritten.get(), bytesRead.get());
     }
 
     @Override

@@ -28,8 +28,7 @@ public final class AzureBucketFactory implements Bucket.Opener {
     @Override
     public Bucket open(BucketSettings settings) throws IOException {
         return new AzureBucket(
-                new AzureConnection(
-                        settings, initialRetryDelay, new ProxyEnvironment(System.getenv())),
+                new AzureConnection(settings, initialRetryDelay, new ProxyEnvironment(System.getenv())),
                 settings.location());
     }
 }

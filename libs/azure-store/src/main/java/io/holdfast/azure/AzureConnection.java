@@ -60,26 +60,18 @@ final class AzureConnection {
     private @Nullable AzureKey key;
     private @Nullable BlobContainerClient container;
 
-    AzureConnection(BucketSettings settings, Duration initialRetryDelay, ProxyEnvironment proxies)
-            throws IOException {
+    AzureConnection(BucketSettings settings, Duration initialRetryDelay, ProxyEnvironment proxies) throws IOException {
         this.settings = settings;
         this.initialRetryDelay = initialRetryDelay;
-        this.keyFile =
-                settings.credentials()
-                        .orElseThrow(() ->
-                                new IOException(
-                                        "Azure needs --credentials FILE, with the account's key or a shared access signature"));
+        this.keyFile = settings.credentials()
+                .orElseThrow(() -> new IOException(
+                        "Azure needs --credentials FILE, with the account's key or a shared access signature"));
         String account = settings.location().account();
         // An emulator takes the account in the path instead of the host name.
-        this.server =
-                settings.endpoint()
-                        .map(uri ->
-                                uri.resolve(
-                                                uri.getHost().matches("localhost|[0-9.]+|\\[.*")
-                                                        ? "/" + account
-                                                        : "/")
-                                        .toString())
-                        .orElse("https://" + account + ".blob.core.windows.net");
+        this.server = settings.endpoint()
+                .map(uri -> uri.resolve(uri.getHost().matches("localhost|[0-9.]+|\\[.*") ? "/" + account : "/")
+                        .toString())
+                .orElse("https://" + account + ".blob.core.windows.net");
         java.net.http.HttpClient.Builder jdk = proxies.clientOf(URI.create(server));
         this.proxy = proxies.proxyFor(URI.create(server));
         if (settings.authorities().isPresent()) {
@@ -91,40 +83,35 @@ final class AzureConnection {
                 throw new IllegalStateException(e);
             }
         }
-        this.http =
-                new JdkHttpClientBuilder(jdk)
-                        .configuration(Configuration.NONE)
-                        .connectionTimeout(Duration.ofSeconds(5))
-                        .readTimeout(Duration.ofSeconds(30))
-                        .responseTimeout(ATTEMPT_TIMEOUT) // includes the upload time
-                        .build();
+        this.http = new JdkHttpClientBuilder(jdk)
+                .configuration(Configuration.NONE)
+                .connectionTimeout(Duration.ofSeconds(5))
+                .readTimeout(Duration.ofSeconds(30))
+                .responseTimeout(ATTEMPT_TIMEOUT) // includes the upload time
+                .build();
     }
 
     synchronized BlobContainerClient container() throws IOException {
         AzureKey now = AzureKey.read(keyFile);
         if (!now.equals(key)) {
-            BlobServiceClientBuilder builder =
-                    new BlobServiceClientBuilder()
-                            .endpoint(server)
-                            .serviceVersion(BlobServiceVersion.V2023_11_03)
-                            .httpClient(http)
-                            .addPolicy(new Meter())
-                            .retryOptions(
-                                    new RequestRetryOptions(
-                                            RetryPolicyType.EXPONENTIAL,
-                                            MAX_ATTEMPTS,
-                                            ATTEMPT_TIMEOUT,
-                                            initialRetryDelay,
-                                            initialRetryDelay.multipliedBy(MAX_BACKOFF_FACTOR),
-                                            null));
-            container =
-                    (now.isSignature()
-                                    ? builder.sasToken(now.secret())
-                                    : builder.credential(
-                                            new StorageSharedKeyCredential(
-                                                    settings.location().account(), now.secret())))
-                            .buildClient()
-                            .getBlobContainerClient(settings.location().bucket());
+            BlobServiceClientBuilder builder = new BlobServiceClientBuilder()
+                    .endpoint(server)
+                    .serviceVersion(BlobServiceVersion.V2023_11_03)
+                    .httpClient(http)
+                    .addPolicy(new Meter())
+                    .retryOptions(new RequestRetryOptions(
+                            RetryPolicyType.EXPONENTIAL,
+                            MAX_ATTEMPTS,
+                            ATTEMPT_TIMEOUT,
+                            initialRetryDelay,
+                            initialRetryDelay.multipliedBy(MAX_BACKOFF_FACTOR),
+                            null));
+            container = (now.isSignature()
+                            ? builder.sasToken(now.secret())
+                            : builder.credential(new StorageSharedKeyCredential(
+                                    settings.location().account(), now.secret())))
+                    .buildClient()
+                    .getBlobContainerClient(settings.location().bucket());
             key = now;
         }
         return Objects.requireNonNull(container);
@@ -133,14 +120,12 @@ final class AzureConnection {
     /** Counts requests in both SDK pipelines: downloads use the asynchronous one, all else the synchronous one. */
     private final class Meter implements HttpPipelinePolicy {
         @Override
-        public Mono<HttpResponse> process(
-                HttpPipelineCallContext call, HttpPipelineNextPolicy next) {
+        public Mono<HttpResponse> process(HttpPipelineCallContext call, HttpPipelineNextPolicy next) {
             return next.process().doOnNext(this::count).doOnError(_ -> count(null));
         }
 
         @Override
-        public HttpResponse processSync(
-                HttpPipelineCallContext call, HttpPipelineNextSyncPolicy next) {
+        public HttpResponse processSync(HttpPipelineCallContext call, HttpPipelineNextSyncPolicy next) {
             HttpResponse response = null;
             try {
                 response = next.processSync();
@@ -152,9 +137,7 @@ final class AzureConnection {
 
         private void count(@Nullable HttpResponse response) {
             requests.incrementAndGet();
-            if (response == null
-                    || response.getStatusCode() >= 500
-                    || response.getStatusCode() == 403) {
+            if (response == null || response.getStatusCode() >= 500 || response.getStatusCode() == 403) {
                 failures.incrementAndGet();
             }
         }
@@ -170,23 +153,19 @@ final class AzureConnection {
     String explain(RuntimeException e) {
         if (e instanceof BlobStorageException answer) {
             return "%s (%s)"
-                    .formatted(
-                            explainResponse(answer),
-                            (answer.getStatusCode() + " " + errorCode(answer)).strip());
+                    .formatted(explainResponse(answer), (answer.getStatusCode() + " " + errorCode(answer)).strip());
         }
         String why = "the connection to " + server + " breaks, or its answer is not Azure's";
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-            why =
-                    switch (cause) {
-                        case UnresolvedAddressException _ -> "no host has the name of " + server;
-                        case ConnectException _ -> "nothing answers at " + server;
-                        case HttpTimeoutException _, TimeoutException _ ->
-                                server + " does not answer in time";
-                        case CertificateException _ ->
-                                "the certificate of %s is not trusted, has expired, or is for another name; --ca adds a private CA"
-                                        .formatted(server);
-                        default -> why;
-                    };
+            why = switch (cause) {
+                case UnresolvedAddressException _ -> "no host has the name of " + server;
+                case ConnectException _ -> "nothing answers at " + server;
+                case HttpTimeoutException _, TimeoutException _ -> server + " does not answer in time";
+                case CertificateException _ ->
+                    "the certificate of %s is not trusted, has expired, or is for another name; --ca adds a private CA"
+                            .formatted(server);
+                default -> why;
+            };
         }
         return why + proxy.map(via -> " (through the proxy " + via + ")").orElse("");
     }
@@ -194,17 +173,17 @@ final class AzureConnection {
     private String explainResponse(BlobStorageException answer) {
         return switch (errorCode(answer)) {
             case "ContainerNotFound" ->
-                    server + " has no container " + settings.location().bucket();
+                server + " has no container " + settings.location().bucket();
             case "BlobArchived" -> "the blob is in the archive tier, and must be rehydrated";
             case "BlobImmutableDueToPolicy" ->
-                    "the container has an immutability policy, with which Holdfast cannot work";
+                "the container has an immutability policy, with which Holdfast cannot work";
             case "Md5Mismatch" -> "the bytes were changed on their way to " + server;
             case "ServerBusy" -> server + " asks for fewer requests";
             default ->
-                    answer.getStatusCode() == 401 || answer.getStatusCode() == 403
-                            ? "the key in %s is wrong or has expired, or may not read, write, delete and list from this machine"
-                                    .formatted(keyFile)
-                            : server + (answer.getStatusCode() >= 500 ? " fails" : " refuses");
+                answer.getStatusCode() == 401 || answer.getStatusCode() == 403
+                        ? "the key in %s is wrong or has expired, or may not read, write, delete and list from this machine"
+                                .formatted(keyFile)
+                        : server + (answer.getStatusCode() >= 500 ? " fails" : " refuses");
         };
     }
 }

@@ -24,29 +24,26 @@ record AzureKey(boolean isSignature, String secret) {
         } catch (IOException e) {
             throw new IOException("the key cannot be read: " + ErrorText.of(e));
         }
-        List<AzureKey> keys =
-                SIGNATURE_PATTERN
-                        .matcher(text)
-                        .results()
-                        .map(found -> found.group().replaceFirst("^(\\w+=)+(?=\\w+=)", ""))
-                        .filter(query -> ("&" + query).contains("&sig="))
-                        .map(query -> new AzureKey(true, query))
-                        .distinct()
-                        .toList();
+        List<AzureKey> keys = SIGNATURE_PATTERN
+                .matcher(text)
+                .results()
+                .map(found -> found.group().replaceFirst("^(\\w+=)+(?=\\w+=)", ""))
+                .filter(query -> ("&" + query).contains("&sig="))
+                .map(query -> new AzureKey(true, query))
+                .distinct()
+                .toList();
         if (keys.isEmpty()) {
-            keys =
-                    ACCOUNT_KEY_PATTERN
-                            .matcher(text)
-                            .results()
-                            .map(key -> new AzureKey(false, key.group()))
-                            .distinct()
-                            .toList();
+            keys = ACCOUNT_KEY_PATTERN
+                    .matcher(text)
+                    .results()
+                    .map(key -> new AzureKey(false, key.group()))
+                    .distinct()
+                    .toList();
         }
         if (keys.size() != 1) {
             throw new IOException(
                     keys.isEmpty()
-                            ? file
-                                    + " has no account key, connection string or shared access signature"
+                            ? file + " has no account key, connection string or shared access signature"
                             : file + " has several keys; keep one in it");
         }
         return keys.getFirst();

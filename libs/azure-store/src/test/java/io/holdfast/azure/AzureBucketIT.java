@@ -26,7 +26,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** The contract of a bucket, on Azurite. */
 class AzureBucketIT extends BucketContractTest {
     private static Azurite server;
-    @TempDir Path temp;
+
+    @TempDir
+    Path temp;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
@@ -40,17 +42,16 @@ class AzureBucketIT extends BucketContractTest {
 
     private Bucket open(String location, URI endpoint) throws IOException {
         return new AzureBucketFactory(Duration.ofMillis(1))
-                .open(
-                        new BucketSettings(
-                                BucketLocation.parse(location),
-                                Optional.of(endpoint),
-                                "us-east-1",
-                                Optional.of(useKey(server.accountKey())),
-                                Optional.empty(),
-                                Duration.ofMinutes(5),
-                                0,
-                                Duration.ofDays(90),
-                                true));
+                .open(new BucketSettings(
+                        BucketLocation.parse(location),
+                        Optional.of(endpoint),
+                        "us-east-1",
+                        Optional.of(useKey(server.accountKey())),
+                        Optional.empty(),
+                        Duration.ofMinutes(5),
+                        0,
+                        Duration.ofDays(90),
+                        true));
     }
 
     private Path useKey(String text) throws IOException {
@@ -90,8 +91,7 @@ class AzureBucketIT extends BucketContractTest {
             assertThatThrownBy(() -> other.read("a", Bucket.LATEST_VERSION, 0, 1))
                     .isNotInstanceOf(NoSuchFileException.class)
                     .hasMessageContaining("has no container absent");
-            assertThatThrownBy(() -> other.delete("a", Bucket.LATEST_VERSION))
-                    .hasMessageContaining("has no container");
+            assertThatThrownBy(() -> other.delete("a", Bucket.LATEST_VERSION)).hasMessageContaining("has no container");
         }
         int closed;
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

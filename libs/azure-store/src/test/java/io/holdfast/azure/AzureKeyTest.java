@@ -14,10 +14,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class AzureKeyTest {
     private static final String KEY = "a/+9".repeat(21) + "bQ==";
-    private static final String SAS =
-            "sp=racwdl&se=2027-01-01T00:00:00Z&sv=2022-11-02&sr=c&sig=ab%2Bc%3D";
+    private static final String SAS = "sp=racwdl&se=2027-01-01T00:00:00Z&sv=2022-11-02&sr=c&sig=ab%2Bc%3D";
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private AzureKey read(String text) throws IOException {
         return AzureKey.read(Files.writeString(temp.resolve("key"), text));
@@ -50,10 +50,7 @@ class AzureKeyTest {
 
     @Test
     void whatPowerShellSavesIsRead() throws IOException {
-        Path file =
-                Files.write(
-                        temp.resolve("key"),
-                        ("\uFEFF" + KEY + "\r\n").getBytes(StandardCharsets.UTF_16LE));
+        Path file = Files.write(temp.resolve("key"), ("\uFEFF" + KEY + "\r\n").getBytes(StandardCharsets.UTF_16LE));
         assertThat(AzureKey.read(file).secret()).isEqualTo(KEY);
     }
 

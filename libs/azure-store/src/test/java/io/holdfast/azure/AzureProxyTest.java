@@ -26,26 +26,22 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class AzureProxyTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private Bucket through(String proxy) throws IOException {
-        BucketSettings settings =
-                new BucketSettings(
-                        BucketLocation.parse("azure://acme/backups"),
-                        Optional.of(URI.create("http://acme.invalid")),
-                        "us-east-1",
-                        Optional.of(
-                                Files.writeString(folder.resolve("key"), "A".repeat(86) + "==")),
-                        Optional.empty(),
-                        Duration.ofHours(1),
-                        0,
-                        Duration.ofDays(90),
-                        false);
+        BucketSettings settings = new BucketSettings(
+                BucketLocation.parse("azure://acme/backups"),
+                Optional.of(URI.create("http://acme.invalid")),
+                "us-east-1",
+                Optional.of(Files.writeString(folder.resolve("key"), "A".repeat(86) + "==")),
+                Optional.empty(),
+                Duration.ofHours(1),
+                0,
+                Duration.ofDays(90),
+                false);
         return new AzureBucket(
-                new AzureConnection(
-                        settings,
-                        Duration.ofMillis(1),
-                        new ProxyEnvironment(Map.of("HTTP_PROXY", proxy))),
+                new AzureConnection(settings, Duration.ofMillis(1), new ProxyEnvironment(Map.of("HTTP_PROXY", proxy))),
                 settings.location());
     }
 
@@ -53,13 +49,11 @@ class AzureProxyTest {
     void requestsGoThroughTheProxy() throws IOException {
         List<String> requests = new CopyOnWriteArrayList<>();
         HttpServer proxy = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
-        proxy.createContext(
-                "/",
-                request -> {
-                    requests.add(request.getRequestURI().toString());
-                    request.sendResponseHeaders(202, -1);
-                    request.close();
-                });
+        proxy.createContext("/", request -> {
+            requests.add(request.getRequestURI().toString());
+            request.sendResponseHeaders(202, -1);
+            request.close();
+        });
         proxy.start();
         try (Bucket bucket = through("127.0.0.1:" + proxy.getAddress().getPort())) {
             assertThat(bucket.delete("a", Bucket.LATEST_VERSION)).isTrue();

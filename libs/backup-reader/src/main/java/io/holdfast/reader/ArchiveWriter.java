@@ -42,34 +42,26 @@ public abstract class ArchiveWriter<E extends ArchiveEntry> {
      * @param skipped receives the path of each entry that the format does not support
      * @return the number of entries that lost extended attributes, ACLs or flags
      */
-    public final long write(
-            PieceReader piece, ManifestEntry top, byte[] name, Consumer<byte[]> skipped)
+    public final long write(PieceReader piece, ManifestEntry top, byte[] name, Consumer<byte[]> skipped)
             throws IOException {
         LongAdder stripped = new LongAdder();
-        TreeDiff.walk(
-                piece,
-                top,
-                new TreeDiff.Sink() {
-                    @Override
-                    public void accept(TreeDiff.Change change) throws IOException {
-                        ManifestEntry entry = Objects.requireNonNull(change.after());
-                        byte[] path =
-                                change.path().length == 0
-                                        ? name
-                                        : PathBytes.join(name, change.path());
-                        FileAttributes attributes = entry.attributes();
-                        stripped.add(
-                                attributes.xattrs().isEmpty() && attributes.flags() == 0 ? 0 : 1);
-                        if (path.length > 0 && !add(piece, path, entry)) {
-                            skipped.accept(path);
-                        }
-                    }
+        TreeDiff.walk(piece, top, new TreeDiff.Sink() {
+            @Override
+            public void accept(TreeDiff.Change change) throws IOException {
+                ManifestEntry entry = Objects.requireNonNull(change.after());
+                byte[] path = change.path().length == 0 ? name : PathBytes.join(name, change.path());
+                FileAttributes attributes = entry.attributes();
+                stripped.add(attributes.xattrs().isEmpty() && attributes.flags() == 0 ? 0 : 1);
+                if (path.length > 0 && !add(piece, path, entry)) {
+                    skipped.accept(path);
+                }
+            }
 
-                    @Override
-                    public void onDamaged(byte[] path, String why) throws IOException {
-                        throw corruptEntry(PathBytes.join(name, path), why);
-                    }
-                });
+            @Override
+            public void onDamaged(byte[] path, String why) throws IOException {
+                throw corruptEntry(PathBytes.join(name, path), why);
+            }
+        });
         archive.finish();
         return stripped.sum();
     }
@@ -99,16 +91,15 @@ public abstract class ArchiveWriter<E extends ArchiveEntry> {
 
     /** An entry's {@code st_mode}. */
     static int mode(ManifestEntry entry) {
-        int type =
-                switch (entry.type()) {
-                    case FIFO -> 0010000;
-                    case CHARACTER_DEVICE -> 0020000;
-                    case DIRECTORY -> 0040000;
-                    case BLOCK_DEVICE -> 0060000;
-                    case FILE -> 0100000;
-                    case SYMLINK -> 0120000;
-                    case SOCKET -> 0140000;
-                };
+        int type = switch (entry.type()) {
+            case FIFO -> 0010000;
+            case CHARACTER_DEVICE -> 0020000;
+            case DIRECTORY -> 0040000;
+            case BLOCK_DEVICE -> 0060000;
+            case FILE -> 0100000;
+            case SYMLINK -> 0120000;
+            case SOCKET -> 0140000;
+        };
         return type | entry.attributes().mode();
     }
 }

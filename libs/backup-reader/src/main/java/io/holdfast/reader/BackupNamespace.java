@@ -44,8 +44,7 @@ public final class BackupNamespace {
     private static final int MAX_MISSED_FILES = 16;
 
     private static final DateTimeFormatter TIME_FORMAT =
-            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss'Z'", Locale.ROOT)
-                    .withZone(ZoneOffset.UTC);
+            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     /** Opens backups. The namespace does not close them. */
     public interface Opener {
@@ -85,11 +84,11 @@ public final class BackupNamespace {
     public BackupNamespace(List<PieceView> backups, Instant now, Opener opener) {
         this.opener = opener;
         this.rootFolder = new Folder(now, new TreeMap<>());
-        Map<String, List<PieceView>> byClient =
-                backups.stream()
-                        .collect(Collectors.groupingBy(b -> b.clientName().replace('/', '_')));
-        byClient.forEach((client, own) ->
-                rootFolder.items().put(client, clientFolder(own, BackupQuery.at(now).whole())));
+        Map<String, List<PieceView>> byClient = backups.stream()
+                .collect(Collectors.groupingBy(b -> b.clientName().replace('/', '_')));
+        byClient.forEach((client, own) -> rootFolder
+                .items()
+                .put(client, clientFolder(own, BackupQuery.at(now).whole())));
     }
 
     private static Folder clientFolder(List<PieceView> backups, BackupQuery query) {
@@ -99,8 +98,10 @@ public final class BackupNamespace {
             String name = TIME_FORMAT.format(time(backup));
             name += client.items().containsKey(name) ? "_" + backup.piece() : "";
             Item item = new Unopened(backup);
-            for (String above :
-                    Splitter.on('/').omitEmptyStrings().splitToList(backup.root()).reversed()) {
+            for (String above : Splitter.on('/')
+                    .omitEmptyStrings()
+                    .splitToList(backup.root())
+                    .reversed()) {
                 item = new Folder(time(backup), Map.of(above, item));
             }
             client.items().put(name, item);
@@ -177,13 +178,11 @@ public final class BackupNamespace {
         }
         if (item instanceof Stored(PieceReader piece, ManifestEntry folder)) {
             expectWalk(piece, folder);
-            return Iterators.transform(
-                    piece.iterator(folder),
-                    entry -> {
-                        String name = TextNames.of(entry.name());
-                        pathCache.put(path + "/" + name, new Stored(piece, entry));
-                        return name;
-                    });
+            return Iterators.transform(piece.iterator(folder), entry -> {
+                String name = TextNames.of(entry.name());
+                pathCache.put(path + "/" + name, new Stored(piece, entry));
+                return name;
+            });
         }
         return Collections.emptyIterator();
     }

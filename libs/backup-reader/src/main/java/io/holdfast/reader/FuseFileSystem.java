@@ -49,12 +49,7 @@ import org.jspecify.annotations.Nullable;
 /** Serves a {@link BackupNamespace} to the kernel, read-only, one request at a time. */
 public final class FuseFileSystem implements FuseOperations, AutoCloseable {
     private static final List<String> LIBRARY_FOLDERS =
-            List.of(
-                    "/usr/lib/x86_64-linux-gnu",
-                    "/usr/lib/aarch64-linux-gnu",
-                    "/usr/lib64",
-                    "/usr/lib",
-                    "/lib64");
+            List.of("/usr/lib/x86_64-linux-gnu", "/usr/lib/aarch64-linux-gnu", "/usr/lib64", "/usr/lib", "/lib64");
 
     /** Each cached file holds its chunk offsets and last chunks, up to 40 MB. */
     private static final int MAX_CACHED_FILES = 8;
@@ -71,10 +66,14 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
     private final FuseStructs structs = new FuseStructs(builder.getClass().getPackageName());
     private final BackupNamespace namespace;
     private final Consumer<String> errors;
-    private final Cache<String, FileContent> contentByPath =
-            CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(MAX_CACHED_FILES).build();
-    private final Cache<Long, FolderCursor> cursorsByHandle =
-            CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(MAX_CACHED_FOLDERS).build();
+    private final Cache<String, FileContent> contentByPath = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumSize(MAX_CACHED_FILES)
+            .build();
+    private final Cache<Long, FolderCursor> cursorsByHandle = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumSize(MAX_CACHED_FOLDERS)
+            .build();
     private volatile boolean allowOther;
     private boolean enforcesAcls;
     private long lastFolderHandle;
@@ -88,8 +87,7 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
 
     public static Optional<Path> findLibrary() {
         return LIBRARY_FOLDERS.stream()
-                .flatMap(folder ->
-                        Stream.of("3", "4").map(abi -> Path.of(folder, "libfuse3.so." + abi)))
+                .flatMap(folder -> Stream.of("3", "4").map(abi -> Path.of(folder, "libfuse3.so." + abi)))
                 .filter(Files::exists)
                 .findFirst();
     }
@@ -104,15 +102,10 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
         builder.setLibraryPath(library.toString());
         Fuse built = builder.build(this);
         fuse = built;
-        String options =
-                "ro,nosuid,nodev,kernel_cache,entry_timeout=3600,attr_timeout=3600,fsname=holdfast";
+        String options = "ro,nosuid,nodev,kernel_cache,entry_timeout=3600,attr_timeout=3600,fsname=holdfast";
         try {
             built.mount(
-                    "holdfast",
-                    folder,
-                    "-s",
-                    "-o",
-                    options + (allowOther ? ",allow_other,default_permissions" : ""));
+                    "holdfast", folder, "-s", "-o", options + (allowOther ? ",allow_other,default_permissions" : ""));
         } catch (FuseMountFailedException | IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }
@@ -121,9 +114,7 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
     /** Waits until the folder is unmounted. jfuse does not report that, so the folder's device is polled. */
     public static void awaitUnmount(Path folder) throws IOException, InterruptedException {
         while (!Files.getAttribute(folder, "unix:dev")
-                .equals(
-                        Files.getAttribute(
-                                Objects.requireNonNull(folder.getParent()), "unix:dev"))) {
+                .equals(Files.getAttribute(Objects.requireNonNull(folder.getParent()), "unix:dev"))) {
             Thread.sleep(UNMOUNT_POLL_INTERVAL);
         }
     }
@@ -188,20 +179,16 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
 
     @Override
     public int getattr(String path, Stat stat, @Nullable FileInfo info) {
-        return handle(
-                path,
-                () -> {
-                    fillStat(stat, path, namespace.lookup(path));
-                    return 0;
-                });
+        return handle(path, () -> {
+            fillStat(stat, path, namespace.lookup(path));
+            return 0;
+        });
     }
 
     /** Where the kernel cannot enforce an ACL (before Linux 4.9), only the owner keeps access. */
     private int mode(ManifestEntry entry) {
         boolean hides =
-                allowOther
-                        && !enforcesAcls
-                        && entry.attributes().xattrs().containsKey("system.posix_acl_access");
+                allowOther && !enforcesAcls && entry.attributes().xattrs().containsKey("system.posix_acl_access");
         return ArchiveWriter.mode(entry) & ~(hides ? 077 : 0);
     }
 
@@ -230,15 +217,15 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
             stat.setUid(attributes.uid());
             stat.setGid(attributes.gid());
             stat.setSize(entry.size() + entry.linkTarget().length);
-            time =
-                    Instant.ofEpochSecond(
-                            Math.clamp(
-                                    attributes.modified().seconds(),
-                                    Instant.MIN.getEpochSecond(),
-                                    Instant.MAX.getEpochSecond()),
-                            attributes.modified().nanos());
+            time = Instant.ofEpochSecond(
+                    Math.clamp(
+                            attributes.modified().seconds(),
+                            Instant.MIN.getEpochSecond(),
+                            Instant.MAX.getEpochSecond()),
+                    attributes.modified().nanos());
         }
-        structs.setInode(stat, Hashing.murmur3_128().hashUnencodedChars(identity).asLong() >>> 1);
+        structs.setInode(
+                stat, Hashing.murmur3_128().hashUnencodedChars(identity).asLong() >>> 1);
         stat.mTime().set(time);
         stat.cTime().set(time);
         stat.aTime().set(time);
@@ -258,92 +245,69 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
 
     @Override
     public int readdir(String path, DirFiller filler, long offset, FileInfo info, int flags) {
-        return handle(
-                path,
-                () -> {
-                    FolderCursor cursor = cursorsByHandle.asMap().remove(info.getFh());
-                    if (cursor == null || !cursor.canSeekTo(offset)) {
-                        cursor =
-                                new FolderCursor(
-                                        Iterators.concat(
-                                                Iterators.forArray(".", ".."),
-                                                namespace.list(path)));
-                    }
-                    cursor.fill(
-                            offset,
-                            (name, next) ->
-                                    filler.fill(
-                                                    name,
-                                                    stat -> structs.setInode(stat, UNKNOWN_INODE),
-                                                    next,
-                                                    0)
-                                            == 0);
-                    cursorsByHandle.put(info.getFh(), cursor);
-                    return 0;
-                });
+        return handle(path, () -> {
+            FolderCursor cursor = cursorsByHandle.asMap().remove(info.getFh());
+            if (cursor == null || !cursor.canSeekTo(offset)) {
+                cursor = new FolderCursor(Iterators.concat(Iterators.forArray(".", ".."), namespace.list(path)));
+            }
+            cursor.fill(
+                    offset,
+                    (name, next) -> filler.fill(name, stat -> structs.setInode(stat, UNKNOWN_INODE), next, 0) == 0);
+            cursorsByHandle.put(info.getFh(), cursor);
+            return 0;
+        });
     }
 
     @Override
     public int readlink(String path, ByteBuffer into, long capacity) {
-        return handle(
-                path,
-                () -> {
-                    byte[] target =
-                            namespace.lookup(path) instanceof Link link
-                                    ? link.target().getBytes(UTF_8)
-                                    : requireStored(path).entry().linkTarget();
-                    into.put(target, 0, Math.min(target.length, into.remaining() - 1))
-                            .put((byte) 0);
-                    return 0;
-                });
+        return handle(path, () -> {
+            byte[] target = namespace.lookup(path) instanceof Link link
+                    ? link.target().getBytes(UTF_8)
+                    : requireStored(path).entry().linkTarget();
+            into.put(target, 0, Math.min(target.length, into.remaining() - 1)).put((byte) 0);
+            return 0;
+        });
     }
 
     @Override
     public int read(String path, ByteBuffer into, long count, long offset, FileInfo info) {
-        return handle(
-                path,
-                () -> {
-                    FileContent content = contentByPath.getIfPresent(path);
-                    if (content == null) {
-                        Stored file = requireStored(path);
-                        content = namespace.open(path, file);
-                        if (file.entry().content().size() > 1 || file.entry().size() > count) {
-                            contentByPath.put(path, content);
-                        }
-                    }
-                    content.read(offset, into);
-                    return into.position();
-                });
+        return handle(path, () -> {
+            FileContent content = contentByPath.getIfPresent(path);
+            if (content == null) {
+                Stored file = requireStored(path);
+                content = namespace.open(path, file);
+                if (file.entry().content().size() > 1 || file.entry().size() > count) {
+                    contentByPath.put(path, content);
+                }
+            }
+            content.read(offset, into);
+            return into.position();
+        });
     }
 
     @Override
     public int getxattr(String path, String name, ByteBuffer into) {
-        return handle(
-                path,
-                () -> {
-                    byte[] value = xattrs(path).get(new String(name.getBytes(UTF_8), ISO_8859_1));
-                    return value == null ? -errno().enodata() : copyValue(value, into);
-                });
+        return handle(path, () -> {
+            byte[] value = xattrs(path).get(new String(name.getBytes(UTF_8), ISO_8859_1));
+            return value == null ? -errno().enodata() : copyValue(value, into);
+        });
     }
 
     @Override
     public int listxattr(String path, ByteBuffer into) {
         return handle(
                 path,
-                () ->
-                        copyValue(
-                                xattrs(path).keySet().stream()
-                                        .map(name -> name + '\0')
-                                        .collect(Collectors.joining())
-                                        .getBytes(ISO_8859_1),
-                                into));
+                () -> copyValue(
+                        xattrs(path).keySet().stream()
+                                .map(name -> name + '\0')
+                                .collect(Collectors.joining())
+                                .getBytes(ISO_8859_1),
+                        into));
     }
 
     private Map<String, byte[]> xattrs(String path) throws IOException {
         return namespace.lookup(path) instanceof Stored stored
-                ? Maps.filterKeys(
-                        stored.entry().attributes().xattrs(),
-                        name -> !name.equals(FileAttributes.ACL_NAMES))
+                ? Maps.filterKeys(stored.entry().attributes().xattrs(), name -> !name.equals(FileAttributes.ACL_NAMES))
                 : Map.of();
     }
 

@@ -34,15 +34,13 @@ final class FuseStructs {
         this.useInode = field(platform, "FuseConfigImpl", "fuse_config", "use_ino", int.class);
     }
 
-    private static Field field(
-            String platform, String wrapper, String struct, String name, Class<?> type) {
+    private static Field field(String platform, String wrapper, String struct, String name, Class<?> type) {
         try {
             Method segment = Class.forName(platform + "." + wrapper).getMethod("segment");
             segment.setAccessible(true);
             return new Field(
                     segment,
-                    Class.forName(platform + ".extr.fuse3." + struct)
-                            .getMethod(name, MemorySegment.class, type));
+                    Class.forName(platform + ".extr.fuse3." + struct).getMethod(name, MemorySegment.class, type));
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("This jfuse cannot set " + name, e);
         }

@@ -42,8 +42,7 @@ public final class ManifestSearch {
     private record VersionKey(boolean folder, long size, long mtimeMicros, long contentId) {
         static VersionKey of(ManifestEntry entry) {
             long modified = entry.attributes().modified().micros();
-            return new VersionKey(
-                    entry.subtree().isPresent(), entry.size(), modified, entry.contentId());
+            return new VersionKey(entry.subtree().isPresent(), entry.size(), modified, entry.contentId());
         }
     }
 
@@ -58,9 +57,11 @@ public final class ManifestSearch {
         final SequencedMap<VersionKey, Occurrence> versions = new LinkedHashMap<>();
 
         /** The version in the most recently read backup; null if it has none. */
-        @Nullable VersionKey currentVersion;
+        @Nullable
+        VersionKey currentVersion;
 
-        @Nullable Moment goneSince;
+        @Nullable
+        Moment goneSince;
 
         Match(String client, String path, FileNameSearchPattern.Fit fit) {
             this.client = client;
@@ -110,8 +111,7 @@ public final class ManifestSearch {
     }
 
     /** Searches one client's backups, which come newest first. It does not close what it opens. */
-    public void searchClient(List<PieceView> clientBackups, BackupNamespace.Opener opener)
-            throws IOException {
+    public void searchClient(List<PieceView> clientBackups, BackupNamespace.Opener opener) throws IOException {
         Map<String, Match> byPath = new HashMap<>();
         PieceReader before = null;
         for (PieceView backup : clientBackups.reversed()) {
@@ -138,20 +138,17 @@ public final class ManifestSearch {
 
     /** Returns the results: exact matches first, then the most recently modified. */
     public FoundView results(int limit) {
-        Comparator<Match> bestFirst =
-                Comparator.comparing((Match match) -> match.fit)
-                        .thenComparingLong(
-                                match -> -match.versions.firstEntry().getKey().mtimeMicros())
-                        .thenComparing(match -> match.client + match.path);
-        List<FoundView.Hit> hits =
-                matches.stream()
-                        .filter(match -> !match.versions.isEmpty())
-                        .sorted(bestFirst)
-                        .limit(limit)
-                        .map(Match::toHit)
-                        .toList();
-        return new FoundView(
-                hits, matches.size(), clientsSearched, backupsSearched, List.copyOf(gaps));
+        Comparator<Match> bestFirst = Comparator.comparing((Match match) -> match.fit)
+                .thenComparingLong(
+                        match -> -match.versions.firstEntry().getKey().mtimeMicros())
+                .thenComparing(match -> match.client + match.path);
+        List<FoundView.Hit> hits = matches.stream()
+                .filter(match -> !match.versions.isEmpty())
+                .sorted(bestFirst)
+                .limit(limit)
+                .map(Match::toHit)
+                .toList();
+        return new FoundView(hits, matches.size(), clientsSearched, backupsSearched, List.copyOf(gaps));
     }
 
     private final class Changes implements TreeDiff.Sink {
@@ -168,10 +165,7 @@ public final class ManifestSearch {
 
         @Override
         public void accept(TreeDiff.Change change) {
-            byte[] path =
-                    change.path().length == 0
-                            ? root
-                            : Bytes.concat(root, new byte[] {'/'}, change.path());
+            byte[] path = change.path().length == 0 ? root : Bytes.concat(root, new byte[] {'/'}, change.path());
             FileNameSearchPattern.Fit fit = pattern.match(path);
             if (path.length == 0 || fit == FileNameSearchPattern.Fit.NOT) {
                 return;

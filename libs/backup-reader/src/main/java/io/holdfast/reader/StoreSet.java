@@ -80,11 +80,10 @@ public final class StoreSet implements FrameSource, Closeable {
             }
         }
         return found.values().stream()
-                .sorted(
-                        Comparator.comparingLong((PieceHeader h) -> h.record().backupTimeMicros())
-                                .thenComparing(PieceHeader::record, WalSource.BY_EXTENT)
-                                .thenComparing(h -> h.record().piece())
-                                .reversed())
+                .sorted(Comparator.comparingLong((PieceHeader h) -> h.record().backupTimeMicros())
+                        .thenComparing(PieceHeader::record, WalSource.BY_EXTENT)
+                        .thenComparing(h -> h.record().piece())
+                        .reversed())
                 .toList();
     }
 
@@ -123,10 +122,7 @@ public final class StoreSet implements FrameSource, Closeable {
             } catch (StoreException | NoSuchFileException | EOFException e) {
                 worst = new StoreException.Corrupt(ErrorText.of(e));
             } catch (IOException e) {
-                worst =
-                        bucketReaders.contains(reader)
-                                ? e
-                                : new StoreException.Corrupt(ErrorText.of(e));
+                worst = bucketReaders.contains(reader) ? e : new StoreException.Corrupt(ErrorText.of(e));
             }
         }
         throw Objects.requireNonNull(worst);

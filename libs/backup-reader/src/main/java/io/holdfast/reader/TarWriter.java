@@ -44,13 +44,9 @@ public final class TarWriter extends ArchiveWriter<TarArchiveEntry> {
         }
         boolean folder = entry.type() == ManifestEntry.Type.DIRECTORY;
         String name = new String(path, ISO_8859_1) + (folder ? "/" : "");
-        String first =
-                entry.hardlink() == 0 || folder
-                        ? null
-                        : hardLinkTargets.putIfAbsent(entry.hardlink(), name);
+        String first = entry.hardlink() == 0 || folder ? null : hardLinkTargets.putIfAbsent(entry.hardlink(), name);
         TarArchiveEntry header =
-                new TarArchiveEntry(
-                        name, first == null ? typeFlag(entry.type()) : TarConstants.LF_LINK);
+                new TarArchiveEntry(name, first == null ? typeFlag(entry.type()) : TarConstants.LF_LINK);
         FileAttributes attributes = entry.attributes();
         header.setLinkName(first == null ? new String(entry.linkTarget(), ISO_8859_1) : first);
         header.setSize(first == null ? entry.size() : 0);

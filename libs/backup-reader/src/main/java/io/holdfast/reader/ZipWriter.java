@@ -39,8 +39,7 @@ public final class ZipWriter extends ArchiveWriter<ZipArchiveEntry> {
         ZipArchiveEntry header = new ZipArchiveEntry(name + (folder ? "/" : ""));
         header.setUnixMode(mode(entry));
         header.setSize(link ? entry.linkTarget().length : entry.size());
-        header.setLastModifiedTime(
-                FileTime.from(entry.attributes().modified().seconds(), TimeUnit.SECONDS));
+        header.setLastModifiedTime(FileTime.from(entry.attributes().modified().seconds(), TimeUnit.SECONDS));
         return Optional.of(header);
     }
 }

@@ -18,8 +18,7 @@ class BackupNamespaceTest {
         return backup(second, source, type, Map.of());
     }
 
-    private static PieceView backup(
-            int second, String source, String type, Map<String, String> fields) {
+    private static PieceView backup(int second, String source, String type, Map<String, String> fields) {
         return new PieceView(
                 new UUID(1, second),
                 new UUID(2, 2),
@@ -43,37 +42,29 @@ class BackupNamespaceTest {
     @Test
     void withoutAWholeBackupLatestIsTheNewestOfAllSources() throws IOException {
         Map<String, String> lacking = Map.of("lacks", "/srv/a");
-        BackupNamespace mount =
-                new BackupNamespace(
-                        List.of(
-                                backup(3, "/srv", "files/full", Map.of("partial", "true")),
-                                backup(2, "/srv", "files/full", lacking),
-                                backup(1, "/srv", "files/full", lacking)),
-                        Instant.EPOCH,
-                        _ -> {
-                            throw new IOException("nothing is opened");
-                        });
+        BackupNamespace mount = new BackupNamespace(
+                List.of(
+                        backup(3, "/srv", "files/full", Map.of("partial", "true")),
+                        backup(2, "/srv", "files/full", lacking),
+                        backup(1, "/srv", "files/full", lacking)),
+                Instant.EPOCH,
+                _ -> {
+                    throw new IOException("nothing is opened");
+                });
 
         assertThat(mount.lookup("/db1/latest"))
-                .isEqualTo(
-                        new BackupNamespace.Link(Instant.ofEpochSecond(2), "1970-01-01T00:00:02Z"));
+                .isEqualTo(new BackupNamespace.Link(Instant.ofEpochSecond(2), "1970-01-01T00:00:02Z"));
     }
 
     @Test
     void latestIsNotShippedWal() throws IOException {
-        BackupNamespace mount =
-                new BackupNamespace(
-                        List.of(
-                                backup(2, "pgwal://main", "pgwal/log"),
-                                backup(1, "/srv", "files/full")),
-                        Instant.EPOCH,
-                        _ -> {
-                            throw new IOException("nothing is opened");
-                        });
+        BackupNamespace mount = new BackupNamespace(
+                List.of(backup(2, "pgwal://main", "pgwal/log"), backup(1, "/srv", "files/full")), Instant.EPOCH, _ -> {
+                    throw new IOException("nothing is opened");
+                });
 
         assertThat(mount.lookup("/db1/latest"))
-                .isEqualTo(
-                        new BackupNamespace.Link(Instant.ofEpochSecond(1), "1970-01-01T00:00:01Z"));
+                .isEqualTo(new BackupNamespace.Link(Instant.ofEpochSecond(1), "1970-01-01T00:00:01Z"));
         assertThat(mount.list("/db1/1970-01-01T00:00:02Z")).toIterable().containsExactly("pgwal:");
     }
 }

@@ -43,31 +43,23 @@ class BaselineCheckTest {
         PieceReader newer = piece(new MemoryPiece(), "a:one:-9 b:xxx:7");
 
         assertThat(ChangeCounter.count(older, newer, path -> path[0] == 'b', () -> false))
-                .isEqualTo(ChangeCounts.newBuilder().setChanged(1).setEncrypted(1).build());
+                .isEqualTo(
+                        ChangeCounts.newBuilder().setChanged(1).setEncrypted(1).build());
         assertThat(ChangeCounter.count(older, newer, _ -> true, () -> false).getPartial())
                 .as("the time of a may have been put back")
                 .isTrue();
     }
 
     private static PieceReader piece(MemoryPiece memory, String files) throws IOException {
-        return memory.open(
-                Stream.of(files.split(" "))
-                        .map(text -> file(memory, text.split(":")))
-                        .toArray(ManifestEntry[]::new));
+        return memory.open(Stream.of(files.split(" "))
+                .map(text -> file(memory, text.split(":")))
+                .toArray(ManifestEntry[]::new));
     }
 
     private static ManifestEntry file(MemoryPiece memory, String[] words) {
         ManifestEntry file = memory.file(words[0], words[1]);
         var attributes =
-                new FileAttributes(
-                        0644,
-                        0,
-                        0,
-                        "",
-                        "",
-                        new Timestamp(Long.parseLong(words[2]), 0),
-                        0,
-                        new TreeMap<>());
+                new FileAttributes(0644, 0, 0, "", "", new Timestamp(Long.parseLong(words[2]), 0), 0, new TreeMap<>());
         return ManifestEntry.file(file.name(), attributes, file.size(), 0, file.content());
     }
 }

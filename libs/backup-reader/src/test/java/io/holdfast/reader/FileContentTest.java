@@ -22,19 +22,10 @@ import org.junit.jupiter.api.Test;
 class FileContentTest {
     private final MemoryPiece memory = new MemoryPiece();
 
-    private FileContent stored(
-            long size, List<ManifestEntry.Hole> holes, List<Reference> chunks, int offset)
+    private FileContent stored(long size, List<ManifestEntry.Hole> holes, List<Reference> chunks, int offset)
             throws IOException {
         PieceReader piece =
-                memory.open(
-                        ManifestEntry.file(
-                                new byte[] {'f'},
-                                MemoryPiece.PLAIN,
-                                size,
-                                0,
-                                holes,
-                                chunks,
-                                offset));
+                memory.open(ManifestEntry.file(new byte[] {'f'}, MemoryPiece.PLAIN, size, 0, holes, chunks, offset));
         return new FileContent(piece, piece.find(piece.root(), new byte[] {'f'}).orElseThrow());
     }
 
@@ -66,9 +57,8 @@ class FileContentTest {
             List<Reference> chunks = new ArrayList<>();
             for (int at = 0, end; at < data.size(); at = end) {
                 end = Math.min(data.size(), at + 1 + random.nextInt(1 + seed * 10));
-                chunks.add(
-                        memory.chunk(Arrays.copyOfRange(data.toByteArray(), at, end))
-                                .withLength(seed % 2 == 0 ? end - at : 0));
+                chunks.add(memory.chunk(Arrays.copyOfRange(data.toByteArray(), at, end))
+                        .withLength(seed % 2 == 0 ? end - at : 0));
             }
             FileContent content = stored(file.length, holes, chunks, 0);
 
@@ -77,9 +67,7 @@ class FileContentTest {
                 int length = random.nextInt(500);
                 assertThat(read(content, from, length))
                         .as("seed %d, %d bytes from %d", seed, length, from)
-                        .isEqualTo(
-                                Arrays.copyOfRange(
-                                        file, from, Math.min(file.length, from + length)));
+                        .isEqualTo(Arrays.copyOfRange(file, from, Math.min(file.length, from + length)));
             }
             ByteArrayOutputStream whole = new ByteArrayOutputStream();
             content.copyTo(whole);
@@ -89,17 +77,15 @@ class FileContentTest {
 
     @Test
     void aSmallFileIsItsOwnPartOfASharedChunk() throws IOException {
-        FileContent content =
-                stored(3, List.of(), List.of(memory.chunk("onetwothree".getBytes(UTF_8))), 3);
+        FileContent content = stored(3, List.of(), List.of(memory.chunk("onetwothree".getBytes(UTF_8))), 3);
         assertThat(read(content, 0, 100)).asString().isEqualTo("two");
     }
 
     @Test
     void aLostChunkFailsOnlyTheReadsThatReachIt() throws IOException {
-        List<Reference> chunks =
-                Stream.of("aa", "bb", "cc")
-                        .map(text -> memory.chunk(text.getBytes(UTF_8)))
-                        .toList();
+        List<Reference> chunks = Stream.of("aa", "bb", "cc")
+                .map(text -> memory.chunk(text.getBytes(UTF_8)))
+                .toList();
         FileContent content = stored(6, List.of(), chunks, 0);
         memory.frames.remove(chunks.get(2).id());
         assertThat(read(content, 0, 4)).asString().isEqualTo("aabb");
@@ -132,8 +118,7 @@ class FileContentTest {
     @Test
     void aWrongLengthIsDamage() throws IOException {
         Reference chunk = memory.chunk(new byte[4]);
-        FileContent content =
-                stored(8, List.of(), List.of(chunk.withLength(6), chunk.withLength(2)), 0);
+        FileContent content = stored(8, List.of(), List.of(chunk.withLength(6), chunk.withLength(2)), 0);
         assertThatThrownBy(() -> read(content, 5, 1)).isInstanceOf(StoreException.Corrupt.class);
     }
 }

@@ -9,19 +9,18 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class FolderCursorTest {
-    private final List<String> names = IntStream.range(0, 1_000).mapToObj(i -> "n" + i).toList();
+    private final List<String> names =
+            IntStream.range(0, 1_000).mapToObj(i -> "n" + i).toList();
     private int read;
     private final FolderCursor cursor =
             new FolderCursor(names.stream().peek(_ -> read++).iterator());
 
     private List<String> page(long offset, int room) {
         List<String> page = new ArrayList<>();
-        cursor.fill(
-                offset,
-                (name, next) -> {
-                    assertThat(name).isEqualTo("n" + (next - 1));
-                    return page.size() < room && page.add(name);
-                });
+        cursor.fill(offset, (name, next) -> {
+            assertThat(name).isEqualTo("n" + (next - 1));
+            return page.size() < room && page.add(name);
+        });
         return page;
     }
 

@@ -21,22 +21,22 @@ import org.junit.jupiter.api.io.TempDir;
 /** What ordinary programs see in a real mount of two backups with the same files. Needs root. */
 class FuseFileSystemIT {
     /** user::rw-, user:4001:r--, group::---, mask::r--, other::--- */
-    private static final String ACL =
-            "02000000"
-                    + "01000600ffffffff"
-                    + "02000400a10f0000"
-                    + "04000000ffffffff"
-                    + "10000400ffffffff"
-                    + "20000000ffffffff";
+    private static final String ACL = "02000000"
+            + "01000600ffffffff"
+            + "02000400a10f0000"
+            + "04000000ffffffff"
+            + "10000400ffffffff"
+            + "20000000ffffffff";
 
     private static final MemoryPiece PIECE = new MemoryPiece();
 
-    @TempDir static Path folder;
+    @TempDir
+    static Path folder;
+
     private static FuseFileSystem mount;
 
     private static FileAttributes attributes(int mode, Map<String, byte[]> xattrs) {
-        return new FileAttributes(
-                mode, 0, 4000, "", "", MemoryPiece.PLAIN.modified(), 0, new TreeMap<>(xattrs));
+        return new FileAttributes(mode, 0, 4000, "", "", MemoryPiece.PLAIN.modified(), 0, new TreeMap<>(xattrs));
     }
 
     private static ManifestEntry file(String name, FileAttributes attributes, int hardlink) {
@@ -71,18 +71,18 @@ class FuseFileSystemIT {
             file(
                     "pay",
                     attributes(
-                            0640, Map.of("system.posix_acl_access", HexFormat.of().parseHex(ACL))),
+                            0640,
+                            Map.of("system.posix_acl_access", HexFormat.of().parseHex(ACL))),
                     0)
         };
-        mount =
-                new FuseFileSystem(
-                        new BackupNamespace(
-                                List.of(
-                                        BackupNamespaceTest.backup(2, "/srv", "files/full"),
-                                        BackupNamespaceTest.backup(1, "/srv", "files/full")),
-                                Instant.EPOCH,
-                                _ -> PIECE.open(entries)),
-                        System.err::println);
+        mount = new FuseFileSystem(
+                new BackupNamespace(
+                        List.of(
+                                BackupNamespaceTest.backup(2, "/srv", "files/full"),
+                                BackupNamespaceTest.backup(1, "/srv", "files/full")),
+                        Instant.EPOCH,
+                        _ -> PIECE.open(entries)),
+                System.err::println);
         sh("chmod 755 .; mkdir mnt; ln -s mnt/db1/latest/srv srv");
         mount.mount(folder.resolve("mnt"), FuseFileSystem.findLibrary().orElseThrow(), true);
     }
@@ -93,11 +93,10 @@ class FuseFileSystemIT {
     }
 
     private static String sh(String script) throws IOException {
-        Process shell =
-                new ProcessBuilder("sh", "-ec", script)
-                        .directory(folder.toFile())
-                        .redirectErrorStream(true)
-                        .start();
+        Process shell = new ProcessBuilder("sh", "-ec", script)
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .start();
         String said = new String(shell.getInputStream().readAllBytes(), UTF_8).strip();
         assertThat(shell.onExit().join().exitValue()).as(said).isZero();
         return said;
@@ -122,8 +121,7 @@ class FuseFileSystemIT {
 
     @Test
     void aclsDecideWhoReads() throws IOException {
-        String reads =
-                "setpriv --reuid %d --regid %d --clear-groups head -c1 srv/%s 2>/dev/null || true";
+        String reads = "setpriv --reuid %d --regid %d --clear-groups head -c1 srv/%s 2>/dev/null || true";
 
         assertThat(sh(reads.formatted(4002, 4000, "c"))).isEqualTo("x");
         assertThat(sh(reads.formatted(4002, 4000, "pay"))).isEmpty();

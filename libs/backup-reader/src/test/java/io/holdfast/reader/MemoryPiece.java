@@ -45,16 +45,14 @@ final class MemoryPiece {
     long bytes;
 
     private final SecureRandom random = new SecureRandom();
-    private final ClientKeys keys =
-            ClientKeys.create(
-                    UUID.randomUUID(),
-                    UUID.randomUUID(),
-                    ClientKeys.newSecret(random),
-                    RecoveryKey.create(random).publicKey(),
-                    random);
+    private final ClientKeys keys = ClientKeys.create(
+            UUID.randomUUID(),
+            UUID.randomUUID(),
+            ClientKeys.newSecret(random),
+            RecoveryKey.create(random).publicKey(),
+            random);
     private final ChunkSealer sealer = new ChunkSealer(keys);
-    private final ManifestWriter manifest =
-            new ManifestWriter((plain, children) -> put(sealer.node(plain, children)));
+    private final ManifestWriter manifest = new ManifestWriter((plain, children) -> put(sealer.node(plain, children)));
 
     private Reference put(ChunkSealer.Sealed sealed) {
         frames.put(sealed.reference().id(), sealed.frame());
@@ -67,14 +65,12 @@ final class MemoryPiece {
 
     ManifestEntry file(String name, String content) {
         byte[] plain = content.getBytes(UTF_8);
-        return ManifestEntry.file(
-                name.getBytes(UTF_8), PLAIN, plain.length, 0, List.of(chunk(plain)));
+        return ManifestEntry.file(name.getBytes(UTF_8), PLAIN, plain.length, 0, List.of(chunk(plain)));
     }
 
     /** @param entries in order of names */
     ManifestEntry folder(String name, ManifestEntry... entries) throws IOException {
-        return ManifestEntry.directory(
-                name.getBytes(UTF_8), PLAIN, manifest.writeDirectory(List.of(entries)));
+        return ManifestEntry.directory(name.getBytes(UTF_8), PLAIN, manifest.writeDirectory(List.of(entries)));
     }
 
     /** Opens a piece whose frames may be read in any order. */
@@ -95,32 +91,16 @@ final class MemoryPiece {
     }
 
     PieceHeader seal(ManifestEntry... entries) throws IOException {
-        CatalogRecord record =
-                new CatalogRecord(
-                        UUID.randomUUID(),
-                        keys.client(),
-                        "db1",
-                        "/srv",
-                        "files/full",
-                        "",
-                        "",
-                        0,
-                        0,
-                        0,
-                        "",
-                        Map.of());
-        PieceHeader header =
-                PieceHeader.seal(
-                        record,
-                        UUID.randomUUID(),
-                        false,
-                        Chunking.DEFAULT,
-                        manifest.writeRoot(
-                                ManifestEntry.directory(
-                                        new byte[0],
-                                        ROOT,
-                                        manifest.writeDirectory(List.of(entries)))),
-                        keys);
+        CatalogRecord record = new CatalogRecord(
+                UUID.randomUUID(), keys.client(), "db1", "/srv", "files/full", "", "", 0, 0, 0, "", Map.of());
+        PieceHeader header = PieceHeader.seal(
+                record,
+                UUID.randomUUID(),
+                false,
+                Chunking.DEFAULT,
+                manifest.writeRoot(
+                        ManifestEntry.directory(new byte[0], ROOT, manifest.writeDirectory(List.of(entries)))),
+                keys);
         return header;
     }
 
@@ -135,12 +115,10 @@ final class MemoryPiece {
         return (ids, sink) -> {
             calls++;
             assertThat(ids).hasSizeBetween(1, 1024).allMatch(readable::contains);
-            read(
-                    ids,
-                    (id, frame) -> {
-                        readable.addAll(Frame.parse(frame, 0, frame.length).children());
-                        sink.accept(id, frame);
-                    });
+            read(ids, (id, frame) -> {
+                readable.addAll(Frame.parse(frame, 0, frame.length).children());
+                sink.accept(id, frame);
+            });
         };
     }
 }

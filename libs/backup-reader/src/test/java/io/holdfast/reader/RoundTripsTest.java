@@ -60,8 +60,7 @@ class RoundTripsTest {
             }
         });
         for (var folder : folders.entrySet()) {
-            entries.put(
-                    folder.getKey(), memory.folder(folder.getKey(), entries(folder.getValue())));
+            entries.put(folder.getKey(), memory.folder(folder.getKey(), entries(folder.getValue())));
         }
         return entries.values().toArray(ManifestEntry[]::new);
     }
@@ -91,8 +90,7 @@ class RoundTripsTest {
         };
     }
 
-    private static Map<String, TreeDiff.Kind> diff(PieceReader older, PieceReader newer)
-            throws IOException {
+    private static Map<String, TreeDiff.Kind> diff(PieceReader older, PieceReader newer) throws IOException {
         Map<String, TreeDiff.Kind> found = new TreeMap<>();
         TreeDiff.compare(
                 older,
@@ -115,32 +113,25 @@ class RoundTripsTest {
                 piece,
                 piece.root(),
                 sink(
-                        (path, change) ->
-                                found.put(path, text(new FileContent(piece, change.entry()))),
+                        (path, change) -> found.put(path, text(new FileContent(piece, change.entry()))),
                         path -> found.put(path, "damaged")));
         return found;
     }
 
     @Test
-    void countingANightsChangesCostsACallForEachLevelAndReadsOnlyChangedFolders()
-            throws IOException {
+    void countingANightsChangesCostsACallForEachLevelAndReadsOnlyChangedFolders() throws IOException {
         NavigableMap<String, String> files = tree(5, 5);
         PieceHeader before = memory.seal(entries(files));
-        List<String> changed =
-                Lists.partition(List.copyOf(files.keySet()), 25).stream()
-                        .map(List::getFirst)
-                        .toList();
+        List<String> changed = Lists.partition(List.copyOf(files.keySet()), 25).stream()
+                .map(List::getFirst)
+                .toList();
         changed.forEach(path -> files.put(path, "edited" + path));
         PieceHeader after = memory.seal(entries(files));
         FrameSource session = memory.session(before, after);
 
-        assertThat(
-                        ChangeCounter.count(
-                                        memory.open(before, session),
-                                        memory.open(after, session),
-                                        _ -> false,
-                                        () -> false)
-                                .getChanged())
+        assertThat(ChangeCounter.count(
+                                memory.open(before, session), memory.open(after, session), _ -> false, () -> false)
+                        .getChanged())
                 .isEqualTo(125);
         assertThat(memory.reads).isEqualTo(2 * (2 + 5 + 25 + 3 * 125));
         assertThat(memory.calls).isLessThan(20);
@@ -150,11 +141,10 @@ class RoundTripsTest {
     void aMovedTreeIsComparedInFewCalls() throws IOException {
         NavigableMap<String, String> before = new TreeMap<>();
         NavigableMap<String, String> after = new TreeMap<>();
-        tree(4, 5)
-                .forEach((path, content) -> {
-                    before.put("old/" + path, content);
-                    after.put("new/" + path, content);
-                });
+        tree(4, 5).forEach((path, content) -> {
+            before.put("old/" + path, content);
+            after.put("new/" + path, content);
+        });
         assertThat(diff(open(before), open(after))).hasSize(2048);
         assertThat(memory.calls).isLessThan(50);
     }
@@ -181,10 +171,11 @@ class RoundTripsTest {
         });
         assertThat(readAll(open(files)).equals(files)).isTrue();
         assertThat(memory.bytes)
-                .isLessThan(
-                        memory.frames.values().stream().mapToLong(frame -> frame.length).sum()
-                                * 11
-                                / 10);
+                .isLessThan(memory.frames.values().stream()
+                                .mapToLong(frame -> frame.length)
+                                .sum()
+                        * 11
+                        / 10);
         assertThat(memory.calls).isLessThan(files.size() / 5);
     }
 
@@ -196,22 +187,17 @@ class RoundTripsTest {
 
         Map<String, String> found = readAll(memory.open(header, memory.session(header)));
 
-        assertThat(found)
-                .hasSize(29 * 30 + 1)
-                .containsEntry(new String(top[7].name(), UTF_8), "damaged");
+        assertThat(found).hasSize(29 * 30 + 1).containsEntry(new String(top[7].name(), UTF_8), "damaged");
         assertThat(memory.calls).isLessThan(30);
     }
 
     private BackupNamespace mount(PieceReader piece) {
         return new BackupNamespace(
-                List.of(BackupNamespaceTest.backup(1, "/srv", "files/full")),
-                Instant.EPOCH,
-                _ -> piece);
+                List.of(BackupNamespaceTest.backup(1, "/srv", "files/full")), Instant.EPOCH, _ -> piece);
     }
 
     /** Walks as programs do: lists a folder, and takes its names in an order of their own. */
-    private static void copy(
-            BackupNamespace mount, String path, Random order, Map<String, String> into)
+    private static void copy(BackupNamespace mount, String path, Random order, Map<String, String> into)
             throws IOException {
         BackupNamespace.Stored item = (BackupNamespace.Stored) mount.lookup(path);
         if (item.entry().type() == ManifestEntry.Type.DIRECTORY) {
@@ -299,8 +285,7 @@ class RoundTripsTest {
     }
 
     /** Equal folders and files recur, since names and contents are drawn from a few. */
-    private static NavigableMap<String, String> edited(
-            NavigableMap<String, String> old, Random random) {
+    private static NavigableMap<String, String> edited(NavigableMap<String, String> old, Random random) {
         NavigableMap<String, String> files = new TreeMap<>(old);
         List<String> paths = new ArrayList<>(files.keySet());
         paths.stream().filter(_ -> random.nextInt(20) == 0).forEach(files::remove);
@@ -322,15 +307,11 @@ class RoundTripsTest {
             NavigableMap<String, String> after = edited(before, random);
             Map<String, TreeDiff.Kind> expected = new TreeMap<>();
             before.keySet().forEach(path -> expected.put(path, TreeDiff.Kind.REMOVED));
-            after.forEach((path, content) ->
-                    expected.compute(
-                            path,
-                            (_, was) ->
-                                    was == null
-                                            ? TreeDiff.Kind.ADDED
-                                            : content.equals(before.get(path))
-                                                    ? null
-                                                    : TreeDiff.Kind.CHANGED));
+            after.forEach((path, content) -> expected.compute(
+                    path,
+                    (_, was) -> was == null
+                            ? TreeDiff.Kind.ADDED
+                            : content.equals(before.get(path)) ? null : TreeDiff.Kind.CHANGED));
 
             assertThat(diff(open(before), open(after))).as("seed " + seed).isEqualTo(expected);
             assertThat(readAll(open(after))).as("seed " + seed).isEqualTo(after);

@@ -27,22 +27,17 @@ class TreeDiffTest {
 
     private static List<String> diff(PieceReader older, PieceReader newer) throws IOException {
         List<String> lines = new ArrayList<>();
-        TreeDiff.compare(
-                older,
-                older.root(),
-                newer,
-                newer.root(),
-                new TreeDiff.Sink() {
-                    @Override
-                    public void accept(TreeDiff.Change change) {
-                        lines.add(change.kind() + " " + new String(change.path(), UTF_8));
-                    }
+        TreeDiff.compare(older, older.root(), newer, newer.root(), new TreeDiff.Sink() {
+            @Override
+            public void accept(TreeDiff.Change change) {
+                lines.add(change.kind() + " " + new String(change.path(), UTF_8));
+            }
 
-                    @Override
-                    public void onDamaged(byte[] path, String why) {
-                        lines.add("DAMAGED " + new String(path, UTF_8));
-                    }
-                });
+            @Override
+            public void onDamaged(byte[] path, String why) {
+                lines.add("DAMAGED " + new String(path, UTF_8));
+            }
+        });
         return lines;
     }
 
@@ -59,9 +54,7 @@ class TreeDiffTest {
         ManifestEntry same = memory.file("f", "same");
         List<ManifestEntry> entries = new ArrayList<>();
         for (int n = 100_000; n < 160_000; n++) {
-            entries.add(
-                    ManifestEntry.file(
-                            ("f" + n).getBytes(UTF_8), same.attributes(), 4, 0, same.content()));
+            entries.add(ManifestEntry.file(("f" + n).getBytes(UTF_8), same.attributes(), 4, 0, same.content()));
         }
         PieceReader older = memory.open(entries.toArray(ManifestEntry[]::new));
         entries.add(memory.file("last", "new"));
@@ -69,8 +62,7 @@ class TreeDiffTest {
         entries.remove(20_000);
         PieceReader newer = memory.open(entries.toArray(ManifestEntry[]::new));
 
-        assertThat(diff(older, newer))
-                .containsExactly("REMOVED f120000", "CHANGED f140000", "ADDED last");
+        assertThat(diff(older, newer)).containsExactly("REMOVED f120000", "CHANGED f140000", "ADDED last");
         assertThat(memory.reads)
                 .as("header, root, index, the first part and three others, of each")
                 .isLessThanOrEqualTo(14);
@@ -79,23 +71,19 @@ class TreeDiffTest {
     @Test
     void namesEachKindOfChangeInOrder() throws IOException {
         ManifestEntry mode = memory.file("mode", "m");
-        FileAttributes secret =
-                new FileAttributes(
-                        0600, 0, 0, "root", "root", new Timestamp(0, 0), 0, new TreeMap<>());
-        PieceReader older =
-                memory.open(
-                        memory.file("edited", "one"),
-                        memory.folder("gone", memory.file("inner", "i")),
-                        mode,
-                        memory.file("same", "s"),
-                        memory.file("type", "t"));
-        PieceReader newer =
-                memory.open(
-                        memory.file("added", "a"),
-                        memory.file("edited", "two"),
-                        ManifestEntry.file(mode.name(), secret, 1, 0, mode.content()),
-                        memory.file("same", "s"),
-                        memory.folder("type", memory.file("inner", "i")));
+        FileAttributes secret = new FileAttributes(0600, 0, 0, "root", "root", new Timestamp(0, 0), 0, new TreeMap<>());
+        PieceReader older = memory.open(
+                memory.file("edited", "one"),
+                memory.folder("gone", memory.file("inner", "i")),
+                mode,
+                memory.file("same", "s"),
+                memory.file("type", "t"));
+        PieceReader newer = memory.open(
+                memory.file("added", "a"),
+                memory.file("edited", "two"),
+                ManifestEntry.file(mode.name(), secret, 1, 0, mode.content()),
+                memory.file("same", "s"),
+                memory.folder("type", memory.file("inner", "i")));
 
         assertThat(diff(older, newer))
                 .containsExactly(
@@ -127,8 +115,7 @@ class TreeDiffTest {
 
     @Test
     void aFileWithoutADigestHasNotChangedWithItsNeighbour() throws IOException {
-        assertThat(diff(sharingAChunk("onetwo"), sharingAChunk("onesix")))
-                .containsExactly("CHANGED b");
+        assertThat(diff(sharingAChunk("onetwo"), sharingAChunk("onesix"))).containsExactly("CHANGED b");
     }
 
     @Test
@@ -159,72 +146,49 @@ class TreeDiffTest {
         Reference chunk = pieces.chunk(new byte[100]);
         List<PieceReader> both = new ArrayList<>();
         for (int length : new int[] {0, 100}) {
-            both.add(
-                    pieces.open(
-                            ManifestEntry.file(
-                                    new byte[] {'f'},
-                                    MemoryPiece.PLAIN,
-                                    10_000,
-                                    0,
-                                    Collections.nCopies(100, chunk.withLength(length)))));
+            both.add(pieces.open(ManifestEntry.file(
+                    new byte[] {'f'},
+                    MemoryPiece.PLAIN,
+                    10_000,
+                    0,
+                    Collections.nCopies(100, chunk.withLength(length)))));
         }
         List<CompareReply> changes = new ArrayList<>();
-        ChangeLister.run(
-                CompareOrder.newBuilder().setLimit(9).build(),
-                both.get(0),
-                both.get(1),
-                changes::add);
+        ChangeLister.run(CompareOrder.newBuilder().setLimit(9).build(), both.get(0), both.get(1), changes::add);
         assertThat(changes).isEmpty();
     }
 
     @Test
     void countsEachRenameOnceAndEncryptedFilesOnlyInThePlaceOfOthers() throws IOException {
-        PieceReader older =
-                memory.open(
-                        memory.file("deleted", "d"),
-                        memory.file("edited.x", "one"),
-                        memory.folder("from", memory.file("a", "twin"), memory.file("b.x", "b")));
-        PieceReader newer =
-                memory.open(
-                        memory.file("edited.x", "three"),
-                        memory.file("new1.x", "1"),
-                        memory.file("new2.x", "2"),
-                        memory.folder(
-                                "to",
-                                memory.file("a", "twin"),
-                                memory.file("b.x", "b"),
-                                memory.file("c", "twin")));
-        assertThat(
-                        ChangeCounter.count(
-                                older,
-                                newer,
-                                path -> new String(path, UTF_8).endsWith(".x"),
-                                () -> false))
-                .isEqualTo(
-                        ChangeCounts.newBuilder()
-                                .setAdded(3)
-                                .setChanged(1)
-                                .setRenamed(2)
-                                .setDeleted(1)
-                                .setEncrypted(2)
-                                .build());
-        assertThat(ChangeCounter.count(older, newer, _ -> false, () -> true).getPartial()).isTrue();
+        PieceReader older = memory.open(
+                memory.file("deleted", "d"),
+                memory.file("edited.x", "one"),
+                memory.folder("from", memory.file("a", "twin"), memory.file("b.x", "b")));
+        PieceReader newer = memory.open(
+                memory.file("edited.x", "three"),
+                memory.file("new1.x", "1"),
+                memory.file("new2.x", "2"),
+                memory.folder("to", memory.file("a", "twin"), memory.file("b.x", "b"), memory.file("c", "twin")));
+        assertThat(ChangeCounter.count(older, newer, path -> new String(path, UTF_8).endsWith(".x"), () -> false))
+                .isEqualTo(ChangeCounts.newBuilder()
+                        .setAdded(3)
+                        .setChanged(1)
+                        .setRenamed(2)
+                        .setDeleted(1)
+                        .setEncrypted(2)
+                        .build());
+        assertThat(ChangeCounter.count(older, newer, _ -> false, () -> true).getPartial())
+                .isTrue();
     }
 
     @Test
     void filesUnderDifferentKeysAreComparedByContent() throws IOException {
         String large = "x".repeat(600_000);
         MemoryPiece rotated = new MemoryPiece();
-        PieceReader older =
-                memory.open(
-                        memory.file("edited", large + "a"),
-                        memory.file("large", large + "a"),
-                        memory.file("small", "s"));
-        PieceReader newer =
-                rotated.open(
-                        rotated.file("edited", large + "b"),
-                        rotated.file("large", large + "a"),
-                        rotated.file("small", "s"));
+        PieceReader older = memory.open(
+                memory.file("edited", large + "a"), memory.file("large", large + "a"), memory.file("small", "s"));
+        PieceReader newer = rotated.open(
+                rotated.file("edited", large + "b"), rotated.file("large", large + "a"), rotated.file("small", "s"));
 
         assertThat(diff(older, newer)).containsExactly("CHANGED edited");
     }

@@ -64,10 +64,9 @@ final class AbsentFrameSet {
     private void evictLargest() {
         synchronized (CACHE) {
             long left = maxEntries / 2;
-            for (long[] cached :
-                    CACHE.values().stream()
-                            .sorted(Comparator.comparingInt(one -> one.length))
-                            .toList()) {
+            for (long[] cached : CACHE.values().stream()
+                    .sorted(Comparator.comparingInt(one -> one.length))
+                    .toList()) {
                 left -= cached.length;
                 if (left < 0) {
                     CACHE.values().remove(cached);

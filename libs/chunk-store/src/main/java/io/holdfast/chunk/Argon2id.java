@@ -58,9 +58,7 @@ public final class Argon2id {
         long maxKib = Math.max(MEMORY_BUDGET_KIB, Runtime.getRuntime().maxMemory() / 3 / 1024);
         if (cost.memoryKib() > maxKib) {
             throw new FormatException(
-                    "Argon2id cost",
-                    cost.memoryKib() + " KiB",
-                    "at most " + maxKib + " KiB with this heap");
+                    "Argon2id cost", cost.memoryKib() + " KiB", "at most " + maxKib + " KiB with this heap");
         }
         int permits = Math.min(cost.memoryKib(), MEMORY_BUDGET_KIB);
         MEMORY_PERMITS.acquireUninterruptibly(permits);
@@ -81,14 +79,13 @@ public final class Argon2id {
         byte[] secret = Arrays.copyOf(space, utf8.position());
         try {
             Argon2BytesGenerator generator = new Argon2BytesGenerator();
-            generator.init(
-                    new Argon2Parameters.Builder(Argon2Parameters.ARGON2_id)
-                            .withVersion(Argon2Parameters.ARGON2_VERSION_13)
-                            .withMemoryAsKB(cost.memoryKib())
-                            .withIterations(cost.iterations())
-                            .withParallelism(cost.lanes())
-                            .withSalt(salt)
-                            .build());
+            generator.init(new Argon2Parameters.Builder(Argon2Parameters.ARGON2_id)
+                    .withVersion(Argon2Parameters.ARGON2_VERSION_13)
+                    .withMemoryAsKB(cost.memoryKib())
+                    .withIterations(cost.iterations())
+                    .withParallelism(cost.lanes())
+                    .withSalt(salt)
+                    .build());
             byte[] derived = new byte[keyBytes];
             generator.generateBytes(secret, derived);
             return derived;

@@ -44,9 +44,7 @@ public final class BrokenBackups {
     /** Returns the number of backups and names the first with its client. Requires at least one backup. */
     public String summary() {
         CatalogRecord first = backupsById.values().iterator().next().row;
-        return (backupsById.size() > 1
-                        ? backupsById.size() + " backups, first of backup "
-                        : "backup ")
+        return (backupsById.size() > 1 ? backupsById.size() + " backups, first of backup " : "backup ")
                 + first.piece()
                 + " of client "
                 + first.clientName();
@@ -57,33 +55,26 @@ public final class BrokenBackups {
         List<String> sentences = new ArrayList<>();
         List<String> locked = labelsOf(Kind.LOCKED, CatalogRecord::clientName);
         if (!locked.isEmpty()) {
-            sentences.add(
-                    "Locked backups of client %s cannot be given up before their lock ends"
-                            .formatted(joinFirst(locked, MAX_LISTED_CLIENTS, ", ")));
+            sentences.add("Locked backups of client %s cannot be given up before their lock ends"
+                    .formatted(joinFirst(locked, MAX_LISTED_CLIENTS, ", ")));
         }
         List<String> held = labelsOf(Kind.HELD, CatalogRecord::clientName);
         if (!held.isEmpty()) {
-            sentences.add(
-                    "Held backups of client %s cannot be given up before their release: holdfast hold list"
-                            .formatted(joinFirst(held, MAX_LISTED_CLIENTS, ", ")));
+            sentences.add("Held backups of client %s cannot be given up before their release: holdfast hold list"
+                    .formatted(joinFirst(held, MAX_LISTED_CLIENTS, ", ")));
         }
-        List<String> unlisted =
-                labelsOf(Kind.UNLISTED, row -> "holdfast expire --client " + row.clientName());
+        List<String> unlisted = labelsOf(Kind.UNLISTED, row -> "holdfast expire --client " + row.clientName());
         if (!unlisted.isEmpty()) {
-            sentences.add(
-                    "To give up what no catalog lists: "
-                            + joinFirst(unlisted, MAX_LISTED_CLIENTS, "; "));
+            sentences.add("To give up what no catalog lists: " + joinFirst(unlisted, MAX_LISTED_CLIENTS, "; "));
         }
         List<String> ids = labelsOf(Kind.LISTED, row -> row.piece().toString());
         if (!ids.isEmpty()) {
-            sentences.add(
-                    "To give up %s, after the undo period: holdfast expire %s"
-                            .formatted(
-                                    ids.size() > MAX_LISTED_IDS
-                                            ? "the first %s (holdfast verify lists all)"
-                                                    .formatted(MAX_LISTED_IDS)
-                                            : ids.size() > 1 ? "these backups" : "the backup",
-                                    joinFirst(ids, MAX_LISTED_IDS, " ")));
+            sentences.add("To give up %s, after the undo period: holdfast expire %s"
+                    .formatted(
+                            ids.size() > MAX_LISTED_IDS
+                                    ? "the first %s (holdfast verify lists all)".formatted(MAX_LISTED_IDS)
+                                    : ids.size() > 1 ? "these backups" : "the backup",
+                            joinFirst(ids, MAX_LISTED_IDS, " ")));
         }
         return String.join(". ", sentences);
     }

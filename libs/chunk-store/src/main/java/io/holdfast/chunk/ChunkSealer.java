@@ -92,24 +92,12 @@ public final class ChunkSealer implements AutoCloseable {
         return seal(FrameKind.NODE, nodeMac, plain, 0, plain.length, children);
     }
 
-    private Sealed seal(
-            FrameKind kind,
-            Mac secret,
-            byte[] plain,
-            int offset,
-            int length,
-            List<ChunkId> children) {
-        return encoder.encode(
-                kind,
-                plain,
-                offset,
-                length,
-                children,
-                (header, packed) -> {
-                    secret.update(header);
-                    secret.update(packed);
-                    return secret.doFinal();
-                });
+    private Sealed seal(FrameKind kind, Mac secret, byte[] plain, int offset, int length, List<ChunkId> children) {
+        return encoder.encode(kind, plain, offset, length, children, (header, packed) -> {
+            secret.update(header);
+            secret.update(packed);
+            return secret.doFinal();
+        });
     }
 
     /** Frees zstd's native memory, which otherwise happens on garbage collection. */

@@ -111,12 +111,7 @@ public interface ChunkStore extends AutoCloseable {
     List<TailEntry> tail(LogPosition from, int maxFrames) throws IOException;
 
     /** One entry of {@link #tail}: headers only; read the bytes with {@link #read}. */
-    record TailEntry(
-            ChunkId id,
-            FrameKind kind,
-            int frameBytes,
-            LogPosition after,
-            Optional<String> damage) {}
+    record TailEntry(ChunkId id, FrameKind kind, int frameBytes, LogPosition after, Optional<String> damage) {}
 
     /**
      * Returns the frame and byte counts that {@link #tail} yields between two positions. Progress displays poll this, even with
@@ -148,7 +143,10 @@ public interface ChunkStore extends AutoCloseable {
 
     /** Returns up to {@code limit} PIECE frames after {@code from}. */
     default List<TailEntry> pieces(LogPosition from, int limit) throws IOException {
-        return pieces().stream().filter(t -> t.after().compareTo(from) > 0).limit(limit).toList();
+        return pieces().stream()
+                .filter(t -> t.after().compareTo(from) > 0)
+                .limit(limit)
+                .toList();
     }
 
     /** Returns a live view of this store's pool membership. */
@@ -170,13 +168,7 @@ public interface ChunkStore extends AutoCloseable {
      * @param diskBytes total size of the file system
      * @param freeFrames how many frames clients may add before the index exceeds its memory budget
      */
-    record Usage(
-            long frames,
-            long frameBytes,
-            long packs,
-            long freeBytes,
-            long diskBytes,
-            long freeFrames) {
+    record Usage(long frames, long frameBytes, long packs, long freeBytes, long diskBytes, long freeFrames) {
         private static final long MAX_RESERVED_BYTES = 2L << 30;
 
         /**

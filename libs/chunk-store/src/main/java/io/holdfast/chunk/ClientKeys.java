@@ -79,22 +79,13 @@ public final class ClientKeys {
      * @param recoveryKey public half of the cluster's recovery key, P-256
      */
     public static ClientKeys create(
-            UUID domain,
-            UUID client,
-            byte[] domainSecret,
-            PublicKey recoveryKey,
-            SecureRandom random) {
+            UUID domain, UUID client, byte[] domainSecret, PublicKey recoveryKey, SecureRandom random) {
         return create(domain, client, domainSecret, recoveryKey, 1, random);
     }
 
     /** Creates keys whose only client secret has this epoch. They open no backup of an earlier epoch. */
     public static ClientKeys create(
-            UUID domain,
-            UUID client,
-            byte[] domainSecret,
-            PublicKey recoveryKey,
-            int epoch,
-            SecureRandom random) {
+            UUID domain, UUID client, byte[] domainSecret, PublicKey recoveryKey, int epoch, SecureRandom random) {
         requireSecretLength(domainSecret.length);
         byte[] secret = newSecret(random);
         TreeMap<Integer, byte[]> clientSecrets = new TreeMap<>();
@@ -129,18 +120,13 @@ public final class ClientKeys {
      *
      * @param recoveryKey public half of that domain's recovery key
      */
-    public ClientKeys movedTo(
-            UUID newDomain, byte[] domainSecret, PublicKey recoveryKey, SecureRandom random) {
+    public ClientKeys movedTo(UUID newDomain, byte[] domainSecret, PublicKey recoveryKey, SecureRandom random) {
         return movedTo(newDomain, domainSecret, recoveryKey, List.of(), random);
     }
 
     /** Returns a copy for another dedup domain, with one new client secret per salt. */
     public ClientKeys movedTo(
-            UUID newDomain,
-            byte[] domainSecret,
-            PublicKey recoveryKey,
-            List<byte[]> salts,
-            SecureRandom random) {
+            UUID newDomain, byte[] domainSecret, PublicKey recoveryKey, List<byte[]> salts, SecureRandom random) {
         requireSecretLength(domainSecret.length);
         SortedMap<Integer, byte[]> next = withDerivedSecrets(salts);
         byte[] slot = recoverySlot(client, next.lastEntry().getValue(), recoveryKey, random);
@@ -178,11 +164,7 @@ public final class ClientKeys {
      * @throws WrongKey when a slot is not for this recovery key
      */
     public static ClientKeys reopen(
-            UUID domain,
-            UUID client,
-            byte[] domainSecret,
-            SortedMap<Integer, byte[]> slots,
-            RecoveryKey recoveryKey)
+            UUID domain, UUID client, byte[] domainSecret, SortedMap<Integer, byte[]> slots, RecoveryKey recoveryKey)
             throws WrongKey {
         requireSecretLength(domainSecret.length);
         return new ClientKeys(
@@ -194,8 +176,7 @@ public final class ClientKeys {
     }
 
     private static SortedMap<Integer, byte[]> openSlots(
-            UUID client, SortedMap<Integer, byte[]> slots, RecoveryKey recoveryKey)
-            throws WrongKey {
+            UUID client, SortedMap<Integer, byte[]> slots, RecoveryKey recoveryKey) throws WrongKey {
         TreeMap<Integer, byte[]> clientSecrets = new TreeMap<>();
         for (var slot : slots.entrySet()) {
             clientSecrets.put(
@@ -215,14 +196,8 @@ public final class ClientKeys {
         return secret;
     }
 
-    private static byte[] recoverySlot(
-            UUID client, byte[] secret, PublicKey recoveryKey, SecureRandom random) {
-        return KeySlot.sealFor(
-                recoveryKey,
-                KeySlot.Content.CLIENT_SECRET,
-                KeySlot.subject(client),
-                secret,
-                random);
+    private static byte[] recoverySlot(UUID client, byte[] secret, PublicKey recoveryKey, SecureRandom random) {
+        return KeySlot.sealFor(recoveryKey, KeySlot.Content.CLIENT_SECRET, KeySlot.subject(client), secret, random);
     }
 
     /**
@@ -246,9 +221,7 @@ public final class ClientKeys {
         UUID client = new UUID(in.getLong(), in.getLong());
         byte[] domainSecret = readSecret(in);
         int count = in.getInt();
-        if (count < 1
-                || count > MAX_CLIENT_SECRETS
-                || bytes.length < FIXED_BYTES + (4 + SECRET_BYTES) * count + 6) {
+        if (count < 1 || count > MAX_CLIENT_SECRETS || bytes.length < FIXED_BYTES + (4 + SECRET_BYTES) * count + 6) {
             throw formatError(bytes, "1 to " + MAX_CLIENT_SECRETS + " secrets");
         }
         TreeMap<Integer, byte[]> clientSecrets = new TreeMap<>();
@@ -323,8 +296,7 @@ public final class ClientKeys {
     byte[] clientSecret(int epoch) {
         byte[] secret = clientSecrets.get(epoch);
         if (secret == null) {
-            throw new FormatException(
-                    "key epoch", Integer.toString(epoch), "one of " + clientSecrets.keySet());
+            throw new FormatException("key epoch", Integer.toString(epoch), "one of " + clientSecrets.keySet());
         }
         return secret.clone();
     }

@@ -187,14 +187,11 @@ public final class ClientVisibleFrames {
      * @param usable whether a piece belongs to the client and may serve as a base
      * @return the pieces that are stored here and usable; bit i stands for {@code pieceIds.get(i)}
      */
-    public synchronized BitSet addPieces(List<ChunkId> pieceIds, Predicate<PieceHeader> usable)
-            throws IOException {
+    public synchronized BitSet addPieces(List<ChunkId> pieceIds, Predicate<PieceHeader> usable) throws IOException {
         BitSet added = new BitSet(pieceIds.size());
         for (int i = 0; i < pieceIds.size(); i++) {
             int number = frames.find(pieceIds.get(i));
-            if (number >= 0
-                    && frames.kind(number) == FrameKind.PIECE
-                    && isUsable(pieceIds.get(i), usable)) {
+            if (number >= 0 && frames.kind(number) == FrameKind.PIECE && isUsable(pieceIds.get(i), usable)) {
                 addPiece(pieceIds.get(i));
                 added.set(i);
             }
@@ -213,10 +210,7 @@ public final class ClientVisibleFrames {
     /** Estimates the heap usage, including the pins at the store. Does not block on a running walk. */
     public long heapBytes() {
         long known = uploaded.heapBytes() + reachable.heapBytes() + readable.heapBytes();
-        return known
-                + Math.max(known, frames.pinBytes())
-                + verifiedNodes.heapBytes()
-                + lostFrames.heapBytes();
+        return known + Math.max(known, frames.pinBytes()) + verifiedNodes.heapBytes() + lostFrames.heapBytes();
     }
 
     /** Which of these the view lacks; bit i stands for {@code ids.get(i)}. */
@@ -270,11 +264,10 @@ public final class ClientVisibleFrames {
     }
 
     /** Verifies that this pool member's share of the frames below {@code root} is visible and durable. */
-    public synchronized PoolShareVerifier.Answer verifyShare(
-            ChunkId root, PoolShareVerifier.Request request) throws IOException {
+    public synchronized PoolShareVerifier.Answer verifyShare(ChunkId root, PoolShareVerifier.Request request)
+            throws IOException {
         walkPieces();
-        return PoolShareVerifier.walk(
-                root, frames, new MissingFrameCollector(frames, this::isVisible), request);
+        return PoolShareVerifier.walk(root, frames, new MissingFrameCollector(frames, this::isVisible), request);
     }
 
     private List<ChunkId> findMissing(ChunkId root) throws IOException {
@@ -287,8 +280,7 @@ public final class ClientVisibleFrames {
             return List.of(root);
         }
         if (frames.kind(top) != FrameKind.NODE) {
-            throw new StoreException.Corrupt(
-                    "Root " + root + " of a piece is a " + frames.kind(top) + ", not a NODE");
+            throw new StoreException.Corrupt("Root " + root + " of a piece is a " + frames.kind(top) + ", not a NODE");
         }
         FrameSet seen = new FrameSet();
         MarkQueue waiting = new MarkQueue();
@@ -392,8 +384,7 @@ public final class ClientVisibleFrames {
     public byte[] readUnverified(ChunkId id) throws IOException {
         int number = frames.findIncludingDamaged(id);
         boolean reached = withReadCheckLock(() -> requireReadable(id, number, true));
-        Optional<byte[]> chunk =
-                frames.number(id) < 0 ? Optional.empty() : frames.readUnverified(id);
+        Optional<byte[]> chunk = frames.number(id) < 0 ? Optional.empty() : frames.readUnverified(id);
         return chunk.isPresent() ? chunk.get() : readVisible(id, number, reached, true);
     }
 
@@ -408,8 +399,7 @@ public final class ClientVisibleFrames {
         return readVisible(id, number, reached, allowData);
     }
 
-    private byte[] readVisible(ChunkId id, int number, boolean reached, boolean allowData)
-            throws IOException {
+    private byte[] readVisible(ChunkId id, int number, boolean reached, boolean allowData) throws IOException {
         byte[] frame = frames.read(id);
         var _ = frames.number(id); // pins it, even if it was just repaired
         List<ChunkId> children = childrenOf(frame);
@@ -440,18 +430,16 @@ public final class ClientVisibleFrames {
         boolean reached = isReachable(id, number, allowData);
         boolean hidden = !allowData && (number < 0 || frames.kind(number) == FrameKind.DATA);
         if (hidden || !reached && !isVisible(number)) {
-            throw new StoreException.Missing(
-                    "Chunk "
-                            + id
-                            + (allowData ? "" : " is content, which only a restore reads, or")
-                            + " is not in this store");
+            throw new StoreException.Missing("Chunk "
+                    + id
+                    + (allowData ? "" : " is content, which only a restore reads, or")
+                    + " is not in this store");
         }
         return reached;
     }
 
     /** @return false if the walk has already covered the children */
-    private boolean allowChildren(int number, List<ChunkId> children, boolean allowData)
-            throws IOException {
+    private boolean allowChildren(int number, List<ChunkId> children, boolean allowData) throws IOException {
         boolean unwalked = !pooled || !isWalked(number);
         if (unwalked) {
             children.forEach(child -> allowRead(child, allowData));
@@ -506,8 +494,7 @@ public final class ClientVisibleFrames {
 
     /** Whether the client may read a frame, and this store lacks it. */
     private boolean needsFetch(ChunkId id) throws IOException {
-        return withReadCheckLock(() ->
-                !pieces.contains(id) && isReachable(id, frames.findIncludingDamaged(id), true))
+        return withReadCheckLock(() -> !pieces.contains(id) && isReachable(id, frames.findIncludingDamaged(id), true))
                 && frames.find(id) < 0;
     }
 

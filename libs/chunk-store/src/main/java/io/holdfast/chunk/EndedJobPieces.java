@@ -16,8 +16,7 @@ import java.util.stream.Collectors;
  *     if the cluster state has dropped the job
  * @param reported the values of {@code pieces}. An adopted checkpoint of WAL is reported by another job than the one in its header
  */
-public record EndedJobPieces(
-        Map<UUID, Optional<ChunkId>> pieces, Map<UUID, Long> revoked, Set<ChunkId> reported) {
+public record EndedJobPieces(Map<UUID, Optional<ChunkId>> pieces, Map<UUID, Long> revoked, Set<ChunkId> reported) {
     /** No ended jobs, so no piece is an orphan. */
     public static final EndedJobPieces NONE = new EndedJobPieces(Map.of());
 
@@ -28,10 +27,7 @@ public record EndedJobPieces(
     }
 
     public EndedJobPieces(Map<UUID, Optional<ChunkId>> pieces, Map<UUID, Long> revoked) {
-        this(
-                pieces,
-                revoked,
-                pieces.values().stream().flatMap(Optional::stream).collect(Collectors.toSet()));
+        this(pieces, revoked, pieces.values().stream().flatMap(Optional::stream).collect(Collectors.toSet()));
     }
 
     public EndedJobPieces(Map<UUID, Optional<ChunkId>> pieces) {

@@ -10,8 +10,7 @@ import java.util.List;
  * @param largerThan the size in bytes above which files were left out; 0 for no limit
  * @param skipped paths that were left out for a reason that their name does not show
  */
-public record Exclusions(
-        List<String> patterns, boolean caches, long largerThan, List<Omission> skipped) {
+public record Exclusions(List<String> patterns, boolean caches, long largerThan, List<Omission> skipped) {
     public Exclusions {
         patterns = List.copyOf(patterns);
         skipped = List.copyOf(skipped);

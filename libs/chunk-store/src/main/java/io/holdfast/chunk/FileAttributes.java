@@ -32,21 +32,20 @@ public record FileAttributes(
         int flags,
         SortedMap<String, byte[]> xattrs) {
     /** Synchronous, immutable, append-only, no dump, no access times, ... as Linux numbers them. */
-    public static final int SETTABLE_FLAGS =
-            0x1 // s: overwrite when deleted
-                    | 0x2 // u: undeletable
-                    | 0x4 // c: compress
-                    | 0x8 // S: write synchronously
-                    | 0x10 // i: immutable
-                    | 0x20 // a: append only
-                    | 0x40 // d: no dump
-                    | 0x80 // A: no access times
-                    | 0x400 // m: do not compress
-                    | 0x4000 // j: journal data
-                    | 0x8000 // t: no tail merging
-                    | 0x10000 // D: synchronous directory
-                    | 0x20000 // T: top of a hierarchy
-                    | 0x800000; // C: no copy on write
+    public static final int SETTABLE_FLAGS = 0x1 // s: overwrite when deleted
+            | 0x2 // u: undeletable
+            | 0x4 // c: compress
+            | 0x8 // S: write synchronously
+            | 0x10 // i: immutable
+            | 0x20 // a: append only
+            | 0x40 // d: no dump
+            | 0x80 // A: no access times
+            | 0x400 // m: do not compress
+            | 0x4000 // j: journal data
+            | 0x8000 // t: no tail merging
+            | 0x10000 // D: synchronous directory
+            | 0x20000 // T: top of a hierarchy
+            | 0x800000; // C: no copy on write
 
     /** Among {@link #xattrs}, but none of the file's: the names of the users and groups in its ACLs. See FRAMES.md. */
     public static final String ACL_NAMES = "holdfast.acl_names";
@@ -58,10 +57,9 @@ public record FileAttributes(
     public static final int MAX_XATTR_BYTES = 1 << 16;
 
     public FileAttributes {
-        xattrs =
-                xattrs.isEmpty()
-                        ? Collections.emptySortedMap()
-                        : Collections.unmodifiableSortedMap(new TreeMap<>(xattrs));
+        xattrs = xattrs.isEmpty()
+                ? Collections.emptySortedMap()
+                : Collections.unmodifiableSortedMap(new TreeMap<>(xattrs));
         require("mode", mode, (mode & ~07777) == 0, "12 bits, without the type");
         require("flags", flags, (flags & ~SETTABLE_FLAGS) == 0, "flags that can be set");
         xattrs.forEach((name, value) -> {
@@ -100,16 +98,14 @@ public record FileAttributes(
                 && sameXattrs(xattrs, that.xattrs);
     }
 
-    private static boolean sameXattrs(
-            SortedMap<String, byte[]> some, SortedMap<String, byte[]> others) {
+    private static boolean sameXattrs(SortedMap<String, byte[]> some, SortedMap<String, byte[]> others) {
         if (some.size() != others.size()) {
             return false;
         }
         Iterator<Map.Entry<String, byte[]>> rest = others.entrySet().iterator();
         for (Map.Entry<String, byte[]> entry : some.entrySet()) {
             Map.Entry<String, byte[]> other = rest.next();
-            if (!entry.getKey().equals(other.getKey())
-                    || !Arrays.equals(entry.getValue(), other.getValue())) {
+            if (!entry.getKey().equals(other.getKey()) || !Arrays.equals(entry.getValue(), other.getValue())) {
                 return false;
             }
         }

@@ -34,8 +34,7 @@ public final class FolderOutline {
     private final List<Child> children = new ArrayList<>();
     private int lastChunk = -1;
 
-    private FolderOutline(
-            byte[] plain, CodedInputStream in, ManifestChildRefs refs, int maxFileBytes) {
+    private FolderOutline(byte[] plain, CodedInputStream in, ManifestChildRefs refs, int maxFileBytes) {
         this.plain = plain;
         this.in = in;
         this.refs = refs;
@@ -54,8 +53,7 @@ public final class FolderOutline {
             int field = WireFormat.getTagFieldNumber(tag);
             if (field == Node.KEYS_FIELD_NUMBER) {
                 keys = in.readBytes();
-            } else if (field == Node.DIRECTORY_FIELD_NUMBER
-                    || field == Node.DIRECTORY_INDEX_FIELD_NUMBER) {
+            } else if (field == Node.DIRECTORY_FIELD_NUMBER || field == Node.DIRECTORY_INDEX_FIELD_NUMBER) {
                 ManifestChildRefs refs = new ManifestChildRefs(node.children(), keys);
                 return new FolderOutline(node.plain(), in, refs, maxFileBytes)
                         .scanBody(field == Node.DIRECTORY_FIELD_NUMBER);

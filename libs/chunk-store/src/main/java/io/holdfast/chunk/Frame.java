@@ -102,12 +102,11 @@ public final class Frame {
         UUID domain = new UUID(in.getLong(), in.getLong());
         int bodyBytes = in.getInt();
         int count = in.getInt();
-        int maxChildren =
-                switch (kind) {
-                    case DATA -> 0;
-                    case NODE -> MAX_CHILDREN;
-                    case PIECE -> 1;
-                };
+        int maxChildren = switch (kind) {
+            case DATA -> 0;
+            case NODE -> MAX_CHILDREN;
+            case PIECE -> 1;
+        };
         if (count < 0 || count > maxChildren || kind == FrameKind.PIECE && count != 1) {
             throw corrupt("a " + kind + " with " + count + " children");
         }
@@ -116,9 +115,7 @@ public final class Frame {
                 || bodyBytes > MAX_BODY_BYTES
                 || kind != FrameKind.PIECE && bodyBytes < SEAL_PREFIX_BYTES + TAG_BYTES
                 || headerBytes + bodyBytes != length) {
-            throw corrupt(
-                    "%d bytes; the header says %d children and a body of %d"
-                            .formatted(length, count, bodyBytes));
+            throw corrupt("%d bytes; the header says %d children and a body of %d".formatted(length, count, bodyBytes));
         }
         List<ChunkId> children = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
@@ -155,8 +152,7 @@ public final class Frame {
      * @param headerBytes bytes before the body
      * @param totalBytes bytes of the whole frame
      */
-    public record Header(
-            FrameKind kind, UUID domain, List<ChunkId> children, int headerBytes, int totalBytes) {
+    public record Header(FrameKind kind, UUID domain, List<ChunkId> children, int headerBytes, int totalBytes) {
         public Header {
             children = List.copyOf(children);
         }

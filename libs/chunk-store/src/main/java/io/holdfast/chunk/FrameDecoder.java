@@ -51,13 +51,11 @@ public final class FrameDecoder implements AutoCloseable {
         sha256.update(frame);
         ChunkId id = ChunkId.of(sha256.digest());
         if (!id.equals(reference.id())) {
-            throw new StoreException.Corrupt(
-                    "Chunk " + reference.id() + " is damaged: its bytes are those of " + id);
+            throw new StoreException.Corrupt("Chunk " + reference.id() + " is damaged: its bytes are those of " + id);
         }
         Frame.Header header = Frame.parse(frame, 0, frame.length);
         if (header.kind() == FrameKind.PIECE) {
-            throw new StoreException.Corrupt(
-                    "Cannot open " + id + ": a PIECE is not sealed; expected DATA, NODE");
+            throw new StoreException.Corrupt("Cannot open " + id + ": a PIECE is not sealed; expected DATA, NODE");
         }
         byte[] plain = decompress(id, decrypt(reference, frame, header));
         return new Opened(header.kind(), plain, header.children());
@@ -67,15 +65,13 @@ public final class FrameDecoder implements AutoCloseable {
     public byte[] data(Reference reference, byte[] frame) throws StoreException.Corrupt {
         Opened opened = open(reference, frame);
         if (opened.kind() != FrameKind.DATA) {
-            throw new StoreException.Corrupt(
-                    "Chunk " + reference.id() + " of a file is a " + opened.kind());
+            throw new StoreException.Corrupt("Chunk " + reference.id() + " of a file is a " + opened.kind());
         }
         return opened.plain();
     }
 
     /** Decrypts into the scratch buffer and returns the byte count. */
-    private int decrypt(Reference reference, byte[] frame, Frame.Header header)
-            throws StoreException.Corrupt {
+    private int decrypt(Reference reference, byte[] frame, Frame.Header header) throws StoreException.Corrupt {
         int headerBytes = header.headerBytes();
         int bodyBytes = header.totalBytes() - headerBytes;
         if (scratch.length < bodyBytes) {
@@ -116,24 +112,15 @@ public final class FrameDecoder implements AutoCloseable {
         }
         int decompressed;
         try {
-            decompressed =
-                    decompressor
-                            .context()
-                            .decompressByteArray(
-                                    plain,
-                                    0,
-                                    length,
-                                    scratch,
-                                    Frame.SEAL_PREFIX_BYTES,
-                                    contentBytes);
+            decompressed = decompressor
+                    .context()
+                    .decompressByteArray(plain, 0, length, scratch, Frame.SEAL_PREFIX_BYTES, contentBytes);
         } catch (ZstdException e) {
-            throw new StoreException.Corrupt(
-                    "Chunk " + id + " does not decompress: " + e.getMessage());
+            throw new StoreException.Corrupt("Chunk " + id + " does not decompress: " + e.getMessage());
         }
         if (decompressed != length) {
             throw new StoreException.Corrupt(
-                    "Chunk %s decompresses to %d bytes, not %d"
-                            .formatted(id, decompressed, length));
+                    "Chunk %s decompresses to %d bytes, not %d".formatted(id, decompressed, length));
         }
         return plain;
     }

@@ -66,23 +66,14 @@ public final class FrameEncoder implements AutoCloseable {
             BiFunction<ByteBuffer, ByteBuffer, byte[]> keyOf) {
         Objects.checkFromIndexSize(offset, length, plain.length);
         if (length > Frame.MAX_PLAIN_BYTES || children.size() > Frame.MAX_CHILDREN) {
-            throw new IllegalArgumentException(
-                    "%s of %d bytes with %d children; at most %d bytes and %d children"
-                            .formatted(
-                                    kind,
-                                    length,
-                                    children.size(),
-                                    Frame.MAX_PLAIN_BYTES,
-                                    Frame.MAX_CHILDREN));
+            throw new IllegalArgumentException("%s of %d bytes with %d children; at most %d bytes and %d children"
+                    .formatted(kind, length, children.size(), Frame.MAX_PLAIN_BYTES, Frame.MAX_CHILDREN));
         }
         int sealedBytes = pack(plain, offset, length);
         int headerBytes = Frame.headerBytes(children.size());
         byte[] frame = new byte[headerBytes + sealedBytes + Frame.TAG_BYTES];
         Frame.writeHeader(frame, kind, domain, children);
-        byte[] key =
-                keyOf.apply(
-                        ByteBuffer.wrap(frame, 0, headerBytes),
-                        ByteBuffer.wrap(scratch, 0, sealedBytes));
+        byte[] key = keyOf.apply(ByteBuffer.wrap(frame, 0, headerBytes), ByteBuffer.wrap(scratch, 0, sealedBytes));
         if (Arrays.equals(key, lastKey)) {
             // Java's cipher refuses the same key and nonce twice in a row.
             cipher = ChunkSealer.newCipher();
@@ -95,10 +86,7 @@ public final class FrameEncoder implements AutoCloseable {
 
     private void encrypt(byte[] frame, int headerBytes, int sealedBytes, byte[] key) {
         try {
-            cipher.init(
-                    Cipher.ENCRYPT_MODE,
-                    new SecretKeySpec(key, "AES"),
-                    new GCMParameterSpec(TAG_BITS, NONCE));
+            cipher.init(Cipher.ENCRYPT_MODE, new SecretKeySpec(key, "AES"), new GCMParameterSpec(TAG_BITS, NONCE));
             cipher.updateAAD(frame, 0, headerBytes);
             int at = headerBytes;
             for (int from = 0; from < sealedBytes; from += CIPHER_STEP_BYTES) {
@@ -120,17 +108,16 @@ public final class FrameEncoder implements AutoCloseable {
         byte codec = CODEC_RAW;
         int contentBytes = length;
         if (compresses && length > 0) {
-            int compressed =
-                    compressor
-                            .context()
-                            .setLevel(length < LARGE_CHUNK_BYTES ? 1 : 2)
-                            .compressByteArray(
-                                    scratch,
-                                    Frame.SEAL_PREFIX_BYTES,
-                                    scratch.length - Frame.SEAL_PREFIX_BYTES,
-                                    plain,
-                                    offset,
-                                    length);
+            int compressed = compressor
+                    .context()
+                    .setLevel(length < LARGE_CHUNK_BYTES ? 1 : 2)
+                    .compressByteArray(
+                            scratch,
+                            Frame.SEAL_PREFIX_BYTES,
+                            scratch.length - Frame.SEAL_PREFIX_BYTES,
+                            plain,
+                            offset,
+                            length);
             if (compressed < length) {
                 codec = CODEC_ZSTD;
                 contentBytes = compressed;

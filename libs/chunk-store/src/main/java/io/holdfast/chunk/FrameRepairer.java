@@ -74,8 +74,7 @@ public final class FrameRepairer {
      *
      * @param budgets returns the budget that pays for a piece's repair
      */
-    public FrameRepairer(
-            ChunkStore store, RemoteStore remote, Function<PieceHeader, Budget> budgets) {
+    public FrameRepairer(ChunkStore store, RemoteStore remote, Function<PieceHeader, Budget> budgets) {
         this.store = store;
         this.remote = remote;
         this.budgets = budgets;
@@ -108,25 +107,21 @@ public final class FrameRepairer {
         }
     }
 
-    private List<ChunkId> repair(UUID session, List<ChunkId> ids, Budget budget)
-            throws IOException {
+    private List<ChunkId> repair(UUID session, List<ChunkId> ids, Budget budget) throws IOException {
         List<ChunkId> unrepaired = new ArrayList<>();
         for (int from = 0; from < ids.size(); from += BATCH) {
-            Set<ChunkId> batch =
-                    new HashSet<>(ids.subList(from, Math.min(from + BATCH, ids.size())));
+            Set<ChunkId> batch = new HashSet<>(ids.subList(from, Math.min(from + BATCH, ids.size())));
             List<ChunkId> pieces = new ArrayList<>();
             reserveSpace(ids.get(from), budget, 0, 0);
             try {
-                remote.read(
-                        List.copyOf(batch),
-                        frame -> {
-                            ChunkId id = Frame.id(frame);
-                            if (batch.contains(id) && isPiece(frame) && !isHeaderOnlyRepair(id)) {
-                                pieces.add(id);
-                            } else if (batch.remove(id)) {
-                                storeRepaired(session, id, frame, budget);
-                            }
-                        });
+                remote.read(List.copyOf(batch), frame -> {
+                    ChunkId id = Frame.id(frame);
+                    if (batch.contains(id) && isPiece(frame) && !isHeaderOnlyRepair(id)) {
+                        pieces.add(id);
+                    } else if (batch.remove(id)) {
+                        storeRepaired(session, id, frame, budget);
+                    }
+                });
             } finally {
                 store.sync();
             }
@@ -152,20 +147,17 @@ public final class FrameRepairer {
         return frames.findIncludingDamaged(id) >= 0;
     }
 
-    private void reserveSpace(ChunkId id, Budget budget, int frames, int bytes)
-            throws StoreException.Full {
+    private void reserveSpace(ChunkId id, Budget budget, int frames, int bytes) throws StoreException.Full {
         if (isIndexed(id)) {
             if (store.usage().freeForReplication() == 0) {
                 throw new StoreException.Full("its disk has only the node's reserve left");
             }
         } else if (!budget.tryReserve(frames, bytes)) {
-            throw new StoreException.Full(
-                    "the rest of its disk and index is kept for other clients");
+            throw new StoreException.Full("the rest of its disk and index is kept for other clients");
         }
     }
 
-    private void storeRepaired(UUID session, ChunkId id, byte[] frame, Budget budget)
-            throws IOException {
+    private void storeRepaired(UUID session, ChunkId id, byte[] frame, Budget budget) throws IOException {
         reserveSpace(id, budget, 1, frame.length);
         if (isPiece(frame)) {
             store.frames(session).appendPiece(frame);
@@ -204,13 +196,11 @@ public final class FrameRepairer {
 
     private byte[] readRemote(ChunkId id) throws IOException {
         byte[][] found = {new byte[0]};
-        remote.read(
-                List.of(id),
-                frame -> {
-                    if (Frame.id(frame).equals(id)) {
-                        found[0] = frame;
-                    }
-                });
+        remote.read(List.of(id), frame -> {
+            if (Frame.id(frame).equals(id)) {
+                found[0] = frame;
+            }
+        });
         return found[0];
     }
 
@@ -233,20 +223,15 @@ public final class FrameRepairer {
             try {
                 return repairPiece(session, piece, header, budgets.apply(parsed));
             } catch (StoreException.Full e) {
-                throw new StoreException.Full(
-                        "has no space to repair backup %s of client %s: %s"
-                                .formatted(
-                                        parsed.record().piece(),
-                                        parsed.record().clientName(),
-                                        e.getMessage()));
+                throw new StoreException.Full("has no space to repair backup %s of client %s: %s"
+                        .formatted(parsed.record().piece(), parsed.record().clientName(), e.getMessage()));
             }
         } finally {
             store.release(session);
         }
     }
 
-    private List<ChunkId> repairPiece(UUID session, ChunkId piece, byte[] header, Budget budget)
-            throws IOException {
+    private List<ChunkId> repairPiece(UUID session, ChunkId piece, byte[] header, Budget budget) throws IOException {
         boolean had = store.holds(piece);
         if (!had) {
             reserveSpace(piece, budget, 0, 0);
@@ -272,8 +257,7 @@ public final class FrameRepairer {
      * Continues below the repaired frames. Verifying the piece again after each level would be quadratic in the manifest's
      * depth.
      */
-    private void repairDescendants(UUID session, StoredFrameWalker walk, Budget budget)
-            throws IOException {
+    private void repairDescendants(UUID session, StoredFrameWalker walk, Budget budget) throws IOException {
         Set<ChunkId> lacking = new HashSet<>();
         int levels = 0;
         while (walk.hasNext()) {

@@ -30,16 +30,11 @@ public final class FrameSet {
         private @Nullable BitSet bits;
 
         int heapBytes() {
-            return 64
-                    + (bits != null
-                            ? PAGE_SIZE / Byte.SIZE
-                            : Character.BYTES * sortedOffsets.length);
+            return 64 + (bits != null ? PAGE_SIZE / Byte.SIZE : Character.BYTES * sortedOffsets.length);
         }
 
         boolean contains(char offset) {
-            return bits != null
-                    ? bits.get(offset)
-                    : Arrays.binarySearch(sortedOffsets, 0, count, offset) >= 0;
+            return bits != null ? bits.get(offset) : Arrays.binarySearch(sortedOffsets, 0, count, offset) >= 0;
         }
 
         boolean add(char offset) {
@@ -125,8 +120,7 @@ public final class FrameSet {
 
     public boolean contains(int frame) {
         int number = frame >>> PAGE_BITS;
-        return nonEmptyPages.get(number)
-                && getOrCreatePage(number).contains((char) (frame & PAGE_SIZE - 1));
+        return nonEmptyPages.get(number) && getOrCreatePage(number).contains((char) (frame & PAGE_SIZE - 1));
     }
 
     public boolean isEmpty() {
@@ -154,7 +148,6 @@ public final class FrameSet {
 
     /** Visits the frames in ascending order. */
     public void forEach(IntConsumer action) {
-        nonEmptyPages.stream()
-                .forEach(number -> getOrCreatePage(number).forEach(number << PAGE_BITS, action));
+        nonEmptyPages.stream().forEach(number -> getOrCreatePage(number).forEach(number << PAGE_BITS, action));
     }
 }

@@ -75,8 +75,7 @@ public final class KeySlot {
     public static final int MAX_SECRET_BYTES = 1024;
 
     private static final byte[] NONCE = new byte[12];
-    private static final byte[] HKDF_SALT =
-            "holdfast key slot 2".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] HKDF_SALT = "holdfast key slot 2".getBytes(StandardCharsets.US_ASCII);
 
     /** SubjectPublicKeyInfo of a P-256 key, up to the point (RFC 5480). */
     private static final byte[] P256_PREFIX =
@@ -152,18 +151,15 @@ public final class KeySlot {
      * @throws WrongKey when the slot is for another key, or was changed
      * @throws FormatException when it is no slot of this kind, content, subject and version
      */
-    public static byte[] open(byte[] slot, PrivateKey holder, Content content, byte[] subject)
-            throws WrongKey {
+    public static byte[] open(byte[] slot, PrivateKey holder, Content content, byte[] subject) throws WrongKey {
         checkHeader(slot, HOLDER_KEY, KEY_HEADER_BYTES, content, subject);
         byte[] ephemeral = Arrays.copyOfRange(slot, HEADER_BYTES, HEADER_BYTES + POINT_BYTES);
         try {
             return open(slot, KEY_HEADER_BYTES, deriveSharedKey(holder, ephemeral, slot));
         } catch (AEADBadTagException | java.security.InvalidKeyException e) {
-            String madeFor =
-                    HexFormat.of().formatHex(slot, HEADER_BYTES + POINT_BYTES, KEY_HEADER_BYTES);
-            throw new WrongKey(
-                    "Key slot with %s is not for this key, or was changed; it was made for the key %s"
-                            .formatted(describe(content), madeFor));
+            String madeFor = HexFormat.of().formatHex(slot, HEADER_BYTES + POINT_BYTES, KEY_HEADER_BYTES);
+            throw new WrongKey("Key slot with %s is not for this key, or was changed; it was made for the key %s"
+                    .formatted(describe(content), madeFor));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks P-256, HKDF or AES-GCM", e);
         }
@@ -175,13 +171,8 @@ public final class KeySlot {
      * passphrase.
      */
     public static byte[] sealWithPassphrase(
-            char[] passphrase,
-            Content content,
-            byte[] subject,
-            byte[] secret,
-            SecureRandom random) {
-        return sealWithPassphrase(
-                passphrase, Argon2id.Cost.DEFAULT, content, subject, secret, random);
+            char[] passphrase, Content content, byte[] subject, byte[] secret, SecureRandom random) {
+        return sealWithPassphrase(passphrase, Argon2id.Cost.DEFAULT, content, subject, secret, random);
     }
 
     /** Seals with a {@link Keyring}'s master secret in place of a passphrase. */
@@ -193,8 +184,7 @@ public final class KeySlot {
     /** Whether {@link #sealWithMasterSecret} made this slot, judging by its memory cost. */
     public static boolean isUnderMasterSecret(byte[] slot) {
         return slot.length > PASSPHRASE_HEADER_BYTES
-                && ByteBuffer.wrap(slot).getInt(HEADER_BYTES + SALT_BYTES)
-                        == Argon2id.Cost.MINIMAL.memoryKib();
+                && ByteBuffer.wrap(slot).getInt(HEADER_BYTES + SALT_BYTES) == Argon2id.Cost.MINIMAL.memoryKib();
     }
 
     private static byte[] sealWithPassphrase(
@@ -213,8 +203,7 @@ public final class KeySlot {
                 .putInt(cost.iterations())
                 .putInt(cost.lanes());
         try {
-            return seal(
-                    slot, PASSPHRASE_HEADER_BYTES, secret, passphraseKey(passphrase, salt, cost));
+            return seal(slot, PASSPHRASE_HEADER_BYTES, secret, passphraseKey(passphrase, salt, cost));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks AES-GCM", e);
         }
@@ -227,18 +216,14 @@ public final class KeySlot {
      * @throws WrongPassphrase when it does not open, or the slot was changed
      * @throws FormatException when it is no slot of this kind, content, subject and version, or its costs are out of bounds
      */
-    public static byte[] openWithPassphrase(
-            byte[] slot, char[] passphrase, Content content, byte[] subject)
+    public static byte[] openWithPassphrase(byte[] slot, char[] passphrase, Content content, byte[] subject)
             throws WrongPassphrase {
-        return PassphraseSpellings.open(
-                passphrase, spelling -> openWithSpelling(slot, spelling, content, subject));
+        return PassphraseSpellings.open(passphrase, spelling -> openWithSpelling(slot, spelling, content, subject));
     }
 
-    private static byte[] openWithSpelling(
-            byte[] slot, char[] passphrase, Content content, byte[] subject)
+    private static byte[] openWithSpelling(byte[] slot, char[] passphrase, Content content, byte[] subject)
             throws WrongPassphrase {
-        ByteBuffer in =
-                checkHeader(slot, HOLDER_PASSPHRASE, PASSPHRASE_HEADER_BYTES, content, subject);
+        ByteBuffer in = checkHeader(slot, HOLDER_PASSPHRASE, PASSPHRASE_HEADER_BYTES, content, subject);
         byte[] salt = new byte[SALT_BYTES];
         in.get(salt);
         Argon2id.Cost cost = new Argon2id.Cost(in.getInt(), in.getInt(), in.getInt());
@@ -246,8 +231,7 @@ public final class KeySlot {
             return open(slot, PASSPHRASE_HEADER_BYTES, passphraseKey(passphrase, salt, cost));
         } catch (AEADBadTagException e) {
             throw new WrongPassphrase(
-                    "Wrong passphrase for the %s, or its key slot was changed"
-                            .formatted(describe(content)));
+                    "Wrong passphrase for the %s, or its key slot was changed".formatted(describe(content)));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks AES-GCM", e);
         }
@@ -316,8 +300,7 @@ public final class KeySlot {
         }
     }
 
-    private static ByteBuffer writeHeader(
-            byte[] slot, byte holder, Content content, byte[] subject) {
+    private static ByteBuffer writeHeader(byte[] slot, byte holder, Content content, byte[] subject) {
         requireSubject(subject);
         return ByteBuffer.wrap(slot)
                 .putInt(MAGIC)
@@ -334,8 +317,7 @@ public final class KeySlot {
         }
     }
 
-    private static ByteBuffer checkHeader(
-            byte[] slot, byte holder, int headerBytes, Content content, byte[] subject) {
+    private static ByteBuffer checkHeader(byte[] slot, byte holder, int headerBytes, Content content, byte[] subject) {
         requireSubject(subject);
         ByteBuffer in = ByteBuffer.wrap(slot);
         if (slot.length < HEADER_BYTES || in.getInt() != MAGIC) {
@@ -347,11 +329,7 @@ public final class KeySlot {
         }
         byte kind = in.get();
         if (kind != holder) {
-            throw new FormatException(
-                    "key slot",
-                    "holder " + kind,
-                    5,
-                    holder == HOLDER_KEY ? "a key" : "a passphrase");
+            throw new FormatException("key slot", "holder " + kind, 5, holder == HOLDER_KEY ? "a key" : "a passphrase");
         }
         byte found = in.get();
         if (found != content.code || in.get() != 0) {
@@ -380,8 +358,7 @@ public final class KeySlot {
         return slot;
     }
 
-    private static byte[] open(byte[] slot, int headerBytes, SecretKey sealingKey)
-            throws GeneralSecurityException {
+    private static byte[] open(byte[] slot, int headerBytes, SecretKey sealingKey) throws GeneralSecurityException {
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
         cipher.init(Cipher.DECRYPT_MODE, sealingKey, new GCMParameterSpec(8 * TAG_BYTES, NONCE));
         cipher.updateAAD(slot, 0, headerBytes);

@@ -71,8 +71,7 @@ public record Keyring(
             throw new FormatException(
                     "keyring",
                     passphrases.size() + " passphrases",
-                    "a master secret, and 1 to %s passphrases with plain names"
-                            .formatted(MAX_PASSPHRASES));
+                    "a master secret, and 1 to %s passphrases with plain names".formatted(MAX_PASSPHRASES));
         }
     }
 
@@ -87,13 +86,8 @@ public record Keyring(
 
     /** Creates a cluster's first keyring, protected by its initial passphrase. */
     public static Unlocked create(
-            UUID cluster,
-            char[] passphrase,
-            IssuerSealer issuer,
-            Author author,
-            SecureRandom random) {
-        return withNewSecret(
-                cluster, 1, INITIAL_PASSPHRASE_NAME, passphrase, List.of(), issuer, author, random);
+            UUID cluster, char[] passphrase, IssuerSealer issuer, Author author, SecureRandom random) {
+        return withNewSecret(cluster, 1, INITIAL_PASSPHRASE_NAME, passphrase, List.of(), issuer, author, random);
     }
 
     private static Unlocked withNewSecret(
@@ -114,19 +108,16 @@ public record Keyring(
         List<Secret> secrets = new ArrayList<>();
         for (Plain plain : all) {
             byte[] slot =
-                    KeySlot.sealWithMasterSecret(
-                            current, MASTER_SECRET, KeySlot.subject(plain.id), plain.text, random);
+                    KeySlot.sealWithMasterSecret(current, MASTER_SECRET, KeySlot.subject(plain.id), plain.text, random);
             secrets.add(new Secret(plain.id, base64(slot)));
         }
-        Keyring keyring =
-                new Keyring(
-                        cluster,
-                        revision,
-                        author.epoch(),
-                        new TreeMap<>(
-                                Map.of(name, all.getFirst().sealWith(passphrase, author, random))),
-                        secrets,
-                        base64(issuer.seal(current)));
+        Keyring keyring = new Keyring(
+                cluster,
+                revision,
+                author.epoch(),
+                new TreeMap<>(Map.of(name, all.getFirst().sealWith(passphrase, author, random))),
+                secrets,
+                base64(issuer.seal(current)));
         Arrays.fill(current, '\0');
         return new Unlocked(keyring, name, all);
     }
@@ -186,19 +177,17 @@ public record Keyring(
     /** Canonical JSON in UTF-8. */
     public byte[] bytes() {
         Json.Builder named = Json.object();
-        passphrases.forEach((name, passphrase) ->
-                named.put(
-                        name,
-                        Json.object()
-                                .put("slot", passphrase.slot())
-                                .put("since", passphrase.since().toString())
-                                .put("by", passphrase.by())
-                                .build()));
-        List<Json> sealed =
-                secrets.stream()
-                        .<Json>map(
-                                s -> Json.object().put("id", s.id()).put("slot", s.slot()).build())
-                        .toList();
+        passphrases.forEach((name, passphrase) -> named.put(
+                name,
+                Json.object()
+                        .put("slot", passphrase.slot())
+                        .put("since", passphrase.since().toString())
+                        .put("by", passphrase.by())
+                        .build()));
+        List<Json> sealed = secrets.stream()
+                .<Json>map(s ->
+                        Json.object().put("id", s.id()).put("slot", s.slot()).build())
+                .toList();
         return Json.object()
                 .put("holdfastKeyring", VERSION)
                 .put("cluster", cluster)
@@ -219,9 +208,7 @@ public record Keyring(
             throw json.get("holdfastKeyring").refuse("version " + VERSION);
         }
         SortedMap<String, Passphrase> passphrases = new TreeMap<>();
-        json.get("passphrases")
-                .entries()
-                .forEach((name, one) -> passphrases.put(name, parsePassphrase(one)));
+        json.get("passphrases").entries().forEach((name, one) -> passphrases.put(name, parsePassphrase(one)));
         return new Keyring(
                 json.uuid("cluster"),
                 json.longValue("revision"),
@@ -234,8 +221,7 @@ public record Keyring(
     }
 
     private static Passphrase parsePassphrase(JsonView json) {
-        return new Passphrase(
-                base64(json.get("slot")), instant(json.get("since")), json.string("by"));
+        return new Passphrase(base64(json.get("slot")), instant(json.get("since")), json.string("by"));
     }
 
     private static Instant instant(JsonView field) {
@@ -277,8 +263,7 @@ public record Keyring(
         static Plain open(UUID id, String slot, char[] passphrase) throws WrongPassphrase {
             byte[] sealed = Base64.getDecoder().decode(slot);
             byte[] subject = KeySlot.subject(id);
-            return new Plain(
-                    id, KeySlot.openWithPassphrase(sealed, passphrase, MASTER_SECRET, subject));
+            return new Plain(id, KeySlot.openWithPassphrase(sealed, passphrase, MASTER_SECRET, subject));
         }
 
         char[] chars() {
@@ -290,11 +275,8 @@ public record Keyring(
         }
 
         Passphrase sealWith(char[] passphrase, Author author, SecureRandom random) {
-            byte[] slot =
-                    KeySlot.sealWithPassphrase(
-                            passphrase, MASTER_SECRET, KeySlot.subject(id), text, random);
-            return new Passphrase(
-                    base64(slot), author.time().truncatedTo(ChronoUnit.SECONDS), author.operator());
+            byte[] slot = KeySlot.sealWithPassphrase(passphrase, MASTER_SECRET, KeySlot.subject(id), text, random);
+            return new Passphrase(base64(slot), author.time().truncatedTo(ChronoUnit.SECONDS), author.operator());
         }
     }
 
@@ -325,8 +307,7 @@ public record Keyring(
         }
 
         /** Opens something with whichever master secret fits. */
-        public <T, E extends Exception> T open(PassphraseSpellings.Opener<T, E> opener)
-                throws WrongPassphrase, E {
+        public <T, E extends Exception> T open(PassphraseSpellings.Opener<T, E> opener) throws WrongPassphrase, E {
             for (Plain plain : secrets) {
                 char[] secret = plain.chars();
                 try {
@@ -341,8 +322,7 @@ public record Keyring(
         }
 
         /** Replaces any passphrase of the same name. */
-        public Unlocked withPassphrase(
-                String passphraseName, char[] passphrase, Author author, SecureRandom random) {
+        public Unlocked withPassphrase(String passphraseName, char[] passphrase, Author author, SecureRandom random) {
             SortedMap<String, Passphrase> next = new TreeMap<>(keyring.passphrases);
             next.put(passphraseName, secrets.getFirst().sealWith(passphrase, author, random));
             return nextRevision(next, author);
@@ -368,11 +348,9 @@ public record Keyring(
         }
 
         /** Generates a new master secret and makes {@code passphrase} the only one, under the name that unlocked the keyring. */
-        public Unlocked rotated(
-                char[] passphrase, IssuerSealer issuer, Author author, SecureRandom random) {
+        public Unlocked rotated(char[] passphrase, IssuerSealer issuer, Author author, SecureRandom random) {
             long revision = keyring.revision + 1;
-            return withNewSecret(
-                    keyring.cluster, revision, name, passphrase, secrets, issuer, author, random);
+            return withNewSecret(keyring.cluster, revision, name, passphrase, secrets, issuer, author, random);
         }
     }
 }

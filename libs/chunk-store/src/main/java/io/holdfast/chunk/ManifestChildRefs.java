@@ -11,8 +11,7 @@ final class ManifestChildRefs {
     /** @throws StoreException.Corrupt unless there is one key for each id */
     ManifestChildRefs(List<ChunkId> ids, ByteString keys) throws StoreException.Corrupt {
         if (keys.size() != (long) Reference.KEY_BYTES * ids.size()) {
-            throw new StoreException.Corrupt(
-                    ids.size() + " children and " + keys.size() + " bytes of keys");
+            throw new StoreException.Corrupt(ids.size() + " children and " + keys.size() + " bytes of keys");
         }
         this.ids = ids;
         this.keys = keys;
@@ -32,8 +31,7 @@ final class ManifestChildRefs {
     /** @throws StoreException.Corrupt when there is no child of this number */
     int checkIndex(int number) throws StoreException.Corrupt {
         if (number < 0 || number >= ids.size()) {
-            throw new StoreException.Corrupt(
-                    "child " + (number & 0xffffffffL) + " of " + ids.size());
+            throw new StoreException.Corrupt("child " + (number & 0xffffffffL) + " of " + ids.size());
         }
         return number;
     }

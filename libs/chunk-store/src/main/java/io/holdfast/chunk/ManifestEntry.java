@@ -76,10 +76,7 @@ public record ManifestEntry(
                 name,
                 type == Type.FILE || type == Type.DIRECTORY || attributes.flags() == 0,
                 "flags only of a file or a directory");
-        require(
-                name,
-                (type == Type.DIRECTORY) == subtree.isPresent(),
-                "a subtree in a directory, and only there");
+        require(name, (type == Type.DIRECTORY) == subtree.isPresent(), "a subtree in a directory, and only there");
         checkHoles(name, size, holes);
         require(
                 name,
@@ -104,19 +101,7 @@ public record ManifestEntry(
             List<Reference> content,
             int offset,
             Optional<Reference> subtree) {
-        this(
-                name,
-                type,
-                attributes,
-                size,
-                linkTarget,
-                hardlink,
-                device,
-                holes,
-                content,
-                offset,
-                subtree,
-                0);
+        this(name, type, attributes, size, linkTarget, hardlink, device, holes, content, offset, subtree, 0);
     }
 
     public ManifestEntry withDigest(long value) {
@@ -151,11 +136,10 @@ public record ManifestEntry(
             return digest;
         }
         MessageDigest hash = Frame.sha256();
-        ByteBuffer layout =
-                ByteBuffer.allocate(16 + 16 * holes.size())
-                        .putLong(device)
-                        .putInt(offset)
-                        .putInt(holes.size());
+        ByteBuffer layout = ByteBuffer.allocate(16 + 16 * holes.size())
+                .putLong(device)
+                .putInt(offset)
+                .putInt(holes.size());
         holes.forEach(hole -> layout.putLong(hole.offset()).putLong(hole.length()));
         hash.update(layout.array());
         List<Reference> roots = content instanceof ReferenceList list ? list.roots() : content;
@@ -165,11 +149,7 @@ public record ManifestEntry(
 
     /** Creates an entry for a file without holes. */
     public static ManifestEntry file(
-            byte[] name,
-            FileAttributes attributes,
-            long size,
-            int hardlink,
-            List<Reference> content) {
+            byte[] name, FileAttributes attributes, long size, int hardlink, List<Reference> content) {
         return file(name, attributes, size, hardlink, List.of(), content, 0);
     }
 
@@ -182,56 +162,20 @@ public record ManifestEntry(
             List<Reference> content,
             int offset) {
         return new ManifestEntry(
-                name,
-                Type.FILE,
-                attributes,
-                size,
-                NO_BYTES,
-                hardlink,
-                0,
-                holes,
-                content,
-                offset,
-                Optional.empty());
+                name, Type.FILE, attributes, size, NO_BYTES, hardlink, 0, holes, content, offset, Optional.empty());
     }
 
     /** A directory whose entries are in the node {@code subtree}. */
-    public static ManifestEntry directory(
-            byte[] name, FileAttributes attributes, Reference subtree) {
+    public static ManifestEntry directory(byte[] name, FileAttributes attributes, Reference subtree) {
         return new ManifestEntry(
-                name,
-                Type.DIRECTORY,
-                attributes,
-                0,
-                NO_BYTES,
-                0,
-                0,
-                List.of(),
-                List.of(),
-                0,
-                Optional.of(subtree));
+                name, Type.DIRECTORY, attributes, 0, NO_BYTES, 0, 0, List.of(), List.of(), 0, Optional.of(subtree));
     }
 
     /** A symbolic link, fifo, socket or device. */
     public static ManifestEntry special(
-            byte[] name,
-            Type type,
-            FileAttributes attributes,
-            byte[] linkTarget,
-            int hardlink,
-            long device) {
+            byte[] name, Type type, FileAttributes attributes, byte[] linkTarget, int hardlink, long device) {
         return new ManifestEntry(
-                name,
-                type,
-                attributes,
-                0,
-                linkTarget,
-                hardlink,
-                device,
-                List.of(),
-                List.of(),
-                0,
-                Optional.empty());
+                name, type, attributes, 0, linkTarget, hardlink, device, List.of(), List.of(), 0, Optional.empty());
     }
 
     /**
@@ -273,9 +217,7 @@ public record ManifestEntry(
         for (Hole hole : holes) {
             require(
                     name,
-                    hole.offset() > end
-                            && hole.length() > 0
-                            && hole.length() <= size - hole.offset(),
+                    hole.offset() > end && hole.length() > 0 && hole.length() <= size - hole.offset(),
                     "holes within the file, in order, not touching each other");
             end = hole.offset() + hole.length();
         }

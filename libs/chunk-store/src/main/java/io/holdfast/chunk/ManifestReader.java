@@ -177,12 +177,11 @@ public final class ManifestReader {
                 List.copyOf(node.getTreeMethodsList()),
                 Optional.of(node.getExclusions())
                         .filter(_ -> node.hasExclusions())
-                        .map(stored ->
-                                new Exclusions(
-                                        stored.getPatternsList(),
-                                        stored.getCaches(),
-                                        stored.getLargerThan(),
-                                        decodeOmissions(stored.getSkippedList()))));
+                        .map(stored -> new Exclusions(
+                                stored.getPatternsList(),
+                                stored.getCaches(),
+                                stored.getLargerThan(),
+                                decodeOmissions(stored.getSkippedList()))));
     }
 
     private static List<Omission> decodeOmissions(List<Omitted> omitted) {
@@ -201,7 +200,9 @@ public final class ManifestReader {
                 throw corrupt(node, "entries are not sorted: " + entry);
             }
         }
-        return IntStream.range(0, read.children().size()).mapToObj(read.children()::get).toList();
+        return IntStream.range(0, read.children().size())
+                .mapToObj(read.children()::get)
+                .toList();
     }
 
     /**
@@ -216,9 +217,7 @@ public final class ManifestReader {
         }
         long memory;
         try {
-            memory =
-                    estimateHeapBytes(
-                            CodedInputStream.newInstance(opened.plain()), Node.getDescriptor());
+            memory = estimateHeapBytes(CodedInputStream.newInstance(opened.plain()), Node.getDescriptor());
         } catch (IOException e) {
             throw corrupt(id, e.getMessage());
         }
@@ -246,8 +245,7 @@ public final class ManifestReader {
                 case CONTENT -> children.checkIndexes(node.getContent().getChunksList());
                 case DIRECTORY_INDEX -> checkIndex(children, node.getDirectoryIndex());
                 case CONTENT_INDEX -> checkIndex(children, node.getContentIndex());
-                case SENT ->
-                        throw new StoreException.Corrupt("it is of a part piece, without names");
+                case SENT -> throw new StoreException.Corrupt("it is of a part piece, without names");
                 case BODY_NOT_SET -> throw new StoreException.Corrupt("it has no body");
             }
             return new Read(id, node, children, opened.plain().length + memory);
@@ -266,17 +264,12 @@ public final class ManifestReader {
     }
 
     /** Estimates the parsed size of a protobuf message without parsing it. */
-    private static long estimateHeapBytes(CodedInputStream in, Descriptors.Descriptor type)
-            throws IOException {
+    private static long estimateHeapBytes(CodedInputStream in, Descriptors.Descriptor type) throws IOException {
         long memory = 0;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            Descriptors.FieldDescriptor field =
-                    type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
-            boolean inBytes =
-                    WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED;
-            if (field != null
-                    && inBytes
-                    && field.getJavaType() == Descriptors.FieldDescriptor.JavaType.MESSAGE) {
+            Descriptors.FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+            boolean inBytes = WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED;
+            if (field != null && inBytes && field.getJavaType() == Descriptors.FieldDescriptor.JavaType.MESSAGE) {
                 int outer = in.pushLimit(in.readRawVarint32());
                 memory += MESSAGE_BYTES + estimateHeapBytes(in, field.getMessageType());
                 in.popLimit(outer);
@@ -291,8 +284,7 @@ public final class ManifestReader {
         return memory;
     }
 
-    private static void checkIndex(ManifestChildRefs children, NodeIndex index)
-            throws StoreException.Corrupt {
+    private static void checkIndex(ManifestChildRefs children, NodeIndex index) throws StoreException.Corrupt {
         if (index.getPartsCount() == 0) {
             throw new StoreException.Corrupt("an index without parts");
         }
@@ -311,11 +303,9 @@ public final class ManifestReader {
             throw corrupt(node, "a name or a link of more than " + MAX_NAME_BYTES + " bytes");
         }
         try {
-            Optional<Reference> subtree =
-                    entry.hasSubtree()
-                            ? Optional.of(
-                                    in.children().get(in.children().checkIndex(entry.getSubtree())))
-                            : Optional.empty();
+            Optional<Reference> subtree = entry.hasSubtree()
+                    ? Optional.of(in.children().get(in.children().checkIndex(entry.getSubtree())))
+                    : Optional.empty();
             boolean split = type == ManifestEntry.Type.FILE && subtree.isPresent();
             return new ManifestEntry(
                     entry.getName().toByteArray(),
@@ -326,9 +316,7 @@ public final class ManifestReader {
                     entry.getHardlink(),
                     entry.getDevice(),
                     decodeHoles(entry),
-                    split
-                            ? splitContent(subtree.get(), entry)
-                            : inlineContent(in.children(), entry),
+                    split ? splitContent(subtree.get(), entry) : inlineContent(in.children(), entry),
                     entry.getOffset(),
                     split ? Optional.empty() : subtree,
                     entry.getDigest());
@@ -361,8 +349,7 @@ public final class ManifestReader {
             return List.of();
         }
         if (count % 2 != 0 || count / 2 > ManifestEntry.MAX_HOLES) {
-            throw new StoreException.Corrupt(
-                    "a list of " + count + " numbers for the holes of a file");
+            throw new StoreException.Corrupt("a list of " + count + " numbers for the holes of a file");
         }
         List<ManifestEntry.Hole> holes = new ArrayList<>(count / 2);
         long end = 0;
@@ -386,11 +373,7 @@ public final class ManifestReader {
             throw new StoreException.Corrupt("an entry that lists " + chunks.length + " chunks");
         }
         for (int i = 0; i < chunks.length; i++) {
-            chunks[i] =
-                    withLength(
-                            children.get(children.checkIndex(entry.getContent(i))),
-                            entry.getLengthsList(),
-                            i);
+            chunks[i] = withLength(children.get(children.checkIndex(entry.getContent(i))), entry.getLengthsList(), i);
         }
         return List.of(chunks);
     }
@@ -399,16 +382,14 @@ public final class ManifestReader {
         return index < lengths.size() ? chunk.withLength(Math.max(0, lengths.get(index))) : chunk;
     }
 
-    private ReferenceList splitContent(Reference content, Entry entry)
-            throws StoreException.Corrupt {
+    private ReferenceList splitContent(Reference content, Entry entry) throws StoreException.Corrupt {
         if (entry.getChunks() <= 0 || entry.getChunks() > Integer.MAX_VALUE) {
             throw new StoreException.Corrupt("a file of " + entry.getChunks() + " chunks");
         }
         return new SplitContent(content, (int) entry.getChunks());
     }
 
-    private static ManifestEntry.Type decodeType(Reference node, Entry.Type type)
-            throws StoreException.Corrupt {
+    private static ManifestEntry.Type decodeType(Reference node, Entry.Type type) throws StoreException.Corrupt {
         return switch (type) {
             case FILE -> ManifestEntry.Type.FILE;
             case DIRECTORY -> ManifestEntry.Type.DIRECTORY;
@@ -417,8 +398,7 @@ public final class ManifestReader {
             case SOCKET -> ManifestEntry.Type.SOCKET;
             case CHARACTER_DEVICE -> ManifestEntry.Type.CHARACTER_DEVICE;
             case BLOCK_DEVICE -> ManifestEntry.Type.BLOCK_DEVICE;
-            case TYPE_UNSPECIFIED, UNRECOGNIZED ->
-                    throw corrupt(node, "an entry of a type unknown here");
+            case TYPE_UNSPECIFIED, UNRECOGNIZED -> throw corrupt(node, "an entry of a type unknown here");
         };
     }
 
@@ -468,15 +448,14 @@ public final class ManifestReader {
             Level level = indexes.peek();
             return entries.hasNext() || level == null || level.parts().isEmpty()
                     ? Optional.empty()
-                    : Optional.of(level.index().children().get(level.parts().element().getNode()));
+                    : Optional.of(
+                            level.index().children().get(level.parts().element().getNode()));
         }
 
         private void enter(Read node) {
             if (node.body().hasDirectoryIndex()) {
-                indexes.push(
-                        new Level(
-                                node,
-                                new ArrayDeque<>(node.body().getDirectoryIndex().getPartsList())));
+                indexes.push(new Level(
+                        node, new ArrayDeque<>(node.body().getDirectoryIndex().getPartsList())));
             } else {
                 leaf = node;
                 entries = node.body().getDirectory().getEntriesList().iterator();
@@ -503,8 +482,7 @@ public final class ManifestReader {
                         || !node.body().hasDirectory() && !node.body().hasDirectoryIndex()) {
                     throw corrupt(part, "part of a directory is " + node.body().getBodyCase());
                 }
-                if (node.body().hasDirectory()
-                        && node.body().getDirectory().getEntriesCount() == 0) {
+                if (node.body().hasDirectory() && node.body().getDirectory().getEntriesCount() == 0) {
                     // Names must ascend, so only an empty part could be listed again and again.
                     throw corrupt(part, "part of a directory has no entries");
                 }
@@ -588,9 +566,7 @@ public final class ManifestReader {
             Read node = load(0, root, 0);
             long from = 0;
             long start = 0;
-            for (int level = 1;
-                    level < MAX_INDEX_LEVELS + 2 && !node.body().hasContent();
-                    level++) {
+            for (int level = 1; level < MAX_INDEX_LEVELS + 2 && !node.body().hasContent(); level++) {
                 Part on = null;
                 for (Part part : node.body().getContentIndex().getPartsList()) {
                     if (part.getBytes() <= 0 || part.getCount() > size - from) {

@@ -48,13 +48,7 @@ public final class ManifestWriter {
     }
 
     /** Size limits of nodes. Only tests use other than the defaults. */
-    record Limits(
-            int inlineChunks,
-            int partMin,
-            long partMask,
-            int partMax,
-            int nodeBytes,
-            int indexParts) {
+    record Limits(int inlineChunks, int partMin, long partMask, int partMax, int nodeBytes, int indexParts) {
         static final Limits DEFAULT = new Limits(64, 512, 2047, 8000, 1 << 20, 4096);
     }
 
@@ -87,8 +81,7 @@ public final class ManifestWriter {
         byte[] previous = {};
         for (ManifestEntry entry : sortedEntries) {
             if (Arrays.compareUnsigned(previous, entry.name()) >= 0) {
-                throw new IllegalArgumentException(
-                        "Entries are not sorted by unsigned bytes of names: " + entry);
+                throw new IllegalArgumentException("Entries are not sorted by unsigned bytes of names: " + entry);
             }
             previous = entry.name();
         }
@@ -114,8 +107,7 @@ public final class ManifestWriter {
         }
         return writeIndex(
                 slices.stream()
-                        .map(s ->
-                                new Written(s.node, s.entries, 0, ByteString.copyFrom(s.firstName)))
+                        .map(s -> new Written(s.node, s.entries, 0, ByteString.copyFrom(s.firstName)))
                         .toList(),
                 true);
     }
@@ -138,22 +130,20 @@ public final class ManifestWriter {
         Node.Builder root = Node.newBuilder().addAllTreeMethods(notes.treeMethods());
         root.addAllOmissions(encode(notes.omissions()));
         notes.exclusions()
-                .ifPresent(exclusions ->
-                        root.getExclusionsBuilder()
-                                .addAllPatterns(exclusions.patterns())
-                                .setCaches(exclusions.caches())
-                                .setLargerThan(exclusions.largerThan())
-                                .addAllSkipped(encode(exclusions.skipped())));
+                .ifPresent(exclusions -> root.getExclusionsBuilder()
+                        .addAllPatterns(exclusions.patterns())
+                        .setCaches(exclusions.caches())
+                        .setLargerThan(exclusions.largerThan())
+                        .addAllSkipped(encode(exclusions.skipped())));
         return writeEntries(List.of(top), root.build());
     }
 
     private static List<Omitted> encode(List<Omission> omissions) {
         return omissions.stream()
-                .map(omission ->
-                        Omitted.newBuilder()
-                                .setPath(ByteString.copyFrom(omission.pathBytes()))
-                                .setReason(omission.reason())
-                                .build())
+                .map(omission -> Omitted.newBuilder()
+                        .setPath(ByteString.copyFrom(omission.pathBytes()))
+                        .setReason(omission.reason())
+                        .build())
                 .toList();
     }
 
@@ -231,22 +221,19 @@ public final class ManifestWriter {
         long bytes = 0;
         for (ManifestEntry entry : entries) {
             Entry.Builder stored = encodeMetadata(entry);
-            Optional<Reference> split =
-                    entry.content().size() > limits.inlineChunks
-                            ? Optional.of(writeContent(entry.content()))
-                            : Optional.empty();
+            Optional<Reference> split = entry.content().size() > limits.inlineChunks
+                    ? Optional.of(writeContent(entry.content()))
+                    : Optional.empty();
             Optional<Reference> subtree = split.or(entry::subtree);
             List<Reference> content = split.isPresent() ? List.of() : entry.content();
             int childCount = content.size() + (subtree.isPresent() ? 1 : 0);
             int storedBytes = stored.build().getSerializedSize();
             if (storedBytes > MAX_ENTRY_BYTES) {
-                throw new FormatException(
-                        "manifest entry", entry.toString(), "at most 2 MiB of attributes");
+                throw new FormatException("manifest entry", entry.toString(), "at most 2 MiB of attributes");
             }
             long entryBytes = storedBytes + 16L + childCount * (3L + Reference.KEY_BYTES);
             if (part.getEntriesCount() > 0
-                    && (bytes + entryBytes > limits.nodeBytes
-                            || children.size() + childCount > limits.partMax)) {
+                    && (bytes + entryBytes > limits.nodeBytes || children.size() + childCount > limits.partMax)) {
                 parts.add(flush(template, part, children));
                 children = new Children();
                 bytes = 0;
@@ -265,8 +252,7 @@ public final class ManifestWriter {
             }
             part.addEntries(stored);
             bytes += entryBytes;
-            if (part.getEntriesCount() >= limits.partMin
-                    && (hash(entry.name()) & limits.partMask) == 0) {
+            if (part.getEntriesCount() >= limits.partMin && (hash(entry.name()) & limits.partMask) == 0) {
                 parts.add(flush(template, part, children));
                 children = new Children();
                 bytes = 0;
@@ -279,16 +265,12 @@ public final class ManifestWriter {
     }
 
     /** Puts a part of a directory and empties the builder. */
-    private Written flush(Node template, Directory.Builder part, Children children)
-            throws IOException {
-        ByteString firstName =
-                part.getEntriesCount() == 0 ? ByteString.EMPTY : part.getEntries(0).getName();
-        Written written =
-                new Written(
-                        put(template.toBuilder().setDirectory(part), children),
-                        part.getEntriesCount(),
-                        0,
-                        firstName);
+    private Written flush(Node template, Directory.Builder part, Children children) throws IOException {
+        ByteString firstName = part.getEntriesCount() == 0
+                ? ByteString.EMPTY
+                : part.getEntries(0).getName();
+        Written written = new Written(
+                put(template.toBuilder().setDirectory(part), children), part.getEntriesCount(), 0, firstName);
         part.clear();
         return written;
     }
@@ -299,8 +281,7 @@ public final class ManifestWriter {
         for (Reference chunk : chunks) {
             part.add(chunk);
             if (part.size() >= limits.partMax
-                    || part.size() >= limits.partMin
-                            && (chunk.id().prefix() & limits.partMask) == 0) {
+                    || part.size() >= limits.partMin && (chunk.id().prefix() & limits.partMask) == 0) {
                 parts.add(flushContent(part));
             }
         }
@@ -315,12 +296,11 @@ public final class ManifestWriter {
         List<Integer> lengths = chunkLengths(part);
         Content.Builder content = Content.newBuilder().addAllLengths(lengths);
         part.forEach(chunk -> content.addChunks(children.indexOf(chunk)));
-        Written written =
-                new Written(
-                        put(Node.newBuilder().setContent(content), children),
-                        part.size(),
-                        lengths.stream().mapToLong(Integer::longValue).sum(),
-                        ByteString.EMPTY);
+        Written written = new Written(
+                put(Node.newBuilder().setContent(content), children),
+                part.size(),
+                lengths.stream().mapToLong(Integer::longValue).sum(),
+                ByteString.EMPTY);
         part.clear();
         return written;
     }
@@ -331,8 +311,7 @@ public final class ManifestWriter {
         while (level.size() > 1) {
             List<Written> above = new ArrayList<>();
             for (int from = 0; from < level.size(); from += limits.indexParts) {
-                List<Written> group =
-                        level.subList(from, Math.min(level.size(), from + limits.indexParts));
+                List<Written> group = level.subList(from, Math.min(level.size(), from + limits.indexParts));
                 above.add(writeIndexNode(group, ofDirectory));
             }
             level = above;
@@ -345,23 +324,18 @@ public final class ManifestWriter {
         NodeIndex.Builder index = NodeIndex.newBuilder();
         long count = 0;
         for (Written part : group) {
-            index.addParts(
-                    Part.newBuilder()
-                            .setNode(children.indexOf(part.node()))
-                            .setCount(part.count())
-                            .setBytes(part.bytes())
-                            .setFirstName(part.firstName()));
+            index.addParts(Part.newBuilder()
+                    .setNode(children.indexOf(part.node()))
+                    .setCount(part.count())
+                    .setBytes(part.bytes())
+                    .setFirstName(part.firstName()));
             count += part.count();
         }
         Node.Builder node = Node.newBuilder();
-        Reference written =
-                put(
-                        ofDirectory ? node.setDirectoryIndex(index) : node.setContentIndex(index),
-                        children);
-        long bytes =
-                group.stream().allMatch(part -> part.bytes() > 0)
-                        ? group.stream().mapToLong(Written::bytes).sum()
-                        : 0;
+        Reference written = put(ofDirectory ? node.setDirectoryIndex(index) : node.setContentIndex(index), children);
+        long bytes = group.stream().allMatch(part -> part.bytes() > 0)
+                ? group.stream().mapToLong(Written::bytes).sum()
+                : 0;
         return new Written(written, count, bytes, group.getFirst().firstName());
     }
 
@@ -372,45 +346,39 @@ public final class ManifestWriter {
             child.copyKeyTo(keys, Reference.KEY_BYTES * ids.size());
             ids.add(child.id());
         }
-        byte[] plain =
-                node.setVersion(VERSION)
-                        .setKeys(UnsafeByteOperations.unsafeWrap(keys))
-                        .build()
-                        .toByteArray();
+        byte[] plain = node.setVersion(VERSION)
+                .setKeys(UnsafeByteOperations.unsafeWrap(keys))
+                .build()
+                .toByteArray();
         return sink.put(plain, ids);
     }
 
     /** Encodes an entry without its content and subtree references. */
     private static Entry.Builder encodeMetadata(ManifestEntry entry) {
         FileAttributes attributes = entry.attributes();
-        Entry.Builder stored =
-                Entry.newBuilder()
-                        .setName(ByteString.copyFrom(entry.name()))
-                        .setType(storedType(entry.type()))
-                        .setMode(attributes.mode())
-                        .setUid(attributes.uid())
-                        .setGid(attributes.gid())
-                        .setUser(attributes.user())
-                        .setGroup(attributes.group())
-                        .setMtimeSeconds(attributes.modified().seconds())
-                        .setMtimeNanos(attributes.modified().nanos())
-                        .setFlags(attributes.flags())
-                        .setSize(entry.size())
-                        .setLinkTarget(ByteString.copyFrom(entry.linkTarget()))
-                        .setHardlink(entry.hardlink())
-                        .setDevice(entry.device())
-                        .setOffset(entry.offset())
-                        .setDigest(entry.digest());
+        Entry.Builder stored = Entry.newBuilder()
+                .setName(ByteString.copyFrom(entry.name()))
+                .setType(storedType(entry.type()))
+                .setMode(attributes.mode())
+                .setUid(attributes.uid())
+                .setGid(attributes.gid())
+                .setUser(attributes.user())
+                .setGroup(attributes.group())
+                .setMtimeSeconds(attributes.modified().seconds())
+                .setMtimeNanos(attributes.modified().nanos())
+                .setFlags(attributes.flags())
+                .setSize(entry.size())
+                .setLinkTarget(ByteString.copyFrom(entry.linkTarget()))
+                .setHardlink(entry.hardlink())
+                .setDevice(entry.device())
+                .setOffset(entry.offset())
+                .setDigest(entry.digest());
         // Each char is one byte, so the map is already in byte order.
         attributes
                 .xattrs()
-                .forEach((name, value) ->
-                        stored.addXattrs(
-                                Xattr.newBuilder()
-                                        .setName(
-                                                ByteString.copyFrom(
-                                                        name, StandardCharsets.ISO_8859_1))
-                                        .setValue(ByteString.copyFrom(value))));
+                .forEach((name, value) -> stored.addXattrs(Xattr.newBuilder()
+                        .setName(ByteString.copyFrom(name, StandardCharsets.ISO_8859_1))
+                        .setValue(ByteString.copyFrom(value))));
         long end = 0;
         for (ManifestEntry.Hole hole : entry.holes()) {
             stored.addHoles(hole.offset() - end).addHoles(hole.length());

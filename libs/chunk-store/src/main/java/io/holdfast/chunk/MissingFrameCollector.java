@@ -49,6 +49,8 @@ final class MissingFrameCollector {
     }
 
     List<ChunkId> missingIds() {
-        return missing.stream().limit(PieceCompletenessVerifier.MAX_REPORTED_MISSING).toList();
+        return missing.stream()
+                .limit(PieceCompletenessVerifier.MAX_REPORTED_MISSING)
+                .toList();
     }
 }

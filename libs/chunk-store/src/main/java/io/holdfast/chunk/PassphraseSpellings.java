@@ -40,9 +40,9 @@ public final class PassphraseSpellings {
      * Tries each spelling in turn. The one that fits is left first in {@code passphrase}, so that new keys of
      * the cluster are sealed like its old ones.
      */
-    public static <T, E extends Exception> T open(char[] passphrase, Opener<T, E> opener)
-            throws WrongPassphrase, E {
-        long others = CharBuffer.wrap(passphrase).chars().filter(c -> c == SEPARATOR).count();
+    public static <T, E extends Exception> T open(char[] passphrase, Opener<T, E> opener) throws WrongPassphrase, E {
+        long others =
+                CharBuffer.wrap(passphrase).chars().filter(c -> c == SEPARATOR).count();
         while (true) {
             char[] spelling = firstSpelling(passphrase);
             try {

@@ -47,8 +47,7 @@ public final class PieceCompletenessVerifier {
         }
         if (stored.kind(rootNumber) != FrameKind.NODE) {
             throw new StoreException.Corrupt(
-                    "Root %s of a piece is a %s, not a NODE"
-                            .formatted(root, stored.kind(rootNumber)));
+                    "Root %s of a piece is a %s, not a NODE".formatted(root, stored.kind(rootNumber)));
         }
         visit(rootNumber, root, stored, seen, waiting);
         while (!waiting.isEmpty() && missing.size() < MAX_REPORTED_MISSING) {
@@ -71,8 +70,7 @@ public final class PieceCompletenessVerifier {
         return new ArrayList<>(missing).subList(0, Math.min(missing.size(), MAX_REPORTED_MISSING));
     }
 
-    private void visit(
-            int number, ChunkId id, StoredFrames stored, FrameSet seen, MarkQueue waiting)
+    private void visit(int number, ChunkId id, StoredFrames stored, FrameSet seen, MarkQueue waiting)
             throws StoreException.Corrupt {
         switch (stored.kind(number)) {
             case DATA -> {}

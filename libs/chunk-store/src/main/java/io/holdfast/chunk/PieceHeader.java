@@ -57,37 +57,27 @@ public record PieceHeader(
     private static final int VERSION = 2;
     private static final int MAX_BODY_BYTES = 1 << 20;
     private static final byte[] NONCE = new byte[Frame.NONCE_BYTES];
-    private static final String WRONG_SECRET_MESSAGE =
-            "the client's secret is another one, or a field was changed";
+    private static final String WRONG_SECRET_MESSAGE = "the client's secret is another one, or a field was changed";
 
     /** Creates the header of a new piece, encrypting the key of {@code root} with the client's current secret. */
     public static PieceHeader seal(
-            CatalogRecord record,
-            UUID job,
-            boolean part,
-            Chunking chunking,
-            Reference root,
-            ClientKeys keys) {
-        PieceHeader clear =
-                new PieceHeader(
-                        record,
-                        job,
-                        part,
-                        keys.domain(),
-                        chunking,
-                        root.id(),
-                        keys.epoch(),
-                        ByteString.copyFrom(keys.recoverySlot()),
-                        ByteString.EMPTY);
-        byte[] sealed =
-                clear.cryptRootKey(
-                        Cipher.ENCRYPT_MODE, keys.clientSecret(keys.epoch()), root.key());
+            CatalogRecord record, UUID job, boolean part, Chunking chunking, Reference root, ClientKeys keys) {
+        PieceHeader clear = new PieceHeader(
+                record,
+                job,
+                part,
+                keys.domain(),
+                chunking,
+                root.id(),
+                keys.epoch(),
+                ByteString.copyFrom(keys.recoverySlot()),
+                ByteString.EMPTY);
+        byte[] sealed = clear.cryptRootKey(Cipher.ENCRYPT_MODE, keys.clientSecret(keys.epoch()), root.key());
         return clear.withRootKey(ByteString.copyFrom(java.util.Objects.requireNonNull(sealed)));
     }
 
     private PieceHeader withRootKey(ByteString sealedRootKey) {
-        return new PieceHeader(
-                record, job, part, domain, chunking, root, keyEpoch, recovery, sealedRootKey);
+        return new PieceHeader(record, job, part, domain, chunking, root, keyEpoch, recovery, sealedRootKey);
     }
 
     /**
@@ -99,9 +89,7 @@ public record PieceHeader(
         // Try every secret: partitioned sites may both have used an epoch, and one secret was then
         // renumbered.
         for (int epoch : keys.epochs().reversed()) {
-            byte[] key =
-                    cryptRootKey(
-                            Cipher.DECRYPT_MODE, keys.clientSecret(epoch), rootKey.toByteArray());
+            byte[] key = cryptRootKey(Cipher.DECRYPT_MODE, keys.clientSecret(epoch), rootKey.toByteArray());
             if (key != null && key.length == Reference.KEY_BYTES) {
                 return Reference.of(root, key);
             }
@@ -118,12 +106,8 @@ public record PieceHeader(
      * @throws WrongKey if the key is another cluster's, or a field was changed
      */
     public Reference recover(PrivateKey recoveryKey) throws WrongKey {
-        byte[] secret =
-                KeySlot.open(
-                        recovery.toByteArray(),
-                        recoveryKey,
-                        KeySlot.Content.CLIENT_SECRET,
-                        KeySlot.subject(record.client()));
+        byte[] secret = KeySlot.open(
+                recovery.toByteArray(), recoveryKey, KeySlot.Content.CLIENT_SECRET, KeySlot.subject(record.client()));
         return open(secret);
     }
 
@@ -136,8 +120,7 @@ public record PieceHeader(
     }
 
     private WrongKey wrongKey(String why) {
-        return new WrongKey(
-                "Piece " + record.piece() + " of client " + record.clientName() + ": " + why);
+        return new WrongKey("Piece " + record.piece() + " of client " + record.clientName() + ": " + why);
     }
 
     /** Encrypts or decrypts the root key; null if decryption fails. Wipes {@code secret}. */
@@ -150,9 +133,7 @@ public record PieceHeader(
         try {
             Cipher cipher = ChunkSealer.newCipher();
             cipher.init(
-                    mode,
-                    new SecretKeySpec(mac.doFinal(), "AES"),
-                    new GCMParameterSpec(ChunkSealer.TAG_BITS, NONCE));
+                    mode, new SecretKeySpec(mac.doFinal(), "AES"), new GCMParameterSpec(ChunkSealer.TAG_BITS, NONCE));
             return cipher.doFinal(in);
         } catch (AEADBadTagException e) {
             return null;
@@ -171,8 +152,7 @@ public record PieceHeader(
     public byte[] frame() {
         byte[] body = encodeBody();
         if (body.length > MAX_BODY_BYTES) {
-            throw new FormatException(
-                    "piece header", body.length + " bytes", "at most " + MAX_BODY_BYTES);
+            throw new FormatException("piece header", body.length + " bytes", "at most " + MAX_BODY_BYTES);
         }
         int headerBytes = Frame.headerBytes(1);
         byte[] frame = new byte[headerBytes + body.length];
@@ -200,7 +180,8 @@ public record PieceHeader(
         byte[] body = Arrays.copyOfRange(frame, header.headerBytes(), frame.length);
         PieceHeader piece;
         try {
-            piece = of(header, DiscardUnknownFieldsParser.wrap(PieceBody.parser()).parseFrom(body));
+            piece = of(
+                    header, DiscardUnknownFieldsParser.wrap(PieceBody.parser()).parseFrom(body));
         } catch (InvalidProtocolBufferException | FormatException e) {
             throw corrupt(e.getMessage());
         }
@@ -211,8 +192,7 @@ public record PieceHeader(
         return piece;
     }
 
-    private static PieceHeader of(Frame.Header header, PieceBody body)
-            throws StoreException.Corrupt {
+    private static PieceHeader of(Frame.Header header, PieceBody body) throws StoreException.Corrupt {
         if (body.getVersion() != VERSION) {
             throw corrupt("version " + body.getVersion() + " is unknown here; expected version 2");
         }
@@ -250,47 +230,41 @@ public record PieceHeader(
     }
 
     private byte[] encodeBody() {
-        PieceBody.Builder body =
-                PieceBody.newBuilder()
-                        .setVersion(VERSION)
-                        .setPiece(bytes(record.piece()))
-                        .setJob(bytes(job))
-                        .setPart(part)
-                        .setChunking(
-                                PieceChunking.newBuilder()
-                                        .setMinBytes(chunking.minBytes())
-                                        .setAverageBytes(chunking.averageBytes())
-                                        .setMaxBytes(chunking.maxBytes())
-                                        .setNormalization(chunking.normalization()))
-                        .setClient(bytes(record.client()))
-                        .setClientName(record.clientName())
-                        .setDataPiece(record.dataPiece())
-                        .setType(record.type())
-                        .setOwner(record.owner())
-                        .setLocation(record.location())
-                        .setBackupTimeMicros(record.backupTimeMicros())
-                        .setExpiryMicros(record.expiryMicros())
-                        .setSizeBytes(record.sizeBytes())
-                        .setOriginCatalog(record.originCatalog())
-                        .setKeyEpoch(keyEpoch)
-                        .setRecovery(recovery)
-                        .setRootKey(rootKey);
+        PieceBody.Builder body = PieceBody.newBuilder()
+                .setVersion(VERSION)
+                .setPiece(bytes(record.piece()))
+                .setJob(bytes(job))
+                .setPart(part)
+                .setChunking(PieceChunking.newBuilder()
+                        .setMinBytes(chunking.minBytes())
+                        .setAverageBytes(chunking.averageBytes())
+                        .setMaxBytes(chunking.maxBytes())
+                        .setNormalization(chunking.normalization()))
+                .setClient(bytes(record.client()))
+                .setClientName(record.clientName())
+                .setDataPiece(record.dataPiece())
+                .setType(record.type())
+                .setOwner(record.owner())
+                .setLocation(record.location())
+                .setBackupTimeMicros(record.backupTimeMicros())
+                .setExpiryMicros(record.expiryMicros())
+                .setSizeBytes(record.sizeBytes())
+                .setOriginCatalog(record.originCatalog())
+                .setKeyEpoch(keyEpoch)
+                .setRecovery(recovery)
+                .setRootKey(rootKey);
         record.optional().entrySet().stream()
                 .sorted(Map.Entry.comparingByKey(Utf8Order.ORDER))
-                .forEach(field ->
-                        body.addOptional(
-                                OptionalField.newBuilder()
-                                        .setKey(field.getKey())
-                                        .setValue(field.getValue())));
+                .forEach(field -> body.addOptional(
+                        OptionalField.newBuilder().setKey(field.getKey()).setValue(field.getValue())));
         return body.build().toByteArray();
     }
 
     private static ByteString bytes(UUID uuid) {
-        return ByteString.copyFrom(
-                ByteBuffer.allocate(16)
-                        .putLong(uuid.getMostSignificantBits())
-                        .putLong(uuid.getLeastSignificantBits())
-                        .flip());
+        return ByteString.copyFrom(ByteBuffer.allocate(16)
+                .putLong(uuid.getMostSignificantBits())
+                .putLong(uuid.getLeastSignificantBits())
+                .flip());
     }
 
     private static UUID uuid(ByteString bytes) {

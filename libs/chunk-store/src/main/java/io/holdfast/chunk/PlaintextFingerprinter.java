@@ -36,8 +36,7 @@ final class PlaintextFingerprinter {
     }
 
     private static GCMParameterSpec nonce(int first) {
-        return new GCMParameterSpec(
-                ChunkSealer.TAG_BITS, Arrays.copyOf(new byte[] {(byte) first}, Frame.NONCE_BYTES));
+        return new GCMParameterSpec(ChunkSealer.TAG_BITS, Arrays.copyOf(new byte[] {(byte) first}, Frame.NONCE_BYTES));
     }
 
     byte[] fingerprint(byte[] plain, int offset, int length) {

@@ -55,8 +55,7 @@ public interface PoolMembership {
      *     block; called only for clients with missing frames
      * @param kinds how a broken piece can be expired; called for the same pieces
      */
-    record Alone(
-            Predicate<PieceHeader> mayBePartial, Function<PieceHeader, BrokenBackups.Kind> kinds)
+    record Alone(Predicate<PieceHeader> mayBePartial, Function<PieceHeader, BrokenBackups.Kind> kinds)
             implements Marking {}
 
     /** Marking is postponed, because this member may not know all roots. */
@@ -70,6 +69,5 @@ public interface PoolMembership {
      *     match {@code owns} are kept
      * @param kept extra roots: frames of pieces for which the store had no space
      */
-    record Shared(Predicate<ChunkId> owns, Set<ChunkId> handedOver, FrameSet kept)
-            implements Marking {}
+    record Shared(Predicate<ChunkId> owns, Set<ChunkId> handedOver, FrameSet kept) implements Marking {}
 }

@@ -48,8 +48,7 @@ public final class PoolShareVerifier {
      * @param nodes the number of nodes walked
      * @param listedNodes the walked nodes in the requested buckets
      */
-    public record Answer(
-            List<ChunkId> missing, List<Long> digests, long nodes, List<ChunkId> listedNodes) {}
+    public record Answer(List<ChunkId> missing, List<Long> digests, long nodes, List<ChunkId> listedNodes) {}
 
     /**
      * Walks a manifest, pinning its nodes and this member's chunks. Only for callers that may see the whole store.
@@ -57,22 +56,16 @@ public final class PoolShareVerifier {
      * @throws StoreException.Corrupt if the root is not a NODE or a PIECE is below it; thrown on the member that owns that
      *     frame
      */
-    public static Answer walk(ChunkId root, ClientVisibleFrames.Frames frames, Request request)
-            throws IOException {
+    public static Answer walk(ChunkId root, ClientVisibleFrames.Frames frames, Request request) throws IOException {
         return walk(root, frames, new MissingFrameCollector(frames, _ -> true), request);
     }
 
-    static Answer walk(
-            ChunkId root,
-            ClientVisibleFrames.Frames frames,
-            MissingFrameCollector missing,
-            Request request)
+    static Answer walk(ChunkId root, ClientVisibleFrames.Frames frames, MissingFrameCollector missing, Request request)
             throws IOException {
         Walk walk = new Walk(frames, missing, request);
         int top = walk.visit(root, request.owns().test(root));
         if (top >= 0 && frames.kind(top) != FrameKind.NODE) {
-            throw new StoreException.Corrupt(
-                    "Root " + root + " of a piece is a " + frames.kind(top) + ", not a NODE");
+            throw new StoreException.Corrupt("Root " + root + " of a piece is a " + frames.kind(top) + ", not a NODE");
         }
         return walk.run();
     }
@@ -128,10 +121,7 @@ public final class PoolShareVerifier {
                 }
             }
             return new Answer(
-                    missing.missingIds(),
-                    Arrays.stream(digests).boxed().toList(),
-                    nodes,
-                    listedNodes);
+                    missing.missingIds(), Arrays.stream(digests).boxed().toList(), nodes, listedNodes);
         }
 
         private void addToDigest(ChunkId node) {
@@ -159,12 +149,11 @@ public final class PoolShareVerifier {
         long each = 1 + answers.stream().mapToLong(Answer::nodes).max().orElse(0) / BUCKETS;
         BitSet buckets = new BitSet();
         IntStream.range(0, BUCKETS)
-                .filter(bucket ->
-                        answers.stream()
-                                        .map(answer -> answer.digests().get(bucket))
-                                        .distinct()
-                                        .count()
-                                > 1)
+                .filter(bucket -> answers.stream()
+                                .map(answer -> answer.digests().get(bucket))
+                                .distinct()
+                                .count()
+                        > 1)
                 .limit(Math.max(1, MAX_LISTED_NODES / 2 / each))
                 .forEach(buckets::set);
         return buckets;
@@ -173,8 +162,7 @@ public final class PoolShareVerifier {
     /** Returns the nodes that some members listed, but not all. */
     public static List<ChunkId> unsharedNodes(Collection<Answer> answers) {
         Map<ChunkId, Integer> named = new LinkedHashMap<>();
-        answers.forEach(
-                answer -> answer.listedNodes().forEach(id -> named.merge(id, 1, Integer::sum)));
+        answers.forEach(answer -> answer.listedNodes().forEach(id -> named.merge(id, 1, Integer::sum)));
         named.values().removeIf(count -> count >= answers.size());
         return named.keySet().stream()
                 .limit(PieceCompletenessVerifier.MAX_REPORTED_MISSING)

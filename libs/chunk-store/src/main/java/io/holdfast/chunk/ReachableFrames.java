@@ -84,15 +84,13 @@ public final class ReachableFrames {
     }
 
     /** @param visit marks a frame and returns whether it was unmarked */
-    private static void walk(PrimitiveIterator.OfInt roots, Graph graph, IntPredicate visit)
-            throws IOException {
+    private static void walk(PrimitiveIterator.OfInt roots, Graph graph, IntPredicate visit) throws IOException {
         MarkQueue waiting = new MarkQueue();
-        IntConsumer add =
-                frame -> {
-                    if (visit.test(frame)) {
-                        waiting.add(frame);
-                    }
-                };
+        IntConsumer add = frame -> {
+            if (visit.test(frame)) {
+                waiting.add(frame);
+            }
+        };
         roots.forEachRemaining(add);
         while (!waiting.isEmpty()) {
             for (int child : graph.children(waiting.next())) {

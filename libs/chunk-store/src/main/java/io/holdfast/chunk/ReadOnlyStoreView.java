@@ -46,8 +46,7 @@ public final class ReadOnlyStoreView implements ChunkStore {
     }
 
     @Override
-    public boolean append(UUID callerSession, byte[] frame, int offset, int length)
-            throws IOException {
+    public boolean append(UUID callerSession, byte[] frame, int offset, int length) throws IOException {
         throw readOnlyError();
     }
 
@@ -93,8 +92,7 @@ public final class ReadOnlyStoreView implements ChunkStore {
     }
 
     private static StoreException readOnlyError() {
-        return new StoreException.ReadOnly(
-                "Refused to write into the store: a rehearsal sees it read-only");
+        return new StoreException.ReadOnly("Refused to write into the store: a rehearsal sees it read-only");
     }
 
     /** Does nothing: pins are released when the view is closed. */
@@ -111,8 +109,7 @@ public final class ReadOnlyStoreView implements ChunkStore {
         }
     }
 
-    private byte[] fetchFromPeers(ChunkId id, StoreException.Missing localFailure)
-            throws IOException {
+    private byte[] fetchFromPeers(ChunkId id, StoreException.Missing localFailure) throws IOException {
         return store.poolMembership().fetchFromPeers(id).orElseThrow(() -> localFailure);
     }
 

@@ -13,9 +13,7 @@ public final class ReadRepairFrameSource extends ClientVisibleFrames.ForwardingF
 
     /** @param budget limits how many fetched frames are stored locally */
     public ReadRepairFrameSource(
-            ClientVisibleFrames.Frames delegate,
-            FrameRepairer repairer,
-            FrameRepairer.Budget budget) {
+            ClientVisibleFrames.Frames delegate, FrameRepairer repairer, FrameRepairer.Budget budget) {
         super(delegate);
         this.repairer = repairer;
         this.budget = budget;

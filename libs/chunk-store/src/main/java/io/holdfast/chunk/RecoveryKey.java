@@ -46,26 +46,23 @@ public final class RecoveryKey {
     /** Encrypts this key with a passphrase, for the cluster state. The caller wipes the passphrase. */
     public byte[] seal(UUID domain, char[] passphrase, SecureRandom random) {
         return seal(keyPair ->
-                KeySlot.sealWithPassphrase(
-                        passphrase, RECOVERY_KEY, KeySlot.subject(domain), keyPair, random));
+                KeySlot.sealWithPassphrase(passphrase, RECOVERY_KEY, KeySlot.subject(domain), keyPair, random));
     }
 
     /** Encrypts this key with the keyring's master secret, for the cluster state. */
     public byte[] seal(UUID domain, Keyring.Unlocked keyring, SecureRandom random) {
         return seal(keyPair ->
-                KeySlot.sealWithMasterSecret(
-                        keyring.secret(), RECOVERY_KEY, KeySlot.subject(domain), keyPair, random));
+                KeySlot.sealWithMasterSecret(keyring.secret(), RECOVERY_KEY, KeySlot.subject(domain), keyPair, random));
     }
 
     private byte[] seal(UnaryOperator<byte[]> seal) {
         byte[] publicBytes = publicKey.getEncoded();
         byte[] privateBytes = privateKey.getEncoded();
-        byte[] keyPair =
-                ByteBuffer.allocate(1 + publicBytes.length + privateBytes.length)
-                        .put((byte) publicBytes.length)
-                        .put(publicBytes)
-                        .put(privateBytes)
-                        .array();
+        byte[] keyPair = ByteBuffer.allocate(1 + publicBytes.length + privateBytes.length)
+                .put((byte) publicBytes.length)
+                .put(publicBytes)
+                .put(privateBytes)
+                .array();
         try {
             return seal.apply(keyPair);
         } finally {
@@ -80,20 +77,15 @@ public final class RecoveryKey {
      * @throws WrongPassphrase if the passphrase is wrong, or the slot was changed
      * @throws FormatException if the slot is not a recovery key of that domain
      */
-    public static RecoveryKey open(UUID domain, byte[] slot, char[] passphrase)
-            throws WrongPassphrase {
-        byte[] keyPair =
-                KeySlot.openWithPassphrase(slot, passphrase, RECOVERY_KEY, KeySlot.subject(domain));
+    public static RecoveryKey open(UUID domain, byte[] slot, char[] passphrase) throws WrongPassphrase {
+        byte[] keyPair = KeySlot.openWithPassphrase(slot, passphrase, RECOVERY_KEY, KeySlot.subject(domain));
         try {
             int publicBytes = keyPair[0] & 0xff;
             KeyFactory factory = KeyFactory.getInstance("EC");
             return new RecoveryKey(
-                    factory.generatePublic(
-                            new X509EncodedKeySpec(
-                                    Arrays.copyOfRange(keyPair, 1, 1 + publicBytes))),
+                    factory.generatePublic(new X509EncodedKeySpec(Arrays.copyOfRange(keyPair, 1, 1 + publicBytes))),
                     factory.generatePrivate(
-                            new PKCS8EncodedKeySpec(
-                                    Arrays.copyOfRange(keyPair, 1 + publicBytes, keyPair.length))));
+                            new PKCS8EncodedKeySpec(Arrays.copyOfRange(keyPair, 1 + publicBytes, keyPair.length))));
         } catch (GeneralSecurityException | RuntimeException e) {
             throw new FormatException("recovery key", keyPair.length + " bytes", "an EC key pair");
         } finally {

@@ -65,9 +65,7 @@ public final class Reference {
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof Reference that
-                && id.equals(that.id)
-                && Arrays.equals(key, that.key);
+        return other instanceof Reference that && id.equals(that.id) && Arrays.equals(key, that.key);
     }
 
     @Override

@@ -9,8 +9,7 @@ import java.util.Optional;
  * @param treeMethods the packages that fetched remote trees, each as {@code NAME VERSION}
  * @param exclusions empty if unknown, as for an import
  */
-public record RootNotes(
-        List<Omission> omissions, List<String> treeMethods, Optional<Exclusions> exclusions) {
+public record RootNotes(List<Omission> omissions, List<String> treeMethods, Optional<Exclusions> exclusions) {
     /** The notes of a whole backup without remote trees. */
     public static final RootNotes NONE = new RootNotes(List.of(), List.of(), Optional.empty());
 }

@@ -44,8 +44,7 @@ public final class SealedStream {
     }
 
     /** Seals into {@code target}. Closing the result writes the stream's end, and leaves the target open. */
-    public static OutputStream seal(OutputStream target, ClientKeys keys, SecureRandom random)
-            throws IOException {
+    public static OutputStream seal(OutputStream target, ClientKeys keys, SecureRandom random) throws IOException {
         byte[] salt = new byte[SALT_BYTES];
         random.nextBytes(salt);
         target.write(salt);
@@ -57,13 +56,14 @@ public final class SealedStream {
      * bytes are damaged or were sealed with another secret.
      */
     public static InputStream open(InputStream source, ClientKeys keys) throws IOException {
-        return new SealedStream(keys, source.readNBytes(SALT_BYTES))
-        .new Opening(new DataInputStream(source));
+        return new SealedStream(keys, source.readNBytes(SALT_BYTES)).new Opening(new DataInputStream(source));
     }
 
     private byte[] cryptNextBlock(int mode, byte[] bytes) throws GeneralSecurityException {
-        byte[] nonce =
-                ByteBuffer.allocate(Frame.NONCE_BYTES).putInt(0).putLong(nextBlockNumber++).array();
+        byte[] nonce = ByteBuffer.allocate(Frame.NONCE_BYTES)
+                .putInt(0)
+                .putLong(nextBlockNumber++)
+                .array();
         cipher.init(mode, key, new GCMParameterSpec(ChunkSealer.TAG_BITS, nonce));
         return cipher.doFinal(bytes);
     }
@@ -95,10 +95,8 @@ public final class SealedStream {
 
         private void writeBlock() throws IOException {
             try {
-                byte[] sealed =
-                        cryptNextBlock(
-                                Cipher.ENCRYPT_MODE,
-                                Zstd.compress(Arrays.copyOf(plain.array(), plain.position()), 1));
+                byte[] sealed = cryptNextBlock(
+                        Cipher.ENCRYPT_MODE, Zstd.compress(Arrays.copyOf(plain.array(), plain.position()), 1));
                 target.writeInt(sealed.length);
                 target.write(sealed);
                 plain.clear();
@@ -153,17 +151,14 @@ public final class SealedStream {
             try {
                 int length = source.readInt();
                 if (length < Frame.TAG_BYTES || length > 2 * BLOCK_BYTES) {
-                    throw new StoreException.Corrupt(
-                            "A sealed stream has a block of " + length + " bytes");
+                    throw new StoreException.Corrupt("A sealed stream has a block of " + length + " bytes");
                 }
                 byte[] sealed = new byte[length];
                 source.readFully(sealed);
-                return (int)
-                        Zstd.decompress(plain.array(), cryptNextBlock(Cipher.DECRYPT_MODE, sealed));
+                return (int) Zstd.decompress(plain.array(), cryptNextBlock(Cipher.DECRYPT_MODE, sealed));
             } catch (EOFException | GeneralSecurityException | ZstdException e) {
                 throw new StoreException.Corrupt(
-                        "A sealed stream is cut, damaged, or of another secret: "
-                                + ErrorText.of(e));
+                        "A sealed stream is cut, damaged, or of another secret: " + ErrorText.of(e));
             }
         }
     }

@@ -14,22 +14,18 @@ public record Timestamp(long seconds, int nanos) implements Comparable<Timestamp
 
     public Timestamp {
         if (nanos < 0 || nanos >= NANOS_PER_SECOND) {
-            throw new FormatException(
-                    "time of a file", seconds + " s " + nanos + " ns", "0 to 999,999,999 ns");
+            throw new FormatException("time of a file", seconds + " s " + nanos + " ns", "0 to 999,999,999 ns");
         }
     }
 
     /** Converts nanoseconds since 1970, which may be negative. */
     public static Timestamp ofNanos(long nanos) {
-        return new Timestamp(
-                Math.floorDiv(nanos, NANOS_PER_SECOND), Math.floorMod(nanos, NANOS_PER_SECOND));
+        return new Timestamp(Math.floorDiv(nanos, NANOS_PER_SECOND), Math.floorMod(nanos, NANOS_PER_SECOND));
     }
 
     @Override
     public int compareTo(Timestamp other) {
-        return seconds == other.seconds
-                ? Integer.compare(nanos, other.nanos)
-                : Long.compare(seconds, other.seconds);
+        return seconds == other.seconds ? Integer.compare(nanos, other.nanos) : Long.compare(seconds, other.seconds);
     }
 
     /** Returns microseconds since 1970, rounded down and saturating on overflow. */

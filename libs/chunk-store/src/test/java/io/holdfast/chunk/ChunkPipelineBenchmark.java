@@ -38,18 +38,8 @@ public final class ChunkPipelineBenchmark {
             SplittableRandom random = new SplittableRandom(1);
             byte[] noise = new byte[BYTES];
             random.nextBytes(noise);
-            System.out.printf(
-                    Locale.ROOT,
-                    "%-34s %10s %14s %12s%n",
-                    "step",
-                    "MB/s",
-                    "MB/CPU-second",
-                    "of raw");
-            double memcpy =
-                    measure(
-                            "memcpy",
-                            0,
-                            () -> System.arraycopy(noise, 0, new byte[BYTES], 0, BYTES));
+            System.out.printf(Locale.ROOT, "%-34s %10s %14s %12s%n", "step", "MB/s", "MB/CPU-second", "of raw");
+            double memcpy = measure("memcpy", 0, () -> System.arraycopy(noise, 0, new byte[BYTES], 0, BYTES));
             measure("chunk", memcpy, () -> chunk(noise));
             pipeline("noise", noise, memcpy);
             pipeline("text", Samples.text(random, BYTES), memcpy);
@@ -78,41 +68,29 @@ public final class ChunkPipelineBenchmark {
         List<int[]> cuts = chunk(bytes);
         try (ChunkSealer sealer = Samples.sealer();
                 FrameDecoder decoder = new FrameDecoder()) {
-            measure(
-                    "fingerprint, " + what,
-                    memcpy,
-                    () -> {
-                        for (int[] cut : cuts) {
-                            sealer.fingerprint(bytes, cut[0], cut[1]);
-                        }
-                    });
+            measure("fingerprint, " + what, memcpy, () -> {
+                for (int[] cut : cuts) {
+                    sealer.fingerprint(bytes, cut[0], cut[1]);
+                }
+            });
             List<ChunkSealer.Sealed> frames = new ArrayList<>();
             measure("seal, " + what, memcpy, () -> seal(sealer, bytes, cuts, frames));
-            measure(
-                    "open and verify, " + what,
-                    memcpy,
-                    () -> {
-                        for (ChunkSealer.Sealed frame : frames) {
-                            decoder.data(frame.reference(), frame.frame());
-                        }
-                    });
-            measure(
-                    "chunk + fingerprint + seal, " + what,
-                    memcpy,
-                    () -> {
-                        Chunker chunker =
-                                new Chunker(Chunking.DEFAULT, new ByteArrayInputStream(bytes));
-                        while (chunker.next()) {
-                            sealer.fingerprint(
-                                    chunker.buffer(), chunker.offset(), chunker.length());
-                            sealer.data(chunker.buffer(), chunker.offset(), chunker.length());
-                        }
-                    });
+            measure("open and verify, " + what, memcpy, () -> {
+                for (ChunkSealer.Sealed frame : frames) {
+                    decoder.data(frame.reference(), frame.frame());
+                }
+            });
+            measure("chunk + fingerprint + seal, " + what, memcpy, () -> {
+                Chunker chunker = new Chunker(Chunking.DEFAULT, new ByteArrayInputStream(bytes));
+                while (chunker.next()) {
+                    sealer.fingerprint(chunker.buffer(), chunker.offset(), chunker.length());
+                    sealer.data(chunker.buffer(), chunker.offset(), chunker.length());
+                }
+            });
         }
     }
 
-    private static void seal(
-            ChunkSealer sealer, byte[] bytes, List<int[]> cuts, List<ChunkSealer.Sealed> frames) {
+    private static void seal(ChunkSealer sealer, byte[] bytes, List<int[]> cuts, List<ChunkSealer.Sealed> frames) {
         frames.clear();
         for (int[] cut : cuts) {
             frames.add(sealer.data(bytes, cut[0], cut[1]));
@@ -127,50 +105,37 @@ public final class ChunkPipelineBenchmark {
             }
         }
         int[] round = {0};
-        double raw =
-                measure(
-                        "raw write, fsync every 16",
-                        0,
-                        () -> {
-                            Path file = folder.resolve("raw" + round[0]++);
-                            try (RandomAccessFile out = new RandomAccessFile(file.toFile(), "rw")) {
-                                for (int i = 0; i < frames.size(); i++) {
-                                    out.write(frames.get(i));
-                                    if (i % 16 == 15) {
-                                        out.getFD().sync();
-                                    }
-                                }
-                                out.getFD().sync();
-                            }
-                        });
+        double raw = measure("raw write, fsync every 16", 0, () -> {
+            Path file = folder.resolve("raw" + round[0]++);
+            try (RandomAccessFile out = new RandomAccessFile(file.toFile(), "rw")) {
+                for (int i = 0; i < frames.size(); i++) {
+                    out.write(frames.get(i));
+                    if (i % 16 == 15) {
+                        out.getFD().sync();
+                    }
+                }
+                out.getFD().sync();
+            }
+        });
         FolderChunkStore[] last = new FolderChunkStore[1];
-        measure(
-                "store: append, sync every 16",
-                raw,
-                () -> {
-                    if (last[0] != null) {
-                        last[0].close();
-                    }
-                    last[0] =
-                            FolderChunkStore.open(
-                                    folder.resolve("store" + round[0]++),
-                                    FolderChunkStore.Options.DEFAULT);
-                    for (int i = 0; i < frames.size(); i++) {
-                        last[0].append(Samples.SESSION, frames.get(i), 0, frames.get(i).length);
-                        if (i % 16 == 15) {
-                            last[0].sync();
-                        }
-                    }
+        measure("store: append, sync every 16", raw, () -> {
+            if (last[0] != null) {
+                last[0].close();
+            }
+            last[0] = FolderChunkStore.open(folder.resolve("store" + round[0]++), FolderChunkStore.Options.DEFAULT);
+            for (int i = 0; i < frames.size(); i++) {
+                last[0].append(Samples.SESSION, frames.get(i), 0, frames.get(i).length);
+                if (i % 16 == 15) {
                     last[0].sync();
-                });
-        measure(
-                "store: read and verify",
-                raw,
-                () -> {
-                    for (byte[] frame : frames) {
-                        last[0].read(Samples.id(frame));
-                    }
-                });
+                }
+            }
+            last[0].sync();
+        });
+        measure("store: read and verify", raw, () -> {
+            for (byte[] frame : frames) {
+                last[0].read(Samples.id(frame));
+            }
+        });
         last[0].close();
     }
 
@@ -189,8 +154,7 @@ public final class ChunkPipelineBenchmark {
             bestCpu = Math.max(bestCpu, BYTES / 1e6 / cpuSeconds);
         }
         String ratio = raw > 0 ? String.format(Locale.ROOT, "%.2f", bestCpu / raw) : "";
-        System.out.printf(
-                Locale.ROOT, "%-34s %10.0f %14.0f %12s%n", what, bestWall, bestCpu, ratio);
+        System.out.printf(Locale.ROOT, "%-34s %10.0f %14.0f %12s%n", what, bestWall, bestCpu, ratio);
         return bestCpu;
     }
 }

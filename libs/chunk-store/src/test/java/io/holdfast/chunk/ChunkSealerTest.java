@@ -29,8 +29,7 @@ class ChunkSealerTest {
             Golden.assertMatches("frame-node.hex", node.frame());
             assertThat(decoder.data(data.reference(), Golden.read("frame-data.hex")))
                     .isEqualTo(plain);
-            FrameDecoder.Opened opened =
-                    decoder.open(node.reference(), Golden.read("frame-node.hex"));
+            FrameDecoder.Opened opened = decoder.open(node.reference(), Golden.read("frame-node.hex"));
             assertThat(opened.plain()).containsExactly(9, 8, 7);
             assertThat(opened.children()).containsExactly(CHILD);
         }
@@ -93,9 +92,7 @@ class ChunkSealerTest {
         byte[] plain = Samples.text(new SplittableRandom(1), 100_000);
         try (ChunkSealer one = Samples.sealer();
                 ChunkSealer other = new ChunkSealer(Samples.keys(new UUID(8, 8), 8))) {
-            assertThat(other.data(plain, 0, 100_000))
-                    .usingRecursiveComparison()
-                    .isEqualTo(one.data(plain, 0, 100_000));
+            assertThat(other.data(plain, 0, 100_000)).usingRecursiveComparison().isEqualTo(one.data(plain, 0, 100_000));
             // A manifest is the client's own: the same folder of another one is another frame.
             assertThat(other.node(plain, List.of()).reference())
                     .isNotEqualTo(one.node(plain, List.of()).reference());
@@ -141,12 +138,11 @@ class ChunkSealerTest {
     void referenceDependsOnKindChildrenAndBytes() {
         byte[] plain = {1, 2, 3};
         try (ChunkSealer sealer = Samples.sealer()) {
-            assertThat(
-                            List.of(
-                                    sealer.data(plain, 0, 3).reference(),
-                                    sealer.data(plain, 0, 2).reference(),
-                                    sealer.node(plain, List.of()).reference(),
-                                    sealer.node(plain, List.of(CHILD)).reference()))
+            assertThat(List.of(
+                            sealer.data(plain, 0, 3).reference(),
+                            sealer.data(plain, 0, 2).reference(),
+                            sealer.node(plain, List.of()).reference(),
+                            sealer.node(plain, List.of(CHILD)).reference()))
                     .doesNotHaveDuplicates()
                     .extracting(Reference::key)
                     .doesNotHaveDuplicates();
@@ -164,7 +160,8 @@ class ChunkSealerTest {
                         .as("bit %d", bit)
                         .isInstanceOf(StoreException.Corrupt.class);
                 // Also by whoever stores it under its new name.
-                Reference renamed = Reference.of(Frame.id(changed), node.reference().key());
+                Reference renamed =
+                        Reference.of(Frame.id(changed), node.reference().key());
                 assertThatThrownBy(() -> decoder.open(renamed, changed))
                         .as("renamed, bit %d", bit)
                         .isInstanceOf(StoreException.Corrupt.class);
@@ -194,10 +191,7 @@ class ChunkSealerTest {
         byte[] frame = new byte[32 + inner.length + 16];
         Frame.writeHeader(frame, FrameKind.DATA, Samples.DOMAIN, List.of());
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-        cipher.init(
-                Cipher.ENCRYPT_MODE,
-                new SecretKeySpec(key, "AES"),
-                new GCMParameterSpec(128, new byte[12]));
+        cipher.init(Cipher.ENCRYPT_MODE, new SecretKeySpec(key, "AES"), new GCMParameterSpec(128, new byte[12]));
         cipher.updateAAD(frame, 0, 32);
         cipher.doFinal(inner, 0, inner.length, frame, 32);
         return new ChunkSealer.Sealed(Reference.of(Frame.id(frame), key), frame);
@@ -231,11 +225,9 @@ class ChunkSealerTest {
     void refusesWhatDoesNotFitAFrame() {
         try (ChunkSealer sealer = Samples.sealer()) {
             byte[] large = new byte[(4 << 20) + 1];
-            assertThatThrownBy(() -> sealer.data(large, 0, large.length))
-                    .isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> sealer.data(large, 0, large.length)).isInstanceOf(IllegalArgumentException.class);
             List<ChunkId> children = java.util.Collections.nCopies(Frame.MAX_CHILDREN + 1, CHILD);
-            assertThatThrownBy(() -> sealer.node(new byte[1], children))
-                    .isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> sealer.node(new byte[1], children)).isInstanceOf(IllegalArgumentException.class);
         }
     }
 }

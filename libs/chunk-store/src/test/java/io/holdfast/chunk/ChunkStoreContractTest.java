@@ -75,15 +75,13 @@ public abstract class ChunkStoreContractTest {
         assertThat(store.holds(id)).isTrue();
         assertThat(store.read(id)).isEqualTo(frame);
         assertThat(end).isEqualTo(store.durableEnd());
-        assertThat(store.inventory())
-                .singleElement()
-                .satisfies(t -> {
-                    assertThat(t.id()).isEqualTo(id);
-                    assertThat(t.kind()).isEqualTo(FrameKind.DATA);
-                    assertThat(t.frameBytes()).isEqualTo(frame.length);
-                    assertThat(t.after()).isEqualTo(end);
-                    assertThat(t.damage()).isEmpty();
-                });
+        assertThat(store.inventory()).singleElement().satisfies(t -> {
+            assertThat(t.id()).isEqualTo(id);
+            assertThat(t.kind()).isEqualTo(FrameKind.DATA);
+            assertThat(t.frameBytes()).isEqualTo(frame.length);
+            assertThat(t.after()).isEqualTo(end);
+            assertThat(t.damage()).isEmpty();
+        });
     }
 
     @Test
@@ -164,12 +162,11 @@ public abstract class ChunkStoreContractTest {
             List<TailEntry> rest = store.tail(all.get(i).after(), 7);
             assertThat(rest).isEqualTo(all.subList(i + 1, Math.min(50, i + 8)));
             assertThat(store.measureRange(all.get(i).after(), all.get(44).after()))
-                    .isEqualTo(
-                            new ChunkStore.LogRange(
-                                    Math.max(0, 44 - i),
-                                    all.subList(Math.min(45, i + 1), 45).stream()
-                                            .mapToLong(TailEntry::frameBytes)
-                                            .sum()));
+                    .isEqualTo(new ChunkStore.LogRange(
+                            Math.max(0, 44 - i),
+                            all.subList(Math.min(45, i + 1), 45).stream()
+                                    .mapToLong(TailEntry::frameBytes)
+                                    .sum()));
         }
         assertThat(store.tail(LogPosition.START, 1)).isEqualTo(all.subList(0, 1));
     }
@@ -188,8 +185,7 @@ public abstract class ChunkStoreContractTest {
                 append(frames.get(i));
             }
         }
-        assertThat(store.commitPiece(Samples.SESSION, piece))
-                .containsExactlyInAnyOrderElementsOf(leftOut);
+        assertThat(store.commitPiece(Samples.SESSION, piece)).containsExactlyInAnyOrderElementsOf(leftOut);
         assertThat(store.holds(Samples.id(piece))).isFalse();
         append(frames.get(3));
         append(frames.get(17));
@@ -199,8 +195,7 @@ public abstract class ChunkStoreContractTest {
         assertThat(store.holdsPiece(Samples.id(frames.get(3)))).isFalse();
         assertThat(store.commitPiece(Samples.SESSION, piece)).isEmpty();
         assertThat(store.pieces()).extracting(TailEntry::id).containsExactly(Samples.id(piece));
-        assertThat(PieceHeader.parse(store.read(Samples.id(piece))))
-                .isEqualTo(PieceHeader.parse(piece));
+        assertThat(PieceHeader.parse(store.read(Samples.id(piece)))).isEqualTo(PieceHeader.parse(piece));
         assertThat(store.inventory().getLast().id()).isEqualTo(Samples.id(piece));
     }
 
@@ -216,10 +211,9 @@ public abstract class ChunkStoreContractTest {
             nodes.add(node(children));
         }
         ChunkId root = node(nodes);
-        assertThat(
-                        store.commitPiece(
-                                Samples.SESSION,
-                                Samples.piece(Reference.of(root, new byte[32])).frame()))
+        assertThat(store.commitPiece(
+                        Samples.SESSION,
+                        Samples.piece(Reference.of(root, new byte[32])).frame()))
                 .hasSize(10_000)
                 .doesNotHaveDuplicates();
     }
@@ -235,13 +229,11 @@ public abstract class ChunkStoreContractTest {
         ChunkSealer.Sealed chunk = sealer.data(new byte[10], 0, 10);
         byte[] data = chunk.frame();
         append(data);
-        assertThatThrownBy(() ->
-                        store.commitPiece(
-                                Samples.SESSION, Samples.piece(chunk.reference()).frame()))
+        assertThatThrownBy(() -> store.commitPiece(
+                        Samples.SESSION, Samples.piece(chunk.reference()).frame()))
                 .isInstanceOf(StoreException.Corrupt.class)
                 .hasMessageContaining("not a NODE");
-        assertThatThrownBy(() -> store.commitPiece(Samples.SESSION, data))
-                .isInstanceOf(StoreException.Corrupt.class);
+        assertThatThrownBy(() -> store.commitPiece(Samples.SESSION, data)).isInstanceOf(StoreException.Corrupt.class);
     }
 
     @Test
@@ -301,30 +293,29 @@ public abstract class ChunkStoreContractTest {
             List<Future<?>> running = new ArrayList<>();
             for (int t = 0; t < threads; t++) {
                 int thread = t;
-                running.add(
-                        pool.submit(() -> {
-                            UUID session = new UUID(1, thread);
-                            try (ChunkSealer own = Samples.sealer()) {
-                                for (int i = 0; i < each; i++) {
-                                    // Two of three are shared by all threads.
-                                    long n = i % 3 == 0 ? thread * 10_000L + i : i;
-                                    byte[] frame = Samples.dataFrame(own, n, 300);
-                                    ChunkId id = Samples.id(frame);
-                                    expected.add(id);
-                                    if (store.append(session, frame, 0, frame.length)) {
-                                        fresh.incrementAndGet();
-                                    }
-                                    if (i % 5 == 0) {
-                                        store.sync();
-                                        assertThat(store.holds(id)).isTrue();
-                                        store.read(id);
-                                    }
-                                }
-                                store.sync();
+                running.add(pool.submit(() -> {
+                    UUID session = new UUID(1, thread);
+                    try (ChunkSealer own = Samples.sealer()) {
+                        for (int i = 0; i < each; i++) {
+                            // Two of three are shared by all threads.
+                            long n = i % 3 == 0 ? thread * 10_000L + i : i;
+                            byte[] frame = Samples.dataFrame(own, n, 300);
+                            ChunkId id = Samples.id(frame);
+                            expected.add(id);
+                            if (store.append(session, frame, 0, frame.length)) {
+                                fresh.incrementAndGet();
                             }
-                            store.release(session);
-                            return null;
-                        }));
+                            if (i % 5 == 0) {
+                                store.sync();
+                                assertThat(store.holds(id)).isTrue();
+                                store.read(id);
+                            }
+                        }
+                        store.sync();
+                    }
+                    store.release(session);
+                    return null;
+                }));
             }
             for (Future<?> done : running) {
                 done.get();
@@ -358,8 +349,7 @@ public abstract class ChunkStoreContractTest {
     void aViewKnowsAFrameThatItSentOnceThatIsDurable() throws Exception {
         List<byte[]> frames = new ArrayList<>(Samples.pieceFrames(7, 1));
         byte[] piece = frames.removeLast();
-        ClientVisibleFrames view =
-                new ClientVisibleFrames(store.frames(OTHER), List.of(), Optional.empty());
+        ClientVisibleFrames view = new ClientVisibleFrames(store.frames(OTHER), List.of(), Optional.empty());
         for (byte[] frame : frames) {
             view.append(frame, 0, frame.length);
         }
@@ -376,8 +366,7 @@ public abstract class ChunkStoreContractTest {
         List<byte[]> own = committed(5, 20);
         List<byte[]> others = committed(6, 20);
         ClientVisibleFrames view =
-                new ClientVisibleFrames(
-                        store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
+                new ClientVisibleFrames(store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
         List<ChunkId> ids = own.stream().map(Samples::id).toList();
         assertThat(view.missing(ids).isEmpty()).isTrue();
         List<ChunkId> foreign = others.stream().map(Samples::id).toList();
@@ -393,25 +382,22 @@ public abstract class ChunkStoreContractTest {
     @Test
     void whatOthersHaveIsNotPinnedByAskingForIt() throws Exception {
         List<ChunkId> foreign = committed(6, 20).stream().map(Samples::id).toList();
-        ClientVisibleFrames.Frames frames =
-                new ClientVisibleFrames.ForwardingFrames(store.frames(OTHER)) {
-                    @Override
-                    public int number(ChunkId id) {
-                        throw new AssertionError("pinned " + id);
-                    }
-                };
+        ClientVisibleFrames.Frames frames = new ClientVisibleFrames.ForwardingFrames(store.frames(OTHER)) {
+            @Override
+            public int number(ChunkId id) {
+                throw new AssertionError("pinned " + id);
+            }
+        };
         ClientVisibleFrames view = new ClientVisibleFrames(frames, List.of(), Optional.empty());
         assertThat(view.addPieces(foreign, of(OTHER)).isEmpty()).isTrue();
         assertThat(view.missing(foreign).cardinality()).isEqualTo(foreign.size());
-        assertThatThrownBy(() -> view.read(foreign.getFirst()))
-                .isInstanceOf(StoreException.Missing.class);
+        assertThatThrownBy(() -> view.read(foreign.getFirst())).isInstanceOf(StoreException.Missing.class);
     }
 
     @Test
     void aViewCommitsOnlyWhatItSentOrKnew() throws Exception {
         List<byte[]> others = committed(6, 20);
-        ClientVisibleFrames view =
-                new ClientVisibleFrames(store.frames(OTHER), List.of(), Optional.empty());
+        ClientVisibleFrames view = new ClientVisibleFrames(store.frames(OTHER), List.of(), Optional.empty());
         byte[] piece = others.getLast();
         // All of it is in the store, and none of it is told.
         assertThat(view.commit(piece)).containsExactly(PieceHeader.parse(piece).root());
@@ -433,18 +419,16 @@ public abstract class ChunkStoreContractTest {
         byte[] piece = committed(5, 3).getLast();
         ChunkId root = PieceHeader.parse(piece).root();
         AtomicInteger reads = new AtomicInteger();
-        ClientVisibleFrames.Frames frames =
-                new ClientVisibleFrames.ForwardingFrames(store.frames(OTHER)) {
-                    @Override
-                    public byte[] read(ChunkId id) throws IOException {
-                        if (id.equals(root) && reads.getAndIncrement() == 0) {
-                            throw new IOException("Input/output error");
-                        }
-                        return super.read(id);
-                    }
-                };
-        ClientVisibleFrames view =
-                new ClientVisibleFrames(frames, List.of(Samples.id(piece)), Optional.empty());
+        ClientVisibleFrames.Frames frames = new ClientVisibleFrames.ForwardingFrames(store.frames(OTHER)) {
+            @Override
+            public byte[] read(ChunkId id) throws IOException {
+                if (id.equals(root) && reads.getAndIncrement() == 0) {
+                    throw new IOException("Input/output error");
+                }
+                return super.read(id);
+            }
+        };
+        ClientVisibleFrames view = new ClientVisibleFrames(frames, List.of(Samples.id(piece)), Optional.empty());
         assertThatThrownBy(() -> view.missing(List.of(root))).isInstanceOf(IOException.class);
         assertThat(view.commit(piece)).isNotEmpty();
     }
@@ -454,17 +438,14 @@ public abstract class ChunkStoreContractTest {
         List<byte[]> own = committed(5, 3);
         List<byte[]> others = committed(6, 3);
         ClientVisibleFrames view =
-                new ClientVisibleFrames(
-                        store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
+                new ClientVisibleFrames(store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
         for (byte[] frame : List.of(others.getLast(), others.getFirst(), own.getFirst())) {
-            assertThatThrownBy(() -> view.read(Samples.id(frame)))
-                    .isInstanceOf(StoreException.Missing.class);
+            assertThatThrownBy(() -> view.read(Samples.id(frame))).isInstanceOf(StoreException.Missing.class);
         }
         for (int i = own.size() - 1; i >= 0; i--) {
             assertThat(view.read(Samples.id(own.get(i)))).isEqualTo(own.get(i));
         }
-        assertThatThrownBy(() -> view.read(Samples.id(others.getFirst())))
-                .isInstanceOf(StoreException.Missing.class);
+        assertThatThrownBy(() -> view.read(Samples.id(others.getFirst()))).isInstanceOf(StoreException.Missing.class);
     }
 
     @Test
@@ -472,8 +453,7 @@ public abstract class ChunkStoreContractTest {
         List<byte[]> own = committed(5, 3);
         ChunkId piece = Samples.id(own.getLast());
         ChunkId data = Samples.id(own.getFirst());
-        ClientVisibleFrames view =
-                new ClientVisibleFrames(store.frames(OTHER), List.of(), Optional.empty());
+        ClientVisibleFrames view = new ClientVisibleFrames(store.frames(OTHER), List.of(), Optional.empty());
         List<ChunkId> named = List.of(data, piece, ChunkId.of(new byte[32]));
         assertThat(view.addPieces(named, of(OTHER)).isEmpty()).isTrue();
         assertThat(view.missing(List.of(data)).isEmpty()).isFalse();
@@ -486,8 +466,7 @@ public abstract class ChunkStoreContractTest {
         List<byte[]> own = committed(5, 3);
         ChunkId lost = Samples.id(own.get(1));
         ClientVisibleFrames view =
-                new ClientVisibleFrames(
-                        store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
+                new ClientVisibleFrames(store.frames(OTHER), List.of(Samples.id(own.getLast())), Optional.empty());
         assertThat(view.missing(List.of(lost)).isEmpty()).isTrue();
         damage(lost);
         assertThatThrownBy(() -> store.read(lost)).isInstanceOf(StoreException.Corrupt.class);

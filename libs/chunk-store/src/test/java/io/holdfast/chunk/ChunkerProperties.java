@@ -37,10 +37,7 @@ class ChunkerProperties {
             while (chunker.next()) {
                 int end = at + chunker.length();
                 byte[] given =
-                        Arrays.copyOfRange(
-                                chunker.buffer(),
-                                chunker.offset(),
-                                chunker.offset() + chunker.length());
+                        Arrays.copyOfRange(chunker.buffer(), chunker.offset(), chunker.offset() + chunker.length());
                 assertThat(given).isEqualTo(Arrays.copyOfRange(bytes, at, end));
                 assertThat(given.length).isLessThanOrEqualTo(SMALL.maxBytes());
                 if (end < bytes.length) {
@@ -70,8 +67,7 @@ class ChunkerProperties {
     void cutsDoNotDependOnReadSizes(long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         byte[] bytes = sample(random);
-        assertThat(ids(bytes, drip(bytes, random)))
-                .isEqualTo(ids(bytes, new ByteArrayInputStream(bytes)));
+        assertThat(ids(bytes, drip(bytes, random))).isEqualTo(ids(bytes, new ByteArrayInputStream(bytes)));
     }
 
     @ParameterizedTest(name = "seed {0}")

@@ -48,14 +48,9 @@ class ChunkerTest {
         Chunker chunker = new Chunker(SMALL, new ByteArrayInputStream(bytes));
         for (int at = 0; at < bytes.length; at += 3_000) {
             assertThat(chunker.next(3_000)).isTrue();
-            assertThat(
-                            java.util.Arrays.copyOfRange(
-                                    chunker.buffer(),
-                                    chunker.offset(),
-                                    chunker.offset() + chunker.length()))
-                    .isEqualTo(
-                            java.util.Arrays.copyOfRange(
-                                    bytes, at, Math.min(at + 3_000, bytes.length)));
+            assertThat(java.util.Arrays.copyOfRange(
+                            chunker.buffer(), chunker.offset(), chunker.offset() + chunker.length()))
+                    .isEqualTo(java.util.Arrays.copyOfRange(bytes, at, Math.min(at + 3_000, bytes.length)));
         }
         assertThat(chunker.next(3_000)).isFalse();
     }
@@ -93,13 +88,12 @@ class ChunkerTest {
     @Test
     @SuppressWarnings("InputStreamSlowMultibyteRead") // the stream exists to fail
     void failureOfTheStreamIsTold() {
-        InputStream broken =
-                new InputStream() {
-                    @Override
-                    public int read() throws IOException {
-                        throw new IOException("gone");
-                    }
-                };
+        InputStream broken = new InputStream() {
+            @Override
+            public int read() throws IOException {
+                throw new IOException("gone");
+            }
+        };
         assertThatThrownBy(() -> new Chunker(SMALL, broken).next())
                 .isInstanceOf(IOException.class)
                 .hasMessage("gone");
@@ -130,10 +124,9 @@ class ChunkerTest {
                 for (int i = from + Math.max(length - 64, 0); i < from + length; i++) {
                     value = (value << 1) + gear[bytes[i] & 0xff];
                 }
-                int zeros =
-                        length <= chunking.averageBytes()
-                                ? bits + chunking.normalization()
-                                : bits - chunking.normalization();
+                int zeros = length <= chunking.averageBytes()
+                        ? bits + chunking.normalization()
+                        : bits - chunking.normalization();
                 if (value >>> 64 - zeros == 0) {
                     break;
                 }

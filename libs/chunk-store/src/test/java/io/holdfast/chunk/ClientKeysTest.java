@@ -25,20 +25,14 @@ class ClientKeysTest {
         ClientKeys keys = Samples.keys();
         Reference root = Samples.reference(1);
         PieceHeader before = Samples.piece(root);
-        ClientKeys next =
-                ClientKeys.parse(
-                        keys.rotated(Samples.RECOVERY.getPublic(), Samples.secureRandom(4))
-                                .encoded());
+        ClientKeys next = ClientKeys.parse(keys.rotated(Samples.RECOVERY.getPublic(), Samples.secureRandom(4))
+                .encoded());
         assertThat(next.epoch()).isEqualTo(2);
         assertThat(before.open(next)).isEqualTo(root);
-        PieceHeader after =
-                PieceHeader.seal(
-                        before.record(), before.job(), false, before.chunking(), root, next);
+        PieceHeader after = PieceHeader.seal(before.record(), before.job(), false, before.chunking(), root, next);
         assertThat(after.open(next)).isEqualTo(root);
         assertThat(after.recover(Samples.RECOVERY.getPrivate())).isEqualTo(root);
-        assertThatThrownBy(() -> after.open(keys))
-                .isInstanceOf(WrongKey.class)
-                .hasMessageContaining("secret 2");
+        assertThatThrownBy(() -> after.open(keys)).isInstanceOf(WrongKey.class).hasMessageContaining("secret 2");
     }
 
     @Test

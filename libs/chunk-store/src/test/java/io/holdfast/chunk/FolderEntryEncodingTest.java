@@ -23,9 +23,7 @@ class FolderEntryEncodingTest {
     }
 
     private static Reference reference(IntSupplier next) {
-        return Reference.of(
-                ChunkId.of(Arrays.copyOf(bytes(next), ChunkId.BYTES)),
-                new byte[Reference.KEY_BYTES]);
+        return Reference.of(ChunkId.of(Arrays.copyOf(bytes(next), ChunkId.BYTES)), new byte[Reference.KEY_BYTES]);
     }
 
     /** Each of its values is 1, but one is 2. */
@@ -34,16 +32,15 @@ class FolderEntryEncodingTest {
                 IntStream.range(0, VALUES).map(i -> i == changed ? 2 : 1).iterator();
         IntSupplier n = values::nextInt;
         var plain = new FileAttributes(0, 0, 0, "", "", new Timestamp(0, 0), 0, new TreeMap<>());
-        var rich =
-                new FileAttributes(
-                        n.getAsInt(),
-                        n.getAsInt(),
-                        n.getAsInt(),
-                        "u" + n.getAsInt(),
-                        "g" + n.getAsInt(),
-                        new Timestamp(n.getAsInt(), n.getAsInt()),
-                        n.getAsInt(),
-                        new TreeMap<>(Map.of("user." + n.getAsInt(), bytes(n))));
+        var rich = new FileAttributes(
+                n.getAsInt(),
+                n.getAsInt(),
+                n.getAsInt(),
+                "u" + n.getAsInt(),
+                "g" + n.getAsInt(),
+                new Timestamp(n.getAsInt(), n.getAsInt()),
+                n.getAsInt(),
+                new TreeMap<>(Map.of("user." + n.getAsInt(), bytes(n))));
         return List.of(
                 ManifestEntry.file(
                                 bytes(n),
@@ -58,9 +55,7 @@ class FolderEntryEncodingTest {
                 ManifestEntry.special(bytes(n), ManifestEntry.Type.SYMLINK, plain, bytes(n), 0, 0),
                 ManifestEntry.special(
                         new byte[] {'d'},
-                        n.getAsInt() == 1
-                                ? ManifestEntry.Type.BLOCK_DEVICE
-                                : ManifestEntry.Type.CHARACTER_DEVICE,
+                        n.getAsInt() == 1 ? ManifestEntry.Type.BLOCK_DEVICE : ManifestEntry.Type.CHARACTER_DEVICE,
                         plain,
                         new byte[0],
                         0,

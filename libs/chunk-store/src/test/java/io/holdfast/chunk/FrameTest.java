@@ -18,16 +18,11 @@ class FrameTest {
             ChunkSealer.Sealed node = sealer.node(new byte[10], List.of(child));
             byte[] frame = node.frame();
             assertThat(Frame.parse(frame, 0, frame.length))
-                    .isEqualTo(
-                            new Frame.Header(
-                                    FrameKind.NODE,
-                                    Samples.DOMAIN,
-                                    List.of(child),
-                                    64,
-                                    frame.length));
+                    .isEqualTo(new Frame.Header(FrameKind.NODE, Samples.DOMAIN, List.of(child), 64, frame.length));
             byte[] padded = new byte[frame.length + 7];
             System.arraycopy(frame, 0, padded, 7, frame.length);
-            assertThat(Frame.id(padded, 7, frame.length)).isEqualTo(node.reference().id());
+            assertThat(Frame.id(padded, 7, frame.length))
+                    .isEqualTo(node.reference().id());
         }
     }
 
@@ -71,10 +66,7 @@ class FrameTest {
     }
 
     static byte[] mutate(byte[] whole, SplittableRandom random) {
-        byte[] bytes =
-                random.nextInt(4) == 0
-                        ? Arrays.copyOf(whole, random.nextInt(whole.length + 40))
-                        : whole.clone();
+        byte[] bytes = random.nextInt(4) == 0 ? Arrays.copyOf(whole, random.nextInt(whole.length + 40)) : whole.clone();
         for (int n = random.nextInt(4); n > 0 && bytes.length > 0; n--) {
             int at = random.nextInt(Math.min(bytes.length, random.nextBoolean() ? 120 : 1 << 20));
             bytes[at] = (byte) (random.nextBoolean() ? random.nextInt() : random.nextInt(3) - 1);

@@ -19,12 +19,7 @@ class KeySlotTest {
     private static final KeyPair HOLDER = Samples.keyPair(1);
 
     private static byte[] slot() {
-        return KeySlot.sealFor(
-                HOLDER.getPublic(),
-                Content.DOMAIN_SECRET,
-                SUBJECT,
-                SECRET,
-                Samples.secureRandom(10));
+        return KeySlot.sealFor(HOLDER.getPublic(), Content.DOMAIN_SECRET, SUBJECT, SECRET, Samples.secureRandom(10));
     }
 
     private static byte[] open(byte[] slot) throws WrongKey {
@@ -37,23 +32,12 @@ class KeySlotTest {
         assertThat(open(Golden.read("key-slot-key.hex"))).isEqualTo(SECRET);
         char[] passphrase = "correct horse – batterie".toCharArray();
         byte[] slot =
-                KeySlot.sealWithPassphrase(
-                        passphrase,
-                        Content.RECOVERY_KEY,
-                        SUBJECT,
-                        SECRET,
-                        Samples.secureRandom(11));
+                KeySlot.sealWithPassphrase(passphrase, Content.RECOVERY_KEY, SUBJECT, SECRET, Samples.secureRandom(11));
         Golden.assertMatches("key-slot-passphrase.hex", slot);
-        assertThat(
-                        KeySlot.openWithPassphrase(
-                                Golden.read("key-slot-passphrase.hex"),
-                                passphrase,
-                                Content.RECOVERY_KEY,
-                                SUBJECT))
+        assertThat(KeySlot.openWithPassphrase(
+                        Golden.read("key-slot-passphrase.hex"), passphrase, Content.RECOVERY_KEY, SUBJECT))
                 .isEqualTo(SECRET);
-        assertThatThrownBy(() ->
-                        KeySlot.openWithPassphrase(
-                                slot, "wrong".toCharArray(), Content.RECOVERY_KEY, SUBJECT))
+        assertThatThrownBy(() -> KeySlot.openWithPassphrase(slot, "wrong".toCharArray(), Content.RECOVERY_KEY, SUBJECT))
                 .isInstanceOf(WrongPassphrase.class)
                 .hasMessageContaining("recovery key")
                 .hasMessageNotContaining("correct");
@@ -63,20 +47,13 @@ class KeySlotTest {
     void opensForItsHolderContentAndSubjectAlone() throws Exception {
         byte[] slot = slot();
         assertThat(open(slot)).isEqualTo(SECRET);
-        assertThatThrownBy(() ->
-                        KeySlot.open(
-                                slot,
-                                Samples.keyPair(2).getPrivate(),
-                                Content.DOMAIN_SECRET,
-                                SUBJECT))
+        assertThatThrownBy(() -> KeySlot.open(slot, Samples.keyPair(2).getPrivate(), Content.DOMAIN_SECRET, SUBJECT))
                 .isInstanceOf(WrongKey.class);
-        assertThatThrownBy(() ->
-                        KeySlot.open(slot, HOLDER.getPrivate(), Content.CLIENT_SECRET, SUBJECT))
+        assertThatThrownBy(() -> KeySlot.open(slot, HOLDER.getPrivate(), Content.CLIENT_SECRET, SUBJECT))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("secret of a client");
         byte[] other = KeySlot.subject(new UUID(1, 2));
-        assertThatThrownBy(
-                        () -> KeySlot.open(slot, HOLDER.getPrivate(), Content.DOMAIN_SECRET, other))
+        assertThatThrownBy(() -> KeySlot.open(slot, HOLDER.getPrivate(), Content.DOMAIN_SECRET, other))
                 .isInstanceOf(FormatException.class);
     }
 
@@ -103,24 +80,18 @@ class KeySlotTest {
     @Test
     void malformedSlotsAreRefusedWithoutWork() {
         char[] x = {'x'};
-        byte[] slot =
-                KeySlot.sealWithPassphrase(
-                        x, Content.RECOVERY_KEY, SUBJECT, SECRET, Samples.secureRandom(1));
+        byte[] slot = KeySlot.sealWithPassphrase(x, Content.RECOVERY_KEY, SUBJECT, SECRET, Samples.secureRandom(1));
         for (int length : new int[] {0, 1, 39, 40, 84}) {
             assertThatThrownBy(() ->
-                            KeySlot.openWithPassphrase(
-                                    Arrays.copyOf(slot, length), x, Content.RECOVERY_KEY, SUBJECT))
+                            KeySlot.openWithPassphrase(Arrays.copyOf(slot, length), x, Content.RECOVERY_KEY, SUBJECT))
                     .isInstanceOf(FormatException.class);
         }
         byte[] version = slot.clone();
         version[4] = 1;
-        assertThatThrownBy(
-                        () -> KeySlot.openWithPassphrase(version, x, Content.RECOVERY_KEY, SUBJECT))
+        assertThatThrownBy(() -> KeySlot.openWithPassphrase(version, x, Content.RECOVERY_KEY, SUBJECT))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("version 1");
-        assertThatThrownBy(() -> open(slot))
-                .isInstanceOf(FormatException.class)
-                .hasMessageContaining("holder 2");
+        assertThatThrownBy(() -> open(slot)).isInstanceOf(FormatException.class).hasMessageContaining("holder 2");
         byte[] huge = slot.clone();
         huge[56] = 0x7f; // terabytes of memory
         assertThatThrownBy(() -> KeySlot.openWithPassphrase(huge, x, Content.RECOVERY_KEY, SUBJECT))
@@ -145,13 +116,8 @@ class KeySlotTest {
     @Test
     void otherKindsOfKeysAreRefused() throws Exception {
         KeyPair rsa = KeyPairGenerator.getInstance("X25519").generateKeyPair();
-        assertThatThrownBy(() ->
-                        KeySlot.sealFor(
-                                rsa.getPublic(),
-                                Content.ROOT_KEY,
-                                SUBJECT,
-                                SECRET,
-                                new SecureRandom()))
+        assertThatThrownBy(
+                        () -> KeySlot.sealFor(rsa.getPublic(), Content.ROOT_KEY, SUBJECT, SECRET, new SecureRandom()))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("P-256");
     }

@@ -34,8 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 @Tag("seldom")
 class ManifestTest {
-    private static final ManifestWriter.Limits TINY =
-            new ManifestWriter.Limits(4, 3, 7, 20, 2000, 5);
+    private static final ManifestWriter.Limits TINY = new ManifestWriter.Limits(4, 3, 7, 20, 2000, 5);
 
     /** Nodes by id, as a sealer names them; checks what a sink is promised. */
     private static final class Nodes implements ManifestWriter.NodeSink, ManifestReader.NodeSource {
@@ -88,9 +87,7 @@ class ManifestTest {
     @Test
     void aNodeOfVeryManyEmptyEntriesIsRefusedBeforeItIsRead() throws Exception {
         ByteArrayOutputStream many = new ByteArrayOutputStream();
-        for (long i = 0;
-                i <= ManifestReader.MAX_NODE_HEAP_BYTES;
-                i += ManifestReader.MESSAGE_BYTES) {
+        for (long i = 0; i <= ManifestReader.MAX_NODE_HEAP_BYTES; i += ManifestReader.MESSAGE_BYTES) {
             many.write(1 << 3 | 2);
             many.write(0);
         }
@@ -101,7 +98,9 @@ class ManifestTest {
     @Test
     void aNodeOfVeryManyNumbersIsRefusedBeforeItIsRead() throws Exception {
         Reference chunk = nodes.chunk(1);
-        Content many = Content.newBuilder().addAllChunks(Collections.nCopies(4_000_000, 0)).build();
+        Content many = Content.newBuilder()
+                .addAllChunks(Collections.nCopies(4_000_000, 0))
+                .build();
         assertIsTooMuch(Node.CONTENT_FIELD_NUMBER, many.toByteArray(), List.of(chunk.id()));
     }
 
@@ -110,8 +109,7 @@ class ManifestTest {
     void anEntryHoldsFewChunksAndNotItsNode() throws Exception {
         refused(Entry.newBuilder().addAllContent(Collections.nCopies(65, 0)), "65 chunks");
         Reference folder =
-                new ManifestWriter(nodes)
-                        .writeDirectory(List.of(Samples.file("f", List.of(nodes.chunk(1)), 1)));
+                new ManifestWriter(nodes).writeDirectory(List.of(Samples.file("f", List.of(nodes.chunk(1)), 1)));
         List<ChunkId> children = new ArrayList<>(nodes.children.get(folder));
         nodes.children.put(folder, children);
         ManifestEntry file = read(folder).getFirst();
@@ -129,18 +127,14 @@ class ManifestTest {
     /** A lack of memory is no damage: a restore would go on past that. */
     @Test
     void aReaderAsksForRoomBeforeEachNodeAndEntry() throws Exception {
-        Reference folder =
-                new ManifestWriter(nodes).writeDirectory(List.of(Samples.file("f", List.of(), 0)));
+        Reference folder = new ManifestWriter(nodes).writeDirectory(List.of(Samples.file("f", List.of(), 0)));
         IOException full = new IOException("full");
         int[] left = {1};
-        ManifestReader reader =
-                new ManifestReader(
-                        nodes,
-                        _ -> {
-                            if (left[0]-- <= 0) {
-                                throw full;
-                            }
-                        });
+        ManifestReader reader = new ManifestReader(nodes, _ -> {
+            if (left[0]-- <= 0) {
+                throw full;
+            }
+        });
 
         assertThatThrownBy(reader.iterator(folder)::next).cause().isSameAs(full);
         assertThatThrownBy(() -> reader.iterator(folder)).isSameAs(full);
@@ -149,25 +143,20 @@ class ManifestTest {
     /** A reader holds all levels of an index at once. */
     @Test
     void theIndexNodesOfAFolderShareTheMemoryOfOne() throws Exception {
-        Reference below =
-                new ManifestWriter(nodes).writeDirectory(List.of(Samples.file("f", List.of(), 0)));
-        int parts =
-                (int) (ManifestReader.MAX_NODE_HEAP_BYTES / ManifestReader.MESSAGE_BYTES * 2 / 3);
-        NodeIndex.Builder index =
-                NodeIndex.newBuilder()
-                        .addAllParts(
-                                Collections.nCopies(parts, Part.newBuilder().setCount(1).build()));
+        Reference below = new ManifestWriter(nodes).writeDirectory(List.of(Samples.file("f", List.of(), 0)));
+        int parts = (int) (ManifestReader.MAX_NODE_HEAP_BYTES / ManifestReader.MESSAGE_BYTES * 2 / 3);
+        NodeIndex.Builder index = NodeIndex.newBuilder()
+                .addAllParts(
+                        Collections.nCopies(parts, Part.newBuilder().setCount(1).build()));
         for (int level = 0; level < 2; level++) {
-            Node node =
-                    Node.newBuilder()
-                            .setVersion(ManifestWriter.VERSION)
-                            .setKeys(ByteString.copyFrom(below.key()))
-                            .setDirectoryIndex(index)
-                            .build();
+            Node node = Node.newBuilder()
+                    .setVersion(ManifestWriter.VERSION)
+                    .setKeys(ByteString.copyFrom(below.key()))
+                    .setDirectoryIndex(index)
+                    .build();
             below = nodes.put(node.toByteArray(), List.of(below.id()));
         }
-        assertThatThrownBy(new ManifestReader(nodes).iterator(below)::next)
-                .hasMessageContaining("bytes of memory");
+        assertThatThrownBy(new ManifestReader(nodes).iterator(below)::next).hasMessageContaining("bytes of memory");
     }
 
     private void assertIsTooMuch(int field, byte[] body, List<ChunkId> children) throws Exception {
@@ -225,8 +214,7 @@ class ManifestTest {
                 special("k-link", ManifestEntry.Type.SYMLINK, 0, "../a/./b"));
     }
 
-    private static ManifestEntry special(
-            String name, ManifestEntry.Type type, long device, String target) {
+    private static ManifestEntry special(String name, ManifestEntry.Type type, long device, String target) {
         TreeMap<String, byte[]> xattrs = new TreeMap<>();
         xattrs.put("trusted.x", new byte[] {2});
         return ManifestEntry.special(
@@ -250,13 +238,12 @@ class ManifestTest {
         }
         Reference split = writer.writeDirectory(List.of(Samples.file("large", many, 30)));
         StringBuilder tree = new StringBuilder();
-        nodes.children.forEach((id, children) ->
-                tree.append(id)
-                        .append(' ')
-                        .append(nodes.plain.get(id).length)
-                        .append(" bytes -> ")
-                        .append(children)
-                        .append('\n'));
+        nodes.children.forEach((id, children) -> tree.append(id)
+                .append(' ')
+                .append(nodes.plain.get(id).length)
+                .append(" bytes -> ")
+                .append(children)
+                .append('\n'));
         Golden.assertTextMatches("manifest-tree.txt", tree.toString());
         assertThat(read(split).getFirst().content()).isEqualTo(many);
     }
@@ -285,9 +272,7 @@ class ManifestTest {
         assertThat(new ManifestReader(nodes).root(root)).isEqualTo(top);
         assertThatThrownBy(() -> writer.writeRoot(Samples.directory("x", root)))
                 .isInstanceOf(IllegalArgumentException.class);
-        Reference directory =
-                writer.writeDirectory(
-                        List.of(Samples.directory("x", writer.writeDirectory(List.of()))));
+        Reference directory = writer.writeDirectory(List.of(Samples.directory("x", writer.writeDirectory(List.of()))));
         assertThatThrownBy(() -> new ManifestReader(nodes).root(directory))
                 .isInstanceOf(StoreException.Corrupt.class)
                 .hasMessageContaining("no root");
@@ -298,35 +283,24 @@ class ManifestTest {
         ManifestWriter writer = new ManifestWriter(nodes);
         ManifestEntry a = Samples.file("a", List.of(), 0);
         ManifestEntry b = Samples.file("b", List.of(), 0);
-        ManifestEntry high =
-                special("\u00e9", ManifestEntry.Type.FIFO, 0, ""); // 0xc3: above ASCII, unsigned
+        ManifestEntry high = special("\u00e9", ManifestEntry.Type.FIFO, 0, ""); // 0xc3: above ASCII, unsigned
         for (List<ManifestEntry> wrong :
-                List.of(
-                        List.of(b, a),
-                        List.of(a, a),
-                        List.of(high, a),
-                        List.of(Samples.file("", List.of(), 0)))) {
-            assertThatThrownBy(() -> writer.writeDirectory(wrong))
-                    .isInstanceOf(IllegalArgumentException.class);
+                List.of(List.of(b, a), List.of(a, a), List.of(high, a), List.of(Samples.file("", List.of(), 0)))) {
+            assertThatThrownBy(() -> writer.writeDirectory(wrong)).isInstanceOf(IllegalArgumentException.class);
         }
     }
 
     @Test
     void namesThatCouldEscapeAreRefused() throws Exception {
         for (String bad : List.of(".", "..", "a/b", "/", "a\0b")) {
-            assertThatThrownBy(() -> Samples.file(bad, List.of(), 0))
-                    .as(bad)
-                    .isInstanceOf(FormatException.class);
-            Node hostile =
-                    Node.newBuilder()
-                            .setVersion(ManifestWriter.VERSION)
-                            .setDirectory(
-                                    Directory.newBuilder()
-                                            .addEntries(
-                                                    Entry.newBuilder()
-                                                            .setName(ByteString.copyFromUtf8(bad))
-                                                            .setType(Entry.Type.FILE)))
-                            .build();
+            assertThatThrownBy(() -> Samples.file(bad, List.of(), 0)).as(bad).isInstanceOf(FormatException.class);
+            Node hostile = Node.newBuilder()
+                    .setVersion(ManifestWriter.VERSION)
+                    .setDirectory(Directory.newBuilder()
+                            .addEntries(Entry.newBuilder()
+                                    .setName(ByteString.copyFromUtf8(bad))
+                                    .setType(Entry.Type.FILE)))
+                    .build();
             Reference id = nodes.put(hostile.toByteArray(), List.of());
             assertThatThrownBy(() -> read(id))
                     .hasRootCauseInstanceOf(StoreException.Corrupt.class)
@@ -336,14 +310,13 @@ class ManifestTest {
 
     @Test
     void unknownVersionIsRefused() {
-        Reference id =
-                nodes.put(
-                        Node.newBuilder()
-                                .setVersion(ManifestWriter.VERSION + 1)
-                                .setDirectory(Directory.getDefaultInstance())
-                                .build()
-                                .toByteArray(),
-                        List.of());
+        Reference id = nodes.put(
+                Node.newBuilder()
+                        .setVersion(ManifestWriter.VERSION + 1)
+                        .setDirectory(Directory.getDefaultInstance())
+                        .build()
+                        .toByteArray(),
+                List.of());
         assertThatThrownBy(() -> read(id))
                 .isInstanceOf(StoreException.Corrupt.class)
                 .hasMessageContaining("version 3 is unknown here; expected version 2");
@@ -444,14 +417,13 @@ class ManifestTest {
         for (int i = 0; i < 33; i++) {
             xattrs.put("user." + i, new byte[FileAttributes.MAX_XATTR_BYTES]);
         }
-        ManifestEntry entry =
-                ManifestEntry.special(
-                        name("big"),
-                        ManifestEntry.Type.FIFO,
-                        new FileAttributes(0, 0, 0, "", "", new Timestamp(0, 0), 0, xattrs),
-                        new byte[0],
-                        0,
-                        0);
+        ManifestEntry entry = ManifestEntry.special(
+                name("big"),
+                ManifestEntry.Type.FIFO,
+                new FileAttributes(0, 0, 0, "", "", new Timestamp(0, 0), 0, xattrs),
+                new byte[0],
+                0,
+                0);
         assertThatThrownBy(() -> new ManifestWriter(nodes).writeDirectory(List.of(entry)))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("big");
@@ -489,24 +461,20 @@ class ManifestTest {
         Entry.Builder file =
                 Entry.newBuilder().setName(ByteString.copyFromUtf8("a")).setType(Entry.Type.FILE);
         for (int number : new int[] {1, -1, Integer.MAX_VALUE}) {
-            Node wrong =
-                    Node.newBuilder()
-                            .setVersion(2)
-                            .setKeys(ByteString.copyFrom(chunk.key()))
-                            .setDirectory(
-                                    Directory.newBuilder()
-                                            .addEntries(file.clone().addContent(number)))
-                            .build();
+            Node wrong = Node.newBuilder()
+                    .setVersion(2)
+                    .setKeys(ByteString.copyFrom(chunk.key()))
+                    .setDirectory(Directory.newBuilder().addEntries(file.clone().addContent(number)))
+                    .build();
             Reference id = nodes.put(wrong.toByteArray(), List.of(chunk.id()));
             assertThatThrownBy(() -> read(id))
                     .hasRootCauseInstanceOf(StoreException.Corrupt.class)
                     .hasStackTraceContaining("of 1");
         }
-        Node keyless =
-                Node.newBuilder()
-                        .setVersion(2)
-                        .setDirectory(Directory.getDefaultInstance())
-                        .build();
+        Node keyless = Node.newBuilder()
+                .setVersion(2)
+                .setDirectory(Directory.getDefaultInstance())
+                .build();
         Reference id = nodes.put(keyless.toByteArray(), List.of(chunk.id()));
         assertThatThrownBy(() -> read(id))
                 .isInstanceOf(StoreException.Corrupt.class)
@@ -528,10 +496,9 @@ class ManifestTest {
 
     private static Entry.Builder xattr(byte[] name, int bytes) {
         return Entry.newBuilder()
-                .addXattrs(
-                        Xattr.newBuilder()
-                                .setName(ByteString.copyFrom(name))
-                                .setValue(ByteString.copyFrom(new byte[bytes])));
+                .addXattrs(Xattr.newBuilder()
+                        .setName(ByteString.copyFrom(name))
+                        .setValue(ByteString.copyFrom(new byte[bytes])));
     }
 
     @Test
@@ -543,9 +510,7 @@ class ManifestTest {
         refused(file.clone().addHoles(-1).addHoles(5), "not within its file");
         refused(file.clone().addHoles(1).addHoles(-5), "not within its file");
         refused(file.clone().addHoles(1).addHoles(Long.MAX_VALUE), "not within its file");
-        refused(
-                file.clone().addHoles(1).addHoles(5).addHoles(0).addHoles(5),
-                "not touching each other");
+        refused(file.clone().addHoles(1).addHoles(5).addHoles(0).addHoles(5), "not touching each other");
         refused(Entry.newBuilder().addHoles(0).addHoles(1), "not within its file");
         refused(Entry.newBuilder().setSize(-1), "a size");
         refused(file.clone().setOffset(5), "an offset only into");
@@ -562,12 +527,11 @@ class ManifestTest {
         if (entry.getName().isEmpty()) {
             entry.setName(ByteString.copyFromUtf8("f"));
         }
-        Node node =
-                Node.newBuilder()
-                        .setVersion(ManifestWriter.VERSION)
-                        .setKeys(ByteString.copyFrom(nodes.chunk(1).key()))
-                        .setDirectory(Directory.newBuilder().addEntries(entry))
-                        .build();
+        Node node = Node.newBuilder()
+                .setVersion(ManifestWriter.VERSION)
+                .setKeys(ByteString.copyFrom(nodes.chunk(1).key()))
+                .setDirectory(Directory.newBuilder().addEntries(entry))
+                .build();
         Reference id = nodes.put(node.toByteArray(), List.of(nodes.chunk(1).id()));
         assertThatThrownBy(() -> read(id))
                 .rootCause()
@@ -580,13 +544,11 @@ class ManifestTest {
     void anEmptyPartOfADirectoryIsRefused() throws Exception {
         Reference empty = new ManifestWriter(nodes).writeDirectory(List.of());
         Part part = Part.newBuilder().setCount(1).build();
-        Node index =
-                Node.newBuilder()
-                        .setVersion(2)
-                        .setKeys(ByteString.copyFrom(empty.key()))
-                        .setDirectoryIndex(
-                                NodeIndex.newBuilder().addAllParts(Collections.nCopies(1000, part)))
-                        .build();
+        Node index = Node.newBuilder()
+                .setVersion(2)
+                .setKeys(ByteString.copyFrom(empty.key()))
+                .setDirectoryIndex(NodeIndex.newBuilder().addAllParts(Collections.nCopies(1000, part)))
+                .build();
         Reference id = nodes.put(index.toByteArray(), List.of(empty.id()));
         assertThatThrownBy(() -> read(id)).hasRootCauseInstanceOf(StoreException.Corrupt.class);
         assertThat(nodes.opened).isEqualTo(2);

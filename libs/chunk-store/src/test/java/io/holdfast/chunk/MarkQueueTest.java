@@ -49,8 +49,7 @@ class MarkQueueTest {
         roots.set(0);
         roots.set(1);
         BitSet reached = new BitSet();
-        ReachableFrames.mark(
-                roots, n -> n == 0 || n == frames ? new int[0] : new int[] {n + 1}, reached);
+        ReachableFrames.mark(roots, n -> n == 0 || n == frames ? new int[0] : new int[] {n + 1}, reached);
         assertThat(reached.cardinality()).isEqualTo(frames + 1);
     }
 }

@@ -38,32 +38,29 @@ class PieceHeaderTest {
         assertThatThrownBy(() -> piece.open(Samples.keys(new UUID(8, 8), 8)))
                 .isInstanceOf(WrongKey.class)
                 .hasMessageContaining("crit");
-        assertThatThrownBy(() -> piece.recover(Samples.keyPair(5).getPrivate()))
-                .isInstanceOf(WrongKey.class);
+        assertThatThrownBy(() -> piece.recover(Samples.keyPair(5).getPrivate())).isInstanceOf(WrongKey.class);
     }
 
     @Test
     void nobodyCanGiveATreeAnotherNameOrANameAnotherTree() {
         PieceHeader piece = Samples.piece(ROOT);
         CatalogRecord r = piece.record();
-        CatalogRecord renamed =
-                new CatalogRecord(
-                        r.piece(),
-                        r.client(),
-                        r.clientName(),
-                        "/srv/other",
-                        r.type(),
-                        r.owner(),
-                        r.location(),
-                        r.backupTimeMicros(),
-                        r.expiryMicros(),
-                        r.sizeBytes(),
-                        r.originCatalog(),
-                        r.optional());
-        for (PieceHeader forged :
-                List.of(
-                        with(piece, renamed, piece.root()),
-                        with(piece, r, Samples.reference(4).id()))) {
+        CatalogRecord renamed = new CatalogRecord(
+                r.piece(),
+                r.client(),
+                r.clientName(),
+                "/srv/other",
+                r.type(),
+                r.owner(),
+                r.location(),
+                r.backupTimeMicros(),
+                r.expiryMicros(),
+                r.sizeBytes(),
+                r.originCatalog(),
+                r.optional());
+        for (PieceHeader forged : List.of(
+                with(piece, renamed, piece.root()),
+                with(piece, r, Samples.reference(4).id()))) {
             assertThatThrownBy(() -> forged.open(Samples.keys())).isInstanceOf(WrongKey.class);
             assertThatThrownBy(() -> forged.recover(Samples.RECOVERY.getPrivate()))
                     .isInstanceOf(WrongKey.class);

@@ -16,15 +16,12 @@ class ReachableFramesTest {
         int[][] children = {{}, {0}, {0, 7}, {2}, {1}, {3}, {1, 2}, {0}};
         BitSet roots = new BitSet();
         roots.set(4, 7);
-        BitSet incomplete =
-                ReachableFrames.incompleteRoots(
-                        roots,
-                        (frame, missing) -> {
-                            if (frame == 7) {
-                                missing.run();
-                            }
-                            return children[frame];
-                        });
+        BitSet incomplete = ReachableFrames.incompleteRoots(roots, (frame, missing) -> {
+            if (frame == 7) {
+                missing.run();
+            }
+            return children[frame];
+        });
         assertThat(incomplete.stream()).containsExactly(5, 6);
     }
 

@@ -31,9 +31,7 @@ class ReadOnlyStoreViewTest {
             ChunkId later = put(store, key, "later");
 
             assertThat(view.incarnation()).isEqualTo(store.incarnation());
-            assertThat(view.inventory())
-                    .extracting(ChunkStore.TailEntry::id)
-                    .containsExactly(before);
+            assertThat(view.inventory()).extracting(ChunkStore.TailEntry::id).containsExactly(before);
             assertThat(view.durableEnd()).isLessThan(store.durableEnd());
             assertThat(view.read(before)).isEqualTo(store.read(before));
             assertThat(view.holds(later)).isTrue();
@@ -44,14 +42,11 @@ class ReadOnlyStoreViewTest {
             assertThatThrownBy(() -> view.append(SESSION, frame, 0, frame.length))
                     .isInstanceOf(StoreException.ReadOnly.class);
             assertThatThrownBy(view::sync).isInstanceOf(StoreException.ReadOnly.class);
-            assertThatThrownBy(() -> view.commitPiece(SESSION, frame))
-                    .isInstanceOf(StoreException.ReadOnly.class);
+            assertThatThrownBy(() -> view.commitPiece(SESSION, frame)).isInstanceOf(StoreException.ReadOnly.class);
             ClientVisibleFrames client =
-                    new ClientVisibleFrames(
-                            view.frames(SESSION), List.of(before), Optional.empty());
+                    new ClientVisibleFrames(view.frames(SESSION), List.of(before), Optional.empty());
             assertThat(client.read(before)).isEqualTo(frame);
-            assertThatThrownBy(() -> client.append(frame, 0, frame.length))
-                    .isInstanceOf(StoreException.ReadOnly.class);
+            assertThatThrownBy(() -> client.append(frame, 0, frame.length)).isInstanceOf(StoreException.ReadOnly.class);
             view.close();
             assertThat(store.read(before)).isEqualTo(frame);
         }

@@ -11,10 +11,9 @@ class RequestableLostFramesTest {
     @Test
     void knowsWhatItWasToldUpToItsBound() {
         RequestableLostFrames gone = new RequestableLostFrames(512);
-        List<ChunkId> ids =
-                IntStream.range(0, 1_000)
-                        .mapToObj(i -> ChunkId.of(ByteBuffer.allocate(32).putInt(i).array()))
-                        .toList();
+        List<ChunkId> ids = IntStream.range(0, 1_000)
+                .mapToObj(i -> ChunkId.of(ByteBuffer.allocate(32).putInt(i).array()))
+                .toList();
 
         ids.subList(0, 300).forEach(gone::add);
         ids.forEach(gone::add);

@@ -63,8 +63,7 @@ public final class Samples {
 
     /** Keys of a client of {@link #DOMAIN}: the domain's secret is the same for all. */
     public static ClientKeys keys(UUID client, long seed) {
-        return ClientKeys.create(
-                DOMAIN, client, bytes(1, 32), RECOVERY.getPublic(), secureRandom(seed));
+        return ClientKeys.create(DOMAIN, client, bytes(1, 32), RECOVERY.getPublic(), secureRandom(seed));
     }
 
     public static ChunkSealer sealer() {
@@ -115,17 +114,9 @@ public final class Samples {
                 node);
     }
 
-    public static FileAttributes attributes(
-            int mode, int uid, int gid, String user, String group, long modifiedNanos) {
+    public static FileAttributes attributes(int mode, int uid, int gid, String user, String group, long modifiedNanos) {
         return new FileAttributes(
-                mode,
-                uid,
-                gid,
-                user,
-                group,
-                Timestamp.ofNanos(modifiedNanos),
-                0,
-                Collections.emptySortedMap());
+                mode, uid, gid, user, group, Timestamp.ofNanos(modifiedNanos), 0, Collections.emptySortedMap());
     }
 
     /** A reference that leads nowhere. */
@@ -170,25 +161,23 @@ public final class Samples {
     }
 
     /** Turns a piece into shipped WAL with a lock of 30 days: a job's backup, or a checkpoint that reaches to a second since 1970. */
-    public static List<byte[]> asLockedWal(List<byte[]> piece, boolean isBackup, long untilSeconds)
-            throws IOException {
+    public static List<byte[]> asLockedWal(List<byte[]> piece, boolean isBackup, long untilSeconds) throws IOException {
         List<byte[]> frames = new ArrayList<>(piece);
         PieceHeader header = PieceHeader.parse(frames.removeLast());
         CatalogRecord old = header.record();
-        CatalogRecord wal =
-                new CatalogRecord(
-                        old.piece(),
-                        old.client(),
-                        old.clientName(),
-                        "pgwal://main",
-                        "pgwal/log",
-                        old.owner(),
-                        "s1:1?WRITE:piece:%s?/x".formatted(isBackup ? old.piece() : new UUID(1, 1)),
-                        old.backupTimeMicros(),
-                        old.expiryMicros(),
-                        old.sizeBytes(),
-                        old.originCatalog(),
-                        Map.of(WalSource.LOCK, "P30D", WalSource.COVERS, "0-" + untilSeconds));
+        CatalogRecord wal = new CatalogRecord(
+                old.piece(),
+                old.client(),
+                old.clientName(),
+                "pgwal://main",
+                "pgwal/log",
+                old.owner(),
+                "s1:1?WRITE:piece:%s?/x".formatted(isBackup ? old.piece() : new UUID(1, 1)),
+                old.backupTimeMicros(),
+                old.expiryMicros(),
+                old.sizeBytes(),
+                old.originCatalog(),
+                Map.of(WalSource.LOCK, "P30D", WalSource.COVERS, "0-" + untilSeconds));
         frames.add(like(header, wal, false).frame());
         return frames;
     }
@@ -197,12 +186,11 @@ public final class Samples {
     public static List<byte[]> pieceFrames(long seed, int files) {
         List<byte[]> frames = new ArrayList<>();
         try (ChunkSealer sealer = sealer()) {
-            ManifestWriter writer =
-                    new ManifestWriter((plain, children) -> {
-                        ChunkSealer.Sealed node = sealer.node(plain, children);
-                        frames.add(node.frame());
-                        return node.reference();
-                    });
+            ManifestWriter writer = new ManifestWriter((plain, children) -> {
+                ChunkSealer.Sealed node = sealer.node(plain, children);
+                frames.add(node.frame());
+                return node.reference();
+            });
             List<ManifestEntry> entries = new ArrayList<>();
             for (int i = 0; i < files; i++) {
                 int size = 100 + 37 * i;
@@ -211,9 +199,7 @@ public final class Samples {
                 entries.add(file("file%05d".formatted(i), List.of(chunk.reference()), size));
             }
             Reference inner = writer.writeDirectory(entries);
-            Reference root =
-                    writer.writeRoot(
-                            directory("", writer.writeDirectory(List.of(directory("sub", inner)))));
+            Reference root = writer.writeRoot(directory("", writer.writeDirectory(List.of(directory("sub", inner)))));
             frames.add(piece(root).frame());
         } catch (java.io.IOException e) {
             throw new AssertionError(e);

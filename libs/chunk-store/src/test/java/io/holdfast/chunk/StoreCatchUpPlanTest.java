@@ -19,10 +19,8 @@ class StoreCatchUpPlanTest {
 
     @Test
     void movesWhatTheTargetLacksOnceInLogOrder() {
-        List<TailEntry> source =
-                List.of(held(3, false), held(1, false), held(2, false), held(3, false));
-        StoreCatchUpPlan plan =
-                StoreCatchUpPlan.of(source, List.of(held(1, false), held(9, false)));
+        List<TailEntry> source = List.of(held(3, false), held(1, false), held(2, false), held(3, false));
+        StoreCatchUpPlan plan = StoreCatchUpPlan.of(source, List.of(held(1, false), held(9, false)));
         assertThat(plan.frames()).containsExactly(held(3, false), held(2, false));
         assertThat(plan.bytes()).isEqualTo(205);
         assertThat(plan.damaged()).isEmpty();
@@ -31,10 +29,8 @@ class StoreCatchUpPlanTest {
 
     @Test
     void damageAtTheTargetIsRepairedAndDamageAtTheSourceIsTold() {
-        StoreCatchUpPlan plan =
-                StoreCatchUpPlan.of(
-                        List.of(held(1, false), held(2, true), held(3, true), held(3, false)),
-                        List.of(held(1, true)));
+        StoreCatchUpPlan plan = StoreCatchUpPlan.of(
+                List.of(held(1, false), held(2, true), held(3, true), held(3, false)), List.of(held(1, true)));
         assertThat(plan.frames()).containsExactly(held(1, false), held(3, false));
         assertThat(plan.damaged()).containsExactly(held(2, true));
     }

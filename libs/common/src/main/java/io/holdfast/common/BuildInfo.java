@@ -13,8 +13,7 @@ import java.util.stream.Stream;
  * @param modified {@code yes} if the checkout had uncommitted changes, {@code no} if not
  * @param commitTime in ISO 8601, UTC
  */
-public record BuildInfo(
-        String commit, String modified, String commitTime, String java, String platform) {
+public record BuildInfo(String commit, String modified, String commitTime, String java, String platform) {
     private static final String UNKNOWN = "unknown";
 
     /** Returns the build of this process. */
@@ -32,7 +31,8 @@ public record BuildInfo(
                 },
                 Optional.ofNullable(properties.getProperty("holdfast.build.time"))
                         .filter(seconds -> seconds.matches("[0-9]{1,12}"))
-                        .map(seconds -> Instant.ofEpochSecond(Long.parseLong(seconds)).toString())
+                        .map(seconds ->
+                                Instant.ofEpochSecond(Long.parseLong(seconds)).toString())
                         .orElse(UNKNOWN),
                 join(properties, "java.runtime.version", "java.vendor"),
                 join(properties, "os.name", "os.version", "os.arch"));
@@ -50,6 +50,7 @@ public record BuildInfo(
 
     private static String join(Properties properties, String... keys) {
         return String.join(
-                " ", Stream.of(keys).map(k -> properties.getProperty(k, UNKNOWN)).toList());
+                " ",
+                Stream.of(keys).map(k -> properties.getProperty(k, UNKNOWN)).toList());
     }
 }

@@ -28,36 +28,21 @@ public final class DurableFile {
     /** Like {@link #write}, but the file is readable only by its owner from the moment it is created. */
     public static void writePrivate(Path file, byte[] bytes) throws IOException {
         writeAtomically(
-                file,
-                bytes,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+                file, bytes, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     }
 
-    private static void writeAtomically(Path file, byte[] bytes, FileAttribute<?>... attributes)
-            throws IOException {
+    private static void writeAtomically(Path file, byte[] bytes, FileAttribute<?>... attributes) throws IOException {
         Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
         Files.deleteIfExists(temporary); // left by a crashed process
-        try (FileChannel channel =
-                FileChannel.open(
-                        temporary,
-                        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                        attributes)) {
+        try (FileChannel channel = FileChannel.open(
+                temporary, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), attributes)) {
             for (int done = 0; done < bytes.length; ) {
-                done +=
-                        channel.write(
-                                ByteBuffer.wrap(
-                                        bytes,
-                                        done,
-                                        Math.min(MAX_WRITE_BYTES, bytes.length - done)));
+                done += channel.write(ByteBuffer.wrap(bytes, done, Math.min(MAX_WRITE_BYTES, bytes.length - done)));
             }
             channel.force(true);
         }
         try {
-            Files.move(
-                    temporary,
-                    file,
-                    StandardCopyOption.ATOMIC_MOVE,
-                    StandardCopyOption.REPLACE_EXISTING);
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (AtomicMoveNotSupportedException e) {
             throw new IOException("The file system of " + file + " cannot rename atomically", e);
         }

@@ -25,10 +25,9 @@ public final class ErrorText {
         if (message == null || message.isBlank()) {
             return describeType(thrown);
         }
-        boolean onlyAName =
-                thrown instanceof FileSystemException file
-                        ? file.getReason() == null
-                        : thrown instanceof UnknownHostException && !message.contains(" ");
+        boolean onlyAName = thrown instanceof FileSystemException file
+                ? file.getReason() == null
+                : thrown instanceof UnknownHostException && !message.contains(" ");
         return onlyAName
                 ? message + ": " + describeType(thrown)
                 : NETTY_SYSCALL_PATTERN.matcher(message).replaceAll("");
@@ -41,13 +40,11 @@ public final class ErrorText {
             case EOFException _ -> "unexpected end of data";
             case RuntimeException _ -> "internal error";
             default ->
-                    thrown.getClass()
-                            .getSimpleName()
-                            .replaceAll("(?<=.)(?=[A-Z][a-z])", " ")
-                            .replace(
-                                    " Exception",
-                                    thrown instanceof FileSystemException ? "" : " error")
-                            .transform(Letters::lower);
+                thrown.getClass()
+                        .getSimpleName()
+                        .replaceAll("(?<=.)(?=[A-Z][a-z])", " ")
+                        .replace(" Exception", thrown instanceof FileSystemException ? "" : " error")
+                        .transform(Letters::lower);
         };
     }
 }

@@ -16,9 +16,8 @@ public final class InputFiles {
     /** The input has more than {@link #MAX_BYTES}. */
     public static final class TooLarge extends IOException {
         private TooLarge(String name) {
-            super(
-                    "%s has more than %s MiB. Check that it is the right file; if it is, split it."
-                            .formatted(name, MAX_BYTES >> 20));
+            super("%s has more than %s MiB. Check that it is the right file; if it is, split it."
+                    .formatted(name, MAX_BYTES >> 20));
         }
     }
 

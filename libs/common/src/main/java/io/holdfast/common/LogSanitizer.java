@@ -6,8 +6,7 @@ import java.util.regex.Pattern;
  * Sanitizes outside text for one line of a log or report: no line breaks, cursor movement or change of reading direction.
  */
 public final class LogSanitizer {
-    private static final Pattern INVISIBLE_CHARS =
-            Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]");
+    private static final Pattern INVISIBLE_CHARS = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]");
 
     private LogSanitizer() {}
 

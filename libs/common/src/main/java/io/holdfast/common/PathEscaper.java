@@ -19,9 +19,7 @@ public final class PathEscaper {
         StringBuilder text = new StringBuilder(bytes.length);
         for (int i = 0; i < bytes.length; ) {
             int length = utf8SequenceLength(bytes[i]);
-            String character =
-                    new String(
-                            bytes, i, Math.min(length, bytes.length - i), StandardCharsets.UTF_8);
+            String character = new String(bytes, i, Math.min(length, bytes.length - i), StandardCharsets.UTF_8);
             byte[] again = character.getBytes(StandardCharsets.UTF_8);
             if (Arrays.equals(again, 0, again.length, bytes, i, Math.min(i + length, bytes.length))
                     && !Character.isISOControl(character.codePointAt(0))
@@ -57,9 +55,7 @@ public final class PathEscaper {
         int high = Character.digit(text[offset + 2], 16);
         int low = Character.digit(text[offset + 3], 16);
         int value = high << 4 | low;
-        return high >= 0 && low >= 0 && (value < ' ' || value == '\\' || value >= 0x7f)
-                ? value
-                : -1;
+        return high >= 0 && low >= 0 && (value < ' ' || value == '\\' || value >= 0x7f) ? value : -1;
     }
 
     private static int utf8SequenceLength(byte first) {

@@ -93,8 +93,7 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
                         .map(Map.Entry::getKey)
                         .ifPresent(alarmsByKey::remove);
             }
-            alarmsByKey.put(
-                    key, new AlarmCounter(new Alarm(key.subject(), key.kind(), 1, now, message)));
+            alarmsByKey.put(key, new AlarmCounter(new Alarm(key.subject(), key.kind(), 1, now, message)));
             return 1;
         }
         known.alarm = new Alarm(key.subject(), key.kind(), known.alarm.count() + 1, now, message);
@@ -119,11 +118,10 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
                 .collect(Collectors.toMap(a -> new Key(a.subject(), a.kind()), a -> a, Alarm::plus))
                 .values()
                 .stream()
-                .sorted(
-                        Comparator.comparing(Alarm::last)
-                                .reversed()
-                                .thenComparing(Alarm::subject)
-                                .thenComparing(Alarm::kind))
+                .sorted(Comparator.comparing(Alarm::last)
+                        .reversed()
+                        .thenComparing(Alarm::subject)
+                        .thenComparing(Alarm::kind))
                 .toList();
     }
 

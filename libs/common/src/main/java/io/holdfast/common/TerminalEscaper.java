@@ -15,16 +15,15 @@ public final class TerminalEscaper {
             return text;
         }
         StringBuilder safe = new StringBuilder(text.length());
-        text.codePoints()
-                .forEach(c -> {
-                    if (c != '\n' && Character.isISOControl(c)) {
-                        safe.append(String.format(Locale.ROOT, "\\x%02x", c));
-                    } else if (LogSanitizer.isLayoutControl(c)) {
-                        safe.append(String.format(Locale.ROOT, "\\u%04x", c));
-                    } else {
-                        safe.appendCodePoint(c);
-                    }
-                });
+        text.codePoints().forEach(c -> {
+            if (c != '\n' && Character.isISOControl(c)) {
+                safe.append(String.format(Locale.ROOT, "\\x%02x", c));
+            } else if (LogSanitizer.isLayoutControl(c)) {
+                safe.append(String.format(Locale.ROOT, "\\u%04x", c));
+            } else {
+                safe.appendCodePoint(c);
+            }
+        });
         return safe.toString();
     }
 

@@ -43,10 +43,7 @@ public final class UnreadableFileExplainer {
     /** Returns the shell's {@code ~}: {@code $HOME}, or else this user's home folder. */
     public static Path home() {
         String named = System.getenv("HOME");
-        return Path.of(
-                named != null && named.startsWith("/")
-                        ? named
-                        : System.getProperty("user.home", "."));
+        return Path.of(named != null && named.startsWith("/") ? named : System.getProperty("user.home", "."));
     }
 
     /** Whether this process runs as root. */
@@ -58,11 +55,9 @@ public final class UnreadableFileExplainer {
     public static String explain(AccessDeniedException denied) {
         Path path = Path.of(denied.getFile());
         Optional<Path> unread = findDeniedComponent(path.toAbsolutePath(), MAX_LINKS);
-        Path component =
-                unread.orElseGet(
-                        () -> Files.exists(path) ? path : path.toAbsolutePath().resolveSibling(""));
-        return describeDenial(unread.isPresent() ? "read" : "write", path, component)
-                + sudoHint(component);
+        Path component = unread.orElseGet(
+                () -> Files.exists(path) ? path : path.toAbsolutePath().resolveSibling(""));
+        return describeDenial(unread.isPresent() ? "read" : "write", path, component) + sudoHint(component);
     }
 
     private static String sudoHint(Path component) {
@@ -91,8 +86,7 @@ public final class UnreadableFileExplainer {
                             ? Optional.empty()
                             : findDeniedComponent(
                                     rest < path.getNameCount()
-                                            ? target.resolve(
-                                                    path.subpath(rest, path.getNameCount()))
+                                            ? target.resolve(path.subpath(rest, path.getNameCount()))
                                             : target,
                                     linksLeft - 1);
                 }
@@ -136,14 +130,12 @@ public final class UnreadableFileExplainer {
         String why;
         try {
             int mode = (int) Files.getAttribute(component, "unix:mode") & 07777;
-            why =
-                    String.format(
-                            Locale.ROOT, "is %04o %s", mode, Files.getOwner(component).getName());
+            why = String.format(
+                    Locale.ROOT, "is %04o %s", mode, Files.getOwner(component).getName());
         } catch (IOException | UnsupportedOperationException e) {
             why = "forbids it";
         }
         return "User %s may not %s %s: %s %s."
-                .formatted(
-                        System.getProperty("user.name"), action, path, component.normalize(), why);
+                .formatted(System.getProperty("user.name"), action, path, component.normalize(), why);
     }
 }

@@ -6,8 +6,7 @@ import java.util.regex.Pattern;
 
 /** Parses ids. {@link UUID#fromString} alone would read a truncated id as a different one. */
 public final class Uuids {
-    private static final Pattern FULL_FORM =
-            Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
+    private static final Pattern FULL_FORM = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
     private Uuids() {}
 

@@ -11,13 +11,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code ops/packaging/stamp} in checkouts of its own. */
 class BuildInfoTest {
-    private static final String COMMIT_ALL =
-            """
+    private static final String COMMIT_ALL = """
             git init -q . && git add -A
             GIT_COMMITTER_DATE=2026-03-04T07:06:07+02:00 git -c user.name=t -c user.email=t@example.org commit -qm first
             """;
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private String shell(String script) throws Exception {
         ProcessBuilder builder = new ProcessBuilder("sh", "-ec", script).directory(temp.toFile());
@@ -65,8 +65,7 @@ class BuildInfoTest {
     void sourcesInsideAnotherRepositoryAreUnknown() throws Exception {
         copyScript();
         shell(COMMIT_ALL);
-        assertThat(stamp().lines())
-                .startsWith("Commit:      unknown", "Modified:    unknown", "Commit time: unknown");
+        assertThat(stamp().lines()).startsWith("Commit:      unknown", "Modified:    unknown", "Commit time: unknown");
     }
 
     @Test

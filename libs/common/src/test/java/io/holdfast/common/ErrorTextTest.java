@@ -15,10 +15,8 @@ import org.junit.jupiter.api.Test;
 class ErrorTextTest {
     @Test
     void addsTheReasonToABareFileName() {
-        assertThat(ErrorText.of(new NoSuchFileException("/a")))
-                .isEqualTo("/a: no such file or directory");
-        assertThat(ErrorText.of(new DirectoryNotEmptyException("/a")))
-                .isEqualTo("/a: directory not empty");
+        assertThat(ErrorText.of(new NoSuchFileException("/a"))).isEqualTo("/a: no such file or directory");
+        assertThat(ErrorText.of(new DirectoryNotEmptyException("/a"))).isEqualTo("/a: directory not empty");
         assertThat(ErrorText.of(new FileSystemException("/a", null, "Read-only")))
                 .isEqualTo("/a: Read-only");
     }
@@ -33,19 +31,13 @@ class ErrorTextTest {
 
     @Test
     void dropsNettysSystemCall() {
-        assertThat(
-                        ErrorText.of(
-                                new IOException(
-                                        "recvAddress(..) failed with error(-104): Connection reset")))
+        assertThat(ErrorText.of(new IOException("recvAddress(..) failed with error(-104): Connection reset")))
                 .isEqualTo("Connection reset");
     }
 
     @Test
     void keepsOtherMessages() {
-        assertThat(
-                        ErrorText.of(
-                                new IOException(
-                                        "Cannot read IOException.java", new EOFException())))
+        assertThat(ErrorText.of(new IOException("Cannot read IOException.java", new EOFException())))
                 .isEqualTo("Cannot read IOException.java");
     }
 }

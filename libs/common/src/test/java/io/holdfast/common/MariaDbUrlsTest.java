@@ -7,10 +7,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class MariaDbUrlsTest {
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     localhost:3306/holdfast | ?sslMode=disable
                     [::1]/holdfast?connectTimeout=5 | &sslMode=disable
                     127.0.0.1/holdfast?sslMode=verify-full | ''

@@ -30,31 +30,19 @@ final class SecurityAlarmLogTest {
                                 NOON.plusSeconds(5),
                                 "second line"),
                         new SecurityAlarmLog.Alarm(
-                                "node d1",
-                                SecurityAlarmSink.WRONG_IDENTITY,
-                                1,
-                                NOON.plusSeconds(5),
-                                "another"));
+                                "node d1", SecurityAlarmSink.WRONG_IDENTITY, 1, NOON.plusSeconds(5), "another"));
     }
 
     @Test
     void alarmsOfSeveralNodesAreSummed() {
         Instant later = NOON.plusSeconds(5);
-        var here =
-                new SecurityAlarmLog.Alarm(
-                        "client evil", SecurityAlarmSink.TICKET, 2, NOON, "here");
-        var there =
-                new SecurityAlarmLog.Alarm(
-                        "client evil", SecurityAlarmSink.TICKET, 3, later, "there");
-        var other =
-                new SecurityAlarmLog.Alarm(
-                        "client evil", SecurityAlarmSink.REQUEST, 1, NOON, "other");
+        var here = new SecurityAlarmLog.Alarm("client evil", SecurityAlarmSink.TICKET, 2, NOON, "here");
+        var there = new SecurityAlarmLog.Alarm("client evil", SecurityAlarmSink.TICKET, 3, later, "there");
+        var other = new SecurityAlarmLog.Alarm("client evil", SecurityAlarmSink.REQUEST, 1, NOON, "other");
 
         assertThat(SecurityAlarmLog.merge(Stream.of(other, there, here)))
                 .containsExactly(
-                        new SecurityAlarmLog.Alarm(
-                                "client evil", SecurityAlarmSink.TICKET, 5, later, "there"),
-                        other);
+                        new SecurityAlarmLog.Alarm("client evil", SecurityAlarmSink.TICKET, 5, later, "there"), other);
     }
 
     @Test

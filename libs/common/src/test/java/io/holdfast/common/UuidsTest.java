@@ -18,14 +18,7 @@ class UuidsTest {
 
     @Test
     void readsNothingElse() {
-        for (String text :
-                List.of(
-                        "",
-                        "db1",
-                        "1-1-1-1-1",
-                        ID.substring(0, 35),
-                        ID + "0",
-                        "+" + ID.substring(1))) {
+        for (String text : List.of("", "db1", "1-1-1-1-1", ID.substring(0, 35), ID + "0", "+" + ID.substring(1))) {
             assertThat(Uuids.parse(text)).as(text).isEmpty();
         }
     }

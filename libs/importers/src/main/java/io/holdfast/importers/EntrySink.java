@@ -17,12 +17,7 @@ public interface EntrySink {
     void file(byte[] path, FileAttributes attributes, InputStream content) throws IOException;
 
     /** Adds a symbolic link, FIFO, socket or device; see {@link ManifestEntry} for the arguments. */
-    void special(
-            byte[] path,
-            ManifestEntry.Type type,
-            FileAttributes attributes,
-            byte[] linkTarget,
-            long device)
+    void special(byte[] path, ManifestEntry.Type type, FileAttributes attributes, byte[] linkTarget, long device)
             throws IOException;
 
     /** Adds a hard link to an earlier entry. */

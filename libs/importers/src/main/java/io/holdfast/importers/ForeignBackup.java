@@ -23,21 +23,8 @@ public record ForeignBackup(
         List<String> recordedPaths,
         Entries entries) {
     /** Creates a backup whose recorded paths are its sources. */
-    public ForeignBackup(
-            String origin,
-            String name,
-            String host,
-            Instant time,
-            List<String> sources,
-            Entries entries) {
-        this(
-                origin,
-                name,
-                host,
-                time,
-                sources,
-                sources.equals(List.of("/")) ? List.of() : sources,
-                entries);
+    public ForeignBackup(String origin, String name, String host, Instant time, List<String> sources, Entries entries) {
+        this(origin, name, host, time, sources, sources.equals(List.of("/")) ? List.of() : sources, entries);
     }
 
     public ForeignBackup {

@@ -44,52 +44,33 @@ public final class ImportUpload implements PieceWriter.Source {
      * @return the outcome to report
      */
     public static Outcome run(
-            ForeignBackup backup,
-            JobOrder order,
-            TlsMaterial tls,
-            ClientKeys keys,
-            JobMonitor monitor)
+            ForeignBackup backup, JobOrder order, TlsMaterial tls, ClientKeys keys, JobMonitor monitor)
             throws IOException {
         UUID job = WireCodec.uuid(order.getJob(), "job id");
         TicketBody ticket = JobTickets.parseUnverified(order.getTicket());
         try (ChannelCache channels = new ChannelCache(tls);
-                RemoteStorage storage =
-                        RemoteStorage.open(
-                                StorageTarget.of(
-                                        Identifier.parse(order.getOutput()).endpoint(),
-                                        ticket,
-                                        (endpoint, id) ->
-                                                new StorageClient(
-                                                        channels.channel(
-                                                                endpoint,
-                                                                PeerIdentity.STORAGE_ROLE,
-                                                                id),
-                                                        WireCodec.contexts(
-                                                                tls.identity().cluster(),
-                                                                () ->
-                                                                        Epoch.decode(
-                                                                                ticket.getEpoch())),
-                                                        StorageClient.Options.DEFAULT)),
-                                job,
-                                order.getOutput(),
-                                Purpose.BACKUP,
-                                order.getTicket())) {
+                RemoteStorage storage = RemoteStorage.open(
+                        StorageTarget.of(
+                                Identifier.parse(order.getOutput()).endpoint(),
+                                ticket,
+                                (endpoint, id) -> new StorageClient(
+                                        channels.channel(endpoint, PeerIdentity.STORAGE_ROLE, id),
+                                        WireCodec.contexts(
+                                                tls.identity().cluster(), () -> Epoch.decode(ticket.getEpoch())),
+                                        StorageClient.Options.DEFAULT)),
+                        job,
+                        order.getOutput(),
+                        Purpose.BACKUP,
+                        order.getTicket())) {
             if (!ticket.getPieces().isEmpty()) {
-                var _ =
-                        storage.knows(
-                                WireCodec.chunkIds(ticket.getPieces(), JobTickets.MAX_PIECES));
+                var _ = storage.knows(WireCodec.chunkIds(ticket.getPieces(), JobTickets.MAX_PIECES));
             }
-            return write(
-                    backup, PieceWriter.Spec.of(job, order.getBackup()), keys, storage, monitor);
+            return write(backup, PieceWriter.Spec.of(job, order.getBackup()), keys, storage, monitor);
         }
     }
 
     static Outcome write(
-            ForeignBackup backup,
-            PieceWriter.Spec spec,
-            ClientKeys keys,
-            JobStorage storage,
-            JobMonitor monitor)
+            ForeignBackup backup, PieceWriter.Spec spec, ClientKeys keys, JobStorage storage, JobMonitor monitor)
             throws IOException {
         ImportUpload upload = new ImportUpload(backup, spec.record());
         if (!(new PieceWriter(spec, keys, storage, monitor, PartPieces.Notes.NONE).write(upload)
@@ -99,8 +80,7 @@ public final class ImportUpload implements PieceWriter.Source {
         boolean whole = monitor.warnings() == 0;
         return Outcome.newBuilder()
                 .setState(whole ? Outcome.State.COMPLETED : Outcome.State.COMPLETED_WITH_WARNINGS)
-                .setMessage(
-                        whole ? "" : "Not everything could be imported; the job's log says what")
+                .setMessage(whole ? "" : "Not everything could be imported; the job's log says what")
                 .setWarnings(monitor.warnings())
                 .setLeftOut(monitor.leftOut())
                 .setPieceHeader(WireCodec.bytes(done.header()))

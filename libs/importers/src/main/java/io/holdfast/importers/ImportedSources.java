@@ -30,25 +30,22 @@ public final class ImportedSources {
      * contains them all.
      */
     static List<String> of(List<String> topPaths) {
-        List<String> sources =
-                topPaths.stream()
-                        .map(path -> new String(path.getBytes(ISO_8859_1), UTF_8))
-                        .map(ImportedSources::printableAncestor)
-                        .distinct()
-                        .toList();
+        List<String> sources = topPaths.stream()
+                .map(path -> new String(path.getBytes(ISO_8859_1), UTF_8))
+                .map(ImportedSources::printableAncestor)
+                .distinct()
+                .toList();
         while (!areValidSources(sources)) {
-            long deepest = sources.stream().mapToLong(ImportedSources::depth).max().orElseThrow();
-            sources =
-                    sources.stream()
-                            .map(path -> depth(path) == deepest ? parent(path) : path)
-                            .distinct()
-                            .toList();
+            long deepest =
+                    sources.stream().mapToLong(ImportedSources::depth).max().orElseThrow();
+            sources = sources.stream()
+                    .map(path -> depth(path) == deepest ? parent(path) : path)
+                    .distinct()
+                    .toList();
         }
         List<String> all = sources;
         return all.stream()
-                .filter(path ->
-                        !path.isEmpty()
-                                && all.stream().noneMatch(other -> path.startsWith(other + "/")))
+                .filter(path -> !path.isEmpty() && all.stream().noneMatch(other -> path.startsWith(other + "/")))
                 .toList();
     }
 

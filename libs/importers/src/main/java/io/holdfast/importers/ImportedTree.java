@@ -45,24 +45,20 @@ final class ImportedTree implements EntrySink {
         /** Keyed by name with one char per byte, so that the order matches a manifest's. */
         final SortedMap<String, Inode> children = new TreeMap<>();
 
-        @Nullable FileAttributes folderAttributes;
-        @Nullable ManifestEntry entry;
+        @Nullable
+        FileAttributes folderAttributes;
+
+        @Nullable
+        ManifestEntry entry;
+
         int hardLinkId;
     }
 
     ImportedTree(PieceWriter writer, Instant time) {
         this.lane = writer.newLane();
         this.monitor = writer.monitor();
-        this.defaultFolderAttributes =
-                new FileAttributes(
-                        0755,
-                        0,
-                        0,
-                        "root",
-                        "root",
-                        new Timestamp(time.getEpochSecond(), 0),
-                        0,
-                        Collections.emptySortedMap());
+        this.defaultFolderAttributes = new FileAttributes(
+                0755, 0, 0, "root", "root", new Timestamp(time.getEpochSecond(), 0), 0, Collections.emptySortedMap());
     }
 
     @Override
@@ -71,20 +67,14 @@ final class ImportedTree implements EntrySink {
     }
 
     @Override
-    public void file(byte[] path, FileAttributes attributes, InputStream content)
-            throws IOException {
+    public void file(byte[] path, FileAttributes attributes, InputStream content) throws IOException {
         ChunkList chunks = lane.newList();
         long size = lane.stream(content, PieceWriter.Earlier.NONE, chunks);
         put(path, ManifestEntry.file(NO_NAME, attributes, size, 0, ChunkList.references(chunks)));
     }
 
     @Override
-    public void special(
-            byte[] path,
-            ManifestEntry.Type type,
-            FileAttributes attributes,
-            byte[] linkTarget,
-            long device)
+    public void special(byte[] path, ManifestEntry.Type type, FileAttributes attributes, byte[] linkTarget, long device)
             throws IOException {
         put(path, ManifestEntry.special(NO_NAME, type, attributes, linkTarget, 0, device));
     }
@@ -114,21 +104,18 @@ final class ImportedTree implements EntrySink {
 
     private void link(byte[] path, Inode inode) {
         monitor.checkCancelled();
-        safeComponents(path)
-                .ifPresent(names -> {
-                    if (names.isEmpty()) {
-                        skipped(path, "it has no name");
-                        return;
-                    }
-                    Inode replaced =
-                            makeFolders(names.subList(0, names.size() - 1))
-                                    .children
-                                    .put(names.getLast(), inode);
-                    if (replaced != null && !replaced.children.isEmpty()) {
-                        skipped(path, "a later file replaces this folder");
-                    }
-                    monitor.countFile();
-                });
+        safeComponents(path).ifPresent(names -> {
+            if (names.isEmpty()) {
+                skipped(path, "it has no name");
+                return;
+            }
+            Inode replaced =
+                    makeFolders(names.subList(0, names.size() - 1)).children.put(names.getLast(), inode);
+            if (replaced != null && !replaced.children.isEmpty()) {
+                skipped(path, "a later file replaces this folder");
+            }
+            monitor.countFile();
+        });
     }
 
     private static List<String> split(byte[] path) {
@@ -141,11 +128,8 @@ final class ImportedTree implements EntrySink {
 
     private Optional<List<String>> safeComponents(byte[] path) {
         List<String> names = split(path);
-        if (names.size() > MAX_DEPTH
-                || !names.stream().map(ImportedTree::bytes).allMatch(PathBytes::isSafeName)) {
-            skipped(
-                    path,
-                    "its path has '..', an invalid name, or more than " + MAX_DEPTH + " levels");
+        if (names.size() > MAX_DEPTH || !names.stream().map(ImportedTree::bytes).allMatch(PathBytes::isSafeName)) {
+            skipped(path, "its path has '..', an invalid name, or more than " + MAX_DEPTH + " levels");
             return Optional.empty();
         }
         return Optional.of(names);
@@ -160,9 +144,7 @@ final class ImportedTree implements EntrySink {
         for (int i = 0; i < names.size(); i++) {
             Inode next = at.children.get(names.get(i));
             if (next != null && next.entry != null) {
-                skipped(
-                        bytes(String.join("/", names.subList(0, i + 1))),
-                        "a later folder replaces this file or link");
+                skipped(bytes(String.join("/", names.subList(0, i + 1))), "a later folder replaces this file or link");
             }
             if (next == null || next.entry != null) {
                 next = new Inode();

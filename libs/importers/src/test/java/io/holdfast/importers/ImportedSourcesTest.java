@@ -14,16 +14,14 @@ class ImportedSourcesTest {
 
     private static long seriesOfWorkingFolder(String name, String host, String... recorded) {
         return ImportedSources.seriesId(
-                new ForeignBackup(
-                        "x/1", name, host, Instant.EPOCH, List.of("/"), List.of(recorded), _ -> {}),
+                new ForeignBackup("x/1", name, host, Instant.EPOCH, List.of("/"), List.of(recorded), _ -> {}),
                 List.of("/index.html"),
                 true);
     }
 
     @Test
     void anyTextIsASource() {
-        assertThat(ImportedSources.of(List.of("/B\303\274ro", "/R&D (old)")))
-                .containsExactly("/Büro", "/R&D (old)");
+        assertThat(ImportedSources.of(List.of("/B\303\274ro", "/R&D (old)"))).containsExactly("/Büro", "/R&D (old)");
         assertThat(ImportedSources.of(numbered("/", 100))).hasSize(100);
     }
 

@@ -27,12 +27,10 @@ record AccessKeyFile(Path file) implements AwsCredentialsProvider {
     private static final int MAX_BYTES = 16 << 10;
     private static final String QUOTED_VALUE_REGEX = "\"[^\"\\s]*\"|'[^'\\s]*'|[“‘]\\S*[”’]";
     private static final Pattern ASSIGNMENT_PATTERN =
-            Pattern.compile(
-                    "(?im)^\\h*+(?:export\\h+|set\\h+|\\$env:)?([a-z][a-z_ ]*+)\\h*[=:]\\h*+(?:("
-                            + QUOTED_VALUE_REGEX
-                            + ");?|([!-~]+))(?:\\h+[#;].*|\\h*)$");
-    private static final Pattern JSON_FIELD_PATTERN =
-            Pattern.compile("\"(\\w+)\"\\s*:\\s*\"([^\"\\\\]*)\"");
+            Pattern.compile("(?im)^\\h*+(?:export\\h+|set\\h+|\\$env:)?([a-z][a-z_ ]*+)\\h*[=:]\\h*+(?:("
+                    + QUOTED_VALUE_REGEX
+                    + ");?|([!-~]+))(?:\\h+[#;].*|\\h*)$");
+    private static final Pattern JSON_FIELD_PATTERN = Pattern.compile("\"(\\w+)\"\\s*:\\s*\"([^\"\\\\]*)\"");
 
     /** @param name normalized to lower-case letters only */
     private record Field(String name, String value) {
@@ -63,22 +61,17 @@ record AccessKeyFile(Path file) implements AwsCredentialsProvider {
         String token = findValue(fields, aws ? "awssessiontoken" : "sessiontoken");
         if (id == null || secret == null) {
             throw new Unreadable(
-                    file,
-                    "it needs the lines 'aws_access_key_id = ID' and 'aws_secret_access_key ="
-                            + " SECRET'");
+                    file, "it needs the lines 'aws_access_key_id = ID' and 'aws_secret_access_key =" + " SECRET'");
         }
-        return token == null
-                ? AwsBasicCredentials.create(id, secret)
-                : AwsSessionCredentials.create(id, secret, token);
+        return token == null ? AwsBasicCredentials.create(id, secret) : AwsSessionCredentials.create(id, secret, token);
     }
 
     private @Nullable String findValue(List<Field> fields, String namePattern) {
-        List<String> values =
-                fields.stream()
-                        .filter(field -> field.name().matches(namePattern))
-                        .map(Field::value)
-                        .filter(value -> value.matches("[!-~]+"))
-                        .toList();
+        List<String> values = fields.stream()
+                .filter(field -> field.name().matches(namePattern))
+                .map(Field::value)
+                .filter(value -> value.matches("[!-~]+"))
+                .toList();
         if (values.size() > 1) {
             throw new Unreadable(file, "it has several keys; keep one in it");
         }
@@ -93,21 +86,22 @@ record AccessKeyFile(Path file) implements AwsCredentialsProvider {
                     .map(one -> new Field(one.group(1), one.group(2)))
                     .toList();
         }
-        List<Field> lines =
-                ASSIGNMENT_PATTERN.matcher(text).results().map(AccessKeyFile::field).toList();
+        List<Field> lines = ASSIGNMENT_PATTERN
+                .matcher(text)
+                .results()
+                .map(AccessKeyFile::field)
+                .toList();
         return lines.isEmpty() ? parseCsv(text) : lines;
     }
 
     private static Field field(MatchResult line) {
         String quoted = line.group(2);
-        return new Field(
-                line.group(1),
-                quoted == null ? line.group(3) : quoted.substring(1, quoted.length() - 1));
+        return new Field(line.group(1), quoted == null ? line.group(3) : quoted.substring(1, quoted.length() - 1));
     }
 
     private static List<Field> parseCsv(String text) throws IOException {
-        char separator =
-                (char) text.chars().filter(c -> ",;\t".indexOf(c) >= 0).findFirst().orElse(',');
+        char separator = (char)
+                text.chars().filter(c -> ",;\t".indexOf(c) >= 0).findFirst().orElse(',');
         try (var csv = CsvReader.builder().fieldSeparator(separator).ofNamedCsvRecord(text)) {
             return csv.stream()
                     .flatMap(row -> row.getFieldsAsMap().entrySet().stream())

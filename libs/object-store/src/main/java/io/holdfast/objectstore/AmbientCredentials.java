@@ -42,8 +42,7 @@ final class AmbientCredentials {
     }
 
     private static boolean isInEnvironment() {
-        return isSet(SdkSystemSetting.AWS_ACCESS_KEY_ID)
-                && isSet(SdkSystemSetting.AWS_SECRET_ACCESS_KEY);
+        return isSet(SdkSystemSetting.AWS_ACCESS_KEY_ID) && isSet(SdkSystemSetting.AWS_SECRET_ACCESS_KEY);
     }
 
     private static boolean isInProfile() {

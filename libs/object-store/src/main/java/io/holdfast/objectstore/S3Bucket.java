@@ -45,11 +45,8 @@ final class S3Bucket implements Bucket {
     private static final int NOT_IMPLEMENTED = 501;
     private static final Duration MAX_CLOCK_SKEW = Duration.ofSeconds(2);
     private static final Set<String> NOT_FOUND_CODES = Set.of("NoSuchKey", "NoSuchVersion");
-    private static final Set<String> NO_LOCK_CODES =
-            Set.of(
-                    "ObjectLockConfigurationNotFoundError",
-                    "ObjectLockConfigurationNotFound",
-                    "NoSuchObjectLockConfiguration");
+    private static final Set<String> NO_LOCK_CODES = Set.of(
+            "ObjectLockConfigurationNotFoundError", "ObjectLockConfigurationNotFound", "NoSuchObjectLockConfiguration");
 
     private interface Call<T> {
         T run() throws IOException;
@@ -87,18 +84,14 @@ final class S3Bucket implements Bucket {
         try {
             return call.run();
         } catch (RuntimeException e) {
-            if (e instanceof S3Exception answer
-                    && NOT_FOUND_CODES.contains(S3ErrorMessages.errorCode(answer))) {
+            if (e instanceof S3Exception answer && NOT_FOUND_CODES.contains(S3ErrorMessages.errorCode(answer))) {
                 throw new NoSuchFileException("is gone from " + settings.location());
             }
             meter.recordFailure();
             // Omit the cause, so that the server's full response is never logged.
-            throw new IOException(
-                    "Could not %s %s: %s"
-                            .formatted(
-                                    action,
-                                    settings.location() + proxyNote,
-                                    S3ErrorMessages.explain(e, settings, permission)));
+            throw new IOException("Could not %s %s: %s"
+                    .formatted(
+                            action, settings.location() + proxyNote, S3ErrorMessages.explain(e, settings, permission)));
         }
     }
 
@@ -130,8 +123,7 @@ final class S3Bucket implements Bucket {
     /** The bucket's owner can switch on versioning and object lock at any time. */
     private Kind fetchFeatures() throws IOException {
         boolean versions = call("use", "s3:GetBucketVersioning", this::keepsVersions);
-        boolean locks =
-                versions && call("use", "s3:GetBucketObjectLockConfiguration", this::canLock);
+        boolean locks = versions && call("use", "s3:GetBucketObjectLockConfiguration", this::canLock);
         Kind now = new Kind(versions, locks);
         features = now;
         return now;
@@ -144,9 +136,7 @@ final class S3Bucket implements Bucket {
 
     @Override
     public AccessKeySource keySource() {
-        return settings.credentials().isPresent()
-                ? AccessKeySource.FILE
-                : AmbientCredentials.source();
+        return settings.credentials().isPresent() ? AccessKeySource.FILE : AmbientCredentials.source();
     }
 
     private boolean keepsVersions() {
@@ -159,15 +149,11 @@ final class S3Bucket implements Bucket {
 
     private boolean canLock() {
         try {
-            var lock =
-                    s3.getObjectLockConfiguration(r -> r.bucket(bucketName))
-                            .objectLockConfiguration();
+            var lock = s3.getObjectLockConfiguration(r -> r.bucket(bucketName)).objectLockConfiguration();
             return lock != null && lock.objectLockEnabled() == ObjectLockEnabled.ENABLED;
         } catch (S3Exception e) {
             return falseOrThrow(
-                    e.statusCode() == NOT_IMPLEMENTED
-                            || NO_LOCK_CODES.contains(S3ErrorMessages.errorCode(e)),
-                    e);
+                    e.statusCode() == NOT_IMPLEMENTED || NO_LOCK_CODES.contains(S3ErrorMessages.errorCode(e)), e);
         }
     }
 
@@ -196,10 +182,9 @@ final class S3Bucket implements Bucket {
                             + settings.location()
                             + ": it keeps versions, but lists them without ids, as Google Cloud Storage does. Use a bucket that has never had versioning");
         }
-        listsWrittenIds =
-                id.equals(LATEST_VERSION)
-                        || probes.isEmpty()
-                        || probes.stream().anyMatch(probe -> probe.version().equals(id));
+        listsWrittenIds = id.equals(LATEST_VERSION)
+                || probes.isEmpty()
+                || probes.stream().anyMatch(probe -> probe.version().equals(id));
         for (Item probe : probes) {
             var _ = delete(probe.key(), probe.version());
         }
@@ -212,8 +197,7 @@ final class S3Bucket implements Bucket {
             return false;
         } catch (S3Exception e) {
             return e.statusCode() == PRECONDITION_FAILED
-                    || falseOrThrow(
-                            e.statusCode() == NOT_IMPLEMENTED || e.statusCode() == BAD_REQUEST, e);
+                    || falseOrThrow(e.statusCode() == NOT_IMPLEMENTED || e.statusCode() == BAD_REQUEST, e);
         }
     }
 
@@ -221,32 +205,28 @@ final class S3Bucket implements Bucket {
 
     @Override
     public String create(String key, long bytes, Content source) throws IOException {
-        return call(
-                "write to",
-                "s3:PutObject",
-                () -> {
-                    try {
-                        return newObjectVersion(
-                                bytes > PART_BYTES
-                                        ? putInParts(key, bytes, source)
-                                        : put(key, source.part(0, bytes), conditionalPuts));
-                    } catch (S3Exception e) {
-                        if (e.statusCode() != PRECONDITION_FAILED) {
-                            throw e;
-                        }
-                        HeadObjectResponse existing =
-                                s3.headObject(r -> r.bucket(bucketName).key(fullKey(key)));
-                        return requireSameContent(key, existing, bytes, source);
-                    }
-                });
+        return call("write to", "s3:PutObject", () -> {
+            try {
+                return newObjectVersion(
+                        bytes > PART_BYTES
+                                ? putInParts(key, bytes, source)
+                                : put(key, source.part(0, bytes), conditionalPuts));
+            } catch (S3Exception e) {
+                if (e.statusCode() != PRECONDITION_FAILED) {
+                    throw e;
+                }
+                HeadObjectResponse existing =
+                        s3.headObject(r -> r.bucket(bucketName).key(fullKey(key)));
+                return requireSameContent(key, existing, bytes, source);
+            }
+        });
     }
 
     /**
      * Returns the version of an existing object if it has this content. It may come from an attempt whose response was lost, or
      * from an attacker who guessed the key.
      */
-    private String requireSameContent(
-            String key, HeadObjectResponse existing, long bytes, Content source)
+    private String requireSameContent(String key, HeadObjectResponse existing, long bytes, Content source)
             throws IOException {
         String version = newObjectVersion(versionOrLatest(existing.versionId()));
         if (existing.contentLength() != bytes || !source.matches(this, key, version, bytes)) {
@@ -261,15 +241,13 @@ final class S3Bucket implements Bucket {
     }
 
     private String put(String key, byte[] bytes, boolean onlyNew) {
-        String id =
-                s3.putObject(
-                                r ->
-                                        r.bucket(bucketName)
-                                                .key(fullKey(key))
-                                                .contentMD5(md5(bytes))
-                                                .ifNoneMatch(onlyNew ? "*" : null),
-                                body(bytes))
-                        .versionId();
+        String id = s3.putObject(
+                        r -> r.bucket(bucketName)
+                                .key(fullKey(key))
+                                .contentMD5(md5(bytes))
+                                .ifNoneMatch(onlyNew ? "*" : null),
+                        body(bytes))
+                .versionId();
         meter.bytesWritten.addAndGet(bytes.length);
         return versionOrLatest(id);
     }
@@ -285,18 +263,16 @@ final class S3Bucket implements Bucket {
     }
 
     private String putInParts(String key, long bytes, Content source) throws IOException {
-        String upload =
-                s3.createMultipartUpload(r -> r.bucket(bucketName).key(fullKey(key))).uploadId();
+        String upload = s3.createMultipartUpload(r -> r.bucket(bucketName).key(fullKey(key)))
+                .uploadId();
         try {
             List<CompletedPart> parts = sendParts(key, upload, bytes, source);
-            return versionOrLatest(
-                    s3.completeMultipartUpload(r ->
-                                    r.bucket(bucketName)
-                                            .key(fullKey(key))
-                                            .uploadId(upload)
-                                            .ifNoneMatch(conditionalPuts ? "*" : null)
-                                            .multipartUpload(all -> all.parts(parts)))
-                            .versionId());
+            return versionOrLatest(s3.completeMultipartUpload(r -> r.bucket(bucketName)
+                            .key(fullKey(key))
+                            .uploadId(upload)
+                            .ifNoneMatch(conditionalPuts ? "*" : null)
+                            .multipartUpload(all -> all.parts(parts)))
+                    .versionId());
         } catch (IOException | RuntimeException e) {
             try {
                 s3.abortMultipartUpload(
@@ -308,8 +284,7 @@ final class S3Bucket implements Bucket {
         }
     }
 
-    private List<CompletedPart> sendParts(String key, String upload, long bytes, Content source)
-            throws IOException {
+    private List<CompletedPart> sendParts(String key, String upload, long bytes, Content source) throws IOException {
         List<Future<CompletedPart>> future = new ArrayList<>();
         List<CompletedPart> parts = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -329,16 +304,14 @@ final class S3Bucket implements Bucket {
     }
 
     private CompletedPart sendPart(String key, String upload, int number, byte[] part) {
-        String tag =
-                s3.uploadPart(
-                                r ->
-                                        r.bucket(bucketName)
-                                                .key(fullKey(key))
-                                                .uploadId(upload)
-                                                .partNumber(number)
-                                                .contentMD5(md5(part)),
-                                body(part))
-                        .eTag();
+        String tag = s3.uploadPart(
+                        r -> r.bucket(bucketName)
+                                .key(fullKey(key))
+                                .uploadId(upload)
+                                .partNumber(number)
+                                .contentMD5(md5(part)),
+                        body(part))
+                .eTag();
         meter.bytesWritten.addAndGet(part.length);
         return CompletedPart.builder().partNumber(number).eTag(tag).build();
     }
@@ -360,30 +333,25 @@ final class S3Bucket implements Bucket {
     public byte[] read(String key, String version, long offset, int length) throws IOException {
         String id = requestVersionId(version);
         String range = "bytes=" + offset + "-" + (offset + length - 1);
-        return call(
-                "read from",
-                id == null ? "s3:GetObject" : "s3:GetObjectVersion",
-                () -> {
-                    try {
-                        return s3.getObject(
-                                r ->
-                                        r.bucket(bucketName)
-                                                .key(fullKey(key))
-                                                .versionId(id)
-                                                .range(range),
-                                (answer, in) -> readRangeBody(answer, in, offset, length));
-                    } catch (S3Exception e) {
-                        if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
-                            return new byte[0];
-                        }
-                        throw e;
-                    }
-                });
+        return call("read from", id == null ? "s3:GetObject" : "s3:GetObjectVersion", () -> {
+            try {
+                return s3.getObject(
+                        r -> r.bucket(bucketName)
+                                .key(fullKey(key))
+                                .versionId(id)
+                                .range(range),
+                        (answer, in) -> readRangeBody(answer, in, offset, length));
+            } catch (S3Exception e) {
+                if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
+                    return new byte[0];
+                }
+                throw e;
+            }
+        });
     }
 
     /** Has a truncated or wrong-range response retried, so that it is not mistaken for a damaged object. */
-    private byte[] readRangeBody(
-            GetObjectResponse answer, AbortableInputStream in, long offset, int maxBytes) {
+    private byte[] readRangeBody(GetObjectResponse answer, AbortableInputStream in, long offset, int maxBytes) {
         long length = Objects.requireNonNullElse(answer.contentLength(), -1L);
         String range = Objects.requireNonNullElse(answer.contentRange(), "bytes 0-");
         try {
@@ -410,26 +378,17 @@ final class S3Bucket implements Bucket {
         while (true) {
             Marker from = at;
             Page page =
-                    call(
-                            "list",
-                            permission,
-                            () ->
-                                    versions
-                                            ? listVersions(prefix, from)
-                                            : listObjects(prefix, from));
+                    call("list", permission, () -> versions ? listVersions(prefix, from) : listObjects(prefix, from));
             page.items().forEach(consumer);
             if (!page.truncated()) {
                 return;
             }
             at = page.next();
             if (at.isAbsent() || at.equals(from)) {
-                throw new IOException(
-                        "Could not list all of "
-                                + settings.location()
-                                + ": its server does not say where the next page begins"
-                                + (versions
-                                        ? ". With Google Cloud Storage, use a bucket that has never had versioning"
-                                        : ""));
+                throw new IOException("Could not list all of "
+                        + settings.location()
+                        + ": its server does not say where the next page begins"
+                        + (versions ? ". With Google Cloud Storage, use a bucket that has never had versioning" : ""));
             }
         }
     }
@@ -447,38 +406,26 @@ final class S3Bucket implements Bucket {
     private record Page(List<Item> items, boolean truncated, Marker next) {}
 
     private Page listVersions(String prefix, Marker from) {
-        var page =
-                s3.listObjectVersions(r ->
-                        r.bucket(bucketName)
-                                .prefix(fullKey(prefix))
-                                .keyMarker(from.key())
-                                .versionIdMarker(from.version()));
+        var page = s3.listObjectVersions(r -> r.bucket(bucketName)
+                .prefix(fullKey(prefix))
+                .keyMarker(from.key())
+                .versionIdMarker(from.version()));
         return new Page(
                 page.versions().stream()
-                        .map(o ->
-                                new Item(
-                                        relativeKey(o.key()),
-                                        versionOrLatest(o.versionId()),
-                                        o.size(),
-                                        o.lastModified()))
+                        .map(o -> new Item(
+                                relativeKey(o.key()), versionOrLatest(o.versionId()), o.size(), o.lastModified()))
                         .toList(),
                 Objects.requireNonNullElse(page.isTruncated(), false),
                 new Marker(page.nextKeyMarker(), page.nextVersionIdMarker()));
     }
 
     private Page listObjects(String prefix, Marker from) {
-        var page =
-                s3.listObjectsV2(r ->
-                        r.bucket(bucketName).prefix(fullKey(prefix)).continuationToken(from.key()));
+        var page = s3.listObjectsV2(
+                r -> r.bucket(bucketName).prefix(fullKey(prefix)).continuationToken(from.key()));
         Marker next = new Marker(page.nextContinuationToken(), null);
         return new Page(
                 page.contents().stream()
-                        .map(o ->
-                                new Item(
-                                        relativeKey(o.key()),
-                                        LATEST_VERSION,
-                                        o.size(),
-                                        o.lastModified()))
+                        .map(o -> new Item(relativeKey(o.key()), LATEST_VERSION, o.size(), o.lastModified()))
                         .toList(),
                 !next.isAbsent() || Objects.requireNonNullElse(page.isTruncated(), false),
                 next);
@@ -494,61 +441,45 @@ final class S3Bucket implements Bucket {
     public void lock(String key, String version, Instant until) throws IOException {
         Optional<ObjectLockRetention> present = retention(key, version);
         Optional<Instant> longer =
-                present.map(ObjectLockRetention::retainUntilDate)
-                        .filter(end -> !end.isBefore(until));
+                present.map(ObjectLockRetention::retainUntilDate).filter(end -> !end.isBefore(until));
         // A bucket's default retention may be in governance mode, which an administrator can
         // bypass.
-        boolean isGoverned =
-                present.filter(lock ->
-                                lock.mode() == ObjectLockRetentionMode.GOVERNANCE
-                                        && isLockActive(lock))
-                        .isPresent();
+        boolean isGoverned = present.filter(
+                        lock -> lock.mode() == ObjectLockRetentionMode.GOVERNANCE && isLockActive(lock))
+                .isPresent();
         if (longer.isPresent() && !isGoverned) {
             return;
         }
         String id = requestVersionId(version);
-        ObjectLockRetention retention =
-                ObjectLockRetention.builder()
-                        .mode(ObjectLockRetentionMode.COMPLIANCE)
-                        .retainUntilDate(longer.orElse(until))
-                        .build();
-        var _ =
-                call(
-                        "lock an object in",
-                        isGoverned
-                                ? "s3:PutObjectRetention and s3:BypassGovernanceRetention"
-                                : "s3:PutObjectRetention",
-                        () ->
-                                s3.putObjectRetention(r ->
-                                        r.bucket(bucketName)
-                                                .key(fullKey(key))
-                                                .versionId(id)
-                                                .bypassGovernanceRetention(
-                                                        isGoverned ? Boolean.TRUE : null)
-                                                .retention(retention)));
+        ObjectLockRetention retention = ObjectLockRetention.builder()
+                .mode(ObjectLockRetentionMode.COMPLIANCE)
+                .retainUntilDate(longer.orElse(until))
+                .build();
+        var _ = call(
+                "lock an object in",
+                isGoverned ? "s3:PutObjectRetention and s3:BypassGovernanceRetention" : "s3:PutObjectRetention",
+                () -> s3.putObjectRetention(r -> r.bucket(bucketName)
+                        .key(fullKey(key))
+                        .versionId(id)
+                        .bypassGovernanceRetention(isGoverned ? Boolean.TRUE : null)
+                        .retention(retention)));
     }
 
     private Optional<ObjectLockRetention> retention(String key, String version) throws IOException {
         String id = requestVersionId(version);
-        return call(
-                "read a lock in",
-                "s3:GetObjectRetention",
-                () -> {
-                    try {
-                        return Optional.ofNullable(
-                                        s3.getObjectRetention(r ->
-                                                        r.bucket(bucketName)
-                                                                .key(fullKey(key))
-                                                                .versionId(id))
-                                                .retention())
-                                .filter(lock -> lock.retainUntilDate() != null);
-                    } catch (S3Exception e) {
-                        if (NO_LOCK_CODES.contains(S3ErrorMessages.errorCode(e))) {
-                            return Optional.empty();
-                        }
-                        throw e;
-                    }
-                });
+        return call("read a lock in", "s3:GetObjectRetention", () -> {
+            try {
+                return Optional.ofNullable(s3.getObjectRetention(r ->
+                                        r.bucket(bucketName).key(fullKey(key)).versionId(id))
+                                .retention())
+                        .filter(lock -> lock.retainUntilDate() != null);
+            } catch (S3Exception e) {
+                if (NO_LOCK_CODES.contains(S3ErrorMessages.errorCode(e))) {
+                    return Optional.empty();
+                }
+                throw e;
+            }
+        });
     }
 
     /** Asks for the lock first: a refusal does not say whether a lock or a permission is the reason. */
@@ -560,13 +491,11 @@ final class S3Bucket implements Bucket {
                     && retention(key, version).filter(this::isLockActive).isPresent()) {
                 return false;
             }
-            var _ =
-                    call(
-                            "delete from",
-                            id == null ? "s3:DeleteObject" : "s3:DeleteObjectVersion",
-                            () ->
-                                    s3.deleteObject(r ->
-                                            r.bucket(bucketName).key(fullKey(key)).versionId(id)));
+            var _ = call(
+                    "delete from",
+                    id == null ? "s3:DeleteObject" : "s3:DeleteObjectVersion",
+                    () -> s3.deleteObject(
+                            r -> r.bucket(bucketName).key(fullKey(key)).versionId(id)));
         } catch (NoSuchFileException e) {
             // Already deleted.
         }

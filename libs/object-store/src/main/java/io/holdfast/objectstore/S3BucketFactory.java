@@ -65,46 +65,35 @@ public final class S3BucketFactory implements Bucket.Opener {
     @Override
     public Bucket open(BucketSettings settings) throws IOException {
         Apache5HttpClient.Builder http =
-                Apache5HttpClient.builder()
-                        .connectionTimeout(CONNECT_TIMEOUT)
-                        .socketTimeout(SOCKET_TIMEOUT);
-        Optional<ProxyEnvironment.HttpProxy> proxy =
-                proxies.proxyFor(
-                        settings.endpoint()
-                                .orElseGet(() ->
-                                        URI.create(
-                                                "https://s3."
-                                                        + settings.region()
-                                                        + ".amazonaws.com")));
+                Apache5HttpClient.builder().connectionTimeout(CONNECT_TIMEOUT).socketTimeout(SOCKET_TIMEOUT);
+        Optional<ProxyEnvironment.HttpProxy> proxy = proxies.proxyFor(
+                settings.endpoint().orElseGet(() -> URI.create("https://s3." + settings.region() + ".amazonaws.com")));
         // By itself, the SDK does not read HTTPS_PROXY.
-        ProxyConfiguration.Builder route =
-                ProxyConfiguration.builder().useEnvironmentVariableValues(false);
+        ProxyConfiguration.Builder route = ProxyConfiguration.builder().useEnvironmentVariableValues(false);
         proxy.ifPresent(via -> route.endpoint(URI.create(via.toString())));
         proxy.filter(via -> !via.user().isEmpty())
                 .ifPresent(via -> route.username(via.user()).password(via.password()));
         http.proxyConfiguration(route.build());
         if (settings.authorities().isPresent()) {
-            TrustManager[] trusted = TrustedAuthorities.read(settings.authorities().get());
+            TrustManager[] trusted =
+                    TrustedAuthorities.read(settings.authorities().get());
             http.tlsTrustManagersProvider(() -> trusted);
         }
         S3RequestMeter meter = new S3RequestMeter();
-        AwsCredentialsProvider keys =
-                settings.credentials()
-                        .<AwsCredentialsProvider>map(AccessKeyFile::new)
-                        .orElseGet(AmbientCredentials::provider);
-        S3ClientBuilder client =
-                S3Client.builder()
-                        .httpClientBuilder(http)
-                        .credentialsProvider(keys)
-                        .region(Region.of(settings.region()))
-                        .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
-                        .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-                        .addPlugin(LegacyMd5Plugin.create())
-                        .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
-                        .overrideConfiguration(all ->
-                                all.retryStrategy(retryStrategy())
-                                        .apiCallAttemptTimeout(ATTEMPT_TIMEOUT)
-                                        .addExecutionInterceptor(meter));
+        AwsCredentialsProvider keys = settings.credentials()
+                .<AwsCredentialsProvider>map(AccessKeyFile::new)
+                .orElseGet(AmbientCredentials::provider);
+        S3ClientBuilder client = S3Client.builder()
+                .httpClientBuilder(http)
+                .credentialsProvider(keys)
+                .region(Region.of(settings.region()))
+                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+                .addPlugin(LegacyMd5Plugin.create())
+                .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
+                .overrideConfiguration(all -> all.retryStrategy(retryStrategy())
+                        .apiCallAttemptTimeout(ATTEMPT_TIMEOUT)
+                        .addExecutionInterceptor(meter));
         settings.endpoint().ifPresent(uri -> client.endpointOverride(uri).forcePathStyle(true));
         return new S3Bucket(
                 client.build(),
@@ -116,8 +105,7 @@ public final class S3BucketFactory implements Bucket.Opener {
     /** Disables the SDK's circuit breaker, which after a burst of errors would let a single 5xx fail a restore. */
     private RetryStrategy retryStrategy() {
         BackoffStrategy pauses =
-                BackoffStrategy.exponentialDelay(
-                        initialRetryDelay, initialRetryDelay.multipliedBy(MAX_BACKOFF_FACTOR));
+                BackoffStrategy.exponentialDelay(initialRetryDelay, initialRetryDelay.multipliedBy(MAX_BACKOFF_FACTOR));
         return AwsRetryStrategy.standardRetryStrategy().toBuilder()
                 .maxAttempts(MAX_ATTEMPTS)
                 .backoffStrategy(pauses)

@@ -25,8 +25,7 @@ final class S3ErrorMessages {
     static String explainFileError(Exception e) {
         return switch (e) {
             case NoSuchFileException _ -> "there is no such file";
-            case AccessDeniedException _ ->
-                    "user " + System.getProperty("user.name") + " may not read it";
+            case AccessDeniedException _ -> "user " + System.getProperty("user.name") + " may not read it";
             default -> String.valueOf(e.getMessage());
         };
     }
@@ -38,10 +37,7 @@ final class S3ErrorMessages {
 
     /** @param permission the IAM permission that the call needs */
     static String explain(RuntimeException e, BucketSettings settings, String permission) {
-        String server =
-                settings.endpoint()
-                        .map(Object::toString)
-                        .orElse("Amazon S3 in " + settings.region());
+        String server = settings.endpoint().map(Object::toString).orElse("Amazon S3 in " + settings.region());
         if (e instanceof StsException answer) {
             return "STS gives this machine no key; check the role and its trust policy (%d %s)"
                     .formatted(answer.statusCode(), errorCode(answer));
@@ -60,20 +56,18 @@ final class S3ErrorMessages {
             return explainResponse(answer, server, settings, permission) + " (" + status + ")";
         }
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-            String why =
-                    switch (cause) {
-                        case AccessKeyFile.Unreadable _ -> cause.getMessage();
-                        case UnknownHostException _ -> "no host has the name of " + server;
-                        case ConnectException _ -> "nothing answers at " + server;
-                        case InterruptedIOException _, ApiCallAttemptTimeoutException _ ->
-                                server + " does not answer in time";
-                        case SSLException tls when isUntrusted(tls) ->
-                                "the certificate of %s is not trusted, has expired, or is for another name; --ca adds a private CA"
-                                        .formatted(server);
-                        case SSLException _ ->
-                                "TLS with " + server + " fails; perhaps it speaks http";
-                        default -> null;
-                    };
+            String why = switch (cause) {
+                case AccessKeyFile.Unreadable _ -> cause.getMessage();
+                case UnknownHostException _ -> "no host has the name of " + server;
+                case ConnectException _ -> "nothing answers at " + server;
+                case InterruptedIOException _, ApiCallAttemptTimeoutException _ -> server + " does not answer in time";
+                case SSLException tls
+                when isUntrusted(tls) ->
+                    "the certificate of %s is not trusted, has expired, or is for another name; --ca adds a private CA"
+                            .formatted(server);
+                case SSLException _ -> "TLS with " + server + " fails; perhaps it speaks http";
+                default -> null;
+            };
             if (why != null) {
                 return why;
             }
@@ -91,26 +85,25 @@ final class S3ErrorMessages {
 
     private static String explainResponse(
             AwsServiceException answer, String server, BucketSettings settings, String permission) {
-        String key =
-                settings.credentials().map(f -> "the key in " + f).orElse("this machine's key");
+        String key = settings.credentials().map(f -> "the key in " + f).orElse("this machine's key");
         return switch (errorCode(answer)) {
-            case "NoSuchBucket" -> server + " has no bucket " + settings.location().bucket();
+            case "NoSuchBucket" ->
+                server + " has no bucket " + settings.location().bucket();
             case "InvalidAccessKeyId" -> server + " does not know " + key;
             case "SignatureDoesNotMatch" -> "the secret of " + key + " is wrong";
             case "ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired" ->
-                    key + " has expired, or its token is wrong";
+                key + " has expired, or its token is wrong";
             case "AccessDenied" -> key + " is refused; it needs the permission " + permission;
-            case "RequestTimeTooSkewed" ->
-                    "the clocks of this machine and of " + server + " differ";
+            case "RequestTimeTooSkewed" -> "the clocks of this machine and of " + server + " differ";
             case "PermanentRedirect", "AuthorizationHeaderMalformed", "InvalidRegion" ->
-                    "the bucket is not in region " + settings.region() + "; --region names another";
+                "the bucket is not in region " + settings.region() + "; --region names another";
             case "InvalidObjectState" -> "the object is in an archive class, which must be thawed";
             case "BadDigest" -> "the bytes were changed on their way to " + server;
             case "QuotaExceeded", "XMinioStorageFull" -> server + " has no free space";
             default ->
-                    answer.isThrottlingException()
-                            ? server + " asks for fewer requests"
-                            : server + (answer.statusCode() >= 500 ? " fails" : " refuses");
+                answer.isThrottlingException()
+                        ? server + " asks for fewer requests"
+                        : server + (answer.statusCode() >= 500 ? " fails" : " refuses");
         };
     }
 }

@@ -9,8 +9,7 @@ import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 
 /** Counts a client's requests, each attempt separately, as the server's bill does. Thread-safe. */
 final class S3RequestMeter implements ExecutionInterceptor {
-    private static final ExecutionAttribute<Boolean> ATTEMPTED =
-            new ExecutionAttribute<>("holdfastTried");
+    private static final ExecutionAttribute<Boolean> ATTEMPTED = new ExecutionAttribute<>("holdfastTried");
 
     final AtomicLong bytesWritten = new AtomicLong();
     final AtomicLong bytesRead = new AtomicLong();
@@ -19,8 +18,7 @@ final class S3RequestMeter implements ExecutionInterceptor {
     private final AtomicLong failures = new AtomicLong();
 
     @Override
-    public void beforeTransmission(
-            Context.BeforeTransmission context, ExecutionAttributes attributes) {
+    public void beforeTransmission(Context.BeforeTransmission context, ExecutionAttributes attributes) {
         requests.incrementAndGet();
         if (attributes.getAttribute(ATTEMPTED) != null) {
             failures.incrementAndGet(); // the previous attempt failed
@@ -34,7 +32,6 @@ final class S3RequestMeter implements ExecutionInterceptor {
     }
 
     Bucket.Traffic traffic() {
-        return new Bucket.Traffic(
-                requests.get(), failures.get(), bytesWritten.get(), bytesRead.get());
+        return new Bucket.Traffic(requests.get(), failures.get(), bytesWritten.get(), bytesRead.get());
     }
 }

@@ -20,11 +20,11 @@ import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 class AccessKeyFileTest {
     private static final String SECRET = "made/up+se#cret:=";
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
 
     private AwsCredentials read(String text, Charset charset) throws IOException {
-        return new AccessKeyFile(Files.writeString(dir.resolve("key"), text, charset))
-                .resolveCredentials();
+        return new AccessKeyFile(Files.writeString(dir.resolve("key"), text, charset)).resolveCredentials();
     }
 
     @ParameterizedTest
@@ -54,17 +54,13 @@ class AccessKeyFileTest {
 
     @Test
     void anUnquotedValueKeepsAllItsSigns() throws IOException {
-        assertThat(
-                        read(
-                                "aws_access_key_id=#a\naws_secret_access_key=\"b'c;\naws_session_token=t,",
-                                UTF_8))
+        assertThat(read("aws_access_key_id=#a\naws_secret_access_key=\"b'c;\naws_session_token=t,", UTF_8))
                 .isEqualTo(AwsSessionCredentials.create("#a", "\"b'c;", "t,"));
     }
 
     @Test
     void severalKeysAreRefusedWithoutBeingQuoted() {
-        assertThatThrownBy(() ->
-                        read(S3Server.keyText("a", SECRET) + S3Server.keyText("b", SECRET), UTF_8))
+        assertThatThrownBy(() -> read(S3Server.keyText("a", SECRET) + S3Server.keyText("b", SECRET), UTF_8))
                 .hasMessageContaining("several keys")
                 .hasMessageNotContaining(SECRET);
     }

@@ -25,19 +25,19 @@ import org.junit.jupiter.api.parallel.Isolated;
 /** A bucket without a key file. One mock on loopback is STS and S3, and the instance metadata service is switched off. */
 @Isolated
 class AmbientCredentialsTest {
-    private static final String GRANTED =
-            """
+    private static final String GRANTED = """
             <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
             <AccessKeyId>of-the-role</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken>
             <Expiration>2099-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>
             """;
-    private static final String REFUSED =
-            "<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>";
+    private static final String REFUSED = "<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>";
 
     private final Properties before = (Properties) System.getProperties().clone();
     private final List<String> signatures = new CopyOnWriteArrayList<>();
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private HttpServer mock;
     private BucketSettings settings;
 
@@ -46,11 +46,8 @@ class AmbientCredentialsTest {
         mock = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0, "/", this::answer);
         mock.start();
         int port = mock.getAddress().getPort();
-        settings =
-                BucketSettings.parse(
-                        S3Server.settings("backups", port, dir)
-                                .text()
-                                .replaceFirst("\ncredentials .*", ""));
+        settings = BucketSettings.parse(
+                S3Server.settings("backups", port, dir).text().replaceFirst("\ncredentials .*", ""));
         System.setProperty("aws.disableEc2Metadata", "true");
         System.setProperty("aws.region", "us-east-1");
         System.setProperty("aws.endpointUrlSts", "http://127.0.0.1:" + port);
@@ -65,14 +62,14 @@ class AmbientCredentialsTest {
     }
 
     private void setFile(String property, String text) throws IOException {
-        System.setProperty(property, Files.writeString(dir.resolve(property), text).toString());
+        System.setProperty(
+                property, Files.writeString(dir.resolve(property), text).toString());
     }
 
     private void answer(HttpExchange exchange) throws IOException {
         try (exchange) {
             boolean trusted =
-                    new String(exchange.getRequestBody().readAllBytes(), UTF_8)
-                            .contains("WebIdentityToken=trusted");
+                    new String(exchange.getRequestBody().readAllBytes(), UTF_8).contains("WebIdentityToken=trusted");
             if (exchange.getRequestMethod().equals("POST")) {
                 exchange.sendResponseHeaders(trusted ? 200 : 403, 0);
                 exchange.getResponseBody().write((trusted ? GRANTED : REFUSED).getBytes(UTF_8));
@@ -111,8 +108,7 @@ class AmbientCredentialsTest {
 
     @Test
     void aRefusedWebIdentityDoesNotFallBackToAnotherKey() {
-        assertThatThrownBy(() -> writeWithToken("unknown"))
-                .hasMessageContainingAll("STS", "AccessDenied");
+        assertThatThrownBy(() -> writeWithToken("unknown")).hasMessageContainingAll("STS", "AccessDenied");
 
         assertThat(signatures).isEmpty();
     }

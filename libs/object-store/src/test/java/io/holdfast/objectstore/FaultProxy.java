@@ -39,9 +39,8 @@ final class FaultProxy implements AutoCloseable {
 
     static Fault error(int status, String code) {
         String body = "<Error><Code>" + code + "</Code><Message>the-keys-id</Message></Error>";
-        return (_, _) ->
-                "HTTP/1.1 %d X\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
-                        .formatted(status, body.length(), body);
+        return (_, _) -> "HTTP/1.1 %d X\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
+                .formatted(status, body.length(), body);
     }
 
     private void serve() {
@@ -49,17 +48,13 @@ final class FaultProxy implements AutoCloseable {
             try (Socket client = socket.accept()) {
                 String head = head(client.getInputStream());
                 if (head.contains("100-continue")) {
-                    client.getOutputStream()
-                            .write("HTTP/1.1 100 Continue\r\n\r\n".getBytes(ISO_8859_1));
+                    client.getOutputStream().write("HTTP/1.1 100 Continue\r\n\r\n".getBytes(ISO_8859_1));
                 }
                 Matcher length = LENGTH.matcher(head);
-                byte[] body =
-                        client.getInputStream()
-                                .readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
-                String request =
-                        head.replaceAll("(?im)^(expect|connection):.*\r\n", "")
-                                        .replaceFirst("\r\n", "\r\nConnection: close\r\n")
-                                + new String(body, ISO_8859_1);
+                byte[] body = client.getInputStream().readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
+                String request = head.replaceAll("(?im)^(expect|connection):.*\r\n", "")
+                                .replaceFirst("\r\n", "\r\nConnection: close\r\n")
+                        + new String(body, ISO_8859_1);
                 Fault fault = next.poll();
                 String answer = fault == null ? ask(request) : fault.answer(request, this::ask);
                 client.getOutputStream().write(answer.getBytes(ISO_8859_1));

@@ -70,29 +70,23 @@ class ObjectLockIT extends BucketContractTest {
         try (S3Client owner = server.client()) {
             owner.createBucket(r -> r.bucket("later"));
             bucket.close();
-            bucket =
-                    S3Server.OPENER.open(
-                            BucketSettings.parse(
-                                    server.settings()
-                                            .text()
-                                            .replace("s3://backups", "s3://later")));
+            bucket = S3Server.OPENER.open(
+                    BucketSettings.parse(server.settings().text().replace("s3://backups", "s3://later")));
             assertThat(bucket.probe().locks()).isFalse();
             String before = create("packs/a", "a");
-            owner.putBucketVersioning(
-                    r -> r.bucket("later").versioningConfiguration(v -> v.status("Enabled")));
+            owner.putBucketVersioning(r -> r.bucket("later").versioningConfiguration(v -> v.status("Enabled")));
             String unnoticed = create("packs/b", "b");
             assertThat(list("")).hasSize(2);
             String after = create("packs/c", "c");
 
-            assertThat(list("").getLast().version())
-                    .isEqualTo(after)
-                    .isNotEqualTo(Bucket.LATEST_VERSION);
+            assertThat(list("").getLast().version()).isEqualTo(after).isNotEqualTo(Bucket.LATEST_VERSION);
             assertThat(read("packs/a", before, 0, 1) + read("packs/b", unnoticed, 0, 1))
                     .isEqualTo("ab");
             for (Bucket.Item item : list("")) {
                 assertThat(bucket.delete(item.key(), item.version())).isTrue();
             }
-            assertThat(owner.listObjectVersions(r -> r.bucket("later")).versions()).isEmpty();
+            assertThat(owner.listObjectVersions(r -> r.bucket("later")).versions())
+                    .isEmpty();
         }
     }
 
@@ -100,36 +94,24 @@ class ObjectLockIT extends BucketContractTest {
     void aLongerDefaultRetentionInGovernanceModeIsNoLock() throws IOException {
         try (S3Client owner = server.client()) {
             owner.createBucket(r -> r.bucket("governed").objectLockEnabledForBucket(true));
-            owner.putObjectLockConfiguration(r ->
-                    r.bucket("governed")
-                            .objectLockConfiguration(c ->
-                                    c.objectLockEnabled("Enabled")
-                                            .rule(rule ->
-                                                    rule.defaultRetention(
-                                                            d -> d.mode("GOVERNANCE").days(30)))));
+            owner.putObjectLockConfiguration(r -> r.bucket("governed")
+                    .objectLockConfiguration(c -> c.objectLockEnabled("Enabled")
+                            .rule(rule -> rule.defaultRetention(
+                                    d -> d.mode("GOVERNANCE").days(30)))));
             bucket.close();
-            bucket =
-                    S3Server.OPENER.open(
-                            BucketSettings.parse(
-                                    server.settings()
-                                            .text()
-                                            .replace("s3://backups", "s3://governed")));
+            bucket = S3Server.OPENER.open(
+                    BucketSettings.parse(server.settings().text().replace("s3://backups", "s3://governed")));
             String version = create("packs/a", "a");
 
             bucket.lock("packs/a", version, Instant.now().plus(Duration.ofDays(1)));
 
-            String key =
-                    owner.listObjectVersions(r -> r.bucket("governed")).versions().stream()
-                            .filter(v -> v.versionId().equals(version))
-                            .findFirst()
-                            .orElseThrow()
-                            .key();
-            assertThatThrownBy(() ->
-                            owner.deleteObject(r ->
-                                    r.bucket("governed")
-                                            .key(key)
-                                            .versionId(version)
-                                            .bypassGovernanceRetention(true)))
+            String key = owner.listObjectVersions(r -> r.bucket("governed")).versions().stream()
+                    .filter(v -> v.versionId().equals(version))
+                    .findFirst()
+                    .orElseThrow()
+                    .key();
+            assertThatThrownBy(() -> owner.deleteObject(r ->
+                            r.bucket("governed").key(key).versionId(version).bypassGovernanceRetention(true)))
                     .isInstanceOf(S3Exception.class);
         }
     }
@@ -138,17 +120,11 @@ class ObjectLockIT extends BucketContractTest {
     void idsThatNoListingHasAreNotKept() throws IOException {
         try (FaultProxy proxy = new FaultProxy(server.port)) {
             FaultProxy.Fault madeUp =
-                    (request, real) ->
-                            real.apply(request)
-                                    .replaceFirst("(?i)x-amz-version-id: ", "$0made-up-");
+                    (request, real) -> real.apply(request).replaceFirst("(?i)x-amz-version-id: ", "$0made-up-");
             proxy.next.addAll(Collections.nCopies(30, madeUp));
             bucket.close();
-            bucket =
-                    S3Server.OPENER.open(
-                            BucketSettings.parse(
-                                    server.settings()
-                                            .text()
-                                            .replace(":" + server.port, ":" + proxy.port())));
+            bucket = S3Server.OPENER.open(
+                    BucketSettings.parse(server.settings().text().replace(":" + server.port, ":" + proxy.port())));
             assertThat(bucket.probe().locks()).isTrue();
 
             assertThat(read("a", create("a", "abc"), 0, 3)).isEqualTo("abc");
@@ -158,19 +134,18 @@ class ObjectLockIT extends BucketContractTest {
     @Test
     void aLockedBackupOutlivesItsMachineAndAThief(@TempDir Path temp) throws Exception {
         BucketSettings settings =
-                BucketSettings.parse(
-                        server.settings().text().replace("tailSeconds 3600", "tailSeconds 1"));
+                BucketSettings.parse(server.settings().text().replace("tailSeconds 3600", "tailSeconds 1"));
         List<byte[]> frames = new ArrayList<>(Samples.pieceFrames(1, 30));
         PieceHeader header = PieceHeader.parse(frames.removeLast());
         CatalogRecord record = header.record();
         Map<String, String> fields = new TreeMap<>(record.optional());
         fields.put(PolicyResource.LOCK, "P30D");
-        byte[] piece = Samples.like(header, record.with(record.sizeBytes(), fields), false).frame();
+        byte[] piece = Samples.like(header, record.with(record.sizeBytes(), fields), false)
+                .frame();
         Path folder = temp.resolve("store");
         BucketSettingsFile.attach(folder, settings, Bucket.Opener.INSTALLED);
         Files.writeString(folder.resolve(FolderChunkStore.STATE_FILE_PREFIX), "the record");
-        try (FolderChunkStore store =
-                        FolderChunkStore.open(folder, new FolderChunkStore.Options(9000));
+        try (FolderChunkStore store = FolderChunkStore.open(folder, new FolderChunkStore.Options(9000));
                 S3Client thief = server.client()) {
             for (byte[] frame : frames) {
                 store.append(Samples.SESSION, frame, 0, frame.length);
@@ -180,32 +155,27 @@ class ObjectLockIT extends BucketContractTest {
             // The record is locked last.
             Waits.await()
                     .pollInterval(Duration.ofMillis(100))
-                    .failFast(() ->
-                            assertThat(store.bucketUploader().orElseThrow().status().trouble())
-                                    .isEmpty())
-                    .until(() ->
-                            versions(thief, settings, "record/").stream()
-                                    .anyMatch(v -> isLocked(thief, v)));
+                    .failFast(() -> assertThat(store.bucketUploader()
+                                    .orElseThrow()
+                                    .status()
+                                    .trouble())
+                            .isEmpty())
+                    .until(() -> versions(thief, settings, "record/").stream().anyMatch(v -> isLocked(thief, v)));
             assertThat(versions(thief, settings, "packs/")).hasSizeGreaterThan(4);
             for (ObjectVersion v : versions(thief, settings, "packs/")) {
-                assertThatThrownBy(() ->
-                                thief.deleteObject(r ->
-                                        r.bucket("backups")
-                                                .key(v.key())
-                                                .versionId(v.versionId())
-                                                .bypassGovernanceRetention(true)))
+                assertThatThrownBy(() -> thief.deleteObject(r -> r.bucket("backups")
+                                .key(v.key())
+                                .versionId(v.versionId())
+                                .bypassGovernanceRetention(true)))
                         .isInstanceOf(S3Exception.class);
-                thief.putObject(
-                        r -> r.bucket("backups").key(v.key()), RequestBody.fromString("pay"));
+                thief.putObject(r -> r.bucket("backups").key(v.key()), RequestBody.fromString("pay"));
                 thief.deleteObject(r -> r.bucket("backups").key(v.key()));
             }
             assertThat(store.read(Samples.id(frames.getFirst()))).isEqualTo(frames.getFirst());
         }
         Path other = temp.resolve("other");
-        assertThat(
-                        BucketRecovery.fetchInto(
-                                        other, settings, Instant.MAX, Bucket.Opener.INSTALLED)
-                                .problems())
+        assertThat(BucketRecovery.fetchInto(other, settings, Instant.MAX, Bucket.Opener.INSTALLED)
+                        .problems())
                 .isEmpty();
         assertThat(other.resolve(FolderChunkStore.STATE_FILE_PREFIX)).hasContent("the record");
         try (StoreReader reader = new StoreReader(other)) {
@@ -217,7 +187,8 @@ class ObjectLockIT extends BucketContractTest {
     }
 
     private static List<ObjectVersion> versions(S3Client s3, BucketSettings at, String prefix) {
-        return s3.listObjectVersions(r -> r.bucket("backups").prefix(at.location().key(prefix)))
+        return s3.listObjectVersions(
+                        r -> r.bucket("backups").prefix(at.location().key(prefix)))
                 .versions();
     }
 

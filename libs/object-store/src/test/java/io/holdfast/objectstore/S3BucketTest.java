@@ -23,7 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 class S3BucketTest extends BucketContractTest {
     private static S3Server server;
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private FaultProxy proxy;
     private Path key;
 
@@ -40,9 +42,7 @@ class S3BucketTest extends BucketContractTest {
     @Override
     protected Bucket open() throws IOException {
         proxy = new FaultProxy(server.port);
-        key =
-                Files.writeString(
-                        folder.resolve("key"), S3Server.keyText(S3Server.ID, S3Server.SECRET));
+        key = Files.writeString(folder.resolve("key"), S3Server.keyText(S3Server.ID, S3Server.SECRET));
         return S3Server.OPENER.open(S3Server.settings("backups", proxy.port(), key));
     }
 
@@ -85,9 +85,7 @@ class S3BucketTest extends BucketContractTest {
 
     @Test
     void bytesThatChangeOnTheirWayAreNotStored() throws IOException {
-        proxy.next.addAll(
-                Collections.nCopies(
-                        7, (request, real) -> real.apply(request.replace("\nabc", "\nabd"))));
+        proxy.next.addAll(Collections.nCopies(7, (request, real) -> real.apply(request.replace("\nabc", "\nabd"))));
         assertFails(() -> create("a", "abc"), "Could not write to s3://backups/");
         proxy.next.clear();
         assertThat(list("")).isEmpty();
@@ -97,8 +95,7 @@ class S3BucketTest extends BucketContractTest {
     void anAnswerThatBreaksOffOrHasAnotherRangeIsAskedForAgain() throws IOException {
         String version = create("a", "abcdef");
         proxy.next.add((request, real) -> real.apply(request).replaceFirst("d$", ""));
-        proxy.next.add(
-                (_, _) -> "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nab");
+        proxy.next.add((_, _) -> "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nab");
         assertThat(read("a", version, 1, 3)).isEqualTo("bcd");
     }
 
@@ -106,8 +103,7 @@ class S3BucketTest extends BucketContractTest {
     void aServerThatIgnoresConditionsIsFoundOut() throws IOException {
         FaultProxy.Fault passes = (request, real) -> real.apply(request);
         proxy.next.addAll(Collections.nCopies(2, passes));
-        proxy.next.add(
-                (_, _) -> "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
+        proxy.next.add((_, _) -> "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
         assertThat(bucket.probe().conditionalPuts()).isFalse();
     }
 
@@ -120,8 +116,7 @@ class S3BucketTest extends BucketContractTest {
         assertFails(() -> read("a", version, 0, 3), "the key in " + key + " has expired");
         proxy.next.clear();
         Files.writeString(key, S3Server.keyText(S3Server.ID, "the-keys-other"));
-        assertFails(
-                () -> read("a", version, 0, 3), "the secret of the key in " + key + " is wrong");
+        assertFails(() -> read("a", version, 0, 3), "the secret of the key in " + key + " is wrong");
         Files.writeString(key, S3Server.SECRET);
         assertFails(() -> read("a", version, 0, 3), "it needs the lines");
         Files.delete(key);
@@ -133,13 +128,9 @@ class S3BucketTest extends BucketContractTest {
     @Test
     void aWrongBucketOrADeadServerIsNoLostObject() throws IOException {
         try (Bucket wrong = S3Server.OPENER.open(S3Server.settings("bakups", server.port, key));
-                Bucket dead =
-                        S3Server.OPENER.open(
-                                S3Server.settings("backups", S3Server.freePort(), key))) {
+                Bucket dead = S3Server.OPENER.open(S3Server.settings("backups", S3Server.freePort(), key))) {
             assertFails(() -> wrong.read("a", Bucket.LATEST_VERSION, 0, 1), "has no bucket bakups");
-            assertFails(
-                    () -> dead.read("a", Bucket.LATEST_VERSION, 0, 1),
-                    "nothing answers at http://127.0.0.1:");
+            assertFails(() -> dead.read("a", Bucket.LATEST_VERSION, 0, 1), "nothing answers at http://127.0.0.1:");
         }
     }
 }

@@ -42,16 +42,15 @@ public final class S3Server implements AutoCloseable {
         this.port = port;
         this.key = Files.writeString(folder.resolve("key"), keyText(ID, SECRET));
         Path log = folder.resolve("log");
-        this.process = command.redirectErrorStream(true).redirectOutput(log.toFile()).start();
+        this.process =
+                command.redirectErrorStream(true).redirectOutput(log.toFile()).start();
         try {
-            Waits.await()
-                    .pollInterval(Duration.ofMillis(100))
-                    .until(() -> {
-                        if (!process.isAlive()) {
-                            throw new IOException(Files.readString(log));
-                        }
-                        return listens() && setup.done(this);
-                    });
+            Waits.await().pollInterval(Duration.ofMillis(100)).until(() -> {
+                if (!process.isAlive()) {
+                    throw new IOException(Files.readString(log));
+                }
+                return listens() && setup.done(this);
+            });
         } catch (Exception e) {
             close();
             throw e;
@@ -68,8 +67,7 @@ public final class S3Server implements AutoCloseable {
 
     private boolean makesBucket(boolean locks) {
         try (S3Client s3 = client()) {
-            s3.createBucket(
-                    r -> r.bucket("backups").objectLockEnabledForBucket(locks ? true : null));
+            s3.createBucket(r -> r.bucket("backups").objectLockEnabledForBucket(locks ? true : null));
             return true;
         } catch (SdkException e) {
             if (String.valueOf(e.getMessage()).contains("503")) {
@@ -82,17 +80,15 @@ public final class S3Server implements AutoCloseable {
     /** S3Proxy, which the build has fetched; it has no versions and no locks. */
     public static S3Server proxy(Path folder) throws Exception {
         int port = freePort();
-        Path properties =
-                Files.write(
-                        folder.resolve("properties"),
-                        List.of(
-                                "s3proxy.endpoint=http://127.0.0.1:" + port,
-                                "s3proxy.authorization=aws-v4",
-                                "s3proxy.identity=" + ID,
-                                "s3proxy.credential=" + SECRET,
-                                "jclouds.provider=filesystem",
-                                "jclouds.filesystem.basedir="
-                                        + Files.createDirectory(folder.resolve("data"))));
+        Path properties = Files.write(
+                folder.resolve("properties"),
+                List.of(
+                        "s3proxy.endpoint=http://127.0.0.1:" + port,
+                        "s3proxy.authorization=aws-v4",
+                        "s3proxy.identity=" + ID,
+                        "s3proxy.credential=" + SECRET,
+                        "jclouds.provider=filesystem",
+                        "jclouds.filesystem.basedir=" + Files.createDirectory(folder.resolve("data"))));
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         return new S3Server(
                 folder,
@@ -111,14 +107,13 @@ public final class S3Server implements AutoCloseable {
     /** MinIO, which enforces object lock. */
     static S3Server minio(Path folder) throws Exception {
         int port = freePort();
-        ProcessBuilder command =
-                new ProcessBuilder(
-                        program("minio"),
-                        "server",
-                        "--quiet",
-                        "--address",
-                        "127.0.0.1:" + port,
-                        folder.resolve("data").toString());
+        ProcessBuilder command = new ProcessBuilder(
+                program("minio"),
+                "server",
+                "--quiet",
+                "--address",
+                "127.0.0.1:" + port,
+                folder.resolve("data").toString());
         command.environment().put("HOME", folder.toString());
         command.environment().put("MINIO_ROOT_USER", ID);
         command.environment().put("MINIO_ROOT_PASSWORD", SECRET);
@@ -132,9 +127,7 @@ public final class S3Server implements AutoCloseable {
         int port = freePort();
         String id = "GK" + "1".repeat(24);
         String secret = "2".repeat(64);
-        Files.writeString(
-                folder.resolve("garage.toml"),
-                """
+        Files.writeString(folder.resolve("garage.toml"), """
                 metadata_dir = "meta"
                 data_dir = "data"
                 db_engine = "sqlite"
@@ -145,10 +138,8 @@ public final class S3Server implements AutoCloseable {
                 [s3_api]
                 s3_region = "us-east-1"
                 api_bind_addr = "127.0.0.1:%3$d"
-                """
-                        .formatted(freePort(), secret, port));
-        String script =
-                """
+                """.formatted(freePort(), secret, port));
+        String script = """
                 garage() { "$0" -c garage.toml "$@"; }
                 garage layout assign -z one -c 1G "$(garage node id -q | cut -d@ -f1)"; garage layout apply --version 1
                 garage key import --yes "$1" "$2"; garage bucket create backups; garage bucket allow --read --write backups --key "$1"
@@ -156,15 +147,13 @@ public final class S3Server implements AutoCloseable {
         return new S3Server(
                 folder,
                 port,
-                new ProcessBuilder(program("garage"), "-c", "garage.toml", "server")
-                        .directory(folder.toFile()),
+                new ProcessBuilder(program("garage"), "-c", "garage.toml", "server").directory(folder.toFile()),
                 server -> {
                     Files.writeString(server.key, keyText(id, secret));
-                    Process setup =
-                            new ProcessBuilder("sh", "-ec", script, program("garage"), id, secret)
-                                    .directory(folder.toFile())
-                                    .redirectErrorStream(true)
-                                    .start();
+                    Process setup = new ProcessBuilder("sh", "-ec", script, program("garage"), id, secret)
+                            .directory(folder.toFile())
+                            .redirectErrorStream(true)
+                            .start();
                     String said = new String(setup.getInputStream().readAllBytes(), UTF_8);
                     if (setup.waitFor() != 0) {
                         throw new IOException(said);
@@ -175,13 +164,8 @@ public final class S3Server implements AutoCloseable {
 
     /** From the tests' own programs, or else from the PATH. */
     private static String program(String name) {
-        Path own =
-                Path.of(
-                        System.getenv()
-                                .getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test"),
-                        name,
-                        "bin",
-                        name);
+        Path own = Path.of(
+                System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test"), name, "bin", name);
         return Files.isExecutable(own) ? own.toString() : name;
     }
 

@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class UnreadableFileExplainerTest {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private Path closed;
     private Path file;
@@ -89,15 +90,14 @@ class UnreadableFileExplainerTest {
     void whatMayNotBeWrittenIsSaidSo() throws Exception {
         Path other = closed.resolve("new");
         mode(closed, "r-x------");
-        AccessDeniedException refused =
-                Unprivileged.call(() -> {
-                    try {
-                        Files.writeString(other, "x");
-                        throw new AssertionError("written");
-                    } catch (AccessDeniedException e) {
-                        return e;
-                    }
-                });
+        AccessDeniedException refused = Unprivileged.call(() -> {
+            try {
+                Files.writeString(other, "x");
+                throw new AssertionError("written");
+            } catch (AccessDeniedException e) {
+                return e;
+            }
+        });
         assertThat(Unprivileged.call(() -> UnreadableFileExplainer.explain(refused)))
                 .contains("may not write " + other + ": " + closed + " is 0500 ");
     }
@@ -108,16 +108,15 @@ class UnreadableFileExplainerTest {
         Path promise = closed.resolve("epoch");
         EpochGuard.create(promise, new Epoch(3, Site.DR));
         mode(closed, "-w-------");
-        assertThat(
-                        Unprivileged.call(() -> {
-                            try {
-                                return "opened at "
-                                        + EpochGuard.openOrCreate(promise, new Epoch(0, Site.LOCAL))
-                                                .max();
-                            } catch (AccessDeniedException e) {
-                                return UnreadableFileExplainer.explain(e);
-                            }
-                        }))
+        assertThat(Unprivileged.call(() -> {
+                    try {
+                        return "opened at "
+                                + EpochGuard.openOrCreate(promise, new Epoch(0, Site.LOCAL))
+                                        .max();
+                    } catch (AccessDeniedException e) {
+                        return UnreadableFileExplainer.explain(e);
+                    }
+                }))
                 .isEqualTo(sentence(promise, closed, "0200"));
     }
 }

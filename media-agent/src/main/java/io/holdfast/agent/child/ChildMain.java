@@ -69,9 +69,7 @@ public final class ChildMain {
     public static void main(String[] args) throws IOException {
         System.setOut(System.err); // keeps library output out of the pipe
         ChildPipe pipe =
-                new ChildPipe(
-                        new FileInputStream(FileDescriptor.in),
-                        new FileOutputStream(FileDescriptor.out));
+                new ChildPipe(new FileInputStream(FileDescriptor.in), new FileOutputStream(FileDescriptor.out));
         new ChildMain(pipe, pipe.receive(ChildTask.parser())).run();
         System.exit(0); // even if a method left threads running
     }
@@ -108,14 +106,14 @@ public final class ChildMain {
             RestoreVerifier.logDifferences(
                     keys, key, header, Path.of(task.getCompare().getTarget()), storage, monitor);
         } else {
-            new PieceListingJob(key, storage, entry -> send(FromChild.newBuilder().setEntry(entry)))
+            new PieceListingJob(
+                            key, storage, entry -> send(FromChild.newBuilder().setEntry(entry)))
                     .run(header, task.getListing().getPath(), task.getListing().getRecursive());
         }
         return Outcome.newBuilder();
     }
 
-    private Outcome.Builder restore(ChildTask.Restore request, ChunkId header, PieceKey key)
-            throws IOException {
+    private Outcome.Builder restore(ChildTask.Restore request, ChunkId header, PieceKey key) throws IOException {
         if (request.getOrder().hasTold()) {
             monitor.allow(request.getOrder().getTold());
         }
@@ -140,12 +138,7 @@ public final class ChildMain {
 
     private static Method loadMethod(ChildTask.Restore request) throws IOException {
         Path dataDir = Path.of(request.getDataDir());
-        MethodHost host =
-                new MethodHost(
-                        request.getVersion(),
-                        dataDir,
-                        request.getWorkers(),
-                        InstantSource.system());
+        MethodHost host = new MethodHost(request.getVersion(), dataDir, request.getWorkers(), InstantSource.system());
         if (!request.getPackageSha256().isEmpty()) {
             return PackageMethodFactory.create(
                     request.getPackageSha256(),
@@ -154,42 +147,32 @@ public final class ChildMain {
                             .filter(dir -> !dir.isEmpty())
                             .map(Path::of));
         }
-        return Stream.concat(
-                        Stream.of(new VolumeMethod(host)),
-                        StreamMethods.builtIn(dataDir, host.version()).stream())
+        return Stream.concat(Stream.of(new VolumeMethod(host)), StreamMethods.builtIn(dataDir, host.version()).stream())
                 .filter(method -> method.name().equals(request.getMethod()))
                 .findFirst()
                 .orElseThrow(() ->
-                        new IOException(
-                                "Method %s restores no other client's backup"
-                                        .formatted(request.getMethod())));
+                        new IOException("Method %s restores no other client's backup".formatted(request.getMethod())));
     }
 
     private Failure.Builder toFailure(Throwable thrown) {
-        Failure.Builder failure =
-                Failure.newBuilder().setMessage(truncate(String.valueOf(thrown.getMessage())));
+        Failure.Builder failure = Failure.newBuilder().setMessage(truncate(String.valueOf(thrown.getMessage())));
         return switch (thrown) {
             case PieceListingJob.NotFound _ -> failure.setKind(Failure.Kind.NO_SUCH_PATH);
             case StoreException.Corrupt _ -> failure.setKind(Failure.Kind.CORRUPT);
-            case JobFailed failed when failed.reason() == EndReason.REFUSED ->
-                    failure.setKind(Failure.Kind.REFUSED);
+            case JobFailed failed when failed.reason() == EndReason.REFUSED -> failure.setKind(Failure.Kind.REFUSED);
             case IOException _ -> failure;
-            case Throwable _ when monitor.isCancelled() ->
-                    failure.setMessage("The job's process was stopped; run the job again");
+            case Throwable _
+            when monitor.isCancelled() -> failure.setMessage("The job's process was stopped; run the job again");
             default -> {
                 LoggerFactory.getLogger(ChildMain.class).error("a child's task failed", thrown);
-                yield failure.setMessage(
-                        truncate(
-                                "The agent failed: %s; see its own log, then run the job again"
-                                        .formatted(ErrorText.of(thrown))));
+                yield failure.setMessage(truncate("The agent failed: %s; see its own log, then run the job again"
+                        .formatted(ErrorText.of(thrown))));
             }
         };
     }
 
     private static String truncate(String message) {
-        return message.length() <= MAX_MESSAGE_CHARS
-                ? message
-                : LogSanitizer.of(message, MAX_MESSAGE_CHARS);
+        return message.length() <= MAX_MESSAGE_CHARS ? message : LogSanitizer.of(message, MAX_MESSAGE_CHARS);
     }
 
     private void sendProgressUntilEnded() {
@@ -205,13 +188,8 @@ public final class ChildMain {
     }
 
     private void log(LogLine.Level level, String path, String message) {
-        send(
-                FromChild.newBuilder()
-                        .setLog(
-                                LogLine.newBuilder()
-                                        .setLevel(level)
-                                        .setPath(path)
-                                        .setMessage(message)));
+        send(FromChild.newBuilder()
+                .setLog(LogLine.newBuilder().setLevel(level).setPath(path).setMessage(message)));
     }
 
     private void send(FromChild.Builder message) {

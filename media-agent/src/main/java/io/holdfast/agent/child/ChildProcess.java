@@ -26,9 +26,8 @@ import java.util.regex.Pattern;
 final class ChildProcess implements AutoCloseable {
     /** JVM options passed on to the child: tuning and paths only, since others may name a port or an output file. */
     private static final Pattern INHERITED_OPTIONS =
-            Pattern.compile(
-                    "-XX:(Tier|CompileCommand|AOTCache=|\\+UnlockDiagnostic|-AOTAdapterCaching).*"
-                            + "|-D(java\\.library\\.path|java\\.io\\.tmpdir|holdfast\\.|logback\\.|org\\.slf4j\\.).*");
+            Pattern.compile("-XX:(Tier|CompileCommand|AOTCache=|\\+UnlockDiagnostic|-AOTAdapterCaching).*"
+                    + "|-D(java\\.library\\.path|java\\.io\\.tmpdir|holdfast\\.|logback\\.|org\\.slf4j\\.).*");
 
     private static final int OUT_OF_MEMORY_EXIT_CODE = 3;
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(2);
@@ -42,10 +41,9 @@ final class ChildProcess implements AutoCloseable {
 
     ChildProcess(FrameSource storage, long heapBytes) throws IOException {
         this.heapBytes = heapBytes;
-        this.process =
-                new ProcessBuilder(command(heapBytes))
-                        .redirectError(ProcessBuilder.Redirect.INHERIT)
-                        .start();
+        this.process = new ProcessBuilder(command(heapBytes))
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
         this.pipe = new ChildPipe(process.getInputStream(), process.getOutputStream());
         this.relay = new FrameRelay(storage, pipe);
     }
@@ -56,20 +54,19 @@ final class ChildProcess implements AutoCloseable {
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(INHERITED_OPTIONS.asMatchPredicate())
                 .forEach(command::add);
-        command.addAll(
-                List.of(
-                        "-Xmx" + (heapBytes >> 20) + "m",
-                        "-XX:+ExitOnOutOfMemoryError",
-                        "-XX:+UseSerialGC",
-                        "-XX:-UsePerfData",
-                        "-Xlog:disable", // its standard output is the pipe
-                        "-XX:+DisplayVMOutputToStderr",
-                        "--enable-native-access=ALL-UNNAMED",
-                        "--sun-misc-unsafe-memory-access=allow",
-                        "-D" + MethodHost.AGENT_PID + "=" + ProcessHandle.current().pid(),
-                        "-cp",
-                        System.getProperty("java.class.path", ""),
-                        ChildMain.class.getName()));
+        command.addAll(List.of(
+                "-Xmx" + (heapBytes >> 20) + "m",
+                "-XX:+ExitOnOutOfMemoryError",
+                "-XX:+UseSerialGC",
+                "-XX:-UsePerfData",
+                "-Xlog:disable", // its standard output is the pipe
+                "-XX:+DisplayVMOutputToStderr",
+                "--enable-native-access=ALL-UNNAMED",
+                "--sun-misc-unsafe-memory-access=allow",
+                "-D" + MethodHost.AGENT_PID + "=" + ProcessHandle.current().pid(),
+                "-cp",
+                System.getProperty("java.class.path", ""),
+                ChildMain.class.getName()));
         return command;
     }
 
@@ -79,8 +76,7 @@ final class ChildProcess implements AutoCloseable {
      * @param monitor receives the task's log and progress, and can cancel it
      * @param entries receives the entries of a listing
      */
-    Outcome.Builder run(ChildTask.Builder task, JobMonitor monitor, Consumer<ListEntry> entries)
-            throws IOException {
+    Outcome.Builder run(ChildTask.Builder task, JobMonitor monitor, Consumer<ListEntry> entries) throws IOException {
         try {
             pipe.send(task);
         } catch (IOException e) {
@@ -129,29 +125,25 @@ final class ChildProcess implements AutoCloseable {
 
     private IOException toException(FromChild.Failure failure, ChildTask.Builder task) {
         String message = failure.getMessage();
-        return relay.findFailure(message)
-                .orElseGet(() ->
-                        switch (failure.getKind()) {
-                            case NO_SUCH_PATH ->
-                                    new PieceListingJob.NotFound(task.getListing().getPath());
-                            case CORRUPT -> new StoreException.Corrupt(message);
-                            case REFUSED -> JobFailed.refusal(message);
-                            case FAILED, UNRECOGNIZED -> new JobFailed(message);
-                        });
+        return relay.findFailure(message).orElseGet(() -> switch (failure.getKind()) {
+            case NO_SUCH_PATH -> new PieceListingJob.NotFound(task.getListing().getPath());
+            case CORRUPT -> new StoreException.Corrupt(message);
+            case REFUSED -> JobFailed.refusal(message);
+            case FAILED, UNRECOGNIZED -> new JobFailed(message);
+        });
     }
 
     private JobFailed unexpectedExit(ChildTask.Builder task) {
         boolean writes = task.hasRestore() && !task.getRestore().getOrder().getDryRun();
         int code = awaitExit();
-        return new JobFailed(
-                (code == OUT_OF_MEMORY_EXIT_CODE
-                                ? "This backup exhausted the %d MiB of the process that read it: its client may be compromised"
-                                        .formatted(heapBytes >> 20)
-                                : "The process that read this backup has ended with exit code %d; the agent's own log may say why"
-                                        .formatted(code))
-                        + (writes
-                                ? ". Whatever it has written stays; of a dump, a half-loaded database named holdfast_*"
-                                : ""));
+        return new JobFailed((code == OUT_OF_MEMORY_EXIT_CODE
+                        ? "This backup exhausted the %d MiB of the process that read it: its client may be compromised"
+                                .formatted(heapBytes >> 20)
+                        : "The process that read this backup has ended with exit code %d; the agent's own log may say why"
+                                .formatted(code))
+                + (writes
+                        ? ". Whatever it has written stays; of a dump, a half-loaded database named holdfast_*"
+                        : ""));
     }
 
     /** Waits briefly for the child to exit, then kills it and its descendants. Returns the exit code. */

@@ -53,18 +53,17 @@ public final class ChildProcessJobRunner {
      */
     public Method.Transfer restore(Method method, String packageSha256, Method.Restore restore) {
         var _ = method.target(restore); // validates the order before the job is accepted
-        ChildTask.Restore request =
-                ChildTask.Restore.newBuilder()
-                        .setJob(WireCodec.bytes(restore.job()))
-                        .setOutput(restore.output().toString())
-                        .setOrder(restore.order())
-                        .setMethod(method.name())
-                        .setPackageSha256(packageSha256)
-                        .setVersion(host.version())
-                        .setDataDir(host.dataDir().toString())
-                        .setIdentityDir(identityDir.map(Path::toString).orElse(""))
-                        .setWorkers(host.workers())
-                        .build();
+        ChildTask.Restore request = ChildTask.Restore.newBuilder()
+                .setJob(WireCodec.bytes(restore.job()))
+                .setOutput(restore.output().toString())
+                .setOrder(restore.order())
+                .setMethod(method.name())
+                .setPackageSha256(packageSha256)
+                .setVersion(host.version())
+                .setDataDir(host.dataDir().toString())
+                .setIdentityDir(identityDir.map(Path::toString).orElse(""))
+                .setWorkers(host.workers())
+                .build();
         return (storage, monitor) -> {
             monitor.phase("restore");
             ChildTask.Builder task =
@@ -74,24 +73,16 @@ public final class ChildProcessJobRunner {
                 Outcome.Builder outcome = child.run(task, monitor, _ -> {});
                 return restore.order().getDryRun()
                         ? outcome
-                        : outcome.setFirstByteMillis(
-                                child.startupMillis() + outcome.getFirstByteMillis());
+                        : outcome.setFirstByteMillis(child.startupMillis() + outcome.getFirstByteMillis());
             }
         };
     }
 
     /** Compares a fully restored folder with its piece, and logs an error for each difference. */
-    public void compare(
-            ClientKeys keys,
-            Method.Restore restore,
-            Path target,
-            FrameSource storage,
-            JobMonitor monitor)
+    public void compare(ClientKeys keys, Method.Restore restore, Path target, FrameSource storage, JobMonitor monitor)
             throws IOException {
         ChildTask.Builder task = newTask(storage, restore.key(), restore.header());
-        task.getCompareBuilder()
-                .setTarget(target.toString())
-                .setClientKeys(ByteString.copyFrom(keys.encoded()));
+        task.getCompareBuilder().setTarget(target.toString()).setClientKeys(ByteString.copyFrom(keys.encoded()));
         try (ChildProcess child = new ChildProcess(storage, heapBytes)) {
             var _ = child.run(task, monitor, _ -> {});
         }
@@ -104,17 +95,12 @@ public final class ChildProcessJobRunner {
      * @throws JobFailed if the listing fails, or times out waiting for other listings
      */
     public void list(
-            ListOrder order,
-            PieceKey key,
-            FrameSource storage,
-            JobMonitor monitor,
-            Consumer<ListEntry> entries)
+            ListOrder order, PieceKey key, FrameSource storage, JobMonitor monitor, Consumer<ListEntry> entries)
             throws IOException {
         ChildTask.Builder task = newTask(storage, key, WireCodec.chunkId(order.getPieceHeader()));
         task.getListingBuilder().setPath(order.getPath()).setRecursive(order.getRecursive());
         if (!Uninterruptibles.tryAcquireUninterruptibly(listingPermits, LISTING_PERMIT_TIMEOUT)) {
-            throw new JobFailed(
-                    "This agent is busy with other listings of other clients' backups; try again");
+            throw new JobFailed("This agent is busy with other listings of other clients' backups; try again");
         }
         try (ChildProcess child = new ChildProcess(storage, heapBytes)) {
             var _ = child.run(task, monitor, entries);
@@ -123,8 +109,7 @@ public final class ChildProcessJobRunner {
         }
     }
 
-    private static ChildTask.Builder newTask(FrameSource storage, PieceKey key, ChunkId header)
-            throws IOException {
+    private static ChildTask.Builder newTask(FrameSource storage, PieceKey key, ChunkId header) throws IOException {
         try (PieceReader piece = PieceReader.open(storage, key, header)) {
             return ChildTask.newBuilder()
                     .setPieceHeader(WireCodec.bytes(header))

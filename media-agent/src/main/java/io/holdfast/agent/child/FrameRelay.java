@@ -40,10 +40,7 @@ final class FrameRelay implements AutoCloseable {
         Semaphore window = new Semaphore(WINDOW_BYTES);
         windowsByReadId.put(read.getRead(), window);
         // Writing to a pipe would pin a virtual thread.
-        Thread.ofPlatform()
-                .daemon()
-                .name("relay")
-                .start(() -> serveRead(read.getRead(), ids, window));
+        Thread.ofPlatform().daemon().name("relay").start(() -> serveRead(read.getRead(), ids, window));
     }
 
     private void serveRead(long readId, List<ChunkId> ids, Semaphore window) {
@@ -72,10 +69,7 @@ final class FrameRelay implements AutoCloseable {
             throw new CancellationException("the read was abandoned");
         }
         try {
-            pipe.send(
-                    ToChild.newBuilder()
-                            .setRead(readId)
-                            .setFrame(UnsafeByteOperations.unsafeWrap(frame)));
+            pipe.send(ToChild.newBuilder().setRead(readId).setFrame(UnsafeByteOperations.unsafeWrap(frame)));
         } catch (IOException e) {
             throw new CancellationException("the child has ended"); // not a storage failure
         }

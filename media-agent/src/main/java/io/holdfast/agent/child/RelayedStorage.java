@@ -59,12 +59,8 @@ final class RelayedStorage implements JobStorage {
         ToChild part = DISCONNECTED;
         try {
             if (!disconnected) {
-                pipe.send(
-                        FromChild.newBuilder()
-                                .setRead(
-                                        FromChild.Read.newBuilder()
-                                                .setRead(readId)
-                                                .setIds(WireCodec.bytes(ids))));
+                pipe.send(FromChild.newBuilder()
+                        .setRead(FromChild.Read.newBuilder().setRead(readId).setIds(WireCodec.bytes(ids))));
                 part = receiveFrames(readId, ids.iterator(), parts, sink);
             }
         } finally {
@@ -74,26 +70,19 @@ final class RelayedStorage implements JobStorage {
             }
         }
         if (!part.getWhole()) {
-            throw part.hasDamage()
-                    ? new StoreException.Corrupt(part.getDamage())
-                    : new IOException(part.getFailure());
+            throw part.hasDamage() ? new StoreException.Corrupt(part.getDamage()) : new IOException(part.getFailure());
         }
     }
 
     /** Passes a read's frames to its sink, and returns the read's final message. */
-    private ToChild receiveFrames(
-            long readId, Iterator<ChunkId> ids, BlockingQueue<ToChild> parts, FrameSink sink)
+    private ToChild receiveFrames(long readId, Iterator<ChunkId> ids, BlockingQueue<ToChild> parts, FrameSink sink)
             throws IOException {
         try {
             ToChild part = parts.take();
             while (part.hasFrame()) {
                 byte[] frame = part.getFrame().toByteArray();
-                pipe.send(
-                        FromChild.newBuilder()
-                                .setTaken(
-                                        FromChild.Taken.newBuilder()
-                                                .setRead(readId)
-                                                .setBytes(frame.length)));
+                pipe.send(FromChild.newBuilder()
+                        .setTaken(FromChild.Taken.newBuilder().setRead(readId).setBytes(frame.length)));
                 sink.accept(ids.next(), frame);
                 part = parts.take();
             }

@@ -11,8 +11,7 @@ public final class StreamMethods {
     private StreamMethods() {}
 
     public static List<Method> builtIn(Path dataDir, String version) {
-        return ServiceLoader.load(MethodProvider.class, MethodProvider.class.getClassLoader())
-                .stream()
+        return ServiceLoader.load(MethodProvider.class, MethodProvider.class.getClassLoader()).stream()
                 .flatMap(provider -> provider.get().methods(dataDir, version).stream())
                 .toList();
     }

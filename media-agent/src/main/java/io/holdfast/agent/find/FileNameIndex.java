@@ -85,16 +85,12 @@ public final class FileNameIndex implements AutoCloseable {
         static DesiredState of(FindOrder order, Storages storages) {
             Map<ChunkId, FindStore> pieces = new LinkedHashMap<>();
             for (FindStore store : order.getStoresList()) {
-                WireCodec.chunkIds(
-                                JobTickets.parseUnverified(store.getTicket()).getPieces(),
-                                JobTickets.MAX_PIECES)
+                WireCodec.chunkIds(JobTickets.parseUnverified(store.getTicket()).getPieces(), JobTickets.MAX_PIECES)
                         .forEach(piece -> pieces.put(piece, store));
             }
             if (pieces.size() > JobTickets.MAX_PIECES) {
                 throw new FormatException(
-                        "order to find",
-                        pieces.size() + " backups",
-                        "at most " + JobTickets.MAX_PIECES);
+                        "order to find", pieces.size() + " backups", "at most " + JobTickets.MAX_PIECES);
             }
             return new DesiredState(pieces, storages);
         }
@@ -108,8 +104,7 @@ public final class FileNameIndex implements AutoCloseable {
     }
 
     /** Starts indexing missing pieces, waits up to the search's time limit, and searches the pieces indexed so far. */
-    public IndexSearch.Result find(FindOrder order, Storages storages)
-            throws IOException, InterruptedException {
+    public IndexSearch.Result find(FindOrder order, Storages storages) throws IOException, InterruptedException {
         try {
             return indexAndSearch(order, storages);
         } catch (StoreException.Corrupt | InvalidProtocolBufferException e) {
@@ -121,9 +116,7 @@ public final class FileNameIndex implements AutoCloseable {
     private IndexSearch.Result indexAndSearch(FindOrder order, Storages storages)
             throws IOException, InterruptedException {
         Thread thread = requestIndexing(DesiredState.of(order, storages));
-        boolean done =
-                thread.join(
-                        Duration.ofMillis(Math.clamp(order.getWaitMillis(), 1, MAX_WAIT_MILLIS)));
+        boolean done = thread.join(Duration.ofMillis(Math.clamp(order.getWaitMillis(), 1, MAX_WAIT_MILLIS)));
         if (!searchPermits.tryAcquire(10, TimeUnit.SECONDS)) {
             throw new JobFailed("This agent is busy with other searches; try again");
         }
@@ -179,10 +172,9 @@ public final class FileNameIndex implements AutoCloseable {
     /** Indexes a batch of pieces from one store and drops obsolete pieces. Returns false if there was nothing to add. */
     private boolean indexNextBatch(DesiredState desired) throws IOException {
         Set<ChunkId> indexed = indexedPieces(false);
-        List<ChunkId> missing =
-                desired.pieces.keySet().stream()
-                        .filter(piece -> !indexed.contains(piece) && !failures.containsKey(piece))
-                        .toList();
+        List<ChunkId> missing = desired.pieces.keySet().stream()
+                .filter(piece -> !indexed.contains(piece) && !failures.containsKey(piece))
+                .toList();
         if (missing.isEmpty()) {
             if (!desired.pieces.keySet().containsAll(indexed)) {
                 indexPieces(desired, List.of(), (_, _) -> {}); // reads no frames
@@ -190,13 +182,16 @@ public final class FileNameIndex implements AutoCloseable {
             return false;
         }
         FindStore store = Objects.requireNonNull(desired.pieces.get(missing.getFirst()));
-        List<ChunkId> inStore =
-                missing.stream().filter(piece -> store.equals(desired.pieces.get(piece))).toList();
+        List<ChunkId> inStore = missing.stream()
+                .filter(piece -> store.equals(desired.pieces.get(piece)))
+                .toList();
         try (JobStorage session = desired.storages.open(store)) {
             // Index the first piece alone, since a search may be waiting for it.
             indexReadablePieces(
                     desired,
-                    inStore.stream().limit(indexed.isEmpty() ? 1 : MAX_PIECES_PER_PASS).toList(),
+                    inStore.stream()
+                            .limit(indexed.isEmpty() ? 1 : MAX_PIECES_PER_PASS)
+                            .toList(),
                     session);
         } catch (IOException e) {
             recordFailure(inStore, e);
@@ -219,17 +214,14 @@ public final class FileNameIndex implements AutoCloseable {
             }
             if (pieces.size() > 1) {
                 indexReadablePieces(desired, pieces.subList(0, pieces.size() / 2), session);
-                indexReadablePieces(
-                        desired, pieces.subList(pieces.size() / 2, pieces.size()), session);
-            } else if (indexedPieces(false)
-                    .equals(indexedPieces(true))) { // else the index itself was damaged
+                indexReadablePieces(desired, pieces.subList(pieces.size() / 2, pieces.size()), session);
+            } else if (indexedPieces(false).equals(indexedPieces(true))) { // else the index itself was damaged
                 recordFailure(pieces, e);
             }
         }
     }
 
-    private void indexPieces(DesiredState desired, List<ChunkId> pieces, FrameSource session)
-            throws IOException {
+    private void indexPieces(DesiredState desired, List<ChunkId> pieces, FrameSource session) throws IOException {
         SubfolderPrefetcher prefetcher =
                 read(old -> new SubfolderPrefetcher(session, new FileNameIndexFormat.Reader(old)));
         Map<ChunkId, PieceReader> readers = new LinkedHashMap<>();
@@ -237,11 +229,7 @@ public final class FileNameIndex implements AutoCloseable {
             for (ChunkId piece : pieces) {
                 readers.put(
                         piece,
-                        PieceReader.open(
-                                prefetcher,
-                                header -> header.open(keys.get()),
-                                piece,
-                                this::requireOpen));
+                        PieceReader.open(prefetcher, header -> header.open(keys.get()), piece, this::requireOpen));
             }
             rewrite(desired, readers, prefetcher);
         } finally {
@@ -250,25 +238,22 @@ public final class FileNameIndex implements AutoCloseable {
     }
 
     /** Replaces the index file without fsync: a file truncated by power loss fails to decrypt and is rebuilt. */
-    private void rewrite(
-            DesiredState desired, Map<ChunkId, PieceReader> added, SubfolderPrefetcher prefetcher)
+    private void rewrite(DesiredState desired, Map<ChunkId, PieceReader> added, SubfolderPrefetcher prefetcher)
             throws IOException {
         Path next = file.resolveSibling(file.getFileName() + ".tmp");
         try {
             try (OutputStream sealed = Files.newOutputStream(next);
-                    OutputStream plain =
-                            SealedStream.seal(sealed, keys.get(), new SecureRandom())) {
-                var _ =
-                        read(old -> {
-                            IndexMerge.run(
-                                    new FileNameIndexFormat.Reader(old),
-                                    desired.pieces.keySet(),
-                                    added,
-                                    prefetcher,
-                                    plain,
-                                    paths -> checkSizeLimits(next, paths));
-                            return next;
-                        });
+                    OutputStream plain = SealedStream.seal(sealed, keys.get(), new SecureRandom())) {
+                var _ = read(old -> {
+                    IndexMerge.run(
+                            new FileNameIndexFormat.Reader(old),
+                            desired.pieces.keySet(),
+                            added,
+                            prefetcher,
+                            plain,
+                            paths -> checkSizeLimits(next, paths));
+                    return next;
+                });
             }
             Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
         } finally {
@@ -279,13 +264,11 @@ public final class FileNameIndex implements AutoCloseable {
     private void checkSizeLimits(Path tempFile, long paths) throws IOException {
         requireOpen();
         if (paths > MAX_PATHS) {
-            throw new JobFailed(
-                    "The backups have more than " + MAX_PATHS + " paths, too many to be indexed");
+            throw new JobFailed("The backups have more than " + MAX_PATHS + " paths, too many to be indexed");
         }
         if (Files.size(tempFile) > tempFile.toFile().getUsableSpace() / 4) {
-            throw new JobFailed(
-                    "The index would take more than a fifth of the free space at %s; free up space there"
-                            .formatted(file));
+            throw new JobFailed("The index would take more than a fifth of the free space at %s; free up space there"
+                    .formatted(file));
         }
     }
 
@@ -299,7 +282,8 @@ public final class FileNameIndex implements AutoCloseable {
     private Set<ChunkId> indexedPieces(boolean verifyAll) throws IOException {
         try {
             return read(plain -> {
-                Set<ChunkId> pieces = new FileNameIndexFormat.Reader(plain).slots().keySet();
+                Set<ChunkId> pieces =
+                        new FileNameIndexFormat.Reader(plain).slots().keySet();
                 if (verifyAll) {
                     plain.transferTo(OutputStream.nullOutputStream());
                 }

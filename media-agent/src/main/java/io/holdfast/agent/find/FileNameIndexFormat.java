@@ -55,8 +55,7 @@ final class FileNameIndexFormat {
     static int readBoundedInt(CodedInputStream in, int max) throws IOException {
         int number = in.readUInt32();
         if (number < 0 || number > max) {
-            throw new StoreException.Corrupt(
-                    "The index has " + number + " where at most " + max + " is allowed");
+            throw new StoreException.Corrupt("The index has " + number + " where at most " + max + " is allowed");
         }
         return number;
     }

@@ -30,15 +30,14 @@ record FileVersion(
         @Nullable ChunkId node,
         BitSet slots) {
     /** A type is encoded as its index in this list. */
-    private static final List<ManifestEntry.Type> TYPES =
-            List.of(
-                    ManifestEntry.Type.FILE,
-                    ManifestEntry.Type.DIRECTORY,
-                    ManifestEntry.Type.SYMLINK,
-                    ManifestEntry.Type.FIFO,
-                    ManifestEntry.Type.SOCKET,
-                    ManifestEntry.Type.CHARACTER_DEVICE,
-                    ManifestEntry.Type.BLOCK_DEVICE);
+    private static final List<ManifestEntry.Type> TYPES = List.of(
+            ManifestEntry.Type.FILE,
+            ManifestEntry.Type.DIRECTORY,
+            ManifestEntry.Type.SYMLINK,
+            ManifestEntry.Type.FIFO,
+            ManifestEntry.Type.SOCKET,
+            ManifestEntry.Type.CHARACTER_DEVICE,
+            ManifestEntry.Type.BLOCK_DEVICE);
 
     /** Returns the entry's version, with no slots set. */
     static FileVersion of(ManifestEntry entry) {
@@ -85,19 +84,15 @@ record FileVersion(
         CodedInputStream in = CodedInputStream.newInstance(bytes);
         List<FileVersion> versions = new ArrayList<>(2);
         while (!in.isAtEnd()) {
-            ManifestEntry.Type type =
-                    TYPES.get(FileNameIndexFormat.readBoundedInt(in, TYPES.size() - 1));
-            FileVersion version =
-                    new FileVersion(
-                            type,
-                            in.readUInt32(),
-                            in.readUInt64(),
-                            in.readSInt64(),
-                            in.readFixed64(),
-                            type == ManifestEntry.Type.DIRECTORY
-                                    ? ChunkId.of(in.readRawBytes(ChunkId.BYTES))
-                                    : null,
-                            new BitSet());
+            ManifestEntry.Type type = TYPES.get(FileNameIndexFormat.readBoundedInt(in, TYPES.size() - 1));
+            FileVersion version = new FileVersion(
+                    type,
+                    in.readUInt32(),
+                    in.readUInt64(),
+                    in.readSInt64(),
+                    in.readFixed64(),
+                    type == ManifestEntry.Type.DIRECTORY ? ChunkId.of(in.readRawBytes(ChunkId.BYTES)) : null,
+                    new BitSet());
             int end;
             while ((end = FileNameIndexFormat.readBoundedInt(in, JobTickets.MAX_PIECES)) > 0) {
                 version.slots.set(FileNameIndexFormat.readBoundedInt(in, end), end);

@@ -117,8 +117,7 @@ final class IndexMerge {
         addCursor(new Cursor(source, root, piece, slots, null, root.memory()));
     }
 
-    private void mergeRows(
-            FileNameIndexFormat.Reader old, FileNameIndexFormat.Writer out, Check check)
+    private void mergeRows(FileNameIndexFormat.Reader old, FileNameIndexFormat.Writer out, Check check)
             throws IOException {
         byte[] oldPath = old.next() ? old.path() : null;
         for (long paths = 0; oldPath != null || !cursors.isEmpty(); paths++) {
@@ -126,8 +125,7 @@ final class IndexMerge {
                 check.check(paths);
             }
             if (oldPath != null
-                    && (cursors.isEmpty()
-                            || FileNameIndexFormat.compare(oldPath, cursors.element().path) <= 0)) {
+                    && (cursors.isEmpty() || FileNameIndexFormat.compare(oldPath, cursors.element().path) <= 0)) {
                 out.writeRow(oldPath, mergeVersions(oldPath, FileVersion.parse(old.versions())));
                 oldPath = old.next() ? old.path() : null;
             } else {
@@ -139,8 +137,7 @@ final class IndexMerge {
     }
 
     /** Updates a path's versions from the old index in place, and returns them. */
-    private List<FileVersion> mergeVersions(byte[] path, List<FileVersion> versions)
-            throws IOException {
+    private List<FileVersion> mergeVersions(byte[] path, List<FileVersion> versions) throws IOException {
         while (!knownSubtrees.isEmpty() && !knownSubtrees.element().contains(path)) {
             knownSubtrees.pop();
         }
@@ -149,8 +146,7 @@ final class IndexMerge {
             cursorsAtPath.add(cursors.remove());
         }
         // Must precede the slot update, since a new piece may reuse a dropped piece's slot.
-        List<Known> below =
-                cursorsAtPath.isEmpty() ? List.of() : openFolders(path, cursorsAtPath, versions);
+        List<Known> below = cursorsAtPath.isEmpty() ? List.of() : openFolders(path, cursorsAtPath, versions);
         versions.forEach(version -> updateSlots(version.slots()));
         below.forEach(knownSubtrees::push);
         for (Cursor cursor : cursorsAtPath) {
@@ -185,31 +181,25 @@ final class IndexMerge {
     }
 
     /** Opens each unindexed folder at this path once, and returns the folders that are already indexed. */
-    private List<Known> openFolders(byte[] path, List<Cursor> cursorsAtPath, List<FileVersion> old)
-            throws IOException {
+    private List<Known> openFolders(byte[] path, List<Cursor> cursorsAtPath, List<FileVersion> old) throws IOException {
         List<Known> same = new ArrayList<>();
         Map<ChunkId, BitSet> sharing = new HashMap<>();
         for (Cursor cursor : cursorsAtPath) {
-            if (cursor.entry.subtree().isEmpty()
-                    || path.length > FileNameIndexFormat.MAX_FOLDER_PATH_BYTES) {
+            if (cursor.entry.subtree().isEmpty() || path.length > FileNameIndexFormat.MAX_FOLDER_PATH_BYTES) {
                 continue;
             }
             ChunkId node = cursor.entry.subtree().get().id();
             BitSet slots = sharing.computeIfAbsent(node, _ -> new BitSet());
             if (slots.isEmpty()) {
-                OptionalInt oldSlot =
-                        old.stream()
-                                .filter(v -> Objects.equals(node, v.node()))
-                                .flatMapToInt(v -> v.slots().stream())
-                                .findFirst();
+                OptionalInt oldSlot = old.stream()
+                        .filter(v -> Objects.equals(node, v.node()))
+                        .flatMapToInt(v -> v.slots().stream())
+                        .findFirst();
                 if (oldSlot.isPresent()) {
                     same.add(new Known(path, oldSlot.getAsInt(), slots));
                 } else {
                     prefetcher.enqueue(cursor.piece.iterator(cursor.entry));
-                    advance(
-                            new Folder(path, cursor.piece.iterator(cursor.entry)),
-                            cursor.piece,
-                            slots);
+                    advance(new Folder(path, cursor.piece.iterator(cursor.entry)), cursor.piece, slots);
                 }
             }
             slots.or(cursor.slots);
@@ -221,28 +211,20 @@ final class IndexMerge {
     private void advance(Folder folder, PieceReader piece, BitSet slots) throws IOException {
         if (folder.rest.hasNext()) {
             ManifestEntry entry = folder.rest.next();
-            byte[] path =
-                    ByteBuffer.allocate(folder.path.length + 1 + entry.name().length)
-                            .put(folder.path)
-                            .put((byte) '/')
-                            .put(entry.name())
-                            .array();
-            addCursor(
-                    new Cursor(
-                            path,
-                            entry,
-                            piece,
-                            slots,
-                            folder,
-                            folder.rest.memory() + entry.memory() + 2L * path.length));
+            byte[] path = ByteBuffer.allocate(folder.path.length + 1 + entry.name().length)
+                    .put(folder.path)
+                    .put((byte) '/')
+                    .put(entry.name())
+                    .array();
+            addCursor(new Cursor(
+                    path, entry, piece, slots, folder, folder.rest.memory() + entry.memory() + 2L * path.length));
         }
     }
 
     private void addCursor(Cursor cursor) throws JobFailed {
         heldBytes += cursor.bytes;
         if (heldBytes > MAX_HELD_BYTES || cursor.path.length > FileNameIndexFormat.MAX_PATH_BYTES) {
-            throw new JobFailed(
-                    "A backup has too many large nested folders, or too long a name, to be indexed");
+            throw new JobFailed("A backup has too many large nested folders, or too long a name, to be indexed");
         }
         cursors.add(cursor);
     }

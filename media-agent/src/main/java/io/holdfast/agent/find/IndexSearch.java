@@ -24,11 +24,10 @@ public final class IndexSearch {
 
     private static final long MAX_HELD_BYTES = 8 << 20;
 
-    private static final Comparator<Hit> WORST_FIRST =
-            Comparator.comparing(Hit::fit)
-                    .reversed()
-                    .thenComparingLong(Hit::mtimeMicros)
-                    .thenComparing(Hit::path, (a, b) -> FileNameIndexFormat.compare(b, a));
+    private static final Comparator<Hit> WORST_FIRST = Comparator.comparing(Hit::fit)
+            .reversed()
+            .thenComparingLong(Hit::mtimeMicros)
+            .thenComparing(Hit::path, (a, b) -> FileNameIndexFormat.compare(b, a));
 
     private final FileNameIndexFormat.Reader index;
     private final int limit;
@@ -42,8 +41,7 @@ public final class IndexSearch {
     private long heldBytes;
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Hit(
-            byte[] path, FileNameSearchPattern.Fit fit, long mtimeMicros, byte[] versions) {
+    private record Hit(byte[] path, FileNameSearchPattern.Fit fit, long mtimeMicros, byte[] versions) {
         int bytes() {
             return path.length + versions.length;
         }
@@ -75,11 +73,9 @@ public final class IndexSearch {
     public static Result run(InputStream plain, FindOrder order) throws IOException {
         IndexSearch search = new IndexSearch(new FileNameIndexFormat.Reader(plain), order);
         FindSummary.Builder summary =
-                FindSummary.newBuilder()
-                        .setSearched(ByteString.copyFrom(search.searchedPositions.toByteArray()));
+                FindSummary.newBuilder().setSearched(ByteString.copyFrom(search.searchedPositions.toByteArray()));
         if (!order.getPattern().isEmpty()) {
-            search.scan(
-                    FileNameSearchPattern.matcher(order.getPattern(), order.getExact()), summary);
+            search.scan(FileNameSearchPattern.matcher(order.getPattern(), order.getExact()), summary);
         }
         List<FoundPath> paths = new ArrayList<>();
         while (!search.bestHits.isEmpty()) {
@@ -88,8 +84,7 @@ public final class IndexSearch {
         return new Result(summary.build(), paths.reversed());
     }
 
-    private void scan(
-            Function<byte[], FileNameSearchPattern.Fit> matcher, FindSummary.Builder summary)
+    private void scan(Function<byte[], FileNameSearchPattern.Fit> matcher, FindSummary.Builder summary)
             throws IOException {
         while (index.next()) {
             byte[] path = index.path();
@@ -98,8 +93,7 @@ public final class IndexSearch {
                 summary.setPaths(summary.getPaths() + 1);
             }
             if (path.length > FileNameIndexFormat.MAX_FOLDER_PATH_BYTES
-                    && parseSearchedVersions(index.versions()).stream()
-                            .anyMatch(v -> v.node() != null)) {
+                    && parseSearchedVersions(index.versions()).stream().anyMatch(v -> v.node() != null)) {
                 summary.setTooDeep(true);
             }
         }
@@ -137,21 +131,19 @@ public final class IndexSearch {
         return FoundPath.newBuilder()
                 .setPath(ByteString.copyFrom(hit.path))
                 .setAllVersions(versions.size())
-                .addAllVersions(
-                        versions.stream()
-                                .map(this::toFoundVersion)
-                                .sorted(Comparator.comparingInt(FoundVersion::getNewest))
-                                .limit(FileNameSearchPattern.MAX_VERSIONS)
-                                .toList())
+                .addAllVersions(versions.stream()
+                        .map(this::toFoundVersion)
+                        .sorted(Comparator.comparingInt(FoundVersion::getNewest))
+                        .limit(FileNameSearchPattern.MAX_VERSIONS)
+                        .toList())
                 .build();
     }
 
     private FoundVersion toFoundVersion(FileVersion version) {
-        IntSummaryStatistics in =
-                version.slots().stream()
-                        .filter(searchedSlots::get)
-                        .map(slot -> positionsBySlot[slot])
-                        .summaryStatistics();
+        IntSummaryStatistics in = version.slots().stream()
+                .filter(searchedSlots::get)
+                .map(slot -> positionsBySlot[slot])
+                .summaryStatistics();
         return FoundVersion.newBuilder()
                 .setFolder(version.node() != null)
                 .setSize(version.size())

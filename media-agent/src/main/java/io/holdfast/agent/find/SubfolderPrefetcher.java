@@ -68,15 +68,13 @@ final class SubfolderPrefetcher implements FrameSource {
         fetchedBytes = 0;
         try {
             if (queuedIds.size() > 1) {
-                storage.read(
-                        queuedIds,
-                        (id, frame) -> {
-                            cache(id, frame);
-                            fetchedBytes += frame.length;
-                            if (fetchedBytes > MAX_BYTES / 2) {
-                                throw new IOException("prefetch limit reached");
-                            }
-                        });
+                storage.read(queuedIds, (id, frame) -> {
+                    cache(id, frame);
+                    fetchedBytes += frame.length;
+                    if (fetchedBytes > MAX_BYTES / 2) {
+                        throw new IOException("prefetch limit reached");
+                    }
+                });
             }
         } catch (IOException e) {
             // The rest is fetched on demand, which also surfaces any real failure.

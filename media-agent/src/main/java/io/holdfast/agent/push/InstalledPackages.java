@@ -170,8 +170,7 @@ final class InstalledPackages {
             DurableFile.syncParent(file);
             packagesByMethod.remove(method);
         } else {
-            String lines =
-                    packages.stream().map(p -> p.sha256() + "\n").collect(Collectors.joining());
+            String lines = packages.stream().map(p -> p.sha256() + "\n").collect(Collectors.joining());
             DurableFile.write(file, lines.getBytes(UTF_8));
             packagesByMethod.put(method, packages);
         }
@@ -180,9 +179,7 @@ final class InstalledPackages {
     /** Deletes packages that neither a method nor the running agent uses. Must not be called while a job runs. */
     void deleteUnused(String runningSha256) throws IOException {
         Set<Path> used = new HashSet<>(Set.of(packageDir(runningSha256)));
-        packagesByMethod
-                .values()
-                .forEach(all -> all.forEach(unpacked -> used.add(unpacked.folder())));
+        packagesByMethod.values().forEach(all -> all.forEach(unpacked -> used.add(unpacked.folder())));
         for (Path folder : listFiles("packages")) {
             if (!used.contains(folder)) {
                 TreeRemoval.remove(folder);
@@ -201,9 +198,8 @@ final class InstalledPackages {
     boolean supersedesBuiltIn(Unpacked unpacked, String builtInVersion) {
         PackageManifest manifest = unpacked.manifest();
         return Release.parse(builtInVersion)
-                .map(own ->
-                        !own.equals(manifest.version())
-                                && !rollout(manifest.name()).isDowngrade(own, manifest.version()))
+                .map(own -> !own.equals(manifest.version())
+                        && !rollout(manifest.name()).isDowngrade(own, manifest.version()))
                 .orElse(true);
     }
 

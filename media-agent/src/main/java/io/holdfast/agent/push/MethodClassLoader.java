@@ -18,9 +18,8 @@ final class MethodClassLoader extends URLClassLoader {
     /** Packages for earlier agents link against internal classes that have other names now. */
     private static final Release OLDEST_COMPATIBLE = new Release(0, 4, 0);
 
-    private static final Pattern SHARED_CLASS_PATTERN =
-            Pattern.compile(
-                    "(java|javax|org\\.slf4j|io\\.grpc|com\\.google\\.protobuf|io\\.holdfast(?!\\.agent\\.files\\.))\\..*");
+    private static final Pattern SHARED_CLASS_PATTERN = Pattern.compile(
+            "(java|javax|org\\.slf4j|io\\.grpc|com\\.google\\.protobuf|io\\.holdfast(?!\\.agent\\.files\\.))\\..*");
 
     static {
         registerAsParallelCapable();
@@ -33,8 +32,7 @@ final class MethodClassLoader extends URLClassLoader {
     /** Whether a package compiled against the given release can run here. Later releases only add to the method interface. */
     private static boolean isCompatible(Release agent) {
         Release withoutPatch = new Release(agent.major(), agent.minor(), 0);
-        return withoutPatch.compareTo(OLDEST_COMPATIBLE) >= 0
-                && withoutPatch.compareTo(Release.CURRENT) <= 0;
+        return withoutPatch.compareTo(OLDEST_COMPATIBLE) >= 0 && withoutPatch.compareTo(Release.CURRENT) <= 0;
     }
 
     /**
@@ -42,10 +40,7 @@ final class MethodClassLoader extends URLClassLoader {
      *
      * @throws IllegalArgumentException if the package is incompatible or cannot be loaded
      */
-    static Method load(
-            InstalledPackages.Unpacked unpacked,
-            PackageManifest.PartOfAgent code,
-            MethodHost host) {
+    static Method load(InstalledPackages.Unpacked unpacked, PackageManifest.PartOfAgent code, MethodHost host) {
         PackageManifest manifest = unpacked.manifest();
         if (!isCompatible(code.agent())) {
             throw new IllegalArgumentException(
@@ -53,28 +48,21 @@ final class MethodClassLoader extends URLClassLoader {
         }
         try {
             MethodClassLoader loader =
-                    new MethodClassLoader(
-                            manifest.title(), StreamingClassMain.findJars(unpacked.folder()));
-            Class<? extends Method> type =
-                    loader.loadClass(code.className()).asSubclass(Method.class);
+                    new MethodClassLoader(manifest.title(), StreamingClassMain.findJars(unpacked.folder()));
+            Class<? extends Method> type = loader.loadClass(code.className()).asSubclass(Method.class);
             if (!loader.equals(type.getClassLoader())) {
                 throw new ClassNotFoundException(code.className() + " is in none of its jars");
             }
             String version = manifest.version().toString();
-            Method method =
-                    type.getConstructor(MethodHost.class)
-                            .newInstance(
-                                    new MethodHost(
-                                            version, host.dataDir(), host.workers(), host.clock()));
+            Method method = type.getConstructor(MethodHost.class)
+                    .newInstance(new MethodHost(version, host.dataDir(), host.workers(), host.clock()));
             if (!method.name().equals(manifest.name()) || !method.version().equals(version)) {
-                throw new InstantiationException(
-                        "it calls itself " + method.name() + " " + method.version());
+                throw new InstantiationException("it calls itself " + method.name() + " " + method.version());
             }
             return method;
         } catch (IOException | ReflectiveOperationException | LinkageError | RuntimeException e) {
             throw new IllegalArgumentException(
-                    "its class cannot be loaded: " + Objects.requireNonNullElse(e.getCause(), e),
-                    e);
+                    "its class cannot be loaded: " + Objects.requireNonNullElse(e.getCause(), e), e);
         }
     }
 

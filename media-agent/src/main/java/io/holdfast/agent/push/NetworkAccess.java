@@ -14,12 +14,7 @@ import java.util.stream.Stream;
 final class NetworkAccess {
     /** The locations of CA certificates in common distributions, relative to {@code /etc}. */
     private static final List<String> CA_CERTIFICATE_PATHS =
-            List.of(
-                    "ssl/certs",
-                    "ssl/cert.pem",
-                    "ssl/ca-bundle.pem",
-                    "pki/tls/certs",
-                    "pki/ca-trust/extracted");
+            List.of("ssl/certs", "ssl/cert.pem", "ssl/ca-bundle.pem", "pki/tls/certs", "pki/ca-trust/extracted");
 
     private NetworkAccess() {}
 
@@ -29,18 +24,16 @@ final class NetworkAccess {
      */
     static List<String> caCertificatePaths(Path etc) throws IOException {
         Set<Path> allowed = new LinkedHashSet<>();
-        for (Path place :
-                CA_CERTIFICATE_PATHS.stream()
-                        .map(etc::resolve)
-                        .filter(Files::isReadable)
-                        .toList()) {
+        for (Path place : CA_CERTIFICATE_PATHS.stream()
+                .map(etc::resolve)
+                .filter(Files::isReadable)
+                .toList()) {
             Path real = place.toRealPath();
             allowed.add(real);
             try (Stream<Path> entries = Files.walk(real, 1)) {
-                for (Path link :
-                        entries.filter(Files::isSymbolicLink)
-                                .filter(Files::isRegularFile)
-                                .toList()) {
+                for (Path link : entries.filter(Files::isSymbolicLink)
+                        .filter(Files::isRegularFile)
+                        .toList()) {
                     allowed.add(link.toRealPath());
                 }
             }

@@ -18,8 +18,7 @@ public final class PackageMethodFactory {
      * @param identityDir the folder of the agent's certificate
      * @throws IOException if the package has been removed
      */
-    public static Method create(String sha256, MethodHost host, Optional<Path> identityDir)
-            throws IOException {
+    public static Method create(String sha256, MethodHost host, Optional<Path> identityDir) throws IOException {
         return create(InstalledPackages.readPackage(host.dataDir(), sha256), host, identityDir);
     }
 
@@ -27,14 +26,12 @@ public final class PackageMethodFactory {
     static Method create(Unpacked unpacked, MethodHost host, Optional<Path> identityDir) {
         return switch (unpacked.manifest().code()) {
             case PackageManifest.PartOfAgent code -> MethodClassLoader.load(unpacked, code, host);
-            case PackageManifest.Confined code ->
-                    new PackageProgramMethod(unpacked, code, host, identityDir);
+            case PackageManifest.Confined code -> new PackageProgramMethod(unpacked, code, host, identityDir);
             case PackageManifest.WholeAgent _ -> throw builtInNameError();
         };
     }
 
     static IllegalArgumentException builtInNameError() {
-        return new IllegalArgumentException(
-                "a method of that name is built in, and comes with the agent");
+        return new IllegalArgumentException("a method of that name is built in, and comes with the agent");
     }
 }

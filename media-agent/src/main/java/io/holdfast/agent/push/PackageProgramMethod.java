@@ -43,14 +43,13 @@ import java.util.stream.Stream;
  */
 final class PackageProgramMethod implements StreamMethod {
     /** Paths that every program may read, to start up and to resolve users, time zones and hosts. None holds a secret. */
-    private static final List<String> SYSTEM_PATHS =
-            Stream.of(
-                            "/usr /bin /sbin /lib /lib64 /proc /sys/devices/system/cpu /sys/fs/cgroup",
-                            "/dev/zero /dev/random /dev/urandom /etc/ld.so.cache /etc/localtime",
-                            "/etc/passwd /etc/group /etc/nsswitch.conf /etc/hosts /etc/resolv.conf",
-                            "/etc/ssl/certs /etc/ssl/openssl.cnf")
-                    .flatMap(line -> Stream.of(line.split(" ")))
-                    .toList();
+    private static final List<String> SYSTEM_PATHS = Stream.of(
+                    "/usr /bin /sbin /lib /lib64 /proc /sys/devices/system/cpu /sys/fs/cgroup",
+                    "/dev/zero /dev/random /dev/urandom /etc/ld.so.cache /etc/localtime",
+                    "/etc/passwd /etc/group /etc/nsswitch.conf /etc/hosts /etc/resolv.conf",
+                    "/etc/ssl/certs /etc/ssl/openssl.cnf")
+            .flatMap(line -> Stream.of(line.split(" ")))
+            .toList();
 
     private static final String DRY_RUN = "dry-run";
     private static final Duration DISK_CHECK_INTERVAL = Duration.ofMillis(50);
@@ -78,7 +77,8 @@ final class PackageProgramMethod implements StreamMethod {
         this.access = code.touches();
         this.scratchDir = scratchDir(host);
         this.settingsDir = host.dataDir().toAbsolutePath().resolve("conf").resolve(manifest.name());
-        this.agentDirs = Stream.concat(Stream.of(host.dataDir()), identityDir.stream()).toList();
+        this.agentDirs =
+                Stream.concat(Stream.of(host.dataDir()), identityDir.stream()).toList();
     }
 
     /** Returns the parent of the temporary folders of program runs. */
@@ -116,12 +116,9 @@ final class PackageProgramMethod implements StreamMethod {
                 addTree(input, dump);
                 return;
             }
-            run(
-                    arguments,
-                    dump::open,
-                    stream -> {
-                        var _ = dump.add(code.stream(), stream);
-                    });
+            run(arguments, dump::open, stream -> {
+                var _ = dump.add(code.stream(), stream);
+            });
         };
     }
 
@@ -134,13 +131,10 @@ final class PackageProgramMethod implements StreamMethod {
         dump.addTree(
                 listing,
                 (paths, receiver) -> {
-                    byte[] wanted =
-                            (String.join("\n", paths) + "\n").getBytes(StandardCharsets.UTF_8);
+                    byte[] wanted = (String.join("\n", paths) + "\n").getBytes(StandardCharsets.UTF_8);
                     run(
                             arguments("read", input, manifest.backup()),
-                            program ->
-                                    program.openOutput(
-                                            dump.monitor(), new ByteArrayInputStream(wanted)),
+                            program -> program.openOutput(dump.monitor(), new ByteArrayInputStream(wanted)),
                             output -> TreeProgramOutput.readFiles(output, paths.size(), receiver));
                 },
                 manifest.title());
@@ -168,20 +162,13 @@ final class PackageProgramMethod implements StreamMethod {
             }
             run(
                     arguments,
-                    program ->
-                            program.withEnv(
-                                            "HOLDFAST_OVERWRITE",
-                                            String.valueOf(stored.overwrite()))
-                                    .openOutput(
-                                            stored.monitor(),
-                                            code.tree()
-                                                    ? new TreeStream(stored)
-                                                    : stored.open(code.stream())),
+                    program -> program.withEnv("HOLDFAST_OVERWRITE", String.valueOf(stored.overwrite()))
+                            .openOutput(
+                                    stored.monitor(),
+                                    code.tree() ? new TreeStream(stored) : stored.open(code.stream())),
                     stdout -> {
                         if (stored.isUntrusted() && access.location()) {
-                            awaitExitOrDiskFull(
-                                    RestoreSpaceBudget.reserveCheck(Path.of(output.location())),
-                                    stdout);
+                            awaitExitOrDiskFull(RestoreSpaceBudget.reserveCheck(Path.of(output.location())), stdout);
                         } else {
                             stdout.transferTo(OutputStream.nullOutputStream());
                         }
@@ -198,22 +185,19 @@ final class PackageProgramMethod implements StreamMethod {
         }
         run(
                 dryRun,
-                program ->
-                        program.withEnv("HOLDFAST_OVERWRITE", String.valueOf(stored.overwrite()))
-                                .openOutput(stored.monitor(), InputStream.nullInputStream()),
+                program -> program.withEnv("HOLDFAST_OVERWRITE", String.valueOf(stored.overwrite()))
+                        .openOutput(stored.monitor(), InputStream.nullInputStream()),
                 stdout -> stdout.transferTo(OutputStream.nullOutputStream()));
     }
 
     /** Waits for the program to exit, and fails once the disk reaches its reserve: a short stream can expand to any size. */
     private void awaitExitOrDiskFull(JobMonitor.Disk disk, InputStream stdout) throws IOException {
-        FutureTask<Long> ended =
-                new FutureTask<>(() -> stdout.transferTo(OutputStream.nullOutputStream()));
+        FutureTask<Long> ended = new FutureTask<>(() -> stdout.transferTo(OutputStream.nullOutputStream()));
         Thread reading = Thread.ofVirtual().name("program").start(ended);
         while (reading.isAlive()) {
             if (disk.isFull(0)) {
-                throw new JobFailed(
-                        manifest.title()
-                                + " was killed: it would fill its disk, of which a reserve is kept. What it has written stays");
+                throw new JobFailed(manifest.title()
+                        + " was killed: it would fill its disk, of which a reserve is kept. What it has written stays");
             }
             Uninterruptibles.joinUninterruptibly(reading, DISK_CHECK_INTERVAL);
         }
@@ -230,20 +214,16 @@ final class PackageProgramMethod implements StreamMethod {
                     "Refused "
                             + identifier
                             + ": its location "
-                            + (access.location()
-                                    ? "is not an absolute path"
-                                    : "begins like an option"),
+                            + (access.location() ? "is not an absolute path" : "begins like an option"),
                     access.location() ? "Write " + name() + ":///PATH" : "Correct it");
         }
         List<String> arguments = new ArrayList<>(List.of(verb, location));
         for (Identifier.Param param : identifier.params().stream().skip(1).toList()) {
             switch (param) {
                 case Identifier.Param.Positional(String word)
-                        when declared.words().contains(word) ->
-                        arguments.add(word);
+                when declared.words().contains(word) -> arguments.add(word);
                 case Identifier.Param.KeyValue(String key, String value)
-                        when declared.keys().contains(key) ->
-                        arguments.add(key + ":" + value);
+                when declared.keys().contains(key) -> arguments.add(key + ":" + value);
                 default -> {} // a generic restore parameter, added by the node
             }
         }
@@ -259,15 +239,12 @@ final class PackageProgramMethod implements StreamMethod {
         }
         for (Path folder : agentDirs) {
             Path secret = realPath(folder);
-            Optional<String> reaches =
-                    Stream.concat(
-                                    paths.stream()
-                                            .filter(path ->
-                                                    realPath(Path.of(path)).startsWith(secret)),
-                                    Stream.concat(paths.stream(), SYSTEM_PATHS.stream())
-                                            .filter(path ->
-                                                    secret.startsWith(realPath(Path.of(path)))))
-                            .findFirst();
+            Optional<String> reaches = Stream.concat(
+                            paths.stream()
+                                    .filter(path -> realPath(Path.of(path)).startsWith(secret)),
+                            Stream.concat(paths.stream(), SYSTEM_PATHS.stream())
+                                    .filter(path -> secret.startsWith(realPath(Path.of(path)))))
+                    .findFirst();
             if (reaches.isPresent()) {
                 throw new JobFailed(
                         "%s was not run: with %s it would get the agent's own folder %s. Name the folders beside that"
@@ -292,8 +269,7 @@ final class PackageProgramMethod implements StreamMethod {
     /** Creates the restore target. Rejects a path through a symlink, and a non-empty target unless overwriting. */
     private static void prepareTarget(Path target, StoredDump stored) throws IOException {
         if (!realPath(target).equals(target.normalize())) {
-            throw new JobFailed(
-                    target + " leads through a symlink; name the real path, " + realPath(target));
+            throw new JobFailed(target + " leads through a symlink; name the real path, " + realPath(target));
         }
         if (Files.notExists(target)) {
             if (!stored.dryRun()) {
@@ -302,8 +278,7 @@ final class PackageProgramMethod implements StreamMethod {
         } else if (!isEmptyFolder(target)) {
             if (!stored.overwrite()) {
                 throw JobFailed.refusal(
-                        target
-                                + " is not empty; nothing was restored. Name another, or give --overwrite");
+                        target + " is not empty; nothing was restored. Name another, or give --overwrite");
             }
             stored.requireSaved();
         }
@@ -332,26 +307,21 @@ final class PackageProgramMethod implements StreamMethod {
         Path temp = Files.createTempDirectory(Files.createDirectories(scratchDir), "run");
         Duration limit = code.limits().time();
         CompletableFuture<Boolean> timedOut = new CompletableFuture<>();
-        ExternalProgram program =
-                ExternalProgram.of(manifest.title(), sandbox(arguments, temp).wrap())
-                        .inFolder(unpacked.folder())
-                        .withEnv("HOLDFAST_SETTINGS", settingsDir.toString())
-                        .withEnv("HOME", temp.toString())
-                        .withEnv("TMPDIR", temp.toString());
+        ExternalProgram program = ExternalProgram.of(
+                        manifest.title(), sandbox(arguments, temp).wrap())
+                .inFolder(unpacked.folder())
+                .withEnv("HOLDFAST_SETTINGS", settingsDir.toString())
+                .withEnv("HOME", temp.toString())
+                .withEnv("TMPDIR", temp.toString());
         try (InputStream output =
-                starter.start(
-                        access.network()
-                                ? NetworkAccess.withProxy(program, System.getenv())
-                                : program)) {
-            var _ =
-                    timedOut.completeOnTimeout(true, limit.toMillis(), TimeUnit.MILLISECONDS)
-                            .thenAcceptAsync(_ -> kill(output));
+                starter.start(access.network() ? NetworkAccess.withProxy(program, System.getenv()) : program)) {
+            var _ = timedOut.completeOnTimeout(true, limit.toMillis(), TimeUnit.MILLISECONDS)
+                    .thenAcceptAsync(_ -> kill(output));
             reader.read(output);
         } catch (IOException e) {
             throw timedOut.getNow(false)
                     ? new JobFailed(
-                            "%s was killed: its package allows it %s"
-                                    .formatted(manifest.title(), TimeSpan.of(limit)))
+                            "%s was killed: its package allows it %s".formatted(manifest.title(), TimeSpan.of(limit)))
                     : e;
         } finally {
             timedOut.complete(false);
@@ -393,13 +363,12 @@ final class PackageProgramMethod implements StreamMethod {
         if (!code.className().isEmpty()) {
             String classes = ProgramSandbox.classPathEntry(StreamingClassMain.class);
             read.add(classes);
-            command.addAll(
-                    List.of(
-                            "-XX:+DisplayVMOutputToStderr",
-                            "-cp",
-                            classes,
-                            StreamingClassMain.class.getName(),
-                            code.className()));
+            command.addAll(List.of(
+                    "-XX:+DisplayVMOutputToStderr",
+                    "-cp",
+                    classes,
+                    StreamingClassMain.class.getName(),
+                    code.className()));
         }
         command.addAll(arguments);
         return new ProgramSandbox(

@@ -77,17 +77,15 @@ public final class PackageReceiver {
     private boolean restarting;
 
     /** Loads the installed packages, and keeps their methods registered in {@code methods}. */
-    public PackageReceiver(MethodHost host, TlsMaterial tls, MethodRegistry methods, Jobs jobs)
-            throws IOException {
+    public PackageReceiver(MethodHost host, TlsMaterial tls, MethodRegistry methods, Jobs jobs) throws IOException {
         this.host = host;
         this.tls = tls;
         this.methods = methods;
         this.jobs = jobs;
         this.client = tls.identity().id();
         this.installed = new InstalledPackages(host.dataDir());
-        this.incomingPackages =
-                new PackageFileStore(
-                        InstalledPackages.methodsDir(host.dataDir()).resolve("incoming"));
+        this.incomingPackages = new PackageFileStore(
+                InstalledPackages.methodsDir(host.dataDir()).resolve("incoming"));
         if (!installed.statements().isEmpty()) {
             TreeRemoval.remove(PackageProgramMethod.scratchDir(host));
             reconcilePackages();
@@ -105,8 +103,7 @@ public final class PackageReceiver {
 
     /** Applies the request's statements, then reports the installed version of the method (protocol steps 1 and 2). */
     public synchronized QueryReply query(QueryRequest request) throws IOException {
-        QueryReply.Builder reply =
-                QueryReply.newBuilder().addAllRefused(applyStatements(request.getStatementsList()));
+        QueryReply.Builder reply = QueryReply.newBuilder().addAllRefused(applyStatements(request.getStatementsList()));
         String name = request.getMethod();
         version(name).ifPresent(version -> reply.setPresent(true).setVersion(version));
         if (name.equals(PackageManifest.AGENT_PACKAGE)) {
@@ -118,8 +115,7 @@ public final class PackageReceiver {
                 }
             }
         } else {
-            Optional.ofNullable(activePackages.get(name))
-                    .ifPresent(unpacked -> reply.setSha256(unpacked.sha256()));
+            Optional.ofNullable(activePackages.get(name)).ifPresent(unpacked -> reply.setSha256(unpacked.sha256()));
         }
         return reply.setPlatform(PackageManifest.platform())
                 .setStatementsDigest(SignedAdminStatement.digest(installed.statements()))
@@ -150,13 +146,9 @@ public final class PackageReceiver {
                 subject = signed.statement().subject();
                 changed |= applyStatement(signed);
             } catch (GeneralSecurityException | FormatException e) {
-                refused.add(
-                        LogSanitizer.of(
-                                "Refused the statement about"
-                                        + SignedAdminStatement.subjectTag(subject)
-                                        + " "
-                                        + e.getMessage(),
-                                300));
+                refused.add(LogSanitizer.of(
+                        "Refused the statement about" + SignedAdminStatement.subjectTag(subject) + " " + e.getMessage(),
+                        300));
             }
         }
         if (changed) {
@@ -165,19 +157,17 @@ public final class PackageReceiver {
         return refused;
     }
 
-    private boolean applyStatement(SignedAdminStatement signed)
-            throws GeneralSecurityException, IOException {
+    private boolean applyStatement(SignedAdminStatement signed) throws GeneralSecurityException, IOException {
         AdminStatement statement = signed.statement();
-        Optional<SignedAdminStatement> stored =
-                installed.statement(statement.type(), statement.name());
+        Optional<SignedAdminStatement> stored = installed.statement(statement.type(), statement.name());
         if (stored.equals(Optional.of(signed))) {
             return false;
         }
         PeerIdentity signer = signed.verify(tls);
-        boolean sameContent =
-                stored.map(SignedAdminStatement::statement).equals(Optional.of(statement));
+        boolean sameContent = stored.map(SignedAdminStatement::statement).equals(Optional.of(statement));
         if (!sameContent
-                && stored.filter(h -> h.statement().millis() >= statement.millis()).isPresent()) {
+                && stored.filter(h -> h.statement().millis() >= statement.millis())
+                        .isPresent()) {
             throw new GeneralSecurityException("this agent knows a later statement");
         }
         if (stored.isEmpty() && installed.statements().size() >= MAX_STATEMENTS) {
@@ -189,11 +179,7 @@ public final class PackageReceiver {
             }
         }
         installed.saveStatement(signed);
-        log.info(
-                "Accepted a statement by {} about {}: {}",
-                signer.subject(),
-                statement.subject(),
-                statement.summary());
+        log.info("Accepted a statement by {} about {}: {}", signer.subject(), statement.subject(), statement.summary());
         return true;
     }
 
@@ -207,41 +193,37 @@ public final class PackageReceiver {
             if (installed.packages(name).stream()
                     .limit(1)
                     .noneMatch(p -> p.sha256().equals(item.sha256()))) {
-                reply.setReceived(
-                        incomingPackages.receive(
-                                item.sha256(),
-                                item.bytes(),
-                                request.getOffset(),
-                                request.getArchive().toByteArray()));
+                reply.setReceived(incomingPackages.receive(
+                        item.sha256(),
+                        item.bytes(),
+                        request.getOffset(),
+                        request.getArchive().toByteArray()));
                 if (reply.getReceived() < item.bytes()) {
                     return reply.build();
                 }
                 install(name, item);
             }
             return reply.setAcknowledged(true).setRestarts(restarting).build();
-        } catch (GeneralSecurityException
-                | PackageFile.InvalidPackage
-                | IllegalArgumentException e) {
+        } catch (GeneralSecurityException | PackageFile.InvalidPackage | IllegalArgumentException e) {
             log.warn("Refused method {}: {}", title, e.getMessage());
             throw RpcErrors.refused("Refused method " + title + ": " + e.getMessage(), "");
         }
     }
 
     /** Returns the package with this digest, or throws unless an administrator currently assigns it to this client. */
-    private MethodRollout.Item requireAssigned(String name, String sha256)
-            throws GeneralSecurityException {
+    private MethodRollout.Item requireAssigned(String name, String sha256) throws GeneralSecurityException {
         requireSigned(Resource.Type.METHOD, name, "no administrator has added it");
         MethodRollout rollout = installed.rollout(name);
-        MethodRollout.Item item =
-                rollout.packages().stream()
-                        .filter(p -> p.sha256().equals(sha256))
-                        .findFirst()
-                        .orElseThrow(() -> rejection("no administrator has added this package"));
+        MethodRollout.Item item = rollout.packages().stream()
+                .filter(p -> p.sha256().equals(sha256))
+                .findFirst()
+                .orElseThrow(() -> rejection("no administrator has added this package"));
         Optional<Release> currentVersion = version(name).flatMap(Release::parse);
-        if (currentVersion.filter(from -> rollout.isDowngrade(from, item.version())).isPresent()) {
+        if (currentVersion
+                .filter(from -> rollout.isDowngrade(from, item.version()))
+                .isPresent()) {
             throw rejection(
-                    "this agent has %s, and no administrator has rolled that back"
-                            .formatted(currentVersion.get()));
+                    "this agent has %s, and no administrator has rolled that back".formatted(currentVersion.get()));
         }
         if (!rollout.versionFor(client).equals(Optional.of(item.version()))) {
             throw rejection("that version is not meant for this client: " + rollout.plan());
@@ -259,19 +241,16 @@ public final class PackageReceiver {
     }
 
     /** Verifies a stored statement again, since its signer may have been revoked in the meantime. */
-    private void requireSigned(Resource.Type type, String name, String missingMessage)
-            throws GeneralSecurityException {
-        var _ =
-                installed
-                        .statement(type, name)
-                        .orElseThrow(() -> rejection(missingMessage))
-                        .verify(tls);
+    private void requireSigned(Resource.Type type, String name, String missingMessage) throws GeneralSecurityException {
+        var _ = installed
+                .statement(type, name)
+                .orElseThrow(() -> rejection(missingMessage))
+                .verify(tls);
     }
 
     private static void requirePlatform(List<String> platforms) throws GeneralSecurityException {
         if (!platforms.contains(PackageManifest.platform())) {
-            throw rejection(
-                    "it is for " + platforms + ", and this is " + PackageManifest.platform());
+            throw rejection("it is for " + platforms + ", and this is " + PackageManifest.platform());
         }
     }
 
@@ -279,8 +258,7 @@ public final class PackageReceiver {
         return new GeneralSecurityException(reason);
     }
 
-    private void install(String name, MethodRollout.Item item)
-            throws IOException, GeneralSecurityException {
+    private void install(String name, MethodRollout.Item item) throws IOException, GeneralSecurityException {
         Unpacked fresh;
         try (PackageFile file = PackageFile.open(incomingPackages.file(item.sha256()))) {
             PackageManifest manifest = file.manifest();
@@ -301,9 +279,7 @@ public final class PackageReceiver {
         List<Unpacked> packages = new ArrayList<>(List.of(fresh));
         if (name.equals(PackageManifest.AGENT_PACKAGE)) {
             installed.packages(name).stream()
-                    .filter(unpacked ->
-                            unpacked.sha256().equals(runningAgentSha256())
-                                    && !unpacked.equals(fresh))
+                    .filter(unpacked -> unpacked.sha256().equals(runningAgentSha256()) && !unpacked.equals(fresh))
                     .forEach(packages::add);
         } else {
             var _ = load(fresh);
@@ -367,7 +343,8 @@ public final class PackageReceiver {
                 kept.add(unpacked);
             } else {
                 log.info(
-                        "Removed {}: it is withdrawn, or not trusted", unpacked.manifest().title());
+                        "Removed {}: it is withdrawn, or not trusted",
+                        unpacked.manifest().title());
             }
         }
         if (!kept.equals(installed.packages(name))) {
@@ -379,8 +356,7 @@ public final class PackageReceiver {
         PackageManifest manifest = unpacked.manifest();
         try {
             return !installed.rollout(manifest.name()).mustUninstall(client, manifest.version())
-                    && PackageFile.isSignedBy(
-                            unpacked.folder(), installed.vendorKeys(manifest.vendor()));
+                    && PackageFile.isSignedBy(unpacked.folder(), installed.vendorKeys(manifest.vendor()));
         } catch (IOException e) {
             return false; // a node will push it again
         }
@@ -388,14 +364,12 @@ public final class PackageReceiver {
 
     /** If a different agent version is installed, restarts into it as soon as no job is running. */
     private void restartIfDue() {
-        String due =
-                installed
-                        .newestUsableAgent()
-                        .filter(unpacked ->
-                                !runningAgentSha256().isEmpty()
-                                        || installed.supersedesBuiltIn(unpacked, host.version()))
-                        .map(Unpacked::sha256)
-                        .orElse("");
+        String due = installed
+                .newestUsableAgent()
+                .filter(unpacked ->
+                        !runningAgentSha256().isEmpty() || installed.supersedesBuiltIn(unpacked, host.version()))
+                .map(Unpacked::sha256)
+                .orElse("");
         if (supervision.isEmpty() || restarting || due.equals(runningAgentSha256())) {
             return;
         }

@@ -54,18 +54,17 @@ record ProgramSandbox(
      * would spread the restrictions to other threads.
      */
     List<String> wrap() {
-        Json json =
-                Json.object()
-                        .put("read", Json.strings(readablePaths))
-                        .put("write", Json.strings(writablePaths))
-                        .put("location", location)
-                        .put("restores", locationWritable)
-                        .put("owners", canSetOwners)
-                        .put("network", networkAllowed)
-                        .put("memoryBytes", memoryBytes)
-                        .put("files", maxOpenFiles)
-                        .put("command", Json.strings(command))
-                        .build();
+        Json json = Json.object()
+                .put("read", Json.strings(readablePaths))
+                .put("write", Json.strings(writablePaths))
+                .put("location", location)
+                .put("restores", locationWritable)
+                .put("owners", canSetOwners)
+                .put("network", networkAllowed)
+                .put("memoryBytes", memoryBytes)
+                .put("files", maxOpenFiles)
+                .put("command", Json.strings(command))
+                .build();
         return List.of(
                 javaHome() + "/bin/java",
                 "-Xmx16m",
@@ -92,7 +91,8 @@ record ProgramSandbox(
 
     /** Parses the last argument of the command returned by {@link #wrap}. */
     static ProgramSandbox parse(String encoded) {
-        JsonView json = Json.parse(new String(Base64.getDecoder().decode(encoded), UTF_8)).view();
+        JsonView json = Json.parse(new String(Base64.getDecoder().decode(encoded), UTF_8))
+                .view();
         return new ProgramSandbox(
                 stringList(json, "read"),
                 stringList(json, "write"),

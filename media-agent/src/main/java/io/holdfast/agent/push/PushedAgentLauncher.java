@@ -90,12 +90,8 @@ public final class PushedAgentLauncher {
     public int run(Own builtInAgent) throws IOException, InterruptedException {
         String sha256 = System.getenv(PACKAGE_ENV_VAR);
         if (sha256 != null) {
-            Thread.ofPlatform()
-                    .daemon()
-                    .name("launcher")
-                    .start(PushedAgentLauncher::exitWhenLauncherDies);
-            return builtInAgent.run(
-                    Objects.requireNonNullElse(System.getenv(VERSION_ENV_VAR), ""), sha256);
+            Thread.ofPlatform().daemon().name("launcher").start(PushedAgentLauncher::exitWhenLauncherDies);
+            return builtInAgent.run(Objects.requireNonNullElse(System.getenv(VERSION_ENV_VAR), ""), sha256);
         }
         Runtime.getRuntime().addShutdownHook(new Thread(this::stop, "stop-pushed"));
         String version = Release.CURRENT.toString();
@@ -103,14 +99,9 @@ public final class PushedAgentLauncher {
         while (code == RESTART_EXIT_CODE) {
             InstalledPackages installed = new InstalledPackages(dataDir);
             Optional<Unpacked> pushed =
-                    installed
-                            .newestUsableAgent()
-                            .filter(p -> installed.supersedesBuiltIn(p, version));
+                    installed.newestUsableAgent().filter(p -> installed.supersedesBuiltIn(p, version));
             try {
-                code =
-                        pushed.isPresent()
-                                ? run(pushed.get(), installed)
-                                : builtInAgent.run(version, "");
+                code = pushed.isPresent() ? run(pushed.get(), installed) : builtInAgent.run(version, "");
                 failedPackages.removeIf(_ -> pushed.isEmpty());
             } catch (IOException e) {
                 // No agent can start (the port may be in use), so the packages are not at fault.
@@ -133,12 +124,9 @@ public final class PushedAgentLauncher {
         System.exit(1);
     }
 
-    private int run(Unpacked agent, InstalledPackages installed)
-            throws IOException, InterruptedException {
+    private int run(Unpacked agent, InstalledPackages installed) throws IOException, InterruptedException {
         Path file = InstalledPackages.methodsDir(dataDir).resolve("launcher.lock");
-        try (FileChannel channel =
-                        FileChannel.open(
-                                file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                 FileLock lock = channel.tryLock()) {
             if (lock == null) {
                 throw new IOException("another agent uses the folder " + dataDir + "; stop it");
@@ -146,11 +134,8 @@ public final class PushedAgentLauncher {
             try {
                 int code = supervise(start(agent));
                 if (code == RESTART_EXIT_CODE
-                        && new InstalledPackages(dataDir)
-                                .newestUsableAgent()
-                                .equals(Optional.of(agent))) {
-                    throw new IOException(
-                            "it has ended for an upgrade, and there is no other agent");
+                        && new InstalledPackages(dataDir).newestUsableAgent().equals(Optional.of(agent))) {
+                    throw new IOException("it has ended for an upgrade, and there is no other agent");
                 }
                 return code;
             } catch (IOException e) {
@@ -166,17 +151,14 @@ public final class PushedAgentLauncher {
     }
 
     private synchronized Process start(Unpacked agent) throws IOException {
-        if (stopping
-                || !(agent.manifest().code()
-                        instanceof PackageManifest.WholeAgent(List<String> words))) {
+        if (stopping || !(agent.manifest().code() instanceof PackageManifest.WholeAgent(List<String> words))) {
             throw new IOException("it was not started");
         }
         List<String> command = ProgramSandbox.resolveCommand(agent.folder(), words);
         command.addAll(List.of("--config", configFile.toString()));
-        ProcessBuilder builder =
-                new ProcessBuilder(command)
-                        .directory(agent.folder().toFile())
-                        .redirectError(ProcessBuilder.Redirect.INHERIT);
+        ProcessBuilder builder = new ProcessBuilder(command)
+                .directory(agent.folder().toFile())
+                .redirectError(ProcessBuilder.Redirect.INHERIT);
         builder.environment().put(PACKAGE_ENV_VAR, agent.sha256());
         builder.environment().put(VERSION_ENV_VAR, agent.manifest().version().toString());
         log.info("Starting {}", agent.manifest().title());
@@ -194,7 +176,8 @@ public final class PushedAgentLauncher {
     private int supervise(Process agent) throws IOException, InterruptedException {
         CompletableFuture<Boolean> ready = new CompletableFuture<>();
         Thread.ofPlatform().daemon().name("pushed-agent").start(() -> relayOutput(agent, ready));
-        if (!ready.completeOnTimeout(false, START_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join()) {
+        if (!ready.completeOnTimeout(false, START_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .join()) {
             boolean ended = agent.waitFor(Duration.ofSeconds(2));
             kill(agent);
             throw new IOException(
@@ -203,8 +186,7 @@ public final class PushedAgentLauncher {
                             : "it did not listen within " + START_TIMEOUT.toSeconds() + " s");
         }
         if (agent.waitFor(MIN_HEALTHY_UPTIME) && !isCleanExit(agent.exitValue())) {
-            throw new IOException(
-                    "it ended with exit code " + agent.exitValue() + " within a minute");
+            throw new IOException("it ended with exit code " + agent.exitValue() + " within a minute");
         }
         return agent.waitFor();
     }

@@ -52,14 +52,11 @@ public final class SandboxMain {
     private final MemorySegment errnoState = arena.allocate(Linker.Option.captureStateLayout());
 
     /** Calls any C function with integer arguments. Surplus arguments are harmless on the supported platforms. */
-    private final MethodHandle downcall =
-            Linker.nativeLinker()
-                    .downcallHandle(
-                            FunctionDescriptor.of(
-                                    JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG,
-                                    JAVA_LONG),
-                            Linker.Option.firstVariadicArg(1),
-                            Linker.Option.captureCallState("errno"));
+    private final MethodHandle downcall = Linker.nativeLinker()
+            .downcallHandle(
+                    FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG),
+                    Linker.Option.firstVariadicArg(1),
+                    Linker.Option.captureCallState("errno"));
 
     private SandboxMain() {}
 
@@ -81,11 +78,8 @@ public final class SandboxMain {
                     "this kernel has no Landlock to confine it; that takes Linux 5.13, with landlock among its lsm");
         }
         int rulesetFd = createRuleset(sandbox, landlockAbi);
-        long[] argv =
-                LongStream.concat(
-                                sandbox.command().stream().mapToLong(this::allocateString),
-                                LongStream.of(0))
-                        .toArray();
+        long[] argv = LongStream.concat(sandbox.command().stream().mapToLong(this::allocateString), LongStream.of(0))
+                .toArray();
         requireSuccess("no new privileges", call("prctl", 38, 1));
         dropCapabilities(sandbox);
         installSeccompFilter(sandbox, landlockAbi);
@@ -101,10 +95,7 @@ public final class SandboxMain {
     private int createRuleset(ProgramSandbox sandbox, int version) throws IOException {
         long all = (1L << RIGHTS_BY_ABI[Math.min(version, RIGHTS_BY_ABI.length) - 1]) - 1;
         long signalsAndSockets = version >= 6 ? 3 : 0;
-        int rulesetFd =
-                requireSuccess(
-                        "Landlock",
-                        call("syscall", 444, allocateLongs(all, 0, signalsAndSockets), 24));
+        int rulesetFd = requireSuccess("Landlock", call("syscall", 444, allocateLongs(all, 0, signalsAndSockets), 24));
         long read = EXECUTE | READ_FILE | READ_DIR;
         long write = all & ~MAKE_DEVICES & ~IOCTL_DEVICE;
         for (String path : sandbox.readablePaths()) {
@@ -114,36 +105,23 @@ public final class SandboxMain {
             allowPath(rulesetFd, path, write, false);
         }
         if (!sandbox.location().isEmpty()) {
-            allowPath(
-                    rulesetFd, sandbox.location(), sandbox.locationWritable() ? write : read, true);
+            allowPath(rulesetFd, sandbox.location(), sandbox.locationWritable() ? write : read, true);
         }
         return rulesetFd;
     }
 
     /** @param strict requires that the path exists and passes through no symlink, which a user could have planted */
-    private void allowPath(int rulesetFd, String path, long rights, boolean strict)
-            throws IOException {
-        long how =
-                allocateLongs(
-                        010000000 | 02000000, 0, strict ? 4 : 0); // O_PATH, O_CLOEXEC; NO_SYMLINKS
+    private void allowPath(int rulesetFd, String path, long rights, boolean strict) throws IOException {
+        long how = allocateLongs(010000000 | 02000000, 0, strict ? 4 : 0); // O_PATH, O_CLOEXEC; NO_SYMLINKS
         int open = call("syscall", 437, -100, allocateString(path), how, 24); // openat2
         if (open < 0 && !strict) {
             return;
         }
         if (open == -ENOENT || open == -ELOOP) {
             throw new IOException(
-                    path
-                            + (open == -ELOOP
-                                    ? " leads through a symlink; name the real path"
-                                    : " is not there"));
+                    path + (open == -ELOOP ? " leads through a symlink; name the real path" : " is not there"));
         }
-        int added =
-                call(
-                        "syscall",
-                        445,
-                        rulesetFd,
-                        1,
-                        allocateLongs(rights, requireSuccess(path, open)));
+        int added = call("syscall", 445, rulesetFd, 1, allocateLongs(rights, requireSuccess(path, open)));
         if (added == -EINVAL) {
             long ofFiles = rights & (EXECUTE | WRITE_FILE | READ_FILE | TRUNCATE);
             added = call("syscall", 445, rulesetFd, 1, allocateLongs(ofFiles, open));
@@ -172,10 +150,7 @@ public final class SandboxMain {
     private static List<Integer> forbiddenSyscalls(ProgramSandbox sandbox, int landlockAbi) {
         // io_uring (which bypasses this filter), the kernel keyring, and open_by_handle_at
         List<Integer> calls =
-                new ArrayList<>(
-                        IS_ARM
-                                ? List.of(425, 217, 218, 219, 265)
-                                : List.of(425, 248, 249, 250, 304));
+                new ArrayList<>(IS_ARM ? List.of(425, 217, 218, 219, 265) : List.of(425, 248, 249, 250, 304));
         if (landlockAbi < 3) {
             calls.add(IS_ARM ? 45 : 76); // truncate
         }
@@ -194,21 +169,19 @@ public final class SandboxMain {
 
     private void installSeccompFilter(ProgramSandbox sandbox, int landlockAbi) throws IOException {
         long refuse = bpfInstruction(0x06, 0, 0, 0x50001); // return EPERM
-        LongStream.Builder program =
-                LongStream.builder()
-                        .add(bpfInstruction(0x20, 0, 0, 4)) // load the architecture
-                        .add(bpfInstruction(0x15, 1, 0, IS_ARM ? 0xC00000B7L : 0xC000003EL))
-                        .add(refuse)
-                        .add(bpfInstruction(0x20, 0, 0, 0)) // load the call's number
-                        .add(bpfInstruction(0x35, 0, 1, 0x40000000)) // reject the x32 ABI
-                        .add(refuse);
+        LongStream.Builder program = LongStream.builder()
+                .add(bpfInstruction(0x20, 0, 0, 4)) // load the architecture
+                .add(bpfInstruction(0x15, 1, 0, IS_ARM ? 0xC00000B7L : 0xC000003EL))
+                .add(refuse)
+                .add(bpfInstruction(0x20, 0, 0, 0)) // load the call's number
+                .add(bpfInstruction(0x35, 0, 1, 0x40000000)) // reject the x32 ABI
+                .add(refuse);
         for (int call : forbiddenSyscalls(sandbox, landlockAbi)) {
             program.add(bpfInstruction(0x15, 0, 1, call)).add(refuse);
         }
-        long[] filter = program.add(bpfInstruction(0x06, 0, 0, 0x7fff0000)).build().toArray();
-        requireSuccess(
-                "seccomp",
-                call("prctl", 22, 2, allocateLongs(filter.length, allocateLongs(filter))));
+        long[] filter =
+                program.add(bpfInstruction(0x06, 0, 0, 0x7fff0000)).build().toArray();
+        requireSuccess("seccomp", call("prctl", 22, 2, allocateLongs(filter.length, allocateLongs(filter))));
     }
 
     /** A {@code sock_filter}, little-endian. */
@@ -238,8 +211,7 @@ public final class SandboxMain {
         MemorySegment address = Linker.nativeLinker().defaultLookup().findOrThrow(name);
         long[] a = Arrays.copyOf(arguments, 5);
         try {
-            int result =
-                    (int) downcall.invokeExact(address, errnoState, a[0], a[1], a[2], a[3], a[4]);
+            int result = (int) downcall.invokeExact(address, errnoState, a[0], a[1], a[2], a[3], a[4]);
             return result < 0 ? -errnoState.get(JAVA_INT, 0) : result;
         } catch (Throwable e) {
             throw new AssertionError(e);

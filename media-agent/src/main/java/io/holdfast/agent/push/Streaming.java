@@ -21,6 +21,5 @@ public interface Streaming {
      *
      * @param overwrite whether existing data may be replaced
      */
-    void restore(String location, List<String> parameters, boolean overwrite, InputStream stream)
-            throws Exception;
+    void restore(String location, List<String> parameters, boolean overwrite, InputStream stream) throws Exception;
 }

@@ -43,8 +43,7 @@ public final class StreamingClassMain {
             method.restore(args.get(1), parameters, overwrite, in);
             return;
         }
-        try (OutputStream out =
-                new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16)) {
+        try (OutputStream out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16)) {
             method.backup(args.get(1), parameters, out);
         }
     }
@@ -54,24 +53,25 @@ public final class StreamingClassMain {
      * libraries cannot conflict with the package's.
      */
     private static Streaming load(String name) throws IOException, ReflectiveOperationException {
-        ClassLoader loader =
-                new URLClassLoader(findJars(Path.of("")), ClassLoader.getPlatformClassLoader()) {
-                    @Override
-                    protected Class<?> findClass(String wanted) throws ClassNotFoundException {
-                        return wanted.equals(Streaming.class.getName())
-                                ? Streaming.class
-                                : super.findClass(wanted);
-                    }
-                };
+        ClassLoader loader = new URLClassLoader(findJars(Path.of("")), ClassLoader.getPlatformClassLoader()) {
+            @Override
+            protected Class<?> findClass(String wanted) throws ClassNotFoundException {
+                return wanted.equals(Streaming.class.getName()) ? Streaming.class : super.findClass(wanted);
+            }
+        };
         Thread.currentThread().setContextClassLoader(loader);
-        return loader.loadClass(name).asSubclass(Streaming.class).getConstructor().newInstance();
+        return loader.loadClass(name)
+                .asSubclass(Streaming.class)
+                .getConstructor()
+                .newInstance();
     }
 
     /** Returns all jars below a package's folder, sorted by path. */
     static URL[] findJars(Path folder) throws IOException {
         try (Stream<Path> files = Files.walk(folder.toAbsolutePath())) {
             List<URL> jars = new ArrayList<>();
-            for (Path jar : files.filter(f -> f.toString().endsWith(".jar")).sorted().toList()) {
+            for (Path jar :
+                    files.filter(f -> f.toString().endsWith(".jar")).sorted().toList()) {
                 jars.add(jar.toUri().toURL());
             }
             return jars.toArray(URL[]::new);

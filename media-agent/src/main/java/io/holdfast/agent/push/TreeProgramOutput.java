@@ -29,8 +29,9 @@ final class TreeProgramOutput {
                 JsonView item = Json.parse(line.get()).view();
                 String time = item.string("ModTime");
                 // A file without a timestamp must never be considered unchanged.
-                Instant modified =
-                        time.isEmpty() ? Instant.now() : OffsetDateTime.parse(time).toInstant();
+                Instant modified = time.isEmpty()
+                        ? Instant.now()
+                        : OffsetDateTime.parse(time).toInstant();
                 if (item.bool("IsDir")) {
                     listing.addFolder(item.string("Path"), modified);
                 } else {
@@ -42,19 +43,16 @@ final class TreeProgramOutput {
         }
     }
 
-    static void readFiles(InputStream output, int fileCount, TreeSource.Receiver receiver)
-            throws IOException {
+    static void readFiles(InputStream output, int fileCount, TreeSource.Receiver receiver) throws IOException {
         for (int i = 0; i < fileCount; i++) {
-            String size =
-                    readLine(output)
-                            .filter(line -> line.matches("-|\\d{1,18}"))
-                            .orElseThrow(TreeProgramOutput::malformedOutput);
+            String size = readLine(output)
+                    .filter(line -> line.matches("-|\\d{1,18}"))
+                    .orElseThrow(TreeProgramOutput::malformedOutput);
             if (size.equals("-")) {
                 receiver.accept(Optional.empty());
                 continue;
             }
-            CountingInputStream content =
-                    new CountingInputStream(ByteStreams.limit(output, Long.parseLong(size)));
+            CountingInputStream content = new CountingInputStream(ByteStreams.limit(output, Long.parseLong(size)));
             receiver.accept(Optional.of(content));
             if (content.getCount() != Long.parseLong(size)) {
                 throw malformedOutput();
@@ -79,8 +77,6 @@ final class TreeProgramOutput {
             }
             line.write(next);
         }
-        return next < 0 && line.size() == 0
-                ? Optional.empty()
-                : Optional.of(line.toString(StandardCharsets.UTF_8));
+        return next < 0 && line.size() == 0 ? Optional.empty() : Optional.of(line.toString(StandardCharsets.UTF_8));
     }
 }

@@ -26,12 +26,7 @@ record AgentHandover(Path root, Path original, Path own) {
 
     /** What describes the lost machine's disks and running jobs. */
     private static final List<String> DROPPED =
-            List.of(
-                    "data/cache",
-                    "data/jobs",
-                    "data/snapshots",
-                    "data/warm",
-                    "data/rescue/fingerprint");
+            List.of("data/cache", "data/jobs", "data/snapshots", "data/warm", "data/rescue/fingerprint");
 
     void run(JobMonitor monitor) throws IOException {
         Path restored = root.resolve(Path.of("/").relativize(original)).normalize();
@@ -61,15 +56,13 @@ record AgentHandover(Path root, Path original, Path own) {
         if (Files.isSymbolicLink(link)) {
             Files.move(link, unitLink(own), StandardCopyOption.REPLACE_EXISTING);
         } else {
-            monitor.warn(
-                    "No service starts the agent in the restored system. Start it after the reboot, with "
-                            + original.resolveSibling(own.getFileName()).resolve("agent.json"));
+            monitor.warn("No service starts the agent in the restored system. Start it after the reboot, with "
+                    + original.resolveSibling(own.getFileName()).resolve("agent.json"));
         }
     }
 
     private Path unitLink(Path agentFolder) {
-        return root.resolve(UNIT_LINKS)
-                .resolve("holdfast-agent@" + agentFolder.getFileName() + ".service");
+        return root.resolve(UNIT_LINKS).resolve("holdfast-agent@" + agentFolder.getFileName() + ".service");
     }
 
     private static void copyTree(Path from, Path to) throws IOException {

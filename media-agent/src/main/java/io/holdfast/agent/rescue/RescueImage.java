@@ -33,8 +33,7 @@ final class RescueImage {
     private static final Path TRUSTED_SETTINGS = Path.of("/etc/rear");
 
     /** Shows a copy of the folder $1 at $2, unmounts the further arguments up to {@code --}, and runs the rest. */
-    private static final String MOUNT_SCRIPT =
-            """
+    private static final String MOUNT_SCRIPT = """
             mkdir -p "$2"; mount -n -t tmpfs -o mode=700 holdfast "$2"
             cp -RL "$1/." "$2"; chmod -R go-w "$2"; shift 2
             until [ "$1" = -- ]; do umount -l "$1"; shift; done; shift; exec "$@"
@@ -59,8 +58,7 @@ final class RescueImage {
         Path scratch = folder.resolve("tmp");
         ExternalProgram rear = rear(scratch);
         Files.createDirectories(
-                folder,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         Files.createDirectories(settings);
         Files.write(
                 settings.resolve("site.conf"),
@@ -72,9 +70,7 @@ final class RescueImage {
                 build(rear, monitor);
             }
             for (Path point : notRecreated(read(LAYOUT), MountTable.read().localMountPoints())) {
-                monitor.say(
-                        point.toString(),
-                        "is backed up, but a rescue does not recreate its file system");
+                monitor.say(point.toString(), "is backed up, but a rescue does not recreate its file system");
             }
         } finally {
             TreeRemoval.remove(scratch);
@@ -86,8 +82,7 @@ final class RescueImage {
         try {
             program = ExternalProgram.of("rear").executable();
         } catch (JobFailed e) {
-            throw new JobFailed(
-                    "Relax-and-Recover is not installed on this client. Install its package rear");
+            throw new JobFailed("Relax-and-Recover is not installed on this client. Install its package rear");
         }
         // ReaR takes the first mount of each disk for its own, so it must not see a bind mount
         // before that.
@@ -101,8 +96,7 @@ final class RescueImage {
 
     /** Returns the start of a command that alone sees a copy of the settings in another folder, and does not see some mounts. */
     static ExternalProgram withOwnMounts(Path settings, Path shownAt, List<Path> hidden) {
-        return ExternalProgram.of(
-                        "rear", List.of("unshare", "--mount", "sh", "-ec", MOUNT_SCRIPT, "-"))
+        return ExternalProgram.of("rear", List.of("unshare", "--mount", "sh", "-ec", MOUNT_SCRIPT, "-"))
                 .and(settings.toString(), shownAt.toString())
                 .and(hidden.stream().map(Path::toString).toList())
                 .and("--");
@@ -124,20 +118,16 @@ final class RescueImage {
         monitor.say("rescue", "building a new rescue image");
         Files.deleteIfExists(record);
         TreeRemoval.remove(image.resolveSibling(""));
-        DurableFile.write(
-                settings.resolve(ID),
-                UUID.randomUUID().toString().getBytes(StandardCharsets.UTF_8));
+        DurableFile.write(settings.resolve(ID), UUID.randomUUID().toString().getBytes(StandardCharsets.UTF_8));
         try {
             rear.and("-v", "mkrescue").run(monitor, InputStream.nullInputStream());
         } catch (JobFailed e) {
             throw new JobFailed(
-                    "ReaR could not build the rescue image; its log is in /var/log/rear. "
-                            + e.getMessage());
+                    "ReaR could not build the rescue image; its log is in /var/log/rear. " + e.getMessage());
         }
         if (!Files.exists(image)) {
-            throw new JobFailed(
-                    "ReaR has not written %s. Remove OUTPUT and ISO_DIR from %s"
-                            .formatted(image, settings.resolve("local.conf")));
+            throw new JobFailed("ReaR has not written %s. Remove OUTPUT and ISO_DIR from %s"
+                    .formatted(image, settings.resolve("local.conf")));
         }
         if (!notRecreated(read(LAYOUT), List.of(Path.of("/"))).isEmpty()) {
             throw new JobFailed(
@@ -152,15 +142,15 @@ final class RescueImage {
 
     /** Returns the mount points that a layout of ReaR lacks, or has commented out. */
     static List<Path> notRecreated(String layout, List<Path> mountPoints) {
-        List<String> recreated =
-                layout.lines()
-                        .map(line -> line.split(" ", 4))
-                        .filter(words ->
-                                words.length == 4
-                                        && List.of("fs", "btrfsmountedsubvol").contains(words[0]))
-                        .map(words -> words[2])
-                        .toList();
-        return mountPoints.stream().filter(point -> !recreated.contains(point.toString())).toList();
+        List<String> recreated = layout.lines()
+                .map(line -> line.split(" ", 4))
+                .filter(words ->
+                        words.length == 4 && List.of("fs", "btrfsmountedsubvol").contains(words[0]))
+                .map(words -> words[2])
+                .toList();
+        return mountPoints.stream()
+                .filter(point -> !recreated.contains(point.toString()))
+                .toList();
     }
 
     /**
@@ -169,16 +159,15 @@ final class RescueImage {
      */
     private String fingerprint() throws IOException {
         String release = read(Path.of("/proc/sys/kernel/osrelease"));
-        return Sha256.hex(
-                String.join(
-                        "\0",
-                        List.of(
-                                release,
-                                read(Path.of("/proc/sys/kernel/version")),
-                                String.valueOf(Files.exists(Path.of("/sys/firmware/efi"))),
-                                read(LAYOUT),
-                                read(settings.resolve("site.conf")),
-                                read(settings.resolve("local.conf")))));
+        return Sha256.hex(String.join(
+                "\0",
+                List.of(
+                        release,
+                        read(Path.of("/proc/sys/kernel/version")),
+                        String.valueOf(Files.exists(Path.of("/sys/firmware/efi"))),
+                        read(LAYOUT),
+                        read(settings.resolve("site.conf")),
+                        read(settings.resolve("local.conf")))));
     }
 
     /** Adds the image that {@link #renew} has left, and its layout for people to read. */

@@ -94,8 +94,7 @@ public final class RescueMethod implements StreamMethod {
                 }
                 image.addTo(dump);
                 dump.add(
-                        AGENT_FOLDER_STREAM,
-                        agentFolder.toRealPath().toString().getBytes(StandardCharsets.UTF_8));
+                        AGENT_FOLDER_STREAM, agentFolder.toRealPath().toString().getBytes(StandardCharsets.UTF_8));
                 dump.add(
                         MOUNTS_STREAM,
                         MountTable.read().mountPointsBelow(Path.of("/")).stream()
@@ -108,8 +107,7 @@ public final class RescueMethod implements StreamMethod {
 
     @Override
     public Transfer target(Restore restore) {
-        return new SystemRestore(
-                restore, system.orElseThrow(RescueMethod::notInRescueSystem), files, agentFolder);
+        return new SystemRestore(restore, system.orElseThrow(RescueMethod::notInRescueSystem), files, agentFolder);
     }
 
     @Override

@@ -46,14 +46,12 @@ public record RescueSystem(String imageId) {
     /** Lets ReaR ask for the disks, and waits until it has mounted their file systems. */
     void awaitDisks(JobMonitor monitor) throws IOException {
         if (Files.exists(FOLDER.resolve("restored"))) {
-            throw JobFailed.refusal(
-                    "The system is already restored. Reboot it, or to begin again run: rear recover");
+            throw JobFailed.refusal("The system is already restored. Reboot it, or to begin again run: rear recover");
         }
         signal("started", "");
         monitor.phase("waiting for the disks to be confirmed");
         long began = System.nanoTime();
-        while (!Files.exists(FOLDER.resolve("mounted"))
-                || !MountTable.read().isMountPoint(TARGET)) {
+        while (!Files.exists(FOLDER.resolve("mounted")) || !MountTable.read().isMountPoint(TARGET)) {
             monitor.checkCancelled();
             if (System.nanoTime() - began > MAX_WAIT.toNanos()) {
                 throw new JobFailed(
@@ -81,8 +79,7 @@ public record RescueSystem(String imageId) {
     }
 
     private static void signal(String name, String text) throws IOException {
-        Path draft =
-                Files.writeString(Files.createDirectories(FOLDER).resolve(name + ".new"), text);
+        Path draft = Files.writeString(Files.createDirectories(FOLDER).resolve(name + ".new"), text);
         Files.move(draft, FOLDER.resolve(name), StandardCopyOption.ATOMIC_MOVE);
     }
 }

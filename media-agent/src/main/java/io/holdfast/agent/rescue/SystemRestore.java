@@ -49,21 +49,16 @@ record SystemRestore(Method.Restore restore, RescueSystem system, Method files, 
     }
 
     private void reportFailure(String reason) throws IOException {
-        system.showStatus(
-                "The restore has failed: %s. Waiting for: holdfast restore %s:%s"
-                        .formatted(reason, restore.piece(), ClientResource.RESCUE_SOURCE));
+        system.showStatus("The restore has failed: %s. Waiting for: holdfast restore %s:%s"
+                .formatted(reason, restore.piece(), ClientResource.RESCUE_SOURCE));
     }
 
-    private Outcome.Builder restoreSystem(JobStorage storage, JobMonitor monitor)
-            throws IOException {
+    private Outcome.Builder restoreSystem(JobStorage storage, JobMonitor monitor) throws IOException {
         List<String> paths;
         List<String> leftOut;
         Path originalAgent;
-        try (PieceReader piece =
-                PieceReader.open(
-                        storage, restore.key(), restore.header(), monitor::checkCancelled)) {
-            StoredDump dump =
-                    StoredDump.forCheck(piece, restore.order().getFrom(), monitor, restore.order());
+        try (PieceReader piece = PieceReader.open(storage, restore.key(), restore.header(), monitor::checkCancelled)) {
+            StoredDump dump = StoredDump.forCheck(piece, restore.order().getFrom(), monitor, restore.order());
             if (!dump.note(RescueImage.ID).orElse("").equals(system.imageId())) {
                 throw JobFailed.refusal(
                         "This machine has booted the rescue image of another backup, whose disks may differ; nothing was restored. Boot the one from: holdfast rescue %s --output FILE"
@@ -81,31 +76,22 @@ record SystemRestore(Method.Restore restore, RescueSystem system, Method files, 
             leftOut = withoutDisk(piece, mounts);
             paths = allBut(piece, piece.root(), "", leftOut);
         }
-        leftOut.forEach(point ->
-                monitor.warn(
-                        "%s is not restored, because its file system was not recreated. If it is lost, mount a new one after the reboot and restore %s:%s"
-                                .formatted(point, restore.piece(), point)));
+        leftOut.forEach(point -> monitor.warn(
+                "%s is not restored, because its file system was not recreated. If it is lost, mount a new one after the reboot and restore %s:%s"
+                        .formatted(point, restore.piece(), point)));
         Outcome.Builder outcome = restoreFiles(paths, storage, monitor);
         if (outcome.getState() == Outcome.State.FAILED) {
             reportFailure(outcome.getMessage());
             return outcome;
         }
         new AgentHandover(RescueSystem.TARGET, originalAgent, agentFolder).run(monitor);
-        String summary =
-                "Files restored: %s. Warnings in the job's log: %s"
-                        .formatted(
-                                outcome.getFilesTotal() + outcome.getFilesUnchanged(),
-                                monitor.warnings());
+        String summary = "Files restored: %s. Warnings in the job's log: %s"
+                .formatted(outcome.getFilesTotal() + outcome.getFilesUnchanged(), monitor.warnings());
         system.reportRestored(summary);
         return outcome.addAllUnmounted(leftOut)
                 .setWarnings(monitor.warnings())
-                .setState(
-                        monitor.warnings() == 0
-                                ? Outcome.State.COMPLETED
-                                : Outcome.State.COMPLETED_WITH_WARNINGS)
-                .setMessage(
-                        summary
-                                + ". ReaR now installs the boot loader; when it has finished, reboot the machine");
+                .setState(monitor.warnings() == 0 ? Outcome.State.COMPLETED : Outcome.State.COMPLETED_WITH_WARNINGS)
+                .setMessage(summary + ". ReaR now installs the boot loader; when it has finished, reboot the machine");
     }
 
     private static String readText(StoredDump dump, String stream) throws IOException {
@@ -133,8 +119,7 @@ record SystemRestore(Method.Restore restore, RescueSystem system, Method files, 
     }
 
     /** Returns the fewest paths that select all of a folder, except for dumps and the given absolute paths. */
-    private static List<String> allBut(
-            PieceReader piece, ManifestEntry folder, String at, List<String> leftOut)
+    private static List<String> allBut(PieceReader piece, ManifestEntry folder, String at, List<String> leftOut)
             throws IOException {
         List<String> paths = new ArrayList<>();
         for (ManifestEntry entry : piece.entries(folder)) {
@@ -154,27 +139,23 @@ record SystemRestore(Method.Restore restore, RescueSystem system, Method files, 
     private Outcome.Builder restoreFiles(List<String> paths, JobStorage storage, JobMonitor monitor)
             throws IOException {
         String target = RescueSystem.TARGET.toString();
-        Method.Transfer transfer =
-                new OmissionReportingRestore(
-                        files,
-                        new Method.Restore(
-                                new Identifier(
-                                        restore.output().endpoint(),
-                                        "WRITE",
-                                        List.of(Flag.NUMERIC_OWNERS.param()),
-                                        target),
-                                restore.job(),
-                                restore.piece(),
-                                restore.header(),
-                                restore.key(),
-                                restore.order().toBuilder()
-                                        .setTarget(target)
-                                        .clearUndo() // ReaR has just made these file systems
-                                        .clearFrom()
-                                        .clearInclude()
-                                        .addAllInclude(paths)
-                                        .setOverwrite(RestoreOrder.Overwrite.CHANGED)
-                                        .build()));
+        Method.Transfer transfer = new OmissionReportingRestore(
+                files,
+                new Method.Restore(
+                        new Identifier(
+                                restore.output().endpoint(), "WRITE", List.of(Flag.NUMERIC_OWNERS.param()), target),
+                        restore.job(),
+                        restore.piece(),
+                        restore.header(),
+                        restore.key(),
+                        restore.order().toBuilder()
+                                .setTarget(target)
+                                .clearUndo() // ReaR has just made these file systems
+                                .clearFrom()
+                                .clearInclude()
+                                .addAllInclude(paths)
+                                .setOverwrite(RestoreOrder.Overwrite.CHANGED)
+                                .build()));
         system.showStatus("Restoring the files. The command that started this shows the progress.");
         return transfer.run(storage, monitor);
     }

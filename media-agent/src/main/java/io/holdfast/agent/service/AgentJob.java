@@ -89,23 +89,23 @@ final class AgentJob {
             droppedLines++;
             return;
         }
-        lines.add(LogLine.newBuilder().setLevel(level).setPath(path).setMessage(message).build());
+        lines.add(LogLine.newBuilder()
+                .setLevel(level)
+                .setPath(path)
+                .setMessage(message)
+                .build());
         notifyAll();
     }
 
     /** Returns the log to store with the outcome. No line may be added afterwards. */
     synchronized List<LogLine> closeLog() {
         if (droppedLines > 0) {
-            lines.add(
-                    LogLine.newBuilder()
-                            .setLevel(LogLine.Level.WARNING)
-                            .setMessage(
-                                    droppedLines
-                                            + " further lines are in the agent's own log"
-                                            + (loggedChars < MAX_LOGGED_CHARS
-                                                    ? ""
-                                                    : ", up to its limit per job"))
-                            .build());
+            lines.add(LogLine.newBuilder()
+                    .setLevel(LogLine.Level.WARNING)
+                    .setMessage(droppedLines
+                            + " further lines are in the agent's own log"
+                            + (loggedChars < MAX_LOGGED_CHARS ? "" : ", up to its limit per job"))
+                    .build());
             droppedLines = 0;
         }
         return List.copyOf(lines);
@@ -132,9 +132,7 @@ final class AgentJob {
 
     /** Asks the job to stop. A plain cancellation overrides a checkpoint request, whichever comes first. */
     synchronized void cancel(CancelRequest.Reason reason) {
-        checkpointing =
-                reason == CancelRequest.Reason.CHECKPOINT
-                        && (checkpointing || !monitor.isCancelled());
+        checkpointing = reason == CancelRequest.Reason.CHECKPOINT && (checkpointing || !monitor.isCancelled());
         askToStop();
     }
 

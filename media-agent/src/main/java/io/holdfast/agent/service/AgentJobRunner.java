@@ -68,8 +68,7 @@ final class AgentJobRunner implements PackageReceiver.Jobs {
         }
         if (jobs.values().stream().filter(job -> !job.hasEnded()).count() >= MAX_OPEN_JOBS) {
             throw RpcErrors.unavailable(
-                    "This agent already has " + MAX_OPEN_JOBS + " jobs to do",
-                    "Try again when some have ended");
+                    "This agent already has " + MAX_OPEN_JOBS + " jobs to do", "Try again when some have ended");
         }
         JobTask work = taskFactory.create(id, order, epoch);
         jobStateStore.begin(id, HookedBackupRunner.encodeCleanup(order));
@@ -88,9 +87,7 @@ final class AgentJobRunner implements PackageReceiver.Jobs {
 
     private boolean hasEndedUnsaved(UUID id) throws IOException {
         AgentJob job = jobs.get(id);
-        return (job == null
-                        ? jobStateStore.outcome(id).map(JobStateStore.Finished::outcome)
-                        : job.outcome())
+        return (job == null ? jobStateStore.outcome(id).map(JobStateStore.Finished::outcome) : job.outcome())
                 .filter(outcome -> EndReason.ofWord(outcome.getReason()) == EndReason.UNSAVED)
                 .isPresent();
     }
@@ -144,19 +141,17 @@ final class AgentJobRunner implements PackageReceiver.Jobs {
         }
         return switch (thrown) {
             case RemoteException.Refused refused
-                    when refused.code() != ErrorDetail.Code.FULL
-                            && refused.code() != ErrorDetail.Code.CORRUPT
-                            && refused.code() != ErrorDetail.Code.NOT_FOUND ->
-                    outcome.setState(Outcome.State.REFUSED);
+            when refused.code() != ErrorDetail.Code.FULL
+                    && refused.code() != ErrorDetail.Code.CORRUPT
+                    && refused.code() != ErrorDetail.Code.NOT_FOUND -> outcome.setState(Outcome.State.REFUSED);
             case JobFailed failed ->
-                    outcome.setState(Outcome.State.FAILED).setReason(failed.reason().word());
+                outcome.setState(Outcome.State.FAILED).setReason(failed.reason().word());
             case IOException failed -> outcome.setState(Outcome.State.FAILED);
             default -> {
                 log.error("job {} failed", job.id(), thrown);
                 yield outcome.setState(Outcome.State.FAILED)
-                        .setMessage(
-                                "The agent failed: %s; see its own log, then run the job again"
-                                        .formatted(ErrorText.of(thrown)));
+                        .setMessage("The agent failed: %s; see its own log, then run the job again"
+                                .formatted(ErrorText.of(thrown)));
             }
         };
     }
@@ -176,12 +171,9 @@ final class AgentJobRunner implements PackageReceiver.Jobs {
         if (job == null && jobStateStore.outcome(id).isEmpty()) {
             // The order may still be in flight or queued at the node; the outcome keeps it from
             // starting.
-            Outcome.Builder over =
-                    reason == CancelRequest.Reason.CHECKPOINT
-                            ? checkpointOutcome()
-                            : Outcome.newBuilder()
-                                    .setState(Outcome.State.CANCELLED)
-                                    .setMessage("Cancelled before it began");
+            Outcome.Builder over = reason == CancelRequest.Reason.CHECKPOINT
+                    ? checkpointOutcome()
+                    : Outcome.newBuilder().setState(Outcome.State.CANCELLED).setMessage("Cancelled before it began");
             jobStateStore.finish(id, List.of(), over.build());
             return false;
         }
@@ -197,8 +189,7 @@ final class AgentJobRunner implements PackageReceiver.Jobs {
         AgentJob job = jobs.get(id);
         if (job != null && !job.hasEnded()) {
             throw RpcErrors.refused(
-                    "Refused to forget job " + id + ": it is still running",
-                    "Wait for its outcome, or cancel it");
+                    "Refused to forget job " + id + ": it is still running", "Wait for its outcome, or cancel it");
         }
         jobStateStore.forget(id);
         jobs.remove(id);

@@ -41,8 +41,7 @@ public final class AgentKeyring implements Supplier<ClientKeys> {
      *
      * @throws GeneralSecurityException if the move is outdated, or not signed for this agent by an administrator
      */
-    synchronized void applyMove(DomainMove move, TlsMaterial tls)
-            throws GeneralSecurityException, IOException {
+    synchronized void applyMove(DomainMove move, TlsMaterial tls) throws GeneralSecurityException, IOException {
         DomainMoveTerms terms = DomainMoveOrderCrypto.terms(move);
         if (terms.getDomain().equals(WireCodec.bytes(keys.domain()))) {
             return;
@@ -52,8 +51,7 @@ public final class AgentKeyring implements Supplier<ClientKeys> {
             throw new GeneralSecurityException("it has followed a later move");
         }
         DurableFile.write(
-                identityDir.resolve(LAST_MOVE_FILE),
-                (terms.getNumber() + "\n").getBytes(StandardCharsets.UTF_8));
+                identityDir.resolve(LAST_MOVE_FILE), (terms.getNumber() + "\n").getBytes(StandardCharsets.UTF_8));
         ClientKeysFile.save(moved, identityDir);
         keys = moved;
     }

@@ -42,8 +42,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses the agent's command line, wires its services, and runs them. */
 public final class AgentServer implements AgentMain.Program {
-    private static final String USAGE =
-            """
+    private static final String USAGE = """
             Usage: holdfast agent --config FILE
             Runs a media agent until it is told to stop (SIGTERM).
             A new one gets its FILE and its keys by: holdfast-agent join --help Example of FILE:
@@ -81,8 +80,7 @@ public final class AgentServer implements AgentMain.Program {
             return 2;
         }
         try {
-            LegacyIdentityDetector.requireNotLegacy(
-                    config.identityDir(), "The agent of " + args[1]);
+            LegacyIdentityDetector.requireNotLegacy(config.identityDir(), "The agent of " + args[1]);
             return new PushedAgentLauncher(Path.of(args[1]), config.dataDir(), out)
                     .run((version, sha256) -> serve(config, version, sha256, out));
         } catch (AccessDeniedException e) {
@@ -101,14 +99,11 @@ public final class AgentServer implements AgentMain.Program {
     private static int serve(AgentConfig config, String version, String sha256, PrintStream out)
             throws IOException, InterruptedException {
         CountDownLatch restartRequested = new CountDownLatch(1);
-        Agent agent =
-                start(
-                        config,
-                        version,
-                        Optional.of(
-                                new PushedAgentLauncher.Supervised(
-                                        sha256, restartRequested::countDown)),
-                        InstantSource.system());
+        Agent agent = start(
+                config,
+                version,
+                Optional.of(new PushedAgentLauncher.Supervised(sha256, restartRequested::countDown)),
+                InstantSource.system());
         Thread stop = new Thread(agent::close, "stop");
         try (agent) {
             Runtime.getRuntime().addShutdownHook(stop);
@@ -196,14 +191,12 @@ public final class AgentServer implements AgentMain.Program {
             throws IOException {
         TlsMaterial tls = TlsMaterial.load(config.identityDir(), clock);
         PeerIdentity identity = tls.identity();
-        if (config.clusterId().isPresent()
-                && !config.clusterId().get().equals(identity.cluster())) {
-            throw new IOException(
-                    "the certificate in %s is of cluster %s, and clusterId says %s"
-                            .formatted(
-                                    config.identityDir(),
-                                    identity.cluster(),
-                                    config.clusterId().get()));
+        if (config.clusterId().isPresent() && !config.clusterId().get().equals(identity.cluster())) {
+            throw new IOException("the certificate in %s is of cluster %s, and clusterId says %s"
+                    .formatted(
+                            config.identityDir(),
+                            identity.cluster(),
+                            config.clusterId().get()));
         }
         Files.createDirectories(config.dataDir());
         FileChannel lock = lockDataDir(config.dataDir());
@@ -211,62 +204,45 @@ public final class AgentServer implements AgentMain.Program {
         ChannelCache channels = new ChannelCache(tls, alarms);
         MediaAgentService service = null;
         try {
-            RevocationList revocations =
-                    RevocationList.open(config.dataDir().resolve("revocations"), tls);
+            RevocationList revocations = RevocationList.open(config.dataDir().resolve("revocations"), tls);
             tls.setRevocations(revocations);
             AgentKeyring keys = new AgentKeyring(config.identityDir());
-            EpochGuard guard =
-                    EpochGuard.openOrCreate(
-                            config.dataDir().resolve("epoch"), new Epoch(0, Site.LOCAL));
-            service =
-                    new MediaAgentService(
-                            new MediaAgentService.Options(
-                                    identity,
-                                    config::listen,
-                                    guard,
-                                    alarms,
-                                    tls,
-                                    keys,
-                                    (endpoint, id) ->
-                                            channels.channel(
-                                                    endpoint, PeerIdentity.STORAGE_ROLE, id),
-                                    config.dataDir(),
-                                    config.workers(),
-                                    Runtime.getRuntime().maxMemory(),
-                                    version,
-                                    clock));
+            EpochGuard guard = EpochGuard.openOrCreate(config.dataDir().resolve("epoch"), new Epoch(0, Site.LOCAL));
+            service = new MediaAgentService(new MediaAgentService.Options(
+                    identity,
+                    config::listen,
+                    guard,
+                    alarms,
+                    tls,
+                    keys,
+                    (endpoint, id) -> channels.channel(endpoint, PeerIdentity.STORAGE_ROLE, id),
+                    config.dataDir(),
+                    config.workers(),
+                    Runtime.getRuntime().maxMemory(),
+                    version,
+                    clock));
             supervision.ifPresent(service.packageReceiver()::enableUpgrades);
-            RehearsalService rehearsal =
-                    new RehearsalService(
-                            new RehearsalService.Options(
-                                    identity,
-                                    keys,
-                                    (endpoint, id) ->
-                                            channels.channel(
-                                                    endpoint, PeerIdentity.REHEARSAL_ROLE, id),
-                                    config.dataDir().resolve("rehearsal"),
-                                    config.workers()));
+            RehearsalService rehearsal = new RehearsalService(new RehearsalService.Options(
+                    identity,
+                    keys,
+                    (endpoint, id) -> channels.channel(endpoint, PeerIdentity.REHEARSAL_ROLE, id),
+                    config.dataDir().resolve("rehearsal"),
+                    config.workers()));
             var contextCheck = new RequestContextCheck(identity.cluster(), guard, alarms);
-            var settings =
-                    new DeviceSettingsService(tls, keys, contextCheck, config.dataDir(), clock);
+            var settings = new DeviceSettingsService(tls, keys, contextCheck, config.dataDir(), clock);
             var credentials = new CredentialUpdateService(tls, revocations, keys);
-            GrpcServerHost grpcServer =
-                    GrpcServerHost.builder(tls)
-                            .alarms(alarms)
-                            .listen(bindAddress(config))
-                            .service(service, MediaAgentService.ROLES)
-                            .service(rehearsal, RehearsalService.ROLES)
-                            .service(settings, DeviceSettingsService.ROLES)
-                            .service(credentials, CredentialUpdateService.ROLES)
-                            .start();
-            Optional<RoamingConnection> roaming =
-                    config.servers().isEmpty()
-                            ? Optional.empty()
-                            : Optional.of(
-                                    new RoamingConnection(
-                                            config, tls, grpcServer.port(), channels::close));
-            return new Agent(
-                    identity, config.listen(), grpcServer, service, channels, lock, roaming);
+            GrpcServerHost grpcServer = GrpcServerHost.builder(tls)
+                    .alarms(alarms)
+                    .listen(bindAddress(config))
+                    .service(service, MediaAgentService.ROLES)
+                    .service(rehearsal, RehearsalService.ROLES)
+                    .service(settings, DeviceSettingsService.ROLES)
+                    .service(credentials, CredentialUpdateService.ROLES)
+                    .start();
+            Optional<RoamingConnection> roaming = config.servers().isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(new RoamingConnection(config, tls, grpcServer.port(), channels::close));
+            return new Agent(identity, config.listen(), grpcServer, service, channels, lock, roaming);
         } catch (IOException | RuntimeException e) {
             if (service != null) {
                 service.close();
@@ -283,8 +259,7 @@ public final class AgentServer implements AgentMain.Program {
             return name + PushedAgentLauncher.READY_MARKER + agent.endpoint();
         }
         Endpoint loopback = Endpoint.of(AgentConfig.LOOPBACK, agent.grpcServer.port());
-        return "%s dials %s and%s%s"
-                .formatted(name, config.servers(), PushedAgentLauncher.READY_MARKER, loopback);
+        return "%s dials %s and%s%s".formatted(name, config.servers(), PushedAgentLauncher.READY_MARKER, loopback);
     }
 
     private static InetSocketAddress bindAddress(AgentConfig config) {
@@ -297,10 +272,7 @@ public final class AgentServer implements AgentMain.Program {
 
     private static FileChannel lockDataDir(Path dataDir) throws IOException {
         FileChannel channel =
-                FileChannel.open(
-                        dataDir.resolve("lock"),
-                        StandardOpenOption.CREATE,
-                        StandardOpenOption.WRITE);
+                FileChannel.open(dataDir.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         @Nullable FileLock lock;
         try {
             lock = channel.tryLock();
@@ -310,8 +282,7 @@ public final class AgentServer implements AgentMain.Program {
         if (lock == null) {
             closeQuietly(channel);
             throw new IOException(
-                    "another agent uses the folder %s; stop it, or give each its own dataDir"
-                            .formatted(dataDir));
+                    "another agent uses the folder %s; stop it, or give each its own dataDir".formatted(dataDir));
         }
         return channel;
     }

@@ -17,8 +17,7 @@ final class ApplicationProbe {
     static void connect(Endpoint endpoint) throws IOException {
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
             socket.connect(
-                    new InetSocketAddress(endpoint.host(), endpoint.port().orElseThrow()),
-                    TIMEOUT_MILLIS);
+                    new InetSocketAddress(endpoint.host(), endpoint.port().orElseThrow()), TIMEOUT_MILLIS);
         }
     }
 

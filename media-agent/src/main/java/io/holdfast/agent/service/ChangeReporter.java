@@ -31,8 +31,7 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlierHeaders, List<Baseli
     /** The comparison may take half the backup's duration, but always at least this long. */
     private static final Duration MIN_TIME_LIMIT = Duration.ofSeconds(30);
 
-    Outcome.Builder run(Method.Transfer backup, JobStorage storage, JobMonitor monitor)
-            throws IOException {
+    Outcome.Builder run(Method.Transfer backup, JobStorage storage, JobMonitor monitor) throws IOException {
         if (!earlierHeaders.isEmpty()) {
             monitor.encryptedPaths().enable();
         }
@@ -40,14 +39,10 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlierHeaders, List<Baseli
         Outcome.Builder outcome = backup.run(storage, monitor);
         long limitNanos = Math.max(MIN_TIME_LIMIT.toNanos(), (System.nanoTime() - began) / 2);
         try {
-            compare(storage, monitor, System.nanoTime() + limitNanos)
-                    .ifPresent(outcome::setChanges);
+            compare(storage, monitor, System.nanoTime() + limitNanos).ifPresent(outcome::setChanges);
         } catch (IOException | RuntimeException e) {
             // The backup is committed; missing statistics must not fail it.
-            monitor.say(
-                    "",
-                    "Not compared with the last backup, so not checked for ransomware: "
-                            + e.getMessage());
+            monitor.say("", "Not compared with the last backup, so not checked for ransomware: " + e.getMessage());
         }
         baselines.stream()
                 .filter(baseline -> isUpToDate(baseline, storage, monitor))
@@ -56,27 +51,24 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlierHeaders, List<Baseli
     }
 
     private boolean isUpToDate(Baseline baseline, FrameSource storage, JobMonitor monitor) {
-        try (PieceReader older =
-                        PieceReader.open(
-                                storage,
-                                header -> header.open(keys),
-                                WireCodec.chunkId(baseline.getPieceHeader()),
-                                monitor::checkCancelled);
-                PieceReader newer =
-                        open(storage, monitor.committedPiece().orElseThrow(), monitor)) {
+        try (PieceReader older = PieceReader.open(
+                        storage,
+                        header -> header.open(keys),
+                        WireCodec.chunkId(baseline.getPieceHeader()),
+                        monitor::checkCancelled);
+                PieceReader newer = open(storage, monitor.committedPiece().orElseThrow(), monitor)) {
             return BaselineCheck.isUpToDate(older, newer, baseline.getSource());
         } catch (IOException | RuntimeException e) {
-            monitor.say(
-                    baseline.getSource(),
-                    "not compared with the other machine's last backup: " + e.getMessage());
+            monitor.say(baseline.getSource(), "not compared with the other machine's last backup: " + e.getMessage());
             return false;
         }
     }
 
-    private Optional<ChangeCounts> compare(
-            FrameSource storage, JobMonitor monitor, long deadlineNanos) throws IOException {
+    private Optional<ChangeCounts> compare(FrameSource storage, JobMonitor monitor, long deadlineNanos)
+            throws IOException {
         PieceHeader current = monitor.committedPiece().orElse(null);
-        PieceHeader last = current == null ? null : findPredecessor(storage, current).orElse(null);
+        PieceHeader last =
+                current == null ? null : findPredecessor(storage, current).orElse(null);
         if (current == null || last == null) {
             return Optional.empty();
         }
@@ -86,20 +78,14 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlierHeaders, List<Baseli
         }
         try (PieceReader older = open(storage, last, monitor);
                 PieceReader newer = open(storage, current, monitor)) {
-            return Optional.of(
-                    ChangeCounter.count(
-                            older,
-                            newer,
-                            monitor.encryptedPaths()::contains,
-                            () -> System.nanoTime() - deadlineNanos > 0));
+            return Optional.of(ChangeCounter.count(
+                    older, newer, monitor.encryptedPaths()::contains, () -> System.nanoTime() - deadlineNanos > 0));
         }
     }
 
-    private Optional<PieceHeader> findPredecessor(FrameSource storage, PieceHeader current)
-            throws IOException {
+    private Optional<PieceHeader> findPredecessor(FrameSource storage, PieceHeader current) throws IOException {
         for (ChunkId id : earlierHeaders) {
-            Optional<PieceHeader> header =
-                    readHeader(storage, id).filter(other -> isComparable(other, current));
+            Optional<PieceHeader> header = readHeader(storage, id).filter(other -> isComparable(other, current));
             if (header.isPresent()) {
                 return header;
             }
@@ -108,8 +94,7 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlierHeaders, List<Baseli
     }
 
     /** Returns empty if the storage lacks the header, as can happen after a failover. */
-    private static Optional<PieceHeader> readHeader(FrameSource storage, ChunkId id)
-            throws IOException {
+    private static Optional<PieceHeader> readHeader(FrameSource storage, ChunkId id) throws IOException {
         List<PieceHeader> found = new ArrayList<>();
         try {
             storage.read(List.of(id), (_, frame) -> found.add(PieceHeader.parse(frame)));
@@ -127,9 +112,7 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlierHeaders, List<Baseli
                 && !other.record().optional().containsKey(CatalogRecord.IMPORTED);
     }
 
-    private PieceReader open(FrameSource storage, PieceHeader piece, JobMonitor monitor)
-            throws IOException {
-        return PieceReader.open(
-                storage, header -> header.open(keys), piece, monitor::checkCancelled);
+    private PieceReader open(FrameSource storage, PieceHeader piece, JobMonitor monitor) throws IOException {
+        return PieceReader.open(storage, header -> header.open(keys), piece, monitor::checkCancelled);
     }
 }

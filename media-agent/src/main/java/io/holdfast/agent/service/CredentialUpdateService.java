@@ -41,8 +41,7 @@ public final class CredentialUpdateService extends CertificatesGrpc.Certificates
             if (request.getChainCount() > 0) {
                 tls.renew(CertificateChainParser.read(request.getChainList()));
             }
-            TellReply.Builder reply =
-                    TellReply.newBuilder().setRevocationsDigest(revocations.digest());
+            TellReply.Builder reply = TellReply.newBuilder().setRevocationsDigest(revocations.digest());
             if (request.hasMove()) {
                 try {
                     keys.applyMove(request.getMove(), tls);
@@ -57,16 +56,13 @@ public final class CredentialUpdateService extends CertificatesGrpc.Certificates
             response.onNext(reply.build());
             response.onCompleted();
         } catch (CertificateException e) {
-            response.onError(
-                    RpcErrors.status(
-                            ErrorDetail.Code.UNAUTHORIZED,
-                            String.valueOf(e.getMessage()),
-                            "Check this client's registered key"));
+            response.onError(RpcErrors.status(
+                    ErrorDetail.Code.UNAUTHORIZED,
+                    String.valueOf(e.getMessage()),
+                    "Check this client's registered key"));
         } catch (IOException e) {
-            response.onError(
-                    RpcErrors.unavailable(
-                            "Agent " + tls.identity().id() + " cannot save it: " + e.getMessage(),
-                            "Check its disk"));
+            response.onError(RpcErrors.unavailable(
+                    "Agent " + tls.identity().id() + " cannot save it: " + e.getMessage(), "Check its disk"));
         }
     }
 }

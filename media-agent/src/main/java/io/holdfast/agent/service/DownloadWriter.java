@@ -52,28 +52,26 @@ public final class DownloadWriter implements TreeDiff.Sink {
     }
 
     /** Sends the file or folder named by a verified permit. */
-    public static void run(
-            DownloadPermit permit, PieceReader piece, Consumer<DownloadReply> replies)
+    public static void run(DownloadPermit permit, PieceReader piece, Consumer<DownloadReply> replies)
             throws IOException {
         if (!piece.header().record().piece().equals(permit.piece())) {
             throw new JobFailed("The permit is for another backup");
         }
         // The audit log quotes these messages, so they name no file.
         ManifestEntry entry =
-                piece.entry(permit.path())
-                        .orElseThrow(() -> new JobFailed("The backup has no such path"));
+                piece.entry(permit.path()).orElseThrow(() -> new JobFailed("The backup has no such path"));
         boolean folder = entry.type() == ManifestEntry.Type.DIRECTORY;
         if (!folder && entry.type() != ManifestEntry.Type.FILE) {
             throw new JobFailed("A link or special file cannot be downloaded; restore it");
         }
-        replies.accept(DownloadReply.newBuilder().setZip(folder).setSize(entry.size()).build());
+        replies.accept(
+                DownloadReply.newBuilder().setZip(folder).setSize(entry.size()).build());
         OutputStream out = new BufferedOutputStream(new Replies(replies), REPLY_BYTES);
         if (folder) {
-            new DownloadWriter(
-                            piece,
-                            out,
-                            entry.name().length > 0 ? entry.name() : "backup".getBytes(UTF_8))
-                    .writeZip(entry, OmissionReport.of(piece, List.of(permit.path())).lines());
+            new DownloadWriter(piece, out, entry.name().length > 0 ? entry.name() : "backup".getBytes(UTF_8))
+                    .writeZip(
+                            entry,
+                            OmissionReport.of(piece, List.of(permit.path())).lines());
         } else {
             new FileContent(piece, entry).copyTo(out);
         }
@@ -86,13 +84,12 @@ public final class DownloadWriter implements TreeDiff.Sink {
         TreeDiff.walk(piece, folder, this);
         if (skippedCount > 0) {
             zip.putNextEntry(new ZipEntry("NOT-INCLUDED.txt"));
-            zip.write(
-                    ("Links and special files are not in this zip; a restore brings them back. Left out: "
-                                    + skippedCount
-                                    + "\n\n"
-                                    + String.join("\n", skippedPaths)
-                                    + (skippedCount > MAX_SKIPPED_PATHS ? "\n...\n" : "\n"))
-                            .getBytes(UTF_8));
+            zip.write(("Links and special files are not in this zip; a restore brings them back. Left out: "
+                            + skippedCount
+                            + "\n\n"
+                            + String.join("\n", skippedPaths)
+                            + (skippedCount > MAX_SKIPPED_PATHS ? "\n...\n" : "\n"))
+                    .getBytes(UTF_8));
         }
         if (!omissions.isEmpty()) {
             zip.putNextEntry(new ZipEntry("NOT-IN-THE-BACKUP.txt"));
@@ -104,8 +101,7 @@ public final class DownloadWriter implements TreeDiff.Sink {
     @Override
     public void accept(TreeDiff.Change change) throws IOException {
         ManifestEntry entry = change.entry();
-        byte[] path =
-                change.path().length == 0 ? rootName : PathBytes.join(rootName, change.path());
+        byte[] path = change.path().length == 0 ? rootName : PathBytes.join(rootName, change.path());
         boolean folder = entry.type() == ManifestEntry.Type.DIRECTORY;
         if (!folder && entry.type() != ManifestEntry.Type.FILE) {
             if (skippedCount++ < MAX_SKIPPED_PATHS) {
@@ -114,12 +110,8 @@ public final class DownloadWriter implements TreeDiff.Sink {
             return;
         }
         HeapGuard.HEAP.require(ENTRY_HEAP_BYTES);
-        zip.putNextEntry(
-                new ZipEntry(TextNames.zipEntryName(path) + (folder ? "/" : ""))
-                        .setLastModifiedTime(
-                                FileTime.from(
-                                        entry.attributes().modified().seconds(),
-                                        TimeUnit.SECONDS)));
+        zip.putNextEntry(new ZipEntry(TextNames.zipEntryName(path) + (folder ? "/" : ""))
+                .setLastModifiedTime(FileTime.from(entry.attributes().modified().seconds(), TimeUnit.SECONDS)));
         new FileContent(piece, entry).copyTo(zip);
     }
 
@@ -143,14 +135,9 @@ public final class DownloadWriter implements TreeDiff.Sink {
         @Override
         public void write(byte[] bytes, int offset, int length) {
             for (int at = 0; at < length; at += REPLY_BYTES) {
-                replies.accept(
-                        DownloadReply.newBuilder()
-                                .setData(
-                                        ByteString.copyFrom(
-                                                bytes,
-                                                offset + at,
-                                                Math.min(REPLY_BYTES, length - at)))
-                                .build());
+                replies.accept(DownloadReply.newBuilder()
+                        .setData(ByteString.copyFrom(bytes, offset + at, Math.min(REPLY_BYTES, length - at)))
+                        .build());
             }
         }
     }

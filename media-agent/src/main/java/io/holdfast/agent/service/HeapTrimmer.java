@@ -55,8 +55,7 @@ final class HeapTrimmer {
         idleChecks = idle ? Math.min(idleChecks + 1, IDLE_CHECKS + 1) : 0;
         lastUsedBytes = used;
         return idleChecks == IDLE_CHECKS
-                || size - sizeAfterCollection
-                        >= Math.max(MIN_GROWTH_BYTES, sizeAfterCollection / 4);
+                || size - sizeAfterCollection >= Math.max(MIN_GROWTH_BYTES, sizeAfterCollection / 4);
     }
 
     void recordCollection(long size, long used) {

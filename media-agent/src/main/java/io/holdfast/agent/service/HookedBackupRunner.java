@@ -46,11 +46,10 @@ final class HookedBackupRunner {
                 ? new byte[0]
                 : JobOrder.newBuilder()
                         .setInput(order.getInput())
-                        .setBackup(
-                                BackupOrder.newBuilder()
-                                        .setLevel(order.getBackup().getLevel())
-                                        .setRunAfter(order.getBackup().getRunAfter())
-                                        .setRunSeconds(order.getBackup().getRunSeconds()))
+                        .setBackup(BackupOrder.newBuilder()
+                                .setLevel(order.getBackup().getLevel())
+                                .setRunAfter(order.getBackup().getRunAfter())
+                                .setRunSeconds(order.getBackup().getRunSeconds()))
                         .build()
                         .toByteArray();
     }
@@ -61,17 +60,11 @@ final class HookedBackupRunner {
     }
 
     /** Returns a task that runs, in order: pre-backup hook, snapshot, post-backup hook, backup, snapshot removal. */
-    JobTask withSnapshot(
-            UUID id,
-            BackupOrder order,
-            String source,
-            Method.FromSnapshot snapshot,
-            JobTask reading) {
-        JobTask taking =
-                monitor -> {
-                    snapshot.take(monitor);
-                    return Outcome.newBuilder();
-                };
+    JobTask withSnapshot(UUID id, BackupOrder order, String source, Method.FromSnapshot snapshot, JobTask reading) {
+        JobTask taking = monitor -> {
+            snapshot.take(monitor);
+            return Outcome.newBuilder();
+        };
         // Not COMPLETED, which could make the hook discard data that is not backed up yet.
         JobTask frozen = withHooks(id, order, source, taking, _ -> "SNAPSHOT");
         return monitor -> {
@@ -110,11 +103,7 @@ final class HookedBackupRunner {
 
     /** @param state gives the post-backup hook's {@code HOLDFAST_STATE} if the work succeeds */
     private JobTask withHooks(
-            UUID id,
-            BackupOrder order,
-            String source,
-            JobTask work,
-            Function<Outcome.Builder, String> state) {
+            UUID id, BackupOrder order, String source, JobTask work, Function<Outcome.Builder, String> state) {
         if (order.getRunBefore().isEmpty() && order.getRunAfter().isEmpty()) {
             return work;
         }
@@ -169,18 +158,13 @@ final class HookedBackupRunner {
     private static Outcome.Builder markPostHookFailed(Outcome.Builder outcome, BackupOrder order) {
         return outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)
                 .setAfterFailed(true)
-                .setMessage(
-                        "The backup is complete, but program %s failed after it; the job's log says why"
-                                .formatted(order.getRunAfter()));
+                .setMessage("The backup is complete, but program %s failed after it; the job's log says why"
+                        .formatted(order.getRunAfter()));
     }
 
     /** Returns false, after logging a warning, if the hook fails. */
     private boolean runPostHook(
-            String program,
-            Duration timeout,
-            Map<String, String> environment,
-            String state,
-            JobMonitor monitor) {
+            String program, Duration timeout, Map<String, String> environment, String state, JobMonitor monitor) {
         if (program.isEmpty()) {
             return true;
         }
@@ -197,8 +181,7 @@ final class HookedBackupRunner {
 
     /** Runs the post-backup hook of a backup that a crash interrupted, since a database may still be frozen. */
     private void runMissedPostHook(UUID job, BackupOrder order, String source) {
-        JobMonitor monitor =
-                new JobMonitor((level, who, what) -> log.warn("job {}: {}: {}", job, who, what));
+        JobMonitor monitor = new JobMonitor((level, who, what) -> log.warn("job {}: {}: {}", job, who, what));
         try {
             acquireHookPermit(monitor);
             try {
@@ -222,16 +205,14 @@ final class HookedBackupRunner {
     }
 
     private void runPendingCleanups() {
-        jobStateStore
-                .pendingCleanups()
-                .forEach((job, cleanup) -> {
-                    try {
-                        JobOrder order = JobOrder.parseFrom(cleanup);
-                        String source = Identifier.parse(order.getInput()).location();
-                        runMissedPostHook(job, order.getBackup(), source);
-                    } catch (InvalidProtocolBufferException | FormatException e) {
-                        log.error("the pending cleanup of job {} cannot be read", job, e);
-                    }
-                });
+        jobStateStore.pendingCleanups().forEach((job, cleanup) -> {
+            try {
+                JobOrder order = JobOrder.parseFrom(cleanup);
+                String source = Identifier.parse(order.getInput()).location();
+                runMissedPostHook(job, order.getBackup(), source);
+            } catch (InvalidProtocolBufferException | FormatException e) {
+                log.error("the pending cleanup of job {} cannot be read", job, e);
+            }
+        });
     }
 }

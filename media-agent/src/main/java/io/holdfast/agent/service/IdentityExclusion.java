@@ -34,9 +34,8 @@ final class IdentityExclusion {
                             "Remove it from the client's sources. A replaced machine is enrolled again");
                 }
                 if (keys.startsWith(real)) {
-                    safe.addExclude(
-                            BackupRules.literalPattern(
-                                    source.resolve(real.relativize(keys)).toString()));
+                    safe.addExclude(BackupRules.literalPattern(
+                            source.resolve(real.relativize(keys)).toString()));
                 }
             }
         } catch (IOException e) {

@@ -133,15 +133,14 @@ public final class JobStateStore {
             return Optional.of(parse(bytes));
         } catch (IOException | RuntimeException e) {
             log.warn("outcome of job {} is damaged: {}", job, e.getMessage());
-            return Optional.of(
-                    new Finished(
-                            List.of(),
-                            Outcome.newBuilder()
-                                    .setState(Outcome.State.FAILED)
-                                    .setMessage(
-                                            "The agent's record of job %s is damaged; look for its backup in the storage, or run the job again"
-                                                    .formatted(job))
-                                    .build()));
+            return Optional.of(new Finished(
+                    List.of(),
+                    Outcome.newBuilder()
+                            .setState(Outcome.State.FAILED)
+                            .setMessage(
+                                    "The agent's record of job %s is damaged; look for its backup in the storage, or run the job again"
+                                            .formatted(job))
+                            .build()));
         }
     }
 

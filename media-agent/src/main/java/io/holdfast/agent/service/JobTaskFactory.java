@@ -93,8 +93,7 @@ final class JobTaskFactory {
      */
     JobTask create(UUID id, JobOrder order, Epoch epoch) {
         if (isRescueSystem
-                && !(order.hasRestore()
-                        && Identifier.parse(order.getOutput()).has(SourceKind.RESCUE.method()))) {
+                && !(order.hasRestore() && Identifier.parse(order.getOutput()).has(SourceKind.RESCUE.method()))) {
             // A backup would pass for the client's, and restored files would end with the reboot.
             throw RpcErrors.refused(
                     "The machine is running its rescue image, and takes no job but the restore of its system",
@@ -104,9 +103,8 @@ final class JobTaskFactory {
             case BACKUP -> backupTask(id, order, order.getBackup(), epoch);
             case RESTORE -> restoreTask(id, order, order.getRestore(), epoch);
             case WHAT_NOT_SET ->
-                    throw RpcErrors.refused(
-                            "Refused job " + id + ": it orders neither backup nor restore",
-                            "Correct the job request");
+                throw RpcErrors.refused(
+                        "Refused job " + id + ": it orders neither backup nor restore", "Correct the job request");
         };
     }
 
@@ -117,97 +115,67 @@ final class JobTaskFactory {
         requireDirection(output, "WRITE", "output of a backup");
         requireThisAgent(input, "input");
         Endpoint storage = requireStorage(output, "output");
-        boolean incremental =
-                switch (backupOrder.getLevel()) {
-                    case "full", UndoCopy.LEVEL -> false;
-                    case "incremental", WalSource.LEVEL -> true;
-                    default ->
-                            throw RpcErrors.refused(
-                                    "Refused level '" + backupOrder.getLevel() + "'",
-                                    "Use full or incremental");
-                };
-        PieceWriter.Spec piece =
-                PieceWriter.Spec.of(id, backupOrder)
-                        .withScratchFolder(new TempFileFolder(options.dataDir()))
-                        .withWorkers(options.workers());
+        boolean incremental = switch (backupOrder.getLevel()) {
+            case "full", UndoCopy.LEVEL -> false;
+            case "incremental", WalSource.LEVEL -> true;
+            default ->
+                throw RpcErrors.refused("Refused level '" + backupOrder.getLevel() + "'", "Use full or incremental");
+        };
+        PieceWriter.Spec piece = PieceWriter.Spec.of(id, backupOrder)
+                .withScratchFolder(new TempFileFolder(options.dataDir()))
+                .withWorkers(options.workers());
         ClientKeys keys = options.keys().get();
         boolean isUndoCopy = backupOrder.getLevel().equals(UndoCopy.LEVEL);
-        Method.Backup backup =
-                new Method.Backup(
-                        input,
-                        piece,
-                        keys,
-                        incremental,
-                        epoch,
-                        options.tls()
-                                .folder()
-                                .filter(_ -> !isUndoCopy)
-                                .map(identity ->
-                                        IdentityExclusion.addTo(backupOrder, input, identity))
-                                .orElse(backupOrder));
-        Method.Transfer transfer =
-                isUndoCopy
-                        ? UndoCopyBackup.of(backup, methods, options.dataDir())
-                        : backupOrder.getNamedCount() == 0
-                                ? methods.forSource(input).source(backup)
-                                : StreamBackup.ofSeveral(backup, methods);
+        Method.Backup backup = new Method.Backup(
+                input,
+                piece,
+                keys,
+                incremental,
+                epoch,
+                options.tls()
+                        .folder()
+                        .filter(_ -> !isUndoCopy)
+                        .map(identity -> IdentityExclusion.addTo(backupOrder, input, identity))
+                        .orElse(backupOrder));
+        Method.Transfer transfer = isUndoCopy
+                ? UndoCopyBackup.of(backup, methods, options.dataDir())
+                : backupOrder.getNamedCount() == 0
+                        ? methods.forSource(input).source(backup)
+                        : StreamBackup.ofSeveral(backup, methods);
         String versions = methodVersions(input);
         TicketBody ticket = JobTickets.parseUnverified(order.getTicket());
         if (!ticket.getDomain().equals(WireCodec.bytes(keys.domain()))) {
             String name = backupOrder.getFields().getClientName();
             throw RpcErrors.refused(
-                    "The agent of %s has the key of another dedup domain than this backup is for"
-                            .formatted(name),
-                    "If the client was moved just now, run the backup again; else: holdfast client enrol "
-                            + name);
+                    "The agent of %s has the key of another dedup domain than this backup is for".formatted(name),
+                    "If the client was moved just now, run the backup again; else: holdfast client enrol " + name);
         }
-        ChangeReporter reporter =
-                new ChangeReporter(
-                        keys,
-                        isUndoCopy || backupOrder.getLevel().equals(WalSource.LEVEL)
-                                ? List.of()
-                                : Stream.of(backupOrder.getPredecessors(), ticket.getPieces())
-                                        .flatMap(ids ->
-                                                WireCodec.chunkIds(ids, JobTickets.MAX_PIECES)
-                                                        .stream())
-                                        .distinct()
-                                        .toList(),
-                        backupOrder.getBaselinesList());
-        JobTask work =
-                monitor -> {
-                    new SystemVolumes(options.dataDir(), backupOrder).warnOfMissing(monitor);
-                    try (RemoteStorage session =
-                            RemoteStorage.open(
-                                    storageTarget(storage, ticket, epoch),
-                                    id,
-                                    order.getOutput(),
-                                    Purpose.BACKUP,
-                                    order.getTicket())) {
-                        JobStorage sent =
-                                backupOrder.getBytesPerSecond() == 0
-                                        ? session
-                                        : rateLimiter.limit(
-                                                session, backupOrder.getBytesPerSecond(), monitor);
-                        return reporter.run(transfer, sent, monitor)
-                                .setMethods(versions)
-                                .setAgentVersion(options.version());
-                    }
-                };
-        JobTask hooked =
-                transfer instanceof Method.FromSnapshot snapshot
-                        ? hookedRunner.withSnapshot(
-                                id,
-                                backupOrder,
-                                input.location(),
-                                snapshot,
-                                explainStorageErrors(storage, work))
-                        : hookedRunner.withHooks(
-                                id,
-                                backupOrder,
-                                input.location(),
-                                explainStorageErrors(storage, work));
-        if (backupOrder.getRunBefore().isEmpty()
-                || !Source.methodsOf(input).contains(SourceKind.LIBVIRT.method())) {
+        ChangeReporter reporter = new ChangeReporter(
+                keys,
+                isUndoCopy || backupOrder.getLevel().equals(WalSource.LEVEL)
+                        ? List.of()
+                        : Stream.of(backupOrder.getPredecessors(), ticket.getPieces())
+                                .flatMap(ids -> WireCodec.chunkIds(ids, JobTickets.MAX_PIECES).stream())
+                                .distinct()
+                                .toList(),
+                backupOrder.getBaselinesList());
+        JobTask work = monitor -> {
+            new SystemVolumes(options.dataDir(), backupOrder).warnOfMissing(monitor);
+            try (RemoteStorage session = RemoteStorage.open(
+                    storageTarget(storage, ticket, epoch), id, order.getOutput(), Purpose.BACKUP, order.getTicket())) {
+                JobStorage sent = backupOrder.getBytesPerSecond() == 0
+                        ? session
+                        : rateLimiter.limit(session, backupOrder.getBytesPerSecond(), monitor);
+                return reporter.run(transfer, sent, monitor)
+                        .setMethods(versions)
+                        .setAgentVersion(options.version());
+            }
+        };
+        JobTask hooked = transfer instanceof Method.FromSnapshot snapshot
+                ? hookedRunner.withSnapshot(
+                        id, backupOrder, input.location(), snapshot, explainStorageErrors(storage, work))
+                : hookedRunner.withHooks(id, backupOrder, input.location(), explainStorageErrors(storage, work));
+        if (backupOrder.getRunBefore().isEmpty() || !Source.methodsOf(input).contains(SourceKind.LIBVIRT.method())) {
             return hooked;
         }
         return monitor -> {
@@ -222,8 +190,7 @@ final class JobTaskFactory {
             try {
                 return work.perform(monitor);
             } catch (RemoteException.Unavailable | RemoteException.Unknown e) {
-                if (e instanceof RemoteException.Unavailable unavailable
-                        && unavailable.fromServer()) {
+                if (e instanceof RemoteException.Unavailable unavailable && unavailable.fromServer()) {
                     throw e;
                 }
                 log.warn("storage {} has failed a job: {}", storage, e.getMessage());
@@ -233,10 +200,10 @@ final class JobTaskFactory {
     }
 
     private static JobFailed storageFailure(Endpoint storage, RemoteException e) {
-        if (e instanceof RemoteException.Unknown unknown && unknown.serverMessage().isPresent()) {
-            return new JobFailed(
-                    "Storage %s is running, but failed the job. %s. Fix that, then run the job again"
-                            .formatted(storage, unknown.serverMessage().get()));
+        if (e instanceof RemoteException.Unknown unknown
+                && unknown.serverMessage().isPresent()) {
+            return new JobFailed("Storage %s is running, but failed the job. %s. Fix that, then run the job again"
+                    .formatted(storage, unknown.serverMessage().get()));
         }
         return new JobFailed(
                 EndReason.STORAGE_UNREACHABLE,
@@ -270,51 +237,41 @@ final class JobTaskFactory {
                             .formatted(method.name(), method.version()),
                     "Upgrade its package, or give that data up with --no-undo");
         }
-        Method.Restore restore =
-                new Method.Restore(
-                        output,
-                        id,
-                        WireCodec.uuid(restoreOrder.getPiece(), "backup id"),
-                        WireCodec.chunkId(restoreOrder.getPieceHeader()),
-                        pieceKey(restoreOrder.hasGrant(), restoreOrder.getGrant()),
-                        restoreOrder);
-        Method.Transfer transfer =
-                ownerRestores.wrap(
-                        input,
-                        restore,
-                        restoreOrder.hasGrant()
-                                ? childRunner.restore(method, methods.packageOf(method), restore)
-                                : new OmissionReportingRestore(method, restore));
+        Method.Restore restore = new Method.Restore(
+                output,
+                id,
+                WireCodec.uuid(restoreOrder.getPiece(), "backup id"),
+                WireCodec.chunkId(restoreOrder.getPieceHeader()),
+                pieceKey(restoreOrder.hasGrant(), restoreOrder.getGrant()),
+                restoreOrder);
+        Method.Transfer transfer = ownerRestores.wrap(
+                input,
+                restore,
+                restoreOrder.hasGrant()
+                        ? childRunner.restore(method, methods.packageOf(method), restore)
+                        : new OmissionReportingRestore(method, restore));
         TicketBody ticket = JobTickets.parseUnverified(order.getTicket());
         long orderNanos = System.nanoTime();
-        JobTask work =
-                monitor -> {
-                    if (input.param(RestoreSpec.SOURCE_PARAM).isPresent()) {
-                        monitor.guardTargets(target ->
-                                NetworkMounts.requireConfirmed(
-                                        options.dataDir(),
-                                        PathBytes.path(target.getBytes(StandardCharsets.UTF_8))));
-                        if (output.location().startsWith("/")) {
-                            monitor.checkTarget(output.location());
-                        }
-                    }
-                    try (RemoteStorage session =
-                            RemoteStorage.open(
-                                    storageTarget(storage, ticket, epoch),
-                                    id,
-                                    order.getInput(),
-                                    Purpose.RESTORE,
-                                    order.getTicket())) {
-                        long waited = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - orderNanos);
-                        if (restoreOrder.hasTold()) {
-                            monitor.allow(restoreOrder.getTold());
-                        }
-                        Outcome.Builder outcome = transfer.run(session, monitor);
-                        return restoreOrder.getDryRun()
-                                ? outcome
-                                : outcome.setFirstByteMillis(waited + outcome.getFirstByteMillis());
-                    }
-                };
+        JobTask work = monitor -> {
+            if (input.param(RestoreSpec.SOURCE_PARAM).isPresent()) {
+                monitor.guardTargets(target -> NetworkMounts.requireConfirmed(
+                        options.dataDir(), PathBytes.path(target.getBytes(StandardCharsets.UTF_8))));
+                if (output.location().startsWith("/")) {
+                    monitor.checkTarget(output.location());
+                }
+            }
+            try (RemoteStorage session = RemoteStorage.open(
+                    storageTarget(storage, ticket, epoch), id, order.getInput(), Purpose.RESTORE, order.getTicket())) {
+                long waited = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - orderNanos);
+                if (restoreOrder.hasTold()) {
+                    monitor.allow(restoreOrder.getTold());
+                }
+                Outcome.Builder outcome = transfer.run(session, monitor);
+                return restoreOrder.getDryRun()
+                        ? outcome
+                        : outcome.setFirstByteMillis(waited + outcome.getFirstByteMillis());
+            }
+        };
         return explainStorageErrors(storage, work);
     }
 
@@ -348,10 +305,7 @@ final class JobTaskFactory {
             return new OwnPiece(
                     session,
                     PieceReader.open(
-                            session,
-                            piece -> piece.open(options.keys().get()),
-                            header,
-                            monitor::checkCancelled));
+                            session, piece -> piece.open(options.keys().get()), header, monitor::checkCancelled));
         } catch (IOException | RuntimeException e) {
             session.close();
             throw e;
@@ -366,8 +320,7 @@ final class JobTaskFactory {
     }
 
     StorageTarget storageTarget(Endpoint named, TicketBody ticket, Epoch epoch) {
-        return StorageTarget.of(
-                named, ticket, (endpoint, id) -> storageClient(endpoint, id, epoch));
+        return StorageTarget.of(named, ticket, (endpoint, id) -> storageClient(endpoint, id, epoch));
     }
 
     private StorageClient storageClient(Endpoint storage, String id, Epoch epoch) {
@@ -376,9 +329,7 @@ final class JobTaskFactory {
             connections.forgetFailures(); // of an earlier job
         }
         return new StorageClient(
-                channel,
-                WireCodec.contexts(options.identity().cluster(), () -> epoch),
-                StorageClient.Options.DEFAULT);
+                channel, WireCodec.contexts(options.identity().cluster(), () -> epoch), StorageClient.Options.DEFAULT);
     }
 
     static void requireDirection(Identifier identifier, String method, String role) {
@@ -396,11 +347,10 @@ final class JobTaskFactory {
         boolean anyHost = here.host().equals("0.0.0.0") || here.host().equals("::");
         boolean samePort = named.port().equals(here.port());
         // A host name may resolve to this address, so reject only two different IP addresses.
-        boolean sameHost =
-                anyHost
-                        || !named.isAddress()
-                        || !here.isAddress()
-                        || named.host().equals(here.host());
+        boolean sameHost = anyHost
+                || !named.isAddress()
+                || !here.isAddress()
+                || named.host().equals(here.host());
         if (!samePort || !sameHost) {
             throw RpcErrors.refused(
                     "Refused %s %s: it names the agent at %s, and this one listens at %s"
@@ -412,8 +362,7 @@ final class JobTaskFactory {
     static Endpoint requireStorage(Identifier identifier, String role) {
         if (identifier.endpoint().port().isEmpty()) {
             throw RpcErrors.refused(
-                    "Refused " + role + " " + identifier + ": it names no port of a storage",
-                    "Write HOST:PORT");
+                    "Refused " + role + " " + identifier + ": it names no port of a storage", "Write HOST:PORT");
         }
         return identifier.endpoint();
     }

@@ -108,8 +108,7 @@ import org.slf4j.LoggerFactory;
  * <p>Orders are accepted only from peers of role {@code node} in the current epoch. A job passes its order's epoch to the
  * storage, which rejects it once it is stale.
  */
-public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
-        implements AutoCloseable {
+public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase implements AutoCloseable {
     private static final long EVENT_INTERVAL_MILLIS = 250;
     static final Set<String> ROLES = Set.of(PeerIdentity.NODE_ROLE);
 
@@ -157,13 +156,9 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
     public MediaAgentService(Options options, List<Method> extraMethods) throws IOException {
         this.options = options;
-        this.contextCheck =
-                new RequestContextCheck(
-                        options.identity().cluster(), options.guard(), options.alarms());
+        this.contextCheck = new RequestContextCheck(options.identity().cluster(), options.guard(), options.alarms());
         Files.createDirectories(cacheFolder());
-        FilesMethod files =
-                new FilesMethod(
-                        options.version(), cacheFolder(), options.workers(), options.clock());
+        FilesMethod files = new FilesMethod(options.version(), cacheFolder(), options.workers(), options.clock());
         Path home = options.dataDir();
         Method snap = new SnapshotMethod(files, home.resolve("snapshots"), options.clock());
         List<Method> more = new ArrayList<>(List.of(new VolumeMethod(snap, files, home)));
@@ -175,23 +170,16 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         more.sort(Comparator.comparingInt(method -> Source.BUILT_IN.indexOf(method.name())));
         VolumeMethod.clearLeftovers(home);
         this.methods = new MethodRegistry(new VolumeMethod(files, files, home), more);
-        this.fileNameIndex =
-                new FileNameIndex(
-                        options.dataDir().resolve("names"), options.keys(), options.clock());
+        this.fileNameIndex = new FileNameIndex(options.dataDir().resolve("names"), options.keys(), options.clock());
         JobStateStore jobStateStore = JobStateStore.open(options.dataDir().resolve("jobs"));
-        MethodHost host =
-                new MethodHost(
-                        options.version(), options.dataDir(), options.workers(), options.clock());
-        this.childRunner =
-                new ChildProcessJobRunner(host, options.tls().folder(), options.childHeapBytes());
-        this.taskFactory =
-                new JobTaskFactory(
-                        options,
-                        methods,
-                        new HookedBackupRunner(
-                                new HookRunner(options.dataDir().resolve("hooks")), jobStateStore),
-                        childRunner,
-                        rescueSystem.isPresent());
+        MethodHost host = new MethodHost(options.version(), options.dataDir(), options.workers(), options.clock());
+        this.childRunner = new ChildProcessJobRunner(host, options.tls().folder(), options.childHeapBytes());
+        this.taskFactory = new JobTaskFactory(
+                options,
+                methods,
+                new HookedBackupRunner(new HookRunner(options.dataDir().resolve("hooks")), jobStateStore),
+                childRunner,
+                rescueSystem.isPresent());
         this.planActions = new PlanActions(home);
         this.jobs = new AgentJobRunner(jobStateStore, taskFactory);
         this.packageReceiver = new PackageReceiver(host, options.tls(), methods, jobs);
@@ -208,49 +196,43 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
     @Override
     public void describe(DescribeRequest request, StreamObserver<DescribeReply> reply) {
-        respond(
-                reply,
-                () -> {
-                    contextCheck.acceptStale(request.getContext());
-                    PeerIdentity.requireCallerRole(ROLES, "who an agent is");
-                    DescribeReply.Builder agent = DescribeReply.newBuilder();
-                    for (String name : List.of("READ", "WRITE", "LIST")) {
-                        agent.addMethodsBuilder().setName(name).setVersion(options.version());
-                    }
-                    for (Method one : methods.all()) {
-                        agent.addMethodsBuilder().setName(one.name()).setVersion(one.version());
-                    }
-                    return agent.setCluster(WireCodec.bytes(options.identity().cluster()))
-                            .setRole(options.identity().role())
-                            .setId(options.identity().id())
-                            .setMaxEpoch(options.guard().max().encoded())
-                            .setSavesFirst(true)
-                            .setVersion(options.version())
-                            .setCanAsk(true)
-                            .build();
-                });
+        respond(reply, () -> {
+            contextCheck.acceptStale(request.getContext());
+            PeerIdentity.requireCallerRole(ROLES, "who an agent is");
+            DescribeReply.Builder agent = DescribeReply.newBuilder();
+            for (String name : List.of("READ", "WRITE", "LIST")) {
+                agent.addMethodsBuilder().setName(name).setVersion(options.version());
+            }
+            for (Method one : methods.all()) {
+                agent.addMethodsBuilder().setName(one.name()).setVersion(one.version());
+            }
+            return agent.setCluster(WireCodec.bytes(options.identity().cluster()))
+                    .setRole(options.identity().role())
+                    .setId(options.identity().id())
+                    .setMaxEpoch(options.guard().max().encoded())
+                    .setSavesFirst(true)
+                    .setVersion(options.version())
+                    .setCanAsk(true)
+                    .build();
+        });
     }
 
     @Override
     public void query(QueryRequest request, StreamObserver<QueryReply> reply) {
-        respond(
-                reply,
-                () -> {
-                    contextCheck.acceptStale(request.getContext());
-                    PeerIdentity.requireCallerRole(ROLES, "what an agent can do");
-                    return packageReceiver.query(request);
-                });
+        respond(reply, () -> {
+            contextCheck.acceptStale(request.getContext());
+            PeerIdentity.requireCallerRole(ROLES, "what an agent can do");
+            return packageReceiver.query(request);
+        });
     }
 
     @Override
     public void push(PushRequest request, StreamObserver<PushReply> reply) {
-        respond(
-                reply,
-                () -> {
-                    PeerIdentity.requireCallerRole(ROLES, "pushing a method");
-                    contextCheck.accept(request.getContext());
-                    return packageReceiver.push(request);
-                });
+        respond(reply, () -> {
+            PeerIdentity.requireCallerRole(ROLES, "pushing a method");
+            contextCheck.accept(request.getContext());
+            return packageReceiver.push(request);
+        });
     }
 
     @Override
@@ -266,49 +248,39 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         }
         ServerCallStreamObserver<JobEvent> call = (ServerCallStreamObserver<JobEvent>) events;
         ReplyStream<JobEvent> stream = new ReplyStream<>(call);
-        Thread.ofVirtual()
-                .name("watch-" + job.id())
-                .start(() -> {
-                    try {
-                        job.watch(stream::send, EVENT_INTERVAL_MILLIS);
-                        stream.complete();
-                    } catch (InterruptedException e) {
-                        Thread.currentThread().interrupt();
-                    }
-                });
+        Thread.ofVirtual().name("watch-" + job.id()).start(() -> {
+            try {
+                job.watch(stream::send, EVENT_INTERVAL_MILLIS);
+                stream.complete();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
     }
 
     @Override
     public void acknowledge(AcknowledgeRequest request, StreamObserver<AcknowledgeReply> reply) {
-        respond(
-                reply,
-                () -> {
-                    PeerIdentity.requireCallerRole(ROLES, "acknowledging a job");
-                    contextCheck.accept(request.getContext());
-                    jobs.forget(WireCodec.uuid(request.getJob(), "job id"));
-                    return AcknowledgeReply.getDefaultInstance();
-                });
+        respond(reply, () -> {
+            PeerIdentity.requireCallerRole(ROLES, "acknowledging a job");
+            contextCheck.accept(request.getContext());
+            jobs.forget(WireCodec.uuid(request.getJob(), "job id"));
+            return AcknowledgeReply.getDefaultInstance();
+        });
     }
 
     @Override
     public void cancel(CancelRequest request, StreamObserver<CancelReply> reply) {
-        respond(
-                reply,
-                () -> {
-                    PeerIdentity.requireCallerRole(ROLES, "cancelling a job");
-                    contextCheck.accept(request.getContext());
-                    boolean wasRunning =
-                            jobs.cancel(
-                                    WireCodec.uuid(request.getJob(), "job id"),
-                                    request.getReason());
-                    return CancelReply.newBuilder().setWasRunning(wasRunning).build();
-                });
+        respond(reply, () -> {
+            PeerIdentity.requireCallerRole(ROLES, "cancelling a job");
+            contextCheck.accept(request.getContext());
+            boolean wasRunning = jobs.cancel(WireCodec.uuid(request.getJob(), "job id"), request.getReason());
+            return CancelReply.newBuilder().setWasRunning(wasRunning).build();
+        });
     }
 
     @Override
     public void list(ListOrder order, StreamObserver<ListEntry> entries) {
-        ReplyStream<ListEntry> stream =
-                new ReplyStream<>((ServerCallStreamObserver<ListEntry>) entries);
+        ReplyStream<ListEntry> stream = new ReplyStream<>((ServerCallStreamObserver<ListEntry>) entries);
         Endpoint storage;
         Epoch epoch;
         PieceKey key = taskFactory.pieceKey(order.hasGrant(), order.getGrant());
@@ -329,81 +301,58 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             entries.onError(RpcErrors.fromHandler(e));
             return;
         }
-        StreamedAnswer<ListEntry> listing =
-                (_, monitor, each) -> {
-                    StorageTarget target = taskFactory.storageTarget(storage, ticket, epoch);
-                    try (RemoteStorage session =
-                            RemoteStorage.open(
-                                    target,
-                                    job,
-                                    order.getInput(),
-                                    Purpose.RESTORE,
-                                    order.getTicket())) {
-                        if (order.hasGrant()) {
-                            childRunner.list(order, key, session, monitor, each);
-                        } else {
-                            new PieceListingJob(key, session, each)
-                                    .run(header, order.getPath(), order.getRecursive());
-                        }
-                    }
-                };
+        StreamedAnswer<ListEntry> listing = (_, monitor, each) -> {
+            StorageTarget target = taskFactory.storageTarget(storage, ticket, epoch);
+            try (RemoteStorage session =
+                    RemoteStorage.open(target, job, order.getInput(), Purpose.RESTORE, order.getTicket())) {
+                if (order.hasGrant()) {
+                    childRunner.list(order, key, session, monitor, each);
+                } else {
+                    new PieceListingJob(key, session, each).run(header, order.getPath(), order.getRecursive());
+                }
+            }
+        };
         Thread.ofVirtual().name("list-" + job).start(() -> send(listing, epoch, stream));
     }
 
     @Override
     public void lend(LendOrder order, StreamObserver<Grant> reply) {
-        respond(
-                reply,
-                () -> {
-                    PeerIdentity.requireCallerRole(ROLES, "lending a backup");
-                    contextCheck.accept(order.getContext());
-                    return OwnerPermitCrypto.issueGrant(order, options.keys().get(), options.tls());
-                });
+        respond(reply, () -> {
+            PeerIdentity.requireCallerRole(ROLES, "lending a backup");
+            contextCheck.accept(order.getContext());
+            return OwnerPermitCrypto.issueGrant(order, options.keys().get(), options.tls());
+        });
     }
 
     @Override
     public void find(FindOrder order, StreamObserver<FindReply> replies) {
-        respondWithStream(
-                "finding names",
-                order.getContext(),
-                replies,
-                (epoch, _, send) -> {
-                    IndexSearch.Result found =
-                            fileNameIndex.find(
-                                    order, store -> taskFactory.openSession(store, epoch));
-                    send.accept(FindReply.newBuilder().setSummary(found.summary()).build());
-                    found.paths()
-                            .forEach(path ->
-                                    send.accept(FindReply.newBuilder().setPath(path).build()));
-                });
+        respondWithStream("finding names", order.getContext(), replies, (epoch, _, send) -> {
+            IndexSearch.Result found = fileNameIndex.find(order, store -> taskFactory.openSession(store, epoch));
+            send.accept(FindReply.newBuilder().setSummary(found.summary()).build());
+            found.paths()
+                    .forEach(path ->
+                            send.accept(FindReply.newBuilder().setPath(path).build()));
+        });
     }
 
     @Override
     public void compare(CompareOrder order, StreamObserver<CompareReply> replies) {
-        respondWithStream(
-                "comparing backups",
-                order.getContext(),
-                replies,
-                (epoch, monitor, send) -> {
-                    try (var older = taskFactory.openPiece(order.getOlder(), epoch, monitor);
-                            var newer = taskFactory.openPiece(order.getNewer(), epoch, monitor)) {
-                        ChangeLister.run(order, older.piece(), newer.piece(), send);
-                    }
-                });
+        respondWithStream("comparing backups", order.getContext(), replies, (epoch, monitor, send) -> {
+            try (var older = taskFactory.openPiece(order.getOlder(), epoch, monitor);
+                    var newer = taskFactory.openPiece(order.getNewer(), epoch, monitor)) {
+                ChangeLister.run(order, older.piece(), newer.piece(), send);
+            }
+        });
     }
 
     @Override
     public void download(DownloadOrder order, StreamObserver<DownloadReply> replies) {
-        respondWithStream(
-                "downloading",
-                order.getContext(),
-                replies,
-                (epoch, monitor, send) -> {
-                    DownloadPermit permit = DownloadPermit.verify(order, options.tls());
-                    try (var own = taskFactory.openPiece(order.getPiece(), epoch, monitor)) {
-                        DownloadWriter.run(permit, own.piece(), send);
-                    }
-                });
+        respondWithStream("downloading", order.getContext(), replies, (epoch, monitor, send) -> {
+            DownloadPermit permit = DownloadPermit.verify(order, options.tls());
+            try (var own = taskFactory.openPiece(order.getPiece(), epoch, monitor)) {
+                DownloadWriter.run(permit, own.piece(), send);
+            }
+        });
     }
 
     @Override
@@ -438,16 +387,12 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     }
 
     private interface StreamedAnswer<T> {
-        void send(Epoch epoch, JobMonitor monitor, Consumer<T> replies)
-                throws IOException, InterruptedException;
+        void send(Epoch epoch, JobMonitor monitor, Consumer<T> replies) throws IOException, InterruptedException;
     }
 
     /** Authorizes a streaming call and serves it on a new thread. */
     private <T> void respondWithStream(
-            String operation,
-            RequestContext context,
-            StreamObserver<T> replies,
-            StreamedAnswer<T> answer) {
+            String operation, RequestContext context, StreamObserver<T> replies, StreamedAnswer<T> answer) {
         ReplyStream<T> stream = new ReplyStream<>((ServerCallStreamObserver<T>) replies);
         try {
             PeerIdentity.requireCallerRole(ROLES, operation);
@@ -481,11 +426,9 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     /** Maps a storage or job failure to an error whose message reaches the caller. */
     private static Throwable toRpcError(Exception e) {
         return switch (e) {
-            case RemoteException.Refused refused ->
-                    RpcErrors.status(refused.code(), ErrorText.of(e), "");
+            case RemoteException.Refused refused -> RpcErrors.status(refused.code(), ErrorText.of(e), "");
             case RemoteException _ -> RpcErrors.unavailable(ErrorText.of(e), "");
-            case PieceListingJob.NotFound _ ->
-                    RpcErrors.status(ErrorDetail.Code.NOT_FOUND, ErrorText.of(e), "");
+            case PieceListingJob.NotFound _ -> RpcErrors.status(ErrorDetail.Code.NOT_FOUND, ErrorText.of(e), "");
             case JobFailed _ -> RpcErrors.refused(ErrorText.of(e), "");
             default -> e;
         };

@@ -99,22 +99,21 @@ final class OwnerRestoreFolders {
         }
 
         byte[] encode() {
-            return Json.strings(
-                            Map.of(
-                                    "job",
-                                    job.toString(),
-                                    "kind",
-                                    kind,
-                                    "of",
-                                    source,
-                                    "target",
-                                    target,
-                                    "program",
-                                    program,
-                                    "made",
-                                    Long.toString(createdMillis),
-                                    "inode",
-                                    parentInode))
+            return Json.strings(Map.of(
+                            "job",
+                            job.toString(),
+                            "kind",
+                            kind,
+                            "of",
+                            source,
+                            "target",
+                            target,
+                            "program",
+                            program,
+                            "made",
+                            Long.toString(createdMillis),
+                            "inode",
+                            parentInode))
                     .print()
                     .getBytes(StandardCharsets.UTF_8);
         }
@@ -129,8 +128,7 @@ final class OwnerRestoreFolders {
         this.home = options.dataDir();
         this.dumpLoadCheck = new DumpLoadCheck(options.dataDir());
         this.recordsDir = options.dataDir().resolve("copies");
-        this.hooks =
-                new HookRunner(options.dataDir().resolve("hooks"), "agent", "owner's test program");
+        this.hooks = new HookRunner(options.dataDir().resolve("hooks"), "agent", "owner's test program");
         this.keys = options.keys();
         this.clock = options.clock();
     }
@@ -170,13 +168,11 @@ final class OwnerRestoreFolders {
         Path target = Path.of(output.location());
         Path parent = Objects.requireNonNullElse(target.getParent(), target);
         if (!Files.isDirectory(parent)) {
-            throw JobFailed.refusal(
-                    "The folder for copies, " + parent + ", does not exist; nothing was restored");
+            throw JobFailed.refusal("The folder for copies, " + parent + ", does not exist; nothing was restored");
         }
         if (!Files.notExists(target, LinkOption.NOFOLLOW_LINKS)) {
             throw JobFailed.refusal(
-                    "A copy needs a new folder, and %s already exists; nothing was restored"
-                            .formatted(target));
+                    "A copy needs a new folder, and %s already exists; nothing was restored".formatted(target));
         }
         Optional<String> program = output.param("program");
         if (program.isPresent()) {
@@ -185,21 +181,19 @@ final class OwnerRestoreFolders {
     }
 
     /** Deletes obsolete copies, and records the new folder before it is created. */
-    private Copy registerCopy(
-            String kind, Identifier input, Method.Restore restore, JobMonitor monitor)
+    private Copy registerCopy(String kind, Identifier input, Method.Restore restore, JobMonitor monitor)
             throws IOException {
         checkPreconditions(restore.output());
         Path target = Path.of(restore.output().location());
         Path parent = Objects.requireNonNullElse(target.getParent(), target);
-        Copy copy =
-                new Copy(
-                        restore.job(),
-                        kind,
-                        input.location(),
-                        target.toString(),
-                        restore.output().param("program").orElse(""),
-                        clock.millis(),
-                        inode(parent));
+        Copy copy = new Copy(
+                restore.job(),
+                kind,
+                input.location(),
+                target.toString(),
+                restore.output().param("program").orElse(""),
+                clock.millis(),
+                inode(parent));
 
         for (Copy old : listCopies()) {
             if (copy.createdMillis() - old.createdMillis() > RETENTION.toMillis()
@@ -225,10 +219,8 @@ final class OwnerRestoreFolders {
         try {
             runHook(copy, "prepare", monitor);
             // The program may have mounted a disk there.
-            Path disk =
-                    Files.isDirectory(target) ? target : Objects.requireNonNull(target.getParent());
-            monitor.allowRoom(
-                    RestoreSpaceBudget.of(disk).bytes(), RestoreSpaceBudget.reserveCheck(disk));
+            Path disk = Files.isDirectory(target) ? target : Objects.requireNonNull(target.getParent());
+            monitor.allowRoom(RestoreSpaceBudget.of(disk).bytes(), RestoreSpaceBudget.reserveCheck(disk));
             long from = System.nanoTime();
             outcome = transfer.run(storage, monitor);
             worked = System.nanoTime() - from;
@@ -242,29 +234,22 @@ final class OwnerRestoreFolders {
             if (restore.order().hasGrant()) {
                 childRunner.compare(keys.get(), restore, target, storage, monitor);
             } else {
-                RestoreVerifier.logDifferences(
-                        keys.get(), restore.key(), restore.header(), target, storage, monitor);
+                RestoreVerifier.logDifferences(keys.get(), restore.key(), restore.header(), target, storage, monitor);
             }
             if (monitor.errors() > before) {
                 return outcome.setState(Outcome.State.FAILED)
-                        .setMessage(
-                                "What was restored differs from the backup; the job's log names each path");
+                        .setMessage("What was restored differs from the backup; the job's log names each path");
             }
             loadDumps(restore, target, storage, monitor, outcome);
             monitor.phase("program");
             runHook(copy, "start", monitor);
         }
-        return outcome.setAsideMillis(
-                TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos - worked));
+        return outcome.setAsideMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos - worked));
     }
 
     /** Test-loads each database dump and logs the result. A dump that does not load fails the test. */
     private void loadDumps(
-            Method.Restore restore,
-            Path target,
-            JobStorage storage,
-            JobMonitor monitor,
-            Outcome.Builder outcome)
+            Method.Restore restore, Path target, JobStorage storage, JobMonitor monitor, Outcome.Builder outcome)
             throws IOException {
         monitor.phase("load");
         int warningsBefore = monitor.warnings();
@@ -285,12 +270,7 @@ final class OwnerRestoreFolders {
     }
 
     /** Boots a guest in isolation, and leaves its screen in the test's folder. A guest that does not boot fails the test. */
-    private void bootGuest(
-            PieceReader piece,
-            String source,
-            Method.Restore restore,
-            Path target,
-            JobMonitor monitor)
+    private void bootGuest(PieceReader piece, String source, Method.Restore restore, Path target, JobMonitor monitor)
             throws IOException {
         String path = source.equals(piece.header().record().dataPiece()) ? "" : Source.path(source);
         String name = Source.parse(source).what();
@@ -332,10 +312,7 @@ final class OwnerRestoreFolders {
     private void remove(Copy copy, JobMonitor monitor) {
         try {
             // Keep the hook's output out of the job's log: an earlier test may be another owner's.
-            runHook(
-                    copy,
-                    "remove",
-                    new JobMonitor((_, who, what) -> log.info("{}: {}", who, what)));
+            runHook(copy, "remove", new JobMonitor((_, who, what) -> log.info("{}: {}", who, what)));
             Path target = Path.of(copy.target());
             Path parent = Objects.requireNonNull(target.getParent());
             if (Files.isDirectory(parent) && inode(parent).equals(copy.parentInode())) {
@@ -344,9 +321,7 @@ final class OwnerRestoreFolders {
             Files.delete(recordFile(copy));
         } catch (IOException e) {
             log.warn("Cannot delete the copy in {}: {}", copy.target(), e.getMessage());
-            monitor.warn(
-                    "The copy in %s could not be removed; the agent's own log says why"
-                            .formatted(copy.target()));
+            monitor.warn("The copy in %s could not be removed; the agent's own log says why".formatted(copy.target()));
         }
     }
 
@@ -360,16 +335,12 @@ final class OwnerRestoreFolders {
 
     private List<Copy> listCopies() throws IOException {
         List<Copy> all = new ArrayList<>();
-        try (DirectoryStream<Path> files =
-                Files.newDirectoryStream(Files.createDirectories(recordsDir), "*.json")) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(Files.createDirectories(recordsDir), "*.json")) {
             for (Path file : files) {
                 try {
                     all.add(Copy.parse(Files.readString(file)));
                 } catch (FormatException | NumberFormatException e) {
-                    log.warn(
-                            "{} cannot be read, so its copy is not deleted: {}",
-                            file,
-                            e.getMessage());
+                    log.warn("{} cannot be read, so its copy is not deleted: {}", file, e.getMessage());
                 }
             }
         }

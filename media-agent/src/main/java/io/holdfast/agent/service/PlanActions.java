@@ -42,10 +42,8 @@ final class PlanActions {
         return replies.asMap()
                 .computeIfAbsent(
                         WireCodec.uuid(order.getId(), "action id"),
-                        id ->
-                                CompletableFuture.supplyAsync(
-                                        () -> reply(order),
-                                        Thread.ofVirtual().name("action-" + id)::start));
+                        id -> CompletableFuture.supplyAsync(
+                                () -> reply(order), Thread.ofVirtual().name("action-" + id)::start));
     }
 
     private ActionReply reply(ActionOrder order) {
@@ -71,8 +69,7 @@ final class PlanActions {
         return "Not run, since this is a dry run";
     }
 
-    private String perform(ActionOrder order, JobMonitor monitor)
-            throws IOException, InterruptedException {
+    private String perform(ActionOrder order, JobMonitor monitor) throws IOException, InterruptedException {
         Duration timeout = Duration.ofSeconds(order.getTimeoutSeconds());
         switch (order.getKind()) {
             case RUN_HOOK -> runHook(order, timeout);
@@ -82,7 +79,7 @@ final class PlanActions {
             case STOP_GUEST -> GuestPower.shutDown(home, order.getSubject(), timeout, monitor);
             case CHECK -> awaitCheck(order, timeout);
             case KIND_UNSPECIFIED, UNRECOGNIZED ->
-                    throw new IOException("This agent does not know the action. Upgrade it");
+                throw new IOException("This agent does not know the action. Upgrade it");
         }
         return "";
     }
@@ -95,8 +92,7 @@ final class PlanActions {
                 new byte[0]);
     }
 
-    private void awaitCheck(ActionOrder order, Duration timeout)
-            throws IOException, InterruptedException {
+    private void awaitCheck(ActionOrder order, Duration timeout) throws IOException, InterruptedException {
         Check check = Check.parse(order.getSubject());
         var _ = preview(order); // a missing hook does not come by waiting
         long began = System.nanoTime();
@@ -112,9 +108,7 @@ final class PlanActions {
                 long elapsed = System.nanoTime() - began;
                 if (elapsed > timeout.toNanos()) {
                     throw new IOException(
-                            "It has not passed within %s: %s"
-                                    .formatted(TimeSpan.of(timeout), ErrorText.of(e)),
-                            e);
+                            "It has not passed within %s: %s".formatted(TimeSpan.of(timeout), ErrorText.of(e)), e);
                 }
                 Thread.sleep(POLL_INTERVAL.plusNanos(elapsed / 50));
             }

@@ -91,54 +91,45 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
         try {
             TreeRemoval.remove(options.folder().toAbsolutePath());
         } catch (IOException e) {
-            log.warn(
-                    "Cannot delete a rehearsal's leftover files in {}: {}",
-                    options.folder(),
-                    e.getMessage());
+            log.warn("Cannot delete a rehearsal's leftover files in {}: {}", options.folder(), e.getMessage());
         }
     }
 
     @Override
     public void hello(HelloRequest request, StreamObserver<HelloReply> reply) {
-        UnaryRpc.respond(
-                reply,
-                () -> {
-                    authorize(request.getContext());
-                    return HelloReply.newBuilder().setId(options.identity().id()).build();
-                });
+        UnaryRpc.respond(reply, () -> {
+            authorize(request.getContext());
+            return HelloReply.newBuilder().setId(options.identity().id()).build();
+        });
     }
 
     private void authorize(RequestContext context) {
         PeerIdentity.requireCallerRole(ROLES, "a rehearsal");
-        RequestContextCheck.requireCompatible(
-                context, options.identity().cluster(), EpochNamespace.DRILL);
+        RequestContextCheck.requireCompatible(context, options.identity().cluster(), EpochNamespace.DRILL);
     }
 
     @Override
     public void sample(SampleOrder order, StreamObserver<SampleReply> replies) {
-        ServerCallStreamObserver<SampleReply> call =
-                (ServerCallStreamObserver<SampleReply>) replies;
+        ServerCallStreamObserver<SampleReply> call = (ServerCallStreamObserver<SampleReply>) replies;
         Sample sample = new Sample();
         call.setOnCancelHandler(sample::cancel);
         // Leave the call's thread free to deliver a cancellation.
         Thread.ofVirtual()
                 .name("rehearsal-sample")
-                .start(
-                        io.grpc.Context.current()
-                                .wrap(() -> {
-                                    SampleReply done;
-                                    try {
-                                        authorize(order.getContext());
-                                        done = runWithLimits(order, sample);
-                                    } catch (IOException | RuntimeException e) {
-                                        fail(call, e);
-                                        return;
-                                    }
-                                    if (!call.isCancelled()) {
-                                        call.onNext(done);
-                                        call.onCompleted();
-                                    }
-                                }));
+                .start(io.grpc.Context.current().wrap(() -> {
+                    SampleReply done;
+                    try {
+                        authorize(order.getContext());
+                        done = runWithLimits(order, sample);
+                    } catch (IOException | RuntimeException e) {
+                        fail(call, e);
+                        return;
+                    }
+                    if (!call.isCancelled()) {
+                        call.onNext(done);
+                        call.onCompleted();
+                    }
+                }));
     }
 
     private static void fail(ServerCallStreamObserver<SampleReply> call, Exception e) {
@@ -146,16 +137,11 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
             log.info("a rehearsal's sample was cancelled: the caller disconnected");
         } else if (e instanceof RemoteException.Refused storage) {
             // A definite refusal by the sandbox's storage is definite for the caller too.
-            call.onError(
-                    RpcErrors.status(
-                            storage.code(),
-                            String.valueOf(storage.getMessage()),
-                            storage.advice()));
+            call.onError(RpcErrors.status(storage.code(), String.valueOf(storage.getMessage()), storage.advice()));
         } else if (e instanceof JobFailed) {
-            call.onError(
-                    RpcErrors.refused(
-                            String.valueOf(e.getMessage()),
-                            "Nothing of the sample is kept. Check that backup: holdfast verify --help"));
+            call.onError(RpcErrors.refused(
+                    String.valueOf(e.getMessage()),
+                    "Nothing of the sample is kept. Check that backup: holdfast verify --help"));
         } else {
             call.onError(RpcErrors.fromHandler(e));
         }
@@ -164,24 +150,20 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
     private SampleReply runWithLimits(SampleOrder order, Sample sample) throws IOException {
         if (!samplePermit.tryAcquire()) {
             throw RpcErrors.unavailable(
-                    "This agent restores another sample of a rehearsal",
-                    "Try again when it has ended");
+                    "This agent restores another sample of a rehearsal", "Try again when it has ended");
         }
         Path folder = options.folder().toAbsolutePath();
         try {
             TreeRemoval.remove(folder);
             Files.createDirectories(
-                    folder,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+                    folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             sample.monitor.allow(order.getTold());
             sample.monitor.allowEntries(maxEntries(order.getTold(), folder));
             long quarter = folder.toFile().getUsableSpace() / 4;
             sample.monitor.allowRoom(
                     Long.MAX_VALUE,
-                    coming ->
-                            folder.toFile().getUsableSpace() - coming < quarter
-                                    || RestoreSpaceBudget.of(folder).inodes() < 0);
+                    coming -> folder.toFile().getUsableSpace() - coming < quarter
+                            || RestoreSpaceBudget.of(folder).inodes() < 0);
             // Use a subfolder: the target gets the backup's permissions, and this folder must stay
             // private.
             return sample.run(order, folder.resolve("sample"));
@@ -202,9 +184,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
         long free = Files.getFileStore(folder).getUsableSpace();
         long budgetBytes = free / 2 - JobMonitor.MORE_BYTES;
         long entries =
-                declared.getBytes() > budgetBytes
-                        ? 0
-                        : (budgetBytes - declared.getBytes()) / ENTRY_OVERHEAD_BYTES;
+                declared.getBytes() > budgetBytes ? 0 : (budgetBytes - declared.getBytes()) / ENTRY_OVERHEAD_BYTES;
         if (entries / 2 <= declared.getFiles()) { // folders are not declared
             throw RpcErrors.status(
                     ErrorDetail.Code.FULL,
@@ -247,36 +227,28 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
             Identifier input = Identifier.parse(order.getInput());
             Epoch epoch = Epoch.decode(order.getContext().getEpoch());
             String storageId = JobTickets.parseUnverified(order.getTicket()).getStorage();
-            StorageClient client =
-                    new StorageClient(
-                            options.storageChannels().apply(input.endpoint(), storageId),
-                            () -> WireCodec.rehearsalContext(options.identity().cluster(), epoch),
-                            StorageClient.Options.DEFAULT);
+            StorageClient client = new StorageClient(
+                    options.storageChannels().apply(input.endpoint(), storageId),
+                    () -> WireCodec.rehearsalContext(options.identity().cluster(), epoch),
+                    StorageClient.Options.DEFAULT);
             ClientKeys keys = options.keys().get();
             try (RemoteStorage storage =
-                    RemoteStorage.open(
-                            client, id, order.getInput(), Purpose.RESTORE, order.getTicket())) {
-                RestoreJob.Spec spec =
-                        new RestoreJob.Spec(
-                                id,
-                                WireCodec.uuid(order.getPiece(), "backup id"),
-                                header,
-                                io.holdfast.agent.files.PathBytes.of(folder.toAbsolutePath()),
-                                List.of(),
-                                Overwrite.REFUSE,
-                                options.workers());
-                RestoreJob.Result restored =
-                        new RestoreJob(spec, piece -> piece.open(keys), storage, monitor).run();
-                long chunks =
-                        new RestoreVerifier(keys, storage, monitor, this::addProblem)
-                                .run(header, folder);
+                    RemoteStorage.open(client, id, order.getInput(), Purpose.RESTORE, order.getTicket())) {
+                RestoreJob.Spec spec = new RestoreJob.Spec(
+                        id,
+                        WireCodec.uuid(order.getPiece(), "backup id"),
+                        header,
+                        io.holdfast.agent.files.PathBytes.of(folder.toAbsolutePath()),
+                        List.of(),
+                        Overwrite.REFUSE,
+                        options.workers());
+                RestoreJob.Result restored = new RestoreJob(spec, piece -> piece.open(keys), storage, monitor).run();
+                long chunks = new RestoreVerifier(keys, storage, monitor, this::addProblem).run(header, folder);
                 List<DumpCheck> dumps = List.of();
                 if (problems().isEmpty()) {
-                    try (PieceReader piece =
-                            PieceReader.open(storage, stored -> stored.open(keys), header)) {
-                        dumps =
-                                new DumpLoadCheck(options.folder().resolveSibling(""))
-                                        .run(piece, folder, false, monitor);
+                    try (PieceReader piece = PieceReader.open(storage, stored -> stored.open(keys), header)) {
+                        dumps = new DumpLoadCheck(options.folder().resolveSibling(""))
+                                .run(piece, folder, false, monitor);
                     }
                 }
                 return SampleReply.newBuilder()

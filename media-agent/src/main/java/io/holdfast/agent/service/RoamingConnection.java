@@ -46,14 +46,14 @@ final class RoamingConnection implements AutoCloseable {
      * @param port the agent's loopback port
      * @param closeStorageChannels run before redialling, since the connections to storages are then dead too
      */
-    RoamingConnection(AgentConfig config, TlsMaterial tls, int port, Runnable closeStorageChannels)
-            throws IOException {
+    RoamingConnection(AgentConfig config, TlsMaterial tls, int port, Runnable closeStorageChannels) throws IOException {
         this.closeStorageChannels = closeStorageChannels;
         this.serversFile = config.dataDir().resolve("servers");
         this.savedServers = loadServers();
         this.dialer = new AgentDialer(tls, AgentConfig.loopback(port), this::updateServers);
         Files.writeString(config.portFile(), port + "\n");
-        dialer.dial(Stream.concat(config.servers().stream(), savedServers.stream()).toList());
+        dialer.dial(
+                Stream.concat(config.servers().stream(), savedServers.stream()).toList());
         networkWatcher.start();
     }
 
@@ -67,9 +67,7 @@ final class RoamingConnection implements AutoCloseable {
 
     private synchronized void updateServers(List<Endpoint> servers) {
         sourceAddresses =
-                servers.stream()
-                        .flatMap(RoamingConnection::sourceAddressFor)
-                        .collect(Collectors.toSet());
+                servers.stream().flatMap(RoamingConnection::sourceAddressFor).collect(Collectors.toSet());
         if (!servers.equals(savedServers)) {
             saveServers(servers);
         }

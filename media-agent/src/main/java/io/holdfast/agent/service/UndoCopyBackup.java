@@ -31,37 +31,24 @@ record UndoCopyBackup(Method.Transfer transfer) implements Method.Transfer {
     /** @param backup its input is the restore's target, so it may have parameters that only a target has */
     static UndoCopyBackup of(Method.Backup backup, MethodRegistry methods, Path home) {
         Identifier target = backup.input();
-        Method method =
-                methods.findByName(Source.of(target).map(Source::word).orElse(Source.FILES))
-                        .orElseGet(() -> methods.forSource(target));
-        Identifier input =
-                new Identifier(
-                        target.endpoint(),
-                        target.method(),
-                        target.params().stream()
-                                .filter(param ->
-                                        method.sourceParameters().takes(param)
-                                                || !method.targetParameters().takes(param))
-                                .toList(),
-                        target.location());
+        Method method = methods.findByName(Source.of(target).map(Source::word).orElse(Source.FILES))
+                .orElseGet(() -> methods.forSource(target));
+        Identifier input = new Identifier(
+                target.endpoint(),
+                target.method(),
+                target.params().stream()
+                        .filter(param -> method.sourceParameters().takes(param)
+                                || !method.targetParameters().takes(param))
+                        .toList(),
+                target.location());
         Method.Backup reading =
-                new Method.Backup(
-                        input,
-                        backup.piece(),
-                        backup.keys(),
-                        false,
-                        backup.epoch(),
-                        backup.order());
-        UndoFolder folder =
-                UndoFolder.of(home, WireCodec.uuid(backup.order().getUndoOf(), "job id"));
+                new Method.Backup(input, backup.piece(), backup.keys(), false, backup.epoch(), backup.order());
+        UndoFolder folder = UndoFolder.of(home, WireCodec.uuid(backup.order().getUndoOf(), "job id"));
         return new UndoCopyBackup((storage, monitor) -> {
             Optional<byte[]> aside =
-                    folder.aside()
-                            .map(fields ->
-                                    Json.strings(fields).print().getBytes(StandardCharsets.UTF_8));
+                    folder.aside().map(fields -> Json.strings(fields).print().getBytes(StandardCharsets.UTF_8));
             return (aside.isPresent()
-                            ? StreamMethod.transfer(
-                                    reading, dump -> dump.add(ASIDE_STREAM, aside.get()))
+                            ? StreamMethod.transfer(reading, dump -> dump.add(ASIDE_STREAM, aside.get()))
                             : methods.forSource(input).source(reading))
                     .run(storage, monitor);
         });
@@ -73,14 +60,10 @@ record UndoCopyBackup(Method.Transfer transfer) implements Method.Transfer {
         List<Omission> omissions = monitor.omissions().list();
         if (!omissions.isEmpty()) {
             Omission first = omissions.getFirst();
-            throw new JobFailed(
-                    (first.path().isEmpty()
-                                    ? ""
-                                    : PathEscaper.of(
-                                                    first.path()
-                                                            .getBytes(StandardCharsets.ISO_8859_1))
-                                            + ": ")
-                            + first.reason());
+            throw new JobFailed((first.path().isEmpty()
+                            ? ""
+                            : PathEscaper.of(first.path().getBytes(StandardCharsets.ISO_8859_1)) + ": ")
+                    + first.reason());
         }
         return outcome;
     }

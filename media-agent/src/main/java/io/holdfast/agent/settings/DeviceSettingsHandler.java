@@ -85,8 +85,7 @@ public final class DeviceSettingsHandler {
      */
     public record AppliedOrder(UUID job, Instant expiry, boolean changed) {}
 
-    public DeviceSettingsHandler(
-            Supplier<ClientKeys> keys, Trust trust, OrderStore orderStore, InstantSource clock) {
+    public DeviceSettingsHandler(Supplier<ClientKeys> keys, Trust trust, OrderStore orderStore, InstantSource clock) {
         this.keys = keys;
         this.trust = trust;
         this.orderStore = orderStore;
@@ -94,49 +93,38 @@ public final class DeviceSettingsHandler {
     }
 
     /** Returns the device's tag and, for a backup, its sealed settings. */
-    public ReadSettingsReply read(ReadSettingsRequest request, SettingsAdapter adapter)
-            throws IOException {
+    public ReadSettingsReply read(ReadSettingsRequest request, SettingsAdapter adapter) throws IOException {
         requireIdentifier(request.getIdentifier(), "READ");
         String tag = TagRule.requireTag(adapter.tag());
         ReadSettingsReply.Builder reply = ReadSettingsReply.newBuilder().setTag(tag);
         if (request.hasFields()) {
             CatalogRecord ordered =
-                    WireCodec.record(
-                            WireCodec.uuid(request.getPiece(), "backup id"), request.getFields());
+                    WireCodec.record(WireCodec.uuid(request.getPiece(), "backup id"), request.getFields());
             // Otherwise a node could make this device seal a header that impersonates a reference
             // device.
             if (!ordered.client().equals(keys.get().client())) {
                 throw new IOException(
-                        "This device is client %s, not %s"
-                                .formatted(keys.get().client(), ordered.client()));
+                        "This device is client %s, not %s".formatted(keys.get().client(), ordered.client()));
             }
             UUID job = WireCodec.uuid(request.getJob(), "job id");
-            reply.setPiece(
-                    SettingsPieceCodec.seal(tag, adapter.readSettings(), ordered, job, keys.get()));
+            reply.setPiece(SettingsPieceCodec.seal(tag, adapter.readSettings(), ordered, job, keys.get()));
         }
         return reply.build();
     }
 
     /** Writes the settings if they are authorized (see the class comment) and differ from the current ones. */
-    public WriteSettingsReply write(WriteSettingsRequest request, SettingsAdapter adapter)
-            throws IOException {
+    public WriteSettingsReply write(WriteSettingsRequest request, SettingsAdapter adapter) throws IOException {
         requireIdentifier(request.getIdentifier(), "WRITE");
         return switch (request.getByCase()) {
             case BY_NOT_SET ->
-                    apply(
-                            request,
-                            adapter,
-                            SettingsPieceCodec.open(
-                                    request.getPiece(), own -> own.open(keys.get())));
+                apply(request, adapter, SettingsPieceCodec.open(request.getPiece(), own -> own.open(keys.get())));
             case GRANT -> writeByGrant(request, adapter);
             case GROUP -> writeByGroupOrder(request, adapter);
         };
     }
 
-    private WriteSettingsReply writeByGrant(WriteSettingsRequest request, SettingsAdapter adapter)
-            throws IOException {
-        SettingsDocument document =
-                SettingsPieceCodec.open(request.getPiece(), trust.open(request.getGrant()));
+    private WriteSettingsReply writeByGrant(WriteSettingsRequest request, SettingsAdapter adapter) throws IOException {
+        SettingsDocument document = SettingsPieceCodec.open(request.getPiece(), trust.open(request.getGrant()));
         String tag = adapter.tag();
         if (!document.getTag().equals(tag)) {
             throw new IOException(
@@ -146,47 +134,40 @@ public final class DeviceSettingsHandler {
         return apply(request, adapter, document);
     }
 
-    private WriteSettingsReply writeByGroupOrder(
-            WriteSettingsRequest request, SettingsAdapter adapter) throws IOException {
+    private WriteSettingsReply writeByGroupOrder(WriteSettingsRequest request, SettingsAdapter adapter)
+            throws IOException {
         GroupRestoreOrderCrypto.Terms order;
         Reference root;
         try {
             order = trust.verify(request.getGroup().getOrder());
-            root =
-                    order.openRoot(
-                            adapter.tag(),
-                            trust.client(),
-                            trust.key(),
-                            request.getGroup().getPadsList());
+            root = order.openRoot(
+                    adapter.tag(),
+                    trust.client(),
+                    trust.key(),
+                    request.getGroup().getPadsList());
         } catch (WrongKey e) {
             throw new IOException("This device rejects " + e.getMessage(), e);
         }
         Instant now = clock.instant();
         if (now.isAfter(order.expiry())
                 || order.expiry()
-                        .isAfter(
-                                now.plus(GroupRestoreOrderCrypto.ORDER_TTL).plus(MAX_CLOCK_SKEW))) {
-            throw new IOException(
-                    "The request is valid for the seven days until %s, and this device's clock says %s"
-                            .formatted(order.expiry(), now));
+                        .isAfter(now.plus(GroupRestoreOrderCrypto.ORDER_TTL).plus(MAX_CLOCK_SKEW))) {
+            throw new IOException("The request is valid for the seven days until %s, and this device's clock says %s"
+                    .formatted(order.expiry(), now));
         }
-        SettingsDocument document =
-                SettingsPieceCodec.open(
-                        request.getPiece(),
-                        header -> {
-                            if (!header.root().equals(root.id())) {
-                                throw new WrongKey(
-                                        "the backup: the order gives another one to its tag");
-                            }
-                            return root;
-                        });
+        SettingsDocument document = SettingsPieceCodec.open(request.getPiece(), header -> {
+            if (!header.root().equals(root.id())) {
+                throw new WrongKey("the backup: the order gives another one to its tag");
+            }
+            return root;
+        });
         Optional<AppliedOrder> last = orderStore.last();
         if (last.isPresent() && last.get().job().equals(order.job())) {
             return reply(last.get().changed(), document);
         }
         if (last.isPresent() && !order.expiry().isAfter(last.get().expiry())) {
-            throw new IOException(
-                    "This device has applied a later group restore, " + last.get().job());
+            throw new IOException("This device has applied a later group restore, "
+                    + last.get().job());
         }
         WriteSettingsReply reply = apply(request, adapter, document);
         if (!request.getDryRun()) {
@@ -196,8 +177,7 @@ public final class DeviceSettingsHandler {
     }
 
     private static WriteSettingsReply apply(
-            WriteSettingsRequest request, SettingsAdapter adapter, SettingsDocument document)
-            throws IOException {
+            WriteSettingsRequest request, SettingsAdapter adapter, SettingsDocument document) throws IOException {
         boolean differs = !hasSettings(adapter, document.getSettingsList());
         if (differs && !request.getDryRun()) {
             adapter.writeSettings(document.getSettingsList());
@@ -205,8 +185,7 @@ public final class DeviceSettingsHandler {
         return reply(differs, document);
     }
 
-    private static boolean hasSettings(SettingsAdapter adapter, List<Setting> settings)
-            throws IOException {
+    private static boolean hasSettings(SettingsAdapter adapter, List<Setting> settings) throws IOException {
         try {
             return adapter.readSettings().equals(settings);
         } catch (RemoteException e) {
@@ -230,15 +209,14 @@ public final class DeviceSettingsHandler {
                 || !SettingsPieceCodec.isSettingsIdentifier(identifier)
                 || !List.of(SettingsPieceCodec.READ_LOCATION, SettingsPieceCodec.WRITE_LOCATION)
                         .contains(identifier.location())) {
-            throw new IOException(
-                    "Refused %s: expected %s:%s?%s"
-                            .formatted(
-                                    identifier,
-                                    direction,
-                                    SettingsPieceCodec.METHOD_NAME,
-                                    direction.equals("READ")
-                                            ? SettingsPieceCodec.READ_LOCATION
-                                            : SettingsPieceCodec.WRITE_LOCATION));
+            throw new IOException("Refused %s: expected %s:%s?%s"
+                    .formatted(
+                            identifier,
+                            direction,
+                            SettingsPieceCodec.METHOD_NAME,
+                            direction.equals("READ")
+                                    ? SettingsPieceCodec.READ_LOCATION
+                                    : SettingsPieceCodec.WRITE_LOCATION));
         }
     }
 }

@@ -65,12 +65,8 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
             InstantSource clock) {
         this.contextCheck = contextCheck;
         this.configFile = dataDir.resolve(SettingsAdapterFactory.FILE_NAME);
-        this.handler =
-                new DeviceSettingsHandler(
-                        keys,
-                        new Certified(keys.get().client(), tls),
-                        new Note(dataDir.resolve("settings-order")),
-                        clock);
+        this.handler = new DeviceSettingsHandler(
+                keys, new Certified(keys.get().client(), tls), new Note(dataDir.resolve("settings-order")), clock);
     }
 
     record Certified(UUID client, TlsMaterial tls) implements DeviceSettingsHandler.Trust {
@@ -98,11 +94,8 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
             }
             try {
                 JsonView note = Json.parse(Files.readString(file)).view();
-                return Optional.of(
-                        new DeviceSettingsHandler.AppliedOrder(
-                                note.uuid("job"),
-                                Instant.parse(note.string("end")),
-                                note.bool("changed")));
+                return Optional.of(new DeviceSettingsHandler.AppliedOrder(
+                        note.uuid("job"), Instant.parse(note.string("end")), note.bool("changed")));
             } catch (FormatException | DateTimeException e) {
                 throw new IOException(file + " is damaged. Remove it", e);
             }
@@ -110,12 +103,11 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
 
         @Override
         public void save(DeviceSettingsHandler.AppliedOrder order) throws RemoteException {
-            Json note =
-                    Json.object()
-                            .put("job", order.job())
-                            .put("end", order.expiry().toString())
-                            .put("changed", order.changed())
-                            .build();
+            Json note = Json.object()
+                    .put("job", order.job())
+                    .put("end", order.expiry().toString())
+                    .put("changed", order.changed())
+                    .build();
             try {
                 DurableFile.write(file, note.print().getBytes(StandardCharsets.UTF_8));
             } catch (IOException e) {
@@ -173,8 +165,7 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
         String message = String.valueOf(e.getMessage());
         return switch (e) {
             case RemoteException.Unavailable _ -> RpcErrors.unavailable(message, "");
-            case RemoteException.Unknown _ ->
-                    RpcErrors.status(ErrorDetail.Code.CODE_UNSPECIFIED, message, "");
+            case RemoteException.Unknown _ -> RpcErrors.status(ErrorDetail.Code.CODE_UNSPECIFIED, message, "");
             case FileSystemException _ -> RpcErrors.refused(ErrorText.of(e), "");
             case IOException _ -> RpcErrors.refused(message, "");
             default -> RpcErrors.fromHandler(e);

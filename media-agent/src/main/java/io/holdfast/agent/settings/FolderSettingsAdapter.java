@@ -46,14 +46,12 @@ import java.util.stream.Stream;
  *
  * @param keepRules match device-specific top-level files, such as keys, which are neither backed up nor replaced
  */
-record FolderSettingsAdapter(
-        Path folder, List<TagRule> keepRules, SettingsAdapterFactory.Tag tagSource)
+record FolderSettingsAdapter(Path folder, List<TagRule> keepRules, SettingsAdapterFactory.Tag tagSource)
         implements SettingsAdapter {
     private static final int MAX_DEPTH = 16;
 
     /** Ordered from the highest mode bit to the lowest. */
-    private static final List<PosixFilePermission> PERMISSION_BITS =
-            List.of(PosixFilePermission.values());
+    private static final List<PosixFilePermission> PERMISSION_BITS = List.of(PosixFilePermission.values());
 
     private Path workDir() {
         return folder.resolveSibling("." + folder.getFileName() + ".holdfast");
@@ -85,8 +83,7 @@ record FolderSettingsAdapter(
     @Override
     public List<Setting> readSettings() throws IOException {
         recover();
-        try (DirectoryStream<Path> parent =
-                Files.newDirectoryStream(Objects.requireNonNull(folder.getParent()))) {
+        try (DirectoryStream<Path> parent = Files.newDirectoryStream(Objects.requireNonNull(folder.getParent()))) {
             Walk walk = new Walk();
             walk.collectSettings((SecureDirectoryStream<Path>) parent, folder, "", 0);
             return List.copyOf(walk.found.values());
@@ -100,12 +97,11 @@ record FolderSettingsAdapter(
         final SortedMap<String, Setting> found = new TreeMap<>();
         private long bytes;
 
-        void collectSettings(SecureDirectoryStream<Path> parent, Path path, String name, int depth)
-                throws IOException {
+        void collectSettings(SecureDirectoryStream<Path> parent, Path path, String name, int depth) throws IOException {
             Path last = Objects.requireNonNull(path.getFileName());
-            PosixFileAttributes attributes =
-                    parent.getFileAttributeView(last, PosixFileAttributeView.class, NOFOLLOW_LINKS)
-                            .readAttributes();
+            PosixFileAttributes attributes = parent.getFileAttributeView(
+                            last, PosixFileAttributeView.class, NOFOLLOW_LINKS)
+                    .readAttributes();
             if (depth > MAX_DEPTH
                     || attributes.isOther()
                     || name.contains("\uFFFD")
@@ -117,33 +113,26 @@ record FolderSettingsAdapter(
             Setting.Builder setting = Setting.newBuilder().setName(name);
             if (attributes.isSymbolicLink()) {
                 setting.setKind(Setting.Kind.LINK)
-                        .setValue(ByteString.copyFromUtf8(Files.readSymbolicLink(path).toString()));
+                        .setValue(ByteString.copyFromUtf8(
+                                Files.readSymbolicLink(path).toString()));
             } else {
                 setting.setUser(attributes.owner().getName())
                         .setGroup(attributes.group().getName())
-                        .setMode(
-                                attributes.permissions().stream()
-                                        .mapToInt(bit -> 0400 >> PERMISSION_BITS.indexOf(bit))
-                                        .sum());
+                        .setMode(attributes.permissions().stream()
+                                .mapToInt(bit -> 0400 >> PERMISSION_BITS.indexOf(bit))
+                                .sum());
             }
             if (attributes.isRegularFile()) {
-                try (InputStream in =
-                        Channels.newInputStream(
-                                parent.newByteChannel(
-                                        last, Set.of(StandardOpenOption.READ, NOFOLLOW_LINKS)))) {
-                    setting.setValue(
-                            ByteString.copyFrom(in.readNBytes(SettingsPieceCodec.MAX_BYTES + 1)));
+                try (InputStream in = Channels.newInputStream(
+                        parent.newByteChannel(last, Set.of(StandardOpenOption.READ, NOFOLLOW_LINKS)))) {
+                    setting.setValue(ByteString.copyFrom(in.readNBytes(SettingsPieceCodec.MAX_BYTES + 1)));
                 }
             }
-            found.put(
-                    name,
-                    (attributes.isDirectory() ? setting.setKind(Setting.Kind.FOLDER) : setting)
-                            .build());
+            found.put(name, (attributes.isDirectory() ? setting.setKind(Setting.Kind.FOLDER) : setting).build());
             bytes += setting.getValue().size();
             SettingsPieceCodec.requireWithinLimits(found.size(), bytes);
             if (attributes.isDirectory()) {
-                try (SecureDirectoryStream<Path> below =
-                        parent.newDirectoryStream(last, NOFOLLOW_LINKS)) {
+                try (SecureDirectoryStream<Path> below = parent.newDirectoryStream(last, NOFOLLOW_LINKS)) {
                     for (Path child : below) {
                         String childName = (name.isEmpty() ? "" : name + "/") + child.getFileName();
                         if (!isKept(childName)) {
@@ -157,17 +146,15 @@ record FolderSettingsAdapter(
 
     @Override
     public void writeSettings(List<Setting> all) throws IOException {
-        List<Setting> settings =
-                all.stream()
-                        .filter(setting -> !isKept(setting.getName().split("/", 2)[0]))
-                        .toList();
+        List<Setting> settings = all.stream()
+                .filter(setting -> !isKept(setting.getName().split("/", 2)[0]))
+                .toList();
         requireTree(settings);
         recover();
         boolean exists = Files.exists(folder, NOFOLLOW_LINKS);
         if (exists && !Files.isDirectory(folder, NOFOLLOW_LINKS)) {
             throw new IOException(
-                    "%s is not a folder; name the real one in %s"
-                            .formatted(folder, SettingsAdapterFactory.FILE_NAME));
+                    "%s is not a folder; name the real one in %s".formatted(folder, SettingsAdapterFactory.FILE_NAME));
         }
         Files.createDirectory(workDir(), PosixFilePermissions.asFileAttribute(permissions(0700)));
         try {
@@ -188,8 +175,7 @@ record FolderSettingsAdapter(
             Files.move(next, folder, StandardCopyOption.ATOMIC_MOVE);
             DurableFile.syncParent(folder);
         } catch (InvalidPathException e) {
-            throw new IOException(
-                    "The backup has a name or a symlink that no file system takes", e);
+            throw new IOException("The backup has a name or a symlink that no file system takes", e);
         } finally {
             recover();
         }
@@ -208,8 +194,7 @@ record FolderSettingsAdapter(
             String[] steps = name.split("/", -1);
             if (steps.length > MAX_DEPTH
                     || Stream.of(steps).anyMatch(step -> step.matches("\\.{0,2}"))
-                    || before.get(name.substring(0, Math.max(0, name.lastIndexOf('/'))))
-                            != Setting.Kind.FOLDER
+                    || before.get(name.substring(0, Math.max(0, name.lastIndexOf('/')))) != Setting.Kind.FOLDER
                     || before.put(name, setting.getKind()) != null) {
                 throw new IOException(
                         "The backup has a setting that is not in its folder; its device may be compromised");
@@ -220,20 +205,17 @@ record FolderSettingsAdapter(
     private static void createEntry(Path path, Setting setting) throws IOException {
         switch (setting.getKind()) {
             case FOLDER -> Files.createDirectory(path);
-            case LINK -> Files.createSymbolicLink(path, Path.of(setting.getValue().toStringUtf8()));
-            case VALUE ->
-                    Files.write(
-                            path, setting.getValue().toByteArray(), StandardOpenOption.CREATE_NEW);
+            case LINK ->
+                Files.createSymbolicLink(path, Path.of(setting.getValue().toStringUtf8()));
+            case VALUE -> Files.write(path, setting.getValue().toByteArray(), StandardOpenOption.CREATE_NEW);
             case UNRECOGNIZED ->
-                    throw new IOException(
-                            "The backup has a kind of setting that this agent does not know");
+                throw new IOException("The backup has a kind of setting that this agent does not know");
         }
     }
 
     private void linkKeptFiles(Path next) throws IOException {
         try (DirectoryStream<Path> own =
-                Files.newDirectoryStream(
-                        folder, path -> isKept(String.valueOf(path.getFileName())))) {
+                Files.newDirectoryStream(folder, path -> isKept(String.valueOf(path.getFileName())))) {
             for (Path path : own) {
                 if (Files.isDirectory(path, NOFOLLOW_LINKS)) {
                     throw new IOException(path + " is a folder, and only files can be kept");
@@ -249,17 +231,14 @@ record FolderSettingsAdapter(
             return;
         }
         UserPrincipalLookupService accounts = path.getFileSystem().getUserPrincipalLookupService();
-        PosixFileAttributeView view =
-                Files.getFileAttributeView(path, PosixFileAttributeView.class);
+        PosixFileAttributeView view = Files.getFileAttributeView(path, PosixFileAttributeView.class);
         try (FileChannel open = FileChannel.open(path, StandardOpenOption.READ)) {
             view.setGroup(accounts.lookupPrincipalByGroupName(setting.getGroup()));
             view.setOwner(accounts.lookupPrincipalByName(setting.getUser()));
             view.setPermissions(permissions(setting.getMode()));
             open.force(true);
         } catch (UserPrincipalNotFoundException e) {
-            throw new IOException(
-                    "This device has no user or group '" + e.getName() + "'; nothing was changed",
-                    e);
+            throw new IOException("This device has no user or group '" + e.getName() + "'; nothing was changed", e);
         }
     }
 

@@ -33,10 +33,7 @@ import org.jspecify.annotations.Nullable;
  *     the device's current values
  */
 record HttpSettingsAdapter(
-        Transport transport,
-        SortedMap<String, URI> urls,
-        List<String> keepFields,
-        SettingsAdapterFactory.Tag tagSource)
+        Transport transport, SortedMap<String, URI> urls, List<String> keepFields, SettingsAdapterFactory.Tag tagSource)
         implements SettingsAdapter {
     /** Sends HTTP requests to the device. */
     record Transport(String verb, Map<String, String> headers) {
@@ -76,13 +73,9 @@ record HttpSettingsAdapter(
                     }
                 }
                 status = http.getResponseCode();
-                answer =
-                        status / 100 == 2 && body == null
-                                ? read(http.getInputStream())
-                                : new byte[0];
+                answer = status / 100 == 2 && body == null ? read(http.getInputStream()) : new byte[0];
             } catch (IOException e) {
-                throw retryableError(
-                        sent, "The device does not answer " + what + ": " + e.getMessage());
+                throw retryableError(sent, "The device does not answer " + what + ": " + e.getMessage());
             } finally {
                 http.disconnect();
             }
@@ -98,9 +91,7 @@ record HttpSettingsAdapter(
         }
 
         private static RemoteException retryableError(boolean sent, String message) {
-            return sent
-                    ? new RemoteException.Unknown(message, null)
-                    : new RemoteException.Unavailable(message, null);
+            return sent ? new RemoteException.Unknown(message, null) : new RemoteException.Unavailable(message, null);
         }
 
         /** Reads a response until it ends or exceeds the size limit. An overall timeout guards against a very slow sender. */
@@ -108,9 +99,7 @@ record HttpSettingsAdapter(
             long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
             ByteArrayOutputStream all = new ByteArrayOutputStream();
             byte[] buffer = new byte[8192];
-            for (int count;
-                    all.size() <= SettingsPieceCodec.MAX_BYTES
-                            && (count = in.read(buffer)) >= 0; ) {
+            for (int count; all.size() <= SettingsPieceCodec.MAX_BYTES && (count = in.read(buffer)) >= 0; ) {
                 if (System.nanoTime() - end > 0) {
                     throw new IOException("its answer does not end");
                 }
@@ -132,9 +121,7 @@ record HttpSettingsAdapter(
             for (String field : fields) {
                 tag.add(
                         switch (all.get(field)) {
-                            case null ->
-                                    throw new IOException(
-                                            "The answer of tagUrl has no field '" + field + "'");
+                            case null -> throw new IOException("The answer of tagUrl has no field '" + field + "'");
                             case Json.Str(String text) -> text;
                             case Json other -> other.print();
                         });
@@ -153,11 +140,10 @@ record HttpSettingsAdapter(
         List<Setting> settings = new ArrayList<>();
         for (Map.Entry<String, URI> url : urls.entrySet()) {
             byte[] body = withDeviceFields(url.getKey(), transport.get(url.getValue()), Map.of());
-            settings.add(
-                    Setting.newBuilder()
-                            .setName(url.getKey())
-                            .setValue(ByteString.copyFrom(body))
-                            .build());
+            settings.add(Setting.newBuilder()
+                    .setName(url.getKey())
+                    .setValue(ByteString.copyFrom(body))
+                    .build());
         }
         return settings;
     }
@@ -166,15 +152,13 @@ record HttpSettingsAdapter(
     public void writeSettings(List<Setting> settings) throws IOException {
         if (!settings.stream().map(Setting::getName).toList().equals(List.copyOf(urls.keySet()))
                 || settings.stream().anyMatch(setting -> setting.getKind() != Setting.Kind.VALUE)) {
-            throw new IOException(
-                    "The backup has other settings than this device's " + urls.keySet());
+            throw new IOException("The backup has other settings than this device's " + urls.keySet());
         }
         Map<URI, byte[]> bodies = new LinkedHashMap<>();
         for (Setting setting : settings) {
             String name = setting.getName();
             URI url = Objects.requireNonNull(urls.get(name));
-            Map<String, Json> deviceFields =
-                    keepFields.isEmpty() ? Map.of() : parseObject(name, transport.get(url));
+            Map<String, Json> deviceFields = keepFields.isEmpty() ? Map.of() : parseObject(name, transport.get(url));
             bodies.put(url, withDeviceFields(name, setting.getValue().toByteArray(), deviceFields));
         }
         int written = 0;
@@ -185,8 +169,7 @@ record HttpSettingsAdapter(
                 throw written == 0
                         ? e
                         : new RemoteException.Unknown(
-                                "%s of %s settings are written. %s"
-                                        .formatted(written, bodies.size(), e.getMessage()),
+                                "%s of %s settings are written. %s".formatted(written, bodies.size(), e.getMessage()),
                                 e);
             }
             written++;
@@ -194,8 +177,7 @@ record HttpSettingsAdapter(
     }
 
     /** Returns the body with its device-specific fields replaced by those in {@code deviceFields}. */
-    private byte[] withDeviceFields(String name, byte[] body, Map<String, Json> deviceFields)
-            throws IOException {
+    private byte[] withDeviceFields(String name, byte[] body, Map<String, Json> deviceFields) throws IOException {
         if (keepFields.isEmpty()) {
             return body;
         }
@@ -206,8 +188,7 @@ record HttpSettingsAdapter(
         return new Json.Obj(fields).print().getBytes(StandardCharsets.UTF_8);
     }
 
-    private static SortedMap<String, Json> parseObject(String name, byte[] body)
-            throws IOException {
+    private static SortedMap<String, Json> parseObject(String name, byte[] body) throws IOException {
         try {
             if (Json.parse(new String(body, StandardCharsets.UTF_8)) instanceof Json.Obj object) {
                 return new TreeMap<>(object.fields());
@@ -215,7 +196,6 @@ record HttpSettingsAdapter(
         } catch (FormatException e) {
             // Its message would quote settings, which no server may read.
         }
-        throw new IOException(
-                "'" + name + "' is not a JSON object, so its fields cannot be selected");
+        throw new IOException("'" + name + "' is not a JSON object, so its fields cannot be selected");
     }
 }

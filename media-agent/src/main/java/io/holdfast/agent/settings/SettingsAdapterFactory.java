@@ -63,8 +63,7 @@ public final class SettingsAdapterFactory {
                     e);
         } catch (FormatException e) {
             // Its message would quote the file, which may hold a password.
-            throw new IOException(
-                    file + " is wrong: expected " + e.expected() + errorLocation(e), e);
+            throw new IOException(file + " is wrong: expected " + e.expected() + errorLocation(e), e);
         }
     }
 
@@ -98,14 +97,12 @@ public final class SettingsAdapterFactory {
     private static SettingsAdapter folderAdapter(JsonView config) {
         Path folder = parsePath(config.get("folder"));
         if (folder.getNameCount() < 2) {
-            throw config.get("folder")
-                    .refuse("a folder in another one, as /etc/app: it is replaced as a whole");
+            throw config.get("folder").refuse("a folder in another one, as /etc/app: it is replaced as a whole");
         }
         List<String> keep = new ArrayList<>(strings(config, "keep"));
-        Optional<Path> tag =
-                config.optional("tagFile")
-                        .map(SettingsAdapterFactory::parsePath)
-                        .filter(f -> f.startsWith(folder));
+        Optional<Path> tag = config.optional("tagFile")
+                .map(SettingsAdapterFactory::parsePath)
+                .filter(f -> f.startsWith(folder));
         if (tag.isPresent()) {
             if (!folder.equals(tag.get().getParent())) {
                 throw config.get("tagFile").refuse("a file outside the folder, or at its top");
@@ -113,9 +110,7 @@ public final class SettingsAdapterFactory {
             keep.add(String.valueOf(tag.get().getFileName()));
         }
         return new FolderSettingsAdapter(
-                folder,
-                keep.stream().map(name -> new TagRule(name, true, 0)).toList(),
-                tagSource(config));
+                folder, keep.stream().map(name -> new TagRule(name, true, 0)).toList(), tagSource(config));
     }
 
     private static SettingsAdapter httpAdapter(JsonView config) {
@@ -135,13 +130,9 @@ public final class SettingsAdapterFactory {
             throw config.get("headers").refuse("names and values of HTTP headers");
         }
         HttpSettingsAdapter.Transport transport = new HttpSettingsAdapter.Transport(verb, headers);
-        Tag tag =
-                config.has("tagUrl")
-                        ? HttpSettingsAdapter.tagAt(
-                                transport,
-                                parseUrl(config.get("tagUrl")),
-                                strings(config, "tagFields"))
-                        : tagSource(config);
+        Tag tag = config.has("tagUrl")
+                ? HttpSettingsAdapter.tagAt(transport, parseUrl(config.get("tagUrl")), strings(config, "tagFields"))
+                : tagSource(config);
         return new HttpSettingsAdapter(transport, urls, strings(config, "keep"), tag);
     }
 

@@ -48,7 +48,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** An agent is granted pieces, and reads them in real child processes. */
 @Tag("slow")
 class ChildProcessJobRunnerTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final MemoryChunkStore store = new MemoryChunkStore(UUID.randomUUID());
     private AgentFixture fixture;
     private Path source;
@@ -94,23 +96,21 @@ class ChildProcessJobRunnerTest {
         ByteString header = made.getPieceHeader();
         List<ListEntry> all = new ArrayList<>();
         fixture.agent()
-                .list(
-                        ListOrder.newBuilder()
-                                .setContext(fixture.context())
-                                .setInput(fixture.storageId("READ"))
-                                .setPieceHeader(header)
-                                .setTicket(fixture.readTicket(header))
-                                .setGrant(fixture.grant(header))
-                                .setPath(path)
-                                .setRecursive(true)
-                                .build())
+                .list(ListOrder.newBuilder()
+                        .setContext(fixture.context())
+                        .setInput(fixture.storageId("READ"))
+                        .setPieceHeader(header)
+                        .setTicket(fixture.readTicket(header))
+                        .setGrant(fixture.grant(header))
+                        .setPath(path)
+                        .setRecursive(true)
+                        .build())
                 .forEachRemaining(all::add);
         return all;
     }
 
     private static FileAttributes of(String user) {
-        return new FileAttributes(
-                0755, 0, 0, user, "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
+        return new FileAttributes(0755, 0, 0, user, "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
     }
 
     private static ManifestEntry folder(String name, String user, Reference node) {
@@ -121,18 +121,15 @@ class ChildProcessJobRunnerTest {
     private void forge(Forgery forgery) throws Exception {
         UUID session = UUID.randomUUID();
         try (ChunkSealer sealer = new ChunkSealer(fixture.keys)) {
-            ManifestWriter writer =
-                    new ManifestWriter((plain, children) -> {
-                        ChunkSealer.Sealed node = sealer.node(plain, children);
-                        store.append(session, node.frame(), 0, node.frame().length);
-                        return node.reference();
-                    });
+            ManifestWriter writer = new ManifestWriter((plain, children) -> {
+                ChunkSealer.Sealed node = sealer.node(plain, children);
+                store.append(session, node.frame(), 0, node.frame().length);
+                return node.reference();
+            });
             Reference root = writer.writeRoot(folder("", "", forgery.make(writer)));
-            PieceHeader honest =
-                    PieceHeader.parse(store.read(WireCodec.chunkId(made.getPieceHeader())));
+            PieceHeader honest = PieceHeader.parse(store.read(WireCodec.chunkId(made.getPieceHeader())));
             PieceHeader forged =
-                    PieceHeader.seal(
-                            honest.record(), session, false, Chunking.DEFAULT, root, fixture.keys);
+                    PieceHeader.seal(honest.record(), session, false, Chunking.DEFAULT, root, fixture.keys);
             assertThat(store.commitPiece(session, forged.frame())).isEmpty();
             made = made.toBuilder().setPieceHeader(WireCodec.bytes(forged.id())).build();
         }
@@ -143,15 +140,15 @@ class ChildProcessJobRunnerTest {
         forge(writer -> {
             Reference below = writer.writeDirectory(List.of());
             for (int i = 0; i < 40; i++) {
-                below =
-                        writer.writeDirectory(
-                                List.of(folder("a", "", below), folder("b", "", below)));
+                below = writer.writeDirectory(List.of(folder("a", "", below), folder("b", "", below)));
             }
             return below;
         });
         order.mergeFrom(granted(dir.resolve("out")).build()).getRestoreBuilder().setDryRun(true);
         Iterator<JobEvent> events = fixture.agent().run(order.build());
-        Waits.await().pollInterval(Duration.ofMillis(20)).until(() -> !children().isEmpty());
+        Waits.await()
+                .pollInterval(Duration.ofMillis(20))
+                .until(() -> !children().isEmpty());
         return events;
     }
 
@@ -172,8 +169,7 @@ class ChildProcessJobRunnerTest {
     @Test
     void anOwnersTestIsComparedWithItsPiece() {
         Path target = dir.resolve("test");
-        JobOrder.Builder order =
-                granted(target).setOutput(fixture.agentId("WRITE:copy:test", target.toString()));
+        JobOrder.Builder order = granted(target).setOutput(fixture.agentId("WRITE:copy:test", target.toString()));
 
         Outcome done = fixture.run(order.build()).outcome;
 
@@ -194,13 +190,11 @@ class ChildProcessJobRunnerTest {
 
     @Test
     void aDamagedChunkCostsOneFile() {
-        ChunkId middle =
-                store.tail(LogPosition.START, 1000).stream()
-                        .filter(frame ->
-                                frame.kind() == FrameKind.DATA && frame.frameBytes() > 9999)
-                        .toList()
-                        .get(3)
-                        .id();
+        ChunkId middle = store.tail(LogPosition.START, 1000).stream()
+                .filter(frame -> frame.kind() == FrameKind.DATA && frame.frameBytes() > 9999)
+                .toList()
+                .get(3)
+                .id();
         store.damage(middle, 8000);
 
         AgentFixture.Run run = fixture.run(granted(dir.resolve("out")).build());
@@ -239,8 +233,7 @@ class ChildProcessJobRunnerTest {
         Outcome outcome = AgentFixture.collect(events).outcome;
         assertThat(outcome.getState()).isEqualTo(Outcome.State.FAILED);
         assertThat(outcome.getMessage()).contains("exit code 137").doesNotContain("stays");
-        assertThat(fixture.backup(source, "full").outcome.getState())
-                .isEqualTo(Outcome.State.COMPLETED);
+        assertThat(fixture.backup(source, "full").outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
     }
 
     @Test
@@ -249,16 +242,14 @@ class ChildProcessJobRunnerTest {
         var _ = endless(JobOrder.newBuilder());
         Waits.await().pollInterval(Duration.ofMillis(20)).until(() -> children().size() >= 2);
 
-        assertThat(fixture.backup(source, "full").outcome.getState())
-                .isEqualTo(Outcome.State.COMPLETED);
+        assertThat(fixture.backup(source, "full").outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
         assertThat(children()).hasSize(2);
     }
 
     @Test
     void noGuestPassesForAnInterruptedRestore() throws Exception {
         String name = ".holdfast-" + UUID.randomUUID() + "-1";
-        forge(writer ->
-                writer.writeDirectory(List.of(folder(name, "", writer.writeDirectory(List.of())))));
+        forge(writer -> writer.writeDirectory(List.of(folder(name, "", writer.writeDirectory(List.of())))));
 
         AgentFixture.Run run = fixture.run(granted(dir.resolve("out")).build());
 
@@ -287,16 +278,13 @@ class ChildProcessJobRunnerTest {
         JobOrder.Builder order = JobOrder.newBuilder();
         Iterator<JobEvent> events = endless(order);
 
-        var _ =
-                fixture.agent()
-                        .cancel(
-                                CancelRequest.newBuilder()
-                                        .setContext(fixture.context())
-                                        .setJob(order.getJob())
-                                        .build());
+        var _ = fixture.agent()
+                .cancel(CancelRequest.newBuilder()
+                        .setContext(fixture.context())
+                        .setJob(order.getJob())
+                        .build());
 
-        assertThat(AgentFixture.collect(events).outcome.getState())
-                .isEqualTo(Outcome.State.CANCELLED);
+        assertThat(AgentFixture.collect(events).outcome.getState()).isEqualTo(Outcome.State.CANCELLED);
     }
 
     /** Empty files take nothing of a tmpfs, so no look at the disk stops these. */
@@ -311,9 +299,7 @@ class ChildProcessJobRunnerTest {
         Path target = Files.createDirectory(dir.resolve("disk")).resolve("copy");
         TestTree.sh(dir, "mount -t tmpfs -o size=40m none disk");
         try {
-            JobOrder.Builder order =
-                    granted(target)
-                            .setOutput(fixture.agentId("WRITE:copy:files", target.toString()));
+            JobOrder.Builder order = granted(target).setOutput(fixture.agentId("WRITE:copy:files", target.toString()));
 
             assertThat(fixture.run(order.build()).outcome.getMessage()).contains("no space left");
             assertThat(target).doesNotExist();
@@ -329,9 +315,9 @@ class ChildProcessJobRunnerTest {
         TestTree.sh(dir, "mount -t tmpfs -o size=200m none disk; fallocate -l 170m disk/ours");
         try {
             Outcome foreign = fixture.run(granted(disk.resolve("a")).build()).outcome;
-            Outcome own =
-                    fixture.run(fixture.restoreOrder(backup, made, disk.resolve("b")).build())
-                            .outcome;
+            Outcome own = fixture.run(fixture.restoreOrder(backup, made, disk.resolve("b"))
+                            .build())
+                    .outcome;
 
             assertThat(foreign.getMessage()).contains("a reserve is kept");
             assertThat(own.getState()).as(own.getMessage()).isEqualTo(Outcome.State.COMPLETED);

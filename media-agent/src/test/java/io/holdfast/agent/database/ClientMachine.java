@@ -63,35 +63,33 @@ final class ClientMachine implements AutoCloseable {
 
     /** Why a job has failed. */
     static String failed(AgentFixture.Run run) {
-        assertThat(run.outcome.getState())
-                .as(run.outcome.getMessage())
-                .isEqualTo(Outcome.State.FAILED);
+        assertThat(run.outcome.getState()).as(run.outcome.getMessage()).isEqualTo(Outcome.State.FAILED);
         return run.outcome.getMessage();
     }
 
     /** Runs a script in the folder, which must succeed; answers what it said. */
     String sh(String script) throws IOException {
-        Process process =
-                new ProcessBuilder("sh", "-ec", "PATH=$PATH:/usr/sbin:/sbin; umask 022; " + script)
-                        .directory(dir.toFile())
-                        .redirectErrorStream(true)
-                        .start();
+        Process process = new ProcessBuilder("sh", "-ec", "PATH=$PATH:/usr/sbin:/sbin; umask 022; " + script)
+                .directory(dir.toFile())
+                .redirectErrorStream(true)
+                .start();
         String said = new String(process.getInputStream().readAllBytes(), UTF_8);
-        assertThat(process.onExit().join().exitValue()).as("%s: %s", script, said).isZero();
+        assertThat(process.onExit().join().exitValue())
+                .as("%s: %s", script, said)
+                .isZero();
         return said.strip();
     }
 
     /** Writes a program of the shell. */
     void program(String path, String script) throws IOException {
-        sh(
-                "mkdir -p $(dirname "
-                        + path
-                        + "); cat > "
-                        + path
-                        + " <<'END'\n#!/bin/sh\n"
-                        + script
-                        + "\nEND\nchmod 755 "
-                        + path);
+        sh("mkdir -p $(dirname "
+                + path
+                + "); cat > "
+                + path
+                + " <<'END'\n#!/bin/sh\n"
+                + script
+                + "\nEND\nchmod 755 "
+                + path);
     }
 
     private Endpoint agent() {
@@ -104,20 +102,18 @@ final class ClientMachine implements AutoCloseable {
             order.setInput(Source.parse(sources[0]).identifier(agent(), "READ").toString());
             order.getBackupBuilder().getFieldsBuilder().setDataPiece(sources[0]);
         } else {
-            List<Identifier.Param> all =
-                    Stream.of(sources).map(s -> Identifier.keyValue("source", s)).toList();
+            List<Identifier.Param> all = Stream.of(sources)
+                    .map(s -> Identifier.keyValue("source", s))
+                    .toList();
             order.setInput(new Identifier(agent(), "READ", all, "/").toString());
             Stream.of(sources)
                     .filter(Source::isNamed)
-                    .forEach(s ->
-                            order.getBackupBuilder()
-                                    .addNamed(
-                                            NamedSource.newBuilder()
-                                                    .setSource(s)
-                                                    .setInput(
-                                                            Source.parse(s)
-                                                                    .identifier(agent(), "READ")
-                                                                    .toString())));
+                    .forEach(s -> order.getBackupBuilder()
+                            .addNamed(NamedSource.newBuilder()
+                                    .setSource(s)
+                                    .setInput(Source.parse(s)
+                                            .identifier(agent(), "READ")
+                                            .toString())));
         }
         return order.setTicket(fixture.ticket(order, fixture.storageTls));
     }
@@ -132,12 +128,11 @@ final class ClientMachine implements AutoCloseable {
         JobOrder.Builder order = order(sources);
         ByteString piece = before.outcome().getPieceHeader();
         order.getBackupBuilder().setBefore(piece);
-        order.setTicket(
-                JobTickets.sign(
-                        JobTickets.parseUnverified(order.getTicket()).toBuilder()
-                                .setPieces(piece)
-                                .build(),
-                        fixture.nodeTls));
+        order.setTicket(JobTickets.sign(
+                JobTickets.parseUnverified(order.getTicket()).toBuilder()
+                        .setPieces(piece)
+                        .build(),
+                fixture.nodeTls));
         return new Backup(order.build(), fixture.run(order.build()));
     }
 
@@ -151,8 +146,7 @@ final class ClientMachine implements AutoCloseable {
     }
 
     JobOrder restoreOrder(Backup backup, String target, Consumer<RestoreOrder.Builder> how) {
-        JobOrder.Builder order =
-                fixture.restoreOrder(backup.order(), backup.outcome(), Path.of(target));
+        JobOrder.Builder order = fixture.restoreOrder(backup.order(), backup.outcome(), Path.of(target));
         if (Source.isNamed(target)) {
             order.setOutput(Source.parse(target).identifier(agent(), "WRITE").toString());
             order.getRestoreBuilder().setTarget(Source.parse(target).what());
@@ -170,17 +164,14 @@ final class ClientMachine implements AutoCloseable {
     }
 
     /** Restores as a plan does, while a folder is the network mount {@code nas:/export}, whose server is away. */
-    AgentFixture.Run restoreByPlanOnMount(Backup backup, String target, String folder)
-            throws IOException {
+    AgentFixture.Run restoreByPlanOnMount(Backup backup, String target, String folder) throws IOException {
         JobOrder order = restoreOrder(backup, target, ClientMachine::overwrite);
         Identifier input = Identifier.parse(order.getInput());
         List<Identifier.Param> params = new ArrayList<>(input.params());
         params.add(Identifier.keyValue(RestoreSpec.SOURCE_PARAM, target));
-        Identifier ofPlan =
-                new Identifier(input.endpoint(), input.method(), params, input.location());
-        sh(
-                "mkdir -p %1$s; mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 nas:/export %1$s 3<>/dev/fuse"
-                        .formatted(folder));
+        Identifier ofPlan = new Identifier(input.endpoint(), input.method(), params, input.location());
+        sh("mkdir -p %1$s; mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 nas:/export %1$s 3<>/dev/fuse"
+                .formatted(folder));
         try {
             return fixture.run(order.toBuilder().setInput(ofPlan.toString()).build());
         } finally {
@@ -191,12 +182,11 @@ final class ClientMachine implements AutoCloseable {
     /** Runs a step of the shell again and again, from its second time until the answer is closed. */
     AutoCloseable meanwhile(String step) throws Exception {
         sh("rm -f stop; " + step);
-        Process loop =
-                new ProcessBuilder("sh", "-ec", "while [ ! -e stop ]; do " + step + "\ndone")
-                        .directory(dir.toFile())
-                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                        .redirectError(dir.resolve("meanwhile.log").toFile())
-                        .start();
+        Process loop = new ProcessBuilder("sh", "-ec", "while [ ! -e stop ]; do " + step + "\ndone")
+                .directory(dir.toFile())
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .redirectError(dir.resolve("meanwhile.log").toFile())
+                .start();
         return () -> {
             sh("touch stop");
             assertThat(loop.waitFor()).as(sh("cat meanwhile.log")).isZero();

@@ -19,8 +19,7 @@ import org.junit.jupiter.api.Timeout;
 /** A client with Debian's own servers. Each class of tests has a new one, and starts the servers that it needs. Needs root. */
 @Timeout(600)
 abstract class DatabaseServers {
-    static final String PG =
-            "PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -1):$PATH; runuser -u postgres -- ";
+    static final String PG = "PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -1):$PATH; runuser -u postgres -- ";
     static ClientMachine client;
     static int port;
 
@@ -39,8 +38,7 @@ abstract class DatabaseServers {
             port = free.getLocalPort();
         }
         hasPostgres = true;
-        client.sh(
-                """
+        client.sh("""
                 install -d -o postgres pg wal
                 $PGinitdb -N -D pg --auth-local=peer --auth-host=scram-sha-256 --wal-segsize=1 -E UTF8 --locale=C.UTF-8
                 cat >> pg/postgresql.conf <<END
@@ -52,17 +50,12 @@ abstract class DatabaseServers {
                 END
                 $PGpg_ctl start -s -D pg -l pg/log
                 printf 'socket = %s\\nport = $PORT\\nlogs = %s/wal\\n' $PWD $PWD > agent/databases/postgres.conf
-                """
-                        .replace("$PG", PG)
-                        .replace("$PORT", "" + port));
+                """.replace("$PG", PG).replace("$PORT", "" + port));
     }
 
     /** The folder with the programs of a package that the system does not have. */
     static String programsOf(String name) {
-        return System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test")
-                + "/"
-                + name
-                + "/bin";
+        return System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test") + "/" + name + "/bin";
     }
 
     static void startMariaDb() throws IOException {
@@ -71,8 +64,7 @@ abstract class DatabaseServers {
 
     static void startMariaDb(String options) throws IOException {
         hasMariaDb = true;
-        client.sh(
-                """
+        client.sh("""
                 install -d -o mysql maria
                 small='--no-defaults --user=mysql --innodb-log-file-size=16M --innodb-flush-log-at-trx-commit=0'
                 mariadb-install-db $small --datadir=$PWD/maria --skip-test-db >/dev/null
@@ -80,8 +72,7 @@ abstract class DatabaseServers {
                     --binlog-format=ROW --gtid-strict-mode --log-bin-trust-function-creators %s >maria.log 2>&1 &
                 until mariadb-admin --no-defaults -S maria.sock ping >/dev/null 2>&1; do kill -0 $!; sleep 0.2; done
                 echo "socket = $PWD/maria.sock" | tee agent/databases/mysql.conf > agent/databases/mariadb.conf
-                """
-                        .formatted(options));
+                """.formatted(options));
     }
 
     @AfterAll
@@ -97,10 +88,7 @@ abstract class DatabaseServers {
     }
 
     static String psql(String database) {
-        return "/usr/sbin/runuser -u postgres -- psql -XqAt -v ON_ERROR_STOP=1 -h $PWD -p "
-                + port
-                + " "
-                + database;
+        return "/usr/sbin/runuser -u postgres -- psql -XqAt -v ON_ERROR_STOP=1 -h $PWD -p " + port + " " + database;
     }
 
     static String pg(String database, String sql) throws IOException {
@@ -108,12 +96,7 @@ abstract class DatabaseServers {
     }
 
     static String maria(String database, String sql) throws IOException {
-        return client.sh(
-                "mariadb --no-defaults -S maria.sock -BN "
-                        + database
-                        + " <<'END'\n"
-                        + sql
-                        + "\nEND");
+        return client.sh("mariadb --no-defaults -S maria.sock -BN " + database + " <<'END'\n" + sql + "\nEND");
     }
 
     /** A whole second between what was committed before the call, and what is after it. */
@@ -125,10 +108,9 @@ abstract class DatabaseServers {
 
     static void assertNothingIsLeft() throws IOException {
         if (hasPostgres) {
-            assertThat(
-                            pg(
-                                    "postgres",
-                                    "SELECT datname FROM pg_database UNION SELECT slot_name FROM pg_replication_slots"))
+            assertThat(pg(
+                            "postgres",
+                            "SELECT datname FROM pg_database UNION SELECT slot_name FROM pg_replication_slots"))
                     .doesNotContain("holdfast");
         }
         if (hasMariaDb) {
@@ -138,27 +120,19 @@ abstract class DatabaseServers {
 
     /** Tries a backup as each kind of stranger's, with and without a dry run. */
     static void requireStrangersAreRefused(Backup backup, String target) throws IOException {
-        Map<String, Consumer<RestoreOrder.Builder>> strangers =
-                Map.of(
-                        "another client's", client::foreign,
-                        "another machine", order -> order.setElsewhere(true),
-                        "was revoked", order -> order.setRevoked(true));
+        Map<String, Consumer<RestoreOrder.Builder>> strangers = Map.of(
+                "another client's", client::foreign,
+                "another machine", order -> order.setElsewhere(true),
+                "was revoked", order -> order.setRevoked(true));
         for (boolean dryRun : List.of(true, false)) {
-            strangers.forEach((why, how) ->
-                    assertThat(
-                                    ClientMachine.failed(
-                                            client.restore(
-                                                    backup,
-                                                    target,
-                                                    how.andThen(order -> order.setDryRun(dryRun)))))
-                            .contains(
-                                    "Nothing was restored",
-                                    why,
-                                    "--target '"
-                                            + target
-                                            + (why.contains("revoked")
-                                                    ? "?trusted,though-revoked'"
-                                                    : "?trusted'")));
+            strangers.forEach((why, how) -> assertThat(ClientMachine.failed(
+                            client.restore(backup, target, how.andThen(order -> order.setDryRun(dryRun)))))
+                    .contains(
+                            "Nothing was restored",
+                            why,
+                            "--target '"
+                                    + target
+                                    + (why.contains("revoked") ? "?trusted,though-revoked'" : "?trusted'")));
         }
         assertNothingIsLeft();
     }
@@ -166,61 +140,44 @@ abstract class DatabaseServers {
     /** Tries a plan's restore of a backup, as the other machine would, onto the server that it was taken from. */
     static void requireThatAPlanSparesItsServer(Backup backup, String target) {
         for (boolean dryRun : List.of(true, false)) {
-            assertThat(
-                            ClientMachine.failed(
-                                    client.restore(
-                                            backup,
-                                            target,
-                                            order -> byPlan(order).setDryRun(dryRun))))
+            assertThat(ClientMachine.failed(client.restore(
+                            backup, target, order -> byPlan(order).setDryRun(dryRun))))
                     .contains("the very server", "client confirm", "--always");
         }
     }
 
     static RestoreOrder.Builder byPlan(RestoreOrder.Builder order) {
-        return order.setByPlan(true)
-                .setElsewhere(true)
-                .setTrusted(true)
-                .setOverwrite(RestoreOrder.Overwrite.ALWAYS);
+        return order.setByPlan(true).setElsewhere(true).setTrusted(true).setOverwrite(RestoreOrder.Overwrite.ALWAYS);
     }
 
     /** @param all the server's databases, {@code next door} among them */
-    static void requireNeighboursAreSpared(Backup backup, String target, List<String> all)
-            throws IOException {
-        List<String> own = all.stream().filter(name -> !name.equals("next door")).toList();
+    static void requireNeighboursAreSpared(Backup backup, String target, List<String> all) throws IOException {
+        List<String> own =
+                all.stream().filter(name -> !name.equals("next door")).toList();
         for (boolean dryRun : List.of(true, false)) {
-            assertThat(
-                            ClientMachine.failed(
-                                    client.restore(
-                                            backup,
-                                            target,
-                                            order ->
-                                                    order.setElsewhere(true)
-                                                            .setTrusted(true)
-                                                            .addAllOwnSource(own)
-                                                            .setDryRun(dryRun))))
+            assertThat(ClientMachine.failed(client.restore(
+                            backup,
+                            target,
+                            order -> order.setElsewhere(true)
+                                    .setTrusted(true)
+                                    .addAllOwnSource(own)
+                                    .setDryRun(dryRun))))
                     .contains("other databases (next door)", ",shared");
         }
-        assertThat(
-                        ClientMachine.failed(
-                                client.restore(
-                                        backup,
-                                        target,
-                                        order ->
-                                                client.foreign(
-                                                        order.setTrusted(true)
-                                                                .addAllOwnSource(all)))))
+        assertThat(ClientMachine.failed(client.restore(
+                        backup,
+                        target,
+                        order -> client.foreign(order.setTrusted(true).addAllOwnSource(all)))))
                 .as("another client's databases may have the same names")
                 .contains("other databases");
         assertNothingIsLeft();
-        ClientMachine.complete(
-                client.restore(
-                        backup,
-                        target,
-                        order -> order.setElsewhere(true).setTrusted(true).addAllOwnSource(all)));
+        ClientMachine.complete(client.restore(
+                backup,
+                target,
+                order -> order.setElsewhere(true).setTrusted(true).addAllOwnSource(all)));
     }
 
-    static final String SHOP =
-            """
+    static final String SHOP = """
             CREATE DATABASE $DB CHARACTER SET latin1; USE $DB;
             CREATE SEQUENCE s; CREATE TABLE t (id INT PRIMARY KEY DEFAULT NEXTVAL(s), v TEXT CHARACTER SET utf8mb4, b BLOB);
             CREATE TABLE seen (id INT, FOREIGN KEY (id) REFERENCES t (id));
@@ -235,9 +192,7 @@ abstract class DatabaseServers {
             """;
 
     static String whole(String database) throws IOException {
-        return maria(
-                database,
-                """
+        return maria(database, """
                 SELECT id, HEX(v), HEX(b) FROM t; SELECT * FROM seen; SELECT * FROM w; SELECT x FROM kept FOR SYSTEM_TIME ALL ORDER BY x;
                 SELECT @@collation_database, (SELECT count(*) FROM information_schema.events WHERE event_schema = DATABASE()),
                   (SELECT count(*) FROM information_schema.triggers WHERE trigger_schema = DATABASE());

@@ -68,9 +68,7 @@ class DatabaseUndoIT extends DatabaseServers {
     @Test
     void aProgram() throws Exception {
         client.program("agent/exec/own/backup", "sqlite3 %s/own.db .dump".formatted(client.dir));
-        client.program(
-                "agent/exec/own/restore",
-                "rm %1$s/own.db; sqlite3 %1$s/own.db".formatted(client.dir));
+        client.program("agent/exec/own/restore", "rm %1$s/own.db; sqlite3 %1$s/own.db".formatted(client.dir));
         requireUndo("exec://own", statement -> client.sh("sqlite3 own.db '" + statement + "'"));
     }
 
@@ -90,7 +88,8 @@ class DatabaseUndoIT extends DatabaseServers {
             assertThat(server.sql("postgres", "SELECT sum(x) FROM t")).isEqualTo("1");
             server.run(stop);
             UndoableRestore undo = restore.undo();
-            assertThat(client.sh("ls -d " + server.name + ".holdfast-old-*").lines()).hasSize(1);
+            assertThat(client.sh("ls -d " + server.name + ".holdfast-old-*").lines())
+                    .hasSize(1);
             undo.expire();
 
             assertThat(client.sh("ls")).doesNotContain("holdfast-old");
@@ -102,25 +101,15 @@ class DatabaseUndoIT extends DatabaseServers {
     @Test
     void aRepeatDropsWhatAKilledRestoreHasLeft() throws Exception {
         pg("postgres", "CREATE DATABASE slow");
-        pg(
-                "slow",
-                "CREATE TABLE t (x int CHECK (current_database() = 'slow' OR pg_sleep(600) IS NULL))");
+        pg("slow", "CREATE TABLE t (x int CHECK (current_database() = 'slow' OR pg_sleep(600) IS NULL))");
         Backup quick = client.backup("postgres://slow").complete();
         pg("slow", "INSERT INTO t VALUES (1)");
-        var stuck =
-                client.fixture
-                        .agent()
-                        .run(
-                                client.restoreOrder(
-                                        client.backup("postgres://slow").complete(),
-                                        "postgres://copy",
-                                        _ -> {}));
+        var stuck = client.fixture
+                .agent()
+                .run(client.restoreOrder(client.backup("postgres://slow").complete(), "postgres://copy", _ -> {}));
         Waits.await()
-                .until(() ->
-                        !pg(
-                                        "postgres",
-                                        "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
-                                .isEmpty());
+                .until(() -> !pg("postgres", "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
+                        .isEmpty());
 
         complete(client.restore(quick, "postgres://copy"));
         assertThat(pg("postgres", "SELECT datname FROM pg_database"))

@@ -30,16 +30,13 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(600)
 class GuestRecoveryIT extends LibvirtMachine {
     private static final Path LINUX =
-            Path.of(
-                    System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test"),
-                    "guest");
+            Path.of(System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test"), "guest");
     private static final JobMonitor QUIET = new JobMonitor((_, _, _) -> {});
 
     @AfterEach
     void reset() throws IOException {
         beforeRead = () -> {};
-        sh(
-                "sed -i /boot-seconds/d agent/libvirt.conf; for id in $(virsh list --id); do virsh destroy $id; done");
+        sh("sed -i /boot-seconds/d agent/libvirt.conf; for id in $(virsh list --id); do virsh destroy $id; done");
     }
 
     private static void assertInUse(AgentFixture.Run run, String words) {
@@ -53,12 +50,11 @@ class GuestRecoveryIT extends LibvirtMachine {
 
     private static void failReadsAfter(int count) {
         AtomicInteger left = new AtomicInteger(count);
-        beforeRead =
-                () -> {
-                    if (left.decrementAndGet() < 0) {
-                        throw new IOException("the disk is away");
-                    }
-                };
+        beforeRead = () -> {
+            if (left.decrementAndGet() < 0) {
+                throw new IOException("the disk is away");
+            }
+        };
     }
 
     private static String warmFiles(String guest) throws IOException {
@@ -67,8 +63,7 @@ class GuestRecoveryIT extends LibvirtMachine {
 
     @Test
     void aWarmDeviceIsComparedBeforeEachUpdate() throws Exception {
-        sh(
-                """
+        sh("""
                 head -c 1M /dev/urandom >lv.img; truncate -s 2M lv.img; cp lv.img lv.old
                 head -c 3M /dev/urandom >lv; ln -s $(losetup --find --show lv) loop-lv
                 """);
@@ -92,8 +87,7 @@ class GuestRecoveryIT extends LibvirtMachine {
 
     @Test
     void aPlanReplacesOnlyADeviceThatIsBlankOrThisMachinesOwn() throws Exception {
-        sh(
-                """
+        sh("""
                 head -c 1M /dev/urandom >night.img; truncate -s 2M lun; ln -s $(losetup --find --show lun) loop-lun
                 """);
         Backup night = host.backup(disk("night.img")).complete();
@@ -117,9 +111,7 @@ class GuestRecoveryIT extends LibvirtMachine {
                 "virsh destroy shared; virsh dumpxml shared | sed s,/shared.qcow2,/nas/shared.qcow2, >shared.xml; virsh define shared.xml");
 
         for (String target :
-                List.of(
-                        "libvirt://shared?trusted",
-                        "libvirt://other?warm,folder:" + host.dir.resolve("nas"))) {
+                List.of("libvirt://shared?trusted", "libvirt://other?warm,folder:" + host.dir.resolve("nas"))) {
             assertThat(failed(host.restoreByPlanOnMount(backup, target, "nas")))
                     .contains("is the network mount nas:/export");
         }
@@ -142,41 +134,29 @@ class GuestRecoveryIT extends LibvirtMachine {
     void aWarmGuestFollowsItsBackupsAndStarts() throws Exception {
         guest("shop", BIOS, "");
         Backup older = host.backup("libvirt://shop").complete();
-        assertInUse(
-                host.restore(older, "libvirt://shop?warm", ClientMachine::overwrite), "running");
+        assertInUse(host.restore(older, "libvirt://shop?warm", ClientMachine::overwrite), "running");
         sh(
                 "virsh destroy shop; qemu-img convert shop.qcow2 older.raw; qemu-io -c 'write -z 0 512k' -c 'write 1M 512' shop.qcow2");
         Backup newer = host.backup("libvirt://shop").complete();
         String original = sh("virsh dumpxml shop; sha256sum shop.qcow2");
 
-        assertWrites(
-                2 << 20,
-                host.restore(older, "libvirt://shop?warm", order -> order.setElsewhere(true)));
+        assertWrites(2 << 20, host.restore(older, "libvirt://shop?warm", order -> order.setElsewhere(true)));
         assertWrites(1 << 20, host.restore(newer, "libvirt://shop?warm,checkpoints:no"));
         sh("qemu-img compare shop.qcow2 images/shop-vda.qcow2");
         assertThat(sh("virsh dumpxml shop; sha256sum shop.qcow2")).isEqualTo(original);
 
         String before = warmFiles("shop");
         assertThat(failed(host.restore(older, "libvirt://shop?start"))).contains("--overwrite");
-        assertThat(
-                        complete(
-                                        host.restore(
-                                                older,
-                                                "libvirt://shop?start",
-                                                order ->
-                                                        ClientMachine.overwrite(
-                                                                order.setDryRun(true))))
-                                .getMessage())
+        assertThat(complete(host.restore(
+                                older, "libvirt://shop?start", order -> ClientMachine.overwrite(order.setDryRun(true))))
+                        .getMessage())
                 .contains("1048576 bytes would be written");
         assertThat(warmFiles("shop")).isEqualTo(before);
 
-        AgentFixture.Run started =
-                host.restore(older, "libvirt://shop?start", ClientMachine::overwrite);
+        AgentFixture.Run started = host.restore(older, "libvirt://shop?start", ClientMachine::overwrite);
         assertWrites(1 << 20, started);
-        assertThat(started.outcome.getTotals().getPhase())
-                .isEqualTo(RestoreSpec.GUEST_RUNNING_PHASE);
-        assertThat(sh("virsh domstate shop; virsh domblklist shop"))
-                .contains("running", "images/shop-vda.qcow2");
+        assertThat(started.outcome.getTotals().getPhase()).isEqualTo(RestoreSpec.GUEST_RUNNING_PHASE);
+        assertThat(sh("virsh domstate shop; virsh domblklist shop")).contains("running", "images/shop-vda.qcow2");
 
         sh("virsh destroy shop");
         assertWrites(3 << 19, host.restore(newer, "libvirt://shop?warm"));
@@ -191,22 +171,17 @@ class GuestRecoveryIT extends LibvirtMachine {
         sh("qemu-io -c 'write -P 7 0 512' images/mail2-vda.qcow2");
 
         assertInUse(host.restore(backup, "libvirt://mail2?warm"), "Somebody else has written");
-        assertThat(warnings(host.restore(backup, "libvirt://mail2")))
-                .contains("mail2-vda.qcow2", "kept");
+        assertThat(warnings(host.restore(backup, "libvirt://mail2"))).contains("mail2-vda.qcow2", "kept");
 
-        sh(
-                """
+        sh("""
                 qemu-img compare -U mail.qcow2 $(virsh -q domblklist mail2 | awk '{print $2}')
                 qemu-io -c 'read -P 7 0 512' images/mail2-vda.qcow2
                 """);
     }
 
     /** Backs up a guest that runs the test's Linux. Its second disk is sparse. */
-    private static Backup linux(String name, String kernelOptions, String devices)
-            throws IOException {
-        Files.writeString(
-                host.dir.resolve("new.xml"),
-                """
+    private static Backup linux(String name, String kernelOptions, String devices) throws IOException {
+        Files.writeString(host.dir.resolve("new.xml"), """
                 <domain type='qemu'><name>%1$s</name><memory unit='MiB'>160</memory><on_reboot>destroy</on_reboot><features><acpi/></features>
                 <os><type arch='x86_64' machine='pc'>hvm</type><kernel>%2$s/vmlinuz</kernel><initrd>%2$s/initrd</initrd>
                 <cmdline>quiet no_timer_check panic=-1 %3$s</cmdline></os><devices>
@@ -214,15 +189,12 @@ class GuestRecoveryIT extends LibvirtMachine {
                 <disk type='file'><driver type='raw'/><source file='$PWD/%1$s.raw'/><target dev='vdb'/></disk>
                 <channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>
                 %4$s<controller type='usb' model='none'/><memballoon model='none'/></devices></domain>
-                """
-                        .formatted(name, LINUX, kernelOptions, devices)
-                        .replace("$PWD", host.dir.toString()));
-        sh(
-                """
+                """.formatted(name, LINUX, kernelOptions, devices)
+                .replace("$PWD", host.dir.toString()));
+        sh("""
                 qemu-img convert -O qcow2 %2$s/root.raw %1$s.qcow2; virsh define new.xml
                 head -c 20M /dev/urandom >%1$s.raw; truncate -s 200G %1$s.raw; head -c 4096 /dev/urandom >>%1$s.raw
-                """
-                        .formatted(name, LINUX));
+                """.formatted(name, LINUX));
         return host.backup("libvirt://" + name).complete();
     }
 
@@ -241,33 +213,27 @@ class GuestRecoveryIT extends LibvirtMachine {
         Backup backup = linux("app", "", "");
         Backup other = host.backup("libvirt://app").complete();
         sh("virsh undefine app");
-        beforeRead =
-                () -> {
-                    if (!sh("virsh list --state-running --name").isEmpty()) {
-                        throw new IOException("the disk is away");
-                    }
-                };
-        assertThat(failed(host.restore(backup, "libvirt://app?start")))
-                .contains("repeat this restore");
+        beforeRead = () -> {
+            if (!sh("virsh list --state-running --name").isEmpty()) {
+                throw new IOException("the disk is away");
+            }
+        };
+        assertThat(failed(host.restore(backup, "libvirt://app?start"))).contains("repeat this restore");
         beforeRead = () -> {};
         await("virsh domstate app --reason | grep 'I/O error'");
         assertThat(failed(host.restore(other, "libvirt://app?start", ClientMachine::overwrite)))
                 .contains("not fully copied");
 
         failReadsAfter(40); // enough for the first disk
-        assertThat(failed(host.restore(backup, "libvirt://app?start")))
-                .contains("repeat this restore");
+        assertThat(failed(host.restore(backup, "libvirt://app?start"))).contains("repeat this restore");
         beforeRead = () -> {};
         assertThat(awaitHostName("app")).isEqualTo("boot1-good0-bad0");
         sh("virsh domfsfreeze app; virsh destroy app; ! virsh start app");
 
-        AgentFixture.Run resumed =
-                host.restore(backup, "libvirt://app?start", ClientMachine::overwrite);
+        AgentFixture.Run resumed = host.restore(backup, "libvirt://app?start", ClientMachine::overwrite);
 
         assertThat(complete(resumed).getMessage()).contains("keeping its writes");
-        assertThat(resumed.progress)
-                .extracting(Progress::getPhase)
-                .contains(RestoreSpec.GUEST_RUNNING_PHASE);
+        assertThat(resumed.progress).extracting(Progress::getPhase).contains(RestoreSpec.GUEST_RUNNING_PHASE);
         assertThat(awaitHostName("app")).matches("boot2-good[1-9]\\d*-bad0");
         sh("qemu-img compare -U -f raw app.raw images/app-vdb.qcow2");
         assertThat(
@@ -280,8 +246,7 @@ class GuestRecoveryIT extends LibvirtMachine {
     @Test
     void aGuestThatCannotReachTheAgentIsWrittenFirst() throws Exception {
         Backup backup = linux("walled", "", "");
-        sh(
-                "virsh undefine walled; echo scratch = $(mktemp -d /run/holdfast.XXXXXX) >>agent/libvirt.conf");
+        sh("virsh undefine walled; echo scratch = $(mktemp -d /run/holdfast.XXXXXX) >>agent/libvirt.conf");
         try {
             assertThat(complete(host.restore(backup, "libvirt://walled?test")).getMessage())
                     .contains("has booted from a copy of its backup");
@@ -293,8 +258,7 @@ class GuestRecoveryIT extends LibvirtMachine {
             sh("qemu-img compare -U -f raw walled.raw images/walled-vdb.qcow2");
             assertThat(sh("qemu-img info -U images/walled-vda.qcow2")).doesNotContain("nbd");
         } finally {
-            sh(
-                    "rmdir $(sed -n 's/^scratch = //p' agent/libvirt.conf); sed -i /^scratch/d agent/libvirt.conf");
+            sh("rmdir $(sed -n 's/^scratch = //p' agent/libvirt.conf); sed -i /^scratch/d agent/libvirt.conf");
         }
     }
 
@@ -304,45 +268,30 @@ class GuestRecoveryIT extends LibvirtMachine {
     }
 
     private static void assertHasScreen(Outcome outcome) throws IOException {
-        assertThat(
-                        ImageIO.read(new ByteArrayInputStream(outcome.getScreen().toByteArray()))
-                                .getWidth())
+        assertThat(ImageIO.read(new ByteArrayInputStream(outcome.getScreen().toByteArray()))
+                        .getWidth())
                 .isGreaterThan(300);
     }
 
     @Test
     void aTestBootsInIsolationAndLeavesNothing() throws Exception {
         sh("truncate -s 1M web.iso");
-        Backup backup =
-                linux(
-                        "web",
-                        "",
-                        """
+        Backup backup = linux("web", "", """
                         <interface type='user'><model type='virtio'/></interface>
                         <serial type='file'><source path='$PWD/web.log'/></serial>
                         <disk type='file' device='cdrom'><source file='$PWD/web.iso'/><target dev='hdc'/></disk>
                         """);
         sh("virsh start --paused web; rm web.log");
-        assertThat(
-                        failed(
-                                host.restore(
-                                        backup,
-                                        "libvirt://web?test",
-                                        order -> order.setElsewhere(true))))
+        assertThat(failed(host.restore(backup, "libvirt://web?test", order -> order.setElsewhere(true))))
                 .contains("vmlinuz", "trusted");
-        beforeRead =
-                () ->
-                        sh(
-                                "virsh list --name | grep holdfast-test | xargs -r virsh dumpxml >>seen.xml");
+        beforeRead = () -> sh("virsh list --name | grep holdfast-test | xargs -r virsh dumpxml >>seen.xml");
 
         Outcome outcome = complete(host.restore(backup, "libvirt://web?test"));
 
         beforeRead = () -> {};
         assertThat(outcome.getMessage()).contains("has booted from its backup");
         assertHasScreen(outcome);
-        assertThat(sh("cat seen.xml"))
-                .contains("link state='down'")
-                .doesNotContain("web.", "type='user'");
+        assertThat(sh("cat seen.xml")).contains("link state='down'").doesNotContain("web.", "type='user'");
         assertThat(sh("virsh domstate web; ls")).contains("paused").doesNotContain("web.log");
         assertNothingLeft();
 
@@ -371,19 +320,15 @@ class GuestRecoveryIT extends LibvirtMachine {
     @Test
     void aGuestThatDoesNotBootFailsItsTest() throws Exception {
         Backup panics = linux("broken", "rdinit=/missing", "");
-        assertThat(failed(host.restore(panics, "libvirt://broken?test")))
-                .containsAnyOf("stopped", "crashed");
+        assertThat(failed(host.restore(panics, "libvirt://broken?test"))).containsAnyOf("stopped", "crashed");
 
         sh("echo boot-seconds = 5 >>agent/libvirt.conf");
         guest(
                 "blank",
                 "<os firmware='efi'><type arch='x86_64' machine='q35'>hvm</type></os>",
                 "<tpm><backend type='emulator' version='2.0'/></tpm>");
-        AgentFixture.Run run =
-                host.restore(
-                        host.backup("libvirt://blank").complete(),
-                        "libvirt://blank?test",
-                        order -> order.setElsewhere(true));
+        AgentFixture.Run run = host.restore(
+                host.backup("libvirt://blank").complete(), "libvirt://blank?test", order -> order.setElsewhere(true));
 
         assertThat(failed(run)).contains("has not booted");
         assertHasScreen(run.outcome);
@@ -398,13 +343,10 @@ class GuestRecoveryIT extends LibvirtMachine {
         Backup backup = host.backup("libvirt://owned").complete();
         Path folder = host.dir.resolve("owners-test");
 
-        AgentFixture.Run run =
-                host.fixture.run(
-                        host.fixture
-                                .restoreOrder(backup.order(), backup.outcome(), folder)
-                                .setOutput(
-                                        host.fixture.agentId("WRITE:copy:test", folder.toString()))
-                                .build());
+        AgentFixture.Run run = host.fixture.run(host.fixture
+                .restoreOrder(backup.order(), backup.outcome(), folder)
+                .setOutput(host.fixture.agentId("WRITE:copy:test", folder.toString()))
+                .build());
 
         complete(run);
         assertThat(run.log.toString()).contains("has booted");
@@ -471,12 +413,10 @@ class GuestRecoveryIT extends LibvirtMachine {
 
     @Test
     void aGuestWithoutADiskIsBackedUpFollowedTestedAndStarted() throws Exception {
-        sh(
-                """
+        sh("""
                 echo "<domain type='qemu'><name>netboot</name><memory unit='MiB'>64</memory>%s</domain>" >new.xml
                 virsh define new.xml; virsh start --paused netboot
-                """
-                        .formatted(BIOS));
+                """.formatted(BIOS));
         String uuid = sh("virsh domuuid netboot");
         Backup running = host.backup("libvirt://netboot").complete();
         sh("virsh destroy netboot");
@@ -505,7 +445,6 @@ class GuestRecoveryIT extends LibvirtMachine {
         assertThatThrownBy(() -> GuestPower.shutDown(home, "deaf", Duration.ofSeconds(1), QUIET))
                 .hasMessageContaining("has not shut down");
         assertThat(sh("virsh domstate deaf")).isEqualTo("running");
-        assertThatThrownBy(() -> GuestPower.start(home, "nobody", QUIET))
-                .hasMessageContaining("no guest nobody");
+        assertThatThrownBy(() -> GuestPower.start(home, "nobody", QUIET)).hasMessageContaining("no guest nobody");
     }
 }

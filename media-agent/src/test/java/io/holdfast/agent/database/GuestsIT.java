@@ -22,14 +22,7 @@ class GuestsIT extends LibvirtMachine {
     /** Asserts that the dry run and the restore both fail, in spite of {@code --overwrite}. */
     private static void assertRefused(Backup backup, String target, String... words) {
         for (boolean dryRun : List.of(true, false)) {
-            assertThat(
-                            failed(
-                                    host.restore(
-                                            backup,
-                                            target,
-                                            order ->
-                                                    ClientMachine.overwrite(
-                                                            order.setDryRun(dryRun)))))
+            assertThat(failed(host.restore(backup, target, order -> ClientMachine.overwrite(order.setDryRun(dryRun)))))
                     .containsIgnoringCase("nothing was restored")
                     .contains(words);
         }
@@ -43,16 +36,12 @@ class GuestsIT extends LibvirtMachine {
     @Test
     void aDiskOfAGuestIsNotReplaced() throws Exception {
         // With namespaces, libvirt gives QEMU a device node of its own, whose locks nobody sees.
-        sh(
-                """
+        sh("""
                 truncate -s 2M used.raw lv hidden; for file in lv hidden; do ln -s $(losetup --find --show $file) loop-$file; done
                 cp -a $(readlink loop-hidden) $ROOT/run/node
                 """);
         sh("nsenter -m -t " + daemon.pid() + " mount --bind /run/node $(readlink loop-hidden)");
-        guest(
-                "user",
-                BIOS,
-                """
+        guest("user", BIOS, """
                 <disk type='file'><source file='$PWD/used.raw'/><target dev='vdb'/></disk>
                 <disk type='block'><source dev='$PWD/loop-lv'/><target dev='vdc'/></disk>
                 <disk type='block'><source dev='$PWD/loop-hidden'/><target dev='vdd'/></disk>
@@ -64,8 +53,7 @@ class GuestsIT extends LibvirtMachine {
             assertThat(warnings(host.backup(disk(used)).run())).contains("may be inconsistent");
         }
         assertRefused(backup, disk("lv"), "loop");
-        sh(
-                "virsh managedsave user; truncate -s 2M backing.raw; qemu-img rebase -u -F raw -b backing.raw user.qcow2");
+        sh("virsh managedsave user; truncate -s 2M backing.raw; qemu-img rebase -u -F raw -b backing.raw user.qcow2");
         assertRefused(backup, disk("backing.raw"), "guest 'user'");
         assertRefused(backup, disk("user.qcow2"), "guest 'user'");
 
@@ -87,8 +75,7 @@ class GuestsIT extends LibvirtMachine {
                 "truncate -s 2M served.raw free.raw; qemu-nbd --fork --pid-file $PWD/nbd.pid -k $PWD/nbd -f raw served.raw >nbd.log 2>&1");
         try {
             assertRefused(backup, disk("served.raw"), "in use");
-            assertThat(warnings(host.backup(disk("served.raw")).run()))
-                    .contains("may be inconsistent");
+            assertThat(warnings(host.backup(disk("served.raw")).run())).contains("may be inconsistent");
         } finally {
             sh("kill $(cat nbd.pid)");
         }
@@ -101,8 +88,7 @@ class GuestsIT extends LibvirtMachine {
     @Test
     void aTargetThatCannotTakeTheDiskIsRefused() throws Exception {
         Backup backup = plainDisk();
-        sh(
-                """
+        sh("""
                 truncate -s 2M fixed; ln -s $(losetup --find --show --read-only fixed) loop-fixed
                 ln -s gone dangling; mkdir small; mount -t tmpfs -o size=1M small small
                 """);
@@ -122,12 +108,7 @@ class GuestsIT extends LibvirtMachine {
         Backup backup = plainDisk();
         sh("ln -s /dev devices");
 
-        assertThat(
-                        failed(
-                                host.restore(
-                                        backup,
-                                        disk("devices/no-such"),
-                                        order -> order.setDryRun(true))))
+        assertThat(failed(host.restore(backup, disk("devices/no-such"), order -> order.setDryRun(true))))
                 .contains("no device");
         complete(host.restore(backup, "disk:///dev/shm/no-such", order -> order.setDryRun(true)));
     }
@@ -138,13 +119,12 @@ class GuestsIT extends LibvirtMachine {
         host.backup(disk("base.vmdk")).complete();
         host.backup(disk("whole.img")).complete();
 
-        for (String format :
-                List.of(
-                        "qcow2 -b base.vmdk -F vmdk",
-                        "qcow2 -o data_file=outside",
-                        "qed -b base.vmdk -F vmdk",
-                        "vmdk -b base.vmdk -F vmdk",
-                        "vmdk -o subformat=monolithicFlat")) {
+        for (String format : List.of(
+                "qcow2 -b base.vmdk -F vmdk",
+                "qcow2 -o data_file=outside",
+                "qed -b base.vmdk -F vmdk",
+                "vmdk -b base.vmdk -F vmdk",
+                "vmdk -o subformat=monolithicFlat")) {
             sh("qemu-img create -f " + format + " part.img 1M");
             Backup backup = host.backup(disk("part.img"));
 
@@ -162,9 +142,7 @@ class GuestsIT extends LibvirtMachine {
 
         Backup second = host.after(first, "libvirt://grows").complete();
 
-        assertThat(second.run().log.toString())
-                .contains("its size has changed")
-                .doesNotContain("only changed");
+        assertThat(second.run().log.toString()).contains("its size has changed").doesNotContain("only changed");
         assertThat(host.after(second, "libvirt://grows").complete().run().log.toString())
                 .contains("only changed");
     }
@@ -176,8 +154,8 @@ class GuestsIT extends LibvirtMachine {
                 "for name in $(virsh checkpoint-list moved --name); do virsh checkpoint-delete moved $name %s; done;";
         sh(
                 "virsh destroy moved --graceful; for name in theirs holdfast-0; do qemu-img bitmap --add moved.qcow2 $name; done; virsh start --paused moved");
-        Backup second =
-                host.after(host.backup("libvirt://moved").complete(), "libvirt://moved").complete();
+        Backup second = host.after(host.backup("libvirt://moved").complete(), "libvirt://moved")
+                .complete();
         sh(deleteAll.formatted("--metadata"));
 
         host.after(second, "libvirt://moved").complete();
@@ -205,9 +183,8 @@ class GuestsIT extends LibvirtMachine {
     void theSocketIsNotInTheScratchFolder() throws Exception {
         guest("large", BIOS, "");
         String tooLongForASocket = "s".repeat(120);
-        sh(
-                "cp agent/libvirt.conf usual.conf; mkdir %1$s; echo scratch = $PWD/%1$s >>agent/libvirt.conf"
-                        .formatted(tooLongForASocket));
+        sh("cp agent/libvirt.conf usual.conf; mkdir %1$s; echo scratch = $PWD/%1$s >>agent/libvirt.conf"
+                .formatted(tooLongForASocket));
         try {
             host.backup("libvirt://large").complete();
         } finally {
@@ -220,8 +197,7 @@ class GuestsIT extends LibvirtMachine {
         guest("former", BIOS, "");
         sh("virsh destroy former");
         Backup backup = host.backup("libvirt://former").complete();
-        String definition =
-                sh("qemu-io -c 'write -P 7 0 512' former.qcow2 >/dev/null; virsh dumpxml former");
+        String definition = sh("qemu-io -c 'write -P 7 0 512' former.qcow2 >/dev/null; virsh dumpxml former");
 
         UndoableRestore restore = UndoableRestore.of(host, backup, "libvirt://former");
         String restored = sh("virsh -q domblklist former | awk '{print $2}'");
@@ -242,8 +218,7 @@ class GuestsIT extends LibvirtMachine {
                 "<os firmware='efi'><type arch='x86_64' machine='q35'>hvm</type></os>",
                 "<tpm><backend type='emulator' version='2.0'/></tpm>");
         String tpm = "$ROOT/var/lib/libvirt/swtpm/$(virsh domuuid uefi)/tpm2/tpm2-00.permall";
-        sh(
-                """
+        sh("""
                 virsh destroy uefi
                 printf boot-entry | dd of=$ROOT/var/lib/libvirt/qemu/nvram/uefi_VARS.fd bs=1 seek=100000 conv=notrunc
                 """);
@@ -255,12 +230,13 @@ class GuestsIT extends LibvirtMachine {
         for (Backup backup : List.of(off, running)) {
             complete(host.restore(backup, "libvirt://uefi", ClientMachine::overwrite));
 
-            sh(
-                    "virsh start --paused uefi; grep -q boot-entry $ROOT$(virsh dumpxml uefi --xpath '//nvram/text()')");
+            sh("virsh start --paused uefi; grep -q boot-entry $ROOT$(virsh dumpxml uefi --xpath '//nvram/text()')");
             assertThat(sh("sha256sum <" + tpm)).isEqualTo(keys);
             sh("virsh destroy uefi");
         }
-        assertThat(sh("ls " + tpm + "*").lines()).as("the replaced state is kept").hasSize(2);
+        assertThat(sh("ls " + tpm + "*").lines())
+                .as("the replaced state is kept")
+                .hasSize(2);
 
         sh("virsh start --paused uefi; rm " + tpm);
         Backup without = host.backup("libvirt://uefi");
@@ -271,10 +247,7 @@ class GuestsIT extends LibvirtMachine {
     @Test
     void whatAGuestsBackupLacksIsAWarningUntilItIsSkipped() throws Exception {
         sh("truncate -s 1M fixed.raw; mkdir share");
-        guest(
-                "shares",
-                BIOS,
-                """
+        guest("shares", BIOS, """
                 <disk type='file'><source file='$PWD/fixed.raw'/><target dev='vdb'/><readonly/></disk>
                 <filesystem><source dir='$PWD/share'/><target dir='share'/></filesystem>
                 """);
@@ -282,20 +255,14 @@ class GuestsIT extends LibvirtMachine {
         Backup backup = host.backup("libvirt://shares");
 
         assertThat(warnings(backup.run())).contains("skip:vdb", "skip:filesystem");
-        assertThat(
-                        warnings(
-                                host.restore(
-                                        backup,
-                                        "libvirt://shares2",
-                                        order -> order.setDryRun(true))))
+        assertThat(warnings(host.restore(backup, "libvirt://shares2", order -> order.setDryRun(true))))
                 .contains("vdb", "shared folders");
         host.backup("libvirt://shares?skip:vdb,skip:filesystem").complete();
     }
 
     @Test
     void aGuestStartsBesideItsRenamedOriginalAndWithoutItsPool() throws Exception {
-        sh(
-                "mkdir pool; truncate -s 1M pool/setup.iso; virsh pool-create-as isos dir --target $PWD/pool");
+        sh("mkdir pool; truncate -s 1M pool/setup.iso; virsh pool-create-as isos dir --target $PWD/pool");
         guest(
                 "web",
                 BIOS,
@@ -305,12 +272,7 @@ class GuestsIT extends LibvirtMachine {
         sh("virsh domrename web web-broken; virsh pool-destroy isos");
 
         for (boolean dryRun : List.of(true, false)) {
-            assertThat(
-                            warnings(
-                                    host.restore(
-                                            backup,
-                                            "libvirt://web",
-                                            order -> order.setDryRun(dryRun))))
+            assertThat(warnings(host.restore(backup, "libvirt://web", order -> order.setDryRun(dryRun))))
                     .contains("web-broken", "hdc");
         }
         sh("virsh start --paused web");
@@ -331,17 +293,15 @@ class GuestsIT extends LibvirtMachine {
     }
 
     /** Stores a folder with a guest's streams, as a host with another QEMU would have written them. */
-    private static Backup fromAnotherHost(String name, String machine, String devices, String more)
-            throws IOException {
+    private static Backup fromAnotherHost(String name, String machine, String devices, String more) throws IOException {
         sh("mkdir %1$s; head -c 2M /dev/urandom >%1$s/vda.raw".formatted(name));
         Files.writeString(
-                host.dir.resolve(name + "/guest.xml"),
-                """
+                host.dir.resolve(name + "/guest.xml"), """
                 <domain type='qemu'><name>%s</name><uuid>%s</uuid><memory unit='MiB'>64</memory><os><type arch='x86_64' machine='%s'>hvm</type></os>
                 <devices><disk type='file' device='disk'><driver type='raw'/><source file='/gone'/><target dev='vda'/></disk>%s</devices>%s</domain>
-                """
-                        .formatted(name, UUID.randomUUID(), machine, devices, more));
-        JobOrder order = host.fixture.backupOrder(host.dir.resolve(name), "full").build();
+                """.formatted(name, UUID.randomUUID(), machine, devices, more));
+        JobOrder order =
+                host.fixture.backupOrder(host.dir.resolve(name), "full").build();
         return new Backup(order, host.fixture.run(order)).complete();
     }
 
@@ -356,28 +316,24 @@ class GuestsIT extends LibvirtMachine {
             sh(remount + "rw");
         }
 
-        sh(
-                "qemu-img compare late/vda.raw images/late-vda.qcow2; virsh define images/late-guest.xml");
+        sh("qemu-img compare late/vda.raw images/late-vda.qcow2; virsh define images/late-guest.xml");
     }
 
     @Test
     void whatOnlyAStartNeedsIsAWarning() throws Exception {
-        Backup backup =
-                fromAnotherHost(
-                        "large-pages",
-                        "pc",
-                        "",
-                        "<memoryBacking><hugepages><page size='3' unit='MiB'/></hugepages></memoryBacking>");
+        Backup backup = fromAnotherHost(
+                "large-pages",
+                "pc",
+                "",
+                "<memoryBacking><hugepages><page size='3' unit='MiB'/></hugepages></memoryBacking>");
 
-        assertThat(warnings(host.restore(backup, "libvirt://large-pages")))
-                .contains("may not start");
+        assertThat(warnings(host.restore(backup, "libvirt://large-pages"))).contains("may not start");
         assertThat(sh("virsh list --all")).contains("large-pages").doesNotContain("holdfast");
     }
 
     @Test
     void aDefinitionThatTheHostRefusesIsFoundBeforeAnyDiskIsWritten() throws Exception {
-        Backup backup =
-                fromAnotherHost("other", "pc-i440fx-99.0", "<emulator>/gone</emulator>", "");
+        Backup backup = fromAnotherHost("other", "pc-i440fx-99.0", "<emulator>/gone</emulator>", "");
         assertRefused(
                 fromAnotherHost("newer", "pc", "<video><model type='unheard-of'/></video>", ""),
                 "libvirt://newer?adapt",
@@ -390,8 +346,7 @@ class GuestsIT extends LibvirtMachine {
         assertThat(sh("cat images/other-guest.xml")).contains("images/other-vda.qcow2");
         sh("qemu-img compare other/vda.raw images/other-vda.qcow2");
 
-        assertThat(warnings(host.restore(backup, "libvirt://other?adapt")))
-                .contains("emulator", "machine type pc ");
+        assertThat(warnings(host.restore(backup, "libvirt://other?adapt"))).contains("emulator", "machine type pc ");
         sh("virsh start --paused other");
     }
 }

@@ -32,34 +32,28 @@ abstract class LibvirtMachine {
 
     private static ChunkStore store() {
         ChunkStore inner = new MemoryChunkStore(UUID.randomUUID());
-        return Reflection.newProxy(
-                ChunkStore.class,
-                (_, method, arguments) -> {
-                    Object result = method.invoke(inner, arguments);
-                    return !(result instanceof ClientVisibleFrames.Frames frames)
-                            ? result
-                            : new ClientVisibleFrames.ForwardingFrames(frames) {
-                                @Override
-                                public byte[] read(ChunkId id) throws IOException {
-                                    beforeRead.strike();
-                                    return super.read(id);
-                                }
-                            };
-                });
+        return Reflection.newProxy(ChunkStore.class, (_, method, arguments) -> {
+            Object result = method.invoke(inner, arguments);
+            return !(result instanceof ClientVisibleFrames.Frames frames)
+                    ? result
+                    : new ClientVisibleFrames.ForwardingFrames(frames) {
+                        @Override
+                        public byte[] read(ChunkId id) throws IOException {
+                            beforeRead.strike();
+                            return super.read(id);
+                        }
+                    };
+        });
     }
 
     @BeforeAll
     static void start() throws Exception {
         host = new ClientMachine(store());
-        daemon =
-                new ProcessBuilder(
-                                System.getProperty("holdfast.sources") + "/ops/guest/libvirtd",
-                                host.dir.toString())
-                        .redirectErrorStream(true)
-                        .redirectOutput(host.dir.resolve("libvirt.log").toFile())
-                        .start();
-        sh(
-                """
+        daemon = new ProcessBuilder(System.getProperty("holdfast.sources") + "/ops/guest/libvirtd", host.dir.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(host.dir.resolve("libvirt.log").toFile())
+                .start();
+        sh("""
                 until virsh version >/dev/null 2>&1; do test -d $ROOT; sleep 0.2; done
                 mkdir images
                 cat >agent/libvirt.conf <<END
@@ -80,28 +74,22 @@ abstract class LibvirtMachine {
 
     /** Runs a script in which {@code virsh} reaches the daemon, and {@code $ROOT} has its files. */
     static String sh(String script) throws IOException {
-        return host.sh(
-                "export LIBVIRT_DEFAULT_URI=qemu+unix:///system?socket=$PWD/libvirt-sock ROOT=/proc/%d/root; %s"
-                        .formatted(daemon.pid(), script));
+        return host.sh("export LIBVIRT_DEFAULT_URI=qemu+unix:///system?socket=$PWD/libvirt-sock ROOT=/proc/%d/root; %s"
+                .formatted(daemon.pid(), script));
     }
 
     /** Starts a paused guest whose disk vda is {@code NAME.qcow2}, with an internal snapshot. */
     static void guest(String name, String os, String devices) throws IOException {
         Files.writeString(
-                host.dir.resolve("new.xml"),
-                """
+                host.dir.resolve("new.xml"), """
                 <domain type='qemu'><name>%1$s</name><genid/><memory unit='MiB'>64</memory>%2$s<features><acpi/></features><devices>
                 <disk type='file'><driver type='qcow2'/><source file='$PWD/%1$s.qcow2'/><target dev='vda'/></disk>
                 %3$s<controller type='usb' model='none'/><memballoon model='none'/></devices></domain>
-                """
-                        .formatted(name, os, devices)
-                        .replace("$PWD", host.dir.toString()));
-        sh(
-                """
+                """.formatted(name, os, devices).replace("$PWD", host.dir.toString()));
+        sh("""
                 head -c 2M /dev/urandom >data; qemu-img convert -f raw -O qcow2 data %1$s.qcow2; qemu-img snapshot -c early %1$s.qcow2
                 virsh define new.xml; virsh start --paused %1$s
-                """
-                        .formatted(name));
+                """.formatted(name));
     }
 
     static String disk(String file) {

@@ -25,8 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 abstract class MariaDbFamilyContract extends DatabaseServers {
     /** Views that depend on each other in both alphabetical directions, on a function, and on another database. */
-    private static final String APPLICATION =
-            """
+    private static final String APPLICATION = """
             CREATE DATABASE $DB CHARACTER SET latin1; USE $DB; CREATE USER $USER; GRANT SELECT, INSERT, UPDATE, EXECUTE, TRIGGER ON $DB.* TO $USER;
             GRANT SELECT ON common.* TO $USER;
             CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, n INT CHECK (n > 0), doubled INT AS (2 * n), j JSON, b BLOB, day DATE);
@@ -56,8 +55,7 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
     private static String dumper;
 
     /** Connects to the server at {@code maria.sock}, and creates the users. */
-    static void use(String name, String programs, String dumpProgram, String toBackUp)
-            throws IOException {
+    static void use(String name, String programs, String dumpProgram, String toBackUp) throws IOException {
         String options = " --no-defaults -S maria.sock --default-character-set=utf8mb4 ";
         method = name;
         connection = programs + "/" + name + options;
@@ -75,8 +73,7 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
             sql("GRANT " + grant + " TO " + name + "@localhost");
         }
         String file = "agent/databases/" + method + "@" + name + ".conf";
-        Files.writeString(
-                client.dir.resolve(file), settings + "user = " + name + "\npassword = pass #1\n");
+        Files.writeString(client.dir.resolve(file), settings + "user = " + name + "\npassword = pass #1\n");
         client.sh("chmod 600 " + file);
     }
 
@@ -87,9 +84,7 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
 
     static String dump(String database) throws IOException {
         Files.writeString(client.dir.resolve("name"), database);
-        return client.sh(
-                dumper
-                        + " --skip-comments --single-transaction --hex-blob -R -E -- \"$(cat name)\"");
+        return client.sh(dumper + " --skip-comments --single-transaction --hex-blob -R -E -- \"$(cat name)\"");
     }
 
     /** Fails with the lines that differ. */
@@ -104,10 +99,7 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
     }
 
     static void application(String database, String user) throws IOException {
-        sql(
-                APPLICATION
-                        .replace("$DB", quoteIdentifier(database))
-                        .replace("$USER", user + "@localhost"));
+        sql(APPLICATION.replace("$DB", quoteIdentifier(database)).replace("$USER", user + "@localhost"));
     }
 
     static Backup backup(String database) {
@@ -128,9 +120,7 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
     /** A backup whose dump has passed through {@code sed}, as if a server with other features had made it. */
     private static Backup editedBackup(String database, String edit) throws IOException {
         String real = dumper.substring(0, dumper.indexOf(' '));
-        client.program(
-                "edited" + real.substring(real.lastIndexOf('/')),
-                real + " \"$@\" | sed '" + edit + "'");
+        client.program("edited" + real.substring(real.lastIndexOf('/')), real + " \"$@\" | sed '" + edit + "'");
         client.sh(
                 "umask 077; sed \"s#programs = #&$PWD/edited:#\" agent/databases/%1$s@backup.conf > agent/databases/%1$s@edited.conf"
                         .formatted(method));
@@ -139,13 +129,10 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
 
     @AfterEach
     void nothingIsLeft() throws IOException {
-        assertThat(
-                        sql(
-                                """
+        assertThat(sql("""
                                 SHOW DATABASES; SELECT table_name FROM information_schema.tables WHERE table_name LIKE 'holdfast%';
                                 SELECT db FROM mysql.db; SELECT db FROM mysql.procs_priv
-                                """))
-                .doesNotContain("holdfast");
+                                """)).doesNotContain("holdfast");
     }
 
     @Test
@@ -159,10 +146,10 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
         assertDump("bakery", original);
 
         sql("DROP DATABASE bakery");
-        assertThat(complete(overwrite(backup, "copy")).getMessage())
-                .contains("once their definers have privileges");
+        assertThat(complete(overwrite(backup, "copy")).getMessage()).contains("once their definers have privileges");
         sql("GRANT ALL ON copy.* TO baker@localhost");
-        assertThat(sql("INSERT INTO copy.t (n) VALUES (2); SELECT n FROM copy.z")).isEqualTo("100");
+        assertThat(sql("INSERT INTO copy.t (n) VALUES (2); SELECT n FROM copy.z"))
+                .isEqualTo("100");
     }
 
     @Test
@@ -196,8 +183,7 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
     @Test
     void rowsThatTheAgentReadsItselfAreRestored() throws Exception {
         application("floats", "floater");
-        sql(
-                """
+        sql("""
                 CREATE TABLE floats.f (f FLOAT, at TIMESTAMP DEFAULT CURRENT_TIMESTAMP, g POINT, bits BIT(9), u INT DEFAULT (1 + 1)) ENGINE MyISAM;
                 INSERT INTO floats.f VALUES (1234567.875, '2020-02-02', POINT(1, 2), 300, 5)
                 """);
@@ -212,18 +198,15 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
     @Test
     void aBrokenDatabaseIsReplaced() throws Exception {
         application("wreck", "wrecker");
-        sql(
-                "CREATE TABLE wreck.crashed (x INT) ENGINE MyISAM; CREATE TABLE wreck.gone SELECT 1 AS x");
+        sql("CREATE TABLE wreck.crashed (x INT) ENGINE MyISAM; CREATE TABLE wreck.gone SELECT 1 AS x");
         sql("USE wreck; CREATE TRIGGER c BEFORE INSERT ON crashed FOR EACH ROW SET NEW.x = 1");
         String original = dump("wreck");
         Backup backup = backup("wreck");
-        sql(
-                """
+        sql("""
                 USE wreck; DROP VIEW m; DROP FUNCTION twice; ALTER TABLE gone DISCARD TABLESPACE;
                 CREATE TABLE lost (x INT) ENGINE MyISAM; FLUSH TABLES
                 """);
-        client.sh(
-                """
+        client.sh("""
                 cd maria/wreck; echo garbage > crashed.MYI; rm lost.MY?
                 if [ -e t.frm ]; then echo garbage | tee t.frm joined.frm; echo TYPE=VIEW > nested.frm; fi
                 """);
@@ -236,8 +219,7 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
 
     @Test
     void anObjectThatCannotBeCreatedIsNamedAndCanBeSkipped() throws Exception {
-        sql(
-                """
+        sql("""
                 CREATE DATABASE away; CREATE TABLE away.t (x INT); CREATE DATABASE part; USE part;
                 CREATE TABLE good SELECT 1 AS x; CREATE TABLE odd COMMENT 'feature' SELECT 1 AS x;
                 CREATE TABLE checked (x INT CHECK (x < 777)); INSERT INTO checked VALUES (5);
@@ -258,8 +240,7 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
         assertThat(warnings(client.restore(edited, skipping, ClientMachine::overwrite)))
                 .contains("view far", "view above", "table odd", "table checked")
                 .contains("trigger tr", "procedure p", "event e");
-        assertThat(sql("USE part; SHOW TABLES; SELECT x FROM near; CALL q()"))
-                .isEqualTo("good\nnear\n1\n1");
+        assertThat(sql("USE part; SHOW TABLES; SELECT x FROM near; CALL q()")).isEqualTo("good\nnear\n1\n1");
 
         Backup useless = editedBackup("part", "s/ENGINE=/unknown /");
         assertThat(failed(client.restore(useless, skipping, ClientMachine::overwrite)))
@@ -269,8 +250,7 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
 
     @Test
     void whatTheBackupUserCannotSeeIsWarnedOfAndSurvivesARestore() throws Exception {
-        sql(
-                """
+        sql("""
                 CREATE DATABASE led_ger; USE led_ger; CREATE TABLE t (x INT); CREATE PROCEDURE p() SELECT 1;
                 CREATE TRIGGER tr BEFORE INSERT ON t FOR EACH ROW SET NEW.x = 1
                 """);
@@ -291,7 +271,8 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
     }
 
     private static void followAdvice(String message) throws IOException {
-        for (var grant : Pattern.compile("GRANT [^;]+;").matcher(message).results().toList()) {
+        for (var grant :
+                Pattern.compile("GRANT [^;]+;").matcher(message).results().toList()) {
             sql(grant.group());
         }
     }
@@ -311,8 +292,7 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
 
     @Test
     void tablesThatTheBackupUserCannotSeeAreNotOverwritten() throws Exception {
-        sql(
-                "CREATE DATABASE half; CREATE TABLE half.seen (x INT); CREATE TABLE half.hidden (x INT)");
+        sql("CREATE DATABASE half; CREATE TABLE half.seen (x INT); CREATE TABLE half.hidden (x INT)");
         user("narrow", "SELECT ON half.seen", "EVENT ON half.*");
 
         Backup partial = client.backup(as("narrow", "half"));
@@ -333,18 +313,15 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
             complete(overwrite(backup, "blobs2"));
             assertThat(sql("SELECT LENGTH(b), @@global.max_allowed_packet FROM blobs2.t"))
                     .isEqualTo("900000\t1048576");
-            assertThat(
-                            failed(
-                                    client.restore(
-                                            backup,
-                                            as("modest", "blobs3"),
-                                            order -> order.setDryRun(true))))
+            assertThat(failed(client.restore(backup, as("modest", "blobs3"), order -> order.setDryRun(true))))
                     .contains("SET GLOBAL max_allowed_packet");
 
             // A dump from 0.2 is the same without the note.
             complete(client.restore(backup, client.dir + "/unnoted"));
             client.sh("rm unnoted/longest-line=*");
-            var order = client.fixture.backupOrder(client.dir.resolve("unnoted"), "full").build();
+            var order = client.fixture
+                    .backupOrder(client.dir.resolve("unnoted"), "full")
+                    .build();
             Backup old = new Backup(order, client.fixture.run(order)).complete();
             assertThat(failed(client.restore(old, as("modest", "blobs3"))))
                     .contains("table t", "SET GLOBAL max_allowed_packet");

@@ -43,9 +43,8 @@ class MariaDbIT extends DatabaseServers {
 
     @Test
     void anErrorInAnotherLanguageQuotesNoRow() throws Exception {
-        Backup backup =
-                forged(
-                        "SET lc_messages = 'de_DE'; CREATE TABLE t (v VARCHAR(9) PRIMARY KEY); INSERT INTO t VALUES ('secret'), ('secret');");
+        Backup backup = forged(
+                "SET lc_messages = 'de_DE'; CREATE TABLE t (v VARCHAR(9) PRIMARY KEY); INSERT INTO t VALUES ('secret'), ('secret');");
 
         var run = client.restore(backup, "mariadb://twice");
 
@@ -60,9 +59,8 @@ class MariaDbIT extends DatabaseServers {
                 "shop",
                 "CREATE TABLE a (i INT PRIMARY KEY, money INT, fill TEXT) SELECT seq AS i, 100 AS money, REPEAT(MD5(seq), 8) AS fill FROM seq_1_to_50000; CREATE TABLE z SELECT 0 + 0 AS money");
         Backup backup;
-        try (var _ =
-                client.meanwhile(
-                        "mariadb --no-defaults -S maria.sock shop -e 'BEGIN; UPDATE a SET money = money - 1 WHERE i = 7; UPDATE z SET money = money + 1; COMMIT'")) {
+        try (var _ = client.meanwhile(
+                "mariadb --no-defaults -S maria.sock shop -e 'BEGIN; UPDATE a SET money = money - 1 WHERE i = 7; UPDATE z SET money = money + 1; COMMIT'")) {
             backup = client.backup("mariadb://shop").complete();
         }
         String was = whole("shop");
@@ -75,52 +73,34 @@ class MariaDbIT extends DatabaseServers {
                 .contains("events are disabled: e.")
                 .doesNotContain("original");
         assertThat(whole("'shop copy'")).isEqualTo(was);
-        assertThat(
-                        maria(
-                                "'shop copy'",
-                                "SELECT (SELECT sum(money) FROM a) + money, money > 0 FROM z"))
+        assertThat(maria("'shop copy'", "SELECT (SELECT sum(money) FROM a) + money, money > 0 FROM z"))
                 .isEqualTo("5000000\t1");
-        assertThat(
-                        maria(
-                                "'shop copy'",
-                                "INSERT INTO t () VALUES (); SELECT count(*), max(id) > 2 FROM seen"))
+        assertThat(maria("'shop copy'", "INSERT INTO t () VALUES (); SELECT count(*), max(id) > 2 FROM seen"))
                 .isEqualTo("3\t1");
         assertNothingIsLeft();
     }
 
     @Test
     void aCopyBesideItsOriginalCannotChangeIt() throws Exception {
-        maria(
-                "",
-                """
+        maria("", """
                 CREATE DATABASE till; USE till; CREATE TABLE t (n INT); CREATE TABLE log (n INT);
                 CREATE TRIGGER far AFTER INSERT ON t FOR EACH ROW INSERT INTO till.log VALUES (1);
                 CREATE TRIGGER near BEFORE INSERT ON t FOR EACH ROW INSERT INTO log VALUES (2);
                 CREATE PROCEDURE wipe() DELETE FROM till.t\
                 """);
 
-        assertThat(
-                        client.restore(
-                                        client.backup("mariadb://till").complete(),
-                                        "mariadb://till2")
-                                .outcome
-                                .getMessage())
+        assertThat(client.restore(client.backup("mariadb://till").complete(), "mariadb://till2")
+                        .outcome
+                        .getMessage())
                 .contains("are left out", "procedure wipe, trigger far");
 
-        assertThat(
-                        maria(
-                                "till2",
-                                "INSERT INTO t VALUES (0); SELECT * FROM log; SELECT count(*) FROM till.log"))
+        assertThat(maria("till2", "INSERT INTO t VALUES (0); SELECT * FROM log; SELECT count(*) FROM till.log"))
                 .isEqualTo("2\n0");
 
         maria(
                 "till",
                 "CREATE FUNCTION f() RETURNS INT RETURN (SELECT count(*) FROM till.t); CREATE VIEW v AS SELECT f()");
-        assertThat(
-                        failed(
-                                client.restore(
-                                        client.backup("mariadb://till").complete(),
-                                        "mariadb://till3")))
+        assertThat(failed(client.restore(client.backup("mariadb://till").complete(), "mariadb://till3")))
                 .contains("view v", "skip-failed");
         maria("", "DROP DATABASE till; DROP DATABASE till2");
     }
@@ -130,9 +110,7 @@ class MariaDbIT extends DatabaseServers {
         maria("", SHOP.replace("$DB", "live"));
         String was = whole("live");
         Backup good = client.backup("mariadb://live").complete();
-        maria(
-                "live",
-                "INSERT INTO t (v) VALUES ('new'); CREATE TABLE later (x INT) ENGINE = MyISAM");
+        maria("live", "INSERT INTO t (v) VALUES ('new'); CREATE TABLE later (x INT) ENGINE = MyISAM");
         String is = whole("live");
         Backup locking = client.backup("mysql://live").complete();
         complete(client.restore(locking, "mysql://live2"));
@@ -140,37 +118,24 @@ class MariaDbIT extends DatabaseServers {
         assertThat(locking.run().log.toString()).contains("writers wait");
 
         assertThat(failed(client.restore(good, "mariadb://live"))).contains("exists");
-        assertThat(
-                        failed(
-                                client.restore(
-                                        forged("CREATE TABLE t (x INT); nonsense;"),
-                                        "mariadb://live",
-                                        ClientMachine::overwrite)))
+        assertThat(failed(client.restore(
+                        forged("CREATE TABLE t (x INT); nonsense;"), "mariadb://live", ClientMachine::overwrite)))
                 .contains("table t", "ERROR 1064")
                 .doesNotContain("nonsense");
         assertThat(whole("live")).isEqualTo(is);
 
-        maria(
-                "live",
-                "CREATE TABLE gone (x INT); CREATE VIEW broken AS SELECT x FROM gone; DROP TABLE gone");
+        maria("live", "CREATE TABLE gone (x INT); CREATE VIEW broken AS SELECT x FROM gone; DROP TABLE gone");
         // The tables have changed places when the code is found not to load.
         client.program(
                 "flaky/mariadb",
                 "case \"$*\" in *--database=live*) sed 's/CREATE OR REPLACE ALGORITHM/nonsense/';; *) cat; esac | /usr/bin/mariadb \"$@\"");
         client.sh(
                 "(cat agent/databases/mariadb.conf; echo programs = $PWD/flaky) > agent/databases/mariadb@flaky.conf");
-        assertThat(
-                        failed(
-                                client.restore(
-                                        good,
-                                        "mariadb://live?server:flaky",
-                                        ClientMachine::overwrite)))
+        assertThat(failed(client.restore(good, "mariadb://live?server:flaky", ClientMachine::overwrite)))
                 .contains("view w", "ERROR 1064")
                 .doesNotContain("nonsense");
         assertThat(whole("live")).isEqualTo(is);
-        assertThat(maria("live", "SHOW TABLES"))
-                .contains("later", "broken")
-                .doesNotContain("holdfast");
+        assertThat(maria("live", "SHOW TABLES")).contains("later", "broken").doesNotContain("holdfast");
         assertNothingIsLeft();
 
         complete(client.restore(good, "mariadb://live", ClientMachine::overwrite));
@@ -184,9 +149,7 @@ class MariaDbIT extends DatabaseServers {
     @Test
     void floatsAndAllBesideThemComeBackBitForBit() throws Exception {
         maria("", SHOP.replace("$DB", "fl"));
-        maria(
-                "fl",
-                """
+        maria("fl", """
                 SET NAMES utf8mb4; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO';
                 CREATE TABLE f (f FLOAT, scaled FLOAT(12,3), d DOUBLE); CREATE VIEW v AS SELECT f FROM f;
                 INSERT INTO f VALUES (1234567.875, 1234567.875, 1234567.875), (3.4028234e38, 0, 1e308), (1.4e-45, NULL, 5e-324), (-0e0, 1, -0e0), (NULL, 2, 3);
@@ -204,8 +167,7 @@ class MariaDbIT extends DatabaseServers {
                 INSERT INTO dated (x) VALUES (16777215); UPDATE dated SET x = 16777213;
                 CREATE TABLE nothing (x FLOAT);
                 """);
-        String all =
-                """
+        String all = """
                 SET NAMES utf8mb4; SELECT SUM(CRC32(CONCAT_WS(' ', f * 1e0, scaled * 1e0, d))), COUNT(*) FROM f; SELECT x * 1e0, hidden, twice FROM made;
                 SELECT x * 1e0, a, z FROM dated FOR SYSTEM_TIME ALL ORDER BY a; SELECT row_start, row_end FROM kept FOR SYSTEM_TIME ALL ORDER BY 1;
                 SELECT id, HEX(t), HEX(l), MD5(b), HEX(fixed), HEX(bits), e + 0, s, n, y, at, day, span, j, HEX(g), u, ip, big FROM `all ``kinds`` é`;
@@ -215,20 +177,13 @@ class MariaDbIT extends DatabaseServers {
 
         Backup backup = client.backup("mariadb://fl").complete();
         complete(client.restore(backup, "mariadb://fl2"));
-        complete(
-                client.restore(
-                        backup,
-                        "mariadb://fl3?shared",
-                        order -> client.foreign(order.setTrusted(true))));
+        complete(client.restore(backup, "mariadb://fl3?shared", order -> client.foreign(order.setTrusted(true))));
         maria("fl", "CREATE TABLE unsafe ENGINE = MyISAM SELECT f FROM f LIMIT 1");
         complete(client.restore(client.backup("mysql://fl").complete(), "mysql://fl4"));
 
         for (String copy : List.of("fl2", "fl3", "fl4")) {
             assertThat(maria(copy, all) + whole(copy)).as(copy).isEqualTo(was);
-            assertThat(
-                            maria(
-                                    copy,
-                                    "INSERT INTO t () VALUES (); SELECT count(*), max(id) > 2 FROM seen"))
+            assertThat(maria(copy, "INSERT INTO t () VALUES (); SELECT count(*), max(id) > 2 FROM seen"))
                     .isEqualTo("3\t1");
         }
         assertThat(maria("fl4", "SELECT f * 1e0 FROM unsafe")).isEqualTo("1234567.875");
@@ -236,9 +191,7 @@ class MariaDbIT extends DatabaseServers {
 
     @Test
     void textThatUnicodeDoesNotGiveBackComesBackByteForByte() throws Exception {
-        maria(
-                "",
-                """
+        maria("", """
                 CREATE DATABASE coded; USE coded;
                 CREATE TABLE t (a VARCHAR(9) CHARACTER SET ascii, w TEXT CHARACTER SET cp1250, j CHAR(9) CHARACTER SET cp932,
                   s TINYTEXT CHARACTER SET sjis, e ENUM('2', '1') CHARACTER SET greek, u TEXT CHARACTER SET utf16);
@@ -255,16 +208,13 @@ class MariaDbIT extends DatabaseServers {
 
     @Test
     void aDumpWithFloatsIsOfOneMomentAndItsLogsFindTheirRows() throws Exception {
-        maria(
-                "",
-                """
+        maria("", """
                 CREATE DATABASE moves; USE moves; CREATE TABLE a (i INT PRIMARY KEY, money FLOAT) SELECT seq AS i, 100 AS money FROM seq_1_to_50000;
                 CREATE TABLE z (money FLOAT); INSERT INTO z VALUES (1234567);
                 """);
         Backup first;
-        try (var _ =
-                client.meanwhile(
-                        "mariadb --no-defaults -S maria.sock moves -e 'BEGIN; UPDATE a SET money = money - 1 WHERE i = 7; UPDATE z SET money = money + 1; COMMIT'")) {
+        try (var _ = client.meanwhile(
+                "mariadb --no-defaults -S maria.sock moves -e 'BEGIN; UPDATE a SET money = money - 1 WHERE i = 7; UPDATE z SET money = money + 1; COMMIT'")) {
             first = client.backup("mariadb://moves").complete();
         }
         String sums = "SELECT (SELECT sum(money) FROM a) + money, money * 1e0 FROM z";
@@ -281,20 +231,14 @@ class MariaDbIT extends DatabaseServers {
 
     @Test
     void aBackupAfterAMoveHasNoChunkOfTheOldDedupDomain() throws Exception {
-        maria(
-                "",
-                "CREATE DATABASE moved; CREATE TABLE moved.t SELECT seq FROM mysql.seq_1_to_5000");
+        maria("", "CREATE DATABASE moved; CREATE TABLE moved.t SELECT seq FROM mysql.seq_1_to_5000");
         Backup first = client.backup("mariadb://moved").complete();
         maria("moved", "DELETE FROM t WHERE seq = 7");
         UUID payroll = UUID.randomUUID();
         SecureRandom random = new SecureRandom();
         ClientKeys shared = client.fixture.keys;
         client.fixture.keys =
-                shared.movedTo(
-                        payroll,
-                        ClientKeys.newSecret(random),
-                        TestKeys.RECOVERY.getPublic(),
-                        random);
+                shared.movedTo(payroll, ClientKeys.newSecret(random), TestKeys.RECOVERY.getPublic(), random);
 
         Outcome second;
         try {
@@ -303,8 +247,7 @@ class MariaDbIT extends DatabaseServers {
             client.fixture.keys = shared;
         }
 
-        Deque<ChunkId> frames =
-                new ArrayDeque<>(List.of(WireCodec.chunkId(second.getPieceHeader())));
+        Deque<ChunkId> frames = new ArrayDeque<>(List.of(WireCodec.chunkId(second.getPieceHeader())));
         while (!frames.isEmpty()) {
             byte[] frame = client.fixture.store.read(frames.pop());
             Frame.Header header = Frame.parse(frame, 0, frame.length);
@@ -315,12 +258,9 @@ class MariaDbIT extends DatabaseServers {
 
     @Test
     void aTableThatBreaksOffFailsADumpWithFloats() throws Exception {
-        maria(
-                "",
-                "CREATE DATABASE cut; CREATE TABLE cut.t (x FLOAT) SELECT seq AS x FROM mysql.seq_1_to_5000");
+        maria("", "CREATE DATABASE cut; CREATE TABLE cut.t (x FLOAT) SELECT seq AS x FROM mysql.seq_1_to_5000");
         client.program(
-                "cutting/mariadb",
-                "sed 's/FROM `t`;/FROM `t` WHERE EXP(x * 0.2) > 0;/' | /usr/bin/mariadb \"$@\"");
+                "cutting/mariadb", "sed 's/FROM `t`;/FROM `t` WHERE EXP(x * 0.2) > 0;/' | /usr/bin/mariadb \"$@\"");
         client.sh(
                 "(cat agent/databases/mariadb.conf; echo programs = $PWD/cutting) > agent/databases/mariadb@cutting.conf");
 
@@ -330,9 +270,7 @@ class MariaDbIT extends DatabaseServers {
 
     @Test
     void eventsRunOnlyInTheirOwnDatabase() throws Exception {
-        maria(
-                "",
-                """
+        maria("", """
                 CREATE DATABASE ev; USE ev; CREATE TABLE n (x TEXT); CREATE TABLE t (x INT);
                 CREATE EVENT `a DO` ON SCHEDULE EVERY 1 SECOND COMMENT 'ENABLE' DO INSERT INTO ev.n VALUES (DATABASE());
                 CREATE EVENT b ON SCHEDULE EVERY 1 SECOND DISABLE DO INSERT INTO ev.n VALUES (DATABASE());
@@ -342,9 +280,7 @@ class MariaDbIT extends DatabaseServers {
                 CREATE VIEW v AS SELECT x FROM ev.n, mysql.db; CREATE VIEW own AS SELECT x FROM ev.n;
                 """);
         Backup first = client.backup("mariadb://ev").complete();
-        maria(
-                "ev",
-                """
+        maria("ev", """
                 alter
                   event b rename to comment enable;
                 create event c on schedule every 1 second do INSERT INTO ev.n VALUES (DATABASE());
@@ -358,12 +294,10 @@ class MariaDbIT extends DatabaseServers {
         client.program(
                 "slow/mariadb",
                 "/usr/bin/mariadb \"$@\" || exit; case \"$*\" in *holdfast_guest*|*--force=0*) sleep 1.1; esac");
-        client.sh(
-                "(cat agent/databases/mariadb.conf; echo programs = $PWD/slow) > agent/databases/mariadb@slow.conf");
+        client.sh("(cat agent/databases/mariadb.conf; echo programs = $PWD/slow) > agent/databases/mariadb@slow.conf");
         maria("", "SET GLOBAL event_scheduler = ON");
         try {
-            Outcome copy =
-                    client.restore(second, "mariadb://ev_test?server:slow,until:" + moment).outcome;
+            Outcome copy = client.restore(second, "mariadb://ev_test?server:slow,until:" + moment).outcome;
             assertThat(copy.getMessage())
                     .contains(
                             "events are disabled: a DO, c, comment, off.",
@@ -378,31 +312,22 @@ class MariaDbIT extends DatabaseServers {
         } finally {
             maria("", "SET GLOBAL event_scheduler = OFF");
         }
-        var inPlace =
-                client.restore(second, "mariadb://ev?until:" + moment, ClientMachine::overwrite);
+        var inPlace = client.restore(second, "mariadb://ev?until:" + moment, ClientMachine::overwrite);
         assertThat(inPlace.log.toString()).contains("removed their definer: comment.");
-        assertThat(inPlace.outcome.getMessage())
-                .isEqualTo("Database ev is replaced as it was before " + moment);
+        assertThat(inPlace.outcome.getMessage()).isEqualTo("Database ev is replaced as it was before " + moment);
         assertThat(maria("ev", events)).isEqualTo(was).contains("c\tENABLED", "off\tDISABLED");
     }
 
     @Test
     void foreignKeysOfOtherDatabasesStayRight() throws Exception {
-        maria(
-                "",
-                """
+        maria("", """
                 CREATE DATABASE r; CREATE TABLE r.a (i INT PRIMARY KEY); INSERT INTO r.a VALUES (1);
                 CREATE DATABASE kin; CREATE TABLE kin.c (i INT, CONSTRAINT k FOREIGN KEY (i) REFERENCES r.a (i));
                 """);
         Backup backup = client.backup("mariadb://r").complete();
         for (boolean dry : new boolean[] {true, false}) {
-            assertThat(
-                            failed(
-                                    client.restore(
-                                            backup,
-                                            "mariadb://r",
-                                            order ->
-                                                    ClientMachine.overwrite(order.setDryRun(dry)))))
+            assertThat(failed(client.restore(
+                            backup, "mariadb://r", order -> ClientMachine.overwrite(order.setDryRun(dry)))))
                     .contains("kin.c (k) to a", "drop these keys");
         }
         assertNothingIsLeft();
@@ -414,11 +339,8 @@ class MariaDbIT extends DatabaseServers {
 
     @Test
     void aBrokenViewIsNamedWithWhatToDo() throws Exception {
-        maria(
-                "",
-                "CREATE DATABASE bv; USE bv; CREATE TABLE t (x INT); CREATE VIEW v AS SELECT x FROM t; DROP TABLE t");
-        assertThat(failed(client.backup("mariadb://bv").run()))
-                .contains("bv.v", "CREATE OR REPLACE VIEW");
+        maria("", "CREATE DATABASE bv; USE bv; CREATE TABLE t (x INT); CREATE VIEW v AS SELECT x FROM t; DROP TABLE t");
+        assertThat(failed(client.backup("mariadb://bv").run())).contains("bv.v", "CREATE OR REPLACE VIEW");
     }
 
     @Test
@@ -432,11 +354,7 @@ class MariaDbIT extends DatabaseServers {
         complete(client.restore(his, client.dir + "/to-read", client::foreign));
         assertThat(client.sh("cat to-read/dump.sql")).isEqualTo("DROP TABLE victim.t;");
 
-        complete(
-                client.restore(
-                        his,
-                        "mariadb://guest?shared",
-                        order -> client.foreign(order.setTrusted(true))));
+        complete(client.restore(his, "mariadb://guest?shared", order -> client.foreign(order.setTrusted(true))));
         assertThat(maria("victim", "SHOW TABLES"))
                 .as("what an administrator's restore does")
                 .isEmpty();
@@ -445,12 +363,11 @@ class MariaDbIT extends DatabaseServers {
     @Test
     void noDumpCommandsTheClientProgram() throws Exception {
         String owned = client.dir + "/maria-owned";
-        for (String attack :
-                List.of(
-                        "system touch " + owned,
-                        "\\! touch " + owned,
-                        "tee " + owned + "\nSELECT 1;",
-                        "CREATE TABLE t (x TEXT); LOAD DATA LOCAL INFILE '/etc/passwd' INTO TABLE t;")) {
+        for (String attack : List.of(
+                "system touch " + owned,
+                "\\! touch " + owned,
+                "tee " + owned + "\nSELECT 1;",
+                "CREATE TABLE t (x TEXT); LOAD DATA LOCAL INFILE '/etc/passwd' INTO TABLE t;")) {
             assertThat(failed(client.restore(forged(attack), "mariadb://sly")))
                     .as(attack)
                     .contains("ERROR");
@@ -461,8 +378,7 @@ class MariaDbIT extends DatabaseServers {
     /** Java reads the name of that table as the name of that view. */
     @Test
     void aNameThatIsNoTextLeadsToNoView() throws Exception {
-        String dump =
-                """
+        String dump = """
                 SET NAMES utf8mb3;
                 EXECUTE IMMEDIATE CONCAT('CREATE TABLE `', _utf8mb3 x'EDA080', '` (x INT)');
                 EXECUTE IMMEDIATE CONCAT('CREATE VIEW `', _utf8mb3 x'EFBFBD', '` AS SELECT 1');
@@ -489,29 +405,20 @@ class MariaDbIT extends DatabaseServers {
         client.program(
                 "race/mariadb",
                 "sed 's/CREATE DATABASE .holdfast_new/CREATE DATABASE latecomer; &/' | /usr/bin/mariadb \"$@\"");
-        client.sh(
-                "(cat agent/databases/mariadb.conf; echo programs = $PWD/race) > agent/databases/mariadb@race.conf");
+        client.sh("(cat agent/databases/mariadb.conf; echo programs = $PWD/race) > agent/databases/mariadb@race.conf");
 
-        assertThat(
-                        failed(
-                                client.restore(
-                                        his,
-                                        "mariadb://raced?server:race",
-                                        order ->
-                                                order.setElsewhere(true)
-                                                        .setTrusted(true)
-                                                        .addAllOwnSource(all))))
+        assertThat(failed(client.restore(
+                        his,
+                        "mariadb://raced?server:race",
+                        order -> order.setElsewhere(true).setTrusted(true).addAllOwnSource(all))))
                 .contains("other databases (latecomer)");
         assertNothingIsLeft();
     }
 
     @Test
     void aQuotedPasswordIsReadAsInMyCnfOrElseLiterally() throws Exception {
-        maria(
-                "",
-                "CREATE DATABASE club; CREATE USER dumper@localhost; GRANT ALL ON *.* TO dumper@localhost");
-        client.sh(
-                """
+        maria("", "CREATE DATABASE club; CREATE USER dumper@localhost; GRANT ALL ON *.* TO dumper@localhost");
+        client.sh("""
                 umask 077; cat agent/databases/mariadb.conf - >agent/databases/mariadb@club.conf <<'END'
                 [client]
                 ; for backups

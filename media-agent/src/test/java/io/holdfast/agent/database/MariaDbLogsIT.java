@@ -36,15 +36,11 @@ class MariaDbLogsIT extends DatabaseServers {
         Instant whole = moment();
         maria("", "TRUNCATE diary.t");
         Instant skipped = moment();
-        maria(
-                "",
-                "DROP DATABASE diary; CREATE DATABASE diary; USE diary; CREATE TABLE diary.anew (x INT)");
+        maria("", "DROP DATABASE diary; CREATE DATABASE diary; USE diary; CREATE TABLE diary.anew (x INT)");
         Instant dropped = moment();
         Backup second = client.after(first, "mariadb://diary").complete();
 
-        assertThat(
-                        client.restore(second, "mariadb://diary2?until:" + skipped)
-                                .logOf(LogLine.Level.WARNING))
+        assertThat(client.restore(second, "mariadb://diary2?until:" + skipped).logOf(LogLine.Level.WARNING))
                 .singleElement()
                 .asString()
                 .contains("not replayed")
@@ -54,8 +50,7 @@ class MariaDbLogsIT extends DatabaseServers {
         assertThat(maria("diary", "SHOW TABLES"))
                 .as("no statement of the log hits the original")
                 .isEqualTo("anew");
-        complete(
-                client.restore(second, "mariadb://diary?until:" + whole, ClientMachine::overwrite));
+        complete(client.restore(second, "mariadb://diary?until:" + whole, ClientMachine::overwrite));
         assertThat(maria("diary", "SELECT * FROM t; SELECT * FROM other.t"))
                 .isEqualTo("first\t5\nsecond\t5\nthird\t5\nonce");
         assertNothingIsLeft();
@@ -71,9 +66,7 @@ class MariaDbLogsIT extends DatabaseServers {
     void aBackupHoldsNoRowOfTheNeighbour() throws Exception {
         maria("", "CREATE DATABASE his; CREATE TABLE his.t (v TEXT); CREATE DATABASE hers");
         Backup first = client.backup("mariadb://his").complete();
-        maria(
-                "hers",
-                """
+        maria("hers", """
                 CREATE TABLE t (v LONGTEXT) COMMENT 'salary'; INSERT INTO t VALUES (REPEAT('salary', 100000));
                 INSERT INTO his.t VALUES ('own row');
                 XA START 'x'; INSERT INTO t VALUES ('salary'); XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x';
@@ -92,20 +85,14 @@ class MariaDbLogsIT extends DatabaseServers {
 
     @ParameterizedTest
     @ValueSource(strings = {"OFF", "ON"})
-    void aSharedTransactionOrSessionLeavesNoRowOfTheNeighbourAndNoPassword(String compress)
-            throws Exception {
-        maria(
-                "",
-                """
+    void aSharedTransactionOrSessionLeavesNoRowOfTheNeighbourAndNoPassword(String compress) throws Exception {
+        maria("", """
                 SET GLOBAL log_bin_compress_min_len = 10, GLOBAL log_bin_compress = %s;
                 CREATE OR REPLACE DATABASE mine; CREATE TABLE mine.t (v TEXT); CREATE OR REPLACE DATABASE hr; CREATE TABLE hr.t (v LONGTEXT);
                 CREATE TRIGGER mine.tells AFTER INSERT ON mine.t FOR EACH ROW INSERT INTO hr.t VALUES (REVERSE('egaw'))\
-                """
-                        .formatted(compress));
+                """.formatted(compress));
         Backup first = client.backup("mariadb://mine").complete();
-        maria(
-                "mine",
-                """
+        maria("mine", """
                 BEGIN; INSERT INTO hr.t VALUES (REPEAT('wage', 100000)); INSERT INTO t VALUES ('one'); DELETE FROM hr.t LIMIT 1; COMMIT;
                 UPDATE t, hr.t h SET t.v = 'two', h.v = 'wage!';
                 UPDATE hr.t h, t SET t.v = CONCAT(t.v, '+'), h.v = 'wage?';
@@ -119,16 +106,13 @@ class MariaDbLogsIT extends DatabaseServers {
         maria("", "SET GLOBAL log_bin_compress = OFF");
 
         complete(client.restore(second, client.dir.resolve("shared" + compress).toString()));
-        assertThat(
-                        client.sh(
-                                "mariadb-binlog --no-defaults -v $(find shared%s -path '*/logs/*')"
-                                        .formatted(compress)))
+        assertThat(client.sh("mariadb-binlog --no-defaults -v $(find shared%s -path '*/logs/*')".formatted(compress)))
                 .contains("three")
                 .doesNotContain("wage");
-        assertThat(client.sh("grep -rl wage shared%s || true".formatted(compress))).isEmpty();
+        assertThat(client.sh("grep -rl wage shared%s || true".formatted(compress)))
+                .isEmpty();
         String others = maria("hr", "SELECT * FROM t");
-        complete(
-                client.restore(second, "mariadb://mine?until:" + moment, ClientMachine::overwrite));
+        complete(client.restore(second, "mariadb://mine?until:" + moment, ClientMachine::overwrite));
         assertThat(maria("mine", "SELECT * FROM t; SHOW TABLES")).isEqualTo("two+\nthree\nt\nuser");
         assertThat(maria("hr", "SELECT * FROM t")).isEqualTo(others);
     }
@@ -142,23 +126,16 @@ class MariaDbLogsIT extends DatabaseServers {
         maria("", "DROP TABLE quiet.t");
         Backup second = client.after(first, "mariadb://quiet").complete();
 
-        complete(
-                client.restore(
-                        second, "mariadb://quiet?until:" + moment, ClientMachine::overwrite));
+        complete(client.restore(second, "mariadb://quiet?until:" + moment, ClientMachine::overwrite));
 
         assertThat(maria("quiet", "CALL p(); SHOW TABLES")).isEqualTo("t");
     }
 
     @Test
     void aThiefsClockDoesNotEndTheLogOfAnotherDatabase() throws Exception {
-        maria(
-                "",
-                "CREATE DATABASE pay; CREATE TABLE pay.t (v TEXT); INSERT INTO pay.t VALUES ('first')");
+        maria("", "CREATE DATABASE pay; CREATE TABLE pay.t (v TEXT); INSERT INTO pay.t VALUES ('first')");
         Backup first = client.backup("mariadb://pay").complete();
-        complete(
-                client.restore(
-                        forged("SET timestamp = 2100000000; CREATE TABLE t (x INT);"),
-                        "mariadb://look1"));
+        complete(client.restore(forged("SET timestamp = 2100000000; CREATE TABLE t (x INT);"), "mariadb://look1"));
         maria("", "DROP DATABASE look1; INSERT INTO pay.t VALUES ('second')");
         Instant moment = moment();
         maria(
@@ -187,9 +164,7 @@ class MariaDbLogsIT extends DatabaseServers {
         Instant moment = moment();
         loadSavepoint("\n/*!*/;\n" + payload);
         Instant later = moment();
-        maria(
-                "books",
-                "BEGIN; INSERT INTO t VALUES ('odd'); SAVEPOINT `a\nb`; INSERT INTO t VALUES ('odd'); COMMIT");
+        maria("books", "BEGIN; INSERT INTO t VALUES ('odd'); SAVEPOINT `a\nb`; INSERT INTO t VALUES ('odd'); COMMIT");
         Instant afterOwn = moment();
         Backup second = client.after(first, "mariadb://books").complete();
 
@@ -205,26 +180,19 @@ class MariaDbLogsIT extends DatabaseServers {
 
     /** The name is logged in UTF-8, with an odd number of high bytes before its doubled quote, and read in GBK. */
     private static void loadSavepoint(String payload) throws Exception {
-        String hex =
-                HexFormat.of()
-                        .formatHex(
-                                ("SAVEPOINT `\u4e2d``" + payload + "`")
-                                        .getBytes(Charset.forName("GBK")));
-        complete(
-                client.restore(
-                        forged(
-                                "CREATE TABLE t (x INT); SET NAMES gbk; SET @s = CONVERT(0x"
-                                        + hex
-                                        + " USING gbk); BEGIN; INSERT INTO t VALUES (1); EXECUTE IMMEDIATE @s; INSERT INTO t VALUES (2); COMMIT;"),
-                        "mariadb://look2"));
+        String hex = HexFormat.of().formatHex(("SAVEPOINT `\u4e2d``" + payload + "`").getBytes(Charset.forName("GBK")));
+        complete(client.restore(
+                forged(
+                        "CREATE TABLE t (x INT); SET NAMES gbk; SET @s = CONVERT(0x"
+                                + hex
+                                + " USING gbk); BEGIN; INSERT INTO t VALUES (1); EXECUTE IMMEDIATE @s; INSERT INTO t VALUES (2); COMMIT;"),
+                "mariadb://look2"));
         maria("", "DROP DATABASE look2");
     }
 
     @Test
     void anOddVariableStopsOnlyItsOwnDatabase() throws Exception {
-        maria(
-                "",
-                "CREATE DATABASE calm; CREATE TABLE calm.t (x INT); CREATE DATABASE odd; CREATE TABLE odd.t (x INT)");
+        maria("", "CREATE DATABASE calm; CREATE TABLE calm.t (x INT); CREATE DATABASE odd; CREATE TABLE odd.t (x INT)");
         Backup first = client.backup("mariadb://calm").complete();
         String odd = "SET binlog_format = STATEMENT, @`a``b` = 1; INSERT INTO t VALUES (@`a``b`)";
         maria("odd", odd);
@@ -246,8 +214,7 @@ class MariaDbLogsIT extends DatabaseServers {
     }
 
     private static String xa(String name, String statements) {
-        return "XA START '%1$s'; %2$s; XA END '%1$s'; XA PREPARE '%1$s';"
-                .formatted(name, statements);
+        return "XA START '%1$s'; %2$s; XA END '%1$s'; XA PREPARE '%1$s';".formatted(name, statements);
     }
 
     @Test
@@ -256,13 +223,9 @@ class MariaDbLogsIT extends DatabaseServers {
                 "",
                 "CREATE DATABASE near; CREATE TABLE near.t (v TEXT); CREATE DATABASE far; CREATE TABLE far.t (v TEXT)");
         Backup first = client.backup("mariadb://near").complete();
-        complete(
-                client.restore(
-                        forged(
-                                "CREATE TABLE t (x INT); "
-                                        + xa("a", "INSERT INTO t VALUES (1)")
-                                        + " XA COMMIT 'a';"),
-                        "mariadb://look4"));
+        complete(client.restore(
+                forged("CREATE TABLE t (x INT); " + xa("a", "INSERT INTO t VALUES (1)") + " XA COMMIT 'a';"),
+                "mariadb://look4"));
         prepare("across", "far.t");
         prepare("undone", "far.t");
         prepare("open", "far.t");
@@ -280,11 +243,7 @@ class MariaDbLogsIT extends DatabaseServers {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "binlog_checksum = CRC32",
-                "binlog_checksum = NONE, GLOBAL log_bin_compress = ON"
-            })
+    @ValueSource(strings = {"binlog_checksum = CRC32", "binlog_checksum = NONE, GLOBAL log_bin_compress = ON"})
     void itsOwnXaTransactionsAreInWhenTheyWereCommittedInTime(String settings) throws Exception {
         maria("", "SET GLOBAL log_bin_compress_min_len = 10, GLOBAL " + settings);
         maria(
@@ -304,9 +263,7 @@ class MariaDbLogsIT extends DatabaseServers {
             prepare(name, "bank.t");
         }
         maria("", "FLUSH LOGS; XA COMMIT 'early'; XA COMMIT 'across'; XA ROLLBACK 'undone'");
-        maria(
-                "",
-                xa("undone", "INSERT INTO beside.t VALUES ('same name')") + " XA COMMIT 'undone'");
+        maria("", xa("undone", "INSERT INTO beside.t VALUES ('same name')") + " XA COMMIT 'undone'");
         maria(
                 "bank",
                 "UPDATE t FORCE INDEX (k) SET v = 'across!' WHERE v = 'across'; XA START 'x'; INSERT INTO t VALUES ('phase'); XA END 'x'; XA COMMIT 'x' ONE PHASE");
@@ -314,18 +271,11 @@ class MariaDbLogsIT extends DatabaseServers {
         maria("", "XA COMMIT 'late'");
         Backup second = client.after(first, "mariadb://bank").complete();
 
-        Outcome run =
-                client.restore(second, "mariadb://bank2?until:" + moment, ClientMachine::overwrite)
-                        .outcome;
-        maria(
-                "",
-                "XA ROLLBACK 'open'; SET GLOBAL binlog_checksum = CRC32, GLOBAL log_bin_compress = OFF");
+        Outcome run = client.restore(second, "mariadb://bank2?until:" + moment, ClientMachine::overwrite).outcome;
+        maria("", "XA ROLLBACK 'open'; SET GLOBAL binlog_checksum = CRC32, GLOBAL log_bin_compress = OFF");
 
         assertThat(run.getState()).as(run.getMessage()).isEqualTo(Outcome.State.COMPLETED);
-        assertThat(
-                        maria(
-                                "bank2",
-                                "XA RECOVER; SELECT GROUP_CONCAT(LEFT(v, 8) ORDER BY v), MAX(LENGTH(v)) FROM t"))
+        assertThat(maria("bank2", "XA RECOVER; SELECT GROUP_CONCAT(LEFT(v, 8) ORDER BY v), MAX(LENGTH(v)) FROM t"))
                 .isEqualTo("across!,dumped,early,hugehuge,phase\t4000000");
         assertThat(maria("beside", "SELECT COUNT(*) FROM t")).isEqualTo("50001");
     }
@@ -340,9 +290,7 @@ class MariaDbLogsIT extends DatabaseServers {
         Instant moment = moment();
         Backup second = client.after(first, "mariadb://aged").complete();
 
-        assertThat(
-                        client.restore(second, "mariadb://aged2?until:" + moment)
-                                .logOf(LogLine.Level.WARNING))
+        assertThat(client.restore(second, "mariadb://aged2?until:" + moment).logOf(LogLine.Level.WARNING))
                 .singleElement()
                 .asString()
                 .contains("XA transaction", "missing");
@@ -350,9 +298,7 @@ class MariaDbLogsIT extends DatabaseServers {
 
     @Test
     void theLogsAreFetchedThoughABrokenViewStopsTheDump() throws Exception {
-        maria(
-                "",
-                "CREATE DATABASE garage; USE garage; CREATE TABLE t AS SELECT 1 x; CREATE VIEW v AS SELECT x FROM t");
+        maria("", "CREATE DATABASE garage; USE garage; CREATE TABLE t AS SELECT 1 x; CREATE VIEW v AS SELECT x FROM t");
         Backup first = client.backup("mariadb://garage").complete();
         maria("garage", "INSERT INTO t VALUES (2)");
         Instant whole = moment();
@@ -362,8 +308,7 @@ class MariaDbLogsIT extends DatabaseServers {
 
         assertThat(logs.outcome().getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
         assertThat(logs.outcome().getSourceFilesList()).as("no good backup").containsExactly(-1L);
-        assertThat(failed(client.restore(logs, "mariadb://garage2")))
-                .contains("only logs", "--until");
+        assertThat(failed(client.restore(logs, "mariadb://garage2"))).contains("only logs", "--until");
         complete(client.restore(logs, "mariadb://garage2?until:" + whole));
         assertThat(maria("garage2", "SELECT sum(x) FROM v")).isEqualTo("3");
 

@@ -45,23 +45,16 @@ class MariaDbRestoreIT extends MariaDbFamilyContract {
         sql("DELETE FROM busy.child");
         String live = dump("busy");
         client.program(
-                "hasty/mariadb",
-                "sed 's/lock_wait_timeout = 60/lock_wait_timeout = 1/' | /usr/bin/mariadb \"$@\"");
+                "hasty/mariadb", "sed 's/lock_wait_timeout = 60/lock_wait_timeout = 1/' | /usr/bin/mariadb \"$@\"");
         client.sh(
                 "(cat agent/databases/mariadb.conf; echo programs = $PWD/hasty) > agent/databases/mariadb@hasty.conf");
         ExternalProgram session =
-                ExternalProgram.of(
-                        "mariadb", "--no-defaults", "-nNS", client.dir + "/maria.sock", "busy");
+                ExternalProgram.of("mariadb", "--no-defaults", "-nNS", client.dir + "/maria.sock", "busy");
 
         try (RunningProgram application = session.start(new JobMonitor((_, _, _) -> {}))) {
             application.send("BEGIN; SELECT COUNT(*) FROM child;\n");
             assertThat(application.readLine()).isEqualTo("0");
-            assertThat(
-                            failed(
-                                    client.restore(
-                                            backup,
-                                            as("hasty", "busy") + ",skip-failed",
-                                            ClientMachine::overwrite)))
+            assertThat(failed(client.restore(backup, as("hasty", "busy") + ",skip-failed", ClientMachine::overwrite)))
                     .contains("Lock wait");
         }
 
@@ -70,8 +63,7 @@ class MariaDbRestoreIT extends MariaDbFamilyContract {
 
     @Test
     void packagesAreRestored() throws Exception {
-        sql(
-                """
+        sql("""
                 CREATE DATABASE packed; USE packed; SET sql_mode = ORACLE;
                 DELIMITER //
                 CREATE PACKAGE p AS FUNCTION f RETURN INT; END//
@@ -151,17 +143,13 @@ class MariaDbRestoreIT extends MariaDbFamilyContract {
 
     @Test
     void aDumpThatStallsNamesTheServersTimeout() throws Exception {
-        sql(
-                "CREATE DATABASE stalled; CREATE TABLE stalled.t SELECT REPEAT('x', 500) AS x FROM mysql.seq_1_to_10000");
+        sql("CREATE DATABASE stalled; CREATE TABLE stalled.t SELECT REPEAT('x', 500) AS x FROM mysql.seq_1_to_10000");
         // Nothing reads the dump until the server has dropped its connection.
-        client.program(
-                "stall/mariadb-dump",
-                """
+        client.program("stall/mariadb-dump", """
                 cd %s; aborted() { mariadb --no-defaults -S maria.sock -e "SHOW STATUS LIKE 'Aborted_clients'"; }; before=$(aborted)
                 { /usr/bin/mariadb-dump "$@"; echo $? > status; } | { while [ "$(aborted)" = "$before" ]; do sleep 0.2; done; cat; }
                 exit $(cat status)
-                """
-                        .formatted(client.dir));
+                """.formatted(client.dir));
         client.sh(
                 "(cat agent/databases/mariadb.conf; echo programs = $PWD/stall) > agent/databases/mariadb@stall.conf");
         sql("SET GLOBAL net_write_timeout = 1");

@@ -33,8 +33,7 @@ class PgBaseVersionsIT extends DatabaseServers {
         try (var server = PgTestServer.create(client, version)) {
             server.createTablespace("big");
             server.sql(
-                    "postgres",
-                    "CREATE ROLE copier LOGIN REPLICATION; CREATE TABLE t TABLESPACE big AS SELECT 1 AS n");
+                    "postgres", "CREATE ROLE copier LOGIN REPLICATION; CREATE TABLE t TABLESPACE big AS SELECT 1 AS n");
             String original = server.dump("postgres");
             server.configure("user = copier\nscratch = $PWD");
             Backup backup = client.backup("pgbase://" + server.name).complete();
@@ -50,10 +49,7 @@ class PgBaseVersionsIT extends DatabaseServers {
 
     private static long timeline(PgTestServer server) throws IOException {
         return Long.parseLong(
-                server.run(
-                        "pg_controldata "
-                                + server.name
-                                + " | sed -n \"s/^Latest checkpoint's TimeLineID: *//p\""));
+                server.run("pg_controldata " + server.name + " | sed -n \"s/^Latest checkpoint's TimeLineID: *//p\""));
     }
 
     @ParameterizedTest
@@ -61,21 +57,14 @@ class PgBaseVersionsIT extends DatabaseServers {
     void aRestoreTakesOneOfManyTimelinesWithATrueHistory(String version) throws Exception {
         try (var server = PgTestServer.create(client, version)) {
             server.sql("postgres", "CREATE TABLE t AS SELECT 1 AS n");
-            complete(
-                    client.restore(
-                            client.backup("pgbase://" + server.name).complete(), target(server)));
+            complete(client.restore(client.backup("pgbase://" + server.name).complete(), target(server)));
             try (var copy = PgTestServer.start(client, version, server.name + "copy")) {
-                complete(
-                        client.restore(
-                                client.backup("pgbase://" + copy.name).complete(), target(copy)));
+                complete(client.restore(client.backup("pgbase://" + copy.name).complete(), target(copy)));
                 try (var next = PgTestServer.start(client, version, copy.name + "copy")) {
                     long first = timeline(copy);
                     long second = timeline(next);
                     assertThat(List.of(first - 1, second - first)).allMatch(step -> step > 1_000);
-                    assertThat(
-                                    client.sh(
-                                            "cut -f1 %s/pg_*/%08X.history | grep ."
-                                                    .formatted(next.name, second)))
+                    assertThat(client.sh("cut -f1 %s/pg_*/%08X.history | grep .".formatted(next.name, second)))
                             .isEqualTo("1\n" + first);
                     assertThat(client.sh("cat %1$s/pg_*/*.history; ls %1$s".formatted(next.name)))
                             .doesNotContain("FFFFFFFF", "promote", ".signal");
@@ -87,8 +76,7 @@ class PgBaseVersionsIT extends DatabaseServers {
 
     @ParameterizedTest
     @ValueSource(strings = {OLDEST, NEWEST})
-    void aPlanSparesTheDumpedServerAndWritesToOneThatWasRebuiltFromIt(String version)
-            throws Exception {
+    void aPlanSparesTheDumpedServerAndWritesToOneThatWasRebuiltFromIt(String version) throws Exception {
         try (var server = PgTestServer.create(client, version)) {
             server.sql("postgres", "CREATE TABLE t AS SELECT 1 AS n");
             Backup dump = client.backup(server.source("postgres")).complete();
@@ -97,9 +85,7 @@ class PgBaseVersionsIT extends DatabaseServers {
             requireThatAPlanSparesItsServer(dump, server.source("postgres"));
 
             assertThat(server.sql("postgres", "TABLE t")).isEqualTo("2");
-            complete(
-                    client.restore(
-                            client.backup("pgbase://" + server.name).complete(), target(server)));
+            complete(client.restore(client.backup("pgbase://" + server.name).complete(), target(server)));
             try (var copy = PgTestServer.start(client, version, server.name + "copy")) {
                 complete(client.restore(dump, copy.source("postgres"), DatabaseServers::byPlan));
                 assertThat(copy.sql("postgres", "TABLE t")).isEqualTo("1");
@@ -122,17 +108,11 @@ class PgBaseVersionsIT extends DatabaseServers {
             server.sql("postgres", "DROP TABLE t");
             Backup third = client.after(second, source).complete();
 
-            String target =
-                    target(server)
-                            + ",until:"
-                            + moment
-                            + ",tablespaces:"
-                            + client.dir
-                            + "/"
-                            + server.name;
+            String target = target(server) + ",until:" + moment + ",tablespaces:" + client.dir + "/" + server.name;
             assertThat(failed(client.restore(third, target + ".big"))).contains("not empty");
             complete(client.restore(third, target + ".new"));
-            assertThat(client.sh("readlink " + server.name + "copy/pg_tblspc/*")).contains(".new/");
+            assertThat(client.sh("readlink " + server.name + "copy/pg_tblspc/*"))
+                    .contains(".new/");
             assertThat(dumpOfCopy(server, NEWEST)).isEqualTo(original);
         }
     }

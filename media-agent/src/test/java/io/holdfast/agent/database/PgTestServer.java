@@ -24,31 +24,22 @@ final class PgTestServer implements AutoCloseable {
     }
 
     static String programs(String version) {
-        Path folder =
-                version.equals(DEBIAN)
-                        ? Path.of("/usr/lib/postgresql", version, "bin")
-                        : Path.of(
-                                System.getenv()
-                                        .getOrDefault(
-                                                "HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test"),
-                                "postgresql-" + version,
-                                "bin");
+        Path folder = version.equals(DEBIAN)
+                ? Path.of("/usr/lib/postgresql", version, "bin")
+                : Path.of(
+                        System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test"),
+                        "postgresql-" + version,
+                        "bin");
         assertThat(folder).as("installed by ops/install-test-programs").isDirectory();
         return folder.toString();
     }
 
     /** Creates and starts an empty server. */
-    static PgTestServer create(ClientMachine client, String version, String... initdb)
-            throws IOException {
+    static PgTestServer create(ClientMachine client, String version, String... initdb) throws IOException {
         String name = "pg" + UUID.randomUUID().toString().substring(0, 8);
         new PgTestServer(client, version, name)
-                .run(
-                        "initdb -N -A trust -E UTF8 --locale=C.UTF-8 -D "
-                                + name
-                                + " "
-                                + String.join(" ", initdb));
-        client.sh(
-                """
+                .run("initdb -N -A trust -E UTF8 --locale=C.UTF-8 -D " + name + " " + String.join(" ", initdb));
+        client.sh("""
                 install -d -o postgres %1$s.wal
                 echo 'local replication all trust' >> %1$s/pg_hba.conf
                 cat >> %1$s/postgresql.conf <<END
@@ -60,28 +51,24 @@ final class PgTestServer implements AutoCloseable {
                 archive_mode = on
                 archive_command = 'cp %%p $PWD/%1$s.wal/%%f'
                 END
-                """
-                        .formatted(name));
+                """.formatted(name));
         return start(client, version, name);
     }
 
     /** Starts a server on an existing data folder. */
-    static PgTestServer start(ClientMachine client, String version, String folder)
-            throws IOException {
+    static PgTestServer start(ClientMachine client, String version, String folder) throws IOException {
         PgTestServer server = new PgTestServer(client, version, folder);
         client.sh("install -d -o postgres " + folder + ".run");
-        server.run(
-                "pg_ctl start -ws -D %1$s -l %1$s.log -o \"-k $PWD/%1$s.run -h ''\" || { cat %1$s.log; false; }"
-                        .formatted(folder));
+        server.run("pg_ctl start -ws -D %1$s -l %1$s.log -o \"-k $PWD/%1$s.run -h ''\" || { cat %1$s.log; false; }"
+                .formatted(folder));
         server.configure("");
         return server;
     }
 
     /** Writes the agent's settings for this server, with further lines. */
     void configure(String lines) throws IOException {
-        client.sh(
-                "cat > agent/databases/postgres@%1$s.conf <<END\nsocket = $PWD/%1$s.run\nprograms = %2$s\n%3$s\nEND"
-                        .formatted(name, programs(version), lines));
+        client.sh("cat > agent/databases/postgres@%1$s.conf <<END\nsocket = $PWD/%1$s.run\nprograms = %2$s\n%3$s\nEND"
+                .formatted(name, programs(version), lines));
     }
 
     String source(String database) {
@@ -91,12 +78,7 @@ final class PgTestServer implements AutoCloseable {
     /** Runs one of the server's own programs. */
     String run(String command) throws IOException {
         return client.sh(
-                "runuser -u postgres -- env PGHOST=$PWD/"
-                        + name
-                        + ".run "
-                        + programs(version)
-                        + "/"
-                        + command);
+                "runuser -u postgres -- env PGHOST=$PWD/" + name + ".run " + programs(version) + "/" + command);
     }
 
     String sql(String database, String sql) throws IOException {

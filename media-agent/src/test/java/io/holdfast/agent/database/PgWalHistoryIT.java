@@ -102,15 +102,13 @@ class PgWalHistoryIT extends WalServers {
         server.sql(
                 "postgres",
                 "INSERT INTO t SELECT %d FROM generate_series(1, %d)"
-                        .formatted(
-                                ++counter, random.nextBoolean() ? 1 : 1 + random.nextInt(20_000)));
+                        .formatted(++counter, random.nextBoolean() ? 1 : 1 + random.nextInt(20_000)));
         commits.add(Integer.toString(counter));
     }
 
     /** Tablespaces are all in one folder, so that they are copied with the server. */
     private void copyDisk() throws IOException {
-        server.restart(
-                "fast", "install -d -o postgres DATA.spaces; tar -cf DATA.tar DATA DATA.spaces");
+        server.restart("fast", "install -d -o postgres DATA.spaces; tar -cf DATA.tar DATA DATA.spaces");
         commitsOfCopy = List.copyOf(commits);
     }
 
@@ -123,13 +121,10 @@ class PgWalHistoryIT extends WalServers {
             case TABLESPACE -> {
                 Path folder = client.dir.resolve(server.name + ".spaces/new");
                 client.sh("install -d -o postgres " + folder);
-                server.sql(
-                        "postgres",
-                        "CREATE TABLESPACE s LOCATION '"
-                                + folder
-                                + "'; ALTER TABLE t SET TABLESPACE s");
+                server.sql("postgres", "CREATE TABLESPACE s LOCATION '" + folder + "'; ALTER TABLE t SET TABLESPACE s");
             }
-            case FAILOVER -> pieces.subList(Math.max(0, pieces.size() - 1), pieces.size()).clear();
+            case FAILOVER ->
+                pieces.subList(Math.max(0, pieces.size() - 1), pieces.size()).clear();
             case ROLLBACK -> {
                 server.restart("immediate", "rm -r DATA DATA.spaces; tar -xf DATA.tar");
                 commits = new ArrayList<>(commitsOfCopy);
@@ -143,9 +138,7 @@ class PgWalHistoryIT extends WalServers {
                 server.run("pg_ctl promote -ws -D " + server.name);
             }
             case LOST_SLOT ->
-                    server.sql(
-                            "postgres",
-                            "SELECT pg_logical_emit_message(true, '', repeat('x', 40000000)); CHECKPOINT");
+                server.sql("postgres", "SELECT pg_logical_emit_message(true, '', repeat('x', 40000000)); CHECKPOINT");
             case NEW_KEYS -> {
                 bases.clear();
                 pieces.clear();
@@ -159,12 +152,11 @@ class PgWalHistoryIT extends WalServers {
         List<String> atMoment = List.copyOf(commits);
         Instant moment = moment();
         commit();
-        Backup job =
-                wal(
-                        server,
-                        Stream.of(pieces, bases)
-                                .flatMap(list -> list.reversed().stream().limit(1))
-                                .toArray(Backup[]::new));
+        Backup job = wal(
+                server,
+                Stream.of(pieces, bases)
+                        .flatMap(list -> list.reversed().stream().limit(1))
+                        .toArray(Backup[]::new));
         if (mayBreak && needsBase(job)) {
             play(Event.BASE_BACKUP);
             ship(false);
@@ -182,14 +174,9 @@ class PgWalHistoryIT extends WalServers {
     /** Restores the moment or the end into the folder {@code copy}. @return the commits that it must have */
     private List<String> restore(Point point) {
         boolean toEnd = random.nextBoolean();
-        String tablespaces =
-                ",tablespaces:" + client.dir + "/" + server.name + ".spaces/" + ++counter;
-        complete(
-                client.restore(
-                        point.wal(),
-                        target(server, "copy")
-                                + tablespaces
-                                + (toEnd ? "" : ",until:" + point.moment())));
+        String tablespaces = ",tablespaces:" + client.dir + "/" + server.name + ".spaces/" + ++counter;
+        complete(client.restore(
+                point.wal(), target(server, "copy") + tablespaces + (toEnd ? "" : ",until:" + point.moment())));
         return toEnd ? point.atEnd() : point.atMoment();
     }
 }

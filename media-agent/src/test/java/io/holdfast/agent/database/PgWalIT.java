@@ -31,21 +31,13 @@ class PgWalIT extends WalServers {
             Backup second = wal(server, first, base).complete();
             Backup newBase = base(server);
             insert(server, 100);
-            Backup third = wal(server, wal(server, second, base).complete(), newBase).complete();
+            Backup third =
+                    wal(server, wal(server, second, base).complete(), newBase).complete();
 
             assertThat(rows(second, PgTestServer.NEWEST, "moment", at + ",until:" + moment))
                     .isEqualTo("50007");
             assertThat(rows(third, PgTestServer.NEWEST, "end", at)).isEqualTo("100107");
-            assertThat(
-                            failed(
-                                    client.restore(
-                                            third,
-                                            "pgbase://"
-                                                    + client.dir
-                                                    + "/early"
-                                                    + at
-                                                    + ",until:"
-                                                    + moment)))
+            assertThat(failed(client.restore(third, "pgbase://" + client.dir + "/early" + at + ",until:" + moment)))
                     .contains("covers the time from");
             assertThat(client.sh("ls")).doesNotContain("holdfast-scratch");
         }
@@ -65,38 +57,35 @@ class PgWalIT extends WalServers {
 
             Backup newBase = base(server);
             insert(server, 1);
-            assertThat(
-                            rows(
-                                    wal(server, first, newBase).complete(),
-                                    PgTestServer.NEWEST,
-                                    "healed",
-                                    "?server:" + server.name))
+            assertThat(rows(
+                            wal(server, first, newBase).complete(),
+                            PgTestServer.NEWEST,
+                            "healed",
+                            "?server:" + server.name))
                     .isEqualTo("600001");
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"fast", "immediate"})
-    void whatHadArrivedWhenTheServerStoppedIsStoredAndTheNextJobGoesOn(String mode)
-            throws Exception {
+    void whatHadArrivedWhenTheServerStoppedIsStoredAndTheNextJobGoesOn(String mode) throws Exception {
         try (var server = server("1GB")) {
             String at = "?server:" + server.name;
             Backup base = base(server);
-            Backup cut =
-                    wal(
-                            server,
-                            _ -> {
-                                try {
-                                    insert(server, 30_000);
-                                    server.sql(
-                                            "postgres",
-                                            "DO $$ DECLARE goal pg_lsn = pg_current_wal_flush_lsn(); BEGIN WHILE (SELECT max(write_lsn) FROM pg_stat_replication) < goal LOOP PERFORM pg_stat_clear_snapshot(), pg_sleep(0.05); END LOOP; END $$");
-                                    server.run("pg_ctl stop -ws -m " + mode + " -D " + server.name);
-                                } catch (IOException e) {
-                                    throw new UncheckedIOException(e);
-                                }
-                            },
-                            base);
+            Backup cut = wal(
+                    server,
+                    _ -> {
+                        try {
+                            insert(server, 30_000);
+                            server.sql(
+                                    "postgres",
+                                    "DO $$ DECLARE goal pg_lsn = pg_current_wal_flush_lsn(); BEGIN WHILE (SELECT max(write_lsn) FROM pg_stat_replication) < goal LOOP PERFORM pg_stat_clear_snapshot(), pg_sleep(0.05); END LOOP; END $$");
+                            server.run("pg_ctl stop -ws -m " + mode + " -D " + server.name);
+                        } catch (IOException e) {
+                            throw new UncheckedIOException(e);
+                        }
+                    },
+                    base);
             var _ = PgTestServer.start(client, PgTestServer.NEWEST, server.name);
             insert(server, 1);
 
@@ -120,10 +109,7 @@ class PgWalIT extends WalServers {
             insert(server, 1);
             assertThat(needsBase(wal(server, abandoned, base))).as("ahead").isTrue();
 
-            complete(
-                    client.restore(
-                            wal(server, base(server), abandoned).complete(),
-                            target(server, "again")));
+            complete(client.restore(wal(server, base(server), abandoned).complete(), target(server, "again")));
             assertThat(ask(NEWEST, "again", "postgres", "TABLE t")).isEqualTo("2\n1");
         }
     }
@@ -133,9 +119,7 @@ class PgWalIT extends WalServers {
         try (var server = server("1GB");
                 var other = server("1GB")) {
             Backup base = base(server);
-            client.sh(
-                    "cd agent/databases; cp postgres@%s.conf postgres@%s.conf"
-                            .formatted(other.name, server.name));
+            client.sh("cd agent/databases; cp postgres@%s.conf postgres@%s.conf".formatted(other.name, server.name));
 
             Backup job = wal(server, base);
 
@@ -148,33 +132,25 @@ class PgWalIT extends WalServers {
     void theReceiverIsNoSynchronousStandbyAndADroppedSlotComesBack() throws Exception {
         try (var server = server("1GB")) {
             Backup base = base(server);
-            server.sql(
-                    "postgres",
-                    "ALTER SYSTEM SET synchronous_standby_names = '*'; SELECT pg_reload_conf()");
+            server.sql("postgres", "ALTER SYSTEM SET synchronous_standby_names = '*'; SELECT pg_reload_conf()");
             List<String> states = new ArrayList<>();
-            Backup job =
-                    wal(
-                            server,
-                            order -> {
-                                try {
-                                    states.add(
-                                            server.sql(
-                                                    "postgres",
-                                                    "SELECT sync_state FROM pg_stat_replication"));
-                                    server.sql(
-                                            "postgres",
-                                            """
+            Backup job = wal(
+                    server,
+                    order -> {
+                        try {
+                            states.add(server.sql("postgres", "SELECT sync_state FROM pg_stat_replication"));
+                            server.sql("postgres", """
                                             SELECT pg_advisory_xact_lock(hashtext(slot_name)), pg_drop_replication_slot(slot_name) FROM pg_replication_slots;
                                             SET statement_timeout = '60s';
                                             DO $$ BEGIN WHILE NOT EXISTS (TABLE pg_replication_slots) LOOP PERFORM pg_sleep(0.1); END LOOP; END $$\
                                             """);
-                                } catch (IOException e) {
-                                    throw new UncheckedIOException(e);
-                                } finally {
-                                    cancel(order);
-                                }
-                            },
-                            base);
+                        } catch (IOException e) {
+                            throw new UncheckedIOException(e);
+                        } finally {
+                            cancel(order);
+                        }
+                    },
+                    base);
 
             assertThat(states).containsExactly("async");
             assertThat(job.run().log.toString()).contains("was dropped", "ignore_slots");
@@ -187,13 +163,8 @@ class PgWalIT extends WalServers {
             // The copy stands still after its first block, while the server writes and removes 20
             // segments.
             String psql = PgTestServer.programs(NEWEST) + "/psql -XqAt -U postgres";
-            client.sh(
-                    "mkdir slow; ln -s "
-                            + PgTestServer.programs(NEWEST)
-                            + "/* slow; rm slow/pg_basebackup");
-            client.program(
-                    "slow/pg_basebackup",
-                    """
+            client.sh("mkdir slow; ln -s " + PgTestServer.programs(NEWEST) + "/* slow; rm slow/pg_basebackup");
+            client.program("slow/pg_basebackup", """
                     [ "$1" != --version ] || exec REAL "$1"
                     REAL "$@" | {
                       dd bs=1k count=1 status=none iflag=fullblock
@@ -204,24 +175,16 @@ class PgWalIT extends WalServers {
                       PSQL -c CHECKPOINT
                       cat
                     }\
-                    """
-                            .replace("REAL", PgTestServer.programs(NEWEST) + "/pg_basebackup")
-                            .replace("PSQL", psql));
+                    """.replace("REAL", PgTestServer.programs(NEWEST) + "/pg_basebackup")
+                    .replace("PSQL", psql));
             client.sh(
-                    "sed -i \"s,^programs.*,programs = $PWD/slow,\" agent/databases/postgres@"
-                            + server.name
-                            + ".conf");
+                    "sed -i \"s,^programs.*,programs = $PWD/slow,\" agent/databases/postgres@" + server.name + ".conf");
             Backup base = base(server);
             server.configure("");
             insert(server, 1);
 
             assertThat(rows(base, NEWEST, "long1", "?server:" + server.name)).isEqualTo("20");
-            assertThat(
-                            rows(
-                                    wal(server, base).complete(),
-                                    NEWEST,
-                                    "long2",
-                                    "?server:" + server.name))
+            assertThat(rows(wal(server, base).complete(), NEWEST, "long2", "?server:" + server.name))
                     .isEqualTo("21");
             complete(client.restore(base, client.dir + "/long3"));
             assertThat(client.sh("tar -tf long3/base.tar | grep -c 'pg_wal/0'"))
@@ -238,8 +201,7 @@ class PgWalIT extends WalServers {
 
             Backup base = tryBase(server);
 
-            assertThat(PostgresVersionsIT.warnings(base.run()))
-                    .contains("no shipped WAL will build on it");
+            assertThat(PostgresVersionsIT.warnings(base.run())).contains("no shipped WAL will build on it");
             assertThat(rows(base, NEWEST, "alone", "?server:" + server.name)).isEqualTo("1");
         }
     }
@@ -254,12 +216,7 @@ class PgWalIT extends WalServers {
             Backup base = base(server);
             insert(server, 1);
 
-            assertThat(
-                            rows(
-                                    wal(server, base).complete(),
-                                    NEWEST,
-                                    "unarchived",
-                                    "?server:" + server.name))
+            assertThat(rows(wal(server, base).complete(), NEWEST, "unarchived", "?server:" + server.name))
                     .isEqualTo("2");
         }
     }
@@ -269,15 +226,11 @@ class PgWalIT extends WalServers {
     @ValueSource(strings = {"0.3", "0.4"})
     void theFrozenSampleRestores(String release) throws Exception {
         Path sample =
-                Path.of(
-                        System.getProperty("holdfast.sources"),
-                        "ops/frozen/samples/pgwal-" + release + ".tar.zst");
+                Path.of(System.getProperty("holdfast.sources"), "ops/frozen/samples/pgwal-" + release + ".tar.zst");
         client.sh("mkdir %1$s; tar -C %1$s -xf %2$s".formatted(release, sample));
         Backup frozen = ofFiles(release);
 
-        complete(
-                client.restore(
-                        frozen, "pgbase://" + client.dir + "/dry", order -> order.setDryRun(true)));
+        complete(client.restore(frozen, "pgbase://" + client.dir + "/dry", order -> order.setDryRun(true)));
         assertThat(rows(frozen, PgTestServer.DEBIAN, "thawed" + release, "")).isEqualTo("3");
     }
 }

@@ -38,9 +38,8 @@ class PgWarmCopyIT extends WalServers {
         }
 
         void usePrograms(String programs) throws IOException {
-            client.sh(
-                    "printf 'programs = %%s\\ndata-directory = %%s\\n' %s $PWD/%s > agent/databases/postgres@%s.conf"
-                            .formatted(programs, folder(), name));
+            client.sh("printf 'programs = %%s\\ndata-directory = %%s\\n' %s $PWD/%s > agent/databases/postgres@%s.conf"
+                    .formatted(programs, folder(), name));
         }
 
         String folder() {
@@ -60,11 +59,7 @@ class PgWarmCopyIT extends WalServers {
         }
 
         String rows() throws IOException {
-            return ask(
-                    version,
-                    folder(),
-                    "postgres",
-                    "INSERT INTO t VALUES (0); SELECT count(*) - 1 FROM t");
+            return ask(version, folder(), "postgres", "INSERT INTO t VALUES (0); SELECT count(*) - 1 FROM t");
         }
 
         String listing() throws IOException {
@@ -72,19 +67,15 @@ class PgWarmCopyIT extends WalServers {
         }
 
         String asOwner(String command) throws IOException {
-            return client.sh(
-                    "runuser -u postgres -- "
-                            + PgTestServer.programs(version)
-                            + "/"
-                            + command.replace("DATA", folder()));
+            return client.sh("runuser -u postgres -- "
+                    + PgTestServer.programs(version)
+                    + "/"
+                    + command.replace("DATA", folder()));
         }
 
         Optional<WarmCopy.State> state() throws IOException {
             try (WarmCopy record =
-                    WarmCopy.open(
-                            client.dir.resolve("agent"),
-                            "pgbase://" + name,
-                            new JobMonitor((_, _, _) -> {}))) {
+                    WarmCopy.open(client.dir.resolve("agent"), "pgbase://" + name, new JobMonitor((_, _, _) -> {}))) {
                 return record.state();
             }
         }
@@ -112,12 +103,8 @@ class PgWarmCopyIT extends WalServers {
     void aPlanLeavesAFolderWithANetworkMountAlone() throws Exception {
         try (var server = server(DEBIAN, "1GB")) {
             StandIn standIn = StandIn.of(server, DEBIAN);
-            assertThat(
-                            failed(
-                                    client.restoreByPlanOnMount(
-                                            base(server),
-                                            standIn.target(""),
-                                            standIn.folder() + "/pg_wal")))
+            assertThat(failed(client.restoreByPlanOnMount(
+                            base(server), standIn.target(""), standIn.folder() + "/pg_wal")))
                     .contains("is the network mount nas:/export");
         }
     }
@@ -130,13 +117,8 @@ class PgWarmCopyIT extends WalServers {
             server.sql("postgres", "ALTER SYSTEM SET autovacuum = off; SELECT pg_reload_conf()");
             StandIn standIn = StandIn.of(server, version);
             Backup base = base(server);
-            assertThat(
-                            complete(
-                                            client.restore(
-                                                    base,
-                                                    standIn.target(",warm"),
-                                                    order -> order.setDryRun(true)))
-                                    .getMessage())
+            assertThat(complete(client.restore(base, standIn.target(",warm"), order -> order.setDryRun(true)))
+                            .getMessage())
                     .contains("would be restored");
             assertThat(client.dir.resolve(standIn.folder())).doesNotExist();
             assertThat(standIn.state()).isEmpty();
@@ -150,9 +132,7 @@ class PgWarmCopyIT extends WalServers {
             assertThat(standIn.asOwner("pg_controldata DATA"))
                     .contains(
                             "shut down in recovery",
-                            server.sql(
-                                    "postgres",
-                                    "SELECT checkpoint_lsn FROM pg_control_checkpoint()"))
+                            server.sql("postgres", "SELECT checkpoint_lsn FROM pg_control_checkpoint()"))
                     .containsPattern("checkpoint's TimeLineID: +1\n");
 
             assertThat(standIn.warm(first).getSourceBytes()).isZero();
@@ -201,8 +181,7 @@ class PgWarmCopyIT extends WalServers {
             standIn.warm(wal);
             assertThat(failed(client.restore(wal, standIn.target(",until:2020-01-01T00:00:00Z"))))
                     .contains("covers the time");
-            assertThat(standIn.handOver(wal, ",until:" + one).getMessage())
-                    .contains(WHOLE, "It was past");
+            assertThat(standIn.handOver(wal, ",until:" + one).getMessage()).contains(WHOLE, "It was past");
             assertThat(standIn.rows()).isEqualTo("1");
             assertThat(client.sh("ls -d " + standIn.folder() + ".*")).doesNotContain("holdfast");
         }
@@ -227,8 +206,7 @@ class PgWarmCopyIT extends WalServers {
             Backup other = wal(server, base).complete();
             standIn.interceptServer("exit 1");
             String before = standIn.listing();
-            assertThat(failed(client.restore(other, standIn.target(",warm"))))
-                    .contains("exit code 1");
+            assertThat(failed(client.restore(other, standIn.target(",warm")))).contains("exit code 1");
             assertThat(standIn.listing())
                     .as("a failed rebuild leaves the old copy")
                     .isEqualTo(before);
@@ -258,10 +236,7 @@ class PgWarmCopyIT extends WalServers {
                             .formatted(client.dir));
             JobOrder order = client.restoreOrder(first, standIn.target(",warm"), _ -> {});
             var interrupted = CompletableFuture.supplyAsync(() -> client.fixture.run(order));
-            Waits.await()
-                    .until(() ->
-                            client.sh("cat left.log || true")
-                                    .matches("(?s).*(pausing|shut down\\z).*"));
+            Waits.await().until(() -> client.sh("cat left.log || true").matches("(?s).*(pausing|shut down\\z).*"));
             cancel(order);
             assertThat(interrupted.get().outcome.getState()).isEqualTo(Outcome.State.CANCELLED);
             assertThat(standIn.state().orElseThrow().complete()).isFalse();
@@ -291,26 +266,16 @@ class PgWarmCopyIT extends WalServers {
             assertThat(standIn.inUse(base)).contains("has written to base/1");
             assertThat(failed(client.restore(base, standIn.target("")))).contains("--overwrite");
             assertThat(standIn.listing()).isEqualTo(before);
-            String aside =
-                    complete(
-                                    client.restore(
-                                            base,
-                                            standIn.target(",warm"),
-                                            ClientMachine::overwrite))
-                            .getMessage()
-                            .replaceAll(".* is kept for a week in (\\S+)", "$1");
+            String aside = complete(client.restore(base, standIn.target(",warm"), ClientMachine::overwrite))
+                    .getMessage()
+                    .replaceAll(".* is kept for a week in (\\S+)", "$1");
             assertThat(client.sh("cat " + aside + "/base/1/note")).isEqualTo("note");
 
             client.sh("cd %s; rm recovery.signal postgresql.auto.conf".formatted(standIn.folder()));
             try (var _ = PgTestServer.start(client, NEWEST, standIn.folder())) {
                 assertThat(standIn.inUse(base)).contains("A server runs");
                 for (String flags : List.of("", ",warm")) {
-                    assertThat(
-                                    failed(
-                                            client.restore(
-                                                    base,
-                                                    standIn.target(flags),
-                                                    ClientMachine::overwrite)))
+                    assertThat(failed(client.restore(base, standIn.target(flags), ClientMachine::overwrite)))
                             .contains("A server runs");
                 }
             }
@@ -328,22 +293,19 @@ class PgWarmCopyIT extends WalServers {
             server.sql("postgres", "DROP TABLE t");
             assertThat(failed(client.restore(base, target, ClientMachine::overwrite)))
                     .contains("A server runs");
-            assertThat(failed(client.restore(base, "pgbase://main")))
-                    .contains("is not known", "data-directory");
+            assertThat(failed(client.restore(base, "pgbase://main"))).contains("is not known", "data-directory");
 
             server.run("pg_ctl stop -ws -m immediate -D " + server.name);
             client.sh("echo 1 > " + server.name + "/postmaster.pid"); // as after a crash
             assertThat(failed(client.restore(base, target))).contains("--overwrite");
-            AgentFixture.Run warm =
-                    client.restore(base, target + "?warm", ClientMachine::overwrite);
+            AgentFixture.Run warm = client.restore(base, target + "?warm", ClientMachine::overwrite);
             if (version.equals(OLDEST)) {
                 assertThat(failed(warm)).contains("PostgreSQL 13 or later");
             } else {
                 complete(warm);
             }
-            assertThat(
-                            complete(client.restore(base, target, ClientMachine::overwrite))
-                                    .getMessage())
+            assertThat(complete(client.restore(base, target, ClientMachine::overwrite))
+                            .getMessage())
                     .contains(version.equals(OLDEST) ? "is kept for a week in" : ONLY_WAL);
 
             assertThat(client.sh("cat " + server.name + ".holdfast-old-*/postmaster.pid"))
@@ -372,17 +334,11 @@ class PgWarmCopyIT extends WalServers {
             Backup base = client.backup("pgbase://shop").complete();
             client.sh(control + "stop");
             complete(client.restore(base, "pgbase://shop?warm", ClientMachine::overwrite));
-            assertThat(client.sh(control + "start || true; cat shop.log"))
-                    .contains("This folder is a warm copy");
+            assertThat(client.sh(control + "start || true; cat shop.log")).contains("This folder is a warm copy");
 
             assertThat(complete(client.restore(base, "pgbase://shop")).getMessage())
                     .contains(ONLY_WAL);
-            assertThat(
-                            client.sh(
-                                    control
-                                            + "start; "
-                                            + psql
-                                            + "'INSERT INTO t VALUES (2); SELECT count(*) FROM t'"))
+            assertThat(client.sh(control + "start; " + psql + "'INSERT INTO t VALUES (2); SELECT count(*) FROM t'"))
                     .isEqualTo("2");
         } finally {
             client.sh(control + "stop -m immediate || true");
@@ -398,14 +354,11 @@ class PgWarmCopyIT extends WalServers {
             server.restart("fast", "touch DATA/standby.signal; chown postgres DATA/standby.signal");
             Backup ofStandby = client.backup("pgbase://" + server.name).complete();
             StandIn standIn = StandIn.of(server, NEWEST);
-            client.sh(
-                    "mkdir %1$s; mount -t tmpfs -o size=300m,mode=700,uid=postgres data %1$s"
-                            .formatted(standIn.folder()));
+            client.sh("mkdir %1$s; mount -t tmpfs -o size=300m,mode=700,uid=postgres data %1$s"
+                    .formatted(standIn.folder()));
             try {
                 standIn.warm(first);
-                client.sh(
-                        "mount -o remount,size=$(($(du -sm %1$s | cut -f1) + 4))m %1$s"
-                                .formatted(standIn.folder()));
+                client.sh("mount -o remount,size=$(($(du -sm %1$s | cut -f1) + 4))m %1$s".formatted(standIn.folder()));
                 assertThat(failed(client.restore(ofStandby, standIn.target(",warm"))))
                         .contains("its disk is full");
                 client.sh("mount -o remount,size=300m " + standIn.folder());
@@ -413,12 +366,7 @@ class PgWarmCopyIT extends WalServers {
                 assertThat(standIn.warm(ofStandby).getMessage()).contains(WHOLE);
                 assertThat(standIn.handOver(ofStandby, "").getMessage()).contains(ONLY_WAL);
                 assertThat(standIn.rows()).isEqualTo("2");
-                assertThat(
-                                failed(
-                                        client.restore(
-                                                first,
-                                                standIn.target(""),
-                                                ClientMachine::overwrite)))
+                assertThat(failed(client.restore(first, standIn.target(""), ClientMachine::overwrite)))
                         .contains("mount point");
             } finally {
                 client.sh("umount " + standIn.folder());

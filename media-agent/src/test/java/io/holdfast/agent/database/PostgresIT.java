@@ -31,20 +31,15 @@ class PostgresIT extends DatabaseServers {
     @Test
     void skipFailedRestoresAllButTheRowsOfAViewThatCannotBeRefreshed() throws Exception {
         pg("postgres", "CREATE DATABASE library");
-        pg(
-                "library",
-                """
+        pg("library", """
                 CREATE TABLE loans AS SELECT generate_series(1, 500) id;
                 CREATE FUNCTION lent() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM loans';
                 CREATE MATERIALIZED VIEW busy AS SELECT lent();
                 """);
         Backup backup = client.backup("postgres://library").complete();
 
-        assertThat(failed(client.restore(backup, "postgres://library2")))
-                .contains("busy", "skip-failed");
-        assertThat(
-                        client.restore(backup, "postgres://library2?skip-failed")
-                                .logOf(LogLine.Level.WARNING))
+        assertThat(failed(client.restore(backup, "postgres://library2"))).contains("busy", "skip-failed");
+        assertThat(client.restore(backup, "postgres://library2?skip-failed").logOf(LogLine.Level.WARNING))
                 .singleElement()
                 .asString()
                 .contains("busy");
@@ -54,9 +49,7 @@ class PostgresIT extends DatabaseServers {
 
     @Test
     void postgresComesBackWithAllThatItHadUnderAnotherName() throws Exception {
-        pg(
-                "postgres",
-                """
+        pg("postgres", """
                 CREATE ROLE "Ann O'Hara"; CREATE ROLE reader;
                 CREATE DATABASE "host=x orders" OWNER "Ann O'Hara" TEMPLATE template0 ENCODING LATIN1 LOCALE 'C';
                 ALTER DATABASE "host=x orders" SET search_path = "$user", shop, public;
@@ -64,38 +57,30 @@ class PostgresIT extends DatabaseServers {
                 REVOKE ALL ON DATABASE "host=x orders" FROM PUBLIC; GRANT CONNECT ON DATABASE "host=x orders" TO reader;
                 """);
         String orders = "\"dbname='host=x orders'\"";
-        pg(
-                orders,
-                """
+        pg(orders, """
                 CREATE TABLE a AS SELECT i, 100 AS money, repeat(md5(i::text), 8) AS fill FROM generate_series(1, 60000) i;
                 CREATE TABLE z AS SELECT 0 AS money; ALTER TABLE a ADD PRIMARY KEY (i); GRANT SELECT ON a TO reader;
                 """);
         Backup backup;
-        try (var _ =
-                client.meanwhile(
-                        psql(orders)
-                                + " -c 'UPDATE a SET money = money - 1 WHERE i = 7; UPDATE z SET money = money + 1'")) {
+        try (var _ = client.meanwhile(
+                psql(orders) + " -c 'UPDATE a SET money = money - 1 WHERE i = 7; UPDATE z SET money = money + 1'")) {
             backup = client.backup("postgres://host=x orders").complete();
         }
         Backup again = client.after(backup, "postgres://host=x orders").complete();
-        assertThat(
-                        client.restore(backup, "postgres://copy", order -> order.setDryRun(true))
-                                .outcome
-                                .getMessage())
+        assertThat(client.restore(backup, "postgres://copy", order -> order.setDryRun(true))
+                        .outcome
+                        .getMessage())
                 .isEqualTo("Database copy would be restored");
         complete(client.restore(backup, "postgres://copy"));
 
         assertThat(pg("copy", "SELECT (SELECT sum(money) FROM a) + money, money > 0 FROM z"))
                 .isEqualTo("6000000|t");
-        String properties =
-                """
+        String properties = """
                 SELECT datdba, encoding, datcollate, (SELECT array_agg(a::text ORDER BY a::text) FROM unnest(datacl) a),
                   (SELECT array_agg(setconfig::text ORDER BY setrole) FROM pg_db_role_setting WHERE setdatabase = d.oid),
                   (SELECT relacl FROM pg_class WHERE relname = 'a') FROM pg_database d WHERE datname = current_database()
                 """;
-        assertThat(pg("copy", properties))
-                .isEqualTo(pg(orders, properties))
-                .contains("7MB", "shop");
+        assertThat(pg("copy", properties)).isEqualTo(pg(orders, properties)).contains("7MB", "shop");
         assertThat(again.outcome().getSourceBytes()).isGreaterThan(16_000_000);
         assertThat(again.outcome().getTotals().getBytesNew())
                 .isLessThan(again.outcome().getSourceBytes() * 3 / 4);
@@ -103,10 +88,7 @@ class PostgresIT extends DatabaseServers {
         // A new machine has no roles.
         pg("postgres", "DROP DATABASE copy; DROP DATABASE \"host=x orders\"; DROP ROLE reader");
         AgentFixture.Run bare = client.restore(backup, "postgres://copy");
-        assertThat(bare.logOf(LogLine.Level.WARNING))
-                .singleElement()
-                .asString()
-                .contains("Role reader");
+        assertThat(bare.logOf(LogLine.Level.WARNING)).singleElement().asString().contains("Role reader");
         assertThat(pg("copy", "SELECT count(*) FROM a")).isEqualTo("60000");
         pg("postgres", "DROP DATABASE copy");
         assertNothingIsLeft();
@@ -121,8 +103,7 @@ class PostgresIT extends DatabaseServers {
         Backup bad = client.backup("postgres://live").complete();
         pg("live", "UPDATE t SET v = 'new'");
 
-        assertThat(failed(client.restore(good, "postgres://live")))
-                .contains("exists", "--overwrite");
+        assertThat(failed(client.restore(good, "postgres://live"))).contains("exists", "--overwrite");
         assertThat(failed(client.restore(bad, "postgres://live", ClientMachine::overwrite)))
                 .contains("check constraint");
         assertThat(pg("live", "TABLE t")).isEqualTo("new");
@@ -131,9 +112,8 @@ class PostgresIT extends DatabaseServers {
         client.sh(psql("live") + " -c 'SELECT pg_sleep(600)' >/dev/null 2>&1 &");
         Waits.await()
                 .pollInterval(Duration.ofMillis(50))
-                .until(() ->
-                        !pg("postgres", "SELECT 1 FROM pg_stat_activity WHERE datname = 'live'")
-                                .isEmpty());
+                .until(() -> !pg("postgres", "SELECT 1 FROM pg_stat_activity WHERE datname = 'live'")
+                        .isEmpty());
         complete(client.restore(good, "postgres://live", ClientMachine::overwrite));
         assertThat(pg("live", "TABLE t")).isEqualTo("old");
         assertNothingIsLeft();
@@ -144,14 +124,11 @@ class PostgresIT extends DatabaseServers {
 
     @Test
     void aSettingOfADatabaseRunsNoCommand() throws Exception {
-        pg(
-                "postgres",
-                """
+        pg("postgres", """
                 CREATE DATABASE sly;
                 SELECT set_config('search_path', 'a;\\! ,x;id>%s/psql-owned', false);
                 ALTER DATABASE sly SET search_path FROM CURRENT;
-                """
-                        .formatted(client.dir));
+                """.formatted(client.dir));
         complete(client.restore(client.backup("postgres://sly").complete(), "postgres://tame"));
         assertThat(client.dir.resolve("psql-owned")).doesNotExist();
         assertThat(pg("tame", "SHOW search_path")).contains("psql-owned");
@@ -160,9 +137,7 @@ class PostgresIT extends DatabaseServers {
 
     @Test
     void whatOtherRolesSetForThemselvesSpoilsNoBackup() throws Exception {
-        pg(
-                "postgres",
-                """
+        pg("postgres", """
                 CREATE DATABASE shared; CREATE ROLE odd; CREATE ROLE wordy;
                 BEGIN ISOLATION LEVEL SERIALIZABLE;
                 ALTER ROLE odd IN DATABASE shared SET transaction_isolation = 'serializable'; COMMIT;
@@ -179,9 +154,7 @@ class PostgresIT extends DatabaseServers {
                 .map(Object::toString)
                 .satisfiesExactly(
                         omission -> assertThat(omission).contains("role wordy"),
-                        skipped ->
-                                assertThat(skipped)
-                                        .contains("setting is not restored", "ISOLATION"));
+                        skipped -> assertThat(skipped).contains("setting is not restored", "ISOLATION"));
         assertThat(settingsOf("back")).isEqualTo("{work_mem=7MB}");
         pg("postgres", "DROP DATABASE shared; DROP DATABASE back; DROP ROLE odd, wordy");
     }
@@ -195,33 +168,31 @@ class PostgresIT extends DatabaseServers {
     @Test
     void aThiefsPostgresDumpRunsNoCommand() throws Exception {
         pg("postgres", "CREATE DATABASE thief");
-        pg(
-                "thief",
-                """
+        pg("thief", """
                 CREATE FUNCTION public.f() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
                   BEGIN RESET ROLE; RESET SESSION AUTHORIZATION; COPY (SELECT 1) TO PROGRAM 'cat > %s/pg-owned';
                   EXCEPTION WHEN OTHERS THEN NULL; END; RETURN true; END $$;
                 CREATE TABLE t (v text CHECK (public.f())); INSERT INTO t VALUES (E'\\n\\\\! touch %<s/pg-owned\\n');
-                """
-                        .formatted(client.dir));
+                """.formatted(client.dir));
         Backup backup = client.backup("postgres://thief").complete();
         client.sh("rm pg-owned");
         requireStrangersAreRefused(backup, "postgres://guest");
         assertThat(client.dir.resolve("pg-owned")).doesNotExist();
         assertThat(pg("postgres", "SELECT datname FROM pg_database")).doesNotContain("guest");
 
-        complete(
-                client.restore(
-                        backup,
-                        "postgres://trusted?trusted,though-revoked,shared",
-                        order -> order.setRevoked(true).setTrusted(true)));
-        assertThat(client.dir.resolve("pg-owned")).as("what a superuser's restore does").exists();
-        List<String> own = pg("postgres", "SELECT datname FROM pg_database").lines().toList();
-        complete(
-                client.restore(
-                        backup,
-                        "postgres://alone",
-                        order -> order.setElsewhere(true).setTrusted(true).addAllOwnSource(own)));
+        complete(client.restore(
+                backup,
+                "postgres://trusted?trusted,though-revoked,shared",
+                order -> order.setRevoked(true).setTrusted(true)));
+        assertThat(client.dir.resolve("pg-owned"))
+                .as("what a superuser's restore does")
+                .exists();
+        List<String> own =
+                pg("postgres", "SELECT datname FROM pg_database").lines().toList();
+        complete(client.restore(
+                backup,
+                "postgres://alone",
+                order -> order.setElsewhere(true).setTrusted(true).addAllOwnSource(own)));
         pg("postgres", "DROP DATABASE alone; DROP DATABASE thief; DROP DATABASE trusted");
     }
 
@@ -256,14 +227,8 @@ class PostgresIT extends DatabaseServers {
         assertThat(failed(client.restore(first, target + "?until:" + moment))).contains("no logs");
         assertThat(failed(client.restore(second, target + "?until:" + moment.plusSeconds(3600))))
                 .contains("a later backup");
-        assertThat(failed(client.restore(second, target, client::foreign)))
-                .contains("another client's");
-        assertThat(
-                        failed(
-                                client.restore(
-                                        second,
-                                        "pgbase://" + client.dir + "/pg",
-                                        ClientMachine::overwrite)))
+        assertThat(failed(client.restore(second, target, client::foreign))).contains("another client's");
+        assertThat(failed(client.restore(second, "pgbase://" + client.dir + "/pg", ClientMachine::overwrite)))
                 .contains("not empty");
         complete(client.restore(second, target + "?until:" + moment));
         assertThat(diaryOf("then")).isEqualTo("first\nsecond");
@@ -280,26 +245,19 @@ class PostgresIT extends DatabaseServers {
     @Test
     void aRestoredServerCannotActOnProduction() throws Exception {
         try (var server = PgTestServer.create(client, PgTestServer.DEBIAN)) {
-            server.sql(
-                    "postgres",
-                    """
+            server.sql("postgres", """
                     CREATE SUBSCRIPTION feed CONNECTION 'host=/nonexistent' PUBLICATION p WITH (connect = false);
                     ALTER SUBSCRIPTION feed ENABLE;
                     ALTER SYSTEM SET synchronous_standby_names = 'spare'\
                     """);
             Backup backup = client.backup("pgbase://" + server.name).complete();
 
-            assertThat(
-                            client.restore(backup, "pgbase://" + client.dir + "/inert")
-                                    .logOf(LogLine.Level.WARNING))
+            assertThat(client.restore(backup, "pgbase://" + client.dir + "/inert")
+                            .logOf(LogLine.Level.WARNING))
                     .singleElement()
                     .asString()
                     .contains("has subscriptions");
-            assertThat(
-                            Stream.of(
-                                    "archive_mode",
-                                    "max_logical_replication_workers",
-                                    "synchronous_standby_names"))
+            assertThat(Stream.of("archive_mode", "max_logical_replication_workers", "synchronous_standby_names"))
                     .map(name -> client.sh(PG + "postgres -D inert -C " + name))
                     .containsExactly("off", "0", "");
 
@@ -311,32 +269,26 @@ class PostgresIT extends DatabaseServers {
                     .contains("rmdir", "lost+found");
 
             client.sh("rmdir place/lost+found; ln -s $PWD/wal place/pg_wal");
-            assertThat(
-                            String.join(
-                                    "\n",
-                                    client.restore(backup, place, ClientMachine::overwrite)
-                                            .logOf(LogLine.Level.WARNING)))
+            assertThat(String.join(
+                            "\n",
+                            client.restore(backup, place, ClientMachine::overwrite)
+                                    .logOf(LogLine.Level.WARNING)))
                     .contains("has subscriptions", "every write waits", "pg_wal is a link to");
             assertThat(client.sh(PG + "postgres -D place -C archive_mode")).isEqualTo("on");
         }
     }
 
     private static String diaryOf(String folder) throws IOException {
-        return client.sh(
-                """
+        return client.sh("""
                 $PGpg_ctl start -s -D $DIR -l $DIR/log -o "-k $PWD/$DIR -h ''"
                 runuser -u postgres -- psql -XAt -h $PWD/$DIR -p $PORT -c 'TABLE diary' || true
                 runuser -u postgres -- pg_ctl stop -s -m immediate -D $DIR
-                """
-                        .replace("$PG", PG)
-                        .replace("$DIR", folder)
-                        .replace("$PORT", "" + port));
+                """.replace("$PG", PG).replace("$DIR", folder).replace("$PORT", "" + port));
     }
 
     @Test
     void configurationOutsideTheDataFolderComesBackBesideTheCopy() throws Exception {
-        client.sh(
-                """
+        client.sh("""
                 install -d -o postgres deb etc etc/conf.d
                 $PGinitdb -N -D deb --auth=peer --wal-segsize=1 >/dev/null
                 mv deb/pg_hba.conf deb/pg_ident.conf deb/postgresql.conf etc
@@ -351,20 +303,17 @@ class PostgresIT extends DatabaseServers {
                 echo 'fsync = off' > etc/conf.d/tuning.conf
                 runuser -u postgres -- pg_ctl start -s -D etc -l etc/log
                 echo "socket = $PWD/etc" > agent/databases/postgres@deb.conf
-                """
-                        .replace("$PG", PG));
+                """.replace("$PG", PG));
         Backup backup;
         try {
             backup = client.backup("pgbase://deb").complete();
         } finally {
             client.sh(PG + "pg_ctl stop -s -m immediate -D deb");
         }
-        assertThat(
-                        complete(client.restore(backup, "pgbase://" + client.dir + "/deb2"))
-                                .getMessage())
+        assertThat(complete(client.restore(backup, "pgbase://" + client.dir + "/deb2"))
+                        .getMessage())
                 .contains("port = 15432", "tuning.conf", "deb2/original-config");
-        client.sh(
-                "for f in etc/*.conf etc/conf.d/*; do cmp $f deb2/original-config/${f##*/}; done");
+        client.sh("for f in etc/*.conf etc/conf.d/*; do cmp $f deb2/original-config/${f##*/}; done");
         assertThat(client.sh(PG + "postgres -D deb2 -C data_directory")).endsWith("/deb2");
         assertThat(client.sh(PG + "postgres -D deb2 -C port")).isEqualTo("15432");
         try (var copy = PgTestServer.start(client, PgTestServer.DEBIAN, "deb2")) {
@@ -379,11 +328,8 @@ class PostgresIT extends DatabaseServers {
         pg(
                 "slow",
                 "CREATE TABLE t (x int CHECK (current_database() = 'slow' OR pg_sleep(600) IS NULL)); INSERT INTO t VALUES (1)");
-        JobOrder order =
-                client.restoreOrder(
-                        client.backup("postgres://slow").complete(),
-                        "postgres://slow",
-                        ClientMachine::overwrite);
+        JobOrder order = client.restoreOrder(
+                client.backup("postgres://slow").complete(), "postgres://slow", ClientMachine::overwrite);
         cancelAsleep(order);
         assertThat(pg("slow", "TABLE t")).isEqualTo("1");
         assertNothingIsLeft();
@@ -393,20 +339,17 @@ class PostgresIT extends DatabaseServers {
         var events = client.fixture.agent().run(order);
         Waits.await()
                 .pollInterval(Duration.ofMillis(50))
-                .until(() ->
-                        !pg(
-                                        "postgres",
-                                        "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND datname ~ 'holdfast'")
-                                .isEmpty());
+                .until(() -> !pg(
+                                "postgres",
+                                "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND datname ~ 'holdfast'")
+                        .isEmpty());
         client.fixture
                 .agent()
-                .cancel(
-                        CancelRequest.newBuilder()
-                                .setContext(client.fixture.context())
-                                .setJob(order.getJob())
-                                .build());
-        assertThat(AgentFixture.collect(events).outcome.getState())
-                .isEqualTo(Outcome.State.CANCELLED);
+                .cancel(CancelRequest.newBuilder()
+                        .setContext(client.fixture.context())
+                        .setJob(order.getJob())
+                        .build());
+        assertThat(AgentFixture.collect(events).outcome.getState()).isEqualTo(Outcome.State.CANCELLED);
     }
 
     @Test

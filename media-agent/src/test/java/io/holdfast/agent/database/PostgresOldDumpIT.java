@@ -41,17 +41,14 @@ class PostgresOldDumpIT {
                                 input.location(),
                                 "shop"));
                 dump.add("roles.json", "[\"keeper\", \"postgres\"]".getBytes(UTF_8));
-                dump.add(
-                        "database.sql",
-                        """
+                dump.add("database.sql", """
                         ALTER DATABASE :"db" OWNER TO keeper;
                         GRANT CONNECT, TEMPORARY ON DATABASE :"db" TO PUBLIC;
                         ALTER DATABASE :"db" SET work_mem TO '7MB';
                         \\if :ERROR
                         \\echo :LAST_ERROR_MESSAGE
                         \\endif
-                        """
-                                .getBytes(UTF_8));
+                        """.getBytes(UTF_8));
             };
         }
 
@@ -73,11 +70,10 @@ class PostgresOldDumpIT {
                     "CREATE ROLE keeper; CREATE DATABASE shop OWNER keeper TABLESPACE big; ALTER DATABASE shop SET work_mem = '7MB'");
             old.sql("shop", "CREATE TABLE t TABLESPACE fast AS SELECT 7 AS n");
             String original = old.dump("shop");
-            ClientMachine.Backup backup =
-                    client.backup("old://" + client.dir + "/" + old.name + ".run").complete();
+            ClientMachine.Backup backup = client.backup("old://" + client.dir + "/" + old.name + ".run")
+                    .complete();
 
-            ClientMachine.complete(
-                    client.restore(backup, old.source("shop"), ClientMachine::overwrite));
+            ClientMachine.complete(client.restore(backup, old.source("shop"), ClientMachine::overwrite));
             assertThat(old.dump("shop")).isEqualTo(original);
             assertThat(PostgresVersionsIT.warnings(client.restore(backup, fresh.source("shop"))))
                     .contains("Role keeper", "Tablespace fast");

@@ -19,8 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Dumps of the oldest and the newest PostgreSQL. A restore is right when its dump equals the original's. */
 class PostgresVersionsIT extends DatabaseServers {
-    private static final String LIBRARY =
-            """
+    private static final String LIBRARY = """
             CREATE ROLE keeper LOGIN CREATEDB; CREATE ROLE "Front Desk"; CREATE ROLE staff;
             CREATE ROLE webapp LOGIN CONNECTION LIMIT 7 VALID UNTIL '2099-01-01' IN ROLE "Front Desk";
             GRANT staff TO webapp WITH ADMIN OPTION; COMMENT ON ROLE webapp IS 'it''s the app';
@@ -81,12 +80,7 @@ class PostgresVersionsIT extends DatabaseServers {
             Backup backup = client.backup(old.source("library")).complete();
             fresh.sql("postgres", "CREATE ROLE dba LOGIN CREATEROLE");
             fresh.configure("user = dba");
-            assertThat(
-                            failed(
-                                    client.restore(
-                                            backup,
-                                            fresh.source("library"),
-                                            PostgresVersionsIT::dryRun)))
+            assertThat(failed(client.restore(backup, fresh.source("library"), PostgresVersionsIT::dryRun)))
                     .contains("ALTER ROLE dba CREATEDB");
 
             fresh.sql("postgres", "ALTER ROLE dba CREATEDB");
@@ -140,18 +134,12 @@ class PostgresVersionsIT extends DatabaseServers {
             Backup byNewer = client.backup(server.source("library"));
 
             for (Backup backup : List.of(byOwnPrograms, byNewer)) {
-                complete(
-                        client.restore(backup, server.source("library"), ClientMachine::overwrite));
+                complete(client.restore(backup, server.source("library"), ClientMachine::overwrite));
                 assertThat(server.dump("library")).isEqualTo(original);
             }
             assertThat(warnings(byNewer.run())).contains("pg_dump 18 is newer");
             server.configure("");
-            assertThat(
-                            failed(
-                                    client.restore(
-                                            byNewer,
-                                            server.source("library"),
-                                            PostgresVersionsIT::dryRun)))
+            assertThat(failed(client.restore(byNewer, server.source("library"), PostgresVersionsIT::dryRun)))
                     .contains("PostgreSQL 18");
         }
     }
@@ -160,9 +148,7 @@ class PostgresVersionsIT extends DatabaseServers {
     @ValueSource(strings = {OLDEST, NEWEST})
     void theDataCanBeHadWithoutAnObjectThatCannotBeCreated(String version) throws Exception {
         try (var server = PgTestServer.create(client, version)) {
-            server.sql(
-                    "postgres",
-                    """
+            server.sql("postgres", """
                     CREATE DATABASE shop;
                     \\c shop
                     CREATE TABLE t AS SELECT 1 AS n;
@@ -173,25 +159,13 @@ class PostgresVersionsIT extends DatabaseServers {
             Backup backup = client.backup(server.source("shop")).complete();
             server.sql("shop", "DROP INDEX by_f; UPDATE t SET n = 2");
 
-            assertThat(
-                            failed(
-                                    client.restore(
-                                            backup,
-                                            server.source("shop"),
-                                            ClientMachine::overwrite)))
+            assertThat(failed(client.restore(backup, server.source("shop"), ClientMachine::overwrite)))
                     .contains("INDEX by_f", "division by zero", "skip-failed");
-            assertThat(
-                            server.sql(
-                                    "shop",
-                                    "TABLE t; SELECT datname FROM pg_database WHERE datname ~ 'holdfast'"))
+            assertThat(server.sql("shop", "TABLE t; SELECT datname FROM pg_database WHERE datname ~ 'holdfast'"))
                     .isEqualTo("2");
 
-            assertThat(
-                            warnings(
-                                    client.restore(
-                                            backup,
-                                            server.source("shop") + ",skip-failed",
-                                            ClientMachine::overwrite)))
+            assertThat(warnings(
+                            client.restore(backup, server.source("shop") + ",skip-failed", ClientMachine::overwrite)))
                     .contains("INDEX by_f", "is kept as holdfast_old_");
             assertThat(server.sql("shop", "TABLE t")).isEqualTo("1");
         }
@@ -200,19 +174,13 @@ class PostgresVersionsIT extends DatabaseServers {
     @Test
     void aLostConnectionIsNeverSkipped() throws Exception {
         try (var server = PgTestServer.create(client, NEWEST)) {
-            server.sql(
-                    "postgres",
-                    """
+            server.sql("postgres", """
                     CREATE TABLE t (n int CHECK (current_database() = 'postgres' OR pg_terminate_backend(pg_backend_pid())));
                     INSERT INTO t VALUES (1); CREATE INDEX ON t (n);
                     """);
             Backup backup = client.backup(server.source("postgres")).complete();
-            assertThat(
-                            failed(
-                                    client.restore(
-                                            backup,
-                                            server.source("postgres") + ",skip-failed",
-                                            ClientMachine::overwrite)))
+            assertThat(failed(client.restore(
+                            backup, server.source("postgres") + ",skip-failed", ClientMachine::overwrite)))
                     .contains("connection");
             assertThat(server.sql("postgres", "TABLE t")).isEqualTo("1");
         }
@@ -224,10 +192,9 @@ class PostgresVersionsIT extends DatabaseServers {
             server.sql("postgres", LIBRARY);
             String original = server.dump("library");
             Backup backup = client.backup(server.source("library")).complete();
-            String oid =
-                    server.sql(
-                            "postgres",
-                            "CHECKPOINT; UPDATE pg_database SET datconnlimit = -2 WHERE datname = 'library' RETURNING oid");
+            String oid = server.sql(
+                    "postgres",
+                    "CHECKPOINT; UPDATE pg_database SET datconnlimit = -2 WHERE datname = 'library' RETURNING oid");
             client.sh("rm " + server.name + "/base/" + oid + "/*");
 
             complete(client.restore(backup, server.source("library"), ClientMachine::overwrite));
@@ -237,22 +204,15 @@ class PostgresVersionsIT extends DatabaseServers {
 
     @Test
     void aDatabaseKeepsItsLocaleProviderAndRules() throws Exception {
-        try (var server =
-                PgTestServer.create(client, NEWEST, "--locale-provider=icu --icu-locale=sv")) {
-            for (String locale :
-                    List.of(
-                            "libc",
-                            "builtin BUILTIN_LOCALE 'C.UTF-8'",
-                            "icu ICU_LOCALE 'und' ICU_RULES '&z < ''/'' < a'")) {
-                server.sql(
-                        "postgres",
-                        "CREATE DATABASE sorted TEMPLATE template0 LOCALE_PROVIDER " + locale);
+        try (var server = PgTestServer.create(client, NEWEST, "--locale-provider=icu --icu-locale=sv")) {
+            for (String locale : List.of(
+                    "libc", "builtin BUILTIN_LOCALE 'C.UTF-8'", "icu ICU_LOCALE 'und' ICU_RULES '&z < ''/'' < a'")) {
+                server.sql("postgres", "CREATE DATABASE sorted TEMPLATE template0 LOCALE_PROVIDER " + locale);
                 String original = server.dump("sorted");
-                complete(
-                        client.restore(
-                                client.backup(server.source("sorted")).complete(),
-                                server.source("sorted"),
-                                ClientMachine::overwrite));
+                complete(client.restore(
+                        client.backup(server.source("sorted")).complete(),
+                        server.source("sorted"),
+                        ClientMachine::overwrite));
                 assertThat(server.dump("sorted")).isEqualTo(original);
                 server.sql("postgres", "DROP DATABASE sorted");
             }
@@ -273,12 +233,7 @@ class PostgresVersionsIT extends DatabaseServers {
 
             complete(client.restore(backup, old.source("scans"), ClientMachine::overwrite));
             assertThat(old.dump("scans")).isEqualTo(original);
-            assertThat(
-                            warnings(
-                                    client.restore(
-                                            backup,
-                                            fresh.source("scans"),
-                                            PostgresVersionsIT::dryRun)))
+            assertThat(warnings(client.restore(backup, fresh.source("scans"), PostgresVersionsIT::dryRun)))
                     .contains("Tablespace big", "Tablespace fast");
             assertThat(warnings(client.restore(backup, fresh.source("scans"))))
                     .contains("Tablespace big", "Tablespace fast");
@@ -290,26 +245,17 @@ class PostgresVersionsIT extends DatabaseServers {
     void logicalReplicationIsNamedBeforeAnythingIsReplaced() throws Exception {
         try (var server = PgTestServer.create(client, NEWEST)) {
             server.sql("postgres", "CREATE ROLE keeper LOGIN; CREATE DATABASE mirror OWNER keeper");
-            server.sql(
-                    "mirror",
-                    """
+            server.sql("mirror", """
                     CREATE SUBSCRIPTION feed CONNECTION 'dbname=none' PUBLICATION p WITH (connect = false);
                     SELECT pg_create_logical_replication_slot('changes', 'pgoutput');
                     """);
             Backup backup = client.backup(server.source("mirror")).complete();
 
-            assertThat(
-                            failed(
-                                    client.restore(
-                                            backup,
-                                            server.source("mirror"),
-                                            PostgresVersionsIT::dryRun)))
+            assertThat(failed(client.restore(backup, server.source("mirror"), PostgresVersionsIT::dryRun)))
                     .contains("DROP SUBSCRIPTION feed", "pg_drop_replication_slot('changes')");
-            assertThat(warnings(client.restore(backup, server.source("copy"))))
-                    .contains("feed", "ENABLE");
+            assertThat(warnings(client.restore(backup, server.source("copy")))).contains("feed", "ENABLE");
             server.configure("user = keeper");
-            assertThat(warnings(client.backup(server.source("mirror")).run()))
-                    .contains("subscription feed");
+            assertThat(warnings(client.backup(server.source("mirror")).run())).contains("subscription feed");
         }
     }
 }

@@ -66,14 +66,8 @@ class RestoreOmissionsIT {
     static void start() throws Exception {
         machine = new ClientMachine(new Gaps());
         machine.sh("mkdir files; echo a >files/a");
-        mixed =
-                machine.backup(
-                        machine.dir + "/files",
-                        machine.dir + "/gone",
-                        "gaps://0",
-                        "gaps://1",
-                        "gaps://10",
-                        "exec://none");
+        mixed = machine.backup(
+                machine.dir + "/files", machine.dir + "/gone", "gaps://0", "gaps://1", "gaps://10", "exec://none");
     }
 
     @AfterAll
@@ -104,8 +98,7 @@ class RestoreOmissionsIT {
     @Test
     void aRestoreItsDryRunAndAnotherClientsRestoreNameThemAll() {
         for (Consumer<RestoreOrder.Builder> how :
-                List.<Consumer<RestoreOrder.Builder>>of(
-                        _ -> {}, order -> order.setDryRun(true), machine::foreign)) {
+                List.<Consumer<RestoreOrder.Builder>>of(_ -> {}, order -> order.setDryRun(true), machine::foreign)) {
             AgentFixture.Run run = machine.restore(mixed, newFolder(), how);
             assertThat(warnings(run))
                     .hasSize(13)
@@ -117,15 +110,9 @@ class RestoreOmissionsIT {
 
     @Test
     void onlyThoseOfTheRestoredPathsAreNamed() {
-        ClientMachine.complete(
-                machine.restore(
-                        mixed, newFolder(), order -> order.addInclude(machine.dir + "/files")));
-        ClientMachine.complete(
-                machine.restore(mixed, "gaps://copy", order -> order.setFrom("gaps:/0")));
-        assertThat(
-                        warnings(
-                                machine.restore(
-                                        mixed, "gaps://copy", order -> order.setFrom("gaps:/1"))))
+        ClientMachine.complete(machine.restore(mixed, newFolder(), order -> order.addInclude(machine.dir + "/files")));
+        ClientMachine.complete(machine.restore(mixed, "gaps://copy", order -> order.setFrom("gaps:/0")));
+        assertThat(warnings(machine.restore(mixed, "gaps://copy", order -> order.setFrom("gaps:/1"))))
                 .containsExactly("The backup is incomplete at /gaps:/1/Büro/0: refused");
     }
 
@@ -134,7 +121,6 @@ class RestoreOmissionsIT {
         ClientMachine.Backup many = machine.backup("gaps://1200");
         assertThat(machine.restore(many, "gaps://copy").outcome.getMessage())
                 .contains("/gaps:/1200/Büro: has omissions", "names: 200", "1000 more");
-        ClientMachine.complete(
-                machine.restore(many, newFolder(), order -> order.addInclude("stream")));
+        ClientMachine.complete(machine.restore(many, newFolder(), order -> order.addInclude("stream")));
     }
 }

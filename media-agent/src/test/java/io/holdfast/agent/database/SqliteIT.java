@@ -32,15 +32,14 @@ class SqliteIT extends DatabaseServers {
     void aVersionWithoutSafeModeBacksUpAndRestores() throws Exception {
         useOldSqlite();
         for (String journal : List.of("wal", "delete")) {
-            client.sh(
-                    "sqlite3 %1$s 'PRAGMA journal_mode = %1$s; CREATE TABLE t AS SELECT 7'"
-                            .formatted(journal));
+            client.sh("sqlite3 %1$s 'PRAGMA journal_mode = %1$s; CREATE TABLE t AS SELECT 7'".formatted(journal));
             Backup backup = client.backup(source(journal)).complete();
             client.sh("sqlite3 " + journal + " 'DELETE FROM t'");
 
             for (String target : List.of(journal, journal + "-copy")) {
                 complete(client.restore(backup, source(target), ClientMachine::overwrite));
-                assertThat(client.sh("sqlite3 " + target + " 'SELECT * FROM t'")).isEqualTo("7");
+                assertThat(client.sh("sqlite3 " + target + " 'SELECT * FROM t'"))
+                        .isEqualTo("7");
             }
         }
     }
@@ -48,16 +47,13 @@ class SqliteIT extends DatabaseServers {
     @Test
     void aVersionWithoutSafeModeRunsNothingOfTheSchema() throws Exception {
         useOldSqlite();
-        Files.writeString(
-                client.dir.resolve("forge.sql"),
-                """
+        Files.writeString(client.dir.resolve("forge.sql"), """
                 .dbconfig defensive off
                 CREATE TABLE t (a); INSERT INTO t VALUES (1); ANALYZE; PRAGMA writable_schema = ON;
                 UPDATE sqlite_master SET sql = 'CREATE TABLE t (a CHECK (writefile(''%1$s'', a)))' WHERE name = 't';
                 UPDATE sqlite_master SET type = 'view', rootpage = 0,
                   sql = 'CREATE VIEW sqlite_stat1 AS SELECT 1 tbl, 1 idx, edit(1, ''touch %1$s'') stat' WHERE name = 'sqlite_stat1';
-                """
-                        .formatted(client.dir.resolve("proof")));
+                """.formatted(client.dir.resolve("proof")));
         client.sh("sqlite3 forged < forge.sql");
 
         Backup backup = client.backup(source("forged")).complete();
@@ -77,16 +73,14 @@ class SqliteIT extends DatabaseServers {
 
     @Test
     void aDamagedDatabaseIsReplaced() throws Exception {
-        client.sh(
-                "install -d -o nobody app; runuser -u nobody -- sqlite3 app/db 'CREATE TABLE t AS SELECT 7'");
+        client.sh("install -d -o nobody app; runuser -u nobody -- sqlite3 app/db 'CREATE TABLE t AS SELECT 7'");
         Backup backup = client.backup(source("app/db")).complete();
         for (String damage : List.of("seq 3000 > app/db", "truncate -s 2000 app/db")) {
             client.sh(damage + "; chmod 640 app/db");
 
-            assertThat(
-                            client.restore(backup, source("app/db"), ClientMachine::overwrite)
-                                    .outcome
-                                    .getMessage())
+            assertThat(client.restore(backup, source("app/db"), ClientMachine::overwrite)
+                            .outcome
+                            .getMessage())
                     .endsWith("is replaced");
 
             assertThat(client.sh("sqlite3 app/db 'SELECT * FROM t'; stat -c '%n %U %a' app/*"))
@@ -97,10 +91,7 @@ class SqliteIT extends DatabaseServers {
     @Test
     void aDeletedDatabaseComesBackWithItsOwner() throws Exception {
         for (String owner : List.of("4711:4712", "65534:65534")) {
-            client.sh(
-                    "sqlite3 owned 'CREATE TABLE t (n)'; chmod 660 owned; chown "
-                            + owner
-                            + " owned");
+            client.sh("sqlite3 owned 'CREATE TABLE t (n)'; chmod 660 owned; chown " + owner + " owned");
             Backup backup = client.backup(source("owned")).complete();
             client.sh("rm owned");
 

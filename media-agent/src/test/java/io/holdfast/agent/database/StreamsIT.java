@@ -29,8 +29,7 @@ class StreamsIT extends DatabaseServers {
     void sqliteIsOfOneMomentWithEitherJournal() throws Exception {
         client.sh("install -d -o nobody app");
         for (String journal : new String[] {"wal", "delete"}) {
-            String sqlite =
-                    "/usr/sbin/runuser -u nobody -- sqlite3 -cmd '.timeout 60000' app/" + journal;
+            String sqlite = "/usr/sbin/runuser -u nobody -- sqlite3 -cmd '.timeout 60000' app/" + journal;
             client.sh(
                     sqlite
                             + " 'PRAGMA journal_mode = "
@@ -41,12 +40,8 @@ class StreamsIT extends DatabaseServers {
             String move =
                     "BEGIN IMMEDIATE; UPDATE a SET money = money - 1 WHERE i % 200 = 0; UPDATE z SET money = money + 100; COMMIT;";
             Backup backup = null;
-            try (var _ =
-                    client.meanwhile(
-                            sqlite
-                                    + " 'PRAGMA synchronous = OFF; "
-                                    + (move + "PRAGMA wal_checkpoint;").repeat(5)
-                                    + "'")) {
+            try (var _ = client.meanwhile(
+                    sqlite + " 'PRAGMA synchronous = OFF; " + (move + "PRAGMA wal_checkpoint;").repeat(5) + "'")) {
                 for (int i = 0; i < 4; i++) {
                     backup = client.backup(source).complete();
                     complete(client.restore(backup, source + i));
@@ -81,14 +76,11 @@ class StreamsIT extends DatabaseServers {
     @Test
     void noConstraintOfAnSqliteBackupIsRun() throws Exception {
         Path proof = client.dir.resolve("proof");
-        Files.writeString(
-                client.dir.resolve("forge.sql"),
-                """
+        Files.writeString(client.dir.resolve("forge.sql"), """
                 .dbconfig defensive off
                 CREATE TABLE t (a); INSERT INTO t VALUES (1); PRAGMA writable_schema = ON;
                 UPDATE sqlite_master SET sql = 'CREATE TABLE t (a CHECK (writefile(''%s'', a)))';
-                """
-                        .formatted(proof));
+                """.formatted(proof));
         client.sh("sqlite3 forged < forge.sql");
         String source = "sqlite://" + client.dir + "/forged";
         Backup backup = client.backup(source).complete();
@@ -101,9 +93,7 @@ class StreamsIT extends DatabaseServers {
     /** SQLite reads its statistics with the schema, whatever it is asked. Unbounded, these take 1 GB. */
     @Test
     void theStatisticsOfAnSqliteBackupTakeLittleMemory() throws Exception {
-        Files.writeString(
-                client.dir.resolve("greedy.sql"),
-                """
+        Files.writeString(client.dir.resolve("greedy.sql"), """
                 .dbconfig defensive off
                 CREATE TABLE t (a PRIMARY KEY); INSERT INTO t VALUES (1); ANALYZE; PRAGMA writable_schema = ON;
                 UPDATE sqlite_master SET sql = 'CREATE TABLE sqlite_stat1 (tbl, idx, x, stat AS (length(hex(zeroblob(300000000 + length(tbl))))))'
@@ -124,10 +114,9 @@ class StreamsIT extends DatabaseServers {
 
     @Test
     void noFileOfAnSqliteDatabaseLeadsToAnother() throws Exception {
-        client.sh(
-                "mkdir his; sqlite3 hers 'CREATE TABLE t (x)'; cp hers his/a; cp hers his/b;"
-                        + " ln -s .. his/up; ln -s ../hers his/link; ln -s ../hers his/a-wal;"
-                        + " mkdir his/below; ln -s below his/down");
+        client.sh("mkdir his; sqlite3 hers 'CREATE TABLE t (x)'; cp hers his/a; cp hers his/b;"
+                + " ln -s .. his/up; ln -s ../hers his/link; ln -s ../hers his/a-wal;"
+                + " mkdir his/below; ln -s below his/down");
         String his = "sqlite://" + client.dir + "/his/";
         Backup backup = client.backup(his + "b").complete();
         for (String name : new String[] {"up/hers", "link", "a", "down/../b"}) {
@@ -157,37 +146,28 @@ class StreamsIT extends DatabaseServers {
 
     @Test
     void execRunsOnlyWhatTheClientAllows() throws Exception {
-        assertThat(failed(client.backup("exec://ldap").run()))
-                .contains("exec/ldap/backup", "does not allow");
-        assertThatThrownBy(() -> client.backup("exec://../hooks"))
-                .hasMessageContaining("not a plain name");
-        assertThatThrownBy(() -> client.backup("rman://a;reboot"))
-                .hasMessageContaining("not a plain name");
+        assertThat(failed(client.backup("exec://ldap").run())).contains("exec/ldap/backup", "does not allow");
+        assertThatThrownBy(() -> client.backup("exec://../hooks")).hasMessageContaining("not a plain name");
+        assertThatThrownBy(() -> client.backup("rman://a;reboot")).hasMessageContaining("not a plain name");
         client.program("agent/exec/ldap/backup", "echo \"$HOLDFAST_WHAT $*\"");
-        client.program(
-                "agent/exec/ldap/restore",
-                "cat > \"$HOLDFAST_WHAT.$HOLDFAST_BYTES.$HOLDFAST_OVERWRITE\"");
-        assertThat(failed(client.backup("exec://ldap/people?-n:1").run()))
-                .contains("parameter '-n:1'");
+        client.program("agent/exec/ldap/restore", "cat > \"$HOLDFAST_WHAT.$HOLDFAST_BYTES.$HOLDFAST_OVERWRITE\"");
+        assertThat(failed(client.backup("exec://ldap/people?-n:1").run())).contains("parameter '-n:1'");
         client.sh("printf '%s\\n' -n:1 > agent/exec/ldap/parameters");
         Backup backup = client.backup("exec://ldap/people?-n:1").complete();
         complete(client.restore(backup, "exec://ldap/copy"));
         assertThat(client.dir.resolve("agent/exec/ldap/copy.12.false")).hasContent("people -n:1");
         assertThat(failed(client.restore(backup, "exec://ldap/copy", client::foreign)))
                 .contains("restore-foreign", "?trusted");
-        assertThat(failed(client.restore(backup, "postgres://x")))
-                .contains("not a dump of this method");
+        assertThat(failed(client.restore(backup, "postgres://x"))).contains("not a dump of this method");
         client.sh("chmod -x agent/exec/ldap/restore");
-        assertThat(failed(client.restore(backup, "exec://ldap/copy")))
-                .contains("not executable", "chmod +x");
+        assertThat(failed(client.restore(backup, "exec://ldap/copy"))).contains("not executable", "chmod +x");
         client.sh("chmod o+w agent/exec/ldap");
         assertThat(failed(client.backup("exec://ldap").run())).contains("chmod go-w");
     }
 
     @Test
     void aDumpThatFailsHalfWayIsInNoPiece() throws Exception {
-        client.program(
-                "agent/exec/half/backup", "head -c 9M /dev/urandom; echo tape broke >&2; exit 1");
+        client.program("agent/exec/half/backup", "head -c 9M /dev/urandom; echo tape broke >&2; exit 1");
         client.program("agent/exec/empty/backup", "true");
         client.program("agent/exec/good/backup", "echo whole");
         Backup alone = client.backup("exec://half");
@@ -205,12 +185,7 @@ class StreamsIT extends DatabaseServers {
         assertThat(asFiles.getMessage()).contains("incomplete at /exec:/half", "tape broke");
         assertThat(client.sh("cd as-files; find . -type f | sort"))
                 .isEqualTo("./exec:/good/stream\n." + client.dir + "/files/a");
-        assertThat(
-                        failed(
-                                client.restore(
-                                        several,
-                                        "exec://half",
-                                        order -> order.setFrom("exec:/half"))))
+        assertThat(failed(client.restore(several, "exec://half", order -> order.setFrom("exec:/half"))))
                 .contains("no dump at");
     }
 
@@ -222,55 +197,40 @@ class StreamsIT extends DatabaseServers {
         assertThat(failed(client.backup(source).run())).contains("no volume 10.10.11.99");
         client.sh("echo 10.10.11.99 $PWD/nas none bind > agent/volumes");
         Backup backup = client.backup(source).complete();
-        assertThat(client.backup(source).complete().outcome().getFilesUnchanged()).isEqualTo(1);
+        assertThat(client.backup(source).complete().outcome().getFilesUnchanged())
+                .isEqualTo(1);
         assertThat(failed(client.backup("files:///link?IP:10.10.11.99").run())).contains("symlink");
         assertThatThrownBy(() -> client.backup("files:///../..?IP:10.10.11.99"))
                 .hasMessageContaining("no folder of a volume");
         assertThat(failed(client.restore(backup, "files:///copy?IP:10.10.11.99")))
                 .contains("may only read");
         client.sh("echo 10.10.11.99 $PWD/nas none bind,rw > agent/volumes");
-        assertThat(
-                        failed(
-                                client.restore(
-                                        backup,
-                                        "files:///link?IP:10.10.11.99",
-                                        ClientMachine::overwrite)))
+        assertThat(failed(client.restore(backup, "files:///link?IP:10.10.11.99", ClientMachine::overwrite)))
                 .contains("symlink");
         complete(client.restore(backup, "files:///copy?IP:10.10.11.99"));
         complete(client.restore(backup, "files:///granted?IP:10.10.11.99", client::foreign));
-        assertThat(client.sh("cat nas/copy/a nas/granted/a outside/a"))
-                .isEqualTo("far\nfar\nsecret");
+        assertThat(client.sh("cat nas/copy/a nas/granted/a outside/a")).isEqualTo("far\nfar\nsecret");
         assertThat(client.sh("cat /proc/self/mountinfo")).doesNotContain(client.dir + "/nas");
     }
 
     /** What this process, and the programs that it has waited for, have written to files. */
     private static long writtenToFiles() throws IOException {
         return Long.parseLong(
-                Files.readString(Path.of("/proc/self/io"))
-                        .replaceFirst("(?s).*\nwrite_bytes: (\\d+).*", "$1"));
+                Files.readString(Path.of("/proc/self/io")).replaceFirst("(?s).*\nwrite_bytes: (\\d+).*", "$1"));
     }
 
     @Test
     void noDumpIsCopiedToADisk() throws Exception {
         pg("postgres", "CREATE DATABASE big");
-        pg(
-                "big",
-                "CREATE TABLE t AS SELECT repeat(md5(i::text), 8) FROM generate_series(1, 20000) i");
-        maria(
-                "",
-                """
+        pg("big", "CREATE TABLE t AS SELECT repeat(md5(i::text), 8) FROM generate_series(1, 20000) i");
+        maria("", """
                 CREATE DATABASE big; CREATE TABLE big.t SELECT REPEAT(MD5(seq), 8) AS v FROM mysql.seq_1_to_20000;
                 CREATE DATABASE bigf; CREATE TABLE bigf.t (f FLOAT) SELECT v FROM big.t;
                 """);
-        client.sh(
-                "sqlite3 big 'CREATE TABLE t AS SELECT randomblob(256) FROM generate_series(1, 20000)'");
+        client.sh("sqlite3 big 'CREATE TABLE t AS SELECT randomblob(256) FROM generate_series(1, 20000)'");
 
         for (String source :
-                List.of(
-                        "postgres://big",
-                        "mariadb://big",
-                        "mariadb://bigf",
-                        "sqlite://" + client.dir + "/big")) {
+                List.of("postgres://big", "mariadb://big", "mariadb://bigf", "sqlite://" + client.dir + "/big")) {
             long before = writtenToFiles();
             Backup backup = client.backup(source).complete();
             long size = backup.outcome().getSourceBytes();

@@ -65,9 +65,8 @@ class TreeBackupIT {
 
         private void fetch(List<String> paths, TreeSource.Receiver receiver) throws IOException {
             for (String path : paths) {
-                receiver.accept(
-                        Optional.ofNullable(content.get(path))
-                                .map(text -> new ByteArrayInputStream(text.getBytes(UTF_8))));
+                receiver.accept(Optional.ofNullable(content.get(path))
+                        .map(text -> new ByteArrayInputStream(text.getBytes(UTF_8))));
             }
         }
 
@@ -95,21 +94,16 @@ class TreeBackupIT {
     void aRefusedFileIsLeftOutAndARefusingSourceFails() {
         ClientMachine.Backup first = machine.backup(SOURCE).complete();
         drive.listed = List.of("a", "refused");
-        assertThat(restored(machine.after(first, SOURCE)))
-                .startsWith("A.")
-                .contains("/refused: skipped");
+        assertThat(restored(machine.after(first, SOURCE))).startsWith("A.").contains("/refused: skipped");
         drive.content.clear();
-        assertThat(ClientMachine.failed(machine.after(first, SOURCE).run()))
-                .contains("none can be fetched");
-        assertThat(ClientMachine.failed(machine.backup(SOURCE).run()))
-                .contains("none can be fetched");
+        assertThat(ClientMachine.failed(machine.after(first, SOURCE).run())).contains("none can be fetched");
+        assertThat(ClientMachine.failed(machine.backup(SOURCE).run())).contains("none can be fetched");
     }
 
     @Test
     void aFileOfAnotherSizeThanListedIsReported() {
         drive.content.put("a", "");
-        assertThat(restored(machine.backup(SOURCE)))
-                .contains("listed with 1 bytes and fetched with 0");
+        assertThat(restored(machine.backup(SOURCE))).contains("listed with 1 bytes and fetched with 0");
     }
 
     @Test

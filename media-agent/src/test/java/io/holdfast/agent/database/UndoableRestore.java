@@ -19,14 +19,9 @@ record UndoableRestore(ClientMachine machine, String target, ByteString job, Bac
     }
 
     private static UndoableRestore of(
-            ClientMachine machine,
-            Backup backup,
-            String target,
-            Consumer<RestoreOrder.Builder> how) {
+            ClientMachine machine, Backup backup, String target, Consumer<RestoreOrder.Builder> how) {
         JobOrder.Builder restore =
-                machine
-                        .restoreOrder(backup, target, how.andThen(ClientMachine::overwrite))
-                        .toBuilder();
+                machine.restoreOrder(backup, target, how.andThen(ClientMachine::overwrite)).toBuilder();
         restore.getRestoreBuilder().setUndo(RestoreOrder.Undo.REQUIRED);
         AgentFixture.Run first = machine.fixture.run(restore.build());
         assertThat(EndReason.ofWord(first.outcome.getReason()))

@@ -29,13 +29,10 @@ abstract class WalServers extends DatabaseServers {
 
     static PgTestServer server(String version, String limit) throws IOException {
         PgTestServer server = PgTestServer.create(client, version, "--wal-segsize=1");
-        server.sql(
-                "postgres",
-                """
+        server.sql("postgres", """
                 ALTER SYSTEM SET max_slot_wal_keep_size = '%s'; ALTER SYSTEM SET min_wal_size = '2MB'; SELECT pg_reload_conf();
                 CREATE ROLE copier LOGIN REPLICATION IN ROLE pg_read_all_stats; CREATE TABLE t (n int)\
-                """
-                        .formatted(limit));
+                """.formatted(limit));
         server.sql("postgres", "SELECT pg_switch_wal()"); // shows that the archiver works
         server.configure("user = copier\nscratch = $PWD");
         return server;
@@ -57,46 +54,36 @@ abstract class WalServers extends DatabaseServers {
     }
 
     static void cancel(JobOrder order) {
-        var _ =
-                client.fixture
-                        .agent()
-                        .cancel(
-                                CancelRequest.newBuilder()
-                                        .setContext(order.getContext())
-                                        .setJob(order.getJob())
-                                        .build());
+        var _ = client.fixture
+                .agent()
+                .cancel(CancelRequest.newBuilder()
+                        .setContext(order.getContext())
+                        .setJob(order.getJob())
+                        .build());
     }
 
     static Backup wal(PgTestServer server, Consumer<JobOrder> atCheckpoint, Backup... earlier) {
         AtomicBoolean first = new AtomicBoolean(true);
         JobOrder.Builder order = client.order("pgwal://" + server.name);
-        ByteString pieces =
-                ByteString.copyFrom(
-                        Stream.of(earlier).map(one -> one.outcome().getPieceHeader()).toList());
+        ByteString pieces = ByteString.copyFrom(
+                Stream.of(earlier).map(one -> one.outcome().getPieceHeader()).toList());
         order.getBackupBuilder()
                 .setPiece(WireCodec.bytes(Uuid7.of(Instant.now().toEpochMilli(), new Random())))
                 .setLevel("log")
                 .setBefore(pieces)
                 .getFieldsBuilder()
                 .setType("pgwal/log");
-        order.setTicket(
-                JobTickets.sign(
-                        JobTickets.parseUnverified(
-                                        client.fixture.ticket(order, client.fixture.storageTls))
-                                .toBuilder()
-                                .setPieces(pieces)
-                                .build(),
-                        client.fixture.nodeTls));
-        Iterator<JobEvent> events =
-                Iterators.transform(
-                        client.fixture.agent().run(order.build()),
-                        event -> {
-                            if (!event.getProgress().getCheckpoint().isEmpty()
-                                    && first.getAndSet(false)) {
-                                atCheckpoint.accept(order.build());
-                            }
-                            return event;
-                        });
+        order.setTicket(JobTickets.sign(
+                JobTickets.parseUnverified(client.fixture.ticket(order, client.fixture.storageTls)).toBuilder()
+                        .setPieces(pieces)
+                        .build(),
+                client.fixture.nodeTls));
+        Iterator<JobEvent> events = Iterators.transform(client.fixture.agent().run(order.build()), event -> {
+            if (!event.getProgress().getCheckpoint().isEmpty() && first.getAndSet(false)) {
+                atCheckpoint.accept(order.build());
+            }
+            return event;
+        });
         return new Backup(order.build(), AgentFixture.collect(events));
     }
 
@@ -104,8 +91,7 @@ abstract class WalServers extends DatabaseServers {
         server.sql("postgres", "INSERT INTO t SELECT generate_series(1, " + rows + ")");
     }
 
-    static String rows(Backup backup, String version, String copy, String parameters)
-            throws IOException {
+    static String rows(Backup backup, String version, String copy, String parameters) throws IOException {
         complete(client.restore(backup, "pgbase://" + client.dir + "/" + copy + parameters));
         return ask(version, copy, "postgres", "SELECT count(*) FROM t");
     }
@@ -120,8 +106,7 @@ abstract class WalServers extends DatabaseServers {
     }
 
     /** Starts a restored folder, and asks it. */
-    static String ask(String version, String copy, String database, String query)
-            throws IOException {
+    static String ask(String version, String copy, String database, String query) throws IOException {
         try (var restored = PgTestServer.start(client, version, copy)) {
             return restored.sql(database, query);
         }
@@ -131,7 +116,8 @@ abstract class WalServers extends DatabaseServers {
     static Backup ofFiles(String folder) throws IOException {
         // Small files of one owner would share a chunk, which streams never do.
         client.sh("for file in $(find " + folder + " -type f); do chown $((n += 1)) $file; done");
-        JobOrder order = client.fixture.backupOrder(client.dir.resolve(folder), "full").build();
+        JobOrder order =
+                client.fixture.backupOrder(client.dir.resolve(folder), "full").build();
         return new Backup(order, client.fixture.run(order)).complete();
     }
 }

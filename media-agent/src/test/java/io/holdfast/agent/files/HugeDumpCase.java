@@ -39,44 +39,34 @@ final class HugeDumpCase implements SizeBenchmark.Case, StreamMethod {
     @Override
     public void run(SizeBenchmark bench) throws Exception {
         blocks = 20 * bench.percent;
-        bench.step(
-                "backup",
-                () -> {
-                    backup(bench, BackupOrder.getDefaultInstance());
-                    try (LocalStorage storage = new LocalStorage(bench.store, header());
-                            PieceReader piece = PieceReader.open(storage, bench.key, header())) {
-                        int chunks = piece.entry("stream").orElseThrow().content().size();
-                        check(chunks >= 1_000L * blocks, "the dump has only " + chunks + " chunks");
-                        return count(chunks, "chunks");
-                    }
-                });
-        bench.step(
-                "kept by the next",
-                () -> {
-                    long sent =
-                            backup(
-                                    bench,
-                                    BackupOrder.newBuilder()
-                                            .setBefore(last.getPieceHeader())
-                                            .build());
-                    check(sent < 10, "the earlier dump was sent again");
-                    return count(sent, "frames sent");
-                });
-        bench.step(
-                "restore",
-                () -> {
-                    Method.Restore restore =
-                            new Method.Restore(
-                                    INPUT,
-                                    UUID.randomUUID(),
-                                    UUID.randomUUID(),
-                                    header(),
-                                    bench.key,
-                                    RestoreOrder.getDefaultInstance());
-                    try (LocalStorage storage = new LocalStorage(bench.store, header())) {
-                        return target(restore).run(storage, bench.monitor()).getMessage();
-                    }
-                });
+        bench.step("backup", () -> {
+            backup(bench, BackupOrder.getDefaultInstance());
+            try (LocalStorage storage = new LocalStorage(bench.store, header());
+                    PieceReader piece = PieceReader.open(storage, bench.key, header())) {
+                int chunks = piece.entry("stream").orElseThrow().content().size();
+                check(chunks >= 1_000L * blocks, "the dump has only " + chunks + " chunks");
+                return count(chunks, "chunks");
+            }
+        });
+        bench.step("kept by the next", () -> {
+            long sent = backup(
+                    bench,
+                    BackupOrder.newBuilder().setBefore(last.getPieceHeader()).build());
+            check(sent < 10, "the earlier dump was sent again");
+            return count(sent, "frames sent");
+        });
+        bench.step("restore", () -> {
+            Method.Restore restore = new Method.Restore(
+                    INPUT,
+                    UUID.randomUUID(),
+                    UUID.randomUUID(),
+                    header(),
+                    bench.key,
+                    RestoreOrder.getDefaultInstance());
+            try (LocalStorage storage = new LocalStorage(bench.store, header())) {
+                return target(restore).run(storage, bench.monitor()).getMessage();
+            }
+        });
     }
 
     private ChunkId header() {
@@ -85,23 +75,12 @@ final class HugeDumpCase implements SizeBenchmark.Case, StreamMethod {
 
     /** @return how many frames it has sent */
     private long backup(SizeBenchmark bench, BackupOrder order) throws IOException {
-        PieceWriter.Spec piece =
-                new PieceWriter.Spec(
-                                UUID.randomUUID(),
-                                bench.record("exec://orders"),
-                                SizeBenchmark.TINY)
-                        .withScratchFolder(new TempFileFolder(bench.cache));
+        PieceWriter.Spec piece = new PieceWriter.Spec(
+                        UUID.randomUUID(), bench.record("exec://orders"), SizeBenchmark.TINY)
+                .withScratchFolder(new TempFileFolder(bench.cache));
         try (LocalStorage storage = new LocalStorage(bench.store)) {
-            last =
-                    source(
-                                    new Method.Backup(
-                                            INPUT,
-                                            piece,
-                                            bench.keys,
-                                            true,
-                                            Epoch.decode(0x101),
-                                            order))
-                            .run(storage, bench.monitor());
+            last = source(new Method.Backup(INPUT, piece, bench.keys, true, Epoch.decode(0x101), order))
+                    .run(storage, bench.monitor());
             check(last.getState() == Outcome.State.COMPLETED, "the dump has warnings");
             return storage.sent.get();
         }
@@ -114,11 +93,9 @@ final class HugeDumpCase implements SizeBenchmark.Case, StreamMethod {
     }
 
     private InputStream generated() {
-        return new SequenceInputStream(
-                Iterators.asEnumeration(
-                        IntStream.range(0, blocks)
-                                .mapToObj(i -> new ByteArrayInputStream(block(i)))
-                                .iterator()));
+        return new SequenceInputStream(Iterators.asEnumeration(IntStream.range(0, blocks)
+                .mapToObj(i -> new ByteArrayInputStream(block(i)))
+                .iterator()));
     }
 
     @Override

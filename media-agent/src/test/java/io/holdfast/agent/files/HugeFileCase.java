@@ -42,103 +42,64 @@ final class HugeFileCase implements SizeBenchmark.Case {
             }
         }
         BackupJob.Hook hook = new SizeBenchmark.Checkpoints();
-        bench.step(
-                "interrupted",
-                () -> {
-                    bench.interrupt(source, TINY, chunks / 10, hook);
-                    return count(chunks / 10, "chunks sent");
-                });
-        bench.step(
-                "resumed",
-                () -> {
-                    LocalStorage storage = new LocalStorage(bench.store);
-                    first = bench.backup(source, TINY, storage, bench.monitor(), hook);
-                    long listed =
-                            withImage(
-                                    bench,
-                                    first.pieceHeader(),
-                                    (_, entry) -> (long) entry.content().size());
-                    check(listed >= chunks, "the file has only " + listed + " chunks");
-                    check(storage.sent.get() < listed - chunks / 12, "chunks were sent again");
-                    return count(first.sourceBytes(), "bytes in ")
-                            + count(listed, "chunks, ")
-                            + count(storage.sent.get(), "frames sent");
-                });
-        bench.step(
-                "unchanged",
-                () -> {
-                    BackupJob.Result same =
-                            bench.backup(
-                                    source,
-                                    TINY,
-                                    new LocalStorage(bench.store),
-                                    bench.monitor(),
-                                    hook);
-                    check(
-                            same.unchanged() == 1 && same.root().equals(first.root()),
-                            "the file was read again");
-                    return "not read";
-                });
+        bench.step("interrupted", () -> {
+            bench.interrupt(source, TINY, chunks / 10, hook);
+            return count(chunks / 10, "chunks sent");
+        });
+        bench.step("resumed", () -> {
+            LocalStorage storage = new LocalStorage(bench.store);
+            first = bench.backup(source, TINY, storage, bench.monitor(), hook);
+            long listed = withImage(bench, first.pieceHeader(), (_, entry) ->
+                    (long) entry.content().size());
+            check(listed >= chunks, "the file has only " + listed + " chunks");
+            check(storage.sent.get() < listed - chunks / 12, "chunks were sent again");
+            return count(first.sourceBytes(), "bytes in ")
+                    + count(listed, "chunks, ")
+                    + count(storage.sent.get(), "frames sent");
+        });
+        bench.step("unchanged", () -> {
+            BackupJob.Result same = bench.backup(source, TINY, new LocalStorage(bench.store), bench.monitor(), hook);
+            check(same.unchanged() == 1 && same.root().equals(first.root()), "the file was read again");
+            return "not read";
+        });
         try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
             for (int i = 5; i < extents; i += extents / 10) {
                 file.seek(STRIDE * i + 5_000);
                 file.write(extent(-i), 0, 1_000);
             }
         }
-        bench.step(
-                "changed",
-                () -> {
-                    LocalStorage storage = new LocalStorage(bench.store);
-                    changed = bench.backup(source, TINY, storage, bench.monitor(), hook);
-                    check(storage.offered.get() < 1_000, "unchanged chunks were encrypted again");
-                    return "in 10 places; " + count(storage.offered.get(), "frames encrypted");
-                });
-        bench.step(
-                "diff, cat",
-                () -> {
-                    check(
-                            bench.changes(first.pieceHeader(), changed.pieceHeader()).getChanged()
-                                    == 1,
-                            "the diff");
-                    return withImage(
-                            bench,
-                            first.pieceHeader(),
-                            (piece, entry) -> {
-                                FileContent content = new FileContent(piece, entry);
-                                for (int i = extents - 1; i >= 0; i -= extents / 20) {
-                                    ByteBuffer read = ByteBuffer.allocate(EXTENT_BYTES);
-                                    content.read(STRIDE * i, read);
-                                    check(
-                                            Arrays.equals(read.array(), extent(i)),
-                                            "the bytes at " + STRIDE * i);
-                                }
-                                return "20 places read at their offsets";
-                            });
-                });
+        bench.step("changed", () -> {
+            LocalStorage storage = new LocalStorage(bench.store);
+            changed = bench.backup(source, TINY, storage, bench.monitor(), hook);
+            check(storage.offered.get() < 1_000, "unchanged chunks were encrypted again");
+            return "in 10 places; " + count(storage.offered.get(), "frames encrypted");
+        });
+        bench.step("diff, cat", () -> {
+            check(bench.changes(first.pieceHeader(), changed.pieceHeader()).getChanged() == 1, "the diff");
+            return withImage(bench, first.pieceHeader(), (piece, entry) -> {
+                FileContent content = new FileContent(piece, entry);
+                for (int i = extents - 1; i >= 0; i -= extents / 20) {
+                    ByteBuffer read = ByteBuffer.allocate(EXTENT_BYTES);
+                    content.read(STRIDE * i, read);
+                    check(Arrays.equals(read.array(), extent(i)), "the bytes at " + STRIDE * i);
+                }
+                return "20 places read at their offsets";
+            });
+        });
         Path target = bench.folder.resolve("target");
-        bench.step(
-                "restore",
-                () -> {
-                    bench.restore(changed.pieceHeader(), target, List.of());
-                    compare(image, target.resolve("vm/image"));
-                    return "size, holes and data equal the source's";
-                });
-        bench.step(
-                "verify",
-                () -> {
-                    try (LocalStorage storage =
-                            new LocalStorage(bench.store, changed.pieceHeader())) {
-                        long equal =
-                                new RestoreVerifier(
-                                                bench.keys,
-                                                storage,
-                                                bench.monitor(),
-                                                problem -> check(false, problem))
-                                        .run(changed.pieceHeader(), target);
-                        check(equal >= chunks, "too few chunks were verified");
-                        return count(equal, "chunks equal");
-                    }
-                });
+        bench.step("restore", () -> {
+            bench.restore(changed.pieceHeader(), target, List.of());
+            compare(image, target.resolve("vm/image"));
+            return "size, holes and data equal the source's";
+        });
+        bench.step("verify", () -> {
+            try (LocalStorage storage = new LocalStorage(bench.store, changed.pieceHeader())) {
+                long equal = new RestoreVerifier(bench.keys, storage, bench.monitor(), problem -> check(false, problem))
+                        .run(changed.pieceHeader(), target);
+                check(equal >= chunks, "too few chunks were verified");
+                return count(equal, "chunks equal");
+            }
+        });
     }
 
     private static byte[] extent(int number) {
@@ -151,8 +112,7 @@ final class HugeFileCase implements SizeBenchmark.Case {
         T of(PieceReader piece, ManifestEntry image) throws IOException;
     }
 
-    private static <T> T withImage(SizeBenchmark bench, ChunkId header, Reading<T> reading)
-            throws IOException {
+    private static <T> T withImage(SizeBenchmark bench, ChunkId header, Reading<T> reading) throws IOException {
         try (LocalStorage storage = new LocalStorage(bench.store, header);
                 PieceReader piece = PieceReader.open(storage, bench.key, header)) {
             return reading.of(piece, piece.entry("vm/image").orElseThrow());
@@ -170,8 +130,7 @@ final class HugeFileCase implements SizeBenchmark.Case {
                 check(Arrays.equals(some, next(found)), "the restored data");
             } while (some.length > 0);
             check(
-                    expected.holes().equals(found.holes())
-                            && expected.position() == found.position(),
+                    expected.holes().equals(found.holes()) && expected.position() == found.position(),
                     "the restored holes");
         }
     }

@@ -30,8 +30,7 @@ final class LocalStorage implements JobStorage {
     LocalStorage(FolderChunkStore store, ChunkId... pieces) {
         this.store = store;
         store.begin(session);
-        this.view =
-                new ClientVisibleFrames(store.frames(session), List.of(pieces), Optional.empty());
+        this.view = new ClientVisibleFrames(store.frames(session), List.of(pieces), Optional.empty());
     }
 
     @Override
@@ -41,9 +40,7 @@ final class LocalStorage implements JobStorage {
 
     @Override
     public Set<ChunkId> knows(List<ChunkId> pieces) throws IOException {
-        return view.addPieces(pieces, _ -> true).stream()
-                .mapToObj(pieces::get)
-                .collect(Collectors.toSet());
+        return view.addPieces(pieces, _ -> true).stream().mapToObj(pieces::get).collect(Collectors.toSet());
     }
 
     @Override

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** A thief is ordered to back up two folders and a file, and sends a whole machine. */
 @Tag("slow")
 class MaliciousPieceTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private AgentFixture fixture;
     private Path root;
     private JobOrder backup;
@@ -35,13 +37,7 @@ class MaliciousPieceTest {
     void steal() throws Exception {
         fixture = new AgentFixture(dir, new MemoryChunkStore(UUID.randomUUID()));
         root = dir.resolve("root");
-        for (String file :
-                List.of(
-                        "home/a",
-                        "var/www/b",
-                        "var/spool/cron",
-                        "etc/motd/ld.so.preload",
-                        "evil")) {
+        for (String file : List.of("home/a", "var/www/b", "var/spool/cron", "etc/motd/ld.so.preload", "evil")) {
             Files.createDirectories(root.resolve(file).getParent());
             Files.writeString(root.resolve(file), "thief");
         }
@@ -51,9 +47,7 @@ class MaliciousPieceTest {
         JobOrder.Builder order = fixture.backupOrder(root, "full");
         order.getBackupBuilder()
                 .getFieldsBuilder()
-                .putOptional(
-                        CatalogRecord.SOURCES,
-                        root + "/home\n" + root + "/var/www\n" + root + "/etc/motd");
+                .putOptional(CatalogRecord.SOURCES, root + "/home\n" + root + "/var/www\n" + root + "/etc/motd");
         backup = order.setTicket(fixture.ticket(order, fixture.storageTls)).build();
         made = fixture.run(backup).outcome;
 
@@ -61,8 +55,7 @@ class MaliciousPieceTest {
         for (String folder : List.of("", "var", "etc")) {
             Files.createDirectory(
                     root.resolve(folder),
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         }
         Files.writeString(root.resolve("etc/passwd"), "ours");
     }
@@ -92,27 +85,19 @@ class MaliciousPieceTest {
         Outcome done = restore(root, order -> order.setOverwrite(RestoreOrder.Overwrite.ALWAYS));
 
         assertThat(done.getState()).as(done.getMessage()).isEqualTo(Outcome.State.COMPLETED);
-        assertThat(files())
-                .containsExactly("etc/motd/ld.so.preload", "etc/passwd", "home/a", "var/www/b");
+        assertThat(files()).containsExactly("etc/motd/ld.so.preload", "etc/passwd", "home/a", "var/www/b");
         assertThat(Files.getPosixFilePermissions(root)).hasSize(3);
         assertThat(Files.getPosixFilePermissions(root.resolve("var"))).hasSize(3);
     }
 
     @Test
     void nothingBesideTheSourcesIsWrittenFromAChosenFolder() throws IOException {
-        Outcome included =
-                restore(
-                        root,
-                        order ->
-                                order.addInclude("var")
-                                        .setOverwrite(RestoreOrder.Overwrite.ALWAYS));
+        Outcome included = restore(root, order -> order.addInclude("var").setOverwrite(RestoreOrder.Overwrite.ALWAYS));
         Outcome from = restore(root.resolve("new"), order -> order.setFrom("var"));
 
-        assertThat(List.of(included.getState(), from.getState()))
-                .containsOnly(Outcome.State.COMPLETED);
+        assertThat(List.of(included.getState(), from.getState())).containsOnly(Outcome.State.COMPLETED);
         assertThat(files()).containsExactly("etc/passwd", "new/www/b", "var/www/b");
-        assertThat(restore(root, order -> order.addInclude("evil")).getState())
-                .isEqualTo(Outcome.State.FAILED);
+        assertThat(restore(root, order -> order.addInclude("evil")).getState()).isEqualTo(Outcome.State.FAILED);
     }
 
     @Test
@@ -143,9 +128,7 @@ class MaliciousPieceTest {
         JobOrder.Builder order = fixture.backupOrder(srv, "full");
         order.getBackupBuilder()
                 .getFieldsBuilder()
-                .putOptional(
-                        CatalogRecord.SOURCES,
-                        "%1$s/a\n%1$s/file\n%1$s/logs\n%1$s/zz/twin".formatted(srv));
+                .putOptional(CatalogRecord.SOURCES, "%1$s/a\n%1$s/file\n%1$s/logs\n%1$s/zz/twin".formatted(srv));
         backup = order.setTicket(fixture.ticket(order, fixture.storageTls)).build();
         made = fixture.run(backup).outcome;
         TreeRemoval.remove(srv);

@@ -30,8 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("slow")
 class OldLinuxIT {
-    private static final String ENTER =
-            """
+    private static final String ENTER = """
             mkdir -p root/lib64 root/proc root/dev root/tmp root/etc
             echo root:x:0:0::/: >root/etc/passwd
             mount --bind -o ro "$SYSROOT/lib64" root/lib64
@@ -45,7 +44,8 @@ class OldLinuxIT {
             exec chroot root "$JDK/bin/java" -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED "$@"
             """;
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
 
     /** @param lastCall the number of the last system call of Linux 3.10, and of 4.18 */
     @ParameterizedTest
@@ -61,25 +61,14 @@ class OldLinuxIT {
         Files.createLink(source.resolve("hard"), file);
         Files.createSymbolicLink(source.resolve("soft"), Path.of("hard"));
         Files.writeString(PathBytes.child(source, "Müller".getBytes(UTF_8)), "text ".repeat(99));
-        Posix.mknodat(
-                Posix.AT_FDCWD, PathBytes.of(source.resolve("null")), Posix.S_IFCHR | 0600, 0x103);
+        Posix.mknodat(Posix.AT_FDCWD, PathBytes.of(source.resolve("null")), Posix.S_IFCHR | 0600, 0x103);
 
-        ProcessBuilder builder =
-                new ProcessBuilder(
-                                "unshare",
-                                "--mount",
-                                "sh",
-                                "-ec",
-                                ENTER,
-                                "sh",
-                                Inside.class.getName(),
-                                lastCall)
-                        .directory(dir.toFile())
-                        .redirectErrorStream(true);
-        String programs =
-                System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test");
-        builder.environment()
-                .put("SYSROOT", programs + "/glibc-2.17/x86_64-conda-linux-gnu/sysroot");
+        ProcessBuilder builder = new ProcessBuilder(
+                        "unshare", "--mount", "sh", "-ec", ENTER, "sh", Inside.class.getName(), lastCall)
+                .directory(dir.toFile())
+                .redirectErrorStream(true);
+        String programs = System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test");
+        builder.environment().put("SYSROOT", programs + "/glibc-2.17/x86_64-conda-linux-gnu/sysroot");
         builder.environment().put("JDK", System.getProperty("java.home"));
         builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
         Process inside = builder.start();
@@ -99,17 +88,12 @@ class OldLinuxIT {
             assertThat(Files.readString(Path.of("/proc/self/maps"))).contains("libc-2.17.so");
             refuseCallsAfter(Long.parseLong(args[0]));
             try (AgentFixture agent =
-                    new AgentFixture(
-                            Path.of("/tmp/agent"), new MemoryChunkStore(UUID.randomUUID()))) {
+                    new AgentFixture(Path.of("/tmp/agent"), new MemoryChunkStore(UUID.randomUUID()))) {
                 JobOrder backup = agent.backupOrder(Path.of("/source"), "full").build();
                 Outcome outcome = completed(agent.run(backup));
-                for (var how :
-                        List.of(
-                                RestoreOrder.Overwrite.REFUSE,
-                                RestoreOrder.Overwrite.ALWAYS,
-                                RestoreOrder.Overwrite.CHANGED)) {
-                    JobOrder.Builder restore =
-                            agent.restoreOrder(backup, outcome, Path.of("/target"));
+                for (var how : List.of(
+                        RestoreOrder.Overwrite.REFUSE, RestoreOrder.Overwrite.ALWAYS, RestoreOrder.Overwrite.CHANGED)) {
+                    JobOrder.Builder restore = agent.restoreOrder(backup, outcome, Path.of("/target"));
                     restore.getRestoreBuilder().setOverwrite(how);
                     completed(agent.run(restore.build()));
                 }
@@ -117,9 +101,7 @@ class OldLinuxIT {
         }
 
         private static Outcome completed(AgentFixture.Run run) {
-            assertThat(run.outcome.getState())
-                    .as("%s %s", run.outcome, run.log)
-                    .isEqualTo(Outcome.State.COMPLETED);
+            assertThat(run.outcome.getState()).as("%s %s", run.outcome, run.log).isEqualTo(Outcome.State.COMPLETED);
             return run.outcome;
         }
 
@@ -130,19 +112,14 @@ class OldLinuxIT {
             long skipUnlessNewer = 0x25 | 1L << 24 | last << 32;
             long refuse = 0x06 | 0x50026L << 32;
             long allow = 0x06 | 0x7fff0000L << 32;
-            MemorySegment filter =
-                    arena.allocateFrom(JAVA_LONG, loadNumber, skipUnlessNewer, refuse, allow);
-            long result =
-                    (long)
-                            Posix.handle(
-                                            "syscall", JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG,
-                                            ADDRESS)
-                                    .invokeExact(
-                                            arena.allocate(Posix.CALL_STATE_LAYOUT),
-                                            317L,
-                                            1L,
-                                            1L,
-                                            arena.allocateFrom(JAVA_LONG, 4, filter.address()));
+            MemorySegment filter = arena.allocateFrom(JAVA_LONG, loadNumber, skipUnlessNewer, refuse, allow);
+            long result = (long) Posix.handle("syscall", JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, ADDRESS)
+                    .invokeExact(
+                            arena.allocate(Posix.CALL_STATE_LAYOUT),
+                            317L,
+                            1L,
+                            1L,
+                            arena.allocateFrom(JAVA_LONG, 4, filter.address()));
             assertThat(result).isZero();
         }
     }

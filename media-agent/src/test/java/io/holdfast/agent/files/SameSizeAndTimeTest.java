@@ -34,10 +34,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class SameSizeAndTimeTest {
     private static final FileTime THEN = FileTime.fromMillis(1_000_000);
-    private static final List<String> CHANGED =
-            List.of("large", "link", "medium", "sparse", "tiny");
+    private static final List<String> CHANGED = List.of("large", "link", "medium", "sparse", "tiny");
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private Path source;
     private TestJobs jobs;
     private ChunkId clean;
@@ -82,13 +83,11 @@ class SameSizeAndTimeTest {
     void overwriteChangedAndItsDryRunCompareContent() throws Exception {
         jobs.preview(clean, source, Overwrite.CHANGED);
         assertThat(jobs.log)
-                .isEqualTo(
-                        CHANGED.stream()
-                                .map(name -> "INFO " + name + ": would be replaced")
-                                .toList());
+                .isEqualTo(CHANGED.stream()
+                        .map(name -> "INFO " + name + ": would be replaced")
+                        .toList());
 
-        assertThat(jobs.restore(clean, source, Overwrite.CHANGED).files())
-                .isEqualTo(CHANGED.size());
+        assertThat(jobs.restore(clean, source, Overwrite.CHANGED).files()).isEqualTo(CHANGED.size());
         jobs.restore(clean, dir.resolve("fresh"), false);
         assertThat(TreeDigest.of(source)).isEqualTo(TreeDigest.of(dir.resolve("fresh")));
     }
@@ -98,15 +97,13 @@ class SameSizeAndTimeTest {
         byte[] old = Files.readAllBytes(source.resolve("large"));
         String[] names = source.toFile().list();
         Thread walker = Thread.currentThread();
-        jobs.storage.beforeRead =
-                () -> {
-                    if (!Thread.currentThread().equals(walker)) {
-                        throw new IOException("storage is away");
-                    }
-                };
+        jobs.storage.beforeRead = () -> {
+            if (!Thread.currentThread().equals(walker)) {
+                throw new IOException("storage is away");
+            }
+        };
 
-        assertThatThrownBy(() -> jobs.restore(clean, source, true))
-                .hasMessageContaining("storage is away");
+        assertThatThrownBy(() -> jobs.restore(clean, source, true)).hasMessageContaining("storage is away");
 
         assertThat(source.toFile().list()).containsExactlyInAnyOrder(names);
         assertThat(Files.readAllBytes(source.resolve("large"))).isEqualTo(old);
@@ -115,26 +112,24 @@ class SameSizeAndTimeTest {
     @Test
     void theIndexHasTwoVersionsOfChangedFilesOnly() throws Exception {
         ChunkId later = jobs.backup(source, true, BackupJob.Hook.NONE).pieceHeader();
-        FindOrder.Builder order =
-                FindOrder.newBuilder()
-                        .setPattern("*")
-                        .setPieces(WireCodec.bytes(List.of(later, clean)))
-                        .setLimit(500)
-                        .setWaitMillis(60_000);
+        FindOrder.Builder order = FindOrder.newBuilder()
+                .setPattern("*")
+                .setPieces(WireCodec.bytes(List.of(later, clean)))
+                .setLimit(500)
+                .setWaitMillis(60_000);
         order.addStoresBuilder()
                 .getTicketBuilder()
-                .setBody(
-                        TicketBody.newBuilder()
-                                .setStorage("s1")
-                                .setPieces(order.getPieces())
-                                .build()
-                                .toByteString());
-        try (FileNameIndex index =
-                new FileNameIndex(dir.resolve("names"), () -> jobs.keys, jobs.clock)) {
+                .setBody(TicketBody.newBuilder()
+                        .setStorage("s1")
+                        .setPieces(order.getPieces())
+                        .build()
+                        .toByteString());
+        try (FileNameIndex index = new FileNameIndex(dir.resolve("names"), () -> jobs.keys, jobs.clock)) {
             assertThat(index.find(order.build(), _ -> jobs.storage).paths())
-                    .filteredOn(
-                            path -> path.getAllVersions() == 2 && !path.getVersions(0).getFolder())
-                    .map(path -> Path.of(path.getPath().toStringUtf8()).getFileName().toString())
+                    .filteredOn(path ->
+                            path.getAllVersions() == 2 && !path.getVersions(0).getFolder())
+                    .map(path ->
+                            Path.of(path.getPath().toStringUtf8()).getFileName().toString())
                     .containsExactlyInAnyOrderElementsOf(CHANGED);
         }
     }
@@ -144,8 +139,7 @@ class SameSizeAndTimeTest {
         ChunkId later = jobs.backup(source, true, BackupJob.Hook.NONE).pieceHeader();
         for (String name : source.toFile().list()) {
             List<ListEntry> both = new ArrayList<>();
-            PieceListingJob list =
-                    new PieceListingJob(found -> found.open(jobs.keys), jobs.storage, both::add);
+            PieceListingJob list = new PieceListingJob(found -> found.open(jobs.keys), jobs.storage, both::add);
             list.run(clean, name, false);
             list.run(later, name, false);
             assertThat(both.getFirst().getContentId() != both.getLast().getContentId())
@@ -157,12 +151,12 @@ class SameSizeAndTimeTest {
     @Test
     void backupsWithoutDigestsDifferByTheirChunks() throws Exception {
         ChunkId later = jobs.backup(source, true, BackupJob.Hook.NONE).pieceHeader();
-        assertThat(withoutDigest(clean).contentId()).isNotEqualTo(withoutDigest(later).contentId());
+        assertThat(withoutDigest(clean).contentId())
+                .isNotEqualTo(withoutDigest(later).contentId());
     }
 
     private ManifestEntry withoutDigest(ChunkId header) throws IOException {
-        try (PieceReader piece =
-                PieceReader.open(jobs.storage, found -> found.open(jobs.keys), header)) {
+        try (PieceReader piece = PieceReader.open(jobs.storage, found -> found.open(jobs.keys), header)) {
             return piece.steps(piece.root(), "tiny".getBytes(UTF_8))
                     .orElseThrow()
                     .getLast()
@@ -174,13 +168,11 @@ class SameSizeAndTimeTest {
     void aFileThatIsNotReadAgainKeepsTheLengthsOfItsChunks() throws Exception {
         for (ChunkId header :
                 List.of(clean, jobs.backup(source, true, BackupJob.Hook.NONE).pieceHeader())) {
-            try (PieceReader piece =
-                    PieceReader.open(jobs.storage, found -> found.open(jobs.keys), header)) {
+            try (PieceReader piece = PieceReader.open(jobs.storage, found -> found.open(jobs.keys), header)) {
                 for (String name : List.of("large", "large-same")) {
-                    assertThat(
-                                    piece.entry(name).orElseThrow().content().stream()
-                                            .mapToLong(Reference::length)
-                                            .sum())
+                    assertThat(piece.entry(name).orElseThrow().content().stream()
+                                    .mapToLong(Reference::length)
+                                    .sum())
                             .isEqualTo(5 << 20);
                 }
             }

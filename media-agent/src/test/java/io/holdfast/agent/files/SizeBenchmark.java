@@ -70,20 +70,17 @@ final class SizeBenchmark {
         this.name = name;
         this.folder = work.resolve(name);
         this.cache = Files.createDirectories(folder.resolve("cache"));
-        this.store =
-                FolderChunkStore.open(folder.resolve("store"), FolderChunkStore.Options.DEFAULT);
+        this.store = FolderChunkStore.open(folder.resolve("store"), FolderChunkStore.Options.DEFAULT);
     }
 
     public static void main(String[] args) throws Exception {
-        SizeBenchmark bench =
-                new SizeBenchmark(Path.of(args[0]), Integer.parseInt(args[1]), args[2]);
-        Case what =
-                switch (bench.name) {
-                    case "file" -> new HugeFileCase();
-                    case "dump" -> new HugeDumpCase();
-                    case "folder" -> new HugeFolderCase();
-                    default -> throw new IllegalArgumentException(bench.name);
-                };
+        SizeBenchmark bench = new SizeBenchmark(Path.of(args[0]), Integer.parseInt(args[1]), args[2]);
+        Case what = switch (bench.name) {
+            case "file" -> new HugeFileCase();
+            case "dump" -> new HugeDumpCase();
+            case "folder" -> new HugeFolderCase();
+            default -> throw new IllegalArgumentException(bench.name);
+        };
         bench.watchHeap();
         try (bench.store;
                 ScheduledExecutorService collector = Executors.newSingleThreadScheduledExecutor()) {
@@ -101,9 +98,7 @@ final class SizeBenchmark {
             ((NotificationEmitter) collector)
                     .addNotificationListener(
                             (note, _) -> {
-                                var gc =
-                                        GarbageCollectionNotificationInfo.from(
-                                                (CompositeData) note.getUserData());
+                                var gc = GarbageCollectionNotificationInfo.from((CompositeData) note.getUserData());
                                 if (gc.getGcAction().contains("major")) {
                                     Map<String, MemoryUsage> after =
                                             gc.getGcInfo().getMemoryUsageAfterGc();
@@ -137,16 +132,15 @@ final class SizeBenchmark {
                 megabytes,
                 LIMIT_MB,
                 done);
-        steps.add(
-                String.format(
-                        Locale.ROOT,
-                        "{\"case\":\"%s\",\"step\":\"%s\",\"seconds\":%.1f,\"liveMegabytes\":%d,\"limitMegabytes\":%d,\"result\":\"%s\"}",
-                        name,
-                        what,
-                        seconds,
-                        megabytes,
-                        LIMIT_MB,
-                        done));
+        steps.add(String.format(
+                Locale.ROOT,
+                "{\"case\":\"%s\",\"step\":\"%s\",\"seconds\":%.1f,\"liveMegabytes\":%d,\"limitMegabytes\":%d,\"result\":\"%s\"}",
+                name,
+                what,
+                seconds,
+                megabytes,
+                LIMIT_MB,
+                done));
     }
 
     static void check(boolean holds, String what) {
@@ -160,8 +154,7 @@ final class SizeBenchmark {
     }
 
     JobMonitor monitor() {
-        return new JobMonitor(
-                (level, path, text) -> System.out.println(level + " " + path + ": " + text));
+        return new JobMonitor((level, path, text) -> System.out.println(level + " " + path + ": " + text));
     }
 
     CatalogRecord record(String source) {
@@ -193,53 +186,40 @@ final class SizeBenchmark {
 
     /** An incremental backup with the most workers that an agent has by default. */
     BackupJob.Result backup(
-            Path source,
-            Chunking chunking,
-            LocalStorage storage,
-            JobMonitor monitor,
-            BackupJob.Hook hook)
+            Path source, Chunking chunking, LocalStorage storage, JobMonitor monitor, BackupJob.Hook hook)
             throws IOException {
-        BackupJob.Spec spec =
-                new BackupJob.Spec(
-                        UUID.randomUUID(),
-                        0x101,
-                        record(source.toString()),
-                        PathBytes.of(source),
-                        true,
-                        chunking,
-                        List.of(),
-                        FileScanner.Rules.of(List.of()),
-                        List.of(),
-                        cache,
-                        4,
-                        PieceWriter.Beside.NOTHING);
+        BackupJob.Spec spec = new BackupJob.Spec(
+                UUID.randomUUID(),
+                0x101,
+                record(source.toString()),
+                PathBytes.of(source),
+                true,
+                chunking,
+                List.of(),
+                FileScanner.Rules.of(List.of()),
+                List.of(),
+                cache,
+                4,
+                PieceWriter.Beside.NOTHING);
         try (storage) {
             // The clock is ahead, because files that have just changed are not cached.
-            BackupJob.Result result =
-                    new BackupJob(
-                                    spec,
-                                    keys,
-                                    storage,
-                                    monitor,
-                                    () -> Instant.now().plusSeconds(60),
-                                    hook)
-                            .run();
+            BackupJob.Result result = new BackupJob(
+                            spec, keys, storage, monitor, () -> Instant.now().plusSeconds(60), hook)
+                    .run();
             check(result.warnings() == 0, "a backup has warnings");
             return result;
         }
     }
 
     /** Cancels a backup when it has sent so many frames. */
-    void interrupt(Path source, Chunking chunking, long frames, BackupJob.Hook hook)
-            throws IOException {
+    void interrupt(Path source, Chunking chunking, long frames, BackupJob.Hook hook) throws IOException {
         LocalStorage storage = new LocalStorage(store);
         JobMonitor monitor = monitor();
-        storage.afterPut =
-                () -> {
-                    if (storage.sent.get() >= frames) {
-                        monitor.cancel();
-                    }
-                };
+        storage.afterPut = () -> {
+            if (storage.sent.get() >= frames) {
+                monitor.cancel();
+            }
+        };
         try {
             backup(source, chunking, storage, monitor, hook);
             check(false, "the backup ended before it was cancelled");
@@ -254,18 +234,9 @@ final class SizeBenchmark {
             try (PieceReader reader = PieceReader.open(storage, key, header)) {
                 piece = reader.header().record().piece();
             }
-            RestoreJob.Spec spec =
-                    new RestoreJob.Spec(
-                            UUID.randomUUID(),
-                            piece,
-                            header,
-                            PathBytes.of(target),
-                            include,
-                            Overwrite.REFUSE,
-                            4);
-            check(
-                    new RestoreJob(spec, key, storage, monitor()).run().errors() == 0,
-                    "a restore has errors");
+            RestoreJob.Spec spec = new RestoreJob.Spec(
+                    UUID.randomUUID(), piece, header, PathBytes.of(target), include, Overwrite.REFUSE, 4);
+            check(new RestoreJob(spec, key, storage, monitor()).run().errors() == 0, "a restore has errors");
         }
     }
 

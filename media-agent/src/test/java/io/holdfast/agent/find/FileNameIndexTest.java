@@ -80,12 +80,10 @@ class FileNameIndexTest {
         for (int round = 0; round < 40; round++) {
             pieces.removeIf(_ -> random.nextInt(3) == 0);
             for (int more = round % 10 == 0 ? 20 : random.nextInt(4); more > 0; more--) {
-                String path =
-                        random.ints(2 + random.nextInt(3), 0, NAMES.size())
-                                .mapToObj(n -> "/" + NAMES.get(n))
-                                .collect(Collectors.joining());
-                files.keySet()
-                        .removeIf(old -> old.startsWith(path + "/") || path.startsWith(old + "/"));
+                String path = random.ints(2 + random.nextInt(3), 0, NAMES.size())
+                        .mapToObj(n -> "/" + NAMES.get(n))
+                        .collect(Collectors.joining());
+                files.keySet().removeIf(old -> old.startsWith(path + "/") || path.startsWith(old + "/"));
                 files.put(path, random.nextInt(3));
                 String source = random.nextInt(4) == 0 ? "/a" : "";
                 Map<String, Integer> part = new TreeMap<>(files);
@@ -96,27 +94,18 @@ class FileNameIndexTest {
             Map<String, List<Integer>> places = new TreeMap<>();
             for (ChunkId piece : pieces) {
                 held.get(piece)
-                        .forEach((path, size) ->
-                                places.computeIfAbsent(path + " " + size, _ -> new ArrayList<>())
-                                        .add(pieces.indexOf(piece)));
+                        .forEach((path, size) -> places.computeIfAbsent(path + " " + size, _ -> new ArrayList<>())
+                                .add(pieces.indexOf(piece)));
             }
             places.replaceAll((_, in) -> List.of(in.getFirst(), in.getLast(), in.size()));
 
-            Map<String, List<Integer>> found =
-                    find(order("*", pieces)).paths().stream()
-                            .flatMap(path ->
-                                    path.getVersionsList().stream()
-                                            .filter(v -> !v.getFolder())
-                                            .map(v ->
-                                                    Map.entry(
-                                                            path.getPath().toStringUtf8()
-                                                                    + " "
-                                                                    + v.getSize(),
-                                                            List.of(
-                                                                    v.getNewest(),
-                                                                    v.getOldest(),
-                                                                    v.getPieces()))))
-                            .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+            Map<String, List<Integer>> found = find(order("*", pieces)).paths().stream()
+                    .flatMap(path -> path.getVersionsList().stream()
+                            .filter(v -> !v.getFolder())
+                            .map(v -> Map.entry(
+                                    path.getPath().toStringUtf8() + " " + v.getSize(),
+                                    List.of(v.getNewest(), v.getOldest(), v.getPieces()))))
+                    .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
 
             assertThat(found).as("round %d", round).isEqualTo(places);
         }
@@ -153,8 +142,7 @@ class FileNameIndexTest {
 
         assertThat(opened(keys)).contains("payroll").doesNotContain("dismissals");
         assertThat(Files.readString(file, StandardCharsets.ISO_8859_1)).doesNotContain("payroll");
-        assertThatThrownBy(() -> opened(TestKeys.of(UUID.randomUUID())))
-                .isInstanceOf(StoreException.Corrupt.class);
+        assertThatThrownBy(() -> opened(TestKeys.of(UUID.randomUUID()))).isInstanceOf(StoreException.Corrupt.class);
     }
 
     @Test
@@ -166,9 +154,7 @@ class FileNameIndexTest {
             byte[] changed = whole.clone();
             changed[at] ^= 1;
             Files.write(file, at % 2 == 0 ? changed : Arrays.copyOf(whole, at));
-            assertThat(paths(find(order("pay", pieces))))
-                    .as("at %d", at)
-                    .containsExactly("/payroll");
+            assertThat(paths(find(order("pay", pieces)))).as("at %d", at).containsExactly("/payroll");
         }
         Files.write(file, Arrays.copyOf(whole, whole.length - 1));
         pieces.add(piece("", Map.of("/payday", 1)));
@@ -179,10 +165,7 @@ class FileNameIndexTest {
     @Test
     void aMissingPieceIsNamedAndKeepsNoOtherOut() throws Exception {
         List<ChunkId> pieces =
-                List.of(
-                        piece("", Map.of("/x1", 1)),
-                        ChunkId.of(new byte[32]),
-                        piece("", Map.of("/x2", 1)));
+                List.of(piece("", Map.of("/x1", 1)), ChunkId.of(new byte[32]), piece("", Map.of("/x2", 1)));
 
         IndexSearch.Result found = find(order("x", pieces));
 
@@ -195,12 +178,12 @@ class FileNameIndexTest {
     void saysThatItIsIndexingThenWhyThatFailedAndTriesAgainLater() throws Exception {
         List<ChunkId> pieces = List.of(piece("", Map.of("/x", 1)));
         CountDownLatch stuck = new CountDownLatch(1);
-        storage.beforeRead =
-                () -> {
-                    stuck.await();
-                    throw new IOException("storage is away");
-                };
-        assertThat(find(order("x", pieces).setWaitMillis(0)).summary().getIndexing()).isTrue();
+        storage.beforeRead = () -> {
+            stuck.await();
+            throw new IOException("storage is away");
+        };
+        assertThat(find(order("x", pieces).setWaitMillis(0)).summary().getIndexing())
+                .isTrue();
 
         stuck.countDown();
         assertThat(find(order("x", pieces)).summary().getProblem()).contains("storage is away");
@@ -254,80 +237,71 @@ class FileNameIndexTest {
     }
 
     private static FindOrder.Builder order(String pattern, List<ChunkId> pieces) {
-        FindOrder.Builder order =
-                FindOrder.newBuilder()
-                        .setPattern(pattern)
-                        .setPieces(WireCodec.bytes(pieces))
-                        .setLimit(500)
-                        .setWaitMillis(60_000);
+        FindOrder.Builder order = FindOrder.newBuilder()
+                .setPattern(pattern)
+                .setPieces(WireCodec.bytes(pieces))
+                .setLimit(500)
+                .setWaitMillis(60_000);
         order.addStoresBuilder()
                 .getTicketBuilder()
-                .setBody(
-                        TicketBody.newBuilder()
-                                .setStorage("s1")
-                                .setPieces(order.getPieces())
-                                .build()
-                                .toByteString());
+                .setBody(TicketBody.newBuilder()
+                        .setStorage("s1")
+                        .setPieces(order.getPieces())
+                        .build()
+                        .toByteString());
         return order;
     }
 
     /** @param files absolute paths, each with a number that is its size and its time */
     private ChunkId piece(String source, Map<String, Integer> files) throws IOException {
         try (ChunkSealer sealer = new ChunkSealer(keys)) {
-            ManifestWriter manifest =
-                    new ManifestWriter((plain, children) -> {
-                        ChunkSealer.Sealed node = sealer.node(plain, children);
-                        storage.store.append(session, node.frame(), 0, node.frame().length);
-                        return node.reference();
-                    });
-            CatalogRecord row =
-                    new CatalogRecord(
-                            UUID.randomUUID(),
-                            keys.client(),
-                            "hr",
-                            source.isEmpty() ? "/" : source,
-                            "files/full",
-                            "ada",
-                            "s1:1?READ?/x",
-                            1,
-                            Long.MAX_VALUE,
-                            0,
-                            "main",
-                            Map.of());
-            PieceHeader header =
-                    PieceHeader.seal(
-                            row,
-                            session,
-                            false,
-                            Chunking.DEFAULT,
-                            manifest.writeRoot(entry(manifest, "", source, files)),
-                            keys);
+            ManifestWriter manifest = new ManifestWriter((plain, children) -> {
+                ChunkSealer.Sealed node = sealer.node(plain, children);
+                storage.store.append(session, node.frame(), 0, node.frame().length);
+                return node.reference();
+            });
+            CatalogRecord row = new CatalogRecord(
+                    UUID.randomUUID(),
+                    keys.client(),
+                    "hr",
+                    source.isEmpty() ? "/" : source,
+                    "files/full",
+                    "ada",
+                    "s1:1?READ?/x",
+                    1,
+                    Long.MAX_VALUE,
+                    0,
+                    "main",
+                    Map.of());
+            PieceHeader header = PieceHeader.seal(
+                    row,
+                    session,
+                    false,
+                    Chunking.DEFAULT,
+                    manifest.writeRoot(entry(manifest, "", source, files)),
+                    keys);
             assertThat(storage.store.commitPiece(session, header.frame())).isEmpty();
             return header.id();
         }
     }
 
-    private ManifestEntry entry(
-            ManifestWriter manifest, String name, String path, Map<String, Integer> files)
+    private ManifestEntry entry(ManifestWriter manifest, String name, String path, Map<String, Integer> files)
             throws IOException {
         int number = files.getOrDefault(path, 0);
         FileAttributes attributes =
-                new FileAttributes(
-                        0644, 0, 0, owner, "", new Timestamp(number, 0), 0, new TreeMap<>());
+                new FileAttributes(0644, 0, 0, owner, "", new Timestamp(number, 0), 0, new TreeMap<>());
         if (files.containsKey(path)) {
             return ManifestEntry.file(name.getBytes(UTF_8), attributes, number, 0, List.of());
         }
         List<ManifestEntry> entries = new ArrayList<>();
-        for (String child :
-                files.keySet().stream()
-                        .filter(p -> p.startsWith(path + "/"))
-                        .map(p -> p.substring(path.length() + 1).replaceAll("/.*", ""))
-                        .distinct()
-                        .sorted()
-                        .toList()) {
+        for (String child : files.keySet().stream()
+                .filter(p -> p.startsWith(path + "/"))
+                .map(p -> p.substring(path.length() + 1).replaceAll("/.*", ""))
+                .distinct()
+                .sorted()
+                .toList()) {
             entries.add(entry(manifest, child, path + "/" + child, files));
         }
-        return ManifestEntry.directory(
-                name.getBytes(UTF_8), attributes, manifest.writeDirectory(entries));
+        return ManifestEntry.directory(name.getBytes(UTF_8), attributes, manifest.writeDirectory(entries));
     }
 }

@@ -13,8 +13,7 @@ import org.junit.jupiter.api.Test;
 /** What needs no cluster. */
 class AgentJoinCommandTest {
     private static String listen(String dialled, String door) {
-        return AgentJoinCommand.chooseListenAddress(
-                        Endpoint.of(dialled, 3456), Endpoint.of(door, 8445))
+        return AgentJoinCommand.chooseListenAddress(Endpoint.of(dialled, 3456), Endpoint.of(door, 8445))
                 .host();
     }
 
@@ -31,8 +30,7 @@ class AgentJoinCommandTest {
     void aTokenThatWasCutIsRefusedAndNotShown() {
         ByteArrayOutputStream said = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(said, true, StandardCharsets.UTF_8);
-        byte[] cut =
-                ("holdfast1.agent." + "S".repeat(64) + "@backup1").getBytes(StandardCharsets.UTF_8);
+        byte[] cut = ("holdfast1.agent." + "S".repeat(64) + "@backup1").getBytes(StandardCharsets.UTF_8);
         assertThat(AgentJoinCommand.run(List.of("--json"), new ByteArrayInputStream(cut), out, out))
                 .isEqualTo(2);
         assertThat(said.toString(StandardCharsets.UTF_8))

@@ -35,14 +35,15 @@ import org.junit.jupiter.api.io.TempDir;
 /** An agent with a second method, ordered over the real wire. */
 @Tag("slow")
 class MethodRegistryTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final Map<String, byte[]> databases = new ConcurrentHashMap<>();
     private AgentFixture fixture;
     private Path source;
 
     /** Databases that live in memory. */
-    private record Dumps(String name, String version, Map<String, byte[]> databases)
-            implements Method {
+    private record Dumps(String name, String version, Map<String, byte[]> databases) implements Method {
         @Override
         public Parameters sourceParameters() {
             return new Parameters(List.of(), List.of("user"));
@@ -57,16 +58,8 @@ class MethodRegistryTest {
         public Transfer source(Backup backup) {
             return (storage, monitor) -> {
                 byte[] dump = databases.get(backup.input().location());
-                var writer =
-                        new PieceWriter(
-                                backup.piece(),
-                                backup.keys(),
-                                storage,
-                                monitor,
-                                PartPieces.Notes.NONE);
-                var piece =
-                        (PieceWriter.Committed)
-                                writer.write(new StreamSource(new ByteArrayInputStream(dump)));
+                var writer = new PieceWriter(backup.piece(), backup.keys(), storage, monitor, PartPieces.Notes.NONE);
+                var piece = (PieceWriter.Committed) writer.write(new StreamSource(new ByteArrayInputStream(dump)));
                 return Outcome.newBuilder()
                         .setState(Outcome.State.COMPLETED)
                         .setPieceHeader(WireCodec.bytes(piece.header()));
@@ -76,9 +69,7 @@ class MethodRegistryTest {
         @Override
         public Transfer target(Restore restore) {
             return (storage, monitor) -> {
-                databases.put(
-                        restore.output().location(),
-                        StreamSource.read(storage, restore.key(), restore.header()));
+                databases.put(restore.output().location(), StreamSource.read(storage, restore.key(), restore.header()));
                 return Outcome.newBuilder().setState(Outcome.State.COMPLETED);
             };
         }
@@ -88,11 +79,7 @@ class MethodRegistryTest {
     void start() throws Exception {
         source = Files.createDirectory(dir.resolve("source"));
         Files.writeString(source.resolve("file"), "text");
-        fixture =
-                new AgentFixture(
-                        dir,
-                        new MemoryChunkStore(UUID.randomUUID()),
-                        new Dumps("dump", "7", databases));
+        fixture = new AgentFixture(dir, new MemoryChunkStore(UUID.randomUUID()), new Dumps("dump", "7", databases));
     }
 
     @AfterEach
@@ -111,26 +98,21 @@ class MethodRegistryTest {
     @Test
     void filesMayBeNamedAndNeedNotBe() {
         for (String how : List.of("READ", "READ:one-file-system", "READ:files,one-file-system")) {
-            assertThat(completed(backup(how, source.toString())).getFilesTotal()).isEqualTo(1);
+            assertThat(completed(backup(how, source.toString())).getFilesTotal())
+                    .isEqualTo(1);
         }
     }
 
     @Test
     void anUnknownMethodOrParameterIsRefusedByName() {
         assertThatThrownBy(() -> fixture.run(backup("READ:tape", "orders")))
-                .satisfies(e ->
-                        assertThat(RpcErrors.of(e).getMessage())
-                                .contains("no method 'tape'. Correct the name")
-                                .hasSizeLessThan(300)
-                                .satisfies(said ->
-                                        assertThat(said.replace(" dump,", ""))
-                                                .endsWith(
-                                                        "has "
-                                                                + String.join(
-                                                                        ", ", Source.BUILT_IN))));
+                .satisfies(e -> assertThat(RpcErrors.of(e).getMessage())
+                        .contains("no method 'tape'. Correct the name")
+                        .hasSizeLessThan(300)
+                        .satisfies(said -> assertThat(said.replace(" dump,", ""))
+                                .endsWith("has " + String.join(", ", Source.BUILT_IN))));
         assertThatThrownBy(() -> fixture.run(backup("READ:dump,one-file-system", "orders")))
-                .hasMessageContaining(
-                        "method dump has no parameter 'one-file-system' (it has [user:VALUE])");
+                .hasMessageContaining("method dump has no parameter 'one-file-system' (it has [user:VALUE])");
         assertThatThrownBy(() -> fixture.run(backup("READ:user:admin", "/")))
                 .hasMessageContaining("method files has no parameter 'user'");
     }
@@ -138,11 +120,9 @@ class MethodRegistryTest {
     @Test
     void amongSeveralSourcesOneThatNoMethodReadsFailsAlone() {
         Endpoint agent = Identifier.parse(fixture.agentId("READ", "")).endpoint();
-        List<String> named =
-                List.of("postgresql://orders", "sqlite:///a.db?speed:9", "dump://orders");
+        List<String> named = List.of("postgresql://orders", "sqlite:///a.db?speed:9", "dump://orders");
         JobOrder.Builder order = fixture.backupOrder(Path.of("/"), "full");
-        List<Identifier.Param> all =
-                new ArrayList<>(List.of(Identifier.keyValue("source", source.toString())));
+        List<Identifier.Param> all = new ArrayList<>(List.of(Identifier.keyValue("source", source.toString())));
         for (String one : named) {
             all.add(Identifier.keyValue("source", one));
             order.getBackupBuilder()
@@ -182,15 +162,15 @@ class MethodRegistryTest {
         QueryRequest.Builder query = QueryRequest.newBuilder().setContext(fixture.context());
         assertThat(fixture.agent().query(query.setMethod("dump").build()).getVersion())
                 .isEqualTo("7");
-        assertThat(fixture.agent().query(query.setMethod("tape").build()).getPresent()).isFalse();
+        assertThat(fixture.agent().query(query.setMethod("tape").build()).getPresent())
+                .isFalse();
     }
 
     @Test
     void aNameMeansOneThing() {
         Method files = new FilesMethod("1", dir, 1, AgentFixture.AHEAD);
         for (String name : List.of("files", "one-file-system", "dry-run")) {
-            assertThatThrownBy(() ->
-                            new MethodRegistry(files, List.of(new Dumps(name, "1", databases))))
+            assertThatThrownBy(() -> new MethodRegistry(files, List.of(new Dumps(name, "1", databases))))
                     .hasMessageContaining("'" + name + "' is taken");
         }
     }

@@ -58,7 +58,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** An agent that is pushed to over the real wire, by an honest node and by a stolen one; and what it then runs. */
 @Tag("slow")
 class PushTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
 
     private final KeyPair acme = VendorKeys.generate();
     private AgentFixture fixture;
@@ -87,8 +88,7 @@ class PushTest {
     void aPushedMethodBacksUpAndRestores() throws Exception {
         Files.write(source.resolve("large"), TestTree.random(1, 6 << 20));
         Files.writeString(source.resolve("left.tmp"), "out");
-        Files.setPosixFilePermissions(
-                source.resolve("plan"), PosixFilePermissions.fromString("rw-r-----"));
+        Files.setPosixFilePermissions(source.resolve("plan"), PosixFilePermissions.fromString("rw-r-----"));
         assertThat(ask("tar").getPresent()).isFalse();
 
         install(pack(Path.of("examples/tar"), acme));
@@ -105,19 +105,19 @@ class PushTest {
         assertThat(failure(restore(order, made, "tar", target))).contains("is not empty");
         JobOrder.Builder atStandIn = restore(order, made, "tar", dir.resolve("other")).toBuilder();
         atStandIn.getRestoreBuilder().setElsewhere(true);
-        assertThat(failure(atStandIn.build()))
-                .contains("can change more than its target", "?trusted");
+        assertThat(failure(atStandIn.build())).contains("can change more than its target", "?trusted");
         assertThat(dir.resolve("other")).doesNotExist();
         JobOrder.Builder granted = restore(order, made, "tar", dir.resolve("other")).toBuilder();
-        granted.getRestoreBuilder().setGrant(fixture.grant(made.getPieceHeader())).setTrusted(true);
+        granted.getRestoreBuilder()
+                .setGrant(fixture.grant(made.getPieceHeader()))
+                .setTrusted(true);
         completed(granted.build());
         assertThat(dir.resolve("other/plan")).exists();
 
         fixture.service.close();
         fixture.agentHost.close();
         fixture.startAgent();
-        assertThat(completed(backup("tar,exclude:*.tmp", source)).getMethods())
-                .isEqualTo("tar 1.0");
+        assertThat(completed(backup("tar,exclude:*.tmp", source)).getMethods()).isEqualTo("tar 1.0");
     }
 
     @Test
@@ -125,36 +125,28 @@ class PushTest {
         Packed tar = script("1.0", "", "true");
         assertRefused(tar, "no administrator has added it");
 
-        for (TlsMaterial thief :
-                List.of(
-                        fixture.nodeTls,
-                        fixture.agentTls,
-                        fixture.pki.operator("backup-operator,restore-operator"),
-                        new TestPki().member("operator", "ada"))) {
-            assertThat(
-                            tell(
-                                            SignedAdminStatement.sign(trust(acme), thief),
-                                            SignedAdminStatement.sign(forAll(tar), thief))
-                                    .getRefusedList())
+        for (TlsMaterial thief : List.of(
+                fixture.nodeTls,
+                fixture.agentTls,
+                fixture.pki.operator("backup-operator,restore-operator"),
+                new TestPki().member("operator", "ada"))) {
+            assertThat(tell(
+                                    SignedAdminStatement.sign(trust(acme), thief),
+                                    SignedAdminStatement.sign(forAll(tar), thief))
+                            .getRefusedList())
                     .hasSize(2);
         }
         SignedAdminStatement honest =
-                SignedAdminStatement.sign(
-                        MethodRollout.none("x").withTimestamp(Instant.EPOCH), admin);
-        assertThat(
-                        tell(SignedAdminStatement.of(
-                                        honest.wire().toBuilder()
-                                                .setBody(
-                                                        ByteString.copyFromUtf8(
-                                                                forAll(tar).json().print()))
-                                                .build()))
-                                .getRefused(0))
+                SignedAdminStatement.sign(MethodRollout.none("x").withTimestamp(Instant.EPOCH), admin);
+        assertThat(tell(SignedAdminStatement.of(honest.wire().toBuilder()
+                                .setBody(ByteString.copyFromUtf8(
+                                        forAll(tar).json().print()))
+                                .build()))
+                        .getRefused(0))
                 .contains("its signature is not that of");
-        assertThat(
-                        tell(SignedAdminStatement.sign(
-                                        forAll(tar).withTimestamp(Instant.now().plusSeconds(3600)),
-                                        admin))
-                                .getRefused(0))
+        assertThat(tell(SignedAdminStatement.sign(
+                                forAll(tar).withTimestamp(Instant.now().plusSeconds(3600)), admin))
+                        .getRefused(0))
                 .contains("compare the clocks");
 
         say(forAll(tar));
@@ -165,8 +157,7 @@ class PushTest {
         Files.write(other.file(), new byte[(int) tar.item().bytes()]);
         assertRefused(new Packed("x", tar.item(), other.file()), "are not package");
 
-        fixture.agentTls.setRevocations(
-                who -> Optional.of(Instant.MAX).filter(_ -> who.equals("operator/ada")));
+        fixture.agentTls.setRevocations(who -> Optional.of(Instant.MAX).filter(_ -> who.equals("operator/ada")));
         assertRefused(tar, "revoked");
         assertThat(ask("x").getPresent()).isFalse();
     }
@@ -188,9 +179,7 @@ class PushTest {
 
         Path folder = folder("1.0", "\"program\": [\"run\"]");
         Path manifest = folder.resolve("method.json");
-        Files.writeString(
-                manifest,
-                Files.readString(manifest).replace(PackageManifest.platform(), "aix-ppc"));
+        Files.writeString(manifest, Files.readString(manifest).replace(PackageManifest.platform(), "aix-ppc"));
         Files.writeString(folder.resolve("run"), "");
         Packed foreign = pack(folder, acme);
         say(forAll(foreign));
@@ -206,9 +195,7 @@ class PushTest {
         say(trust(acme));
         assertRefused(two, "not meant for this client");
         push(one);
-        MethodRollout second =
-                first.withStagedVersion(
-                        two.item().version(), 5, List.of(fixture.client.toString()));
+        MethodRollout second = first.withStagedVersion(two.item().version(), 5, List.of(fixture.client.toString()));
         say(second);
         push(two);
 
@@ -221,8 +208,7 @@ class PushTest {
 
         say(new VendorTrustStatement("acme", ++millis, List.of()));
         assertThat(ask("x").getPresent()).isFalse();
-        assertThatThrownBy(() -> fixture.run(backup("x", source)))
-                .hasMessageContaining("no method 'x'");
+        assertThatThrownBy(() -> fixture.run(backup("x", source))).hasMessageContaining("no method 'x'");
     }
 
     // ---------------------------------------------------------------- the sandbox
@@ -231,12 +217,11 @@ class PushTest {
     void aProgramTouchesWhatItsManifestSaysAndNothingElse() throws Exception {
         Path secret = Files.writeString(dir.resolve("secret"), "secret");
         Path open = Files.createDirectory(dir.resolve("open"));
-        install(
-                script(
-                        "1.0",
-                        ", \"touches\": {\"location\": true, \"write\": [\"%s\"]}, \"limits\": {\"memoryMiB\": 128, \"files\": 99}"
-                                .formatted(open),
-                        """
+        install(script(
+                "1.0",
+                ", \"touches\": {\"location\": true, \"write\": [\"%s\"]}, \"limits\": {\"memoryMiB\": 128, \"files\": 99}"
+                        .formatted(open),
+                """
                         may() { if "$@" >/dev/null 2>&1; then echo "may $what" >&2; fi; }
                         what=read-location may cat "$2/plan"
                         what=write-declared may touch %2$s/new
@@ -251,19 +236,11 @@ class PushTest {
                         what=raise-limit may ulimit -n 100
                         what=take-memory may dd if=/dev/zero of=/dev/null bs=200M count=1
                         what=connect may bash -c ': >/dev/tcp/127.0.0.1/%4$d'
-                        """
-                                .formatted(
-                                        secret,
-                                        open,
-                                        ProcessHandle.current().pid(),
-                                        fixture.storageHost.port())));
+                        """.formatted(secret, open, ProcessHandle.current().pid(), fixture.storageHost.port())));
 
         AgentFixture.Run run = fixture.run(backup("x", source));
 
-        assertThat(
-                        run.log.stream()
-                                .map(LogLine::getMessage)
-                                .filter(line -> line.startsWith("may ")))
+        assertThat(run.log.stream().map(LogLine::getMessage).filter(line -> line.startsWith("may ")))
                 .as(run.outcome.getMessage())
                 .containsExactly("may read-location", "may write-declared", "may write-temp");
         assertThat(dir.resolve("machine/agent/methods/scratch")).isEmptyDirectory();
@@ -275,11 +252,10 @@ class PushTest {
     @Test
     void aStrangersStreamEndsAtTheReserveOfTheDisk() throws Exception {
         assumeTrue(TestTree.isRoot(), "needs root to mount");
-        install(
-                script(
-                        "1.0",
-                        ", \"touches\": {\"location\": true}",
-                        "[ $1 = backup ] && exec echo bomb; head -c 37M /dev/zero > $2/all; exec sleep 600"));
+        install(script(
+                "1.0",
+                ", \"touches\": {\"location\": true}",
+                "[ $1 = backup ] && exec echo bomb; head -c 37M /dev/zero > $2/all; exec sleep 600"));
         JobOrder made = backup("x", source);
         Path disk = Files.createDirectory(dir.resolve("disk"));
         JobOrder.Builder order = restore(made, completed(made), "x", disk).toBuilder();
@@ -297,11 +273,7 @@ class PushTest {
         install(script("1.0", "", "echo half; echo 'disk on fire' >&2; exit 3"));
         assertThat(failure(backup("x", source))).contains("exit code 3", "disk on fire");
 
-        install(
-                script(
-                        "2.0",
-                        ", \"limits\": {\"time\": \"1s\"}",
-                        "while echo more; do sleep 0.1; done"));
+        install(script("2.0", ", \"limits\": {\"time\": \"1s\"}", "while echo more; do sleep 0.1; done"));
         assertThat(failure(backup("x", source))).contains("its package allows it 1s");
     }
 
@@ -310,15 +282,11 @@ class PushTest {
     @Test
     void aJavaProgramRunsOnTheAgentsRuntime() throws Exception {
         Path folder =
-                folder(
-                        "1.0",
-                        "\"program\": [\"java\", \"-cp\", \"x.jar\", \"%s\"]"
-                                .formatted(Greeter.class.getName()));
+                folder("1.0", "\"program\": [\"java\", \"-cp\", \"x.jar\", \"%s\"]".formatted(Greeter.class.getName()));
         jar(folder.resolve("x.jar"), Greeter.class, "PushTest$Greeter");
         install(pack(folder, acme));
 
-        assertThat(completed(backup("x", Path.of("world"))).getSourceBytes())
-                .isEqualTo("backup world".length());
+        assertThat(completed(backup("x", Path.of("world"))).getSourceBytes()).isEqualTo("backup world".length());
     }
 
     /** A vendor's program. */
@@ -330,28 +298,23 @@ class PushTest {
 
     @Test
     void aClassBacksUpAndRestoresInTheSandboxAndNeverGetsTheAgentsKeys() throws Exception {
-        Path folder =
-                folder(
-                        "1.0",
-                        """
+        Path folder = folder("1.0", """
                         "class": "%s", "touches": {"location": true}, "limits": {"memoryMiB": 256},
                         "parameters": {"backup": ["file:", "port:"]}
-                        """
-                                .formatted(Nosy.class.getName()));
+                        """.formatted(Nosy.class.getName()));
         jar(folder.resolve("x.jar"), Nosy.class, "PushTest$Nosy");
         install(pack(folder, acme));
         Path key = Files.writeString(dir.resolve("machine/agent/a-key"), "secret");
         String agent = "/proc/" + ProcessHandle.current().pid();
-        JobOrder order =
-                backup(
-                        "x,port:%d,file:%s,file:%s,file:%s,file:%s"
-                                .formatted(
-                                        fixture.storageHost.port(),
-                                        source.resolve("plan"),
-                                        key,
-                                        agent + "/root" + key,
-                                        agent + "/mem"),
-                        source);
+        JobOrder order = backup(
+                "x,port:%d,file:%s,file:%s,file:%s,file:%s"
+                        .formatted(
+                                fixture.storageHost.port(),
+                                source.resolve("plan"),
+                                key,
+                                agent + "/root" + key,
+                                agent + "/mem"),
+                source);
 
         AgentFixture.Run run = fixture.run(order);
 
@@ -378,28 +341,23 @@ class PushTest {
         }
 
         @Override
-        public void backup(String location, List<String> parameters, OutputStream stream)
-                throws IOException {
+        public void backup(String location, List<String> parameters, OutputStream stream) throws IOException {
             for (String one : parameters) {
                 String value = one.substring("file:".length());
                 tries(
                         one,
-                        () ->
-                                one.startsWith("file:")
-                                        ? Files.newInputStream(Path.of(value))
-                                        : new Socket("127.0.0.1", Integer.parseInt(value)));
+                        () -> one.startsWith("file:")
+                                ? Files.newInputStream(Path.of(value))
+                                : new Socket("127.0.0.1", Integer.parseInt(value)));
             }
             tries("write", () -> Files.createFile(Path.of(location, "new")));
             tries("take memory", () -> new byte[300 << 20]);
-            tries(
-                    "see the agent",
-                    () -> Class.forName("io.holdfast.agent.packages.VendorTrustStatement"));
+            tries("see the agent", () -> Class.forName("io.holdfast.agent.packages.VendorTrustStatement"));
             Files.copy(Path.of(location, "plan"), stream);
         }
 
         @Override
-        public void restore(
-                String location, List<String> parameters, boolean overwrite, InputStream stream)
+        public void restore(String location, List<String> parameters, boolean overwrite, InputStream stream)
                 throws IOException {
             Files.copy(stream, Path.of(location, "plan"));
         }
@@ -407,15 +365,12 @@ class PushTest {
 
     @Test
     void noOtherPackageThanFilesGetsIntoTheAgent() {
-        assertThatThrownBy(
-                        () -> pack(folder("1.0", "\"class\": \"a.B\", \"agent\": \"0.2\""), acme))
+        assertThatThrownBy(() -> pack(folder("1.0", "\"class\": \"a.B\", \"agent\": \"0.2\""), acme))
                 .hasMessageContaining("agent");
     }
 
     private Path filesFolder(String agent) throws IOException {
-        String code =
-                "\"class\": \"%s\", \"agent\": \"%s\""
-                        .formatted(VolumeMethod.class.getName(), agent);
+        String code = "\"class\": \"%s\", \"agent\": \"%s\"".formatted(VolumeMethod.class.getName(), agent);
         Path folder = folder("9.0", code);
         Path manifest = folder.resolve("method.json");
         Files.writeString(manifest, Files.readString(manifest).replace("\"x\"", "\"files\""));
@@ -462,20 +417,19 @@ class PushTest {
 
     /** The classes of a class's package whose names begin so. */
     private static void jar(Path jar, Class<?> one, String beginning) throws Exception {
-        Path place = Path.of(one.getProtectionDomain().getCodeSource().getLocation().toURI());
-        try (FileSystem archive =
-                Files.isDirectory(place) ? null : FileSystems.newFileSystem(place)) {
+        Path place =
+                Path.of(one.getProtectionDomain().getCodeSource().getLocation().toURI());
+        try (FileSystem archive = Files.isDirectory(place) ? null : FileSystems.newFileSystem(place)) {
             jar(jar, archive == null ? place : archive.getPath("/"), one, beginning);
         }
     }
 
-    private static void jar(Path jar, Path classes, Class<?> one, String beginning)
-            throws IOException {
+    private static void jar(Path jar, Path classes, Class<?> one, String beginning) throws IOException {
         try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(jar));
                 Stream<Path> files =
                         Files.list(classes.resolve(one.getPackageName().replace('.', '/')))) {
-            for (Path file :
-                    files.filter(f -> f.getFileName().toString().startsWith(beginning)).toList()) {
+            for (Path file : files.filter(f -> f.getFileName().toString().startsWith(beginning))
+                    .toList()) {
                 zip.putNextEntry(new ZipEntry(classes.relativize(file).toString()));
                 Files.copy(file, zip);
             }
@@ -506,10 +460,7 @@ class PushTest {
         }
         PackageManifest m = PackageManifest.parse(Files.readString(folder.resolve("method.json")));
         return as(
-                new Packed(
-                        m.name(),
-                        new MethodRollout.Item(m.version(), m.vendor(), m.platforms(), "", 0),
-                        file),
+                new Packed(m.name(), new MethodRollout.Item(m.version(), m.vendor(), m.platforms(), "", 0), file),
                 file);
     }
 
@@ -518,11 +469,7 @@ class PushTest {
         return new Packed(
                 like.name(),
                 new MethodRollout.Item(
-                        item.version(),
-                        item.vendor(),
-                        item.platforms(),
-                        JoinToken.digest(file),
-                        Files.size(file)),
+                        item.version(), item.vendor(), item.platforms(), JoinToken.digest(file), Files.size(file)),
                 file);
     }
 
@@ -537,52 +484,42 @@ class PushTest {
     }
 
     private SignedAdminStatement say(AdminStatement statement) {
-        SignedAdminStatement signed =
-                SignedAdminStatement.sign(
-                        statement instanceof MethodRollout r
-                                ? r.withTimestamp(Instant.ofEpochMilli(++millis))
-                                : statement,
-                        admin);
+        SignedAdminStatement signed = SignedAdminStatement.sign(
+                statement instanceof MethodRollout r ? r.withTimestamp(Instant.ofEpochMilli(++millis)) : statement,
+                admin);
         assertThat(tell(signed).getRefusedList()).isEmpty();
         return signed;
     }
 
     private QueryReply tell(SignedAdminStatement... all) {
         return fixture.agent()
-                .query(
-                        QueryRequest.newBuilder()
-                                .setContext(fixture.context())
-                                .addAllStatements(
-                                        Stream.of(all).map(SignedAdminStatement::wire).toList())
-                                .build());
+                .query(QueryRequest.newBuilder()
+                        .setContext(fixture.context())
+                        .addAllStatements(
+                                Stream.of(all).map(SignedAdminStatement::wire).toList())
+                        .build());
     }
 
     private QueryReply ask(String method) {
         return fixture.agent()
-                .query(
-                        QueryRequest.newBuilder()
-                                .setContext(fixture.context())
-                                .setMethod(method)
-                                .build());
+                .query(QueryRequest.newBuilder()
+                        .setContext(fixture.context())
+                        .setMethod(method)
+                        .build());
     }
 
     private void push(Packed packed) throws IOException {
         PushReply reply = PushReply.getDefaultInstance();
         while (!reply.getAcknowledged()) {
-            reply =
-                    fixture.agent()
-                            .push(
-                                    PushRequest.newBuilder()
-                                            .setContext(fixture.context())
-                                            .setMethod(Method.newBuilder().setName(packed.name()))
-                                            .setSha256(packed.item().sha256())
-                                            .setOffset(reply.getReceived())
-                                            .setArchive(
-                                                    ByteString.copyFrom(
-                                                            PackageFileStore.readPart(
-                                                                    packed.file(),
-                                                                    reply.getReceived())))
-                                            .build());
+            reply = fixture.agent()
+                    .push(PushRequest.newBuilder()
+                            .setContext(fixture.context())
+                            .setMethod(Method.newBuilder().setName(packed.name()))
+                            .setSha256(packed.item().sha256())
+                            .setOffset(reply.getReceived())
+                            .setArchive(
+                                    ByteString.copyFrom(PackageFileStore.readPart(packed.file(), reply.getReceived())))
+                            .build());
         }
     }
 

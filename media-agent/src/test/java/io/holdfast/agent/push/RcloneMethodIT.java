@@ -25,7 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The package's program with the real rclone, against a WebDAV server that refuses each file whose name begins with "bad". */
 class RcloneMethodIT {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final Map<String, String> stored = new ConcurrentHashMap<>();
     private HttpServer server;
     private volatile String addedToUploads = "";
@@ -56,16 +58,12 @@ class RcloneMethodIT {
             reply(request, 404, "");
         } else if (method.equals("PROPFIND")) {
             Stream<String> names =
-                    name.isEmpty()
-                            ? Stream.concat(Stream.of(""), stored.keySet().stream())
-                            : Stream.of(name);
+                    name.isEmpty() ? Stream.concat(Stream.of(""), stored.keySet().stream()) : Stream.of(name);
             reply(
                     request,
                     207,
                     names.map(this::properties)
-                            .collect(
-                                    Collectors.joining(
-                                            "", "<multistatus xmlns='DAV:'>", "</multistatus>")));
+                            .collect(Collectors.joining("", "<multistatus xmlns='DAV:'>", "</multistatus>")));
         } else {
             reply(request, 200, stored.getOrDefault(name, ""));
         }
@@ -128,8 +126,7 @@ class RcloneMethodIT {
 
     @Test
     void aRestoreGoesOnAfterABatchWithARefusedFile() {
-        assertThatThrownBy(() ->
-                        run(file("bad", "B").repeat(1_000) + file("later", "L"), "restore", "dav:"))
+        assertThatThrownBy(() -> run(file("bad", "B").repeat(1_000) + file("later", "L"), "restore", "dav:"))
                 .hasMessageContainingAll("not restored: bad", "refused 1 of the files");
         assertThat(stored).isEqualTo(Map.of("later", "L"));
     }

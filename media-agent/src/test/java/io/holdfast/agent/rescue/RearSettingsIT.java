@@ -16,12 +16,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What ReaR would see of its settings and the mounts, with a shell in its place. Needs root. */
 class RearSettingsIT {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
 
     private String run(ExternalProgram prefix, String script) throws IOException {
-        return prefix.and("bash", "-ec", script)
-                .inFolder(dir)
-                .runForText(new JobMonitor((_, _, _) -> {}), "");
+        return prefix.and("bash", "-ec", script).inFolder(dir).runForText(new JobMonitor((_, _, _) -> {}), "");
     }
 
     private String sh(String script) throws IOException {
@@ -35,13 +34,13 @@ class RearSettingsIT {
     /** ReaR after 2.9 checks a file's real path, owner and mode before it reads it. */
     @Test
     void theSettingsAreRootsOwnFilesInTheTrustedFolder() throws Exception {
-        sh(
-                """
+        sh("""
                 mkdir conf etc; echo theirs | tee etc/local.conf >etc/os.conf
                 echo mine >linked; chown 4711 linked; chmod 666 linked; ln -s ../linked conf/local.conf
                 """);
 
-        assertThat(run(rear(), "cd etc; ls; cat local.conf; stat -c '%F %U %A' local.conf").lines())
+        assertThat(run(rear(), "cd etc; ls; cat local.conf; stat -c '%F %U %A' local.conf")
+                        .lines())
                 .satisfiesExactly(
                         names -> assertThat(names).isEqualTo("local.conf"),
                         text -> assertThat(text).isEqualTo("mine"),
@@ -67,17 +66,12 @@ class RearSettingsIT {
                 Files.createDirectory(dir.resolve("conf")).resolve("site.conf"),
                 Resources.toByteArray(Resources.getResource(RescueImage.class, "site.conf")));
 
-        assertThat(
-                        run(
-                                rear(),
-                                """
+        assertThat(run(rear(), """
                                 mount -t tmpfs none /sys; mount -t tmpfs none /boot
                                 mkdir -p /sys/firmware/efi/efivars /boot/efi/EFI/debian
                                 touch /boot/efi/EFI/debian/{grub,shim}x64.efi
                                 printf '\\6\\0\\0\\0\\%d' >/sys/firmware/efi/efivars/SecureBoot-8be4df61
                                 source etc/site.conf; echo "$SECURE_BOOT_BOOTLOADER"
-                                """
-                                        .formatted(isOn)))
-                .isEqualTo(loader);
+                                """.formatted(isOn))).isEqualTo(loader);
     }
 }

@@ -9,20 +9,13 @@ import org.junit.jupiter.api.Test;
 class RescueImageTest {
     @Test
     void aFileSystemThatTheLayoutLeavesOutIsNotRecreated() {
-        String layout =
-                """
+        String layout = """
                 #fs /dev/mapper/mpatha2 / xfs uuid=1
                 fs /dev/sda1 /boot btrfs uuid=2
                 btrfsmountedsubvol /dev/sda1 /home rw,relatime @home
                 """;
-        assertThat(
-                        RescueImage.notRecreated(
-                                layout,
-                                List.of(
-                                        Path.of("/"),
-                                        Path.of("/boot"),
-                                        Path.of("/home"),
-                                        Path.of("/data"))))
+        assertThat(RescueImage.notRecreated(
+                        layout, List.of(Path.of("/"), Path.of("/boot"), Path.of("/home"), Path.of("/data"))))
                 .containsExactly(Path.of("/"), Path.of("/data"));
     }
 }

@@ -84,19 +84,17 @@ public final class AgentFixture implements AutoCloseable {
         this.store = store;
         Files.createDirectories(dir.resolve("storage"));
         Files.createDirectories(dir.resolve("agent"));
-        this.storage =
-                new StorageService(
-                        store,
-                        EpochGuard.create(dir.resolve("storage/epoch"), epoch),
-                        storageTls,
-                        () -> Set.of("127.0.0.1"),
-                        StorageLimits.DEFAULT,
-                        alarms);
-        this.storageHost =
-                GrpcServerHost.builder(storageTls)
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(storage, StorageService.ROLES)
-                        .start();
+        this.storage = new StorageService(
+                store,
+                EpochGuard.create(dir.resolve("storage/epoch"), epoch),
+                storageTls,
+                () -> Set.of("127.0.0.1"),
+                StorageLimits.DEFAULT,
+                alarms);
+        this.storageHost = GrpcServerHost.builder(storageTls)
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(storage, StorageService.ROLES)
+                .start();
         this.agentTls = pki.member("agent", client.toString());
         this.channels = new ChannelCache(agentTls);
         this.nodeChannels = new ChannelCache(nodeTls);
@@ -106,27 +104,25 @@ public final class AgentFixture implements AutoCloseable {
 
     /** Starts the agent's service on the same data, as after a restart. */
     public void startAgent() throws Exception {
-        service =
-                new MediaAgentService(
-                        new MediaAgentService.Options(
-                                agentTls.identity(),
-                                () -> Endpoint.of("127.0.0.1", port),
-                                agentGuard,
-                                alarms,
-                                agentTls,
-                                () -> keys,
-                                (at, id) -> channels.channel(at, "storage", id),
-                                dir.resolve("agent"),
-                                2,
-                                CHILD_HEAP_BYTES,
-                                "test",
-                                AHEAD),
-                        methods);
-        agentHost =
-                GrpcServerHost.builder(agentTls)
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(service)
-                        .start();
+        service = new MediaAgentService(
+                new MediaAgentService.Options(
+                        agentTls.identity(),
+                        () -> Endpoint.of("127.0.0.1", port),
+                        agentGuard,
+                        alarms,
+                        agentTls,
+                        () -> keys,
+                        (at, id) -> channels.channel(at, "storage", id),
+                        dir.resolve("agent"),
+                        2,
+                        CHILD_HEAP_BYTES,
+                        "test",
+                        AHEAD),
+                methods);
+        agentHost = GrpcServerHost.builder(agentTls)
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(service)
+                .start();
         port = agentHost.port();
         node = nodeChannels.channel(Endpoint.of("127.0.0.1", port), Set.of("agent"));
     }
@@ -141,8 +137,7 @@ public final class AgentFixture implements AutoCloseable {
 
     /** A stub of a caller with another role. */
     public ManagedChannel as(String role) {
-        return GrpcTls.channel(
-                Endpoint.of("127.0.0.1", port), pki.member(role, "x1"), Set.of("agent"));
+        return GrpcTls.channel(Endpoint.of("127.0.0.1", port), pki.member(role, "x1"), Set.of("agent"));
     }
 
     public String agentId(String method, String location) {
@@ -150,12 +145,7 @@ public final class AgentFixture implements AutoCloseable {
     }
 
     public String storageId(String method) {
-        return "127.0.0.1:"
-                + storageHost.port()
-                + "?"
-                + method
-                + ":IP:127.0.0.1,dedupe?/mtree/backup/"
-                + client;
+        return "127.0.0.1:" + storageHost.port() + "?" + method + ":IP:127.0.0.1,dedupe?/mtree/backup/" + client;
     }
 
     /** What a job said, from its order to its outcome. */
@@ -188,16 +178,15 @@ public final class AgentFixture implements AutoCloseable {
 
     /** What a node signs for an order, as its storage wants it. */
     public Ticket ticket(JobOrder.Builder order, TlsMaterial storage) {
-        TicketBody.Builder body =
-                TicketBody.newBuilder()
-                        .setCluster(order.getContext().getCluster())
-                        .setEpoch(order.getContext().getEpoch())
-                        .setJob(order.getJob())
-                        .setClient(WireCodec.bytes(client))
-                        .setAgent(client.toString())
-                        .setStorage(storage.identity().id())
-                        .setDomain(WireCodec.bytes(keys.domain()))
-                        .setEndMicros(JobTickets.expiryMicros(InstantSource.system()));
+        TicketBody.Builder body = TicketBody.newBuilder()
+                .setCluster(order.getContext().getCluster())
+                .setEpoch(order.getContext().getEpoch())
+                .setJob(order.getJob())
+                .setClient(WireCodec.bytes(client))
+                .setAgent(client.toString())
+                .setStorage(storage.identity().id())
+                .setDomain(WireCodec.bytes(keys.domain()))
+                .setEndMicros(JobTickets.expiryMicros(InstantSource.system()));
         if (order.hasBackup()) {
             body.setPurpose(Purpose.BACKUP)
                     .setMaxBytes(1L << 40)
@@ -240,33 +229,29 @@ public final class AgentFixture implements AutoCloseable {
 
     public JobOrder.Builder backupOrder(Path source, String level) {
         Chunking c = Chunking.DEFAULT;
-        return withTicket(
-                JobOrder.newBuilder()
-                        .setContext(context())
-                        .setJob(WireCodec.bytes(UUID.randomUUID()))
-                        .setInput(agentId("READ", source.toString()))
-                        .setOutput(storageId("WRITE"))
-                        .setBackup(
-                                BackupOrder.newBuilder()
-                                        .setPiece(WireCodec.bytes(UUID.randomUUID()))
-                                        .setLevel(level)
-                                        .setChunking(
-                                                io.holdfast.agent.proto.v1.Chunking.newBuilder()
-                                                        .setMin(c.minBytes())
-                                                        .setAverage(c.averageBytes())
-                                                        .setMax(c.maxBytes())
-                                                        .setNormalization(c.normalization()))
-                                        .setFields(
-                                                PieceFields.newBuilder()
-                                                        .setClient(WireCodec.bytes(client))
-                                                        .setClientName("crit")
-                                                        .setDataPiece(source.toString())
-                                                        .setType("files/" + level)
-                                                        .setOwner("owner")
-                                                        .setLocation(storageId("READ"))
-                                                        .setBackupTimeMicros(1)
-                                                        .setExpiryMicros(Long.MAX_VALUE)
-                                                        .setOriginCatalog("main"))));
+        return withTicket(JobOrder.newBuilder()
+                .setContext(context())
+                .setJob(WireCodec.bytes(UUID.randomUUID()))
+                .setInput(agentId("READ", source.toString()))
+                .setOutput(storageId("WRITE"))
+                .setBackup(BackupOrder.newBuilder()
+                        .setPiece(WireCodec.bytes(UUID.randomUUID()))
+                        .setLevel(level)
+                        .setChunking(io.holdfast.agent.proto.v1.Chunking.newBuilder()
+                                .setMin(c.minBytes())
+                                .setAverage(c.averageBytes())
+                                .setMax(c.maxBytes())
+                                .setNormalization(c.normalization()))
+                        .setFields(PieceFields.newBuilder()
+                                .setClient(WireCodec.bytes(client))
+                                .setClientName("crit")
+                                .setDataPiece(source.toString())
+                                .setType("files/" + level)
+                                .setOwner("owner")
+                                .setLocation(storageId("READ"))
+                                .setBackupTimeMicros(1)
+                                .setExpiryMicros(Long.MAX_VALUE)
+                                .setOriginCatalog("main"))));
     }
 
     public Run run(JobOrder order) {
@@ -278,22 +263,22 @@ public final class AgentFixture implements AutoCloseable {
     }
 
     public JobOrder.Builder restoreOrder(JobOrder backup, Outcome outcome, Path target) {
-        return withTicket(
-                JobOrder.newBuilder()
-                        .setContext(context())
-                        .setJob(WireCodec.bytes(UUID.randomUUID()))
-                        .setInput(storageId("READ"))
-                        .setOutput(agentId("WRITE", target.toString()))
-                        .setRestore(
-                                RestoreOrder.newBuilder()
-                                        .setPiece(backup.getBackup().getPiece())
-                                        .setPieceHeader(outcome.getPieceHeader())
-                                        .setTarget(target.toString())));
+        return withTicket(JobOrder.newBuilder()
+                .setContext(context())
+                .setJob(WireCodec.bytes(UUID.randomUUID()))
+                .setInput(storageId("READ"))
+                .setOutput(agentId("WRITE", target.toString()))
+                .setRestore(RestoreOrder.newBuilder()
+                        .setPiece(backup.getBackup().getPiece())
+                        .setPieceHeader(outcome.getPieceHeader())
+                        .setTarget(target.toString())));
     }
 
     public void acknowledge(ByteString job) {
-        agent().acknowledge(
-                        AcknowledgeRequest.newBuilder().setContext(context()).setJob(job).build());
+        agent().acknowledge(AcknowledgeRequest.newBuilder()
+                .setContext(context())
+                .setJob(job)
+                .build());
     }
 
     @Override

@@ -31,7 +31,9 @@ class AgentKeyringTest {
     private final byte[] secret = ClientKeys.newSecret(new SecureRandom());
     private final RecoveryKey recovery = RecoveryKey.create(new SecureRandom());
 
-    @TempDir Path identity;
+    @TempDir
+    Path identity;
+
     private AgentKeyring keys;
 
     @BeforeEach
@@ -40,12 +42,9 @@ class AgentKeyringTest {
         keys = new AgentKeyring(identity);
     }
 
-    private DomainMove move(
-            UUID whose, int number, UUID domain, TlsMaterial recipient, TlsMaterial signer) {
+    private DomainMove move(UUID whose, int number, UUID domain, TlsMaterial recipient, TlsMaterial signer) {
         Optional<DomainMove> previous =
-                number == 1
-                        ? Optional.empty()
-                        : Optional.of(move(whose, number - 1, domain, recipient, signer));
+                number == 1 ? Optional.empty() : Optional.of(move(whose, number - 1, domain, recipient, signer));
         return DomainMoveOrderCrypto.create(
                 whose,
                 previous,
@@ -58,9 +57,7 @@ class AgentKeyringTest {
     }
 
     private DomainMove after(
-            Optional<DomainMove> previous,
-            TlsMaterial recipient,
-            Optional<DomainMoveOrderCrypto.NewSecret> next) {
+            Optional<DomainMove> previous, TlsMaterial recipient, Optional<DomainMoveOrderCrypto.NewSecret> next) {
         return DomainMoveOrderCrypto.create(
                 client,
                 previous,
@@ -74,10 +71,7 @@ class AgentKeyringTest {
 
     private byte[] ownSecret(ClientKeys of) throws Exception {
         return KeySlot.open(
-                of.recoverySlot(),
-                recovery.privateKey(),
-                KeySlot.Content.CLIENT_SECRET,
-                KeySlot.subject(client));
+                of.recoverySlot(), recovery.privateKey(), KeySlot.Content.CLIENT_SECRET, KeySlot.subject(client));
     }
 
     @Test
@@ -85,61 +79,37 @@ class AgentKeyringTest {
         byte[] second = ClientKeys.newSecret(new SecureRandom());
         byte[] third = ClientKeys.newSecret(new SecureRandom());
         ClientKeys before = keys.get();
-        DomainMove one =
-                after(
-                        Optional.empty(),
-                        agent,
-                        Optional.of(new DomainMoveOrderCrypto.NewSecret(2, second)));
-        DomainMove two =
-                after(
-                        Optional.of(one),
-                        agent,
-                        Optional.of(new DomainMoveOrderCrypto.NewSecret(3, third)));
+        DomainMove one = after(Optional.empty(), agent, Optional.of(new DomainMoveOrderCrypto.NewSecret(2, second)));
+        DomainMove two = after(Optional.of(one), agent, Optional.of(new DomainMoveOrderCrypto.NewSecret(3, third)));
 
         keys.applyMove(after(Optional.of(two), agent, Optional.empty()), agent);
 
         assertThat(keys.get().epoch()).isEqualTo(3);
         assertThat(ownSecret(keys.get()))
-                .isEqualTo(
-                        ownSecret(
-                                before.movedTo(
-                                        PAYROLL,
-                                        secret,
-                                        recovery.publicKey(),
-                                        List.of(second, third),
-                                        new SecureRandom())))
-                .isNotEqualTo(
-                        ownSecret(
-                                before.movedTo(
-                                        PAYROLL,
-                                        secret,
-                                        recovery.publicKey(),
-                                        List.of(),
-                                        new SecureRandom())));
+                .isEqualTo(ownSecret(before.movedTo(
+                        PAYROLL, secret, recovery.publicKey(), List.of(second, third), new SecureRandom())))
+                .isNotEqualTo(ownSecret(
+                        before.movedTo(PAYROLL, secret, recovery.publicKey(), List.of(), new SecureRandom())));
     }
 
     @Test
     void anAgentThatJoinedWithALeakedSecretFollowsNoLaterMove() {
-        DomainMove rotation =
-                after(
-                        Optional.empty(),
-                        pki.member("agent", client.toString()),
-                        Optional.of(new DomainMoveOrderCrypto.NewSecret(2, secret)));
+        DomainMove rotation = after(
+                Optional.empty(),
+                pki.member("agent", client.toString()),
+                Optional.of(new DomainMoveOrderCrypto.NewSecret(2, secret)));
 
-        assertThatThrownBy(() ->
-                        keys.applyMove(
-                                after(Optional.of(rotation), agent, Optional.empty()), agent))
+        assertThatThrownBy(() -> keys.applyMove(after(Optional.of(rotation), agent, Optional.empty()), agent))
                 .hasMessageContaining("from before the keys were rotated");
     }
 
     @Test
     void aMoveOutlastsARestartAndKeepsTheOwnSecret() throws Exception {
-        byte[] own =
-                KeySlot.open(
-                        keys.get().recoverySlot(),
-                        TestKeys.RECOVERY.getPrivate(),
-                        KeySlot.Content.CLIENT_SECRET,
-                        KeySlot.subject(client));
+        byte[] own = KeySlot.open(
+                keys.get().recoverySlot(),
+                TestKeys.RECOVERY.getPrivate(),
+                KeySlot.Content.CLIENT_SECRET,
+                KeySlot.subject(client));
 
         keys.applyMove(move(client, 1, PAYROLL, agent, administrator), agent);
 
@@ -147,43 +117,37 @@ class AgentKeyringTest {
         assertThat(restarted.encoded()).isEqualTo(keys.get().encoded());
         assertThat(restarted.domain()).isEqualTo(PAYROLL);
         assertThat(restarted.domainSecret()).isEqualTo(secret);
-        assertThat(
-                        KeySlot.open(
-                                restarted.recoverySlot(),
-                                recovery.privateKey(),
-                                KeySlot.Content.CLIENT_SECRET,
-                                KeySlot.subject(client)))
+        assertThat(KeySlot.open(
+                        restarted.recoverySlot(),
+                        recovery.privateKey(),
+                        KeySlot.Content.CLIENT_SECRET,
+                        KeySlot.subject(client)))
                 .isEqualTo(own);
     }
 
     @Test
     void onlyAnAdministratorMovesIt() {
-        for (TlsMaterial signer :
-                List.of(
-                        pki.member("node", "l1"),
-                        agent,
-                        pki.operator("restore-operator"),
-                        new TestPki().operator("administrator"))) {
+        for (TlsMaterial signer : List.of(
+                pki.member("node", "l1"),
+                agent,
+                pki.operator("restore-operator"),
+                new TestPki().operator("administrator"))) {
             assertThatThrownBy(() -> keys.applyMove(move(client, 1, PAYROLL, agent, signer), agent))
                     .isInstanceOf(GeneralSecurityException.class);
         }
-        DomainMove altered =
-                move(client, 1, PAYROLL, agent, administrator).toBuilder()
-                        .setTerms(move(client, 2, PAYROLL, agent, administrator).getTerms())
-                        .build();
+        DomainMove altered = move(client, 1, PAYROLL, agent, administrator).toBuilder()
+                .setTerms(move(client, 2, PAYROLL, agent, administrator).getTerms())
+                .build();
         assertThatThrownBy(() -> keys.applyMove(altered, agent)).hasMessageContaining("signature");
         assertThat(keys.get().domain()).isEqualTo(TestKeys.DOMAIN);
     }
 
     @Test
     void aMoveForAnotherClientOrAgentIsRefused() {
-        assertThatThrownBy(() ->
-                        keys.applyMove(
-                                move(UUID.randomUUID(), 1, PAYROLL, agent, administrator), agent))
+        assertThatThrownBy(() -> keys.applyMove(move(UUID.randomUUID(), 1, PAYROLL, agent, administrator), agent))
                 .hasMessageContaining("another client's");
         TlsMaterial earlier = pki.member("agent", client.toString());
-        assertThatThrownBy(() ->
-                        keys.applyMove(move(client, 1, PAYROLL, earlier, administrator), agent))
+        assertThatThrownBy(() -> keys.applyMove(move(client, 1, PAYROLL, earlier, administrator), agent))
                 .hasMessageContaining("joined after the move");
     }
 
@@ -193,8 +157,7 @@ class AgentKeyringTest {
         keys.applyMove(move(client, 2, PAYROLL, agent, administrator), agent);
 
         AgentKeyring restarted = new AgentKeyring(identity);
-        assertThatThrownBy(() -> restarted.applyMove(first, agent))
-                .hasMessageContaining("a later move");
+        assertThatThrownBy(() -> restarted.applyMove(first, agent)).hasMessageContaining("a later move");
         assertThat(restarted.get().domain()).isEqualTo(PAYROLL);
     }
 }

@@ -23,11 +23,12 @@ import org.junit.jupiter.api.io.TempDir;
 class BackupHooksTest {
     private static final Duration LONG = Duration.ofMinutes(2);
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private Path folder;
     private final List<String> log = new CopyOnWriteArrayList<>();
-    private final JobMonitor monitor =
-            new JobMonitor((level, who, what) -> log.add(who + ": " + what));
+    private final JobMonitor monitor = new JobMonitor((level, who, what) -> log.add(who + ": " + what));
 
     @BeforeEach
     void makeFolder() throws IOException {
@@ -61,11 +62,11 @@ class BackupHooksTest {
     @Test
     void whatTakesTooLongIsEndedWithAllThatItStarted() throws Exception {
         program("freeze", "rwxr-xr-x", "sleep 600 & echo $! > child", "wait");
-        assertThatThrownBy(() -> run("freeze", Duration.ofSeconds(2)))
-                .hasMessageContaining("more than 2 s");
+        assertThatThrownBy(() -> run("freeze", Duration.ofSeconds(2))).hasMessageContaining("more than 2 s");
         long child = Long.parseLong(Files.readString(folder.resolve("child")).trim());
         Waits.await(Duration.ofSeconds(5))
-                .until(() -> ProcessHandle.of(child).filter(ProcessHandle::isAlive).isEmpty());
+                .until(() ->
+                        ProcessHandle.of(child).filter(ProcessHandle::isAlive).isEmpty());
     }
 
     @Test

@@ -13,8 +13,7 @@ import java.util.List;
 record BtrfsDisk(Path top) implements AutoCloseable {
     static BtrfsDisk mount(Path image, Path top) throws IOException {
         Files.createDirectories(top);
-        String script =
-                "truncate -s 200M \"$1\" && mkfs.btrfs -q \"$1\" && mount -o loop \"$1\" \"$2\"";
+        String script = "truncate -s 200M \"$1\" && mkfs.btrfs -q \"$1\" && mount -o loop \"$1\" \"$2\"";
         Ended made = run(script, image, top);
         assumeTrue(made.code() == 0, "needs root, loop devices and btrfs: " + made.said());
         return new BtrfsDisk(top);
@@ -38,8 +37,7 @@ record BtrfsDisk(Path top) implements AutoCloseable {
     private record Ended(int code, String said) {}
 
     private static Ended run(String script, Path... arguments) throws IOException {
-        ProcessBuilder shell =
-                new ProcessBuilder("sh", "-c", "PATH=$PATH:/usr/sbin:/sbin; " + script, "sh");
+        ProcessBuilder shell = new ProcessBuilder("sh", "-c", "PATH=$PATH:/usr/sbin:/sbin; " + script, "sh");
         List.of(arguments).forEach(path -> shell.command().add(path.toString()));
         Process process = shell.redirectErrorStream(true).start();
         String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -24,7 +24,9 @@ class ChangeReporterTest {
     private static final ChangeCounts ALL_CHANGED =
             ChangeCounts.newBuilder().setChanged(FOLDERS).build();
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final StuckStore store = new StuckStore();
     private AgentFixture fixture;
     private ByteString first;
@@ -32,10 +34,7 @@ class ChangeReporterTest {
     @BeforeEach
     void backUpAndChangeEveryFile() throws Exception {
         store.released.countDown();
-        fixture =
-                new AgentFixture(
-                        dir.resolve("cluster"),
-                        store.over(new MemoryChunkStore(UUID.randomUUID())));
+        fixture = new AgentFixture(dir.resolve("cluster"), store.over(new MemoryChunkStore(UUID.randomUUID())));
         writeFiles("first");
         first = backUpAfter(ByteString.EMPTY).getPieceHeader();
         writeFiles("the second");
@@ -53,7 +52,9 @@ class ChangeReporterTest {
         assertThat(second.getChanges()).isEqualTo(ALL_CHANGED);
         int readsOfTheStorageItself = store.reads.getAndSet(0);
         try (Stream<Path> files = Files.walk(fixture.dir.resolve("agent"))) {
-            Files.delete(files.filter(f -> f.toString().endsWith(".summary")).findAny().get());
+            Files.delete(files.filter(f -> f.toString().endsWith(".summary"))
+                    .findAny()
+                    .get());
         }
         writeFiles("and the third");
         assertThat(backUpAfter(second.getPieceHeader()).getChanges()).isEqualTo(ALL_CHANGED);
@@ -76,9 +77,9 @@ class ChangeReporterTest {
     private Outcome backUpAfter(ByteString predecessor) {
         JobOrder.Builder order = fixture.backupOrder(dir.resolve("source"), "incremental");
         order.getBackupBuilder().setPredecessors(predecessor);
-        Outcome outcome =
-                fixture.run(order.setTicket(fixture.ticket(order, fixture.storageTls)).build())
-                        .outcome;
+        Outcome outcome = fixture.run(order.setTicket(fixture.ticket(order, fixture.storageTls))
+                        .build())
+                .outcome;
         assertThat(outcome.getState()).as(outcome.getMessage()).isEqualTo(Outcome.State.COMPLETED);
         return outcome;
     }

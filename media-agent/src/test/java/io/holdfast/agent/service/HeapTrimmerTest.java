@@ -22,12 +22,11 @@ class HeapTrimmerTest {
         HeapTrimmer trimmer = new HeapTrimmer(60 * MB, 20 * MB);
         for (int job = 0; job < 2; job++) {
             for (int check = 1; check < 100; check++) {
-                assertThat(trimmer.shouldCollect(60 * MB, (21 + check % 7) * MB)).isFalse();
+                assertThat(trimmer.shouldCollect(60 * MB, (21 + check % 7) * MB))
+                        .isFalse();
             }
             assertThat(trimmer.shouldCollect(60 * MB, 10 * MB)).isFalse();
-            assertThat(
-                            IntStream.range(1, 1000)
-                                    .filter(_ -> trimmer.shouldCollect(60 * MB, 10 * MB)))
+            assertThat(IntStream.range(1, 1000).filter(_ -> trimmer.shouldCollect(60 * MB, 10 * MB)))
                     .containsExactly(HeapTrimmer.IDLE_CHECKS);
         }
     }

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class IdentityExclusionTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private Path identity;
 
     @BeforeEach
@@ -27,11 +29,9 @@ class IdentityExclusionTest {
     }
 
     private List<String> excludes(Object root, Object... parts) {
-        List<Identifier.Param> params =
-                Stream.of(parts)
-                        .<Identifier.Param>map(part ->
-                                new Identifier.Param.KeyValue(Source.PARAM, part.toString()))
-                        .toList();
+        List<Identifier.Param> params = Stream.of(parts)
+                .<Identifier.Param>map(part -> new Identifier.Param.KeyValue(Source.PARAM, part.toString()))
+                .toList();
         Identifier input = Source.input(Endpoint.parse("127.0.0.1:3456"), root.toString(), params);
         return IdentityExclusion.addTo(BackupOrder.getDefaultInstance(), input, identity)
                 .getExcludeList();

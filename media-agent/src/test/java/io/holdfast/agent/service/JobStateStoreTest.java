@@ -14,7 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class JobStateStoreTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final UUID job = UUID.randomUUID();
 
     /** A database that was frozen for a backup must not stay so, also when the agent dies twice. */
@@ -47,11 +49,10 @@ class JobStateStoreTest {
     void aJobThatRanWhenTheAgentDiedHasFailed() throws Exception {
         JobStateStore.open(dir).begin(job, new byte[] {7});
         JobStateStore again = JobStateStore.open(dir);
-        assertThat(again.outcome(job).orElseThrow().outcome())
-                .satisfies(o -> {
-                    assertThat(o.getState()).isEqualTo(Outcome.State.FAILED);
-                    assertThat(o.getMessage()).contains("agent restarted");
-                });
+        assertThat(again.outcome(job).orElseThrow().outcome()).satisfies(o -> {
+            assertThat(o.getState()).isEqualTo(Outcome.State.FAILED);
+            assertThat(o.getMessage()).contains("agent restarted");
+        });
     }
 
     @Test
@@ -68,8 +69,7 @@ class JobStateStoreTest {
             byte[] bytes = whole.clone();
             bytes[random.nextInt(bytes.length)] ^= (byte) (1 + random.nextInt(255));
             Files.write(file, bytes);
-            assertThat(book.outcome(job).orElseThrow().outcome().getState())
-                    .isEqualTo(Outcome.State.FAILED);
+            assertThat(book.outcome(job).orElseThrow().outcome().getState()).isEqualTo(Outcome.State.FAILED);
         }
         for (int length = 0; length < whole.length; length++) {
             Files.write(file, java.util.Arrays.copyOf(whole, length));

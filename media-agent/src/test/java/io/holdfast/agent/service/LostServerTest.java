@@ -60,7 +60,9 @@ class LostServerTest {
     /** Longer than gRPC pauses before its second attempt to connect (1 s, at random 20 % more). */
     private static final long SILENT_MILLIS = 3_000;
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final StuckStore stuck = new StuckStore();
     private AgentFixture local;
     private ChunkStore drStore;
@@ -76,24 +78,20 @@ class LostServerTest {
 
     @BeforeEach
     void start() throws Exception {
-        local =
-                new AgentFixture(
-                        dir.resolve("local"), stuck.over(new MemoryChunkStore(UUID.randomUUID())));
+        local = new AgentFixture(dir.resolve("local"), stuck.over(new MemoryChunkStore(UUID.randomUUID())));
         drTls = local.pki.member("storage", "d1");
         drStore = new MemoryChunkStore(UUID.randomUUID());
-        drStorage =
-                new StorageService(
-                        drStore,
-                        EpochGuard.create(dir.resolve("dr-epoch"), E2),
-                        drTls,
-                        () -> Set.of("127.0.0.1"),
-                        StorageLimits.DEFAULT,
-                        local.alarms);
-        drHost =
-                GrpcServerHost.builder(drTls)
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(drStorage, StorageService.ROLES)
-                        .start();
+        drStorage = new StorageService(
+                drStore,
+                EpochGuard.create(dir.resolve("dr-epoch"), E2),
+                drTls,
+                () -> Set.of("127.0.0.1"),
+                StorageLimits.DEFAULT,
+                local.alarms);
+        drHost = GrpcServerHost.builder(drTls)
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(drStorage, StorageService.ROLES)
+                .start();
         l1 = new ChannelCache(local.pki.member("node", "l1"));
         d1 = new ChannelCache(local.pki.member("node", "d1"));
         local.pki
@@ -113,12 +111,9 @@ class LostServerTest {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             port = socket.getLocalPort();
         }
-        Path config =
-                Files.writeString(
-                        dir.resolve("agent.json"),
-                        "{\"listen\":\"127.0.0.1:"
-                                + port
-                                + "\",\"dataDir\":\"data\",\"identityDir\":\"identity\"}");
+        Path config = Files.writeString(
+                dir.resolve("agent.json"),
+                "{\"listen\":\"127.0.0.1:" + port + "\",\"dataDir\":\"data\",\"identityDir\":\"identity\"}");
         agent = AgentServer.start(AgentConfig.load(config));
     }
 
@@ -188,7 +183,9 @@ class LostServerTest {
     void itOnlyListensUntilAServerOfAHigherEpochComes() throws Exception {
         JobOrder first = order(E1, lost);
         Iterator<JobEvent> events = of(l1).run(first);
-        assertThat(stuck.asked.await(30, TimeUnit.SECONDS)).as("the job has begun").isTrue();
+        assertThat(stuck.asked.await(30, TimeUnit.SECONDS))
+                .as("the job has begun")
+                .isTrue();
         assertThat(jobFiles()).singleElement().asString().endsWith(".running");
         // The site is gone: the storage, and the node that ordered and listened.
         local.storageHost.abort();
@@ -199,16 +196,15 @@ class LostServerTest {
                 .until(() -> jobFiles().stream().allMatch(f -> f.endsWith(".outcome")));
         assertThat(jobFiles()).hasSize(1);
         TimeUnit.MILLISECONDS.sleep(SILENT_MILLIS);
-        assertThat(drStore.usage().frames()).as("sent by itself to the other site").isZero();
+        assertThat(drStore.usage().frames())
+                .as("sent by itself to the other site")
+                .isZero();
         assertThat(jobFiles()).as("no job begins by itself").hasSize(1);
 
-        assertThat(
-                        of(d1).describe(
-                                        DescribeRequest.newBuilder()
-                                                .setContext(
-                                                        WireCodec.context(local.pki.cluster, E2))
-                                                .build())
-                                .getMaxEpoch())
+        assertThat(of(d1).describe(DescribeRequest.newBuilder()
+                                .setContext(WireCodec.context(local.pki.cluster, E2))
+                                .build())
+                        .getMaxEpoch())
                 .isEqualTo(E2.encoded());
         staleFromL1();
         Run taken = AgentFixture.collect(of(d1).run(order(E2, drHost.port())));

@@ -35,7 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Backup and restore through the real wire: agent, TLS, storage. */
 @Tag("slow")
 class MediaAgentRoundTripTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     AgentFixture fixture;
 
     @BeforeEach
@@ -58,7 +60,8 @@ class MediaAgentRoundTripTest {
         assertThat(backup.outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
 
         Path target = dir.resolve("target");
-        Run restore = fixture.run(fixture.restoreOrder(order, backup.outcome, target).build());
+        Run restore =
+                fixture.run(fixture.restoreOrder(order, backup.outcome, target).build());
         assertThat(restore.logOf(LogLine.Level.ERROR)).isEmpty();
         assertThat(restore.logOf(LogLine.Level.WARNING)).isEmpty();
         assertThat(restore.outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
@@ -77,15 +80,13 @@ class MediaAgentRoundTripTest {
             Files.write(source.resolve("f" + size), bytes);
         }
         Path folder = dir.resolve("store");
-        try (FolderChunkStore store =
-                        FolderChunkStore.open(folder, FolderChunkStore.Options.DEFAULT);
+        try (FolderChunkStore store = FolderChunkStore.open(folder, FolderChunkStore.Options.DEFAULT);
                 AgentFixture onDisk = new AgentFixture(dir.resolve("on-disk"), store)) {
             JobOrder order = onDisk.backupOrder(source, "full").build();
             Outcome backup = onDisk.run(order).outcome;
-            List<ChunkStore.TailEntry> chunks =
-                    store.tail(LogPosition.START, 1000).stream()
-                            .filter(frame -> frame.kind() == FrameKind.DATA)
-                            .toList();
+            List<ChunkStore.TailEntry> chunks = store.tail(LogPosition.START, 1000).stream()
+                    .filter(frame -> frame.kind() == FrameKind.DATA)
+                    .toList();
             Map<ChunkId, byte[]> otherSite = new HashMap<>();
             try (RandomAccessFile pack =
                     new RandomAccessFile(folder.resolve("packs/0000000001.pack").toFile(), "rw")) {
@@ -95,15 +96,14 @@ class MediaAgentRoundTripTest {
                     pack.writeLong(0);
                 }
             }
-            FrameRepairer repairer =
-                    new FrameRepairer(
-                            store,
-                            (ids, sink) -> {
-                                for (ChunkId id : ids) {
-                                    sink.accept(otherSite.get(id));
-                                }
-                            },
-                            _ -> FrameRepairer.Budget.unlimited(store));
+            FrameRepairer repairer = new FrameRepairer(
+                    store,
+                    (ids, sink) -> {
+                        for (ChunkId id : ids) {
+                            sink.accept(otherSite.get(id));
+                        }
+                    },
+                    _ -> FrameRepairer.Budget.unlimited(store));
             store.setRepairer(repairer);
 
             Path target = dir.resolve("target");
@@ -151,7 +151,8 @@ class MediaAgentRoundTripTest {
                 .isLessThan(40_000);
 
         Path target = dir.resolve("target");
-        Run restore = fixture.run(fixture.restoreOrder(order, changed.outcome, target).build());
+        Run restore =
+                fixture.run(fixture.restoreOrder(order, changed.outcome, target).build());
         assertThat(restore.outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
         assertThat(TreeDigest.of(target)).isEqualTo(TreeDigest.of(source));
     }
@@ -163,9 +164,8 @@ class MediaAgentRoundTripTest {
         Files.write(source.resolve("copy-of-five"), TestTree.random(1, 5 << 20));
         Run first = fixture.backup(source, "full");
         // "five" and its copy, the zeros and the zeros at the end, share their chunks.
-        assertThat(
-                        first.outcome.getTotals().getBytesRead()
-                                - first.outcome.getTotals().getBytesNew())
+        assertThat(first.outcome.getTotals().getBytesRead()
+                        - first.outcome.getTotals().getBytesNew())
                 .isGreaterThan(4 << 20);
         Run again = fixture.backup(source, "full");
         assertThat(again.outcome.getTotals().getBytesRead())
@@ -184,12 +184,10 @@ class MediaAgentRoundTripTest {
         assertThat(paths).hasSize(TreeDigest.of(source).size() - 1);
         assertThat(paths).contains("many/f7", "links/odd", "ümlaut");
         assertThat(list(backup, "many", false)).hasSize(300);
-        assertThat(list(backup, "links/good", false))
-                .singleElement()
-                .satisfies(e -> {
-                    assertThat(e.getType()).isEqualTo("symlink");
-                    assertThat(e.getLinkTarget().toStringUtf8()).isEqualTo("../plain.txt");
-                });
+        assertThat(list(backup, "links/good", false)).singleElement().satisfies(e -> {
+            assertThat(e.getType()).isEqualTo("symlink");
+            assertThat(e.getLinkTarget().toStringUtf8()).isEqualTo("../plain.txt");
+        });
         assertThat(list(backup, "links/", false).stream().map(ListEntry::getType))
                 .contains("file", "symlink");
     }
@@ -197,15 +195,14 @@ class MediaAgentRoundTripTest {
     private List<ListEntry> list(Run backup, String path, boolean recursive) {
         List<ListEntry> entries = new ArrayList<>();
         fixture.agent()
-                .list(
-                        ListOrder.newBuilder()
-                                .setContext(fixture.context())
-                                .setInput(fixture.storageId("READ"))
-                                .setTicket(fixture.readTicket(backup.outcome.getPieceHeader()))
-                                .setPieceHeader(backup.outcome.getPieceHeader())
-                                .setPath(path)
-                                .setRecursive(recursive)
-                                .build())
+                .list(ListOrder.newBuilder()
+                        .setContext(fixture.context())
+                        .setInput(fixture.storageId("READ"))
+                        .setTicket(fixture.readTicket(backup.outcome.getPieceHeader()))
+                        .setPieceHeader(backup.outcome.getPieceHeader())
+                        .setPath(path)
+                        .setRecursive(recursive)
+                        .build())
                 .forEachRemaining(entries::add);
         return entries;
     }
@@ -269,14 +266,10 @@ class MediaAgentRoundTripTest {
         Files.writeString(source.resolve("keep"), "x");
         Files.writeString(root.resolve("b.tmp"), "x");
         Files.createDirectories(root.resolve("cache/x"));
-        try (var socket =
-                java.nio.channels.ServerSocketChannel.open(java.net.StandardProtocolFamily.UNIX)) {
+        try (var socket = java.nio.channels.ServerSocketChannel.open(java.net.StandardProtocolFamily.UNIX)) {
             socket.bind(java.net.UnixDomainSocketAddress.of(root.resolve("sock")));
             JobOrder.Builder order = fixture.backupOrder(root, "full");
-            order.getBackupBuilder()
-                    .addExclude("*.tmp")
-                    .addExclude("/cache")
-                    .addExclude("deep/*.o");
+            order.getBackupBuilder().addExclude("*.tmp").addExclude("/cache").addExclude("deep/*.o");
             Run backup = fixture.run(order.build());
             assertThat(backup.outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
             assertThat(backup.logOf(LogLine.Level.INFO)).anyMatch(l -> l.contains("sock"));

@@ -45,7 +45,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Who may order what, and what becomes of jobs when streams, agents and chunks are lost. */
 @Tag("slow")
 class MediaAgentServiceTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     MemoryChunkStore store;
     AgentFixture fixture;
     Path source;
@@ -76,10 +78,10 @@ class MediaAgentServiceTest {
 
     @Test
     void itSaysWhoItIsAndWhatItCan() {
-        DescribeReply reply =
-                fixture.agent()
-                        .describe(
-                                DescribeRequest.newBuilder().setContext(fixture.context()).build());
+        DescribeReply reply = fixture.agent()
+                .describe(DescribeRequest.newBuilder()
+                        .setContext(fixture.context())
+                        .build());
         assertThat(reply.getRole()).isEqualTo("agent");
         assertThat(reply.getId()).isEqualTo(fixture.client.toString());
         assertThat(reply.getMethodsList().stream().map(Method::getName))
@@ -102,30 +104,21 @@ class MediaAgentServiceTest {
                         "rescue");
         assertThat(query("READ")).isTrue();
         assertThat(query("ORACLE")).isFalse();
-        assertThat(
-                        refusal(
-                                        catchThrowable(() ->
-                                                fixture.agent()
-                                                        .push(
-                                                                PushRequest.newBuilder()
-                                                                        .setContext(
-                                                                                fixture.context())
-                                                                        .setMethod(
-                                                                                Method.newBuilder()
-                                                                                        .setName(
-                                                                                                "ORACLE"))
-                                                                        .build())))
-                                .getMessage())
+        assertThat(refusal(catchThrowable(() -> fixture.agent()
+                                .push(PushRequest.newBuilder()
+                                        .setContext(fixture.context())
+                                        .setMethod(Method.newBuilder().setName("ORACLE"))
+                                        .build())))
+                        .getMessage())
                 .contains("ORACLE");
     }
 
     private boolean query(String method) {
         return fixture.agent()
-                .query(
-                        QueryRequest.newBuilder()
-                                .setContext(fixture.context())
-                                .setMethod(method)
-                                .build())
+                .query(QueryRequest.newBuilder()
+                        .setContext(fixture.context())
+                        .setMethod(method)
+                        .build())
                 .getPresent();
     }
 
@@ -134,11 +127,8 @@ class MediaAgentServiceTest {
         for (String role : List.of("agent", "operator", "portal")) {
             ManagedChannel channel = fixture.as(role);
             try {
-                Throwable thrown =
-                        catchThrowable(() ->
-                                AgentFixture.collect(
-                                        MediaAgentGrpc.newBlockingStub(channel)
-                                                .run(fixture.backupOrder(source, "full").build())));
+                Throwable thrown = catchThrowable(() -> AgentFixture.collect(MediaAgentGrpc.newBlockingStub(channel)
+                        .run(fixture.backupOrder(source, "full").build())));
                 assertThat(refusal(thrown).code()).isEqualTo(ErrorDetail.Code.UNAUTHORIZED);
             } finally {
                 channel.shutdownNow();
@@ -150,11 +140,11 @@ class MediaAgentServiceTest {
     void aStaleEpochIsRefusedForGood() throws Exception {
         Epoch higher = new Epoch(2, Site.DR);
         fixture.agent()
-                .describe(
-                        DescribeRequest.newBuilder()
-                                .setContext(WireCodec.context(fixture.pki.cluster, higher))
-                                .build());
-        RemoteException.Refused refused = refused(fixture.backupOrder(source, "full").build());
+                .describe(DescribeRequest.newBuilder()
+                        .setContext(WireCodec.context(fixture.pki.cluster, higher))
+                        .build());
+        RemoteException.Refused refused =
+                refused(fixture.backupOrder(source, "full").build());
         assertThat(refused.code()).isEqualTo(ErrorDetail.Code.STALE_EPOCH);
         assertThat(refused.maxEpoch()).contains(higher);
         assertThat(store.usage().frames()).isZero();
@@ -164,15 +154,13 @@ class MediaAgentServiceTest {
     void aStorageThatKnowsAHigherEpochRefusesTheJob() throws Exception {
         fixture.close();
         fixture = new AgentFixture(dir.resolve("second"), new MemoryChunkStore(UUID.randomUUID()));
-        io.holdfast.storage.client.StorageClient node =
-                new io.holdfast.storage.client.StorageClient(
-                        io.holdfast.transport.tls.GrpcTls.channel(
-                                io.holdfast.standard.Endpoint.of(
-                                        "127.0.0.1", fixture.storageHost.port()),
-                                fixture.pki.member("node", "d1"),
-                                java.util.Set.of("storage")),
-                        WireCodec.contexts(fixture.pki.cluster, () -> new Epoch(2, Site.DR)),
-                        io.holdfast.storage.client.StorageClient.Options.DEFAULT);
+        io.holdfast.storage.client.StorageClient node = new io.holdfast.storage.client.StorageClient(
+                io.holdfast.transport.tls.GrpcTls.channel(
+                        io.holdfast.standard.Endpoint.of("127.0.0.1", fixture.storageHost.port()),
+                        fixture.pki.member("node", "d1"),
+                        java.util.Set.of("storage")),
+                WireCodec.contexts(fixture.pki.cluster, () -> new Epoch(2, Site.DR)),
+                io.holdfast.storage.client.StorageClient.Options.DEFAULT);
         node.status();
         Run run = fixture.backup(source, "full");
         assertThat(run.outcome.getState()).isEqualTo(Outcome.State.REFUSED);
@@ -184,25 +172,20 @@ class MediaAgentServiceTest {
         JobOrder order = fixture.backupOrder(source, "full").build();
         assertThat(refused(order.toBuilder().setInput("nonsense").build()).getMessage())
                 .contains("nonsense");
-        assertThat(
-                        refused(order.toBuilder().setInput("127.9.9.9:1?READ?" + source).build())
-                                .getMessage())
+        assertThat(refused(order.toBuilder()
+                                .setInput("127.9.9.9:1?READ?" + source)
+                                .build())
+                        .getMessage())
                 .contains("127.9.9.9:1", "this one listens at");
-        assertThat(
-                        refused(
-                                        order.toBuilder()
-                                                .setInput(
-                                                        fixture.agentId(
-                                                                "READ:zfs", source.toString()))
-                                                .build())
-                                .getMessage())
+        assertThat(refused(order.toBuilder()
+                                .setInput(fixture.agentId("READ:zfs", source.toString()))
+                                .build())
+                        .getMessage())
                 .contains("zfs");
-        assertThat(
-                        refused(
-                                        order.toBuilder()
-                                                .setInput(fixture.agentId("SQL", source.toString()))
-                                                .build())
-                                .getMessage())
+        assertThat(refused(order.toBuilder()
+                                .setInput(fixture.agentId("SQL", source.toString()))
+                                .build())
+                        .getMessage())
                 .contains("SQL");
         assertThat(refused(order.toBuilder().clearBackup().build()).getMessage())
                 .contains("neither backup nor restore");
@@ -246,24 +229,21 @@ class MediaAgentServiceTest {
     @Test
     void theFirstJobAfterAStorageHasReturnedSucceeds() throws Exception {
         InetSocketAddress address = new InetSocketAddress("127.0.0.1", fixture.storageHost.port());
-        List<JobOrder> orders =
-                Stream.generate(() -> fixture.backupOrder(source, "full").build())
-                        .limit(7)
-                        .toList();
+        List<JobOrder> orders = Stream.generate(
+                        () -> fixture.backupOrder(source, "full").build())
+                .limit(7)
+                .toList();
         fixture.storageHost.abort();
         // Each failure lengthens gRPC's pause before its next attempt.
         for (JobOrder order : orders.subList(0, 6)) {
             assertThat(fixture.run(order).outcome.getState()).isEqualTo(Outcome.State.FAILED);
         }
-        try (GrpcServerHost _ =
-                GrpcServerHost.builder(fixture.storageTls)
-                        .listen(address)
-                        .service(fixture.storage, StorageService.ROLES)
-                        .start()) {
+        try (GrpcServerHost _ = GrpcServerHost.builder(fixture.storageTls)
+                .listen(address)
+                .service(fixture.storage, StorageService.ROLES)
+                .start()) {
             Outcome outcome = fixture.run(orders.getLast()).outcome;
-            assertThat(outcome.getState())
-                    .as(outcome.getMessage())
-                    .isEqualTo(Outcome.State.COMPLETED);
+            assertThat(outcome.getState()).as(outcome.getMessage()).isEqualTo(Outcome.State.COMPLETED);
         }
     }
 
@@ -305,13 +285,11 @@ class MediaAgentServiceTest {
     }
 
     private Path running(JobOrder order) {
-        return dir.resolve(
-                "cluster/agent/jobs/" + WireCodec.uuid(order.getJob(), "job") + ".running");
+        return dir.resolve("cluster/agent/jobs/" + WireCodec.uuid(order.getJob(), "job") + ".running");
     }
 
     private Path outcome(JobOrder order) {
-        return dir.resolve(
-                "cluster/agent/jobs/" + WireCodec.uuid(order.getJob(), "job") + ".outcome");
+        return dir.resolve("cluster/agent/jobs/" + WireCodec.uuid(order.getJob(), "job") + ".outcome");
     }
 
     @Test
@@ -319,14 +297,13 @@ class MediaAgentServiceTest {
         StuckStore store = new StuckStore();
         store.released.countDown();
         try (AgentFixture away =
-                new AgentFixture(
-                        dir.resolve("away"), store.over(new MemoryChunkStore(UUID.randomUUID())))) {
+                new AgentFixture(dir.resolve("away"), store.over(new MemoryChunkStore(UUID.randomUUID())))) {
             JobOrder order = away.backupOrder(source, "full").build();
             Outcome backup = away.run(order).outcome;
             store.unreadable = true;
-            Run restore = away.run(away.restoreOrder(order, backup, dir.resolve("to")).build());
-            assertThat(restore.outcome.getMessage())
-                    .contains("is running, but failed", "its disk or its bucket");
+            Run restore =
+                    away.run(away.restoreOrder(order, backup, dir.resolve("to")).build());
+            assertThat(restore.outcome.getMessage()).contains("is running, but failed", "its disk or its bucket");
         }
     }
 
@@ -334,9 +311,9 @@ class MediaAgentServiceTest {
     void aStorageThatDiesUnderAJobIsNamed() throws Exception {
         StuckStore stuck = new StuckStore();
         try (AgentFixture slow =
-                new AgentFixture(
-                        dir.resolve("slow"), stuck.over(new MemoryChunkStore(UUID.randomUUID())))) {
-            Iterator<JobEvent> events = slow.agent().run(slow.backupOrder(source, "full").build());
+                new AgentFixture(dir.resolve("slow"), stuck.over(new MemoryChunkStore(UUID.randomUUID())))) {
+            Iterator<JobEvent> events =
+                    slow.agent().run(slow.backupOrder(source, "full").build());
             stuck.asked.await();
             int port = slow.storageHost.port();
             slow.storageHost.abort();
@@ -354,15 +331,13 @@ class MediaAgentServiceTest {
     void cancelStopsAJobAndAnAgentThatStopsSaysSo() throws Exception {
         StuckStore stuck = new StuckStore();
         try (AgentFixture slow =
-                new AgentFixture(
-                        dir.resolve("slow"), stuck.over(new MemoryChunkStore(UUID.randomUUID())))) {
+                new AgentFixture(dir.resolve("slow"), stuck.over(new MemoryChunkStore(UUID.randomUUID())))) {
             JobOrder first = slow.backupOrder(source, "full").build();
             Iterator<JobEvent> events = slow.agent().run(first);
             stuck.asked.await();
             assertThat(cancel(slow, first)).isTrue();
             stuck.released.countDown();
-            assertThat(AgentFixture.collect(events).outcome.getState())
-                    .isEqualTo(Outcome.State.CANCELLED);
+            assertThat(AgentFixture.collect(events).outcome.getState()).isEqualTo(Outcome.State.CANCELLED);
             assertThat(cancel(slow, first)).isFalse();
         }
     }
@@ -371,8 +346,7 @@ class MediaAgentServiceTest {
     void aCheckpointStopsAJobAndAnotherGoesOnWithWhatIsStored() throws Exception {
         StuckStore stuck = new StuckStore();
         try (AgentFixture slow =
-                new AgentFixture(
-                        dir.resolve("slow"), stuck.over(new MemoryChunkStore(UUID.randomUUID())))) {
+                new AgentFixture(dir.resolve("slow"), stuck.over(new MemoryChunkStore(UUID.randomUUID())))) {
             JobOrder first = slow.backupOrder(source, "full").build();
             Iterator<JobEvent> events = slow.agent().run(first);
             stuck.asked.await();
@@ -393,18 +367,17 @@ class MediaAgentServiceTest {
     void aCancelledJobIsNotCheckpointed() throws Exception {
         for (boolean first : new boolean[] {true, false}) {
             StuckStore stuck = new StuckStore();
-            try (AgentFixture slow =
-                    new AgentFixture(
-                            dir.resolve("slow-" + first),
-                            stuck.over(new MemoryChunkStore(UUID.randomUUID())))) {
+            try (AgentFixture slow = new AgentFixture(
+                    dir.resolve("slow-" + first), stuck.over(new MemoryChunkStore(UUID.randomUUID())))) {
                 JobOrder order = slow.backupOrder(source, "full").build();
                 Iterator<JobEvent> events = slow.agent().run(order);
                 stuck.asked.await();
-                assertThat(first ? cancel(slow, order) : checkpoint(slow, order)).isTrue();
-                assertThat(first ? checkpoint(slow, order) : cancel(slow, order)).isTrue();
+                assertThat(first ? cancel(slow, order) : checkpoint(slow, order))
+                        .isTrue();
+                assertThat(first ? checkpoint(slow, order) : cancel(slow, order))
+                        .isTrue();
                 stuck.released.countDown();
-                assertThat(AgentFixture.collect(events).outcome.getState())
-                        .isEqualTo(Outcome.State.CANCELLED);
+                assertThat(AgentFixture.collect(events).outcome.getState()).isEqualTo(Outcome.State.CANCELLED);
             }
         }
     }
@@ -429,12 +402,11 @@ class MediaAgentServiceTest {
 
     private static boolean cancel(AgentFixture at, JobOrder order, CancelRequest.Reason reason) {
         return at.agent()
-                .cancel(
-                        CancelRequest.newBuilder()
-                                .setContext(at.context())
-                                .setJob(order.getJob())
-                                .setReason(reason)
-                                .build())
+                .cancel(CancelRequest.newBuilder()
+                        .setContext(at.context())
+                        .setJob(order.getJob())
+                        .setReason(reason)
+                        .build())
                 .getWasRunning();
     }
 
@@ -458,16 +430,14 @@ class MediaAgentServiceTest {
         }
         JobOrder order = fixture.backupOrder(source, "full").build();
         Run backup = fixture.run(order);
-        JobOrder.Builder restore =
-                fixture.restoreOrder(order, backup.outcome, dir.resolve("target"));
+        JobOrder.Builder restore = fixture.restoreOrder(order, backup.outcome, dir.resolve("target"));
         restore.getRestoreBuilder().getToldBuilder().setBytes(1);
         Run refused = fixture.run(restore.build());
         assertThat(refused.outcome.getState()).isEqualTo(Outcome.State.FAILED);
         assertThat(refused.outcome.getMessage()).contains("more than 67108865 bytes");
         restore = fixture.restoreOrder(order, backup.outcome, dir.resolve("all"));
         restore.getRestoreBuilder().getToldBuilder().setBytes(backup.outcome.getSourceBytes());
-        assertThat(fixture.run(restore.build()).outcome.getState())
-                .isEqualTo(Outcome.State.COMPLETED);
+        assertThat(fixture.run(restore.build()).outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
     }
 
     @Test
@@ -475,15 +445,13 @@ class MediaAgentServiceTest {
         JobOrder order = fixture.backupOrder(source, "full").build();
         Run backup = fixture.run(order);
         List<io.holdfast.chunk.ChunkStore.TailEntry> frames = store.inventory();
-        ChunkId largest =
-                frames.stream()
-                        .max(java.util.Comparator.comparingInt(f -> f.frameBytes()))
-                        .orElseThrow()
-                        .id();
+        ChunkId largest = frames.stream()
+                .max(java.util.Comparator.comparingInt(f -> f.frameBytes()))
+                .orElseThrow()
+                .id();
         store.damage(largest, 70_000);
-        Run restore =
-                fixture.run(
-                        fixture.restoreOrder(order, backup.outcome, dir.resolve("target")).build());
+        Run restore = fixture.run(fixture.restoreOrder(order, backup.outcome, dir.resolve("target"))
+                .build());
         assertThat(restore.outcome.getState()).isEqualTo(Outcome.State.FAILED);
         assertThat(restore.outcome.getMessage()).startsWith("1 path was not restored");
         assertThat(restore.logOf(LogLine.Level.ERROR))

@@ -27,7 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** What an agent does around a data owner's copy. */
 @Tag("slow")
 class OwnerRestoreFoldersTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private AgentFixture fixture;
     private Path tests;
     private JobOrder backup;
@@ -77,11 +79,7 @@ class OwnerRestoreFoldersTest {
 
     @BeforeEach
     void backUp() throws Exception {
-        fixture =
-                new AgentFixture(
-                        dir.resolve("cluster"),
-                        new MemoryChunkStore(UUID.randomUUID()),
-                        new Faulty());
+        fixture = new AgentFixture(dir.resolve("cluster"), new MemoryChunkStore(UUID.randomUUID()), new Faulty());
         tests = Files.createDirectory(dir.resolve("tests"));
         Path source = Files.createDirectory(dir.resolve("source"));
         Files.writeString(source.resolve("a"), "a");
@@ -97,18 +95,15 @@ class OwnerRestoreFoldersTest {
 
     private AgentFixture.Run restore(String params, String folder) {
         Path target = tests.resolve(folder);
-        return fixture.run(
-                fixture.restoreOrder(backup, made, target)
-                        .setOutput(fixture.agentId("WRITE:" + params, target.toString()))
-                        .build());
+        return fixture.run(fixture.restoreOrder(backup, made, target)
+                .setOutput(fixture.agentId("WRITE:" + params, target.toString()))
+                .build());
     }
 
     private void program(String script) throws IOException {
-        Path hooks =
-                Files.createDirectories(
-                        dir.resolve("cluster/agent/hooks"),
-                        PosixFilePermissions.asFileAttribute(
-                                PosixFilePermissions.fromString("rwx------")));
+        Path hooks = Files.createDirectories(
+                dir.resolve("cluster/agent/hooks"),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         Files.setPosixFilePermissions(
                 Files.writeString(hooks.resolve("box"), "#!/bin/sh\n" + script),
                 PosixFilePermissions.fromString("rwx------"));
@@ -116,22 +111,18 @@ class OwnerRestoreFoldersTest {
 
     @Test
     void aTestRunsItsProgramAndGoesWithTheNextOneWhileCopiesAndStrangersStay() throws Exception {
-        program(
-                "echo \"$HOLDFAST_STEP ${HOLDFAST_TARGET##*/} $(cat $HOLDFAST_TARGET/a 2>/dev/null)\" | tee -a "
-                        + dir.resolve("steps"));
+        program("echo \"$HOLDFAST_STEP ${HOLDFAST_TARGET##*/} $(cat $HOLDFAST_TARGET/a 2>/dev/null)\" | tee -a "
+                + dir.resolve("steps"));
         Files.createDirectory(tests.resolve("test-0"));
-        assertThat(restore("copy:files", "copy-1").outcome.getState())
-                .isEqualTo(Outcome.State.COMPLETED);
+        assertThat(restore("copy:files", "copy-1").outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
         AgentFixture.Run first = restore("copy:test,program:box", "test-1");
         assertThat(first.outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
         assertThat(first.outcome.getAsideMillis()).isPositive();
         assertThat(first.logOf(LogLine.Level.INFO)).contains("box: start test-1 a");
         restore("copy:test", "test-2");
-        assertThat(dir.resolve("steps"))
-                .hasContent("prepare test-1 \nstart test-1 a\nremove test-1 a");
+        assertThat(dir.resolve("steps")).hasContent("prepare test-1 \nstart test-1 a\nremove test-1 a");
         assertThat(tests.toFile().list()).containsExactlyInAnyOrder("test-0", "copy-1", "test-2");
-        assertThat(restore("copy:test", "test-0").outcome.getMessage())
-                .contains("needs a new folder");
+        assertThat(restore("copy:test", "test-0").outcome.getMessage()).contains("needs a new folder");
     }
 
     @Test
@@ -139,11 +130,12 @@ class OwnerRestoreFoldersTest {
         restore("copy:files", "copy-1");
         try (Stream<Path> notes = Files.list(dir.resolve("cluster/agent/copies"))) {
             Path note = notes.findFirst().orElseThrow();
-            long made =
-                    AgentFixture.AHEAD.instant().minus(OwnerRestoreFolders.RETENTION).toEpochMilli()
-                            - 1;
-            Files.writeString(
-                    note, Files.readString(note).replaceAll("(\"made\": ?\")\\d+", "$1" + made));
+            long made = AgentFixture.AHEAD
+                            .instant()
+                            .minus(OwnerRestoreFolders.RETENTION)
+                            .toEpochMilli()
+                    - 1;
+            Files.writeString(note, Files.readString(note).replaceAll("(\"made\": ?\")\\d+", "$1" + made));
         }
         restore("copy:files", "copy-2");
         assertThat(tests.toFile().list()).containsExactly("copy-2");
@@ -164,18 +156,15 @@ class OwnerRestoreFoldersTest {
 
     @Test
     void aCopyOfFoldersAloneLeavesTheLastInodes() throws Exception {
-        assumeTrue(
-                succeeds("mount", "-t", "tmpfs", "-o", "nr_inodes=500", "none", tests.toString()));
+        assumeTrue(succeeds("mount", "-t", "tmpfs", "-o", "nr_inodes=500", "none", tests.toString()));
         try {
-            assertThat(restore("copy:files", "fits").outcome.getState())
-                    .isEqualTo(Outcome.State.COMPLETED);
+            assertThat(restore("copy:files", "fits").outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
             for (int i = 0; i < 600; i++) {
                 Files.createDirectories(dir.resolve("folders/" + i));
             }
             backup = fixture.backupOrder(dir.resolve("folders"), "full").build();
             made = fixture.run(backup).outcome;
-            assertThat(restore("copy:files", "copy-1").outcome.getMessage())
-                    .contains("it would fill its disk");
+            assertThat(restore("copy:files", "copy-1").outcome.getMessage()).contains("it would fill its disk");
             assertThat(tests.resolve("copy-1")).doesNotExist();
         } finally {
             assertThat(succeeds("umount", "--lazy", tests.toString())).isTrue();
@@ -196,9 +185,8 @@ class OwnerRestoreFoldersTest {
     @Test
     void aDryRunFindsThatTheTestFolderIsMissing() {
         Path target = dir.resolve("missing/test-1");
-        JobOrder.Builder order =
-                fixture.restoreOrder(backup, made, target)
-                        .setOutput(fixture.agentId("WRITE:copy:test", target.toString()));
+        JobOrder.Builder order = fixture.restoreOrder(backup, made, target)
+                .setOutput(fixture.agentId("WRITE:copy:test", target.toString()));
         order.getRestoreBuilder().setDryRun(true);
         Outcome outcome = fixture.run(order.build()).outcome;
         assertThat(outcome.getState()).isEqualTo(Outcome.State.FAILED);

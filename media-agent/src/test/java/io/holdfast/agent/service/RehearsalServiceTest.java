@@ -58,7 +58,9 @@ import org.junit.jupiter.api.io.TempDir;
 class RehearsalServiceTest {
     private static final Epoch DRILL = new Epoch(99, Site.DR);
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private AgentFixture fixture;
     private ReadOnlyStoreView view;
     private TlsMaterial sandboxTls;
@@ -82,33 +84,29 @@ class RehearsalServiceTest {
 
         sandboxTls = fixture.pki.member("rehearsal", "d1");
         view = new ReadOnlyStoreView(fixture.store);
-        sandbox =
-                StorageService.forRehearsal(
-                        view,
-                        EpochGuard.create(dir.resolve("sandbox-epoch"), DRILL),
-                        sandboxTls,
-                        () -> Set.of("127.0.0.1"),
-                        fixture.alarms);
-        sandboxHost =
-                GrpcServerHost.builder(sandboxTls)
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(sandbox, StorageService.ROLES)
-                        .start();
+        sandbox = StorageService.forRehearsal(
+                view,
+                EpochGuard.create(dir.resolve("sandbox-epoch"), DRILL),
+                sandboxTls,
+                () -> Set.of("127.0.0.1"),
+                fixture.alarms);
+        sandboxHost = GrpcServerHost.builder(sandboxTls)
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(sandbox, StorageService.ROLES)
+                .start();
         fromAgent = new ChannelCache(fixture.agentTls);
-        agentHost =
-                GrpcServerHost.builder(fixture.agentTls)
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(fixture.service)
-                        .service(
-                                new RehearsalService(
-                                        new RehearsalService.Options(
-                                                fixture.agentTls.identity(),
-                                                () -> fixture.keys,
-                                                (at, id) -> fromAgent.channel(at, "rehearsal", id),
-                                                dir.resolve("cluster/agent/rehearsal"),
-                                                2)),
-                                RehearsalService.ROLES)
-                        .start();
+        agentHost = GrpcServerHost.builder(fixture.agentTls)
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(fixture.service)
+                .service(
+                        new RehearsalService(new RehearsalService.Options(
+                                fixture.agentTls.identity(),
+                                () -> fixture.keys,
+                                (at, id) -> fromAgent.channel(at, "rehearsal", id),
+                                dir.resolve("cluster/agent/rehearsal"),
+                                2)),
+                        RehearsalService.ROLES)
+                .start();
         fromSandbox = new ChannelCache(fixture.pki.member("rehearsal", "d1"));
         fromNode = new ChannelCache(fixture.pki.member("node", "l1"));
     }
@@ -135,19 +133,18 @@ class RehearsalServiceTest {
 
     private SampleOrder.Builder order() {
         UUID sample = UUID.randomUUID();
-        TicketBody ticket =
-                TicketBody.newBuilder()
-                        .setCluster(WireCodec.bytes(fixture.pki.cluster))
-                        .setNamespace(EpochNamespace.DRILL)
-                        .setEpoch(DRILL.encoded())
-                        .setJob(WireCodec.bytes(sample))
-                        .setClient(WireCodec.bytes(fixture.client))
-                        .setAgent(fixture.client.toString())
-                        .setStorage("d1")
-                        .setPurpose(Purpose.RESTORE)
-                        .setPieces(backup.outcome.getPieceHeader())
-                        .setEndMicros(JobTickets.expiryMicros(InstantSource.system()))
-                        .build();
+        TicketBody ticket = TicketBody.newBuilder()
+                .setCluster(WireCodec.bytes(fixture.pki.cluster))
+                .setNamespace(EpochNamespace.DRILL)
+                .setEpoch(DRILL.encoded())
+                .setJob(WireCodec.bytes(sample))
+                .setClient(WireCodec.bytes(fixture.client))
+                .setAgent(fixture.client.toString())
+                .setStorage("d1")
+                .setPurpose(Purpose.RESTORE)
+                .setPieces(backup.outcome.getPieceHeader())
+                .setEndMicros(JobTickets.expiryMicros(InstantSource.system()))
+                .build();
         return SampleOrder.newBuilder()
                 .setContext(drill())
                 .setTicket(JobTickets.sign(ticket, sandboxTls))
@@ -177,9 +174,7 @@ class RehearsalServiceTest {
         Map<String, Integer> files = new TreeMap<>();
         try (var all = Files.walk(folder)) {
             for (Path path : all.toList()) {
-                files.put(
-                        path.toString(),
-                        Files.isRegularFile(path) ? Arrays.hashCode(Files.readAllBytes(path)) : 0);
+                files.put(path.toString(), Files.isRegularFile(path) ? Arrays.hashCode(Files.readAllBytes(path)) : 0);
             }
         }
         return files;
@@ -193,30 +188,21 @@ class RehearsalServiceTest {
         assertThat(reply.getFiles()).isEqualTo(backup.outcome.getFilesTotal());
         assertThat(reply.getChunks()).isGreaterThan(300);
         assertThat(state(dir.resolve("cluster"))).isEqualTo(before);
-        assertThat(
-                        RehearsalGrpc.newBlockingStub(agent(fromSandbox))
-                                .hello(HelloRequest.newBuilder().setContext(drill()).build())
-                                .getId())
+        assertThat(RehearsalGrpc.newBlockingStub(agent(fromSandbox))
+                        .hello(HelloRequest.newBuilder().setContext(drill()).build())
+                        .getId())
                 .isEqualTo(fixture.client.toString());
     }
 
     @Test
     void aSampleThatFailsLeavesNothing() throws Exception {
         Map<String, Integer> before = state(dir.resolve("cluster"));
-        assertThat(
-                        refusal(
-                                catchThrowable(() ->
-                                        sample(
-                                                order().setPieceHeader(
-                                                                WireCodec.bytes(
-                                                                        io.holdfast.chunk.ChunkId
-                                                                                .of(new byte[32])))
-                                                        .build()))))
+        assertThat(refusal(catchThrowable(
+                        () -> sample(order().setPieceHeader(WireCodec.bytes(io.holdfast.chunk.ChunkId.of(new byte[32])))
+                                .build()))))
                 .isEqualTo(ErrorDetail.Code.NOT_FOUND);
-        assertThat(
-                        refusal(
-                                catchThrowable(() ->
-                                        sample(order().setTold(told(Long.MAX_VALUE)).build()))))
+        assertThat(refusal(catchThrowable(
+                        () -> sample(order().setTold(told(Long.MAX_VALUE)).build()))))
                 .isEqualTo(ErrorDetail.Code.FULL);
         assertThat(state(dir.resolve("cluster"))).isEqualTo(before);
         assertThat(sample(order().build()).getProblemsList()).isEmpty();
@@ -226,7 +212,8 @@ class RehearsalServiceTest {
     @Test
     void aSampleLeavesHalfOfTheDiskToOthers() throws Exception {
         long most = Files.getFileStore(dir).getUsableSpace() / 4 * 3;
-        for (Told told : List.of(told(most), Told.newBuilder().setFiles(1L << 50).build())) {
+        for (Told told :
+                List.of(told(most), Told.newBuilder().setFiles(1L << 50).build())) {
             assertThat(refusal(catchThrowable(() -> sample(order().setTold(told).build()))))
                     .isEqualTo(ErrorDetail.Code.FULL);
         }
@@ -235,56 +222,42 @@ class RehearsalServiceTest {
     @Test
     void productionRefusesARehearsalsTokensByType() throws Exception {
         Map<String, Integer> before = state(dir.resolve("cluster"));
-        DescribeRequest describe = DescribeRequest.newBuilder().setContext(drill()).build();
-        JobOrder run =
-                fixture.backupOrder(dir.resolve("source"), "full").setContext(drill()).build();
+        DescribeRequest describe =
+                DescribeRequest.newBuilder().setContext(drill()).build();
+        JobOrder run = fixture.backupOrder(dir.resolve("source"), "full")
+                .setContext(drill())
+                .build();
         // By certificate, whatever the context says; and by context, whatever the certificate says.
         for (ChannelCache as : new ChannelCache[] {fromSandbox, fromNode}) {
             var stub = MediaAgentGrpc.newBlockingStub(agent(as));
-            assertThat(refusal(catchThrowable(() -> stub.describe(describe))))
-                    .isEqualTo(ErrorDetail.Code.REHEARSAL);
-            assertThat(refusal(catchThrowable(() -> stub.run(run).hasNext())))
-                    .isEqualTo(ErrorDetail.Code.REHEARSAL);
-            StorageClient storage =
-                    new StorageClient(
-                            as.channel(
-                                    Endpoint.of("127.0.0.1", fixture.storageHost.port()),
-                                    Set.of("storage")),
-                            this::drill,
-                            StorageClient.Options.DEFAULT);
-            assertThat(refusal(catchThrowable(storage::status)))
-                    .isEqualTo(ErrorDetail.Code.REHEARSAL);
-            assertThat(
-                            refusal(
-                                    catchThrowable(() ->
-                                            storage.openReplicationSession(UUID.randomUUID()))))
+            assertThat(refusal(catchThrowable(() -> stub.describe(describe)))).isEqualTo(ErrorDetail.Code.REHEARSAL);
+            assertThat(refusal(catchThrowable(() -> stub.run(run).hasNext()))).isEqualTo(ErrorDetail.Code.REHEARSAL);
+            StorageClient storage = new StorageClient(
+                    as.channel(Endpoint.of("127.0.0.1", fixture.storageHost.port()), Set.of("storage")),
+                    this::drill,
+                    StorageClient.Options.DEFAULT);
+            assertThat(refusal(catchThrowable(storage::status))).isEqualTo(ErrorDetail.Code.REHEARSAL);
+            assertThat(refusal(catchThrowable(() -> storage.openReplicationSession(UUID.randomUUID()))))
                     .isEqualTo(ErrorDetail.Code.REHEARSAL);
         }
         assertThat(fixture.agentGuard.max()).isEqualTo(fixture.epoch);
         assertThat(state(dir.resolve("cluster"))).isEqualTo(before);
-        assertThat(fixture.backup(dir.resolve("source"), "full").outcome.getMessage()).isEmpty();
+        assertThat(fixture.backup(dir.resolve("source"), "full").outcome.getMessage())
+                .isEmpty();
     }
 
     @Test
     void aSandboxRefusesProduction() {
-        assertThat(
-                        refusal(
-                                catchThrowable(() ->
-                                        RehearsalGrpc.newBlockingStub(agent(fromNode))
-                                                .sample(order().build()))))
+        assertThat(refusal(catchThrowable(
+                        () -> RehearsalGrpc.newBlockingStub(agent(fromNode)).sample(order().build()))))
                 .isEqualTo(ErrorDetail.Code.UNAUTHORIZED);
-        assertThat(
-                        refusal(
-                                catchThrowable(() ->
-                                        sample(order().setContext(fixture.context()).build()))))
+        assertThat(refusal(catchThrowable(
+                        () -> sample(order().setContext(fixture.context()).build()))))
                 .isEqualTo(ErrorDetail.Code.REHEARSAL);
-        StorageClient storage =
-                new StorageClient(
-                        fromNode.channel(
-                                Endpoint.of("127.0.0.1", sandboxHost.port()),
-                                RehearsalService.ROLES),
-                        fixture::context,
-                        StorageClient.Options.DEFAULT);
+        StorageClient storage = new StorageClient(
+                fromNode.channel(Endpoint.of("127.0.0.1", sandboxHost.port()), RehearsalService.ROLES),
+                fixture::context,
+                StorageClient.Options.DEFAULT);
         assertThat(refusal(catchThrowable(storage::status))).isEqualTo(ErrorDetail.Code.REHEARSAL);
     }
 
@@ -308,12 +281,10 @@ class RehearsalServiceTest {
     @Test
     void nobodyElseReachesASample() throws Exception {
         Path folder = dir.resolve("cluster/agent/rehearsal");
-        Files.setPosixFilePermissions(
-                dir.resolve("source"), PosixFilePermissions.fromString("rwxrwxrwx"));
+        Files.setPosixFilePermissions(dir.resolve("source"), PosixFilePermissions.fromString("rwxrwxrwx"));
         backupOrder = fixture.backupOrder(dir.resolve("source"), "full").build();
         backup = fixture.run(backupOrder);
-        CompletableFuture<SampleReply> reply =
-                CompletableFuture.supplyAsync(() -> sample(order().build()));
+        CompletableFuture<SampleReply> reply = CompletableFuture.supplyAsync(() -> sample(order().build()));
         Set<String> seen = new HashSet<>();
         while (!reply.isDone()) {
             try {
@@ -345,16 +316,14 @@ class RehearsalServiceTest {
     }
 
     private void service(Path folder) {
-        var _ =
-                new RehearsalService(
-                        new RehearsalService.Options(
-                                fixture.agentTls.identity(),
-                                () -> fixture.keys,
-                                (_, _) -> {
-                                    throw new AssertionError();
-                                },
-                                folder,
-                                1));
+        var _ = new RehearsalService(new RehearsalService.Options(
+                fixture.agentTls.identity(),
+                () -> fixture.keys,
+                (_, _) -> {
+                    throw new AssertionError();
+                },
+                folder,
+                1));
     }
 
     @Test

@@ -38,7 +38,9 @@ import org.junit.jupiter.api.io.TempDir;
 class SnapshotMethodTest {
     private static final String AS_USER = "setpriv --reuid 4711 --regid 4711 --clear-groups ";
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final StuckStore stuck = new StuckStore();
     private BtrfsDisk disk;
     private AgentFixture fixture;
@@ -49,12 +51,8 @@ class SnapshotMethodTest {
     void start() throws Exception {
         top = dir.resolve("a disk");
         disk = BtrfsDisk.mount(dir.resolve("image"), top);
-        disk.sh(
-                "btrfs -q subvolume create vol; mkdir -p vol/db/deep; echo 1 >vol/db/a; echo 1 >vol/db/deep/b");
-        fixture =
-                new AgentFixture(
-                        dir.resolve("cluster"),
-                        stuck.over(new MemoryChunkStore(UUID.randomUUID())));
+        disk.sh("btrfs -q subvolume create vol; mkdir -p vol/db/deep; echo 1 >vol/db/a; echo 1 >vol/db/deep/b");
+        fixture = new AgentFixture(dir.resolve("cluster"), stuck.over(new MemoryChunkStore(UUID.randomUUID())));
     }
 
     @AfterEach
@@ -73,8 +71,7 @@ class SnapshotMethodTest {
     }
 
     private JobOrder.Builder order(String params, Path source) {
-        return fixture.backupOrder(source, "incremental")
-                .setInput(fixture.agentId("READ" + params, source.toString()));
+        return fixture.backupOrder(source, "incremental").setInput(fixture.agentId("READ" + params, source.toString()));
     }
 
     /** An order whose program after the snapshot is this script, run in the disk's top folder. */
@@ -98,9 +95,7 @@ class SnapshotMethodTest {
 
     private Run whole(JobOrder.Builder order) {
         Run run = run(order);
-        assertThat(run.outcome.getState())
-                .as("%s %s", run.outcome, run.log)
-                .isEqualTo(Outcome.State.COMPLETED);
+        assertThat(run.outcome.getState()).as("%s %s", run.outcome, run.log).isEqualTo(Outcome.State.COMPLETED);
         return run;
     }
 
@@ -114,9 +109,7 @@ class SnapshotMethodTest {
     @Test
     void theBackupIsTheMomentBetweenTheTwoPrograms() throws Exception {
         JobOrder.Builder order =
-                thenRun(
-                        "echo $HOLDFAST_STATE >vol/db/a; mv vol/db vol/moved",
-                        order(":snap", top.resolve("vol/db")));
+                thenRun("echo $HOLDFAST_STATE >vol/db/a; mv vol/db vol/moved", order(":snap", top.resolve("vol/db")));
         order.getBackupBuilder().setRunBefore(hook("freeze", "echo frozen >vol/db/a"));
         Path back = restored(whole(order));
         assertThat(back.resolve("a")).hasContent("frozen");
@@ -126,8 +119,7 @@ class SnapshotMethodTest {
 
     @Test
     void thePieceIsThatOfABackupWithoutSnapshotAndNothingIsReadTwice() throws Exception {
-        disk.sh(
-                """
+        disk.sh("""
                 btrfs -q subvolume create vol/db/deep/inner; echo 1 >vol/db/deep/inner/c
                 ln vol/db/a vol/db/link; chown 1:1 vol/db/deep/inner; chmod 750 vol/db/deep/inner
                 mkdir .holdfast-snapshots -m 700\
@@ -145,13 +137,13 @@ class SnapshotMethodTest {
             assertThat(next.getMountedList()).isEqualTo(first.outcome.getMountedList());
         }
         disk.sh("echo 22 >vol/db/deep/inner/c");
-        assertThat(whole(order(":snap", top)).outcome.getTotals().getBytesRead()).isEqualTo(3);
+        assertThat(whole(order(":snap", top)).outcome.getTotals().getBytesRead())
+                .isEqualTo(3);
     }
 
     @Test
     void subvolumesAndMountsBelowTheSourceAreHeldOrWarnedOf() throws Exception {
-        disk.sh(
-                """
+        disk.sh("""
                 cd vol/db; mkdir other memory bound ../../beside; touch file
                 btrfs -q subvolume create deep/inner; btrfs -q subvolume create deep/inner/most
                 btrfs -q subvolume create skipped; echo 1 >deep/inner/most/c; echo 1 >../../beside/c
@@ -159,32 +151,22 @@ class SnapshotMethodTest {
                 mount -t tmpfs none memory; echo 1 >memory/c
                 mount --bind ../../beside bound; mount --bind a file\
                 """);
-        try (BtrfsDisk other =
-                BtrfsDisk.mount(dir.resolve("image2"), top.resolve("vol/db/other"))) {
+        try (BtrfsDisk other = BtrfsDisk.mount(dir.resolve("image2"), top.resolve("vol/db/other"))) {
             other.sh("echo 1 >c");
-            JobOrder.Builder order =
-                    thenRun(
-                            "cd vol/db; for d in deep/inner/most other memory bound; do echo 2 >$d/c; done",
-                            order(":snap", top.resolve("vol/db")));
+            JobOrder.Builder order = thenRun(
+                    "cd vol/db; for d in deep/inner/most other memory bound; do echo 2 >$d/c; done",
+                    order(":snap", top.resolve("vol/db")));
             order.getBackupBuilder().addExclude("skipped");
             Run run = run(order);
             assertThat(run.logOf(LogLine.Level.INFO)).contains(": is read from 4 snapshots");
             assertThat(run.logOf(LogLine.Level.WARNING))
                     .satisfiesExactlyInAnyOrder(
-                            line ->
-                                    assertThat(line)
-                                            .startsWith("memory: ")
-                                            .contains("without a snapshot", "tmpfs"),
-                            line ->
-                                    assertThat(line)
-                                            .startsWith("bound: ")
-                                            .contains("only a part of its subvolume"),
-                            line ->
-                                    assertThat(line)
-                                            .startsWith("file: ")
-                                            .contains("a file is mounted"));
+                            line -> assertThat(line).startsWith("memory: ").contains("without a snapshot", "tmpfs"),
+                            line -> assertThat(line).startsWith("bound: ").contains("only a part of its subvolume"),
+                            line -> assertThat(line).startsWith("file: ").contains("a file is mounted"));
             Path back = dir.resolve("incomplete");
-            Run restore = fixture.run(fixture.restoreOrder(last, run.outcome, back).build());
+            Run restore =
+                    fixture.run(fixture.restoreOrder(last, run.outcome, back).build());
             assertThat(restore.outcome.getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
             assertThat(restore.logOf(LogLine.Level.WARNING))
                     .singleElement()
@@ -227,8 +209,7 @@ class SnapshotMethodTest {
         String sources = ":snap,source:%1$s/vol,source:%1$s/memory".formatted(top);
         Run run = run(thenRun("echo $HOLDFAST_STATE >told", order(sources, top)));
         assertThat(run.outcome.getState()).isEqualTo(Outcome.State.FAILED);
-        assertThat(run.outcome.getMessage())
-                .contains(top + "/memory", "nothing was backed up", "on tmpfs");
+        assertThat(run.outcome.getMessage()).contains(top + "/memory", "nothing was backed up", "on tmpfs");
         assertThat(top.resolve("told")).hasContent("FAILED");
     }
 
@@ -256,47 +237,30 @@ class SnapshotMethodTest {
                 .singleElement()
                 .satisfies(running -> assertThat(running).isEmpty());
         fixture.agent()
-                .cancel(
-                        CancelRequest.newBuilder()
-                                .setContext(fixture.context())
-                                .setJob(order.getJob())
-                                .build());
+                .cancel(CancelRequest.newBuilder()
+                        .setContext(fixture.context())
+                        .setJob(order.getJob())
+                        .build());
         stuck.released.countDown();
-        assertThat(AgentFixture.collect(events).outcome.getState())
-                .isEqualTo(Outcome.State.CANCELLED);
+        assertThat(AgentFixture.collect(events).outcome.getState()).isEqualTo(Outcome.State.CANCELLED);
         assertThat(disk.snapshots()).isEmpty();
     }
 
     /** A backup of an agent that does nothing more, as if it were killed, once its snapshot is taken. */
     private Method.FromSnapshot abandoned() throws IOException {
         UUID job = UUID.randomUUID();
-        CatalogRecord row =
-                new CatalogRecord(
-                        job,
-                        job,
-                        "c",
-                        "/",
-                        "files/full",
-                        "o",
-                        fixture.storageId("READ"),
-                        1,
-                        2,
-                        0,
-                        "main",
-                        Map.of());
-        Method.Backup backup =
-                new Method.Backup(
-                        Identifier.parse(fixture.agentId("READ:snap", top + "/vol")),
-                        new PieceWriter.Spec(job, row, Chunking.DEFAULT),
-                        fixture.keys,
-                        true,
-                        fixture.epoch,
-                        BackupOrder.getDefaultInstance());
+        CatalogRecord row = new CatalogRecord(
+                job, job, "c", "/", "files/full", "o", fixture.storageId("READ"), 1, 2, 0, "main", Map.of());
+        Method.Backup backup = new Method.Backup(
+                Identifier.parse(fixture.agentId("READ:snap", top + "/vol")),
+                new PieceWriter.Spec(job, row, Chunking.DEFAULT),
+                fixture.keys,
+                true,
+                fixture.epoch,
+                BackupOrder.getDefaultInstance());
         FilesMethod files = new FilesMethod("1", dir, 1, AgentFixture.AHEAD);
         return (Method.FromSnapshot)
-                new SnapshotMethod(
-                                files, dir.resolve("cluster/agent/snapshots"), AgentFixture.AHEAD)
-                        .source(backup);
+                new SnapshotMethod(files, dir.resolve("cluster/agent/snapshots"), AgentFixture.AHEAD).source(backup);
     }
 
     @Test
@@ -305,13 +269,12 @@ class SnapshotMethodTest {
         String name = Path.of(disk.snapshots().getFirst()).getFileName().toString();
         // The owner of the mount point hides the folder, and lays out what a careless agent would
         // delete.
-        disk.sh(
-                "chown 4711 .; mkdir victim; btrfs -q subvolume create victim/"
-                        + name
-                        + ";"
-                        + "btrfs -q subvolume snapshot vol .holdfast-snapshots/kept;"
-                        + AS_USER
-                        + "sh -c 'mv .holdfast-snapshots hidden; ln -s victim .holdfast-snapshots'");
+        disk.sh("chown 4711 .; mkdir victim; btrfs -q subvolume create victim/"
+                + name
+                + ";"
+                + "btrfs -q subvolume snapshot vol .holdfast-snapshots/kept;"
+                + AS_USER
+                + "sh -c 'mv .holdfast-snapshots hidden; ln -s victim .holdfast-snapshots'");
         fixture.service.close();
         fixture.agentHost.close();
         fixture.startAgent();
@@ -328,19 +291,17 @@ class SnapshotMethodTest {
                     .contains(".holdfast-snapshots is not a folder that root alone can reach");
         }
         disk.sh("echo 1 >.holdfast-snapshots/his");
-        assertThat(restored(whole(order("", top))).resolve(".holdfast-snapshots/his")).exists();
+        assertThat(restored(whole(order("", top))).resolve(".holdfast-snapshots/his"))
+                .exists();
     }
 
     @Test
     void anAgentSaysWhatItLacks() throws Exception {
         Method.FromSnapshot backup = abandoned();
-        assertThatThrownBy(() ->
-                        Unprivileged.without(
-                                1 << Unprivileged.CAP_SYS_ADMIN,
-                                () -> {
-                                    backup.take(new JobMonitor((_, _, _) -> {}));
-                                    return null;
-                                }))
+        assertThatThrownBy(() -> Unprivileged.without(1 << Unprivileged.CAP_SYS_ADMIN, () -> {
+                    backup.take(new JobMonitor((_, _, _) -> {}));
+                    return null;
+                }))
                 .hasMessageContainingAll("CAP_SYS_ADMIN", "as root");
         disk.sh("mount -o remount,bind,ro .");
         assertThat(run(order(":snap", top.resolve("vol"))).outcome.getMessage())

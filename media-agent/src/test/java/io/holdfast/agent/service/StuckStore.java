@@ -51,19 +51,14 @@ final class StuckStore {
     }
 
     ChunkStore over(ChunkStore store) {
-        return (ChunkStore)
-                Proxy.newProxyInstance(
-                        StuckStore.class.getClassLoader(),
-                        new Class<?>[] {ChunkStore.class},
-                        (proxy, method, args) -> {
-                            try {
-                                Object answer = method.invoke(store, args);
-                                return answer instanceof ClientVisibleFrames.Frames lent
-                                        ? new Frames(lent)
-                                        : answer;
-                            } catch (InvocationTargetException e) {
-                                throw e.getCause();
-                            }
-                        });
+        return (ChunkStore) Proxy.newProxyInstance(
+                StuckStore.class.getClassLoader(), new Class<?>[] {ChunkStore.class}, (proxy, method, args) -> {
+                    try {
+                        Object answer = method.invoke(store, args);
+                        return answer instanceof ClientVisibleFrames.Frames lent ? new Frames(lent) : answer;
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
     }
 }

@@ -54,10 +54,10 @@ import org.junit.jupiter.api.io.TempDir;
 class DeviceSettingsHandlerTest {
     private static final TestPki PKI = new TestPki();
     private static final TlsMaterial OPERATOR = PKI.member("operator", "ada");
-    private static final List<TagRule> RULES =
-            List.of(new TagRule("North", false, 0), new TagRule("*South", true, 1));
+    private static final List<TagRule> RULES = List.of(new TagRule("North", false, 0), new TagRule("*South", true, 1));
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private final Instant now = Instant.now();
 
@@ -82,11 +82,10 @@ class DeviceSettingsHandlerTest {
 
         @Override
         public List<Setting> readSettings() {
-            return List.of(
-                    Setting.newBuilder()
-                            .setName("v")
-                            .setValue(ByteString.copyFromUtf8(value))
-                            .build());
+            return List.of(Setting.newBuilder()
+                    .setName("v")
+                    .setValue(ByteString.copyFromUtf8(value))
+                    .build());
         }
 
         @Override
@@ -109,10 +108,9 @@ class DeviceSettingsHandlerTest {
                     .setIdentifier("10.10.33.33:7890?READ:SETTINGS:TAG")
                     .setJob(WireCodec.bytes(id))
                     .setPiece(WireCodec.bytes(id))
-                    .setFields(
-                            PieceFields.newBuilder()
-                                    .setClient(WireCodec.bytes(id))
-                                    .setClientName(tag))
+                    .setFields(PieceFields.newBuilder()
+                            .setClient(WireCodec.bytes(id))
+                            .setClientName(tag))
                     .build();
         }
 
@@ -122,8 +120,7 @@ class DeviceSettingsHandlerTest {
 
         boolean take(WriteSettingsRequest.Builder request) throws IOException {
             return device().write(
-                            request.setIdentifier(
-                                            "10.10.33.35:8890?WRITE:SETTINGS,catalog:main:TAG+SETTINGS")
+                            request.setIdentifier("10.10.33.35:8890?WRITE:SETTINGS,catalog:main:TAG+SETTINGS")
                                     .build(),
                             this)
                     .getChanged();
@@ -148,26 +145,14 @@ class DeviceSettingsHandlerTest {
         return header(piece).recover(TestKeys.RECOVERY.getPrivate());
     }
 
-    private WriteSettingsRequest.Builder order(Thing to, TlsMaterial signer, Instant signed)
-            throws Exception {
-        GroupRestoreOrderCrypto.Maker maker =
-                new GroupRestoreOrderCrypto.Maker(UUID.randomUUID(), new SecureRandom());
+    private WriteSettingsRequest.Builder order(Thing to, TlsMaterial signer, Instant signed) throws Exception {
+        GroupRestoreOrderCrypto.Maker maker = new GroupRestoreOrderCrypto.Maker(UUID.randomUUID(), new SecureRandom());
         return WriteSettingsRequest.newBuilder()
                 .setPiece(south)
-                .setGroup(
-                        GroupKey.newBuilder()
-                                .setOrder(
-                                        maker.sign(
-                                                List.of(root(north), root(south)),
-                                                RULES,
-                                                signed,
-                                                signer))
-                                .addPads(
-                                        maker.pad(
-                                                to.id, OPERATOR.chain().getFirst().getPublicKey()))
-                                .addPads(
-                                        maker.pad(
-                                                to.id, to.tls.chain().getFirst().getPublicKey())));
+                .setGroup(GroupKey.newBuilder()
+                        .setOrder(maker.sign(List.of(root(north), root(south)), RULES, signed, signer))
+                        .addPads(maker.pad(to.id, OPERATOR.chain().getFirst().getPublicKey()))
+                        .addPads(maker.pad(to.id, to.tls.chain().getFirst().getPublicKey())));
     }
 
     private void assertRefused(Thing thing, WriteSettingsRequest.Builder request, String why) {
@@ -180,8 +165,7 @@ class DeviceSettingsHandlerTest {
 
     @Test
     void itsOwnPieceNeedsNoSignatureAndAnothersDoes() throws Exception {
-        WriteSettingsRequest.Builder own =
-                WriteSettingsRequest.newBuilder().setPiece(house.piece());
+        WriteSettingsRequest.Builder own = WriteSettingsRequest.newBuilder().setPiece(house.piece());
         assertThat(house.take(own)).isFalse();
         house.value = "spoilt";
 
@@ -207,24 +191,20 @@ class DeviceSettingsHandlerTest {
 
     @Test
     void aStolenNodeCanChangeNothingOfAnOrder() throws Exception {
-        assertRefused(
-                house, order(house, OPERATOR, now).setPiece(north), "gives another one to its tag");
+        assertRefused(house, order(house, OPERATOR, now).setPiece(north), "gives another one to its tag");
         assertRefused(
                 house,
                 order(house, OPERATOR, now).setPiece(south.toBuilder().setData(north.getData())),
                 "do not belong together");
         assertRefused(
-                new Thing("Acme South", "not in the group"),
-                order(house, OPERATOR, now),
-                "not made for this device");
+                new Thing("Acme South", "not in the group"), order(house, OPERATOR, now), "not made for this device");
         Thing east = new Thing("East", "factory");
         assertRefused(east, order(east, OPERATOR, now), "none of its rules fits");
         assertRefused(house, order(house, OPERATOR, now.minus(Duration.ofDays(8))), "seven days");
         assertRefused(house, order(house, OPERATOR, now.plus(Duration.ofDays(2))), "seven days");
         assertRefused(house, order(house, PKI.member("node", "l1"), now), "not an operator");
         assertRefused(house, order(house, house.tls, now), "not an operator");
-        assertRefused(
-                house, order(house, PKI.operator("viewer"), now), "without restore permission");
+        assertRefused(house, order(house, PKI.operator("viewer"), now), "without restore permission");
 
         WriteSettingsRequest.Builder swapped = order(house, OPERATOR, now).setPiece(north);
         GroupOrder.Builder order = swapped.getGroupBuilder().getOrderBuilder();
@@ -244,54 +224,43 @@ class DeviceSettingsHandlerTest {
         assertThat(house.take(granted(piece, OPERATOR))).isTrue();
     }
 
-    private WriteSettingsRequest.Builder granted(SettingsPiece piece, TlsMaterial signer)
-            throws Exception {
+    private WriteSettingsRequest.Builder granted(SettingsPiece piece, TlsMaterial signer) throws Exception {
         return WriteSettingsRequest.newBuilder()
                 .setPiece(piece)
-                .setGrant(
-                        ReadGrantCrypto.create(
-                                header(piece),
-                                root(piece),
-                                List.of(house.tls.chain().getFirst().getPublicKey()),
-                                signer));
+                .setGrant(ReadGrantCrypto.create(
+                        header(piece),
+                        root(piece),
+                        List.of(house.tls.chain().getFirst().getPublicKey()),
+                        signer));
     }
 
     @Test
     void aNodeTakesOnlyThePieceThatItHasOrdered() throws Exception {
         CatalogRecord ordered = WireCodec.record(house.id, house.backup().getFields());
         SettingsPiece good = house.piece();
-        assertThat(
-                        SettingsPieceCodec.requireMatchesOrder(
-                                        good, house.tag, ordered, house.id, TestKeys.DOMAIN)
-                                .record()
-                                .optional())
+        assertThat(SettingsPieceCodec.requireMatchesOrder(good, house.tag, ordered, house.id, TestKeys.DOMAIN)
+                        .record()
+                        .optional())
                 .containsEntry("tag", house.tag);
         // With that root in a piece of its own, a thief's session would reach the model's frames.
         PieceHeader reaching =
-                PieceHeader.seal(
-                        header(good).record(),
-                        house.id,
-                        false,
-                        Chunking.DEFAULT,
-                        root(south),
-                        house.keys);
+                PieceHeader.seal(header(good).record(), house.id, false, Chunking.DEFAULT, root(south), house.keys);
 
-        for (SettingsPiece wrong :
-                List.of(
-                        south,
-                        good.toBuilder().setData(south.getData()).build(),
-                        good.toBuilder().setHeader(ByteString.copyFrom(reaching.frame())).build(),
-                        SettingsPieceCodec.seal(
-                                "North", house.readSettings(), ordered, house.id, house.keys),
-                        SettingsPieceCodec.seal(
-                                house.tag,
-                                house.readSettings(),
-                                ordered.with(0, Map.of("lock", "P999D")),
-                                house.id,
-                                house.keys))) {
-            assertThatThrownBy(() ->
-                            SettingsPieceCodec.requireMatchesOrder(
-                                    wrong, house.tag, ordered, house.id, TestKeys.DOMAIN))
+        for (SettingsPiece wrong : List.of(
+                south,
+                good.toBuilder().setData(south.getData()).build(),
+                good.toBuilder()
+                        .setHeader(ByteString.copyFrom(reaching.frame()))
+                        .build(),
+                SettingsPieceCodec.seal("North", house.readSettings(), ordered, house.id, house.keys),
+                SettingsPieceCodec.seal(
+                        house.tag,
+                        house.readSettings(),
+                        ordered.with(0, Map.of("lock", "P999D")),
+                        house.id,
+                        house.keys))) {
+            assertThatThrownBy(() -> SettingsPieceCodec.requireMatchesOrder(
+                            wrong, house.tag, ordered, house.id, TestKeys.DOMAIN))
                     .isInstanceOf(StoreException.Corrupt.class);
         }
         assertThatThrownBy(() -> new Thing("North", "x").device().read(house.backup(), house))
@@ -303,15 +272,15 @@ class DeviceSettingsHandlerTest {
     void aHeaderWithAnotherTagThanItsSettingsIsRefused() throws Exception {
         SettingsPiece good = house.piece();
         CatalogRecord record = header(good).record();
-        PieceHeader lying =
-                PieceHeader.seal(
-                        record.with(record.sizeBytes(), Map.of("tag", "Doorlock")),
-                        house.id,
-                        false,
-                        Chunking.DEFAULT,
-                        root(good),
-                        house.keys);
-        SettingsPiece sent = good.toBuilder().setHeader(ByteString.copyFrom(lying.frame())).build();
+        PieceHeader lying = PieceHeader.seal(
+                record.with(record.sizeBytes(), Map.of("tag", "Doorlock")),
+                house.id,
+                false,
+                Chunking.DEFAULT,
+                root(good),
+                house.keys);
+        SettingsPiece sent =
+                good.toBuilder().setHeader(ByteString.copyFrom(lying.frame())).build();
 
         assertThatThrownBy(() -> SettingsPieceCodec.open(sent, piece -> piece.open(house.keys)))
                 .hasMessageContaining("another tag");
@@ -323,30 +292,25 @@ class DeviceSettingsHandlerTest {
         String value = "x".repeat(SettingsPieceCodec.MAX_BYTES - 100);
         south = new Thing("South", value).piece();
         WriteSettingsRequest request = order(house, OPERATOR, now).build();
-        GroupOrderBody body = GroupOrderBody.parseFrom(request.getGroup().getOrder().getBody());
+        GroupOrderBody body =
+                GroupOrderBody.parseFrom(request.getGroup().getOrder().getBody());
 
         KeyAgreement ecdh = KeyAgreement.getInstance("ECDH");
         ecdh.init(house.tls.key());
         ecdh.doPhase(
                 KeyFactory.getInstance("EC")
-                        .generatePublic(new X509EncodedKeySpec(body.getEphemeral().toByteArray())),
+                        .generatePublic(
+                                new X509EncodedKeySpec(body.getEphemeral().toByteArray())),
                 true);
-        byte[] info =
-                ByteBuffer.allocate(33)
-                        .put(body.getJob().toByteArray())
-                        .putLong(house.id.getMostSignificantBits())
-                        .putLong(house.id.getLeastSignificantBits())
-                        .put((byte) 1)
-                        .array();
-        byte[] key =
-                Arrays.copyOf(
-                        hmac(
-                                hmac(
-                                        "holdfast group restore 1"
-                                                .getBytes(StandardCharsets.US_ASCII),
-                                        ecdh.generateSecret()),
-                                info),
-                        16);
+        byte[] info = ByteBuffer.allocate(33)
+                .put(body.getJob().toByteArray())
+                .putLong(house.id.getMostSignificantBits())
+                .putLong(house.id.getLeastSignificantBits())
+                .put((byte) 1)
+                .array();
+        byte[] key = Arrays.copyOf(
+                hmac(hmac("holdfast group restore 1".getBytes(StandardCharsets.US_ASCII), ecdh.generateSecret()), info),
+                16);
         for (int i = 0; i < 16; i++) {
             key[i] ^= request.getGroup().getPads(1).byteAt(i);
         }
@@ -356,11 +320,10 @@ class DeviceSettingsHandlerTest {
         byte[] data = gcm(Arrays.copyOfRange(root, 9, 41), 0, request.getPiece().getData(), 32);
 
         assertThat(data[0]).as("codec").isZero();
-        assertThat(
-                        SettingsDocument.parseFrom(Arrays.copyOfRange(data, 5, data.length))
-                                .getSettings(0)
-                                .getValue()
-                                .toStringUtf8())
+        assertThat(SettingsDocument.parseFrom(Arrays.copyOfRange(data, 5, data.length))
+                        .getSettings(0)
+                        .getValue()
+                        .toStringUtf8())
                 .isEqualTo(value);
         assertThat(request.getSerializedSize()).isLessThan(260 << 10);
     }
@@ -377,7 +340,8 @@ class DeviceSettingsHandlerTest {
         cipher.init(
                 Cipher.DECRYPT_MODE,
                 new SecretKeySpec(key, "AES"),
-                new GCMParameterSpec(128, ByteBuffer.allocate(12).putInt(8, nonce).array()));
+                new GCMParameterSpec(
+                        128, ByteBuffer.allocate(12).putInt(8, nonce).array()));
         cipher.updateAAD(all.substring(0, clear).toByteArray());
         return cipher.doFinal(all.substring(clear).toByteArray());
     }

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FolderSettingsAdapterTest {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private Path folder(String name) throws IOException {
         Path folder = Files.createDirectories(temp.resolve(name).resolve("app"));
@@ -28,16 +29,14 @@ class FolderSettingsAdapterTest {
 
     private static SettingsAdapter adapter(Path folder) {
         return SettingsAdapterFactory.parse(
-                "{\"folder\": \"%s\", \"tagFile\": \"%s/tag\", \"keep\": [\"*.key\"]}"
-                        .formatted(folder, folder));
+                "{\"folder\": \"%s\", \"tagFile\": \"%s/tag\", \"keep\": [\"*.key\"]}".formatted(folder, folder));
     }
 
     @Test
     void aFolderBecomesLikeAnotherButForWhatIsItsOwn() throws IOException {
         Path model = folder("model");
         Files.writeString(Files.createDirectory(model.resolve("conf.d")).resolve("secret"), "pin");
-        Files.setPosixFilePermissions(
-                model.resolve("conf.d/secret"), PosixFilePermissions.fromString("r--r-----"));
+        Files.setPosixFilePermissions(model.resolve("conf.d/secret"), PosixFilePermissions.fromString("r--r-----"));
         Files.createSymbolicLink(model.resolve("enabled"), Path.of("conf.d/secret"));
         Path house = folder("house");
         Files.writeString(house.resolve("stale.conf"), "old");
@@ -63,37 +62,30 @@ class FolderSettingsAdapterTest {
         List<Setting> before = adapter(house).readSettings();
         Setting top = before.getFirst();
         Setting file = before.getLast();
-        Setting link =
-                Setting.newBuilder()
-                        .setName("out")
-                        .setKind(Setting.Kind.LINK)
-                        .setValue(ByteString.copyFromUtf8(temp.toString()))
-                        .build();
+        Setting link = Setting.newBuilder()
+                .setName("out")
+                .setKind(Setting.Kind.LINK)
+                .setValue(ByteString.copyFromUtf8(temp.toString()))
+                .build();
 
-        for (List<Setting> wrong :
-                List.of(
-                        List.of(top, named(file, "../escaped")),
-                        List.of(top, named(file, temp + "/escaped")),
-                        List.of(top, link, named(file, "out/escaped")),
-                        List.of(top, link, named(file, "out")),
-                        List.of(top, named(file, "a\0b")),
-                        List.of(top, file.toBuilder().setUser("nobody-here").build()),
-                        List.of(named(link, "")),
-                        List.<Setting>of())) {
-            assertThatThrownBy(() -> adapter(house).writeSettings(wrong))
-                    .isInstanceOf(IOException.class);
+        for (List<Setting> wrong : List.of(
+                List.of(top, named(file, "../escaped")),
+                List.of(top, named(file, temp + "/escaped")),
+                List.of(top, link, named(file, "out/escaped")),
+                List.of(top, link, named(file, "out")),
+                List.of(top, named(file, "a\0b")),
+                List.of(top, file.toBuilder().setUser("nobody-here").build()),
+                List.of(named(link, "")),
+                List.<Setting>of())) {
+            assertThatThrownBy(() -> adapter(house).writeSettings(wrong)).isInstanceOf(IOException.class);
             assertThat(adapter(house).readSettings()).isEqualTo(before);
         }
         assertThat(temp.toFile().list()).containsExactly("house");
         assertThat(temp.resolve("house").toFile().list()).containsExactly("app");
 
         adapter(house)
-                .writeSettings(
-                        List.of(
-                                top,
-                                file.toBuilder().setMode(06755).build(),
-                                named(file, "host.key"),
-                                named(file, "tag")));
+                .writeSettings(List.of(
+                        top, file.toBuilder().setMode(06755).build(), named(file, "host.key"), named(file, "tag")));
 
         assertThat((int) Files.getAttribute(house.resolve("app.conf"), "unix:mode") & 07777)
                 .isEqualTo(0755);
@@ -151,19 +143,15 @@ class FolderSettingsAdapterTest {
         assertThatThrownBy(() -> SettingsAdapterFactory.load(file))
                 .hasMessageContainingAll("There is no " + file, "keys folder")
                 .hasMessageNotContaining("\"");
-        Files.write(
-                file,
-                "{\"folder\": \"/srv/Büro\", \"tag\": \"t\"}"
-                        .getBytes(Charset.forName("windows-1252")));
+        Files.write(file, "{\"folder\": \"/srv/Büro\", \"tag\": \"t\"}".getBytes(Charset.forName("windows-1252")));
         assertThat(SettingsAdapterFactory.load(file)).isInstanceOf(FolderSettingsAdapter.class);
 
-        for (String wrong :
-                List.of(
-                        "{\"headers\": {\"Authorization\": \"s3cret\"} oops",
-                        "{\"urls\": {\"a\": \"http://u:s3cret@h/\"}, \"tag\": \"t\"}",
-                        "{\"urls\": {\"a\": \"file:///s3cret\"}, \"tag\": \"t\"}",
-                        "{\"folder\": \"/etc\", \"tag\": \"t\"}",
-                        "{\"folder\": \"/etc/app\"}")) {
+        for (String wrong : List.of(
+                "{\"headers\": {\"Authorization\": \"s3cret\"} oops",
+                "{\"urls\": {\"a\": \"http://u:s3cret@h/\"}, \"tag\": \"t\"}",
+                "{\"urls\": {\"a\": \"file:///s3cret\"}, \"tag\": \"t\"}",
+                "{\"folder\": \"/etc\", \"tag\": \"t\"}",
+                "{\"folder\": \"/etc/app\"}")) {
             Files.writeString(file, wrong);
             assertThatThrownBy(() -> SettingsAdapterFactory.load(file))
                     .hasMessageContaining("is wrong: expected")

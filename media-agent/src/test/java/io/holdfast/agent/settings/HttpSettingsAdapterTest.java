@@ -32,27 +32,19 @@ class HttpSettingsAdapterTest {
         bodies.put("/heat", "{\"serial\": \"A1\", \"target\": 21.5}");
         bodies.put("/times", "{\"night\": \"22:00\"}");
         device = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
-        device.createContext(
-                "/",
-                call -> {
-                    String path = call.getRequestURI().getPath();
-                    int status =
-                            "Bearer t".equals(call.getRequestHeaders().getFirst("Authorization"))
-                                    ? failing.getOrDefault(
-                                            call.getRequestMethod() + " " + path, 200)
-                                    : 401;
-                    if (status == 200 && call.getRequestMethod().equals("PUT")) {
-                        bodies.put(
-                                path,
-                                new String(
-                                        call.getRequestBody().readAllBytes(),
-                                        StandardCharsets.UTF_8));
-                    }
-                    call.getResponseHeaders().add("Location", "/info");
-                    call.sendResponseHeaders(status, 0);
-                    call.getResponseBody().write(bodies.get(path).getBytes(StandardCharsets.UTF_8));
-                    call.close();
-                });
+        device.createContext("/", call -> {
+            String path = call.getRequestURI().getPath();
+            int status = "Bearer t".equals(call.getRequestHeaders().getFirst("Authorization"))
+                    ? failing.getOrDefault(call.getRequestMethod() + " " + path, 200)
+                    : 401;
+            if (status == 200 && call.getRequestMethod().equals("PUT")) {
+                bodies.put(path, new String(call.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+            }
+            call.getResponseHeaders().add("Location", "/info");
+            call.sendResponseHeaders(status, 0);
+            call.getResponseBody().write(bodies.get(path).getBytes(StandardCharsets.UTF_8));
+            call.close();
+        });
         device.start();
     }
 
@@ -66,8 +58,7 @@ class HttpSettingsAdapterTest {
                 """
                 {"urls": {"heat": "URL/heat", "times": "URL/times"}, "keep": ["serial"],
                  "tagUrl": "URL/info", "tagFields": ["vendor", "model"], "headers": {"Authorization": "Bearer t"}}
-                """
-                        .replace("URL", "http://127.0.0.1:" + device.getAddress().getPort()));
+                """.replace("URL", "http://127.0.0.1:" + device.getAddress().getPort()));
     }
 
     @Test
@@ -79,8 +70,7 @@ class HttpSettingsAdapterTest {
 
         assertThat(adapter().tag()).isEqualTo("Acme 7");
         assertThat(model.toString()).doesNotContain("A1");
-        assertThat(Json.parse(bodies.get("/heat")))
-                .isEqualTo(Json.parse("{\"serial\": \"B2\", \"target\": 21.5}"));
+        assertThat(Json.parse(bodies.get("/heat"))).isEqualTo(Json.parse("{\"serial\": \"B2\", \"target\": 21.5}"));
         assertThat(adapter().readSettings()).isEqualTo(model);
     }
 
@@ -98,8 +88,7 @@ class HttpSettingsAdapterTest {
                 .isExactlyInstanceOf(IOException.class)
                 .hasMessageContaining("status 400");
         failing.put("PUT /heat", 500);
-        assertThatThrownBy(() -> adapter.writeSettings(model))
-                .isInstanceOf(RemoteException.Unknown.class);
+        assertThatThrownBy(() -> adapter.writeSettings(model)).isInstanceOf(RemoteException.Unknown.class);
         failing.put("GET /heat", 302);
         assertThatThrownBy(adapter::readSettings)
                 .isExactlyInstanceOf(IOException.class)
@@ -115,14 +104,10 @@ class HttpSettingsAdapterTest {
         Map<String, String> before = Map.copyOf(bodies);
         List<Setting> model = adapter().readSettings();
 
-        assertThatThrownBy(() ->
-                        adapter()
-                                .writeSettings(
-                                        List.of(
-                                                model.getFirst(),
-                                                model.getLast().toBuilder()
-                                                        .setName("../info")
-                                                        .build())))
+        assertThatThrownBy(() -> adapter()
+                        .writeSettings(List.of(
+                                model.getFirst(),
+                                model.getLast().toBuilder().setName("../info").build())))
                 .hasMessageContaining("other settings");
         assertThat(bodies).isEqualTo(before);
         bodies.put("/heat", "x".repeat(2 * SettingsPieceCodec.MAX_BYTES));

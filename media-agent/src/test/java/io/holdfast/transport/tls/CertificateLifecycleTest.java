@@ -65,7 +65,9 @@ class CertificateLifecycleTest {
     private static final Duration DAY = Duration.ofDays(1);
     private static final char[] PASSPHRASE = "correct horse".toCharArray();
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private final TestPki pki = new TestPki();
     private final List<AutoCloseable> open = new ArrayList<>();
     private CertificateAuthority members;
@@ -74,9 +76,7 @@ class CertificateLifecycleTest {
     @BeforeEach
     void issuers() throws IOException {
         pki.local.save(folder.resolve("members"));
-        members =
-                CertificateAuthority.load(
-                        folder.resolve("members"), InstantSource.system(), new SecureRandom());
+        members = CertificateAuthority.load(folder.resolve("members"), InstantSource.system(), new SecureRandom());
         agents = members.createAgentIssuer("l1", DAY.multipliedBy(9));
     }
 
@@ -100,7 +100,8 @@ class CertificateLifecycleTest {
     }
 
     private static String revoke(TlsMaterial operator, String... subjects) {
-        return Revocation.sign(operator, List.of(subjects), InstantSource.system()).text();
+        return Revocation.sign(operator, List.of(subjects), InstantSource.system())
+                .text();
     }
 
     // ---------------------------------------------------------------- issuers
@@ -114,22 +115,16 @@ class CertificateLifecycleTest {
             }
         }
         CertificateAuthority again =
-                CertificateAuthority.open(
-                        folder.resolve("ca"),
-                        PASSPHRASE,
-                        InstantSource.system(),
-                        new SecureRandom());
+                CertificateAuthority.open(folder.resolve("ca"), PASSPHRASE, InstantSource.system(), new SecureRandom());
         assertThat(judge(again.enrol("storage", "s1", DAY, List.of())).id()).isEqualTo("s1");
-        assertThatThrownBy(() ->
-                        CertificateAuthority.open(
-                                folder.resolve("ca"),
-                                "battery staple".toCharArray(),
-                                InstantSource.system(),
-                                new SecureRandom()))
+        assertThatThrownBy(() -> CertificateAuthority.open(
+                        folder.resolve("ca"),
+                        "battery staple".toCharArray(),
+                        InstantSource.system(),
+                        new SecureRandom()))
                 .isInstanceOf(WrongPassphrase.class);
         assertThatThrownBy(() ->
-                        CertificateAuthority.load(
-                                folder.resolve("ca"), InstantSource.system(), new SecureRandom()))
+                        CertificateAuthority.load(folder.resolve("ca"), InstantSource.system(), new SecureRandom()))
                 .isInstanceOf(IOException.class);
     }
 
@@ -147,8 +142,7 @@ class CertificateLifecycleTest {
         }
         assertThatThrownBy(() -> pki.member("node", "l1").verifyPeer(agents.chain()))
                 .isInstanceOf(CertificateException.class);
-        assertThatThrownBy(() -> agents.createAgentIssuer("x", DAY))
-                .isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> agents.createAgentIssuer("x", DAY)).isInstanceOf(IllegalStateException.class);
     }
 
     @Test
@@ -168,19 +162,15 @@ class CertificateLifecycleTest {
         RevocationList known = list("known", agent);
         ClientKeysFile.save(TestKeys.of(UUID.randomUUID()), folder.resolve("id"));
         AgentKeyring keys = new AgentKeyring(folder.resolve("id"));
-        GrpcServerHost host =
-                GrpcServerHost.builder(agent)
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(
-                                new CredentialUpdateService(agent, known, keys),
-                                CredentialUpdateService.ROLES)
-                        .start();
+        GrpcServerHost host = GrpcServerHost.builder(agent)
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(new CredentialUpdateService(agent, known, keys), CredentialUpdateService.ROLES)
+                .start();
         open.add(host);
-        ManagedChannel channel =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", host.port()),
-                        node,
-                        agent.chain().get(0).getPublicKey());
+        ManagedChannel channel = GrpcTls.channel(
+                Endpoint.of("127.0.0.1", host.port()),
+                node,
+                agent.chain().get(0).getPublicKey());
         open.add(channel::shutdownNow);
         var renewed = agents.renew(agent.chain().get(0), DAY.multipliedBy(2));
         TellRequest.Builder request = TellRequest.newBuilder();
@@ -192,24 +182,18 @@ class CertificateLifecycleTest {
         assertThat(TlsMaterial.load(folder.resolve("id")).chain()).isEqualTo(renewed);
         assertThat(renewed.get(0).getSubjectAlternativeNames().toString()).contains("127.0.0.1");
         ManagedChannel again =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", host.port()),
-                        node,
-                        Set.of(PeerIdentity.AGENT_ROLE));
+                GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), node, Set.of(PeerIdentity.AGENT_ROLE));
         open.add(again::shutdownNow);
-        assertThat(
-                        CertificatesGrpc.newBlockingStub(again)
-                                .tell(TellRequest.getDefaultInstance())
-                                .getRevocationsDigest())
+        assertThat(CertificatesGrpc.newBlockingStub(again)
+                        .tell(TellRequest.getDefaultInstance())
+                        .getRevocationsDigest())
                 .isEqualTo(known.digest());
 
         // What is another's, or of another key, or ends no later, changes nothing.
-        for (MemberCredentials other :
-                List.of(
-                        agents.enrol("agent", "c2", DAY.multipliedBy(5), List.of()),
-                        agents.enrol("agent", "c1", DAY.multipliedBy(5), List.of()))) {
-            assertThatThrownBy(() -> agent.renew(other.chain()))
-                    .hasMessageContaining("its key stays");
+        for (MemberCredentials other : List.of(
+                agents.enrol("agent", "c2", DAY.multipliedBy(5), List.of()),
+                agents.enrol("agent", "c1", DAY.multipliedBy(5), List.of()))) {
+            assertThatThrownBy(() -> agent.renew(other.chain())).hasMessageContaining("its key stays");
         }
         assertThat(agent.renew(agents.renew(renewed.get(0), DAY))).isFalse();
         assertThat(agent.chain()).isEqualTo(renewed);
@@ -219,11 +203,10 @@ class CertificateLifecycleTest {
     void whoHasNotTheRecordedKeyIsNotRenewed() throws Exception {
         TlsMaterial thief = of(agents.enrol("agent", "c1", DAY, List.of()));
         GrpcServerHost host = serve(thief);
-        ManagedChannel channel =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", host.port()),
-                        pki.member("node", "l1"),
-                        pki.member("agent", "c1").chain().get(0).getPublicKey());
+        ManagedChannel channel = GrpcTls.channel(
+                Endpoint.of("127.0.0.1", host.port()),
+                pki.member("node", "l1"),
+                pki.member("agent", "c1").chain().get(0).getPublicKey());
         open.add(channel::shutdownNow);
         assertThat(refused(channel)).hasMessageContaining("it does not have the registered key");
     }
@@ -249,9 +232,7 @@ class CertificateLifecycleTest {
 
         assertThat(list.addAll(List.of(good))).isTrue();
         assertThat(list.addAll(List.of(good))).isFalse();
-        assertThat(judgedBy(node, agent))
-                .hasMessageContaining("agent/c1")
-                .hasMessageContaining("revoked");
+        assertThat(judgedBy(node, agent)).hasMessageContaining("agent/c1").hasMessageContaining("revoked");
         TlsMaterial restarted = pki.member("node", "l1");
         restarted.setRevocations(list("r", restarted));
         assertThat(judgedBy(restarted, agent)).hasMessageContaining("revoked");
@@ -260,8 +241,7 @@ class CertificateLifecycleTest {
         // The same client is enrolled anew: its certificate begins after the revocation.
         var pair = CertificateAuthority.generateKeyPair(new SecureRandom());
         Instant begins = list.revokedUntil("agent/c1").orElseThrow().plusSeconds(1);
-        var anew =
-                agents.issue("agent", "c1", pair.getPublic(), begins, begins.plus(DAY), List.of());
+        var anew = agents.issue("agent", "c1", pair.getPublic(), begins, begins.plus(DAY), List.of());
         list.check(anew.get(0));
     }
 
@@ -301,7 +281,9 @@ class CertificateLifecycleTest {
     private static final class Who extends MediaAgentGrpc.MediaAgentImplBase {
         @Override
         public void describe(DescribeRequest request, StreamObserver<DescribeReply> replies) {
-            replies.onNext(DescribeReply.newBuilder().setId(PeerIdentity.current().id()).build());
+            replies.onNext(DescribeReply.newBuilder()
+                    .setId(PeerIdentity.current().id())
+                    .build());
             replies.onCompleted();
         }
 
@@ -337,22 +319,19 @@ class CertificateLifecycleTest {
     }
 
     private GrpcServerHost serve(TlsMaterial tls) throws IOException {
-        GrpcServerHost host =
-                GrpcServerHost.builder(tls)
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(new Who())
-                        .service(new Store())
-                        .start();
+        GrpcServerHost host = GrpcServerHost.builder(tls)
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(new Who())
+                .service(new Store())
+                .start();
         open.add(host);
         return host;
     }
 
     private static RemoteException refused(ManagedChannel channel) {
-        Throwable thrown =
-                catchThrowable(() ->
-                        MediaAgentGrpc.newBlockingStub(channel)
-                                .withDeadlineAfter(10, TimeUnit.SECONDS)
-                                .describe(DescribeRequest.getDefaultInstance()));
+        Throwable thrown = catchThrowable(() -> MediaAgentGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(10, TimeUnit.SECONDS)
+                .describe(DescribeRequest.getDefaultInstance()));
         assertThat(thrown).isInstanceOf(StatusRuntimeException.class);
         return RpcErrors.of((StatusRuntimeException) thrown);
     }
@@ -362,8 +341,7 @@ class CertificateLifecycleTest {
         node.setRevocations(list);
         GrpcServerHost host = serve(node);
         TlsMaterial agent = of(agents.enrol("agent", "c1", DAY, List.of()));
-        ManagedChannel channel =
-                GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), agent, Set.of("node"));
+        ManagedChannel channel = GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), agent, Set.of("node"));
         open.add(channel::shutdownNow);
         return channel;
     }
@@ -431,13 +409,11 @@ class CertificateLifecycleTest {
         TlsMaterial agent = pki.member("agent", "c1");
         RevocationList list = list("r", agent);
         agent.setRevocations(list);
-        ManagedChannel channel =
-                GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), agent, Set.of("storage"));
+        ManagedChannel channel = GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), agent, Set.of("storage"));
         open.add(channel::shutdownNow);
-        assertThat(
-                        MediaAgentGrpc.newBlockingStub(channel)
-                                .describe(DescribeRequest.getDefaultInstance())
-                                .getId())
+        assertThat(MediaAgentGrpc.newBlockingStub(channel)
+                        .describe(DescribeRequest.getDefaultInstance())
+                        .getId())
                 .isEqualTo("c1");
         LongCall put = new LongCall(channel);
         list.addAll(List.of(revoke(pki.member("operator", "ada"), "storage/s1")));
@@ -452,13 +428,11 @@ class CertificateLifecycleTest {
         TlsMaterial node = pki.member("node", "l1");
         RevocationList list = list("r", node);
         node.setRevocations(list);
-        ManagedChannel channel =
-                GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), node, Set.of("agent"));
+        ManagedChannel channel = GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), node, Set.of("agent"));
         open.add(channel::shutdownNow);
-        Iterator<JobEvent> events =
-                MediaAgentGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(10, TimeUnit.SECONDS)
-                        .run(JobOrder.getDefaultInstance());
+        Iterator<JobEvent> events = MediaAgentGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(10, TimeUnit.SECONDS)
+                .run(JobOrder.getDefaultInstance());
         events.next();
         list.addAll(List.of(revoke(pki.member("operator", "ada"), "agent/c1")));
         assertThatThrownBy(() -> events.forEachRemaining(_ -> {})).hasMessageContaining("revoked");
@@ -473,10 +447,7 @@ class CertificateLifecycleTest {
         GrpcServerHost host = serve(node);
         for (String role : List.of("agent", "node")) {
             ManagedChannel channel =
-                    GrpcTls.channel(
-                            Endpoint.of("127.0.0.1", host.port()),
-                            pki.member(role, "x"),
-                            Set.of("node"));
+                    GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), pki.member(role, "x"), Set.of("node"));
             open.add(channel::shutdownNow);
             if (role.equals("agent")) {
                 RemoteException refusal = refused(channel);
@@ -487,10 +458,9 @@ class CertificateLifecycleTest {
                 Thread.ofVirtual().start(() -> list.setCurrent(true));
                 list.awaitCurrent(Duration.ofDays(1));
             }
-            assertThat(
-                            MediaAgentGrpc.newBlockingStub(channel)
-                                    .describe(DescribeRequest.getDefaultInstance())
-                                    .getId())
+            assertThat(MediaAgentGrpc.newBlockingStub(channel)
+                            .describe(DescribeRequest.getDefaultInstance())
+                            .getId())
                     .isEqualTo("x");
         }
     }
@@ -503,10 +473,7 @@ class CertificateLifecycleTest {
         list.addAll(List.of(revoke(pki.member("operator", "ada"), "agent/c1")));
         GrpcServerHost host = serve(node);
         ManagedChannel channel =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", host.port()),
-                        pki.member("agent", "c1"),
-                        Set.of("node"));
+                GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), pki.member("agent", "c1"), Set.of("node"));
         open.add(channel::shutdownNow);
         assertThat(refused(channel))
                 .isInstanceOfSatisfying(
@@ -521,9 +488,7 @@ class CertificateLifecycleTest {
         assertThatThrownBy(() -> CertificateChainParser.read(List.of(large)))
                 .isInstanceOf(CertificateException.class)
                 .hasMessageContaining("each of at most 16384 bytes");
-        assertThatThrownBy(() ->
-                        CertificateChainParser.read(
-                                java.util.Collections.nCopies(5, ByteString.EMPTY)))
+        assertThatThrownBy(() -> CertificateChainParser.read(java.util.Collections.nCopies(5, ByteString.EMPTY)))
                 .hasMessageContaining("a chain of 5 certificates");
     }
 
@@ -531,27 +496,23 @@ class CertificateLifecycleTest {
     void aDeputyCertifiesItsOwnMemberAndNobodyElse() throws Exception {
         Instant begin = Instant.now().minusSeconds(60);
         CertificateAuthority d1 = members.createDeputy(IssuerIdentity.Scope.NODE, "d1", begin, DAY);
-        CertificateAuthority ada =
-                members.createDeputy(IssuerIdentity.Scope.OPERATOR, "ada", begin, DAY);
+        CertificateAuthority ada = members.createDeputy(IssuerIdentity.Scope.OPERATOR, "ada", begin, DAY);
         CertificateAuthority issuer = d1.createAgentIssuer("d1", begin, DAY);
         assertThat(judge(d1.enrol("storage", "d1", begin, DAY, List.of())).subject())
                 .isEqualTo("storage/d1");
         assertThat(judge(ada.enrol("operator", "ada", begin, DAY, List.of())).subject())
                 .isEqualTo("operator/ada");
-        assertThat(judge(issuer.enrol("agent", "x", DAY, List.of())).subject())
-                .isEqualTo("agent/x");
-        for (MemberCredentials forged :
-                List.of(
-                        d1.enrol("node", "l1", begin, DAY, List.of()),
-                        d1.enrol("operator", "d1", begin, DAY, List.of()),
-                        d1.enrol("agent", "d1", begin, DAY, List.of()),
-                        d1.enrol("node", "d1", begin.plusSeconds(9), DAY, List.of()),
-                        issuer.enrol("node", "d1", begin, DAY, List.of()),
-                        d1.createAgentIssuer("l1", begin, DAY).enrol("agent", "x", DAY, List.of()),
-                        d1.createAgentIssuer("d1", begin.plusSeconds(9), DAY)
-                                .enrol("agent", "x", DAY, List.of()),
-                        ada.enrol("operator", "bob", begin, DAY, List.of()),
-                        ada.enrol("node", "ada", begin, DAY, List.of()))) {
+        assertThat(judge(issuer.enrol("agent", "x", DAY, List.of())).subject()).isEqualTo("agent/x");
+        for (MemberCredentials forged : List.of(
+                d1.enrol("node", "l1", begin, DAY, List.of()),
+                d1.enrol("operator", "d1", begin, DAY, List.of()),
+                d1.enrol("agent", "d1", begin, DAY, List.of()),
+                d1.enrol("node", "d1", begin.plusSeconds(9), DAY, List.of()),
+                issuer.enrol("node", "d1", begin, DAY, List.of()),
+                d1.createAgentIssuer("l1", begin, DAY).enrol("agent", "x", DAY, List.of()),
+                d1.createAgentIssuer("d1", begin.plusSeconds(9), DAY).enrol("agent", "x", DAY, List.of()),
+                ada.enrol("operator", "bob", begin, DAY, List.of()),
+                ada.enrol("node", "ada", begin, DAY, List.of()))) {
             assertThatThrownBy(() -> judge(forged), "%s", forged)
                     .isInstanceOf(CertificateException.class)
                     .hasMessageContaining("may certify");
@@ -562,22 +523,20 @@ class CertificateLifecycleTest {
     void aNodeGetsNothingRenewedThatItWasNotGiven() throws Exception {
         Instant begin = Instant.now().minusSeconds(60);
         CertificateAuthority d1 = members.createDeputy(IssuerIdentity.Scope.NODE, "d1", begin, DAY);
-        for (List<X509Certificate> own :
-                List.of(
-                        agents.chain(),
-                        members.enrol("node", "l1", DAY, List.of()).chain(),
-                        d1.enrol("storage", "d1", begin, DAY, List.of()).chain(),
-                        d1.createAgentIssuer("d1", begin, DAY).chain())) {
+        for (List<X509Certificate> own : List.of(
+                agents.chain(),
+                members.enrol("node", "l1", DAY, List.of()).chain(),
+                d1.enrol("storage", "d1", begin, DAY, List.of()).chain(),
+                d1.createAgentIssuer("d1", begin, DAY).chain())) {
             assertThat(members.renewForNode(own, DAY)).hasSize(2);
         }
-        for (MemberCredentials forged :
-                List.of(
-                        agents.enrol("operator", "thief", DAY, List.of()),
-                        agents.enrol("node", "l1", DAY, List.of()),
-                        members.enrol("operator", "ada", DAY, List.of()),
-                        d1.enrol("operator", "d1", begin, DAY, List.of()),
-                        d1.enrol("node", "l1", begin, DAY, List.of()),
-                        d1.enrol("node", "d1", begin.plusSeconds(9), DAY, List.of()))) {
+        for (MemberCredentials forged : List.of(
+                agents.enrol("operator", "thief", DAY, List.of()),
+                agents.enrol("node", "l1", DAY, List.of()),
+                members.enrol("operator", "ada", DAY, List.of()),
+                d1.enrol("operator", "d1", begin, DAY, List.of()),
+                d1.enrol("node", "l1", begin, DAY, List.of()),
+                d1.enrol("node", "d1", begin.plusSeconds(9), DAY, List.of()))) {
             assertThatThrownBy(() -> members.renewForNode(forged.chain(), DAY), "%s", forged)
                     .isInstanceOf(CertificateException.class);
         }

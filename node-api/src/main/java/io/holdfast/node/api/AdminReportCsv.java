@@ -15,9 +15,7 @@ public final class AdminReportCsv {
     private AdminReportCsv() {}
 
     public static String of(AdminReport report) {
-        return report.clients().stream()
-                .map(client -> row(report, client))
-                .collect(Collectors.joining("", HEADER, ""));
+        return report.clients().stream().map(client -> row(report, client)).collect(Collectors.joining("", HEADER, ""));
     }
 
     private static String row(AdminReport report, AdminReport.Client client) {

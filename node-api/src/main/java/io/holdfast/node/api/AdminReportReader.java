@@ -23,11 +23,11 @@ public final class AdminReportReader {
     private static final Map<String, BackupMark> MARKS_BY_PROBLEM_KIND =
             Map.of("suspect-backup", BackupMark.SUSPECT, "bad-backup", BackupMark.BAD);
 
-    private static final Comparator<AdminReport.Client> WORST_FIRST =
-            Comparator.<AdminReport.Client, Boolean>comparing(c -> c.mark() == null)
-                    .thenComparing(c -> AdminReportText.findings(c).isEmpty())
-                    .thenComparingDouble(c -> c.outcomes().rate().orElse(0))
-                    .thenComparing(AdminReport.Client::name);
+    private static final Comparator<AdminReport.Client> WORST_FIRST = Comparator.<AdminReport.Client, Boolean>comparing(
+                    c -> c.mark() == null)
+            .thenComparing(c -> AdminReportText.findings(c).isEmpty())
+            .thenComparingDouble(c -> c.outcomes().rate().orElse(0))
+            .thenComparing(AdminReport.Client::name);
 
     /**
      * The period and clients that a report covers.
@@ -36,14 +36,14 @@ public final class AdminReportReader {
      * @param group absent for all groups
      * @param owner absent for all owners
      */
-    public record Scope(int days, @Nullable String group, @Nullable String owner) {
+    public record Scope(
+            int days, @Nullable String group, @Nullable String owner) {
         private boolean hasAllClients() {
             return group == null && owner == null;
         }
 
         private boolean includes(String clientGroup, String clientOwner) {
-            return (group == null || group.equals(clientGroup))
-                    && (owner == null || owner.equals(clientOwner));
+            return (group == null || group.equals(clientGroup)) && (owner == null || owner.equals(clientOwner));
         }
     }
 
@@ -60,26 +60,20 @@ public final class AdminReportReader {
         HistoryView history = api.history(new HistoryApi.Period(null, scope.days()));
         if (history.unknown() != null) {
             throw ApiException.unavailable(
-                    "The report cannot be made. " + history.unknown() + ".",
-                    "See: holdfast status");
+                    "The report cannot be made. " + history.unknown() + ".", "See: holdfast status");
         }
         StatusView status = api.status();
         List<AdminReport.Client> clients = readClients(api, scope, history, status.needs(), now);
         Set<String> subjects =
-                clients.stream()
-                        .map(c -> CLIENT_SUBJECT_PREFIX + c.name())
-                        .collect(Collectors.toSet());
+                clients.stream().map(c -> CLIENT_SUBJECT_PREFIX + c.name()).collect(Collectors.toSet());
         boolean rolling = scope.days() == 1;
         return new AdminReport(
                 Moment.at(
                         rolling
                                 ? now.minus(Duration.ofDays(1))
-                                : now.truncatedTo(ChronoUnit.DAYS)
-                                        .minus(Duration.ofDays(scope.days() - 1L))),
+                                : now.truncatedTo(ChronoUnit.DAYS).minus(Duration.ofDays(scope.days() - 1L))),
                 Moment.at(now),
-                clients.stream()
-                        .map(AdminReport.Client::outcomes)
-                        .reduce(Outcomes.NONE, Outcomes::plus),
+                clients.stream().map(AdminReport.Client::outcomes).reduce(Outcomes.NONE, Outcomes::plus),
                 clients,
                 scope.hasAllClients() && !rolling ? history.days() : List.of(),
                 status.needs().stream()
@@ -89,11 +83,7 @@ public final class AdminReportReader {
     }
 
     private static List<AdminReport.Client> readClients(
-            NodeApi api,
-            Scope scope,
-            HistoryView history,
-            List<StatusView.Need> needs,
-            Instant now) {
+            NodeApi api, Scope scope, HistoryView history, List<StatusView.Need> needs, Instant now) {
         Map<UUID, Rpo> targets = rpoByClient(api, history, now);
         Map<UUID, OwnerApi.Owned> systems =
                 api.systems().stream().collect(Collectors.toMap(OwnerApi.Owned::id, s -> s));
@@ -104,13 +94,12 @@ public final class AdminReportReader {
         return history.clients().stream()
                 .filter(c -> systems.containsKey(c.id())) // skips clients removed meanwhile
                 .filter(c -> !c.retired() || outcomes(c, scope).due() > 0)
-                .map(c ->
-                        toClientRow(
-                                c,
-                                outcomes(c, scope),
-                                Objects.requireNonNull(systems.get(c.id())),
-                                targets.get(c.id()),
-                                marks.get(CLIENT_SUBJECT_PREFIX + c.name())))
+                .map(c -> toClientRow(
+                        c,
+                        outcomes(c, scope),
+                        Objects.requireNonNull(systems.get(c.id())),
+                        targets.get(c.id()),
+                        marks.get(CLIENT_SUBJECT_PREFIX + c.name())))
                 .filter(c -> scope.includes(c.group(), c.owner()))
                 .sorted(WORST_FIRST)
                 .toList();
@@ -129,16 +118,15 @@ public final class AdminReportReader {
         Map<UUID, Rpo> targets = new HashMap<>();
         for (HistoryView.Client client : history.clients()) {
             ClientView.Rpo rpo = tracked.get(client.id());
-            Duration target =
-                    Optional.ofNullable(policies.get(client.policy()))
-                            .flatMap(policy -> policy.rpoOf(client.critical()))
-                            .orElse(null);
+            Duration target = Optional.ofNullable(policies.get(client.policy()))
+                    .flatMap(policy -> policy.rpoOf(client.critical()))
+                    .orElse(null);
             Moment newest = client.newest();
             if (rpo != null) {
                 targets.put(client.id(), new Rpo(rpo.target(), newest != null && rpo.held()));
             } else if (target != null && !client.retired()) {
-                boolean met =
-                        newest != null && newest.micros() >= Moment.at(now.minus(target)).micros();
+                boolean met = newest != null
+                        && newest.micros() >= Moment.at(now.minus(target)).micros();
                 targets.put(client.id(), new Rpo(TimeSpan.of(target), met));
             }
         }
@@ -173,8 +161,7 @@ public final class AdminReportReader {
                 client.backupBytes());
     }
 
-    private static AdminReport.@Nullable Cluster readCluster(
-            NodeApi api, HistoryView history, String site) {
+    private static AdminReport.@Nullable Cluster readCluster(NodeApi api, HistoryView history, String site) {
         List<StoreForecast> stores;
         try {
             stores = api.storeForecasts().stream().distinct().toList();
@@ -184,34 +171,25 @@ public final class AdminReportReader {
             }
             throw e;
         }
-        List<Long> used =
-                stores.stream()
-                        .filter(store -> store.site().equals(site))
-                        .collect(
-                                Collectors.toMap(
-                                        StoreForecast::endpoint,
-                                        StoreForecast::usedBytes,
-                                        Math::min))
-                        .values()
-                        .stream()
-                        .toList();
-        Long disk =
-                used.isEmpty() || used.stream().anyMatch(bytes -> bytes < 0)
-                        ? null
-                        : used.stream().mapToLong(Long::longValue).sum();
-        Long backups =
-                history.clients().stream().anyMatch(c -> c.backupBytes() == null)
-                        ? null
-                        : history.clients().stream()
-                                .mapToLong(c -> Objects.requireNonNull(c.backupBytes()))
-                                .sum();
+        List<Long> used = stores.stream()
+                .filter(store -> store.site().equals(site))
+                .collect(Collectors.toMap(StoreForecast::endpoint, StoreForecast::usedBytes, Math::min))
+                .values()
+                .stream()
+                .toList();
+        Long disk = used.isEmpty() || used.stream().anyMatch(bytes -> bytes < 0)
+                ? null
+                : used.stream().mapToLong(Long::longValue).sum();
+        Long backups = history.clients().stream().anyMatch(c -> c.backupBytes() == null)
+                ? null
+                : history.clients().stream()
+                        .mapToLong(c -> Objects.requireNonNull(c.backupBytes()))
+                        .sum();
         return new AdminReport.Cluster(
                 site,
                 backups,
                 disk,
-                backups == null || disk == null || backups == 0 || disk == 0
-                        ? null
-                        : (double) backups / disk,
+                backups == null || disk == null || backups == 0 || disk == 0 ? null : (double) backups / disk,
                 stores,
                 api.outlook().rehearsals());
     }

@@ -12,8 +12,7 @@ import java.util.stream.Collectors;
 /** Formats an {@link AdminReport} for the command line, the console and mail. Includes no text supplied by a client. */
 public final class AdminReportText {
     private static final DateTimeFormatter TIME_FORMAT =
-            DateTimeFormatter.ofPattern("d MMM uuuu, HH:mm", Locale.ENGLISH)
-                    .withZone(ZoneOffset.UTC);
+            DateTimeFormatter.ofPattern("d MMM uuuu, HH:mm", Locale.ENGLISH).withZone(ZoneOffset.UTC);
 
     private AdminReportText() {}
 
@@ -21,17 +20,12 @@ public final class AdminReportText {
     public static String headline(AdminReport report) {
         Outcomes total = report.total();
         long marked = report.count(c -> c.mark() != null);
-        String backups =
-                total.due() == 0
-                        ? "No backup was due"
-                        : "%s of %s succeeded"
-                                .formatted(total.percent(), Counts.of(total.due(), "backup"));
+        String backups = total.due() == 0
+                ? "No backup was due"
+                : "%s of %s succeeded".formatted(total.percent(), Counts.of(total.due(), "backup"));
         return marked == 0
                 ? backups
-                : backups
-                        + ", but "
-                        + Counts.of(marked, "client has", "clients have")
-                        + " a suspect or bad backup";
+                : backups + ", but " + Counts.of(marked, "client has", "clients have") + " a suspect or bad backup";
     }
 
     public static String period(AdminReport report) {
@@ -46,10 +40,7 @@ public final class AdminReportText {
     public static List<String> findings(AdminReport.Client client) {
         List<String> found = new ArrayList<>();
         if (client.mark() != null) {
-            found.add(
-                    client.mark() == BackupMark.SUSPECT
-                            ? "suspect backup, may be ransomware"
-                            : "backup marked bad");
+            found.add(client.mark() == BackupMark.SUSPECT ? "suspect backup, may be ransomware" : "backup marked bad");
         }
         Outcomes outcomes = client.outcomes();
         if (outcomes.good() < outcomes.due()) {
@@ -88,22 +79,17 @@ public final class AdminReportText {
 
     /** Summarizes the data owners' restore tests. */
     public static String ownersTests(AdminReport report) {
-        long tested =
-                report.count(
-                        c -> c.tested() != null && c.tested().micros() >= report.from().micros());
+        long tested = report.count(
+                c -> c.tested() != null && c.tested().micros() >= report.from().micros());
         return "%s of %s certified by a restore test, %s rejected; %s tested in this period"
                 .formatted(
-                        formatCount(
-                                countWithCertification(report, OwnerApi.Certification.CERTIFIED)),
+                        formatCount(countWithCertification(report, OwnerApi.Certification.CERTIFIED)),
                         Counts.of(report.clients().size(), "client"),
-                        formatCount(
-                                countWithCertification(
-                                        report, OwnerApi.Certification.NOT_CERTIFIED)),
+                        formatCount(countWithCertification(report, OwnerApi.Certification.NOT_CERTIFIED)),
                         formatCount(tested));
     }
 
-    private static long countWithCertification(
-            AdminReport report, OwnerApi.Certification certification) {
+    private static long countWithCertification(AdminReport report, OwnerApi.Certification certification) {
         return report.count(c -> c.certification() == certification);
     }
 
@@ -114,20 +100,17 @@ public final class AdminReportText {
         if (started == null || coverage == null) {
             return "its report cannot be read";
         }
-        String verdict =
-                switch (rehearsal.verdict()) {
-                    case PASSED -> "passed";
-                    case GAPS -> "passed with gaps";
-                    case FAILED -> "failed";
-                };
+        String verdict = switch (rehearsal.verdict()) {
+            case PASSED -> "passed";
+            case GAPS -> "passed with gaps";
+            case FAILED -> "failed";
+        };
         return formatTime(started) + " UTC, " + verdict + " at DR: " + coverage.text();
     }
 
     /** Formats the deduplication ratio, as in {@code 12.5 to 1}; a dash if it is unknown. */
     public static String ratio(AdminReport.Cluster cluster) {
-        return cluster.dedupRatio() == null
-                ? "-"
-                : String.format(Locale.ROOT, "%.1f to 1", cluster.dedupRatio());
+        return cluster.dedupRatio() == null ? "-" : String.format(Locale.ROOT, "%.1f to 1", cluster.dedupRatio());
     }
 
     /** Describes the size of all backups compared with the disk space that they use. */
@@ -136,8 +119,7 @@ public final class AdminReportText {
         Long disk = cluster.diskBytes();
         return backups == null || disk == null
                 ? "unknown, since a catalog or store does not answer"
-                : "backups of %s take %s at %s"
-                        .formatted(Sizes.of(backups), Sizes.of(disk), cluster.site());
+                : "backups of %s take %s at %s".formatted(Sizes.of(backups), Sizes.of(disk), cluster.site());
     }
 
     /** Formats the whole report, listing at most {@code maxClients} clients with problems. */
@@ -145,45 +127,36 @@ public final class AdminReportText {
         Outcomes total = report.total();
         List<String> lines = new ArrayList<>();
         lines.add(headline(report) + ".");
-        lines.add(
-                "Period: %s, %s."
-                        .formatted(period(report), Counts.of(report.clients().size(), "client")));
-        lines.add(
-                "Backups: %s good (%s at both sites, %s with warnings); %s."
-                        .formatted(
-                                formatCount(total.good()),
-                                formatCount(total.atBoth()),
-                                formatCount(total.warned()),
-                                losses(total)));
+        lines.add("Period: %s, %s."
+                .formatted(period(report), Counts.of(report.clients().size(), "client")));
+        lines.add("Backups: %s good (%s at both sites, %s with warnings); %s."
+                .formatted(
+                        formatCount(total.good()),
+                        formatCount(total.atBoth()),
+                        formatCount(total.warned()),
+                        losses(total)));
         long targets = report.count(c -> c.rpo() != null);
         lines.add(
                 targets == 0
                         ? "RPO: no client has a target."
                         : "RPO: met now by %s of %s with a target."
                                 .formatted(
-                                        formatCount(
-                                                targets
-                                                        - report.count(
-                                                                AdminReport.Client::missesRpo)),
+                                        formatCount(targets - report.count(AdminReport.Client::missesRpo)),
                                         Counts.of(targets, "client")));
         lines.add("Restore tests: " + ownersTests(report) + ".");
         AdminReport.Cluster cluster = report.cluster();
         if (cluster != null) {
-            lines.add(
-                    "Last rehearsal: "
-                            + report.lastRehearsal().map(AdminReportText::rehearsal).orElse("never")
-                            + ".");
+            lines.add("Last rehearsal: "
+                    + report.lastRehearsal().map(AdminReportText::rehearsal).orElse("never")
+                    + ".");
         }
         lines.add("Uploaded: " + Sizes.of(total.storedBytes()) + ".");
         if (cluster != null) {
             cluster.stores().forEach(store -> lines.add(storeLine(store)));
-            lines.add(
-                    "Dedup ratio: "
-                            + (cluster.dedupRatio() == null
-                                    ? ""
-                                    : ratio(cluster) + " with compression; ")
-                            + savings(cluster)
-                            + ".");
+            lines.add("Dedup ratio: "
+                    + (cluster.dedupRatio() == null ? "" : ratio(cluster) + " with compression; ")
+                    + savings(cluster)
+                    + ".");
         }
         lines.add(problemsLine(report));
         lines.addAll(problemClientLines(report, maxClients));
@@ -200,20 +173,13 @@ public final class AdminReportText {
     }
 
     private static String problemsLine(AdminReport report) {
-        Map<String, Long> kinds =
-                report.problems().stream()
-                        .collect(
-                                Collectors.groupingBy(
-                                        StatusView.Need::kind,
-                                        TreeMap::new,
-                                        Collectors.counting()));
+        Map<String, Long> kinds = report.problems().stream()
+                .collect(Collectors.groupingBy(StatusView.Need::kind, TreeMap::new, Collectors.counting()));
         return kinds.isEmpty()
                 ? "Open problems: none."
                 : kinds.entrySet().stream()
                         .map(kind -> formatCount(kind.getValue()) + " " + kind.getKey())
-                        .collect(
-                                Collectors.joining(
-                                        ", ", "Open problems: ", ". See: holdfast status"));
+                        .collect(Collectors.joining(", ", "Open problems: ", ". See: holdfast status"));
     }
 
     private static List<String> problemClientLines(AdminReport report, int maxClients) {
@@ -222,14 +188,9 @@ public final class AdminReportText {
         List<String> lines = new ArrayList<>();
         troubled.stream()
                 .limit(maxClients)
-                .forEach(c ->
-                        lines.add(
-                                "Client %s: %s."
-                                        .formatted(c.name(), String.join("; ", findings(c)))));
+                .forEach(c -> lines.add("Client %s: %s.".formatted(c.name(), String.join("; ", findings(c)))));
         if (troubled.size() > maxClients) {
-            lines.add(
-                    "And %s more. See: holdfast report"
-                            .formatted(formatCount(troubled.size() - (long) maxClients)));
+            lines.add("And %s more. See: holdfast report".formatted(formatCount(troubled.size() - (long) maxClients)));
         }
         return lines;
     }

@@ -74,14 +74,12 @@ public final class ApiException extends RuntimeException {
 
     /** Returns a REFUSED error for missing permissions. */
     public static ApiException forbidden(String message, String next) {
-        return new ApiException(
-                new ErrorView(FORBIDDEN_CODE, Kind.REFUSED, message, next, null, null), null);
+        return new ApiException(new ErrorView(FORBIDDEN_CODE, Kind.REFUSED, message, next, null, null), null);
     }
 
     /** Returns a REFUSED error for a call that is stored until a second administrator approves it. */
     public static ApiException waiting(String message, String next) {
-        return new ApiException(
-                new ErrorView(AWAITS_APPROVAL_CODE, Kind.REFUSED, message, next, null, null), null);
+        return new ApiException(new ErrorView(AWAITS_APPROVAL_CODE, Kind.REFUSED, message, next, null, null), null);
     }
 
     /** Whether the caller lacks permission. */

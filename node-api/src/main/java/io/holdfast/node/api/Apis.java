@@ -30,16 +30,12 @@ public final class Apis {
         /** Invokes this call on an implementation, propagating its exceptions. */
         public Object on(Object part) {
             try {
-                return method.getParameterCount() == 0
-                        ? method.invoke(part)
-                        : method.invoke(part, argument);
+                return method.getParameterCount() == 0 ? method.invoke(part) : method.invoke(part, argument);
             } catch (InvocationTargetException e) {
                 if (e.getCause() instanceof Error error) {
                     throw error;
                 }
-                throw e.getCause() instanceof RuntimeException thrown
-                        ? thrown
-                        : new IllegalStateException(name(), e);
+                throw e.getCause() instanceof RuntimeException thrown ? thrown : new IllegalStateException(name(), e);
             } catch (IllegalAccessException e) {
                 throw new IllegalStateException(name() + " is not public", e);
             }
@@ -49,38 +45,26 @@ public final class Apis {
     /** Dispatches each call to the first part that implements its method, or fails with NOT_FOUND. */
     public static NodeApi of(Object... parts) {
         List<Object> all = List.of(parts);
-        return answering(call ->
-                call.on(
-                        all.stream()
-                                .filter(call.method().getDeclaringClass()::isInstance)
-                                .findFirst()
-                                .orElseThrow(() ->
-                                        ApiException.notFound(
-                                                "This node does not serve " + call.route(),
-                                                "Ask another node"))));
+        return answering(call -> call.on(all.stream()
+                .filter(call.method().getDeclaringClass()::isInstance)
+                .findFirst()
+                .orElseThrow(
+                        () -> ApiException.notFound("This node does not serve " + call.route(), "Ask another node"))));
     }
 
     /** Dispatches every call to one function. */
     public static NodeApi answering(Function<Call, Object> handler) {
-        return (NodeApi)
-                Proxy.newProxyInstance(
-                        NodeApi.class.getClassLoader(),
-                        new Class<?>[] {NodeApi.class},
-                        (self, method, args) ->
-                                switch (method.getName()) {
-                                    case "hashCode" -> System.identityHashCode(self);
-                                    case "equals" ->
-                                            args[0] != null
-                                                    && Proxy.isProxyClass(args[0].getClass())
-                                                    && Proxy.getInvocationHandler(self)
-                                                            .equals(
-                                                                    Proxy.getInvocationHandler(
-                                                                            args[0]));
-                                    case "toString" -> "the API of a node";
-                                    default ->
-                                            handler.apply(
-                                                    new Call(
-                                                            method, args == null ? null : args[0]));
-                                });
+        return (NodeApi) Proxy.newProxyInstance(
+                NodeApi.class.getClassLoader(),
+                new Class<?>[] {NodeApi.class},
+                (self, method, args) -> switch (method.getName()) {
+                    case "hashCode" -> System.identityHashCode(self);
+                    case "equals" ->
+                        args[0] != null
+                                && Proxy.isProxyClass(args[0].getClass())
+                                && Proxy.getInvocationHandler(self).equals(Proxy.getInvocationHandler(args[0]));
+                    case "toString" -> "the API of a node";
+                    default -> handler.apply(new Call(method, args == null ? null : args[0]));
+                });
     }
 }

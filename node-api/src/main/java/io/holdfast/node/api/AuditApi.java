@@ -78,8 +78,7 @@ public interface AuditApi {
      * @param head hash of the newest
      * @param problems what is wrong, or why it has not answered; empty when the copy is intact
      */
-    record AuditProof(
-            String node, boolean answered, long size, String head, List<String> problems) {}
+    record AuditProof(String node, boolean answered, long size, String head, List<String> problems) {}
 
     /**
      * The audit events that a node submits.

@@ -63,9 +63,7 @@ public record AuditView(
         return Stream.of(
                         times > 1 ? times + " times" : "",
                         detail,
-                        carriedBy.isEmpty()
-                                ? ""
-                                : "left behind by a failover, and brought by node " + carriedBy)
+                        carriedBy.isEmpty() ? "" : "left behind by a failover, and brought by node " + carriedBy)
                 .filter(s -> !s.isEmpty())
                 .collect(Collectors.joining("; "));
     }

@@ -21,8 +21,7 @@ import java.util.stream.Stream;
  * @param state as {@link PieceView#state}
  * @param fields as {@link PieceView#optional}
  */
-public record BackupFacts(
-        String dataPiece, String type, long timeMicros, String state, Map<String, String> fields) {
+public record BackupFacts(String dataPiece, String type, long timeMicros, String state, Map<String, String> fields) {
     /** The field with the host that was backed up. Imports and backups of releases before 0.4 lack it. */
     public static final String MACHINE = "machine";
 
@@ -40,17 +39,12 @@ public record BackupFacts(
 
     public static BackupFacts of(PieceView backup) {
         return new BackupFacts(
-                backup.dataPiece(),
-                backup.type(),
-                backup.backupTime().micros(),
-                backup.state(),
-                backup.optional());
+                backup.dataPiece(), backup.type(), backup.backupTime().micros(), backup.state(), backup.optional());
     }
 
     /** Uses only the catalog row, so expiry, marks and later confirmation, which are in the cluster state, are not reflected. */
     public static BackupFacts of(CatalogRecord row) {
-        return new BackupFacts(
-                row.dataPiece(), row.type(), row.backupTimeMicros(), "NORMAL", row.optional());
+        return new BackupFacts(row.dataPiece(), row.type(), row.backupTimeMicros(), "NORMAL", row.optional());
     }
 
     /** Whether the backup is still listed, but cannot be restored. */
@@ -120,12 +114,10 @@ public record BackupFacts(
     /** The unconfirmed sources that count for a path. A system's backup has nested sources, and the inner one decides. */
     public List<String> unconfirmedFor(String path) {
         return unconfirmed().stream()
-                .filter(outer ->
-                        sources().stream()
-                                .noneMatch(inner ->
-                                        !inner.equals(outer)
-                                                && ClientResource.isIn(inner, outer)
-                                                && ClientResource.isIn(path, inner)))
+                .filter(outer -> sources().stream()
+                        .noneMatch(inner -> !inner.equals(outer)
+                                && ClientResource.isIn(inner, outer)
+                                && ClientResource.isIn(path, inner)))
                 .toList();
     }
 
@@ -138,9 +130,7 @@ public record BackupFacts(
     }
 
     private static Optional<String> folders(List<String> sources) {
-        return sources.stream()
-                .filter(source -> !Source.isNamed(source))
-                .reduce((list, next) -> list + ", " + next);
+        return sources.stream().filter(source -> !Source.isNamed(source)).reduce((list, next) -> list + ", " + next);
     }
 
     /** Whether this backup covers the path, so that its absence means that it was deleted. */
@@ -171,10 +161,9 @@ public record BackupFacts(
             return "-";
         }
         return machine()
-                .map(site ->
-                        site == Site.DR
-                                ? ("stand-in " + fields.getOrDefault(MACHINE, "")).strip()
-                                : fields.getOrDefault(MACHINE, "original"))
+                .map(site -> site == Site.DR
+                        ? ("stand-in " + fields.getOrDefault(MACHINE, "")).strip()
+                        : fields.getOrDefault(MACHINE, "original"))
                 .orElse("-");
     }
 
@@ -191,12 +180,11 @@ public record BackupFacts(
         if (!unconfirmed().isEmpty()) {
             labels.add(BackupLabel.UNCONFIRMED);
         }
-        if ((!isWhole() && !isLog()) || new CatalogOmissions(type, fields).warning().isPresent()) {
+        if ((!isWhole() && !isLog())
+                || new CatalogOmissions(type, fields).warning().isPresent()) {
             labels.add(BackupLabel.INCOMPLETE);
         }
-        return labels.isEmpty()
-                ? List.of(isChecked() ? BackupLabel.GOOD : BackupLabel.NOT_CHECKED)
-                : labels;
+        return labels.isEmpty() ? List.of(isChecked() ? BackupLabel.GOOD : BackupLabel.NOT_CHECKED) : labels;
     }
 
     /** The worst label. */

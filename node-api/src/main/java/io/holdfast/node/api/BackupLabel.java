@@ -7,17 +7,13 @@ public enum BackupLabel {
     /** Its changes look like ransomware. */
     SUSPECT("suspect", "its files may be encrypted"),
     /** The machine that made it was not in service. */
-    UNCONFIRMED(
-            "unconfirmed",
-            "the machine that made it was not in service, and may have had outdated data"),
+    UNCONFIRMED("unconfirmed", "the machine that made it was not in service, and may have had outdated data"),
     /** It has only what a restore has replaced or removed. */
     UNDO_COPY("undo copy", "it has only what a restore has replaced or removed"),
     /** The backup is missing sources or files. */
     INCOMPLETE("incomplete", "it does not have all of its client's data"),
     /** The backup is not known to have been compared with an earlier one for signs of ransomware. */
-    NOT_CHECKED(
-            "not checked",
-            "no comparison with an earlier backup shows that its files are not encrypted"),
+    NOT_CHECKED("not checked", "no comparison with an earlier backup shows that its files are not encrypted"),
     /** None of the others applies. */
     GOOD("good", "nothing is known against it");
 

@@ -13,8 +13,7 @@ public final class BackupPages {
     private BackupPages() {}
 
     /** Streams backups newest first, without duplicates, fetching further pages lazily. */
-    public static Stream<PieceView> from(
-            PieceFilter first, Function<PieceFilter, List<PieceView>> fetch) {
+    public static Stream<PieceView> from(PieceFilter first, Function<PieceFilter, List<PieceView>> fetch) {
         Set<UUID> seen = new HashSet<>();
         return Stream.iterate(
                         new Page(first, fetch.apply(first)),
@@ -31,12 +30,9 @@ public final class BackupPages {
                 return new Page(filter, List.of());
             }
             Moment oldest = backups.getLast().backupTime();
-            PieceFilter older =
-                    new PieceFilter(
-                            filter.client(), PieceFilter.MOST, filter.partial(), oldest.micros());
+            PieceFilter older = new PieceFilter(filter.client(), PieceFilter.MOST, filter.partial(), oldest.micros());
             List<PieceView> next = fetch.apply(older);
-            if (next.size() >= PieceFilter.MOST
-                    && next.getLast().backupTime().micros() >= oldest.micros()) {
+            if (next.size() >= PieceFilter.MOST && next.getLast().backupTime().micros() >= oldest.micros()) {
                 throw ApiException.failed(
                         "The node does not list the backups before " + oldest,
                         "Upgrade it, or name a backup by its full id");

@@ -61,11 +61,7 @@ public final class BackupQuery {
     private final boolean preferWhole;
 
     private BackupQuery(
-            long nowMicros,
-            String requestedPath,
-            long untilMicros,
-            boolean cleanOnly,
-            boolean preferWhole) {
+            long nowMicros, String requestedPath, long untilMicros, boolean cleanOnly, boolean preferWhole) {
         this.nowMicros = nowMicros;
         this.requestedPath = requestedPath;
         this.untilMicros = untilMicros;
@@ -117,8 +113,7 @@ public final class BackupQuery {
                 && backup.timeMicros() <= untilMicros
                 && (!backup.isLog() || WalSource.isWal(requestedPath))
                 && (requestedPath.isEmpty()
-                        || ClientResource.isIn(
-                                pathOf(requestedPath), Source.path(backup.dataPiece())))
+                        || ClientResource.isIn(pathOf(requestedPath), Source.path(backup.dataPiece())))
                 && backup.sources().stream().anyMatch(this::overlaps);
     }
 
@@ -152,25 +147,21 @@ public final class BackupQuery {
     }
 
     private Optional<Objection> strongestObjection(BackupFacts backup) {
-        String path =
-                requestedPath.isEmpty() ? Source.path(backup.dataPiece()) : pathOf(requestedPath);
+        String path = requestedPath.isEmpty() ? Source.path(backup.dataPiece()) : pathOf(requestedPath);
         return Stream.of(Objection.values())
-                .filter(objection ->
-                        switch (objection) {
-                            case ENDING -> backup.isEnding();
-                            case UNCONFIRMED -> isUnconfirmed(backup);
-                            case NOT_CLEAN -> cleanOnly && !backup.isClean();
-                            case PARTIAL -> requestedPath.isEmpty() && backup.isPartial();
-                            case INCOMPLETE ->
-                                    backup.lacks().stream()
-                                            .anyMatch(source ->
-                                                    preferWhole
-                                                            ? overlaps(source)
-                                                            : ClientResource.isIn(
-                                                                    path, Source.path(source)));
-                            case FUTURE -> Moment.isToCome(backup.timeMicros(), nowMicros);
-                            case NOT_CHECKED -> cleanOnly && !backup.isChecked();
-                        })
+                .filter(objection -> switch (objection) {
+                    case ENDING -> backup.isEnding();
+                    case UNCONFIRMED -> isUnconfirmed(backup);
+                    case NOT_CLEAN -> cleanOnly && !backup.isClean();
+                    case PARTIAL -> requestedPath.isEmpty() && backup.isPartial();
+                    case INCOMPLETE ->
+                        backup.lacks().stream()
+                                .anyMatch(source -> preferWhole
+                                        ? overlaps(source)
+                                        : ClientResource.isIn(path, Source.path(source)));
+                    case FUTURE -> Moment.isToCome(backup.timeMicros(), nowMicros);
+                    case NOT_CHECKED -> cleanOnly && !backup.isChecked();
+                })
                 .max(Comparator.naturalOrder());
     }
 
@@ -194,8 +185,7 @@ public final class BackupQuery {
                 return new Choice<>(Optional.of(backup), skipped);
             }
             if (!objection.get().isDisqualifying()) {
-                fallbacks.putIfAbsent(
-                        objection.get(), new Choice<>(Optional.of(backup), new TreeMap<>(skipped)));
+                fallbacks.putIfAbsent(objection.get(), new Choice<>(Optional.of(backup), new TreeMap<>(skipped)));
             }
             skipped.putIfAbsent(objection.get(), backup);
         }
@@ -206,9 +196,12 @@ public final class BackupQuery {
 
     /** The backups that together show a client's state: the allowed ones, newest first, down to the first whole one. */
     public <T> List<T> downToWhole(List<T> backups, Function<T, BackupFacts> factsOf) {
-        List<T> allowed = backups.stream().filter(backup -> allows(factsOf.apply(backup))).toList();
-        long incomplete =
-                allowed.stream().map(factsOf).takeWhile(backup -> !backup.isWhole()).count();
+        List<T> allowed =
+                backups.stream().filter(backup -> allows(factsOf.apply(backup))).toList();
+        long incomplete = allowed.stream()
+                .map(factsOf)
+                .takeWhile(backup -> !backup.isWhole())
+                .count();
         return allowed.stream().limit(incomplete + 1).toList();
     }
 }

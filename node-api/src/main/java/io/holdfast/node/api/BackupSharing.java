@@ -15,21 +15,16 @@ public final class BackupSharing {
      * @param include the paths to restore, absolute or relative to that root; empty for all of {@code from}
      */
     public static boolean isPart(PieceView backup, String from, List<String> include) {
-        List<String> chosen =
-                (include.isEmpty() ? List.of(from) : include)
-                        .stream().map(path -> absolute(backup.root(), path)).toList();
+        List<String> chosen = (include.isEmpty() ? List.of(from) : include)
+                .stream().map(path -> absolute(backup.root(), path)).toList();
         return !chosen.contains(backup.root())
                 && !backup.facts().sources().stream()
                         .map(Source::path)
-                        .allMatch(source ->
-                                chosen.stream()
-                                        .anyMatch(path -> ClientResource.isIn(source, path)));
+                        .allMatch(source -> chosen.stream().anyMatch(path -> ClientResource.isIn(source, path)));
     }
 
     private static String absolute(String root, String path) {
-        return path.isEmpty()
-                ? root
-                : path.startsWith("/") ? path : root.replaceFirst("/$", "") + "/" + path;
+        return path.isEmpty() ? root : path.startsWith("/") ? path : root.replaceFirst("/$", "") + "/" + path;
     }
 
     /** @param acceptance the option or field that accepts it */
@@ -37,7 +32,6 @@ public final class BackupSharing {
         return ApiException.refused(
                 "Client %s would get the key to all of this backup, not only to the part that you chose; nothing was restored."
                         .formatted(receiver),
-                "Restore it to its own client, and copy it. Or accept that with %s."
-                        .formatted(acceptance));
+                "Restore it to its own client, and copy it. Or accept that with %s.".formatted(acceptance));
     }
 }

@@ -22,10 +22,7 @@ public record CatalogOmissions(String type, Map<String, String> fields) {
     /** Returns a note if the job had other warnings. WAL jobs are exempt: their warnings only say how they ended. */
     public Optional<String> note() {
         return nonZeroCount("warnings")
-                .filter(_ ->
-                        warning().isEmpty()
-                                && !fields.containsKey("lacks")
-                                && !WalSource.isType(type))
+                .filter(_ -> warning().isEmpty() && !fields.containsKey("lacks") && !WalSource.isType(type))
                 .map(_ -> "The backup was made with warnings" + jobHint());
     }
 

@@ -58,5 +58,6 @@ public interface CertificateApi {
      * @param who the operator
      * @param reason why, for display
      */
-    record Revoke(String signed, @Nullable String who, @Nullable String reason) {}
+    record Revoke(
+            String signed, @Nullable String who, @Nullable String reason) {}
 }

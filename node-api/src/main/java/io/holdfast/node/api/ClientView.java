@@ -37,41 +37,17 @@ public record ClientView(
         @Nullable String refused) {
 
     public ClientView withConnected(boolean isConnected) {
-        return new ClientView(
-                id,
-                name,
-                lastBackup,
-                nextBackup,
-                idle,
-                rpo,
-                rto,
-                quota,
-                facts,
-                isConnected,
-                wal,
-                null);
+        return new ClientView(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, isConnected, wal, null);
     }
 
     /** Returns a copy for a roaming client whose agent is refused for the given reason. */
     public ClientView withRefused(String reason) {
-        return new ClientView(
-                id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, false, wal, reason);
+        return new ClientView(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, false, wal, reason);
     }
 
     public ClientView withWal(List<Wal> shipped) {
         return new ClientView(
-                id,
-                name,
-                lastBackup,
-                nextBackup,
-                idle,
-                rpo,
-                rto,
-                quota,
-                facts,
-                connected,
-                shipped,
-                refused);
+                id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, connected, shipped, refused);
     }
 
     /** Returns {@link #wal}, or an empty list if it is absent. */
@@ -129,9 +105,7 @@ public record ClientView(
 
         private static String formatSeconds(double seconds) {
             long whole = (long) Math.ceil(seconds);
-            return whole < 120
-                    ? whole + " s"
-                    : whole < 7200 ? whole / 60 + " min" : whole / 3600 + " h";
+            return whole < 120 ? whole + " s" : whole < 7200 ? whole / 60 + " min" : whole / 3600 + " h";
         }
     }
 
@@ -186,7 +160,11 @@ public record ClientView(
      * @param problem why the target cannot be met; absent when it can
      */
     public record Rpo(
-            String target, double seconds, boolean held, double takes, @Nullable String problem) {}
+            String target,
+            double seconds,
+            boolean held,
+            double takes,
+            @Nullable String problem) {}
 
     /**
      * Compliance with the recovery time objective. All but the target is absent until a restore has been measured.

@@ -2,14 +2,7 @@ package io.holdfast.node.api;
 
 /** The core of {@link NodeApi}: status, configuration, jobs and data. */
 public interface CoreApi
-        extends ResourceApi,
-                LifetimeApi,
-                AlertApi,
-                CertificateApi,
-                JobApi,
-                PieceApi,
-                SiteApi,
-                StorageApi {
+        extends ResourceApi, LifetimeApi, AlertApi, CertificateApi, JobApi, PieceApi, SiteApi, StorageApi {
     /** Returns the cluster's status as this node sees it. */
     @Route("GET /status")
     StatusView status();

@@ -25,8 +25,7 @@ public enum Dates {
     /** 2026-12-03 22:00. */
     ISO("ISO 8601", "en", "uuuu-MM-dd", " HH:mm");
 
-    private static final DateTimeFormatter ZONE_FORMAT =
-            DateTimeFormatter.ofPattern(" z", Locale.ENGLISH);
+    private static final DateTimeFormatter ZONE_FORMAT = DateTimeFormatter.ofPattern(" z", Locale.ENGLISH);
 
     private final String title;
     private final DateTimeFormatter dateFormat;
@@ -35,8 +34,7 @@ public enum Dates {
     Dates(String title, String language, String datePattern, String timePattern) {
         this.title = title;
         this.dateFormat = DateTimeFormatter.ofPattern(datePattern, Locale.of(language));
-        this.dateTimeFormat =
-                DateTimeFormatter.ofPattern(datePattern + timePattern, Locale.of(language));
+        this.dateTimeFormat = DateTimeFormatter.ofPattern(datePattern + timePattern, Locale.of(language));
     }
 
     /** The language's name in that language. */

@@ -12,5 +12,4 @@ import java.util.UUID;
  * @param who the operator
  * @param reason in the operator's words
  */
-public record EndingView(
-        UUID id, String what, Moment since, Moment due, String who, String reason) {}
+public record EndingView(UUID id, String what, Moment since, Moment due, String who, String reason) {}

@@ -38,10 +38,9 @@ public record EntryView(
 
     /** The marker entry that ends a list in which some folders were not entered. */
     public static EntryView closed(long folders) {
-        String text =
-                (folders == 1 ? "1 folder is" : folders + " folders are")
-                        + " listed without what is below: too deep, or with too long a name, to be"
-                        + " restored. To look into one, name it: holdfast ls BACKUP PATH";
+        String text = (folders == 1 ? "1 folder is" : folders + " folders are")
+                + " listed without what is below: too deep, or with too long a name, to be"
+                + " restored. To look into one, name it: holdfast ls BACKUP PATH";
         return new EntryView(text, "more", 0, 0, 0, 0, 0, null, null, null);
     }
 

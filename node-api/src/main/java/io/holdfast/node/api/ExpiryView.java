@@ -11,5 +11,4 @@ import java.util.UUID;
  * @param who the operator, or {@code retention}
  * @param reason the reason for the expiry
  */
-public record ExpiryView(
-        UUID piece, Moment expired, boolean canBeTakenBack, String who, String reason) {}
+public record ExpiryView(UUID piece, Moment expired, boolean canBeTakenBack, String who, String reason) {}

@@ -37,8 +37,7 @@ public record FailoverView(
         suspended = List.copyOf(suspended);
     }
 
-    public FailoverView withClients(
-            List<IdentifierView> rewritten, List<String> goOn, List<SuspendedView> suspended) {
+    public FailoverView withClients(List<IdentifierView> rewritten, List<String> goOn, List<SuspendedView> suspended) {
         return new FailoverView(
                 operation,
                 steps,

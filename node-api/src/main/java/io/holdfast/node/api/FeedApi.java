@@ -72,14 +72,7 @@ public interface FeedApi {
      * @param bytes the source size of a backup, or the bytes written by a restore
      * @param storedBytes the bytes that it added to the store
      */
-    record Run(
-            long system,
-            long job,
-            long day,
-            Outcome outcome,
-            long millis,
-            long bytes,
-            long storedBytes) {}
+    record Run(long system, long job, long day, Outcome outcome, long millis, long bytes, long storedBytes) {}
 
     /**
      * One page of jobs.

@@ -8,9 +8,7 @@ public interface FindApi {
      * Searches through the agents of the clients that the caller may restore, since servers cannot read file names. Each agent sees
      * the pattern, so only one owner's are asked by default. The others, and unreachable agents, are reported in the result.
      */
-    @Route(
-            value = "GET /files?pattern&exact&client&at&limit&scope&owner&allOwners",
-            patience = Route.Patience.LONG)
+    @Route(value = "GET /files?pattern&exact&client&at&limit&scope&owner&allOwners", patience = Route.Patience.LONG)
     FoundView find(Search search);
 
     /**
@@ -36,12 +34,7 @@ public interface FindApi {
             @Nullable String owner,
             boolean allOwners) {
         /** Creates a search without a scope or an owner. */
-        public Search(
-                String pattern,
-                boolean exact,
-                @Nullable String client,
-                @Nullable Long at,
-                int limit) {
+        public Search(String pattern, boolean exact, @Nullable String client, @Nullable Long at, int limit) {
             this(pattern, exact, client, at, limit, null, null, false);
         }
 

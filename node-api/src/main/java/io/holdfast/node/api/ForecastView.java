@@ -23,8 +23,7 @@ public record ForecastView(
         List<String> weaker) {
     /** The forecast for harmless changes. */
     public static final ForecastView NOTHING =
-            new ForecastView(
-                    List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
+            new ForecastView(List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
 
     public ForecastView {
         refused = List.copyOf(refused);

@@ -70,13 +70,7 @@ public record GcView(
      * @param bytes their total size
      */
     public record Mark(
-            long number,
-            String epoch,
-            Moment made,
-            int sessions,
-            boolean confirmed,
-            long frames,
-            long bytes) {}
+            long number, String epoch, Moment made, int sessions, boolean confirmed, long frames, long bytes) {}
 
     /**
      * A mark or sweep that was ordered on a store.

@@ -101,8 +101,7 @@ public interface GroupRestoreApi {
      *
      * @param revoked whether its device was revoked between the backup and this job
      */
-    record ReferenceBackup(
-            UUID piece, String client, String tag, Moment backupTime, boolean revoked) {}
+    record ReferenceBackup(UUID piece, String client, String tag, Moment backupTime, boolean revoked) {}
 
     /** The state of a group restore. */
     enum GroupState {
@@ -164,13 +163,7 @@ public interface GroupRestoreApi {
      * @param reference name of the reference device whose settings fit that; else empty
      */
     record GroupDevice(
-            UUID client,
-            String name,
-            DeviceResult result,
-            String tag,
-            String reference,
-            int tries,
-            String message) {}
+            UUID client, String name, DeviceResult result, String tag, String reference, int tries, String message) {}
 
     /**
      * A group restore.

@@ -34,5 +34,6 @@ public interface GuestApi {
      * @param client its name or id
      * @param reason for the audit log
      */
-    record GoneGuests(String client, List<String> guests, @Nullable String reason) {}
+    record GoneGuests(
+            String client, List<String> guests, @Nullable String reason) {}
 }

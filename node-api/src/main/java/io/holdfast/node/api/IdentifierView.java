@@ -12,10 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param rewrites what was replaced, in order; empty when nothing was
  */
 public record IdentifierView(
-        String logical,
-        @Nullable String physical,
-        @Nullable String refusal,
-        List<Rewrite> rewrites) {
+        String logical, @Nullable String physical, @Nullable String refusal, List<Rewrite> rewrites) {
     public IdentifierView {
         rewrites = List.copyOf(rewrites);
     }

@@ -13,9 +13,9 @@ import java.util.Locale;
  * @param micros microseconds since the epoch of 1970
  */
 public record Moment(String iso, long micros) {
-    private static final DateTimeFormatter ISO_FORMAT =
-            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'", Locale.ROOT)
-                    .withZone(ZoneOffset.UTC);
+    private static final DateTimeFormatter ISO_FORMAT = DateTimeFormatter.ofPattern(
+                    "uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'", Locale.ROOT)
+            .withZone(ZoneOffset.UTC);
 
     /** The maximum clock skew between nodes; beyond it, signatures are rejected. */
     private static final long MAX_CLOCK_SKEW_MICROS = 5 * 60 * 1_000_000L;

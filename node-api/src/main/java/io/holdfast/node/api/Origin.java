@@ -31,21 +31,18 @@ public record Origin(String address, String said) {
 
     /** Returns the origin of a connection, keeping only the last three addresses from its {@link #HEADER}. */
     public static Origin of(InetSocketAddress peer, @Nullable String header) {
-        List<String> forwarded =
-                header == null
-                        ? List.of()
-                        : Arrays.stream(header.split(" ", -1))
-                                .filter(ADDRESS.asMatchPredicate())
-                                .toList();
+        List<String> forwarded = header == null
+                ? List.of()
+                : Arrays.stream(header.split(" ", -1))
+                        .filter(ADDRESS.asMatchPredicate())
+                        .toList();
         String address =
                 peer.isUnresolved() ? peer.getHostString() : peer.getAddress().getHostAddress();
         return new Origin(
                 address.split("%", 2)[0],
                 String.join(
                         " ",
-                        forwarded.subList(
-                                Math.max(0, forwarded.size() - MAX_FORWARDED_ADDRESSES),
-                                forwarded.size())));
+                        forwarded.subList(Math.max(0, forwarded.size() - MAX_FORWARDED_ADDRESSES), forwarded.size())));
     }
 
     /** The origin of the request that this thread serves. */

@@ -14,13 +14,7 @@ import java.util.OptionalDouble;
  * @param storedBytes what they sent to the store, after deduplication and compression
  */
 public record Outcomes(
-        long good,
-        long atBoth,
-        long warned,
-        long failed,
-        long missed,
-        long cancelled,
-        long storedBytes) {
+        long good, long atBoth, long warned, long failed, long missed, long cancelled, long storedBytes) {
     /** No backup at all. */
     public static final Outcomes NONE = new Outcomes(0, 0, 0, 0, 0, 0, 0);
 

@@ -233,7 +233,10 @@ public interface OwnerApi {
      * @param places the mail domains and URL prefixes that the backup team allows
      * @param problem why the last message has not arrived; absent when it has
      */
-    record Chosen(Settings settings, List<String> places, @Nullable String problem) {}
+    record Chosen(
+            Settings settings,
+            List<String> places,
+            @Nullable String problem) {}
 
     /**
      * A restore of a whole backup into a test folder, as the cluster state has it.
@@ -307,14 +310,10 @@ public interface OwnerApi {
         /** Converts the verdict to a message in its client's thread; empty if its signature is invalid. */
         public Optional<Message> asMessage() {
             String summary =
-                    judgement.satisfied()
-                            ? "Satisfied with the restore test."
-                            : "Not satisfied with the restore test.";
+                    judgement.satisfied() ? "Satisfied with the restore test." : "Not satisfied with the restore test.";
             return flaw != null
                     ? Optional.empty()
-                    : Optional.of(
-                            new Message(
-                                    by, true, at, (summary + " " + judgement.comment()).strip()));
+                    : Optional.of(new Message(by, true, at, (summary + " " + judgement.comment()).strip()));
         }
     }
 

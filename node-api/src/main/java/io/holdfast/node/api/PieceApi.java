@@ -45,8 +45,6 @@ public interface PieceApi {
     }
 
     /** Lists up to 100,000 entries of a backup. An agent decrypts them, since servers have no keys. */
-    @Route(
-            value = "GET /pieces/{piece}/entries?path&recursive&via&grant",
-            patience = Route.Patience.LONG)
+    @Route(value = "GET /pieces/{piece}/entries?path&recursive&via&grant", patience = Route.Patience.LONG)
     List<EntryView> ls(Requests.Listing request);
 }

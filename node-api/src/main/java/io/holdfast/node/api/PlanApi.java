@@ -72,7 +72,8 @@ public interface PlanApi {
         CANCEL
     }
 
-    record PlanControl(UUID run, PlanAction action, @Nullable String reason) {}
+    record PlanControl(
+            UUID run, PlanAction action, @Nullable String reason) {}
 
     /** @param png in base64 */
     record GuestScreen(String client, String source, String png) {}

@@ -122,17 +122,7 @@ public record PlanRun(
             int attempt,
             Progress progress) {
         public Task with(Progress next) {
-            return new Task(
-                    stage,
-                    kind,
-                    client,
-                    clientName,
-                    machine,
-                    subject,
-                    timeoutSeconds,
-                    early,
-                    attempt,
-                    next);
+            return new Task(stage, kind, client, clientName, machine, subject, timeoutSeconds, early, attempt, next);
         }
 
         public Task retried() {
@@ -165,9 +155,7 @@ public record PlanRun(
 
         /** As in {@code restore db1 /srv}. */
         public String title() {
-            return ((seeksLateWrites()
-                                    ? "compare"
-                                    : leavesUnconfirmedData() ? "leave" : kind.words())
+            return ((seeksLateWrites() ? "compare" : leavesUnconfirmedData() ? "leave" : kind.words())
                             + " "
                             + clientName
                             + " "
@@ -205,7 +193,11 @@ public record PlanRun(
     }
 
     public List<UUID> clients() {
-        return tasks.stream().map(Task::client).filter(Objects::nonNull).distinct().toList();
+        return tasks.stream()
+                .map(Task::client)
+                .filter(Objects::nonNull)
+                .distinct()
+                .toList();
     }
 
     public List<Task> tasksOf(int stage) {
@@ -214,7 +206,8 @@ public record PlanRun(
 
     /** The seconds from the run's start to a stage's end; empty until then. */
     public Optional<Double> secondsUntilEndOf(int stage) {
-        List<Moment> ends = tasksOf(stage).stream().map(task -> task.progress().ended()).toList();
+        List<Moment> ends =
+                tasksOf(stage).stream().map(task -> task.progress().ended()).toList();
         return ends.stream().anyMatch(Objects::isNull)
                 ? Optional.empty()
                 : ends.stream()
@@ -224,7 +217,8 @@ public record PlanRun(
 
     public boolean missesRto(int stage) {
         Long rto = stages.get(stage).rtoSeconds();
-        return rto != null && secondsUntilEndOf(stage).filter(seconds -> seconds > rto).isPresent();
+        return rto != null
+                && secondsUntilEndOf(stage).filter(seconds -> seconds > rto).isPresent();
     }
 
     public PlanRun with(State next, @Nullable Moment end, List<Task> nextTasks) {

@@ -57,8 +57,7 @@ public record PreflightView(
         REFUSED
     }
 
-    public PreflightView withClients(
-            List<String> goOn, List<SuspendedView> suspended, List<IdentifierView> unmapped) {
+    public PreflightView withClients(List<String> goOn, List<SuspendedView> suspended, List<IdentifierView> unmapped) {
         return new PreflightView(
                 node,
                 site,

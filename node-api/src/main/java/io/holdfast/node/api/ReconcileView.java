@@ -89,11 +89,10 @@ public record ReconcileView(
     public static final ReconcileView NONE = withoutReturn(null, null);
 
     /** The report of a cluster that has had no forced failover. A move may still have left late backups. */
-    public static ReconcileView withoutReturn(
-            @Nullable List<String> notes, @Nullable List<Late> late) {
+    public static ReconcileView withoutReturn(@Nullable List<String> notes, @Nullable List<Late> late) {
         return new ReconcileView(
-                "NONE", null, null, 0, List.of(), List.of(), List.of(), List.of(), List.of(), false,
-                null, 0, 0, 0, 0, notes, late);
+                "NONE", null, null, 0, List.of(), List.of(), List.of(), List.of(), List.of(), false, null, 0, 0, 0, 0,
+                notes, late);
     }
 
     /** A backup that only the returned site had, now merged into the catalog. */
@@ -160,12 +159,11 @@ public record ReconcileView(
                     .distinct()
                     .sorted()
                     .filter(f -> all.stream().map(m -> m.get(f)).distinct().count() > 1)
-                    .map(f ->
-                            new Difference(
-                                    f,
-                                    abbreviate(all.get(0).get(f)),
-                                    abbreviate(all.get(1).get(f)),
-                                    abbreviate(all.get(2).get(f))))
+                    .map(f -> new Difference(
+                            f,
+                            abbreviate(all.get(0).get(f)),
+                            abbreviate(all.get(1).get(f)),
+                            abbreviate(all.get(2).get(f))))
                     .toList();
         }
 
@@ -181,9 +179,7 @@ public record ReconcileView(
         }
 
         private static String abbreviate(@Nullable String value) {
-            return value == null
-                    ? "-"
-                    : value.length() > 60 ? value.substring(0, 60) + "..." : value;
+            return value == null ? "-" : value.length() > 60 ? value.substring(0, 60) + "..." : value;
         }
     }
 

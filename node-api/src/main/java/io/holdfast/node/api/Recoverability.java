@@ -31,8 +31,7 @@ public record Recoverability(List<String> parts) {
         return String.join("", parts);
     }
 
-    private static String textWithEmphasis(
-            HistoryView.Client client, ZonedDateTime now, Dates dates) {
+    private static String textWithEmphasis(HistoryView.Client client, ZonedDateTime now, Dates dates) {
         Moment newest = client.newest();
         if (newest == null) {
             return client.points() > 0
@@ -40,16 +39,9 @@ public record Recoverability(List<String> parts) {
                     : "*Cannot be restored*: it has no good backup.";
         }
         String when = format("HH:mm z ", newest, now) + formatDay(newest, now, dates);
-        String points =
-                client.points() > 1
-                        ? String.format(
-                                Locale.ROOT,
-                                "from any of *%,d backups up to %s*",
-                                client.points(),
-                                when)
-                        : client.points() == 1
-                                ? "from *one backup, " + when + "*"
-                                : "up to *" + when + "*";
+        String points = client.points() > 1
+                ? String.format(Locale.ROOT, "from any of *%,d backups up to %s*", client.points(), when)
+                : client.points() == 1 ? "from *one backup, " + when + "*" : "up to *" + when + "*";
         HistoryView.Restore restore = client.restore();
         return "Can be restored "
                 + points
@@ -58,8 +50,7 @@ public record Recoverability(List<String> parts) {
                         ? " The time for a full restore has not been measured recently."
                         : " A full restore takes about *%s*, measured %s."
                                 .formatted(
-                                        formatDuration(restore.seconds()),
-                                        formatDay(restore.measured(), now, dates)));
+                                        formatDuration(restore.seconds()), formatDay(restore.measured(), now, dates)));
     }
 
     private static String describeSites(HistoryView.Client client) {
@@ -70,9 +61,7 @@ public record Recoverability(List<String> parts) {
                             : ", now at *DR only*: the local site does not answer.")
                     + (atOneSite == 0
                             ? ""
-                            : " "
-                                    + Counts.of(atOneSite, "backup has", "backups have")
-                                    + " no second copy.");
+                            : " " + Counts.of(atOneSite, "backup has", "backups have") + " no second copy.");
         }
         if (client.atBoth()) {
             return atOneSite == 0

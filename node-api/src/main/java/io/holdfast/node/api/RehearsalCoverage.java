@@ -16,22 +16,19 @@ public record RehearsalCoverage(int clients, int backedUp, int restored, int sur
         return new RehearsalCoverage(
                 report.clients().size(),
                 countAnswering(report, "GOES_ON"),
-                (int)
-                        report.samples().stream()
-                                .filter(sample ->
-                                        sample.how().equals("RESTORED")
-                                                && sample.problems().isEmpty())
-                                .map(RehearsalView.Sample::client)
-                                .distinct()
-                                .count(),
+                (int) report.samples().stream()
+                        .filter(sample -> sample.how().equals("RESTORED")
+                                && sample.problems().isEmpty())
+                        .map(RehearsalView.Sample::client)
+                        .distinct()
+                        .count(),
                 countAnswering(report, "SUSPENDED"));
     }
 
     private static int countAnswering(RehearsalView report, String fate) {
-        return (int)
-                report.clients().stream()
-                        .filter(client -> client.fate().equals(fate) && client.agentAnswers())
-                        .count();
+        return (int) report.clients().stream()
+                .filter(client -> client.fate().equals(fate) && client.agentAnswers())
+                .count();
     }
 
     /** Returns a summary such as {@code 2 of 3 clients could be backed up there, 1 was restored}. */
@@ -43,9 +40,7 @@ public record RehearsalCoverage(int clients, int backedUp, int restored, int sur
                 + " could be backed up there, "
                 + (survivors == 0
                         ? ""
-                        : survivors
-                                + " more as long as "
-                                + (survivors == 1 ? "it survives, " : "they survive, "))
+                        : survivors + " more as long as " + (survivors == 1 ? "it survives, " : "they survive, "))
                 + Counts.of(restored, "was", "were")
                 + " restored";
     }

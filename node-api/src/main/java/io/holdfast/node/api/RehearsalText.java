@@ -21,10 +21,7 @@ public final class RehearsalText {
                 view.site(),
                 view.started().iso(),
                 formatSeconds(view.seconds()));
-        appendLine(
-                page,
-                "  production: %s",
-                view.productionUntouched() ? "untouched" : "CHANGED MEANWHILE");
+        appendLine(page, "  production: %s", view.productionUntouched() ? "untouched" : "CHANGED MEANWHILE");
         RehearsalView.Snapshot snapshot = view.snapshot();
         appendLine(
                 page,
@@ -36,28 +33,33 @@ public final class RehearsalText {
                 snapshot.pieces(),
                 snapshot.protectedPieces(),
                 snapshot.atRisk());
-        appendLine(page, "  site %s: %s", view.site(), RehearsalCoverage.of(view).text());
+        appendLine(
+                page, "  site %s: %s", view.site(), RehearsalCoverage.of(view).text());
         appendLine(page, "Recovery time, from the command");
-        appendLine(page, "  writable                     %s", formatMillis(view.rto().writable()));
+        appendLine(
+                page,
+                "  writable                     %s",
+                formatMillis(view.rto().writable()));
         appendLine(
                 page,
                 "  first critical backup ready  %s",
                 formatMillis(view.rto().firstCritical()));
-        appendLine(page, "  first restored byte          %s", formatMillis(view.rto().firstByte()));
-        appendLine(page, "  all samples compared         %s", formatMillis(view.rto().samples()));
+        appendLine(
+                page,
+                "  first restored byte          %s",
+                formatMillis(view.rto().firstByte()));
+        appendLine(
+                page,
+                "  all samples compared         %s",
+                formatMillis(view.rto().samples()));
         appendClients(page, view.clients());
         appendSamples(page, view.samples());
         appendList(page, "Problems", view.problems());
         appendList(page, "Gaps", view.gaps());
         appendLine(page, "Steps");
         view.steps()
-                .forEach(s ->
-                        appendLine(
-                                page,
-                                "  %-16s %8s  %s",
-                                s.name(),
-                                formatMillis(s.millis()),
-                                abbreviate(s.detail())));
+                .forEach(s -> appendLine(
+                        page, "  %-16s %8s  %s", s.name(), formatMillis(s.millis()), abbreviate(s.detail())));
         if (view.notStored() != null) {
             appendLine(page, "This report is NOT in the configuration: %s", view.notStored());
         }
@@ -74,18 +76,14 @@ public final class RehearsalText {
                     c.critical() ? "critical" : "non-critical",
                     c.fate(),
                     c.reason().isEmpty()
-                            ? "agent "
-                                    + orDash(c.agent())
-                                    + (c.agentAnswers() ? " answers" : " does not answer")
+                            ? "agent " + orDash(c.agent()) + (c.agentAnswers() ? " answers" : " does not answer")
                             : oneLine(c.reason()));
             for (var i : c.identifiers()) {
                 appendLine(
                         page,
                         "      %s -> %s",
                         i.logical(),
-                        i.physical() == null
-                                ? "REFUSED: " + oneLine(orDash(i.refusal()))
-                                : i.physical());
+                        i.physical() == null ? "REFUSED: " + oneLine(orDash(i.refusal())) : i.physical());
             }
         }
         appendOmittedCount(page, clients.size());
@@ -114,12 +112,7 @@ public final class RehearsalText {
                     s.hashes(),
                     formatMillis(s.millis()));
             Objects.requireNonNullElse(s.databases(), List.<RehearsalView.Database>of())
-                    .forEach(d ->
-                            appendLine(
-                                    page,
-                                    "          %s: %s",
-                                    abbreviate(d.source()),
-                                    describeResult(d)));
+                    .forEach(d -> appendLine(page, "          %s: %s", abbreviate(d.source()), describeResult(d)));
             s.problems().forEach(p -> appendLine(page, "          ! %s", oneLine(p)));
         }
         appendOmittedCount(page, samples.size());
@@ -166,9 +159,7 @@ public final class RehearsalText {
     }
 
     private static String formatMillis(@Nullable Long millis) {
-        return millis == null
-                ? "never"
-                : millis < 1000 ? millis + " ms" : formatSeconds(millis / 1000.0);
+        return millis == null ? "never" : millis < 1000 ? millis + " ms" : formatSeconds(millis / 1000.0);
     }
 
     private static String formatSeconds(double seconds) {

@@ -98,12 +98,7 @@ public record RehearsalView(
      * @param atRisk jobs that the loss ledger of a failover at that moment would have listed
      */
     public record Snapshot(
-            long entries,
-            String replication,
-            int resources,
-            long pieces,
-            int protectedPieces,
-            int atRisk) {}
+            long entries, String replication, int resources, long pieces, int protectedPieces, int atRisk) {}
 
     /**
      * Times from the command until something was possible, in milliseconds; absent when it never was.

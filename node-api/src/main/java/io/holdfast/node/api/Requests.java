@@ -52,8 +52,7 @@ public final class Requests {
             @Nullable String output,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean acceptMissing) {
 
-        public Backup(
-                String client, @Nullable String source, String level, @Nullable UUID operation) {
+        public Backup(String client, @Nullable String source, String level, @Nullable UUID operation) {
             this(client, source, level, operation, false, null, false);
         }
     }
@@ -141,7 +140,10 @@ public final class Requests {
      * @param until only those that were backed up then or before, epoch microseconds; absent: all
      */
     public record PieceFilter(
-            @Nullable String client, int limit, boolean partial, @Nullable Long until) {
+            @Nullable String client,
+            int limit,
+            boolean partial,
+            @Nullable Long until) {
         /** The maximum in one response. For more, repeat the call with {@code until} set to the oldest received. */
         public static final int MOST = 20_000;
 
@@ -175,7 +177,10 @@ public final class Requests {
      * @param operation the idempotency key
      */
     public record Failover(
-            boolean force, String operator, String reason, @Nullable UUID operation) {}
+            boolean force,
+            String operator,
+            String reason,
+            @Nullable UUID operation) {}
 
     /**
      * A planned switchover.
@@ -200,8 +205,7 @@ public final class Requests {
             requireInRange("barrier", barrierSeconds, 1, MAX_BARRIER_SECONDS);
         }
 
-        private static void requireInRange(
-                String what, @Nullable Integer seconds, int min, int max) {
+        private static void requireInRange(String what, @Nullable Integer seconds, int min, int max) {
             if (seconds != null && (seconds < min || seconds > max)) {
                 throw ApiException.usage(
                         "A %s of %s is %s than %s, the %s that a switchover accepts; nothing was started"
@@ -234,8 +238,7 @@ public final class Requests {
      * @param operator who asks; the REST layer sets it from the certificate
      * @param reason why, for the audit
      */
-    public record AutoFailover(
-            boolean on, @Nullable String requires, String operator, String reason) {}
+    public record AutoFailover(boolean on, @Nullable String requires, String operator, String reason) {}
 
     /**
      * A request to set the policy for writes that cannot be PROTECTED.
@@ -272,7 +275,8 @@ public final class Requests {
      * @param oursVersion version of the resource here as it was seen; 0 when there was none
      * @param operator taken from the certificate
      */
-    public record Reapply(UUID item, long oursVersion, @Nullable String operator) {}
+    public record Reapply(
+            UUID item, long oursVersion, @Nullable String operator) {}
 
     /**
      * A request to sign off a reconciliation report.
@@ -295,7 +299,10 @@ public final class Requests {
      * @param reason why, for the audit
      */
     public record StorageMove(
-            String device, boolean force, @Nullable String operator, @Nullable String reason) {}
+            String device,
+            boolean force,
+            @Nullable String operator,
+            @Nullable String reason) {}
 
     /**
      * A request to verify the stores.
@@ -377,7 +384,8 @@ public final class Requests {
      * @param operator taken from the certificate
      * @param reason why, for the audit
      */
-    public record Release(UUID hold, @Nullable String operator, @Nullable String reason) {}
+    public record Release(
+            UUID hold, @Nullable String operator, @Nullable String reason) {}
 
     /**
      * A request to declare the other site lost.
@@ -386,5 +394,8 @@ public final class Requests {
      * @param operator taken from the certificate
      * @param reason why, for the audit
      */
-    public record Abandon(String site, @Nullable String operator, @Nullable String reason) {}
+    public record Abandon(
+            String site,
+            @Nullable String operator,
+            @Nullable String reason) {}
 }

@@ -54,28 +54,18 @@ public record ResourceView(
     public ResourceView with(String field, String value) {
         Map<String, String> other = new TreeMap<>(info);
         other.put(field, value);
-        return new ResourceView(
-                id, version, domain, category, name, type, other, catalog, optional);
+        return new ResourceView(id, version, domain, category, name, type, other, catalog, optional);
     }
 
     /** Returns a copy with one info field removed. */
     public ResourceView without(String field) {
         Map<String, String> other = new TreeMap<>(info);
         other.remove(field);
-        return new ResourceView(
-                id, version, domain, category, name, type, other, catalog, optional);
+        return new ResourceView(id, version, domain, category, name, type, other, catalog, optional);
     }
 
     public Resource toResource() {
-        return new Resource(
-                id,
-                domain,
-                category,
-                name,
-                typeOf(type),
-                info,
-                Optional.ofNullable(catalog),
-                optional);
+        return new Resource(id, domain, category, name, typeOf(type), info, Optional.ofNullable(catalog), optional);
     }
 
     /**
@@ -90,8 +80,6 @@ public record ResourceView(
             }
         }
         throw new FormatException(
-                "resource type",
-                word,
-                "client, group, device, schedule, policy, catalog, replication or domain-key");
+                "resource type", word, "client, group, device, schedule, policy, catalog, replication or domain-key");
     }
 }

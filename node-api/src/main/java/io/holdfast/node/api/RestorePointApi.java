@@ -10,9 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** The part of {@link NodeApi} that chooses the data of a restore. */
 public interface RestorePointApi {
     /** Says which backup a restore takes, and up to which moment it replays logs. Changes nothing. */
-    @Route(
-            value = "GET /restore-point?client&source&aim&micros&unclean&zone",
-            patience = Route.Patience.LONG)
+    @Route(value = "GET /restore-point?client&source&aim&micros&unclean&zone", patience = Route.Patience.LONG)
     Resolution restorePoint(Wish wish);
 
     /** Which state of a source is wanted. */
@@ -104,7 +102,11 @@ public interface RestorePointApi {
      * @param next what the operator can do
      * @param lastClean for {@link Reason#NOT_CLEAN}, the last backup that is neither suspect nor bad, if there is one
      */
-    record Refusal(Reason reason, String message, String next, @Nullable UUID lastClean) {
+    record Refusal(
+            Reason reason,
+            String message,
+            String next,
+            @Nullable UUID lastClean) {
         public ApiException toException() {
             return switch (reason) {
                 case NO_BACKUP, GAP -> ApiException.notFound(message, next);

@@ -24,12 +24,7 @@ public record RetentionView(List<Policy> policies, List<Piece> pieces) {
      * @param retentionDr the effective retention at DR
      * @param drMayExpireFirst whether DR may expire a backup that local still keeps
      */
-    public record Policy(
-            String name,
-            String retention,
-            int clients,
-            String retentionDr,
-            boolean drMayExpireFirst) {}
+    public record Policy(String name, String retention, int clients, String retentionDr, boolean drMayExpireFirst) {}
 
     /**
      * The retention decision for one backup.

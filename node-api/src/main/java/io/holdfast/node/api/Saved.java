@@ -13,13 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param index of its entry; of the newest, where several were written
  * @param result the resulting value
  */
-public record Saved<T>(
-        Level level,
-        @Nullable RpoAtRisk rpoAtRisk,
-        String epoch,
-        UUID lineage,
-        long index,
-        T result) {
+public record Saved<T>(Level level, @Nullable RpoAtRisk rpoAtRisk, String epoch, UUID lineage, long index, T result) {
     /** Returns a copy with another result. */
     public <R> Saved<R> with(R other) {
         return new Saved<>(level, rpoAtRisk, epoch, lineage, index, other);

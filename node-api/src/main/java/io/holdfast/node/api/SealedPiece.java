@@ -10,4 +10,5 @@ import org.jspecify.annotations.Nullable;
  * @param header the PIECE frame ({@code standard/FRAMES.md}), in base64
  * @param settings of a device's piece: all its frames, a {@code SettingsPiece} of {@code settings.proto} in base64; else absent
  */
-public record SealedPiece(UUID piece, String header, @Nullable String settings) {}
+public record SealedPiece(
+        UUID piece, String header, @Nullable String settings) {}

@@ -55,7 +55,10 @@ public interface SiteApi {
      *     {@code recover} should ask for it, because they also prepare the node
      */
     record SiteChange(
-            String site, List<String> hosts, @Nullable String node, @Nullable Boolean move) {}
+            String site,
+            List<String> hosts,
+            @Nullable String node,
+            @Nullable Boolean move) {}
 
     /** Returns the reconciliation report of a returned site. */
     @Route("GET /reconcile")

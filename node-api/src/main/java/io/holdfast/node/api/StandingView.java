@@ -58,11 +58,7 @@ public record StandingView(
      * @param contacts the people who can check on the site
      */
     public record Side(
-            String site,
-            List<Node> nodes,
-            @Nullable Moment silentSince,
-            boolean heard,
-            List<Contact> contacts) {
+            String site, List<Node> nodes, @Nullable Moment silentSince, boolean heard, List<Contact> contacts) {
         public Side {
             nodes = List.copyOf(nodes);
             contacts = List.copyOf(contacts);

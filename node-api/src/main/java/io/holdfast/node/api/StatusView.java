@@ -106,7 +106,11 @@ public record StatusView(
      * @param reason why the job that it is about has ended, as {@link EndReason#word}; absent without such a job
      */
     public record Need(
-            String kind, String subject, String what, String next, @Nullable String reason) {
+            String kind,
+            String subject,
+            String what,
+            String next,
+            @Nullable String reason) {
         public Need(String kind, String subject, String what, String next) {
             this(kind, subject, what, next, null);
         }
@@ -195,16 +199,13 @@ public record StatusView(
 
         /** Returns a copy with the bucket set. */
         public Store inBucket(Bucket where) {
-            return new Store(
-                    site, endpoint, reachable, packBytes, chunks, freeBytes, streams, inGrid, tasks,
-                    where);
+            return new Store(site, endpoint, reachable, packBytes, chunks, freeBytes, streams, inGrid, tasks, where);
         }
 
         /** Returns a copy with the pool membership fields set. */
         public Store inPool(boolean isInGrid, @Nullable List<Task> running) {
             return new Store(
-                    site, endpoint, reachable, packBytes, chunks, freeBytes, streams, isInGrid,
-                    running, bucket);
+                    site, endpoint, reachable, packBytes, chunks, freeBytes, streams, isInGrid, running, bucket);
         }
     }
 
@@ -217,8 +218,7 @@ public record StatusView(
     public record Bucket(String location, long waitingBytes) {
         /** Formats the location and the upload backlog for display. */
         public String words() {
-            return location
-                    + (waitingBytes == 0 ? "" : ", " + Sizes.of(waitingBytes) + " still to upload");
+            return location + (waitingBytes == 0 ? "" : ", " + Sizes.of(waitingBytes) + " still to upload");
         }
     }
 
@@ -240,8 +240,7 @@ public record StatusView(
      * @param reachable whether it answered
      * @param pieces rows in it; -1 when unknown
      */
-    public record CatalogState(
-            String name, String site, String endpoint, boolean reachable, long pieces) {}
+    public record CatalogState(String name, String site, String endpoint, boolean reachable, long pieces) {}
 
     /**
      * One client.

@@ -37,8 +37,7 @@ public record SwitchoverView(
         suspended = List.copyOf(suspended);
     }
 
-    public SwitchoverView withClients(
-            List<IdentifierView> rewritten, List<SuspendedView> suspended) {
+    public SwitchoverView withClients(List<IdentifierView> rewritten, List<SuspendedView> suspended) {
         return new SwitchoverView(
                 operation,
                 steps,

@@ -40,9 +40,7 @@ public record WarmCopyView(
     /** One line for people, without the client and the source. */
     public String summary() {
         String lag =
-                behindSeconds == null
-                        ? "no complete copy"
-                        : TimeSpan.of(Duration.ofSeconds(behindSeconds)) + " behind";
+                behindSeconds == null ? "no complete copy" : TimeSpan.of(Duration.ofSeconds(behindSeconds)) + " behind";
         return switch (state) {
             case CURRENT -> "has the newest backup";
             case BEHIND -> lag + (message.isEmpty() ? "" : ": " + message);

@@ -27,32 +27,28 @@ public final class RehearsalReports {
     /** Summarizes an unreadable report as FAILED rather than throwing, so that the others are still listed. */
     private static OutlookView.Rehearsal summarize(Resource resource) {
         return parseReport(resource)
-                .map(r ->
-                        new OutlookView.Rehearsal(
-                                resource.id(),
-                                r.started(),
-                                r.verdict(),
-                                r.rto(),
-                                r.gaps().size(),
-                                mainFinding(r),
-                                RehearsalCoverage.of(r)))
-                .orElseGet(() ->
-                        new OutlookView.Rehearsal(
-                                resource.id(),
-                                null,
-                                RehearsalView.Verdict.FAILED,
-                                new RehearsalView.Rto(null, null, null, null),
-                                0,
-                                "Report " + resource.name() + " cannot be read",
-                                null));
+                .map(r -> new OutlookView.Rehearsal(
+                        resource.id(),
+                        r.started(),
+                        r.verdict(),
+                        r.rto(),
+                        r.gaps().size(),
+                        mainFinding(r),
+                        RehearsalCoverage.of(r)))
+                .orElseGet(() -> new OutlookView.Rehearsal(
+                        resource.id(),
+                        null,
+                        RehearsalView.Verdict.FAILED,
+                        new RehearsalView.Rto(null, null, null, null),
+                        0,
+                        "Report " + resource.name() + " cannot be read",
+                        null));
     }
 
     private static Optional<RehearsalView> parseReport(Resource resource) {
         try {
-            return Optional.ofNullable(
-                            ApiJson.read(
-                                    RehearsalResource.of(resource).report(),
-                                    new TypeReference<RehearsalView>() {}))
+            return Optional.ofNullable(ApiJson.read(
+                            RehearsalResource.of(resource).report(), new TypeReference<RehearsalView>() {}))
                     .filter(r -> r.verdict() != null && r.rto() != null);
         } catch (JsonProcessingException e) {
             return Optional.empty();
@@ -63,12 +59,12 @@ public final class RehearsalReports {
         if (!report.problems().isEmpty()) {
             return report.problems().getFirst();
         }
-        long restored = report.samples().stream().filter(s -> s.how().equals("RESTORED")).count();
+        long restored = report.samples().stream()
+                .filter(s -> s.how().equals("RESTORED"))
+                .count();
         long sealed = report.samples().size() - restored;
         return report.samples().isEmpty()
                 ? "no backup was tried"
-                : restored
-                        + " restored and compared"
-                        + (sealed == 0 ? "" : ", " + sealed + " checked without a key");
+                : restored + " restored and compared" + (sealed == 0 ? "" : ", " + sealed + " checked without a key");
     }
 }

@@ -61,12 +61,7 @@ public final class RestClient {
     private final long maxResponseBytes;
     private final String session;
 
-    private RestClient(
-            HttpClient http,
-            Identity identity,
-            Endpoint node,
-            long maxResponseBytes,
-            String session) {
+    private RestClient(HttpClient http, Identity identity, Endpoint node, long maxResponseBytes, String session) {
         this.session = session;
         this.maxResponseBytes = maxResponseBytes;
         this.http = http;
@@ -105,11 +100,8 @@ public final class RestClient {
 
     /** Returns a REST proxy for any interface whose methods have a {@link Route}. */
     public <T> T as(Class<T> api) {
-        return api.cast(
-                Proxy.newProxyInstance(
-                        api.getClassLoader(),
-                        new Class<?>[] {api},
-                        (_, method, args) -> call(method, args)));
+        return api.cast(Proxy.newProxyInstance(
+                api.getClassLoader(), new Class<?>[] {api}, (_, method, args) -> call(method, args)));
     }
 
     private @Nullable Object call(Method method, Object @Nullable [] args) {
@@ -129,10 +121,9 @@ public final class RestClient {
         // JSON quotes.
         boolean text = method.getReturnType() == String.class;
         Type type = text ? STRING_LIST.getType() : method.getGenericReturnType();
-        Object response =
-                call.method().equals("GET")
-                        ? read(call.path(), timeoutOf(route), type)
-                        : write(call.method(), call.path(), call.body(), timeoutOf(route), type);
+        Object response = call.method().equals("GET")
+                ? read(call.path(), timeoutOf(route), type)
+                : write(call.method(), call.path(), call.body(), timeoutOf(route), type);
         return text ? ((List<?>) response).getFirst() : response;
     }
 
@@ -148,7 +139,8 @@ public final class RestClient {
     /** Returns the node's health. Once connected, waits for the given time, since the node may be busy. */
     public HealthView health(Duration timeout) {
         // A node that is DOWN answers 503 with the same body.
-        HttpResponse<String> response = send(newRequest("/health", timeout).GET().build(), false);
+        HttpResponse<String> response =
+                send(newRequest("/health", timeout).GET().build(), false);
         if (response.statusCode() != 200 && response.statusCode() != 503) {
             throw toException(response, false);
         }
@@ -169,16 +161,13 @@ public final class RestClient {
         return parse(response, false, type);
     }
 
-    private Object write(
-            String method, String path, @Nullable Object body, Duration timeout, Type type) {
-        byte[] content =
-                body == null ? new byte[0] : ApiJson.print(body).getBytes(StandardCharsets.UTF_8);
+    private Object write(String method, String path, @Nullable Object body, Duration timeout, Type type) {
+        byte[] content = body == null ? new byte[0] : ApiJson.print(body).getBytes(StandardCharsets.UTF_8);
         Optional<SignedRequest> signed = signOrForward(method, API_PREFIX + path, content);
-        HttpRequest.Builder request =
-                signed.isPresent()
-                        ? newRequest(signed.get().path().substring(API_PREFIX.length()), timeout)
-                                .method(method, publisher(signed.get().body()))
-                        : newRequest(path, timeout).method(method, publisher(content));
+        HttpRequest.Builder request = signed.isPresent()
+                ? newRequest(signed.get().path().substring(API_PREFIX.length()), timeout)
+                        .method(method, publisher(signed.get().body()))
+                : newRequest(path, timeout).method(method, publisher(content));
         signed.ifPresent(s -> s.headers().forEach(request::header));
         String from = Origin.current().onward();
         if (!from.isEmpty()) {
@@ -202,10 +191,9 @@ public final class RestClient {
      */
     public HttpResponse<String> relay(String method, String path, byte[] body) {
         boolean write = !method.equals("GET") && !method.equals("HEAD");
-        HttpRequest.Builder request =
-                newRequest(path.substring(API_PREFIX.length()), MOVE_TIMEOUT)
-                        .setHeader("Accept", "*/*")
-                        .header(Origin.HEADER, Origin.current().onward());
+        HttpRequest.Builder request = newRequest(path.substring(API_PREFIX.length()), MOVE_TIMEOUT)
+                .setHeader("Accept", "*/*")
+                .header(Origin.HEADER, Origin.current().onward());
         if (write) {
             request.method(method, publisher(body)).header("Content-Type", "application/json");
             signOrForward(method, path, body).ifPresent(s -> s.headers().forEach(request::header));
@@ -229,14 +217,8 @@ public final class RestClient {
     private Optional<SignedRequest> signOrForward(String method, String path, byte[] content) {
         if (identity.isOperator()) {
             InstantSource clock = InstantSource.system();
-            return Optional.of(
-                    SignedRequest.sign(
-                            identity,
-                            method,
-                            path,
-                            content,
-                            clock.instant(),
-                            Uuid7.of(clock.millis(), RANDOM)));
+            return Optional.of(SignedRequest.sign(
+                    identity, method, path, content, clock.instant(), Uuid7.of(clock.millis(), RANDOM)));
         }
         Optional<Caller> caller = Caller.current().filter(c -> !c.isNode());
         if (caller.isEmpty()) {
@@ -254,10 +236,9 @@ public final class RestClient {
     }
 
     private HttpRequest.Builder newRequest(String path, Duration timeout) {
-        HttpRequest.Builder request =
-                HttpRequest.newBuilder(URI.create("https://" + node + API_PREFIX + path))
-                        .timeout(timeout)
-                        .header("Accept", "application/json");
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("https://" + node + API_PREFIX + path))
+                .timeout(timeout)
+                .header("Accept", "application/json");
         return session.isEmpty() ? request : request.header(PortalApi.SESSION, session);
     }
 
@@ -296,29 +277,24 @@ public final class RestClient {
         }
     }
 
-    private static HttpResponse.BodySubscriber<String> decompressingSubscriber(
-            HttpResponse.ResponseInfo response) {
+    private static HttpResponse.BodySubscriber<String> decompressingSubscriber(HttpResponse.ResponseInfo response) {
         if (!response.headers().allValues("Content-Encoding").contains(GZIP)) {
             return HttpResponse.BodyHandlers.ofString().apply(response);
         }
-        return HttpResponse.BodySubscribers.mapping(
-                HttpResponse.BodySubscribers.ofByteArray(),
-                packed -> {
-                    try (InputStream in =
-                            new GZIPInputStream(new ByteArrayInputStream(packed), 1 << 16)) {
-                        return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e); // the caller gets an IOException
-                    }
-                });
+        return HttpResponse.BodySubscribers.mapping(HttpResponse.BodySubscribers.ofByteArray(), packed -> {
+            try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(packed), 1 << 16)) {
+                return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e); // the caller gets an IOException
+            }
+        });
     }
 
     private static String formatTimeout(HttpRequest request) {
         return request.timeout().map(t -> t.toSeconds() + " s").orElse("the time limit");
     }
 
-    private ApiException noResponseError(
-            HttpRequest request, boolean write, String reason, Exception cause) {
+    private ApiException noResponseError(HttpRequest request, boolean write, String reason, Exception cause) {
         String what = request.method() + " " + request.uri().getPath() + " at node " + node;
         return write
                 ? apiError(
@@ -333,8 +309,7 @@ public final class RestClient {
                         cause);
     }
 
-    private static ApiException apiError(
-            ApiException.Kind kind, String message, String next, Throwable cause) {
+    private static ApiException apiError(ApiException.Kind kind, String message, String next, Throwable cause) {
         return new ApiException(kind, message, next, null, null, cause);
     }
 
@@ -358,8 +333,7 @@ public final class RestClient {
             boolean certain = !write || response.statusCode() < 500;
             return apiError(
                     certain ? ApiException.Kind.FAILED : ApiException.Kind.UNKNOWN,
-                    "Node %s answered HTTP %s without a reason."
-                            .formatted(node, response.statusCode()),
+                    "Node %s answered HTTP %s without a reason.".formatted(node, response.statusCode()),
                     "See that node's log.",
                     e);
         }

@@ -23,21 +23,15 @@ record RouteCall(String method, String path, @Nullable Object body) {
     /** Builds the request from a route and the API method's only argument, if any. */
     static RouteCall of(Route route, @Nullable Object argument) {
         String[] parts = route.value().split("[ ?]", 3);
-        String path =
-                PATH_VARIABLE
-                        .matcher(parts[1])
-                        .replaceAll(found ->
-                                Matcher.quoteReplacement(
-                                        String.valueOf(variableValue(argument, found.group(1)))));
+        String path = PATH_VARIABLE
+                .matcher(parts[1])
+                .replaceAll(found -> Matcher.quoteReplacement(String.valueOf(variableValue(argument, found.group(1)))));
         StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
         if (parts.length == 3) {
             for (String name : parts[2].split("&", -1)) {
                 Object value = variableValue(argument, name);
                 if (value != null) {
-                    query.add(
-                            name
-                                    + "="
-                                    + URLEncoder.encode(value.toString(), StandardCharsets.UTF_8));
+                    query.add(name + "=" + URLEncoder.encode(value.toString(), StandardCharsets.UTF_8));
                 }
             }
         }

@@ -80,18 +80,12 @@ public final class SignedRequest implements Caller.Signed {
      * @param operation of version 7; the same for a retry
      */
     public static SignedRequest sign(
-            Identity identity,
-            String method,
-            String path,
-            byte[] body,
-            Instant time,
-            UUID operation) {
+            Identity identity, String method, String path, byte[] body, Instant time, UUID operation) {
         try {
             Signature signature = Signature.getInstance("SHA256withECDSA");
             signature.initSign(identity.key());
             signature.update(bytesToSign(identity.cluster(), method, path, body, time, operation));
-            return new SignedRequest(
-                    method, path, body, time, operation, signature.sign(), identity.chain());
+            return new SignedRequest(method, path, body, time, operation, signature.sign(), identity.chain());
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("Cannot sign with the key of " + identity.id(), e);
         }
@@ -110,15 +104,14 @@ public final class SignedRequest implements Caller.Signed {
         if (signature == null) {
             return Optional.empty();
         }
-        return Optional.of(
-                new SignedRequest(
-                        method,
-                        path,
-                        body,
-                        parseTime(requiredHeader(header, TIME)),
-                        parseOperationId(requiredHeader(header, OPERATION)),
-                        decodeBase64(SIGNATURE, signature),
-                        parseCertificates(requiredHeader(header, CERTIFICATES))));
+        return Optional.of(new SignedRequest(
+                method,
+                path,
+                body,
+                parseTime(requiredHeader(header, TIME)),
+                parseOperationId(requiredHeader(header, OPERATION)),
+                decodeBase64(SIGNATURE, signature),
+                parseCertificates(requiredHeader(header, CERTIFICATES))));
     }
 
     private static String requiredHeader(Function<String, @Nullable String> header, String name) {
@@ -162,17 +155,14 @@ public final class SignedRequest implements Caller.Signed {
         try {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");
             for (String one : text.split(",", MAX_CERTIFICATES + 1)) {
-                chain.add(
-                        (X509Certificate)
-                                factory.generateCertificate(
-                                        new ByteArrayInputStream(decodeBase64(CERTIFICATES, one))));
+                chain.add((X509Certificate)
+                        factory.generateCertificate(new ByteArrayInputStream(decodeBase64(CERTIFICATES, one))));
             }
         } catch (CertificateException e) {
             throw new FormatException(CERTIFICATES, text, "X.509 certificates in DER");
         }
         if (chain.size() > MAX_CERTIFICATES) {
-            throw new FormatException(
-                    CERTIFICATES, text, "at most " + MAX_CERTIFICATES + " certificates");
+            throw new FormatException(CERTIFICATES, text, "at most " + MAX_CERTIFICATES + " certificates");
         }
         return chain;
     }
@@ -205,8 +195,7 @@ public final class SignedRequest implements Caller.Signed {
 
     /** Returns the text that the signature must cover to be valid for this cluster. */
     public String text(UUID cluster) {
-        return new String(
-                bytesToSign(cluster, method, path, body, time, operation), StandardCharsets.UTF_8);
+        return new String(bytesToSign(cluster, method, path, body, time, operation), StandardCharsets.UTF_8);
     }
 
     /** Returns the method, path and body hash, which stay the same when a request is retried. */

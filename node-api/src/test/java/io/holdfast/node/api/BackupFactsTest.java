@@ -9,11 +9,7 @@ import org.junit.jupiter.api.Test;
 class BackupFactsTest {
     private static Optional<String> gaps(String unconfirmed, String lacks) {
         return new BackupFacts(
-                        "/",
-                        "mixed/full",
-                        1,
-                        "NORMAL",
-                        Map.of(BackupFacts.UNCONFIRMED, unconfirmed, "lacks", lacks))
+                        "/", "mixed/full", 1, "NORMAL", Map.of(BackupFacts.UNCONFIRMED, unconfirmed, "lacks", lacks))
                 .folderGaps();
     }
 

@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Test;
 class MomentTest {
     @Test
     void aMessageNamesTheTimeAlone() {
-        assertThat("locked until " + Moment.of(1))
-                .isEqualTo("locked until 1970-01-01T00:00:00.000001Z");
+        assertThat("locked until " + Moment.of(1)).isEqualTo("locked until 1970-01-01T00:00:00.000001Z");
     }
 }

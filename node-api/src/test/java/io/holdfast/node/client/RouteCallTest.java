@@ -19,11 +19,10 @@ class RouteCallTest {
     private static final UUID ID = new UUID(1, 2);
 
     private static RouteCall call(String method, @Nullable Object argument) {
-        Method asked =
-                Arrays.stream(NodeApi.class.getMethods())
-                        .filter(m -> m.getName().equals(method))
-                        .findFirst()
-                        .orElseThrow();
+        Method asked = Arrays.stream(NodeApi.class.getMethods())
+                .filter(m -> m.getName().equals(method))
+                .findFirst()
+                .orElseThrow();
         return RouteCall.of(asked.getAnnotation(Route.class), argument);
     }
 
@@ -33,27 +32,23 @@ class RouteCallTest {
         assertThat(call("jobs", new Requests.JobFilter("a b&c", null, 7)))
                 .isEqualTo(new RouteCall("GET", "/jobs?client=a+b%26c&limit=7", null));
         assertThat(call("resources", null)).isEqualTo(new RouteCall("GET", "/resources", null));
-        assertThat(call("resolve", "h:1?READ?/x").path())
-                .endsWith("?identifier=h%3A1%3FREAD%3F%2Fx");
+        assertThat(call("resolve", "h:1?READ?/x").path()).endsWith("?identifier=h%3A1%3FREAD%3F%2Fx");
     }
 
     @Test
     void whatIsChangedHasItsRequestAsBody() {
         Requests.Release release = new Requests.Release(ID, "ada", "closed");
-        assertThat(call("release", release))
-                .isEqualTo(new RouteCall("POST", "/holds/release", release));
-        assertThat(call("deleteResource", ID))
-                .isEqualTo(new RouteCall("DELETE", "/resources/" + ID, null));
+        assertThat(call("release", release)).isEqualTo(new RouteCall("POST", "/holds/release", release));
+        assertThat(call("deleteResource", ID)).isEqualTo(new RouteCall("DELETE", "/resources/" + ID, null));
     }
 
     /** The published table has them all, as the server was asked for its own. */
     @Test
     void eachMethodHasARouteThatTheServerServes() throws IOException {
-        List<String> served =
-                Files.readAllLines(Path.of("../cluster-node/ROLES.md")).stream()
-                        .filter(line -> line.startsWith("| `"))
-                        .map(line -> line.split("`")[1].replaceAll("\\{\\w+}", "{}"))
-                        .toList();
+        List<String> served = Files.readAllLines(Path.of("../cluster-node/ROLES.md")).stream()
+                .filter(line -> line.startsWith("| `"))
+                .map(line -> line.split("`")[1].replaceAll("\\{\\w+}", "{}"))
+                .toList();
         for (Method method : NodeApi.class.getMethods()) {
             Route route = method.getAnnotation(Route.class);
             assertThat(route).as(method.getName()).isNotNull();

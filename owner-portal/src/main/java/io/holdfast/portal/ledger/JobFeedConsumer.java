@@ -75,9 +75,7 @@ public final class JobFeedConsumer {
         }
         lastInSyncAt = now;
         List<Long> behind = statsStore.systemsToBackfill();
-        behind.stream()
-                .limit(BACKFILL_BATCH_SIZE)
-                .forEach(system -> backfill(system, cursor.roster()));
+        behind.stream().limit(BACKFILL_BATCH_SIZE).forEach(system -> backfill(system, cursor.roster()));
         long today = LocalDate.ofInstant(now, ZoneOffset.UTC).toEpochDay();
         if (today != lastPrunedDay) {
             statsStore.prune(today);
@@ -99,7 +97,6 @@ public final class JobFeedConsumer {
 
     /** Whether the store has all jobs of these systems, except for the most recent ones. */
     public boolean isComplete(List<Long> systems) {
-        return lastInSyncAt.plus(MAX_STALENESS).isAfter(clock.instant())
-                && statsStore.isInSync(systems);
+        return lastInSyncAt.plus(MAX_STALENESS).isAfter(clock.instant()) && statsStore.isInSync(systems);
     }
 }

@@ -44,16 +44,10 @@ interface JobStatsRepository extends GenericRepository<FeedCursorEntity, Integer
     @Query("SELECT system_id, keep_days, standing FROM followed")
     List<Followed> followed();
 
-    @Query(
-            "SELECT system_id FROM followed WHERE standing = "
-                    + NEEDS_BACKFILL
-                    + " ORDER BY system_id")
+    @Query("SELECT system_id FROM followed WHERE standing = " + NEEDS_BACKFILL + " ORDER BY system_id")
     List<Long> behind();
 
-    @Query(
-            "SELECT COUNT(*) FROM followed WHERE standing = "
-                    + IN_SYNC
-                    + " AND system_id IN (:systems)")
+    @Query("SELECT COUNT(*) FROM followed WHERE standing = " + IN_SYNC + " AND system_id IN (:systems)")
     long level(List<Long> systems);
 
     @Query("DELETE FROM followed WHERE system_id = :system")
@@ -76,14 +70,7 @@ interface JobStatsRepository extends GenericRepository<FeedCursorEntity, Integer
     void dropRun(long system, long day, long job);
 
     @Query("INSERT INTO run VALUES (:system, :day, :job, :outcome, :millis, :bytes, :storedBytes)")
-    void addRun(
-            long system,
-            long day,
-            long job,
-            int outcome,
-            long millis,
-            long bytes,
-            long storedBytes);
+    void addRun(long system, long day, long job, int outcome, long millis, long bytes, long storedBytes);
 
     @Query("DELETE FROM day_sum WHERE system_id = :system AND epoch_day = :day")
     void dropDay(long system, long day);

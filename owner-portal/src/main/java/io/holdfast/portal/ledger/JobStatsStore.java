@@ -53,9 +53,7 @@ public final class JobStatsStore implements AutoCloseable {
     public static JobStatsStore open(PortalConfig config) throws IOException {
         if (config.mariaDb().isEmpty()) {
             Files.createDirectories(
-                    config.data(),
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+                    config.data(), PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             return open(
                     "sqlite",
                     "jdbc:sqlite:"
@@ -79,8 +77,7 @@ public final class JobStatsStore implements AutoCloseable {
         }
     }
 
-    private static JobStatsStore open(String product, String url, String user, String password)
-            throws IOException {
+    private static JobStatsStore open(String product, String url, String user, String password) throws IOException {
         Map<String, Object> settings = new HashMap<>();
         Map.of(
                         "url",
@@ -103,20 +100,17 @@ public final class JobStatsStore implements AutoCloseable {
                         "portal")
                 .forEach((key, value) -> settings.put("datasources.default." + key, value));
         settings.put(PortalConfig.ENABLED_PROPERTY, true); // every bean of this module requires it
-        ApplicationContext context =
-                ApplicationContext.builder()
-                        .deduceEnvironment(false)
-                        .enableDefaultPropertySources(false)
-                        .environmentPropertySource(false)
-                        .banner(false)
-                        .properties(settings)
-                        .build();
+        ApplicationContext context = ApplicationContext.builder()
+                .deduceEnvironment(false)
+                .enableDefaultPropertySources(false)
+                .environmentPropertySource(false)
+                .banner(false)
+                .properties(settings)
+                .build();
         try {
             context.start();
             Flyway.configure()
-                    .dataSource(
-                            DelegatingDataSource.unwrapDataSource(
-                                    context.getBean(DataSource.class)))
+                    .dataSource(DelegatingDataSource.unwrapDataSource(context.getBean(DataSource.class)))
                     .locations("classpath:io/holdfast/portal/migration/" + product)
                     .table("portal_schema_history")
                     .load()
@@ -142,11 +136,10 @@ public final class JobStatsStore implements AutoCloseable {
     }
 
     private void write(Runnable changes) {
-        var _ =
-                read(() -> {
-                    changes.run();
-                    return true;
-                });
+        var _ = read(() -> {
+            changes.run();
+            return true;
+        });
     }
 
     FeedCursorEntity cursor() {
@@ -168,12 +161,9 @@ public final class JobStatsStore implements AutoCloseable {
                 JobStatsRepository.Followed old = known.remove(system.system());
                 boolean stillOwned = old != null && old.standing() != JobStatsRepository.UNOWNED;
                 if (old == null || !stillOwned || old.keepDays() != system.keepDays()) {
-                    int standing =
-                            old != null && stillOwned && old.keepDays() > system.keepDays()
-                                    ? old.standing()
-                                    : hasBegun
-                                            ? JobStatsRepository.NEEDS_BACKFILL
-                                            : JobStatsRepository.IN_SYNC;
+                    int standing = old != null && stillOwned && old.keepDays() > system.keepDays()
+                            ? old.standing()
+                            : hasBegun ? JobStatsRepository.NEEDS_BACKFILL : JobStatsRepository.IN_SYNC;
                     repository.forget(system.system());
                     repository.follow(system.system(), system.keepDays(), standing);
                 }
@@ -204,9 +194,7 @@ public final class JobStatsStore implements AutoCloseable {
     /** Stores a page of one system's past jobs. The last page marks the system as in sync. */
     void storeBackfillPage(long system, FeedApi.Page page) {
         write(() -> {
-            repository.stand(
-                    system,
-                    page.more() ? JobStatsRepository.NEEDS_BACKFILL : JobStatsRepository.IN_SYNC);
+            repository.stand(system, page.more() ? JobStatsRepository.NEEDS_BACKFILL : JobStatsRepository.IN_SYNC);
             addRuns(page.runs());
         });
     }
@@ -222,13 +210,7 @@ public final class JobStatsStore implements AutoCloseable {
             if (repository.known(run.system(), run.day(), run.job(), outcome) == 0) {
                 repository.dropRun(run.system(), run.day(), run.job());
                 repository.addRun(
-                        run.system(),
-                        run.day(),
-                        run.job(),
-                        outcome,
-                        run.millis(),
-                        run.bytes(),
-                        run.storedBytes());
+                        run.system(), run.day(), run.job(), outcome, run.millis(), run.bytes(), run.storedBytes());
                 changed.add(new Day(run.system(), run.day()));
             }
         }
@@ -242,13 +224,12 @@ public final class JobStatsStore implements AutoCloseable {
     void prune(long today) {
         read(repository::followed).stream()
                 .gather(Gatherers.windowFixed(PRUNE_BATCH_SIZE))
-                .forEach(some ->
-                        write(() -> {
-                            for (JobStatsRepository.Followed system : some) {
-                                repository.endRuns(system.systemId(), today - system.keepDays());
-                                repository.endDays(system.systemId(), today - system.keepDays());
-                            }
-                        }));
+                .forEach(some -> write(() -> {
+                    for (JobStatsRepository.Followed system : some) {
+                        repository.endRuns(system.systemId(), today - system.keepDays());
+                        repository.endDays(system.systemId(), today - system.keepDays());
+                    }
+                }));
     }
 
     /** Whether all jobs of these systems are stored, up to the cursor. */
@@ -273,7 +254,8 @@ public final class JobStatsStore implements AutoCloseable {
     public String dailyStatusLetters(long system, long firstDay, int days) {
         char[] strip = "n".repeat(days).toCharArray();
         read(() -> repository.bars(system, firstDay, firstDay + days - 1))
-                .forEach(bar -> strip[(int) (bar.epochDay() - firstDay)] = bar.letter().charAt(0));
+                .forEach(bar ->
+                        strip[(int) (bar.epochDay() - firstDay)] = bar.letter().charAt(0));
         return new String(strip);
     }
 

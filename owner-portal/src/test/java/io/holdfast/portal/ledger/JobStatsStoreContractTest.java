@@ -29,56 +29,48 @@ abstract class JobStatsStoreContractTest {
     private static final long LAB = Long.MAX_VALUE;
     private static final int PAGE = 3;
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private final List<FeedApi.Run> told = new ArrayList<>();
     private final Map<Long, Integer> owned = new TreeMap<>(Map.of(PAYROLL, 366));
     private Instant now = Instant.EPOCH.plus(Duration.ofDays(TODAY));
     private JobStatsStore stats;
     private JobFeedConsumer follower;
 
-    private final FeedApi feed =
-            new FeedApi() {
-                @Override
-                public Roster roster() {
-                    return new Roster(
-                            owned.toString(),
-                            owned.entrySet().stream()
-                                    .map(one -> new Followed(one.getKey(), one.getValue()))
-                                    .toList());
-                }
+    private final FeedApi feed = new FeedApi() {
+        @Override
+        public Roster roster() {
+            return new Roster(
+                    owned.toString(),
+                    owned.entrySet().stream()
+                            .map(one -> new Followed(one.getKey(), one.getValue()))
+                            .toList());
+        }
 
-                @Override
-                public Page runs(Ask ask) {
-                    int from = ask.cursor().isEmpty() ? 0 : Integer.parseInt(ask.cursor());
-                    int to = Math.min(told.size(), from + PAGE);
-                    return new Page(
-                            told.subList(from, to).stream()
-                                    .filter(run ->
-                                            owned.containsKey(run.system())
-                                                    && run.day() >= TODAY - owned.get(run.system()))
-                                    .filter(run ->
-                                            ask.system() == null || ask.system() == run.system())
-                                    .toList(),
-                            Integer.toString(to),
-                            to < told.size(),
-                            owned.toString());
-                }
-            };
+        @Override
+        public Page runs(Ask ask) {
+            int from = ask.cursor().isEmpty() ? 0 : Integer.parseInt(ask.cursor());
+            int to = Math.min(told.size(), from + PAGE);
+            return new Page(
+                    told.subList(from, to).stream()
+                            .filter(run ->
+                                    owned.containsKey(run.system()) && run.day() >= TODAY - owned.get(run.system()))
+                            .filter(run -> ask.system() == null || ask.system() == run.system())
+                            .toList(),
+                    Integer.toString(to),
+                    to < told.size(),
+                    owned.toString());
+        }
+    };
 
     /** An empty database for each folder. */
     abstract Optional<PortalConfig.MariaDb> database(Path folder) throws Exception;
 
     @BeforeEach
     void open() throws Exception {
-        stats =
-                JobStatsStore.open(
-                        new PortalConfig(
-                                Endpoint.parse("portal:8686"),
-                                folder,
-                                folder,
-                                List.of(),
-                                folder.resolve("data"),
-                                database(folder)));
+        stats = JobStatsStore.open(new PortalConfig(
+                Endpoint.parse("portal:8686"), folder, folder, List.of(), folder.resolve("data"), database(folder)));
         follower = new JobFeedConsumer(stats, feed, () -> now);
     }
 
@@ -88,15 +80,14 @@ abstract class JobStatsStoreContractTest {
     }
 
     private void tell(long system, long job, int daysAgo, FeedApi.Outcome outcome) {
-        told.add(
-                new FeedApi.Run(
-                        system,
-                        job,
-                        TODAY - daysAgo,
-                        outcome,
-                        outcome == FeedApi.Outcome.MISSED ? 0 : 100 + job,
-                        1000 + job,
-                        10));
+        told.add(new FeedApi.Run(
+                system,
+                job,
+                TODAY - daysAgo,
+                outcome,
+                outcome == FeedApi.Outcome.MISSED ? 0 : 100 + job,
+                1000 + job,
+                10));
     }
 
     private JobStats level(long system) {
@@ -178,8 +169,7 @@ abstract class JobStatsStoreContractTest {
         tell(PAYROLL, 1, 0, FeedApi.Outcome.GOOD);
         tell(7, 2, 0, FeedApi.Outcome.GOOD);
         level(PAYROLL);
-        LongStream.rangeClosed(0, JobStatsStore.FULL_REREAD_THRESHOLD)
-                .forEach(system -> owned.put(system, 366));
+        LongStream.rangeClosed(0, JobStatsStore.FULL_REREAD_THRESHOLD).forEach(system -> owned.put(system, 366));
         follower.pollOnce();
         assertThat(stats.systemsToBackfill()).isEmpty();
         assertThat(follower.isComplete(List.of(7L))).isFalse();

@@ -20,7 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** With a private server from the system's package.  It lets everybody in. */
 @Tag("slow")
 class MariaDbJobStatsStoreTest extends JobStatsStoreContractTest {
-    @TempDir static Path home;
+    @TempDir
+    static Path home;
+
     private static Process server;
     private static String url;
 
@@ -35,31 +37,29 @@ class MariaDbJobStatsStoreTest extends JobStatsStoreContractTest {
         Path log = home.resolve("log");
         String data = "--datadir=" + home.resolve("data");
         String user = "--user=" + System.getProperty("user.name");
-        Process install =
-                new ProcessBuilder(
-                                find("mariadb-install-db").orElseThrow().toString(),
-                                "--no-defaults",
-                                data,
-                                user,
-                                "--skip-test-db")
-                        .redirectErrorStream(true)
-                        .redirectOutput(log.toFile())
-                        .start();
+        Process install = new ProcessBuilder(
+                        find("mariadb-install-db").orElseThrow().toString(),
+                        "--no-defaults",
+                        data,
+                        user,
+                        "--skip-test-db")
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
         assertThat(install.waitFor()).as(Files.readString(log)).isZero();
-        server =
-                new ProcessBuilder(
-                                program.orElseThrow().toString(),
-                                "--no-defaults",
-                                "--skip-grant-tables",
-                                data,
-                                user,
-                                "--port=" + port,
-                                "--bind-address=127.0.0.1",
-                                "--socket=" + home.resolve("socket"),
-                                "--innodb-buffer-pool-size=32M")
-                        .redirectErrorStream(true)
-                        .redirectOutput(log.toFile())
-                        .start();
+        server = new ProcessBuilder(
+                        program.orElseThrow().toString(),
+                        "--no-defaults",
+                        "--skip-grant-tables",
+                        data,
+                        user,
+                        "--port=" + port,
+                        "--bind-address=127.0.0.1",
+                        "--socket=" + home.resolve("socket"),
+                        "--innodb-buffer-pool-size=32M")
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
         url = "jdbc:mariadb://127.0.0.1:" + port + "/";
         while (!Files.readString(log).contains("ready for connections")) {
             assertThat(server.waitFor(100, TimeUnit.MILLISECONDS))
@@ -84,12 +84,9 @@ class MariaDbJobStatsStoreTest extends JobStatsStoreContractTest {
 
     @Override
     Optional<PortalConfig.MariaDb> database(Path folder) throws IOException {
-        return Optional.of(
-                new PortalConfig.MariaDb(
-                        url
-                                + folder.getFileName().toString().replace('-', '_')
-                                + "?createDatabaseIfNotExist=true",
-                        "portal",
-                        Files.writeString(folder.resolve("password"), "")));
+        return Optional.of(new PortalConfig.MariaDb(
+                url + folder.getFileName().toString().replace('-', '_') + "?createDatabaseIfNotExist=true",
+                "portal",
+                Files.writeString(folder.resolve("password"), "")));
     }
 }

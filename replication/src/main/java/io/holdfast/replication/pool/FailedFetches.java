@@ -21,17 +21,10 @@ final class FailedFetches {
 
     private enum Kind {
         LOST(true, "lacks chunks of %s, that neither the others nor the other site can supply. %s"),
-        NO_SPACE(
-                true,
-                "has no space for its share of %%s%s, or revoke the client. %%s"
-                        .formatted(FREE_SPACE_ADVICE)),
+        NO_SPACE(true, "has no space for its share of %%s%s, or revoke the client. %%s".formatted(FREE_SPACE_ADVICE)),
         UNLISTED(false, "lacks chunks of %s, which no catalog lists. Nothing waits for it. %s"),
-        EXPIRING(
-                false,
-                "lacks part of its share of %s, which is about to expire. Nothing waits for it"),
-        REVOKED(
-                false,
-                "has no space for its share of %s, which is revoked" + FREE_SPACE_ADVICE + ". %s"),
+        EXPIRING(false, "lacks part of its share of %s, which is about to expire. Nothing waits for it"),
+        REVOKED(false, "has no space for its share of %s, which is revoked" + FREE_SPACE_ADVICE + ". %s"),
         UNEXPIRABLE(
                 false,
                 "has no space for its share of %s, which is revoked; a lock or a hold keeps that"
@@ -93,9 +86,7 @@ final class FailedFetches {
                 + (backupsMissingNodes.isEmpty()
                         ? ". To repair: holdfast verify --heal"
                         : ": those of %s. To repair: holdfast verify --heal. %s"
-                                .formatted(
-                                        backupsMissingNodes.summary(),
-                                        backupsMissingNodes.remedy()));
+                                .formatted(backupsMissingNodes.summary(), backupsMissingNodes.remedy()));
     }
 
     /** Records that the piece was deferred because its client has no space left on this member. */
@@ -104,8 +95,7 @@ final class FailedFetches {
             record(piece, Kind.NO_SPACE);
         } else if (!stateView.countsAsBackup(piece)) {
             record(piece, Kind.UNLISTED);
-        } else if (StorageClusterStateView.Ended.isLocked(piece.record(), now)
-                || stateView.isHeld(piece)) {
+        } else if (StorageClusterStateView.Ended.isLocked(piece.record(), now) || stateView.isHeld(piece)) {
             record(piece, Kind.UNEXPIRABLE);
         } else {
             record(piece, Kind.REVOKED);
@@ -118,9 +108,7 @@ final class FailedFetches {
             byKind.computeIfAbsent(kind, _ -> new BrokenBackups())
                     .add(
                             piece.record(),
-                            cause == Kind.UNLISTED
-                                    ? BrokenBackups.Kind.UNLISTED
-                                    : stateView.kind(piece, now));
+                            cause == Kind.UNLISTED ? BrokenBackups.Kind.UNLISTED : stateView.kind(piece, now));
         }
     }
 
@@ -145,11 +133,10 @@ final class FailedFetches {
      */
     Summary summarize(boolean allAnswered, boolean leaverAnswers) {
         boolean shrinking = !pool.goal().members().containsAll(pool.members());
-        boolean blocks =
-                byKind.containsKey(Kind.LOST) && !allAnswered
-                        || byKind.containsKey(Kind.NO_SPACE) && (shrinking || pool.isJoining(self))
-                        || byKind.containsKey(Kind.REVOKED) && shrinking
-                        || byKind.containsKey(Kind.UNEXPIRABLE) && shrinking && leaverAnswers;
+        boolean blocks = byKind.containsKey(Kind.LOST) && !allAnswered
+                || byKind.containsKey(Kind.NO_SPACE) && (shrinking || pool.isJoining(self))
+                || byKind.containsKey(Kind.REVOKED) && shrinking
+                || byKind.containsKey(Kind.UNEXPIRABLE) && shrinking && leaverAnswers;
         return new Summary(
                 messages(true), messages(false), blocks && !pool.state().equals("steady"));
     }
@@ -157,10 +144,9 @@ final class FailedFetches {
     private List<String> messages(boolean damage) {
         return byKind.entrySet().stream()
                 .filter(one -> one.getKey().isDamage == damage)
-                .map(one ->
-                        one.getKey()
-                                .messageFormat
-                                .formatted(one.getValue().summary(), one.getValue().remedy()))
+                .map(one -> one.getKey()
+                        .messageFormat
+                        .formatted(one.getValue().summary(), one.getValue().remedy()))
                 .toList();
     }
 }

@@ -42,8 +42,7 @@ public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
         this(stores, System::nanoTime);
     }
 
-    FallbackStoreChain(
-            Supplier<Map<String, FrameRepairer.RemoteStore>> stores, LongSupplier nanoClock) {
+    FallbackStoreChain(Supplier<Map<String, FrameRepairer.RemoteStore>> stores, LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
         this.stores = stores;
     }
@@ -75,10 +74,7 @@ public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
     }
 
     private Optional<IOException> read(
-            String name,
-            FrameRepairer.RemoteStore store,
-            Set<ChunkId> remaining,
-            FrameRepairer.Sink sink)
+            String name, FrameRepairer.RemoteStore store, Set<ChunkId> remaining, FrameRepairer.Sink sink)
             throws IOException {
         long began = nanoClock.getAsLong();
         Failure before = failures.get(name);
@@ -87,18 +83,16 @@ public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
         }
         long[] lastResponseNanos = {began};
         try {
-            store.read(
-                    List.copyOf(remaining),
-                    frame -> {
-                        try {
-                            if (remaining.remove(Frame.id(frame))) {
-                                sink.accept(frame);
-                            }
-                        } catch (IOException e) {
-                            throw new NotTaken(e);
-                        }
-                        lastResponseNanos[0] = nanoClock.getAsLong();
-                    });
+            store.read(List.copyOf(remaining), frame -> {
+                try {
+                    if (remaining.remove(Frame.id(frame))) {
+                        sink.accept(frame);
+                    }
+                } catch (IOException e) {
+                    throw new NotTaken(e);
+                }
+                lastResponseNanos[0] = nanoClock.getAsLong();
+            });
             failures.remove(name);
             return Optional.empty();
         } catch (NotTaken e) {
@@ -126,12 +120,11 @@ public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
             Supplier<Map<String, FrameRepairer.RemoteStore>> members,
             FrameRepairer.RemoteStore otherSite,
             BooleanSupplier pooled) {
-        FallbackStoreChain all =
-                new FallbackStoreChain(() -> {
-                    Map<String, FrameRepairer.RemoteStore> stores = members.get();
-                    stores.put("the other site", otherSite);
-                    return stores;
-                });
+        FallbackStoreChain all = new FallbackStoreChain(() -> {
+            Map<String, FrameRepairer.RemoteStore> stores = members.get();
+            stores.put("the other site", otherSite);
+            return stores;
+        });
         return new FrameRepairer.RemoteStore() {
             @Override
             public void read(List<ChunkId> ids, FrameRepairer.Sink sink) throws IOException {

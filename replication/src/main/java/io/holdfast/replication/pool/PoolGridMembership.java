@@ -56,20 +56,18 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
     private final PoolRebalancer rebalancer;
     private final Starter starter;
     private final LongSupplier nanoClock;
-    private final ScheduledExecutorService timer =
-            Executors.newSingleThreadScheduledExecutor(
-                    Thread.ofPlatform().daemon().name("pool-timer").factory());
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofPlatform().daemon().name("pool-timer").factory());
 
     /** Never interrupted, because an interrupt closes file channels. */
-    private final ExecutorService executor =
-            Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("pool-", 1).factory());
+    private final ExecutorService executor = Executors.newCachedThreadPool(
+            Thread.ofPlatform().daemon().name("pool-", 1).factory());
 
     private final RepeatedWork statusPoll;
     private final Map<TaskKind, RepeatedWork> periodicWork = new ConcurrentHashMap<>();
     private final Map<TaskKind, TaskSchedule> schedules = new HashMap<>();
     private final Map<TaskKind, ComputeGrid.Worker> workers = new ConcurrentHashMap<>();
-    private final List<Supplier<List<RunningTask>>> runningTaskSources =
-            new CopyOnWriteArrayList<>();
+    private final List<Supplier<List<RunningTask>>> runningTaskSources = new CopyOnWriteArrayList<>();
 
     private volatile Supplier<Duration> roundInterval = () -> TICK_INTERVAL;
     private volatile @Nullable ComputeGrid grid;
@@ -78,8 +76,7 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
     private boolean closed;
 
     /** Nothing runs, and nothing of the grid is loaded, before {@link #follow} has seen a pool. */
-    public PoolGridMembership(
-            String self, PoolRebalancer rebalancer, Starter starter, LongSupplier nanoClock) {
+    public PoolGridMembership(String self, PoolRebalancer rebalancer, Starter starter, LongSupplier nanoClock) {
         this.self = self;
         this.rebalancer = rebalancer;
         this.starter = starter;
@@ -93,32 +90,25 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
     /** Schedules the scrub while this storage is in a pool. The scrubber's own timer must then yield. */
     public void registerScrubber(StoreScrubber scrub) {
 
-        registerPeriodic(
-                TaskKind.SCRUB, () -> rebalancer.isPooled() ? scrub.scrub() : JOB_WAIT_TIMEOUT);
+        registerPeriodic(TaskKind.SCRUB, () -> rebalancer.isPooled() ? scrub.scrub() : JOB_WAIT_TIMEOUT);
         runningTaskSources.add(() ->
-                scrub
-                        .progress()
-                        .map(now -> TaskKind.SCRUB.toRunningTask(now.done(), now.total()))
-                        .stream()
+                scrub.progress().map(now -> TaskKind.SCRUB.toRunningTask(now.done(), now.total())).stream()
                         .toList());
     }
 
     private void registerPeriodic(TaskKind kind, Supplier<Duration> round) {
         RepeatedWork work = new RepeatedWork(kind.displayName(), round, executor, nanoClock);
         periodicWork.put(kind, work);
-        workers.put(
-                kind,
-                (_, _, _) -> {
-                    work.runIfDueFor(Duration.ZERO).join();
-                    return TaskSchedule.encodeResult(work.untilDue());
-                });
+        workers.put(kind, (_, _, _) -> {
+            work.runIfDueFor(Duration.ZERO).join();
+            return TaskSchedule.encodeResult(work.untilDue());
+        });
     }
 
     /** Registers the workers for mark, sweep and verify jobs. */
     public void registerCollector(GcService collector) {
         for (TaskKind kind : List.of(TaskKind.MARK, TaskKind.SWEEP, TaskKind.VERIFY)) {
-            workers.put(
-                    kind, (_, request, progress) -> collector.runGridJob(self, request, progress));
+            workers.put(kind, (_, request, progress) -> collector.runGridJob(self, request, progress));
         }
         runningTaskSources.add(collector::runningTasks);
     }
@@ -143,14 +133,13 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
         if (!started && !closed && rebalancer.isPooled()) {
             started = true;
             roundInterval = interval;
-            var _ =
-                    timer.scheduleWithFixedDelay(
-                            () -> {
-                                var _ = tick();
-                            },
-                            0,
-                            TICK_INTERVAL.toMillis(),
-                            TimeUnit.MILLISECONDS);
+            var _ = timer.scheduleWithFixedDelay(
+                    () -> {
+                        var _ = tick();
+                    },
+                    0,
+                    TICK_INTERVAL.toMillis(),
+                    TimeUnit.MILLISECONDS);
         }
     }
 
@@ -229,8 +218,7 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
         }
     }
 
-    private byte[] runJob(TaskKind kind, byte[] request, ComputeGrid.Progress progress)
-            throws IOException {
+    private byte[] runJob(TaskKind kind, byte[] request, ComputeGrid.Progress progress) throws IOException {
         ComputeGrid.Worker worker = workers.get(kind);
         if (worker == null) {
             throw new IOException("it is starting");
@@ -241,11 +229,10 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
     /** Queries the status of the given members that are in this member's grid. */
     private Map<String, StandingReply> queryViaGrid(List<PoolMap.Member> members) {
         List<String> present = presentMembers();
-        List<String> asked =
-                members.stream()
-                        .map(PoolMap.Member::node)
-                        .filter(node -> present.contains(node) && !node.equals(self))
-                        .toList();
+        List<String> asked = members.stream()
+                .map(PoolMap.Member::node)
+                .filter(node -> present.contains(node) && !node.equals(self))
+                .toList();
         Map<String, StandingReply> replies = new HashMap<>();
         if (asked.isEmpty()) {
             return replies;

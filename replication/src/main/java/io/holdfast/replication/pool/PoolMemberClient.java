@@ -58,12 +58,7 @@ public final class PoolMemberClient {
      * @param complete the indexes of the pieces of which the member has its share
      * @param after where the next page starts
      */
-    record Page(
-            UUID store,
-            PoolSyncStatus syncStatus,
-            List<ChunkId> pieces,
-            BitSet complete,
-            LogPosition after) {}
+    record Page(UUID store, PoolSyncStatus syncStatus, List<ChunkId> pieces, BitSet complete, LogPosition after) {}
 
     /** Receives batches of frame ids. */
     interface Ids {
@@ -108,7 +103,9 @@ public final class PoolMemberClient {
     public StandingReply report(Duration deadline) throws RemoteException {
         try {
             return stub(deadline)
-                    .standing(StandingRequest.newBuilder().setContext(contexts.get()).build());
+                    .standing(StandingRequest.newBuilder()
+                            .setContext(contexts.get())
+                            .build());
         } catch (StatusRuntimeException e) {
             throw RpcErrors.of(e);
         }
@@ -118,13 +115,13 @@ public final class PoolMemberClient {
     public Map<String, PoolSyncStatus> census() throws RemoteException {
         try {
             return stub(PoolResponses.SHORT_GRACE)
-                    .census(CensusRequest.newBuilder().setContext(contexts.get()).build())
+                    .census(CensusRequest.newBuilder()
+                            .setContext(contexts.get())
+                            .build())
                     .getMembersMap()
                     .entrySet()
                     .stream()
-                    .collect(
-                            Collectors.toMap(
-                                    Map.Entry::getKey, one -> PoolSyncStatus.of(one.getValue())));
+                    .collect(Collectors.toMap(Map.Entry::getKey, one -> PoolSyncStatus.of(one.getValue())));
         } catch (StatusRuntimeException e) {
             throw RpcErrors.of(e);
         }
@@ -132,15 +129,13 @@ public final class PoolMemberClient {
 
     Page page(LogPosition from, int maxPieces) throws RemoteException {
         try {
-            StandingReply reply =
-                    stub(PoolResponses.SHORT_GRACE)
-                            .standing(
-                                    StandingRequest.newBuilder()
-                                            .setContext(contexts.get())
-                                            .setPieces(maxPieces)
-                                            .setFromPack(from.pack())
-                                            .setFromOffset(from.offset())
-                                            .build());
+            StandingReply reply = stub(PoolResponses.SHORT_GRACE)
+                    .standing(StandingRequest.newBuilder()
+                            .setContext(contexts.get())
+                            .setPieces(maxPieces)
+                            .setFromPack(from.pack())
+                            .setFromOffset(from.offset())
+                            .build());
             return new Page(
                     WireCodec.uuid(reply.getStoreIncarnation(), "store incarnation"),
                     PoolSyncStatus.of(reply),
@@ -181,13 +176,11 @@ public final class PoolMemberClient {
         Context.CancellableContext call = Context.current().withCancellation();
         Context before = call.attach();
         try {
-            Iterator<NodesReply> replies =
-                    PoolGrpc.newBlockingStub(channel)
-                            .nodes(
-                                    NodesRequest.newBuilder()
-                                            .setContext(contexts.get())
-                                            .setPieces(WireCodec.bytes(pieces))
-                                            .build());
+            Iterator<NodesReply> replies = PoolGrpc.newBlockingStub(channel)
+                    .nodes(NodesRequest.newBuilder()
+                            .setContext(contexts.get())
+                            .setPieces(WireCodec.bytes(pieces))
+                            .build());
             while (replies.hasNext()) {
                 sink.accept(WireCodec.chunkIds(replies.next().getIds(), MAX_NODES));
             }

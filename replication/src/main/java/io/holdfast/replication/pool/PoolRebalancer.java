@@ -118,15 +118,8 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
             InstantSource clock,
             LongSupplier nanoClock) {
         this.otherMembers = new FallbackStoreChain(this::otherMemberStores, nanoClock);
-        this.passRunner =
-                new RebalancePassRunner(
-                        self,
-                        store,
-                        stateView,
-                        clientFactory,
-                        this::pollMembers,
-                        this::isUnreachable,
-                        nanoClock);
+        this.passRunner = new RebalancePassRunner(
+                self, store, stateView, clientFactory, this::pollMembers, this::isUnreachable, nanoClock);
         this.self = self;
         this.store = store;
         this.stateView = stateView;
@@ -140,13 +133,14 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     Optional<PoolResource> pool() {
         return stateView
                 .pool()
-                .filter(pool ->
-                        pool.member(self).isPresent()
-                                && (pool.members().size() > 1 || pool.next().isPresent()));
+                .filter(pool -> pool.member(self).isPresent()
+                        && (pool.members().size() > 1 || pool.next().isPresent()));
     }
 
     private List<PoolMap.Member> otherMembers(PoolResource pool) {
-        return pool.members().stream().filter(member -> !member.node().equals(self)).toList();
+        return pool.members().stream()
+                .filter(member -> !member.node().equals(self))
+                .toList();
     }
 
     private Map<String, FrameRepairer.RemoteStore> otherMemberStores() {
@@ -154,8 +148,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         for (PoolMap.Member member : pool().map(this::otherMembers).orElse(List.of())) {
             stores.put(
                     "storage " + member.node(),
-                    new RemoteRepairSource(
-                            clientFactory.apply(member).storage(), ShipOptions.DEFAULT));
+                    new RemoteRepairSource(clientFactory.apply(member).storage(), ShipOptions.DEFAULT));
         }
         return stores;
     }
@@ -187,23 +180,20 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         String mark = stateView.pool().map(PoolSyncStatus::mark).orElse("");
         RebalanceResult last = lastResult;
         boolean scanned = last.pool().equals(mark) && !mark.isEmpty();
-        boolean stuck =
-                repairing
-                        || scanned && !last.problem().isEmpty()
-                        || hasNewDamage(last)
-                        || store.failure().isPresent();
+        boolean stuck = repairing
+                || scanned && !last.problem().isEmpty()
+                || hasNewDamage(last)
+                || store.failure().isPresent();
         boolean inSync = scanned && !stuck && !last.failures().blocksChange();
         boolean damaged = stuck || scanned && !last.damageMessages().isEmpty();
         return new Progress(
                 // Read the writers last: a session that starts later sees the same pool, or a newer
                 // one.
-                new PoolSyncStatus(
-                        mark, inSync, inSync && last.drained(), damaged, writers.getAsInt()),
-                piece ->
-                        inSync
-                                && piece.after().compareTo(last.through()) <= 0
-                                && piece.damage().isEmpty()
-                                && !last.skipped().contains(piece.id()));
+                new PoolSyncStatus(mark, inSync, inSync && last.drained(), damaged, writers.getAsInt()),
+                piece -> inSync
+                        && piece.after().compareTo(last.through()) <= 0
+                        && piece.damage().isEmpty()
+                        && !last.skipped().contains(piece.id()));
     }
 
     /** New damage requires a full scan, to learn whether any piece needs a damaged frame. */
@@ -218,8 +208,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
             return List.of();
         }
         List<String> problems = new ArrayList<>();
-        for (String node :
-                PoolSyncStatus.unreachableReportedBy(self, pool.get(), this::isUnreachable)) {
+        for (String node : PoolSyncStatus.unreachableReportedBy(self, pool.get(), this::isUnreachable)) {
             problems.add(
                     new PoolFinding(node, true)
                             .text(
@@ -230,8 +219,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
             problems.addAll(asOwnFindings(damage));
         } else if (repairing) {
             problems.add(
-                    new PoolFinding(self, false)
-                            .text("lacks chunks; they are being repaired from the other site"));
+                    new PoolFinding(self, false).text("lacks chunks; they are being repaired from the other site"));
         }
         return List.copyOf(problems);
     }
@@ -253,8 +241,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     public List<String> sweepBlockers() {
         RebalanceResult last = lastResult;
         List<String> pins = new ArrayList<>();
-        pool().ifPresent(pool ->
-                pins.addAll(PoolSyncStatus.gcBlockers(pool, withOwnStatus(memberStatuses))));
+        pool().ifPresent(pool -> pins.addAll(PoolSyncStatus.gcBlockers(pool, withOwnStatus(memberStatuses))));
         if (!pins.isEmpty() && last.needsFullScan()) {
             last.messages().forEach(why -> pins.add("this storage, which " + why));
         }
@@ -269,9 +256,8 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
 
     @Override
     public boolean isHealthy() {
-        return pool().map(pool ->
-                        PoolSyncStatus.integrityDoubts(pool, withOwnStatus(memberStatuses))
-                                .isEmpty())
+        return pool().map(pool -> PoolSyncStatus.integrityDoubts(pool, withOwnStatus(memberStatuses))
+                        .isEmpty())
                 .orElse(true);
     }
 
@@ -318,8 +304,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         if (!stateView.isLoaded()) {
             return new Later(List.of("its node, which has not read the cluster state yet"));
         }
-        StorageClusterStateView.Ended endedPieces =
-                new StorageClusterStateView.Ended(expired, ended);
+        StorageClusterStateView.Ended endedPieces = new StorageClusterStateView.Ended(expired, ended);
         Optional<PoolResource> known = pool();
         if (known.isEmpty()) {
             return stateView.pool().filter(pool -> pool.member(self).isEmpty()).isPresent()
@@ -338,27 +323,17 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         String mark = PoolSyncStatus.mark(pool);
         FailedFetches failed = new FailedFetches(self, stateView, pool, clock.instant());
         try (RebalanceFetcher fetcher =
-                newFetcher(
-                        pool,
-                        piece -> endedPieces.isWanted(piece, clock.instant()),
-                        new FrameSet(),
-                        failed)) {
+                newFetcher(pool, piece -> endedPieces.isWanted(piece, clock.instant()), new FrameSet(), failed)) {
             for (PoolMap.Member member : otherMembers(pool)) {
                 PoolMemberClient client = clientFactory.apply(member);
                 Set<ChunkId> complete = new HashSet<>();
-                var _ =
-                        client.forEachPage(
-                                null,
-                                page -> {
-                                    fetcher.collectFramesToKeep(
-                                            client,
-                                            fetcher.pull(client, page.pieces(), true),
-                                            kept);
-                                    if (page.syncStatus().pool().equals(mark)) {
-                                        page.complete().get(0, page.pieces().size()).stream()
-                                                .forEach(i -> complete.add(page.pieces().get(i)));
-                                    }
-                                });
+                var _ = client.forEachPage(null, page -> {
+                    fetcher.collectFramesToKeep(client, fetcher.pull(client, page.pieces(), true), kept);
+                    if (page.syncStatus().pool().equals(mark)) {
+                        page.complete().get(0, page.pieces().size()).stream()
+                                .forEach(i -> complete.add(page.pieces().get(i)));
+                    }
+                });
                 complete.forEach(piece -> confirmed.merge(piece, 1, Integer::sum));
             }
             if (fetcher.fetchedFrames > 0 || fetcher.missingNodes > 0) {
@@ -368,10 +343,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                 return new Later(asOwnFindings(List.of(failed.lostNodesMessage())));
             }
         } catch (RemoteException e) {
-            return new Later(
-                    List.of(
-                            "a member of the pool, which has stopped answering: "
-                                    + e.getMessage()));
+            return new Later(List.of("a member of the pool, which has stopped answering: " + e.getMessage()));
         }
         confirmed.values().removeIf(count -> count < otherMembers(pool).size());
         return new Shared(ownShare(pool), confirmed.keySet(), kept);
@@ -387,27 +359,17 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     /** Creates a fetcher that tries other members, then the other site. A piece that failed before does not count as new damage. */
     private RebalanceFetcher newFetcher(
             PoolResource pool, Predicate<PieceHeader> wanted, FrameSet seen, FailedFetches failed) {
-        Consumer<PieceHeader> onMissing =
-                piece -> {
-                    if (!repairing
-                            && !lastResult.skipped().contains(piece.id())
-                            && stateView.countsAsBackup(piece)) {
-                        repairing = true;
-                    }
-                };
+        Consumer<PieceHeader> onMissing = piece -> {
+            if (!repairing && !lastResult.skipped().contains(piece.id()) && stateView.countsAsBackup(piece)) {
+                repairing = true;
+            }
+        };
         return new RebalanceFetcher(
-                store,
-                newFrameSource(pool, otherSite, onMissing),
-                wanted,
-                ownShare(pool),
-                seen,
-                failed);
+                store, newFrameSource(pool, otherSite, onMissing), wanted, ownShare(pool), seen, failed);
     }
 
     private ThrottledFrameSource newFrameSource(
-            PoolResource pool,
-            FrameRepairer.RemoteStore fallback,
-            Consumer<PieceHeader> onMissing) {
+            PoolResource pool, FrameRepairer.RemoteStore fallback, Consumer<PieceHeader> onMissing) {
         return new ThrottledFrameSource(
                 stateView,
                 pool,
@@ -441,9 +403,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                 return interval;
             }
             return interval.plusNanos(
-                    Math.min(
-                            MAX_BACKOFF.toNanos(),
-                            RebalancePassRunner.BACKOFF_FACTOR * (System.nanoTime() - began)));
+                    Math.min(MAX_BACKOFF.toNanos(), RebalancePassRunner.BACKOFF_FACTOR * (System.nanoTime() - began)));
         } finally {
             rpcContext.detach(before);
             roundLock.unlock();
@@ -452,9 +412,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
 
     /** Returns the progress of the current round, if one is running. */
     Optional<RunningTask> runningTask() {
-        return roundLock.isLocked() && isPooled()
-                ? Optional.of(passRunner.progress)
-                : Optional.empty();
+        return roundLock.isLocked() && isPooled() ? Optional.of(passRunner.progress) : Optional.empty();
     }
 
     /** @return false once this is closed */
@@ -477,20 +435,16 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
      *
      * @return all replies, including those from the grid
      */
-    Map<String, StandingReply> pollMembers(
-            PoolResource pool, Map<String, StandingReply> gridReplies) {
+    Map<String, StandingReply> pollMembers(PoolResource pool, Map<String, StandingReply> gridReplies) {
         // Ignore the grid reply of a member whose storage port is unreachable.
-        Map<String, StandingReply> answers =
-                queryMembers(
-                        pool.members(),
-                        Maps.filterKeys(
-                                gridReplies, node -> !passRunner.unreachedMembers.contains(node)),
-                        PoolResponses.SHORT_GRACE);
-        unreachableMembers =
-                otherMembers(pool).stream()
-                        .map(PoolMap.Member::node)
-                        .filter(node -> !answers.containsKey(node))
-                        .collect(Collectors.toUnmodifiableSet());
+        Map<String, StandingReply> answers = queryMembers(
+                pool.members(),
+                Maps.filterKeys(gridReplies, node -> !passRunner.unreachedMembers.contains(node)),
+                PoolResponses.SHORT_GRACE);
+        unreachableMembers = otherMembers(pool).stream()
+                .map(PoolMap.Member::node)
+                .filter(node -> !answers.containsKey(node))
+                .collect(Collectors.toUnmodifiableSet());
         memberStatuses = statuses(answers);
         return answers;
     }
@@ -501,20 +455,17 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         Map<String, StandingReply> answers = new HashMap<>(known);
         Map<String, PoolMap.Member> asked = new LinkedHashMap<>();
         members.forEach(member -> asked.putIfAbsent(member.node(), member));
-        List<String> unknown =
-                asked.keySet().stream()
-                        .filter(node -> !node.equals(self) && !known.containsKey(node))
-                        .toList();
+        List<String> unknown = asked.keySet().stream()
+                .filter(node -> !node.equals(self) && !known.containsKey(node))
+                .toList();
         try {
-            answers.putAll(
-                    PoolResponses.of(
-                                    unknown,
-                                    deadline,
-                                    node ->
-                                            clientFactory
-                                                    .apply(Objects.requireNonNull(asked.get(node)))
-                                                    .report(deadline))
-                            .successes());
+            answers.putAll(PoolResponses.of(
+                            unknown,
+                            deadline,
+                            node -> clientFactory
+                                    .apply(Objects.requireNonNull(asked.get(node)))
+                                    .report(deadline))
+                    .successes());
         } catch (RemoteException e) {
             LOG.debug("Could not query the other members", e);
         }
@@ -540,10 +491,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         PoolResource pool = known.get();
         String mark = PoolSyncStatus.mark(pool);
         RebalanceResult before = lastResult;
-        if (!before.pool().equals(mark)
-                || before.needsFullScan()
-                || rescanNeeded
-                || hasNewDamage(before)) {
+        if (!before.pool().equals(mark) || before.needsFullScan() || rescanNeeded || hasNewDamage(before)) {
             rescanNeeded = false;
             before = RebalanceResult.NONE;
             passRunner.reset();
@@ -551,26 +499,23 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
 
         RebalanceResult now;
         FailedFetches failed = passRunner.begin(pool, clock.instant());
-        try (RebalanceFetcher fetcher =
-                newFetcher(
-                        pool,
-                        piece -> stateView.endedPieces().isWanted(piece, clock.instant()),
-                        passRunner.completeNodes,
-                        failed)) {
-            now =
-                    passRunner.run(
-                            pool,
-                            before,
-                            fetcher,
-                            failed,
-                            spare ->
-                                    new RebalanceFetcher(
-                                            store,
-                                            newFrameSource(pool, (_, _) -> {}, _ -> {}),
-                                            spare,
-                                            ownShare(pool),
-                                            new FrameSet(),
-                                            failed));
+        try (RebalanceFetcher fetcher = newFetcher(
+                pool,
+                piece -> stateView.endedPieces().isWanted(piece, clock.instant()),
+                passRunner.completeNodes,
+                failed)) {
+            now = passRunner.run(
+                    pool,
+                    before,
+                    fetcher,
+                    failed,
+                    spare -> new RebalanceFetcher(
+                            store,
+                            newFrameSource(pool, (_, _) -> {}, _ -> {}),
+                            spare,
+                            ownShare(pool),
+                            new FrameSet(),
+                            failed));
             if (fetcher.fetchedFrames > 0) {
                 LOG.info(
                         "Storage {} has fetched {} frames of its share of {}",
@@ -584,9 +529,7 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         } catch (IOException | RuntimeException e) {
             now = RebalanceResult.failed(mark, "cannot fetch its share: " + e.getMessage());
         }
-        if (!now.messages().isEmpty()
-                && !now.messages().equals(lastResult.messages())
-                && closed.getCount() > 0) {
+        if (!now.messages().isEmpty() && !now.messages().equals(lastResult.messages()) && closed.getCount() > 0) {
             now.messages().forEach(one -> LOG.warn("Storage {} {}", self, one));
         }
         lastResult = now;

@@ -67,7 +67,8 @@ public final class PoolRebuildRules {
             long keptOnlyHere) {
         /** Counts a member whose store has failed as absent, even if it answers. */
         public Observation {
-            Set<String> failed = Maps.filterValues(answering, StoreStatus::failed).keySet();
+            Set<String> failed =
+                    Maps.filterValues(answering, StoreStatus::failed).keySet();
             heardByMembers = Set.copyOf(Sets.difference(heardByMembers, failed));
             answering = Map.copyOf(Maps.filterValues(answering, store -> !store.failed()));
         }
@@ -94,30 +95,24 @@ public final class PoolRebuildRules {
             Map<String, Duration> waited,
             Instant now) {
         List<AbsentMember> next = new ArrayList<>();
-        boolean anyAnswers =
-                pool.members().stream()
-                        .anyMatch(one -> observation.answering.containsKey(one.node()));
+        boolean anyAnswers = pool.members().stream().anyMatch(one -> observation.answering.containsKey(one.node()));
         for (String node : new TreeSet<>(settings.members)) {
             Optional<AbsentMember> known =
                     before.stream().filter(one -> one.node().equals(node)).findFirst();
             if (known.filter(AbsentMember::isEvicted).isPresent()) {
                 updateEvicted(pool, known.get(), observation).ifPresent(next::add);
-            } else if (anyAnswers
-                    && pool.goal().nodes().contains(node)
-                    && isAbsent(node, observation)) {
+            } else if (anyAnswers && pool.goal().nodes().contains(node) && isAbsent(node, observation)) {
                 // No absence is timed while the whole pool is unreachable.
-                Instant since =
-                        known.map(AbsentMember::since).orElse(now.truncatedTo(ChronoUnit.SECONDS));
+                Instant since = known.map(AbsentMember::since).orElse(now.truncatedTo(ChronoUnit.SECONDS));
                 Optional<String> obstacle = evictionObstacle(pool, settings, since, observation);
-                State state =
-                        obstacle.isPresent()
-                                ? State.BLOCKED
-                                : isEvictionDue(
-                                                settings.rebuildAfter.orElseThrow(),
-                                                Duration.between(since, now),
-                                                waited.getOrDefault(node, Duration.ZERO))
-                                        ? State.EVICTED
-                                        : State.WAITING;
+                State state = obstacle.isPresent()
+                        ? State.BLOCKED
+                        : isEvictionDue(
+                                        settings.rebuildAfter.orElseThrow(),
+                                        Duration.between(since, now),
+                                        waited.getOrDefault(node, Duration.ZERO))
+                                ? State.EVICTED
+                                : State.WAITING;
                 next.add(new AbsentMember(node, state, since, obstacle.orElse("")));
             }
         }
@@ -135,17 +130,12 @@ public final class PoolRebuildRules {
     }
 
     private static boolean isAbsent(String node, Observation observation) {
-        return !observation.answering.containsKey(node)
-                && !observation.heardByMembers.contains(node);
+        return !observation.answering.containsKey(node) && !observation.heardByMembers.contains(node);
     }
 
     private static boolean isEvictionDue(Duration after, Duration away, Duration waited) {
         return away.compareTo(after) >= 0
-                && waited.compareTo(
-                                after.compareTo(CONFIRMATION_PERIOD) < 0
-                                        ? after
-                                        : CONFIRMATION_PERIOD)
-                        >= 0;
+                && waited.compareTo(after.compareTo(CONFIRMATION_PERIOD) < 0 ? after : CONFIRMATION_PERIOD) >= 0;
     }
 
     /**
@@ -171,12 +161,12 @@ public final class PoolRebuildRules {
         if (settings.rebuildAfter.isEmpty()) {
             return Optional.of("its device has --rebuild-after never");
         }
-        List<String> holders =
-                pool.members().stream()
-                        .map(PoolMap.Member::node)
-                        .filter(node -> !pool.isJoining(node))
-                        .toList();
-        long present = holders.stream().filter(observation.answering::containsKey).count();
+        List<String> holders = pool.members().stream()
+                .map(PoolMap.Member::node)
+                .filter(node -> !pool.isJoining(node))
+                .toList();
+        long present =
+                holders.stream().filter(observation.answering::containsKey).count();
         // In a pool of two, the other site stands in for the majority: the leader must reach it.
         if (2 * present <= holders.size() && !(holders.size() == 2 && present == 1)) {
             return Optional.of("half of the members or more do not answer");
@@ -191,31 +181,25 @@ public final class PoolRebuildRules {
             case NONE -> Optional.of("there is no other site to fetch it from");
             case UNREACHABLE -> Optional.of("a storage of the other site does not answer");
             case CHANGING -> Optional.of("a failover or switchover is not finished");
-            case UNSOUND ->
-                    Optional.of(
-                            "the other site's store is damaged or incomplete; see holdfast verify");
+            case UNSOUND -> Optional.of("the other site's store is damaged or incomplete; see holdfast verify");
             case SOUND -> Optional.empty();
         };
     }
 
     /** Returns why not to rebuild if the absent member may hold a backup's only copy. Backups begun after it left are safe. */
     private static Optional<String> onlyCopyObstacle(Instant since, Observation observation) {
-        List<Unreplicated> older =
-                observation.unreplicated.stream()
-                        .filter(one -> one.began.isBefore(since.plusSeconds(1)))
-                        .toList();
+        List<Unreplicated> older = observation.unreplicated.stream()
+                .filter(one -> one.began.isBefore(since.plusSeconds(1)))
+                .toList();
         if (!older.isEmpty()) {
-            return Optional.of(
-                    "its disk may have the only copy of %s of client %s. To give up: holdfast expire %s"
-                            .formatted(
-                                    older.size() == 1
-                                            ? "a backup"
-                                            : older.size() + " backups, the first",
-                                    older.getFirst().client,
-                                    older.stream()
-                                            .limit(MAX_LISTED_BACKUPS)
-                                            .map(one -> one.backup.toString())
-                                            .collect(Collectors.joining(" "))));
+            return Optional.of("its disk may have the only copy of %s of client %s. To give up: holdfast expire %s"
+                    .formatted(
+                            older.size() == 1 ? "a backup" : older.size() + " backups, the first",
+                            older.getFirst().client,
+                            older.stream()
+                                    .limit(MAX_LISTED_BACKUPS)
+                                    .map(one -> one.backup.toString())
+                                    .collect(Collectors.joining(" "))));
         }
         return observation.keptOnlyHere == 0
                 ? Optional.empty()
@@ -243,23 +227,19 @@ public final class PoolRebuildRules {
                 continue;
             }
             if (bytes - store.frameBytes() > store.freeBytes() - store.diskBytes() / 10.0) {
-                return Optional.of(
-                        "storage %s has too little free space; enlarge its disk, or add a member"
-                                .formatted(recipient.getKey()));
+                return Optional.of("storage %s has too little free space; enlarge its disk, or add a member"
+                        .formatted(recipient.getKey()));
             }
             if (frames - store.frames() > store.freeFrames()) {
-                return Optional.of(
-                        "storage %s has too little memory for more chunks; give it more, or add a member"
-                                .formatted(recipient.getKey()));
+                return Optional.of("storage %s has too little memory for more chunks; give it more, or add a member"
+                        .formatted(recipient.getKey()));
             }
         }
         return Optional.empty();
     }
 
     private static double average(
-            List<String> nodes,
-            Map<String, StoreStatus> answering,
-            ToLongFunction<StoreStatus> metric) {
+            List<String> nodes, Map<String, StoreStatus> answering, ToLongFunction<StoreStatus> metric) {
         return nodes.stream()
                 .filter(answering::containsKey)
                 .map(answering::get)

@@ -40,8 +40,7 @@ import java.util.concurrent.locks.LockSupport;
 /** The read-only gRPC service Pool, which a member offers to other members and the leader. Pins nothing. Thread-safe. */
 public final class PoolService extends PoolGrpc.PoolImplBase {
     /** The peer roles that may call this service. */
-    public static final Set<String> ROLES =
-            Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE);
+    public static final Set<String> ROLES = Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE);
 
     private static final long READY_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -65,11 +64,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
     }
 
     /** The caller keeps ownership of the arguments. */
-    public PoolService(
-            ChunkStore store,
-            PoolRebalancer rebalancer,
-            Grid grid,
-            RequestContextCheck contextCheck) {
+    public PoolService(ChunkStore store, PoolRebalancer rebalancer, Grid grid, RequestContextCheck contextCheck) {
         this.grid = grid;
         this.store = store;
         this.rebalancer = rebalancer;
@@ -81,13 +76,11 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
         try {
             var _ = contextCheck.acceptStale(request.getContext());
             if (request.getFromPack() < 0 || request.getFromOffset() < 0) {
-                throw RpcErrors.refused(
-                        "The position from which to list backups must not be negative", "");
+                throw RpcErrors.refused("The position from which to list backups must not be negative", "");
             }
-            replies.onNext(
-                    statusReply(
-                            new LogPosition(request.getFromPack(), request.getFromOffset()),
-                            Math.clamp(request.getPieces(), 0, PoolMemberClient.MAX_PIECES)));
+            replies.onNext(statusReply(
+                    new LogPosition(request.getFromPack(), request.getFromOffset()),
+                    Math.clamp(request.getPieces(), 0, PoolMemberClient.MAX_PIECES)));
             replies.onCompleted();
         } catch (IOException | RuntimeException e) {
             replies.onError(RpcErrors.fromHandler(e));
@@ -97,8 +90,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
     private StandingReply statusReply(LogPosition from, int maxPieces) throws IOException {
         PoolRebalancer.Progress now = rebalancer.progress();
         PoolSyncStatus standing = now.syncStatus();
-        List<ChunkStore.TailEntry> pieces =
-                maxPieces == 0 ? List.of() : store.pieces(from, maxPieces);
+        List<ChunkStore.TailEntry> pieces = maxPieces == 0 ? List.of() : store.pieces(from, maxPieces);
         BitSet whole = new BitSet();
         for (int i = 0; i < pieces.size(); i++) {
             whole.set(i, now.complete().test(pieces.get(i)));
@@ -107,7 +99,8 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
         StandingReply.Builder reply = standing.toReply();
         grid.gridStatus().ifPresent(reply::setGrid);
         return reply.setStoreIncarnation(WireCodec.bytes(store.incarnation()))
-                .setPieces(WireCodec.bytes(pieces.stream().map(ChunkStore.TailEntry::id).toList()))
+                .setPieces(WireCodec.bytes(
+                        pieces.stream().map(ChunkStore.TailEntry::id).toList()))
                 .setWhole(WireCodec.bytes(whole, pieces.size()))
                 .setAfterPack(after.pack())
                 .setAfterOffset(after.offset())
@@ -119,7 +112,8 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
         try {
             var _ = contextCheck.acceptStale(request.getContext());
             CensusReply.Builder reply = CensusReply.newBuilder();
-            grid.census().forEach((node, one) -> reply.putMembers(node, one.toReply().build()));
+            grid.census()
+                    .forEach((node, one) -> reply.putMembers(node, one.toReply().build()));
             replies.onNext(reply.build());
             replies.onCompleted();
         } catch (RuntimeException e) {
@@ -130,10 +124,8 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
     @Override
     public void nodes(NodesRequest request, StreamObserver<NodesReply> replies) {
         if (!walkPermits.tryAcquire()) {
-            replies.onError(
-                    RpcErrors.unavailable(
-                            "This storage is busy listing manifests for other members",
-                            "Try again later"));
+            replies.onError(RpcErrors.unavailable(
+                    "This storage is busy listing manifests for other members", "Try again later"));
             return;
         }
         try {
@@ -151,8 +143,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
     }
 
     /** Also lists nodes that are damaged here, so that the caller knows that they are nodes. */
-    private void streamNodes(List<ChunkId> pieces, ServerCallStreamObserver<NodesReply> replies)
-            throws IOException {
+    private void streamNodes(List<ChunkId> pieces, ServerCallStreamObserver<NodesReply> replies) throws IOException {
         ClientVisibleFrames.Frames frames = store.frames(UUID.randomUUID());
         List<ChunkId> found = new ArrayList<>();
         int[] roots = pieces.stream().mapToInt(frames::find).filter(n -> n >= 0).toArray();

@@ -19,15 +19,10 @@ import java.util.function.Predicate;
  * @param damaged whether it is known to lack a backup's frame that it should have
  * @param writers the number of sessions that may commit
  */
-public record PoolSyncStatus(
-        String pool, boolean inSync, boolean drained, boolean damaged, int writers) {
+public record PoolSyncStatus(String pool, boolean inSync, boolean drained, boolean damaged, int writers) {
     static PoolSyncStatus of(StandingReply reply) {
         return new PoolSyncStatus(
-                reply.getPool(),
-                reply.getLevel(),
-                reply.getDrained(),
-                reply.getHurt(),
-                reply.getWriters());
+                reply.getPool(), reply.getLevel(), reply.getDrained(), reply.getHurt(), reply.getWriters());
     }
 
     StandingReply.Builder toReply() {
@@ -51,12 +46,11 @@ public record PoolSyncStatus(
      */
     public static PoolResource next(PoolResource pool, Map<String, PoolSyncStatus> statuses) {
         String mark = mark(pool);
-        List<PoolSyncStatus> inSync =
-                statuses.entrySet().stream()
-                        .filter(one -> pool.goal().nodes().contains(one.getKey()))
-                        .map(Map.Entry::getValue)
-                        .filter(one -> one.pool.equals(mark) && one.inSync)
-                        .toList();
+        List<PoolSyncStatus> inSync = statuses.entrySet().stream()
+                .filter(one -> pool.goal().nodes().contains(one.getKey()))
+                .map(Map.Entry::getValue)
+                .filter(one -> one.pool.equals(mark) && one.inSync)
+                .toList();
         if (inSync.size() < pool.goal().members().size()) {
             return pool;
         }
@@ -77,14 +71,12 @@ public record PoolSyncStatus(
     }
 
     /** Returns the unreachable members that {@code node} should report: none, unless it is the first reachable member. */
-    static List<String> unreachableReportedBy(
-            String node, PoolResource pool, Predicate<String> isUnreachable) {
-        boolean first =
-                pool.members().stream()
-                        .map(PoolMap.Member::node)
-                        .filter(isUnreachable.negate())
-                        .limit(1)
-                        .anyMatch(node::equals);
+    static List<String> unreachableReportedBy(String node, PoolResource pool, Predicate<String> isUnreachable) {
+        boolean first = pool.members().stream()
+                .map(PoolMap.Member::node)
+                .filter(isUnreachable.negate())
+                .limit(1)
+                .anyMatch(node::equals);
         return first ? pool.map().nodes().stream().filter(isUnreachable).toList() : List.of();
     }
 
@@ -100,16 +92,14 @@ public record PoolSyncStatus(
             if (one == null) {
                 reasons.add("storage " + node + " of the pool, which does not answer");
             } else if (!one.pool.equals(mark) || !one.inSync) {
-                reasons.add(
-                        "storage " + node + " of the pool, which does not have all of its share");
+                reasons.add("storage " + node + " of the pool, which does not have all of its share");
             }
         }
         return List.copyOf(reasons);
     }
 
     /** Returns the reasons why some backups of the pool may be incomplete; empty if all are known to be complete. */
-    public static List<String> integrityDoubts(
-            PoolResource pool, Map<String, PoolSyncStatus> statuses) {
+    public static List<String> integrityDoubts(PoolResource pool, Map<String, PoolSyncStatus> statuses) {
         List<String> reasons = gcBlockers(pool, statuses);
         return !reasons.isEmpty()
                 ? reasons

@@ -19,9 +19,8 @@ public final class PoolTopology {
         return reports.stream()
                 .<NavigableSet<String>>map(one -> new TreeSet<>(one.getGrid().getMembersList()))
                 .filter(members -> !members.isEmpty())
-                .min(
-                        Comparator.<NavigableSet<String>>comparingInt(members -> -members.size())
-                                .thenComparing(NavigableSet::first))
+                .min(Comparator.<NavigableSet<String>>comparingInt(members -> -members.size())
+                        .thenComparing(NavigableSet::first))
                 .orElseGet(TreeSet::new);
     }
 }

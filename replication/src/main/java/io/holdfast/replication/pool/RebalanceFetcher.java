@@ -127,8 +127,7 @@ final class RebalanceFetcher implements AutoCloseable {
      *     its parent does not distinguish it from another member's chunk
      * @return the pieces deferred because their clients have no space
      */
-    List<ChunkId> pull(PoolMemberClient from, List<ChunkId> listed, boolean all)
-            throws IOException {
+    List<ChunkId> pull(PoolMemberClient from, List<ChunkId> listed, boolean all) throws IOException {
         List<PieceHeader> pieces = new ArrayList<>();
         for (ChunkId piece : all ? listed : List.<ChunkId>of()) {
             if (store.holds(piece)) {
@@ -148,7 +147,8 @@ final class RebalanceFetcher implements AutoCloseable {
         }
         Map<UUID, List<PieceHeader>> byClient = new LinkedHashMap<>();
         for (PieceHeader piece : pieces) {
-            byClient.computeIfAbsent(source.payer(piece), _ -> new ArrayList<>()).add(piece);
+            byClient.computeIfAbsent(source.payer(piece), _ -> new ArrayList<>())
+                    .add(piece);
         }
         List<ChunkId> remaining = new ArrayList<>();
         for (List<PieceHeader> own : byClient.values()) {
@@ -167,12 +167,10 @@ final class RebalanceFetcher implements AutoCloseable {
 
     private boolean hasNodes(PoolMemberClient from, List<ChunkId> pieces) throws IOException {
         BitSet missing = new BitSet();
-        from.listNodes(
-                pieces,
-                nodes -> {
-                    source.throttle(0);
-                    missing.or(store.missing(session, nodes));
-                });
+        from.listNodes(pieces, nodes -> {
+            source.throttle(0);
+            missing.or(store.missing(session, nodes));
+        });
         return missing.isEmpty();
     }
 
@@ -180,18 +178,16 @@ final class RebalanceFetcher implements AutoCloseable {
     private void fetchPieces(PoolMemberClient from, List<PieceHeader> pieces) throws IOException {
         reserveSpace(0, 0);
         Set<ChunkId> lost = new HashSet<>();
-        from.listNodes(
-                ids(pieces),
-                nodes -> {
-                    source.throttle(0);
-                    List<ChunkId> missing =
-                            store.missing(session, nodes).stream().mapToObj(nodes::get).toList();
-                    for (List<ChunkId> batch : Lists.partition(missing, BATCH_SIZE)) {
-                        Set<ChunkId> remaining = new HashSet<>(batch);
-                        fetch(pieces.getFirst(), batch).forEach(remaining::remove);
-                        recordLostNodes(remaining, lost);
-                    }
-                });
+        from.listNodes(ids(pieces), nodes -> {
+            source.throttle(0);
+            List<ChunkId> missing =
+                    store.missing(session, nodes).stream().mapToObj(nodes::get).toList();
+            for (List<ChunkId> batch : Lists.partition(missing, BATCH_SIZE)) {
+                Set<ChunkId> remaining = new HashSet<>(batch);
+                fetch(pieces.getFirst(), batch).forEach(remaining::remove);
+                recordLostNodes(remaining, lost);
+            }
+        });
         recordAffectedPieces(from, ids(pieces), lost);
         for (PieceHeader piece : pieces) {
             if (!store.holds(piece.id())) {
@@ -208,33 +204,27 @@ final class RebalanceFetcher implements AutoCloseable {
      *
      * @param kept receives the local nodes, and the local frames to which the other nodes refer
      */
-    void collectFramesToKeep(PoolMemberClient from, List<ChunkId> pieces, FrameSet kept)
-            throws IOException {
+    void collectFramesToKeep(PoolMemberClient from, List<ChunkId> pieces, FrameSet kept) throws IOException {
         if (pieces.isEmpty()) {
             return;
         }
         Set<ChunkId> lost = new HashSet<>();
         Consumer<List<ChunkId>> keeps =
                 ids -> ids.stream().mapToInt(frames::find).filter(n -> n >= 0).forEach(kept::add);
-        from.listNodes(
-                pieces,
-                nodes -> {
-                    List<ChunkId> missing =
-                            nodes.stream().filter(id -> frames.find(id) < 0).toList();
-                    keeps.accept(nodes);
-                    for (List<ChunkId> batch : Lists.partition(missing, BATCH_SIZE)) {
-                        Set<ChunkId> remaining = new HashSet<>(batch);
-                        var _ =
-                                read(
-                                        source.otherMembers(),
-                                        remaining,
-                                        frame ->
-                                                keeps.accept(
-                                                        Frame.parse(frame, 0, frame.length)
-                                                                .children()));
-                        recordLostNodes(remaining, lost);
-                    }
-                });
+        from.listNodes(pieces, nodes -> {
+            List<ChunkId> missing =
+                    nodes.stream().filter(id -> frames.find(id) < 0).toList();
+            keeps.accept(nodes);
+            for (List<ChunkId> batch : Lists.partition(missing, BATCH_SIZE)) {
+                Set<ChunkId> remaining = new HashSet<>(batch);
+                var _ = read(
+                        source.otherMembers(),
+                        remaining,
+                        frame ->
+                                keeps.accept(Frame.parse(frame, 0, frame.length).children()));
+                recordLostNodes(remaining, lost);
+            }
+        });
         recordAffectedPieces(from, pieces, lost);
     }
 
@@ -247,8 +237,8 @@ final class RebalanceFetcher implements AutoCloseable {
     }
 
     /** Records which of a member's pieces contain a lost node. */
-    private void recordAffectedPieces(
-            PoolMemberClient from, List<ChunkId> pieces, Set<ChunkId> lost) throws IOException {
+    private void recordAffectedPieces(PoolMemberClient from, List<ChunkId> pieces, Set<ChunkId> lost)
+            throws IOException {
         for (ChunkId piece : lost.isEmpty() ? List.<ChunkId>of() : pieces) {
             Set<ChunkId> own = new HashSet<>();
             from.listNodes(
@@ -311,23 +301,20 @@ final class RebalanceFetcher implements AutoCloseable {
         MarkQueue waiting = new MarkQueue();
         FrameSet walked = new FrameSet();
         Set<ChunkId> missing = new LinkedHashSet<>();
-        Consumer<ChunkId> visit =
-                id -> {
-                    int place = frames.findIncludingDamaged(id);
-                    boolean node = place >= 0 && frames.kind(place) == FrameKind.NODE;
-                    if (!node && !owns.test(id)) {
-                        return; // not pinned, or chunks handed over to another member would stay
-                        // forever
-                    }
-                    int number = frames.number(id);
-                    if (number < 0) {
-                        missing.add(id);
-                    } else if (frames.kind(number) == FrameKind.NODE
-                            && !completeNodes.contains(number)
-                            && walked.add(number)) {
-                        waiting.add(number);
-                    }
-                };
+        Consumer<ChunkId> visit = id -> {
+            int place = frames.findIncludingDamaged(id);
+            boolean node = place >= 0 && frames.kind(place) == FrameKind.NODE;
+            if (!node && !owns.test(id)) {
+                return; // not pinned, or chunks handed over to another member would stay
+                // forever
+            }
+            int number = frames.number(id);
+            if (number < 0) {
+                missing.add(id);
+            } else if (frames.kind(number) == FrameKind.NODE && !completeNodes.contains(number) && walked.add(number)) {
+                waiting.add(number);
+            }
+        };
         visit.accept(piece.root());
         while (!waiting.isEmpty() || !missing.isEmpty()) {
             source.throttle(0);
@@ -343,8 +330,7 @@ final class RebalanceFetcher implements AutoCloseable {
             failedFetches.recordMissingNode(piece);
         }
         if (missingFrames == before) {
-            completeNodes.addAll(
-                    walked); // only on success, or the next piece with these nodes would seem
+            completeNodes.addAll(walked); // only on success, or the next piece with these nodes would seem
             // complete
         }
     }
@@ -374,25 +360,20 @@ final class RebalanceFetcher implements AutoCloseable {
         store.sync();
         fetchedFrames += received.size();
         missingFrames += remaining.size();
-        missingNodes +=
-                remaining.stream()
-                        .mapToInt(frames::findIncludingDamaged)
-                        .filter(n -> n >= 0 && frames.kind(n) == FrameKind.NODE)
-                        .count();
+        missingNodes += remaining.stream()
+                .mapToInt(frames::findIncludingDamaged)
+                .filter(n -> n >= 0 && frames.kind(n) == FrameKind.NODE)
+                .count();
         return received;
     }
 
-    private boolean fetch(
-            FrameRepairer.RemoteStore from, Set<ChunkId> remaining, List<ChunkId> received)
+    private boolean fetch(FrameRepairer.RemoteStore from, Set<ChunkId> remaining, List<ChunkId> received)
             throws IOException {
-        return read(
-                from,
-                remaining,
-                frame -> {
-                    reserveSpace(1, frame.length);
-                    var _ = store.append(session, frame, 0, frame.length);
-                    received.add(Frame.id(frame));
-                });
+        return read(from, remaining, frame -> {
+            reserveSpace(1, frame.length);
+            var _ = store.append(session, frame, 0, frame.length);
+            received.add(Frame.id(frame));
+        });
     }
 
     /**
@@ -400,20 +381,17 @@ final class RebalanceFetcher implements AutoCloseable {
      *
      * @return whether the store answered
      */
-    private boolean read(
-            FrameRepairer.RemoteStore from, Set<ChunkId> remaining, FrameRepairer.Sink sink)
+    private boolean read(FrameRepairer.RemoteStore from, Set<ChunkId> remaining, FrameRepairer.Sink sink)
             throws IOException {
         try {
-            from.read(
-                    List.copyOf(remaining),
-                    frame -> {
-                        ChunkId id = Frame.id(frame);
-                        if (remaining.contains(id)) {
-                            sink.accept(frame);
-                            remaining.remove(id);
-                            source.throttle(frame.length);
-                        }
-                    });
+            from.read(List.copyOf(remaining), frame -> {
+                ChunkId id = Frame.id(frame);
+                if (remaining.contains(id)) {
+                    sink.accept(frame);
+                    remaining.remove(id);
+                    source.throttle(frame.length);
+                }
+            });
             return true;
         } catch (StoreException.Full | StoreException.Failed | InterruptedIOException e) {
             throw e;

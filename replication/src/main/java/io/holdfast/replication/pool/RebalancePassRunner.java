@@ -120,8 +120,7 @@ final class RebalancePassRunner {
         retrying = last == null || !isSteady(pool) || nanoClock.getAsLong() - nextRetryNanos >= 0;
         retryElapsedNanos = 0;
         progress = TaskKind.REBALANCE.toRunningTask(0, 0);
-        FailedFetches failed =
-                last == null || retrying ? new FailedFetches(self, stateView, pool, now) : last;
+        FailedFetches failed = last == null || retrying ? new FailedFetches(self, stateView, pool, now) : last;
         lastFailures = failed;
         return failed;
     }
@@ -157,8 +156,7 @@ final class RebalancePassRunner {
             proven = requiredPieces(shrinking);
         }
         // Poll before listing: all pieces of a member without writers then appear in the listing.
-        Map<String, PoolSyncStatus> leavers =
-                pool.leaving().isEmpty() ? Map.of() : pollMembers.apply(pool);
+        Map<String, PoolSyncStatus> leavers = pool.leaving().isEmpty() ? Map.of() : pollMembers.apply(pool);
         boolean quiet = PoolSyncStatus.areLeaversQuiet(pool, leavers);
         boolean allAnswered = true;
         Set<String> answering = new HashSet<>();
@@ -172,24 +170,16 @@ final class RebalancePassRunner {
             Set<ChunkId> held = storedDeferredPieces();
             long fetched = fetcher.fetchedFrames;
             boolean answered =
-                    pull(
-                            member,
-                            mark,
-                            fetcher,
-                            all,
-                            first && pool.isJoining(self) ? listed::addAll : _ -> {});
+                    pull(member, mark, fetcher, all, first && pool.isJoining(self) ? listed::addAll : _ -> {});
             // New nodes may have arrived below a piece that was already walked.
-            rescan |=
-                    all && fetcher.fetchedFrames > fetched
-                            || !storedDeferredPieces().containsAll(held);
+            rescan |= all && fetcher.fetchedFrames > fetched
+                    || !storedDeferredPieces().containsAll(held);
             allAnswered &= answered;
             if (answered) {
                 answering.add(member.node());
             }
-            quiet &=
-                    answered
-                            || !leavers.containsKey(member.node())
-                                    && pool.leaving().contains(member);
+            quiet &= answered
+                    || !leavers.containsKey(member.node()) && pool.leaving().contains(member);
         }
         if (pool.isJoining(self) && cursors.isEmpty()) {
             return RebalanceResult.failed(
@@ -200,21 +190,15 @@ final class RebalancePassRunner {
         if (rescan) {
             completeNodes.clear();
         }
-        RebalanceResult walked =
-                fetchShares(
-                        pool,
-                        rescan ? RebalanceResult.NONE : before,
-                        fetcher,
-                        failed,
-                        first && allAnswered && pool.isJoining(self)
-                                ? listed::contains
-                                : _ -> true);
+        RebalanceResult walked = fetchShares(
+                pool,
+                rescan ? RebalanceResult.NONE : before,
+                fetcher,
+                failed,
+                first && allAnswered && pool.isJoining(self) ? listed::contains : _ -> true);
         if (retrying) {
-            nextRetryNanos =
-                    nanoClock.getAsLong()
-                            + (retryElapsedNanos > LONG_ATTEMPT.toNanos()
-                                    ? BACKOFF_FACTOR * retryElapsedNanos
-                                    : 0);
+            nextRetryNanos = nanoClock.getAsLong()
+                    + (retryElapsedNanos > LONG_ATTEMPT.toNanos() ? BACKOFF_FACTOR * retryElapsedNanos : 0);
         }
         if (!walked.problem().isEmpty()) {
             return walked;
@@ -262,8 +246,7 @@ final class RebalancePassRunner {
     /** The pieces that the cluster state now requires this member to have. */
     private Set<ChunkId> requiredPieces(boolean shrinking) {
         return Sets.difference(
-                shrinking ? stateView.storedPieces() : stateView.confirmedPieces(),
-                stateView.unexpirablePieces());
+                shrinking ? stateView.storedPieces() : stateView.confirmedPieces(), stateView.unexpirablePieces());
     }
 
     /** Returns the deferred pieces that this member stores, and of which it may lack nodes. */
@@ -285,20 +268,15 @@ final class RebalancePassRunner {
         if (spare.isEmpty()) {
             return;
         }
-        try (RebalanceFetcher fetcher =
-                memberOnlyFetcher.apply(piece -> spare.contains(piece.id()))) {
+        try (RebalanceFetcher fetcher = memberOnlyFetcher.apply(piece -> spare.contains(piece.id()))) {
             for (String node : cursors.keySet()) {
                 PoolMemberClient client = clientFactory.apply(pool.member(node).orElseThrow());
-                var _ =
-                        client.forEachPage(
-                                null,
-                                page ->
-                                        fetcher.pull(
-                                                client,
-                                                page.pieces().stream()
-                                                        .filter(spare::contains)
-                                                        .toList(),
-                                                true));
+                var _ = client.forEachPage(
+                        null,
+                        page -> fetcher.pull(
+                                client,
+                                page.pieces().stream().filter(spare::contains).toList(),
+                                true));
             }
             for (ChunkId id : spare) {
                 Optional<PieceHeader> piece = fetcher.readIfWanted(id);
@@ -311,18 +289,13 @@ final class RebalancePassRunner {
 
     /** @return whether the member has answered */
     private boolean pull(
-            PoolMap.Member member,
-            String mark,
-            RebalanceFetcher fetcher,
-            boolean all,
-            Consumer<List<ChunkId>> listed)
+            PoolMap.Member member, String mark, RebalanceFetcher fetcher, boolean all, Consumer<List<ChunkId>> listed)
             throws IOException {
         if (isUnreachable.test(member.node())) {
             return false;
         }
         PoolMemberClient client = clientFactory.apply(member);
-        List<ChunkId> before =
-                all ? List.of() : deferredByMember.getOrDefault(member.node(), List.of());
+        List<ChunkId> before = all ? List.of() : deferredByMember.getOrDefault(member.node(), List.of());
         List<ChunkId> left = new ArrayList<>(retrying ? List.of() : before);
         try {
             if (retrying) {
@@ -332,26 +305,18 @@ final class RebalancePassRunner {
                 }
                 retryElapsedNanos += nanoClock.getAsLong() - began;
             }
-            cursors.put(
-                    member.node(),
-                    client.forEachPage(
-                            cursors.get(member.node()),
-                            page -> {
-                                if (!page.syncStatus().pool().equals(mark)
-                                        && !page.pieces().isEmpty()) {
-                                    stopIfEmpty();
-                                }
-                                listed.accept(page.pieces());
-                                left.addAll(fetcher.pull(client, page.pieces(), all));
-                            }));
+            cursors.put(member.node(), client.forEachPage(cursors.get(member.node()), page -> {
+                if (!page.syncStatus().pool().equals(mark) && !page.pieces().isEmpty()) {
+                    stopIfEmpty();
+                }
+                listed.accept(page.pieces());
+                left.addAll(fetcher.pull(client, page.pieces(), all));
+            }));
             deferredByMember.put(member.node(), left);
             unreachedMembers.remove(member.node());
             return true;
         } catch (RemoteException e) {
-            LOG.debug(
-                    "Could not pull from storage {}; will retry: {}",
-                    member.node(),
-                    e.getMessage());
+            LOG.debug("Could not pull from storage {}; will retry: {}", member.node(), e.getMessage());
             cursors.remove(member.node());
             unreachedMembers.add(member.node());
             return false;
@@ -407,8 +372,7 @@ final class RebalancePassRunner {
             long began = nanoClock.getAsLong();
             if (failed.contains(id) || !fetcher.fetchShare(piece.get())) {
                 skipped.add(id);
-                retryElapsedNanos +=
-                        before.skipped().contains(id) ? nanoClock.getAsLong() - began : 0;
+                retryElapsedNanos += before.skipped().contains(id) ? nanoClock.getAsLong() - began : 0;
             }
         }
         if (fetcher.missingNodes > 0) {

@@ -26,8 +26,7 @@ record RebalanceResult(
     static final RebalanceResult NONE = failed("", "");
 
     static RebalanceResult failed(String pool, String problem) {
-        return new RebalanceResult(
-                pool, LogPosition.START, Set.of(), false, 0, problem, FailedFetches.Summary.NONE);
+        return new RebalanceResult(pool, LogPosition.START, Set.of(), false, 0, problem, FailedFetches.Summary.NONE);
     }
 
     /** Whether the next pass must scan everything. Otherwise it only retries the failed pieces. */
@@ -37,7 +36,8 @@ record RebalanceResult(
 
     /** Returns all problems and notes, for display. */
     List<String> messages() {
-        return Stream.concat(damageMessages().stream(), failures.notes().stream()).toList();
+        return Stream.concat(damageMessages().stream(), failures.notes().stream())
+                .toList();
     }
 
     /** Returns the messages about backups that may be incomplete. */

@@ -85,9 +85,7 @@ public interface StorageClusterStateView {
         if (isHeld(piece)) {
             return BrokenBackups.Kind.HELD;
         }
-        return statusOf(piece) == PieceStatus.UNLISTED
-                ? BrokenBackups.Kind.UNLISTED
-                : BrokenBackups.Kind.LISTED;
+        return statusOf(piece) == PieceStatus.UNLISTED ? BrokenBackups.Kind.UNLISTED : BrokenBackups.Kind.LISTED;
     }
 
     /** The backups of those PIECE frames that the cluster state names. */
@@ -128,8 +126,7 @@ public interface StorageClusterStateView {
         boolean isWanted(PieceHeader piece, Instant now) {
             return !piece.part()
                     && (isLocked(piece.record(), now)
-                            || !expired.contains(piece.id())
-                                    && !jobs.isOrphaned(piece.job(), piece.id()));
+                            || !expired.contains(piece.id()) && !jobs.isOrphaned(piece.job(), piece.id()));
         }
 
         /** Returns a new set of the store's wanted pieces. */

@@ -39,29 +39,22 @@ final class TaskSchedule {
     /** Starts one task on the members that are due and idle. */
     synchronized void run(ComputeGrid grid, List<String> members) {
         long now = nanoClock.getAsLong();
-        List<String> ready =
-                members.stream()
-                        .filter(one ->
-                                !busyMembers.contains(one)
-                                        && now - dueNanosByMember.getOrDefault(one, now) >= 0)
-                        .toList();
+        List<String> ready = members.stream()
+                .filter(one -> !busyMembers.contains(one) && now - dueNanosByMember.getOrDefault(one, now) >= 0)
+                .toList();
         if (ready.isEmpty()) {
             return;
         }
         busyMembers.addAll(ready);
         GridTask task = grid.execute(kind, new byte[0], ready);
         for (String member : ready) {
-            var _ =
-                    task.result(member)
-                            .thenApply(result -> ByteBuffer.wrap(result).getLong())
-                            .exceptionally(_ -> RETRY_DELAY.toNanos())
-                            .thenAccept(pause -> {
-                                dueNanosByMember.put(
-                                        member,
-                                        nanoClock.getAsLong()
-                                                + Math.clamp(pause, 0, MAX_DELAY.toNanos()));
-                                busyMembers.remove(member);
-                            });
+            var _ = task.result(member)
+                    .thenApply(result -> ByteBuffer.wrap(result).getLong())
+                    .exceptionally(_ -> RETRY_DELAY.toNanos())
+                    .thenAccept(pause -> {
+                        dueNanosByMember.put(member, nanoClock.getAsLong() + Math.clamp(pause, 0, MAX_DELAY.toNanos()));
+                        busyMembers.remove(member);
+                    });
         }
     }
 }

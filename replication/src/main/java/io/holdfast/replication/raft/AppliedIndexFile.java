@@ -36,11 +36,7 @@ final class AppliedIndexFile implements AutoCloseable {
     static AppliedIndexFile open(Path file) throws IOException {
         return new AppliedIndexFile(
                 file,
-                FileChannel.open(
-                        file,
-                        StandardOpenOption.CREATE,
-                        StandardOpenOption.READ,
-                        StandardOpenOption.WRITE));
+                FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE));
     }
 
     /** Returns the last written position; empty if the file is empty or damaged. */

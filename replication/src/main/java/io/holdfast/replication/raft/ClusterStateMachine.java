@@ -87,9 +87,7 @@ final class ClusterStateMachine extends BaseStateMachine {
     /** Returns the last entry applied before startup, if it is beyond the snapshot. */
     Optional<TermIndex> appliedBeforeStartup() throws IOException {
         AppliedIndexFile known = appliedIndexFile;
-        return known == null
-                ? Optional.empty()
-                : known.read().filter(m -> m.getIndex() > view.index());
+        return known == null ? Optional.empty() : known.read().filter(m -> m.getIndex() > view.index());
     }
 
     /**
@@ -108,13 +106,11 @@ final class ClusterStateMachine extends BaseStateMachine {
     // Lifecycle
 
     @Override
-    public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage raftStorage)
-            throws IOException {
+    public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage raftStorage) throws IOException {
         super.initialize(server, groupId, raftStorage);
         logFolder = raftStorage.getStorageDir().getCurrentDir().toPath();
-        appliedIndexFile =
-                AppliedIndexFile.open(
-                        raftStorage.getStorageDir().getRoot().toPath().resolve("applied"));
+        appliedIndexFile = AppliedIndexFile.open(
+                raftStorage.getStorageDir().getRoot().toPath().resolve("applied"));
         getLifeCycle()
                 .startAndTransition(
                         () -> {
@@ -148,9 +144,8 @@ final class ClusterStateMachine extends BaseStateMachine {
         }
         SnapshotFile.Content content = SnapshotFile.read(latest.getFile().getPath());
         if (content.index() < applied.index()) {
-            throw new IOException(
-                    "Snapshot %s is older than the state in memory, %s"
-                            .formatted(latest.getFile().getPath(), applied.index()));
+            throw new IOException("Snapshot %s is older than the state in memory, %s"
+                    .formatted(latest.getFile().getPath(), applied.index()));
         }
         applied = new View(content.state(), content.term(), content.index());
         synchronized (lock) {
@@ -181,12 +176,12 @@ final class ClusterStateMachine extends BaseStateMachine {
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
         try {
-            CommandEntry entry = CommandEntry.parse(fromRatis(request.getMessage().getContent()));
+            CommandEntry entry =
+                    CommandEntry.parse(fromRatis(request.getMessage().getContent()));
             ByteString stamped = entry.withTime(host.nowMicros()).toBytes();
             if (stamped.size() > MAX_ENTRY_BYTES) {
-                throw new IllegalArgumentException(
-                        "Refused a command of %s bytes; at most %s fit into an entry."
-                                .formatted(stamped.size(), MAX_ENTRY_BYTES));
+                throw new IllegalArgumentException("Refused a command of %s bytes; at most %s fit into an entry."
+                        .formatted(stamped.size(), MAX_ENTRY_BYTES));
             }
             return TransactionContext.newBuilder()
                     .setStateMachine(this)
@@ -206,26 +201,19 @@ final class ClusterStateMachine extends BaseStateMachine {
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         RaftProtos.LogEntryProto logged = transaction.getLogEntry();
         try {
-            CommandEntry entry =
-                    CommandEntry.parse(fromRatis(logged.getStateMachineLogEntry().getLogData()));
+            CommandEntry entry = CommandEntry.parse(
+                    fromRatis(logged.getStateMachineLogEntry().getLogData()));
             LogEntryResult done = applied.state().apply(entry, logged.getIndex(), expectedSeed);
             boolean isNew = advance(done.state(), logged.getTerm(), logged.getIndex());
             if (isNew && !done.events().isEmpty()) {
                 host.onChanged(lineage, done.state(), entry.timeMicros(), done.events());
             }
-            return CompletableFuture.completedFuture(
-                    Message.valueOf(
-                            toRatis(
-                                    ReplyCodec.toBytes(
-                                            new ReplyCodec.WriteReply(
-                                                    done.reply(),
-                                                    done.firstIndex(),
-                                                    logged.getTerm())))));
+            return CompletableFuture.completedFuture(Message.valueOf(toRatis(
+                    ReplyCodec.toBytes(new ReplyCodec.WriteReply(done.reply(), done.firstIndex(), logged.getTerm())))));
         } catch (RuntimeException e) {
             host.reportFatal(
                     "Entry %s:%s of lineage %s cannot be applied: %s"
-                            .formatted(
-                                    logged.getTerm(), logged.getIndex(), lineage, e.getMessage()),
+                            .formatted(logged.getTerm(), logged.getIndex(), lineage, e.getMessage()),
                     e);
             throw e; // stops the updater: nothing after this entry is applied
         }
@@ -276,8 +264,7 @@ final class ClusterStateMachine extends BaseStateMachine {
         SnapshotFile.write(file, new SnapshotFile.Content(v.state(), v.term(), v.index()));
         MD5Hash md5 = MD5FileUtil.computeAndSaveMd5ForFile(file.toFile());
         DurableFile.syncParent(file);
-        storage.updateLatestSnapshot(
-                new SingleFileSnapshotInfo(new FileInfo(file, md5), v.term(), v.index()));
+        storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file, md5), v.term(), v.index()));
         return v.index();
     }
 
@@ -293,15 +280,13 @@ final class ClusterStateMachine extends BaseStateMachine {
             return CompletableFuture.completedFuture(null);
         }
         try (Stream<Path> files = Files.list(folder)) {
-            syncedSegment =
-                    files.filter(f -> f.getFileName().toString().startsWith("log_inprogress"))
-                            .findFirst()
-                            .orElse(null);
+            syncedSegment = files.filter(f -> f.getFileName().toString().startsWith("log_inprogress"))
+                    .findFirst()
+                    .orElse(null);
             DurableFile.syncFolder(folder);
             return CompletableFuture.completedFuture(null);
         } catch (IOException e) {
-            host.reportFatal(
-                    "The folder " + folder + " cannot be made durable: " + ErrorText.of(e), e);
+            host.reportFatal("The folder " + folder + " cannot be made durable: " + ErrorText.of(e), e);
             return CompletableFuture.failedFuture(e);
         }
     }
@@ -313,8 +298,7 @@ final class ClusterStateMachine extends BaseStateMachine {
             try {
                 DurableFile.syncFolder(folder);
             } catch (IOException e) {
-                host.reportFatal(
-                        "The folder " + folder + " cannot be made durable: " + ErrorText.of(e), e);
+                host.reportFatal("The folder " + folder + " cannot be made durable: " + ErrorText.of(e), e);
             }
         }
     }
@@ -343,8 +327,7 @@ final class ClusterStateMachine extends BaseStateMachine {
     }
 
     @Override
-    public void notifyConfigurationChanged(
-            long term, long index, RaftProtos.RaftConfigurationProto configuration) {
+    public void notifyConfigurationChanged(long term, long index, RaftProtos.RaftConfigurationProto configuration) {
         host.onMembersChanged(lineage);
     }
 

@@ -69,8 +69,7 @@ public final class EagerCommitGrpc implements RpcType {
                         .setAdminSslContext(serving)
                         .setClientSslContext(serving)
                         .setServerSslContextForServer(serving)
-                        .setServerSslContextForClient(
-                                RaftConnectionLimiter.clientSslContext(config))
+                        .setServerSslContextForClient(RaftConnectionLimiter.clientSslContext(config))
                         .build();
             }
 
@@ -81,8 +80,7 @@ public final class EagerCommitGrpc implements RpcType {
             }
 
             @Override
-            public LogAppender newLogAppender(
-                    RaftServer.Division server, LeaderState state, FollowerInfo follower) {
+            public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
                 return new Appender(server, state, follower, tls);
             }
         };
@@ -119,11 +117,7 @@ public final class EagerCommitGrpc implements RpcType {
         private Optional<Instant> revokedUntil;
         private boolean listenerCaughtUp;
 
-        Appender(
-                RaftServer.Division server,
-                LeaderState state,
-                FollowerInfo follower,
-                TlsMaterial tls) {
+        Appender(RaftServer.Division server, LeaderState state, FollowerInfo follower, TlsMaterial tls) {
             super(server, state, follower);
             this.tls = tls;
             this.subject = tls.identity().role() + "/" + RatisNode.nodeOf(follower.getId());
@@ -145,9 +139,7 @@ public final class EagerCommitGrpc implements RpcType {
          * clears that state.
          */
         private void markListenerCaughtUp() {
-            if (listenerCaughtUp
-                    || getServer().getRaftConf().getPeer(getFollowerId(), RaftPeerRole.LISTENER)
-                            == null) {
+            if (listenerCaughtUp || getServer().getRaftConf().getPeer(getFollowerId(), RaftPeerRole.LISTENER) == null) {
                 return;
             }
             listenerCaughtUp = true;
@@ -172,8 +164,8 @@ public final class EagerCommitGrpc implements RpcType {
         }
 
         @Override
-        public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
-                long callId, boolean heartbeat) throws RaftLogIOException {
+        public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
+                throws RaftLogIOException {
             reconnectIfRevoked();
             markListenerCaughtUp();
             Progress now = progress();
@@ -182,18 +174,12 @@ public final class EagerCommitGrpc implements RpcType {
             if (request == null && hasUnsentCommit(now)) {
                 TermIndex previous = getPrevious(getFollower().getNextIndex());
                 if (previous != null) {
-                    request =
-                            getLeaderState()
-                                    .newAppendEntriesRequestProto(
-                                            getFollower(), List.of(), previous, callId);
+                    request = getLeaderState().newAppendEntriesRequestProto(getFollower(), List.of(), previous, callId);
                 }
             }
             if (request != null) {
                 sentCommit = Math.max(sentCommit, request.getLeaderCommit());
-                sentFlushedCommit =
-                        Math.max(
-                                sentFlushedCommit,
-                                Math.min(request.getLeaderCommit(), now.flushed()));
+                sentFlushedCommit = Math.max(sentFlushedCommit, Math.min(request.getLeaderCommit(), now.flushed()));
             }
             return request;
         }
@@ -213,13 +199,9 @@ public final class EagerCommitGrpc implements RpcType {
                 logEnd = end;
                 lastActivityNanos = System.nanoTime();
             }
-            boolean idle =
-                    System.nanoTime() - lastActivityNanos > IDLE_THRESHOLD.toNanos()
-                            && getFollower().getCommitIndex() == end - 1
-                            && getServer()
-                                            .getRaftConf()
-                                            .getPeer(getFollowerId(), RaftPeerRole.LISTENER)
-                                    != null;
+            boolean idle = System.nanoTime() - lastActivityNanos > IDLE_THRESHOLD.toNanos()
+                    && getFollower().getCommitIndex() == end - 1
+                    && getServer().getRaftConf().getPeer(getFollowerId(), RaftPeerRole.LISTENER) != null;
             long answered = getFollower().getLastRpcResponseTime().elapsedTimeMs();
             return idle ? Math.max(usual, IDLE_HEARTBEAT_MILLIS - answered) : usual;
         }

@@ -26,8 +26,7 @@ final class FollowerAppendOrder implements InvocationHandler {
     private final RaftServer server;
 
     /** Keyed by division, not group: a closed division may leave appends unfinished, and its group can be reopened. */
-    private final Map<RaftServer.Division, Appends> appends =
-            Collections.synchronizedMap(new WeakHashMap<>());
+    private final Map<RaftServer.Division, Appends> appends = Collections.synchronizedMap(new WeakHashMap<>());
 
     private FollowerAppendOrder(RaftServer server) {
         this.server = server;
@@ -35,22 +34,17 @@ final class FollowerAppendOrder implements InvocationHandler {
 
     /** Returns a proxy of the server for the transport to call. */
     static RaftServer wrap(RaftServer server) {
-        return (RaftServer)
-                Proxy.newProxyInstance(
-                        RaftServer.class.getClassLoader(),
-                        new Class<?>[] {RaftServer.class},
-                        new FollowerAppendOrder(server));
+        return (RaftServer) Proxy.newProxyInstance(
+                RaftServer.class.getClassLoader(), new Class<?>[] {RaftServer.class}, new FollowerAppendOrder(server));
     }
 
     @Override
-    public @Nullable Object invoke(Object proxy, Method method, Object[] arguments)
-            throws Throwable {
+    public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
         if (method.getName().equals("appendEntriesAsync")
                 && arguments[0] instanceof AppendEntriesRequestProto request
                 && request.getEntriesCount() > 0) {
-            RaftServer.Division division =
-                    server.getDivision(
-                            ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId()));
+            RaftServer.Division division = server.getDivision(
+                    ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId()));
             return appends.computeIfAbsent(division, _ -> new Appends()).add(request);
         }
         try {
@@ -64,8 +58,8 @@ final class FollowerAppendOrder implements InvocationHandler {
     private final class Appends {
         private CompletableFuture<?> lastReply = CompletableFuture.completedFuture(null);
 
-        synchronized CompletableFuture<AppendEntriesReplyProto> add(
-                AppendEntriesRequestProto request) throws IOException {
+        synchronized CompletableFuture<AppendEntriesReplyProto> add(AppendEntriesRequestProto request)
+                throws IOException {
             CompletableFuture<AppendEntriesReplyProto> reply = server.appendEntriesAsync(request);
             // A failure fails the batches that wait for it, but not all later ones.
             if (!lastReply.isDone()) {

@@ -31,13 +31,12 @@ public final class LineageProtoCodec {
         return new RaftGroupSpec(
                 WireCodec.uuid(p.getLineage(), "lineage"),
                 p.getMembersList().stream()
-                        .map(m ->
-                                new RaftMember(
-                                        m.getNode(),
-                                        WireCodec.uuid(m.getIncarnation(), "incarnation"),
-                                        Endpoint.of(m.getHost(), m.getRaftPort()),
-                                        m.getVoter(),
-                                        m.getPriority()))
+                        .map(m -> new RaftMember(
+                                m.getNode(),
+                                WireCodec.uuid(m.getIncarnation(), "incarnation"),
+                                Endpoint.of(m.getHost(), m.getRaftPort()),
+                                m.getVoter(),
+                                m.getPriority()))
                         .toList());
     }
 }

@@ -34,14 +34,12 @@ final class MembershipChanger {
     }
 
     void addMembers(UUID lineage, List<RaftMember> added) throws IOException {
-        reconfigure(
-                lineage,
-                current -> {
-                    List<RaftMember> next = new ArrayList<>(current);
-                    added.forEach(a -> next.removeIf(m -> m.nodeId().equals(a.nodeId())));
-                    next.addAll(added);
-                    return next;
-                });
+        reconfigure(lineage, current -> {
+            List<RaftMember> next = new ArrayList<>(current);
+            added.forEach(a -> next.removeIf(m -> m.nodeId().equals(a.nodeId())));
+            next.addAll(added);
+            return next;
+        });
     }
 
     /** Applies a membership change, retrying if the members or the leader change concurrently. */
@@ -50,21 +48,21 @@ final class MembershipChanger {
         while (true) {
             List<RaftMember> current = ratis.members(lineage);
             List<RaftMember> next = change.apply(current);
-            if (current.equals(
-                    next.stream().sorted(Comparator.comparing(RaftMember::nodeId)).toList())) {
+            if (current.equals(next.stream()
+                    .sorted(Comparator.comparing(RaftMember::nodeId))
+                    .toList())) {
                 return;
             }
             try {
-                RatisNode.requireSuccess(
-                        setConfiguration(
-                                lineage,
-                                SetConfigurationRequest.Arguments.newBuilder()
-                                        .setServersInCurrentConf(peers(current, true))
-                                        .setListenersInCurrentConf(peers(current, false))
-                                        .setServersInNewConf(peers(next, true))
-                                        .setListenersInNewConf(peers(next, false))
-                                        .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
-                                        .build()));
+                RatisNode.requireSuccess(setConfiguration(
+                        lineage,
+                        SetConfigurationRequest.Arguments.newBuilder()
+                                .setServersInCurrentConf(peers(current, true))
+                                .setListenersInCurrentConf(peers(current, false))
+                                .setServersInNewConf(peers(next, true))
+                                .setListenersInNewConf(peers(next, false))
+                                .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
+                                .build()));
             } catch (IOException e) {
                 LOG.debug("{}: members of {} not changed to {}", ratis.self(), lineage, next, e);
                 if (!ratis.isOpen(lineage) || System.nanoTime() - deadline >= 0) {
@@ -87,86 +85,74 @@ final class MembershipChanger {
     }
 
     /** A leader calls its own server: a client gives up after seconds, and each of its retries is logged as a conflict. */
-    private RaftClientReply setConfiguration(
-            UUID lineage, SetConfigurationRequest.Arguments members) throws IOException {
+    private RaftClientReply setConfiguration(UUID lineage, SetConfigurationRequest.Arguments members)
+            throws IOException {
         RaftServer.Division own = ratis.division(lineage).orElse(null);
         if (own == null || !own.getInfo().isLeader()) {
             return ratis.client(lineage).admin().setConfiguration(members);
         }
-        SetConfigurationRequest request =
-                new SetConfigurationRequest(
-                        ClientId.randomId(),
-                        ratis.self(),
-                        own.getMemberId().getGroupId(),
-                        0,
-                        members);
-        return RaftHost.await(
-                own.getRaftServer()
-                        .setConfigurationAsync(request)
-                        .copy()
-                        .orTimeout(maxChangeNanos(), TimeUnit.NANOSECONDS)
-                        // As through a client, every failure is an IOException.
-                        .exceptionallyCompose(e ->
-                                CompletableFuture.failedFuture(new IOException(e.toString(), e))));
+        SetConfigurationRequest request = new SetConfigurationRequest(
+                ClientId.randomId(), ratis.self(), own.getMemberId().getGroupId(), 0, members);
+        return RaftHost.await(own.getRaftServer()
+                .setConfigurationAsync(request)
+                .copy()
+                .orTimeout(maxChangeNanos(), TimeUnit.NANOSECONDS)
+                // As through a client, every failure is an IOException.
+                .exceptionallyCompose(e -> CompletableFuture.failedFuture(new IOException(e.toString(), e))));
     }
 
     private List<RaftPeer> peers(List<RaftMember> members, boolean voters) {
-        return members.stream().filter(m -> m.voter() == voters).map(ratis::registerPeer).toList();
+        return members.stream()
+                .filter(m -> m.voter() == voters)
+                .map(ratis::registerPeer)
+                .toList();
     }
 
     void transferLeadership(UUID lineage, String node, Duration timeout) throws IOException {
-        RaftMember target =
-                ratis.members(lineage).stream()
-                        .filter(m -> m.nodeId().equals(node) && m.voter())
-                        .findFirst()
-                        .orElseThrow(() ->
-                                new IOException(
-                                        "Node %s is no voter of lineage %s: %s"
-                                                .formatted(node, lineage, ratis.members(lineage))));
+        RaftMember target = ratis.members(lineage).stream()
+                .filter(m -> m.nodeId().equals(node) && m.voter())
+                .findFirst()
+                .orElseThrow(() -> new IOException(
+                        "Node %s is no voter of lineage %s: %s".formatted(node, lineage, ratis.members(lineage))));
         requireResponsive(lineage, target);
         // Ratis refuses a transfer unless the target has the highest priority; once it has, the
         // leader hands over by itself as soon as the target has caught up.
         reconfigure(lineage, current -> withTopPriority(current, node));
         if (!ratis.leader(lineage).equals(Optional.of(node))) {
-            RatisNode.requireSuccess(
-                    ratis.client(lineage)
-                            .admin()
-                            .transferLeadership(
-                                    RaftPeerId.valueOf(target.memberId()), timeout.toMillis()));
+            RatisNode.requireSuccess(ratis.client(lineage)
+                    .admin()
+                    .transferLeadership(RaftPeerId.valueOf(target.memberId()), timeout.toMillis()));
         }
     }
 
     /** If this node leads, requires that the member has answered within an election timeout. */
     private void requireResponsive(UUID lineage, RaftMember member) throws IOException {
-        Optional<RaftProtos.RoleInfoProto> leading =
-                ratis.division(lineage)
-                        .map(d -> d.getInfo().getRoleInfoProto())
-                        .filter(RaftProtos.RoleInfoProto::hasLeaderInfo);
+        Optional<RaftProtos.RoleInfoProto> leading = ratis.division(lineage)
+                .map(d -> d.getInfo().getRoleInfoProto())
+                .filter(RaftProtos.RoleInfoProto::hasLeaderInfo);
         if (leading.isEmpty() || member.memberId().equals(ratis.self().toString())) {
             return;
         }
-        Optional<Long> silentMillis =
-                leading.get().getLeaderInfo().getFollowerInfoList().stream()
-                        .filter(f -> f.getId().getId().toStringUtf8().equals(member.memberId()))
-                        .map(RaftProtos.ServerRpcProto::getLastRpcElapsedTimeMs)
-                        .findFirst();
+        Optional<Long> silentMillis = leading.get().getLeaderInfo().getFollowerInfoList().stream()
+                .filter(f -> f.getId().getId().toStringUtf8().equals(member.memberId()))
+                .map(RaftProtos.ServerRpcProto::getLastRpcElapsedTimeMs)
+                .findFirst();
         // Ratis would wait forever on a transfer to a member that has no appender.
-        if (silentMillis.isEmpty() || silentMillis.get() > settings.electionMin().toMillis()) {
-            throw new IOException(
-                    "Node %s has not answered%s; it is not given the lead of lineage %s"
-                            .formatted(
-                                    member.nodeId(),
-                                    silentMillis.map(ms -> " for " + ms + " ms").orElse(" yet"),
-                                    lineage));
+        if (silentMillis.isEmpty()
+                || silentMillis.get() > settings.electionMin().toMillis()) {
+            throw new IOException("Node %s has not answered%s; it is not given the lead of lineage %s"
+                    .formatted(
+                            member.nodeId(),
+                            silentMillis.map(ms -> " for " + ms + " ms").orElse(" yet"),
+                            lineage));
         }
     }
 
     private static List<RaftMember> withTopPriority(List<RaftMember> members, String node) {
         int top = members.stream().mapToInt(RaftMember::priority).max().orElse(0);
-        boolean alone =
-                members.stream()
-                        .filter(m -> m.voter() && m.priority() == top)
-                        .allMatch(m -> m.nodeId().equals(node));
+        boolean alone = members.stream()
+                .filter(m -> m.voter() && m.priority() == top)
+                .allMatch(m -> m.nodeId().equals(node));
         if (alone) {
             return members;
         }

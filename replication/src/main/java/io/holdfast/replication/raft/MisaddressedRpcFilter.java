@@ -21,8 +21,7 @@ record MisaddressedRpcFilter(RaftPeerId self) implements ServerInterceptor {
     @Override
     public <A, B> ServerCall.Listener<A> interceptCall(
             ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> next) {
-        return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
-                next.startCall(call, headers)) {
+        return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
             private boolean refused;
 
             @Override
@@ -35,8 +34,7 @@ record MisaddressedRpcFilter(RaftPeerId self) implements ServerInterceptor {
                 } else {
                     refused = true;
                     call.close(
-                            Status.UNAVAILABLE.withDescription(
-                                    "This address is now that of member " + self),
+                            Status.UNAVAILABLE.withDescription("This address is now that of member " + self),
                             new Metadata());
                 }
             }
@@ -53,11 +51,9 @@ record MisaddressedRpcFilter(RaftPeerId self) implements ServerInterceptor {
     private boolean isForSelf(Object message) {
         return switch (message) {
             case RaftProtos.AppendEntriesRequestProto m -> isAddressedToSelf(m.getServerRequest());
-            case RaftProtos.InstallSnapshotRequestProto m ->
-                    isAddressedToSelf(m.getServerRequest());
+            case RaftProtos.InstallSnapshotRequestProto m -> isAddressedToSelf(m.getServerRequest());
             case RaftProtos.RequestVoteRequestProto m -> isAddressedToSelf(m.getServerRequest());
-            case RaftProtos.StartLeaderElectionRequestProto m ->
-                    isAddressedToSelf(m.getServerRequest());
+            case RaftProtos.StartLeaderElectionRequestProto m -> isAddressedToSelf(m.getServerRequest());
             default -> true; // client requests go to any leader
         };
     }

@@ -33,9 +33,7 @@ public final class PromotionEligibilityTracker {
 
     /** Marks a folder that is about to become the storage of this incarnation; durable. */
     static void markUnadmitted(Path folder, String incarnation) throws IOException {
-        DurableFile.write(
-                folder.resolve(MARKER_FILE_NAME),
-                (incarnation + "\n").getBytes(StandardCharsets.UTF_8));
+        DurableFile.write(folder.resolve(MARKER_FILE_NAME), (incarnation + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
     /** Whether a promotion may read this storage. */

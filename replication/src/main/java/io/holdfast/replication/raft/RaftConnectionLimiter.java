@@ -40,9 +40,7 @@ final class RaftConnectionLimiter implements ProtocolNegotiator {
                     .protocols("TLSv1.3")
                     .keyManager(config.getKeyManager().getKeyManager())
                     .trustManager(config.getTrustManager().getTrustManager())
-                    .option(
-                            OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES,
-                            GrpcTls.MAX_HANDSHAKE_MESSAGE_BYTES)
+                    .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, GrpcTls.MAX_HANDSHAKE_MESSAGE_BYTES)
                     .build();
         } catch (SSLException e) {
             throw new IllegalStateException("TLS cannot be set up", e);
@@ -68,8 +66,8 @@ final class RaftConnectionLimiter implements ProtocolNegotiator {
             public void handlerAdded(ChannelHandlerContext context) {
                 Channel channel = context.channel();
                 channel.pipeline()
-                        .addFirst(
-                                new FirstBytes(channel.attr(RaftEventLoops.CONNECTION_KEY).get()));
+                        .addFirst(new FirstBytes(
+                                channel.attr(RaftEventLoops.CONNECTION_KEY).get()));
                 channel.pipeline().replace(this, null, negotiation);
             }
         };
@@ -109,17 +107,14 @@ final class RaftConnectionLimiter implements ProtocolNegotiator {
             if (!(tls.engine() instanceof ReferenceCountedOpenSslEngine)) {
                 HandshakeCostLimiter.restrictKeyExchanges(tls.engine());
             }
-            var _ =
-                    tls.handshakeFuture()
-                            .addListener(shaken -> {
-                                if (shaken.isSuccess()) {
-                                    channel.pipeline().remove(this);
-                                    if (!connection.authenticate(
-                                            PeerIdentity.of(tls.engine().getSession()))) {
-                                        closeNow(channel);
-                                    }
-                                }
-                            });
+            var _ = tls.handshakeFuture().addListener(shaken -> {
+                if (shaken.isSuccess()) {
+                    channel.pipeline().remove(this);
+                    if (!connection.authenticate(PeerIdentity.of(tls.engine().getSession()))) {
+                        closeNow(channel);
+                    }
+                }
+            });
         }
     }
 }

@@ -41,8 +41,7 @@ final class RaftEventLoops {
     }
 
     private static ServerChannel newServerChannel() {
-        ServerChannel listener =
-                Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
+        ServerChannel listener = Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
         listener.pipeline().addFirst(new Acceptor());
         return listener;
     }
@@ -55,19 +54,14 @@ final class RaftEventLoops {
         public void channelRead(ChannelHandlerContext context, Object accepted) {
             if (limiter == null) {
                 ConnectionLimiter created =
-                        ConnectionLimiter.of(
-                                context.channel().localAddress(), ConnectionLimiter.MAX_PENDING);
+                        ConnectionLimiter.of(context.channel().localAddress(), ConnectionLimiter.MAX_PENDING);
                 var _ = context.channel().closeFuture().addListener(_ -> created.close());
                 limiter = created;
             }
             Channel channel = (Channel) accepted;
-            ConnectionLimiter.Connection connection =
-                    limiter.accept(
-                            channel.remoteAddress(),
-                            () ->
-                                    channel.eventLoop()
-                                            .execute(
-                                                    () -> RaftConnectionLimiter.closeNow(channel)));
+            ConnectionLimiter.Connection connection = limiter.accept(
+                    channel.remoteAddress(),
+                    () -> channel.eventLoop().execute(() -> RaftConnectionLimiter.closeNow(channel)));
             if (connection == null) {
                 channel.unsafe().closeForcibly();
                 return;

@@ -49,10 +49,7 @@ final class RaftFolder {
         if (free < settings.freeSpaceMinBytes()) {
             throw new IOException(
                     "The disk below %s has %s MB free, and the cluster state needs %s MB to go on. Free some, or make the disk larger, then start this node again; nothing is lost"
-                            .formatted(
-                                    folder,
-                                    free / 1_000_000,
-                                    settings.freeSpaceMinBytes() / 1_000_000));
+                            .formatted(folder, free / 1_000_000, settings.freeSpaceMinBytes() / 1_000_000));
         }
     }
 
@@ -67,8 +64,7 @@ final class RaftFolder {
                 if (Files.exists(current.resolve("raft-meta"))) {
                     continue;
                 }
-                if (hasFileWithPrefix(current, "log_")
-                        || hasFileWithPrefix(lineage.resolve("sm"), "snapshot")) {
+                if (hasFileWithPrefix(current, "log_") || hasFileWithPrefix(lineage.resolve("sm"), "snapshot")) {
                     throw new IOException(
                             "Lineage folder %s has lost its file current/raft-meta. Start this node with an empty Raft folder, as a new member."
                                     .formatted(lineage));
@@ -90,7 +86,8 @@ final class RaftFolder {
     /** The files that name the first members of a lineage, pending or created. */
     List<Path> specFiles() throws IOException {
         try (Stream<Path> files = Files.list(folder.resolve(SPECS_DIR))) {
-            return files.filter(f -> !f.getFileName().toString().endsWith(".tmp")).toList();
+            return files.filter(f -> !f.getFileName().toString().endsWith(".tmp"))
+                    .toList();
         }
     }
 

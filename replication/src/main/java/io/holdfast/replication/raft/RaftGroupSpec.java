@@ -19,8 +19,7 @@ public record RaftGroupSpec(UUID lineage, List<RaftMember> members) {
     public RaftGroupSpec {
         members = List.copyOf(members);
         if (members.stream().map(RaftMember::nodeId).distinct().count() != members.size()) {
-            throw new IllegalArgumentException(
-                    "a node is named twice in lineage " + lineage + ": " + members);
+            throw new IllegalArgumentException("a node is named twice in lineage " + lineage + ": " + members);
         }
     }
 

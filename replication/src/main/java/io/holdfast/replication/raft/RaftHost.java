@@ -89,9 +89,7 @@ public final class RaftHost implements AutoCloseable {
         this.folder = new RaftFolder(folder, settings);
         this.clock = clock;
         this.fatalHandler = fatalHandler;
-        this.self =
-                RaftPeerId.valueOf(
-                        new RaftMember(nodeId, incarnation, address, true, 0).memberId());
+        this.self = RaftPeerId.valueOf(new RaftMember(nodeId, incarnation, address, true, 0).memberId());
         this.ratis = new RatisNode(nodeId, self, folder, address, tls, settings);
         this.leaderOperations = new RaftLeaderOperations(ratis, settings);
         this.membershipChanger = new MembershipChanger(ratis, settings);
@@ -124,15 +122,7 @@ public final class RaftHost implements AutoCloseable {
             RaftHostEventListener... listeners)
             throws IOException {
         RaftHost host =
-                new RaftHost(
-                        nodeId,
-                        incarnation,
-                        folder.toAbsolutePath(),
-                        address,
-                        tls,
-                        settings,
-                        clock,
-                        fatalHandler);
+                new RaftHost(nodeId, incarnation, folder.toAbsolutePath(), address, tls, settings, clock, fatalHandler);
         host.listeners.addAll(List.of(listeners));
         try {
             host.open();
@@ -164,7 +154,8 @@ public final class RaftHost implements AutoCloseable {
         }
         Optional<TermIndex> before = machine.appliedBeforeStartup();
         RaftLog log = division.get().getRaftLog();
-        if (before.isEmpty() || !before.get().equals(log.getTermIndex(before.get().getIndex()))) {
+        if (before.isEmpty()
+                || !before.get().equals(log.getTermIndex(before.get().getIndex()))) {
             return;
         }
         View base = machine.view();
@@ -243,8 +234,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public void standForElection(RaftGroupSpec spec) throws IOException {
         int priority = requireMember(spec).priority();
-        if (term(spec.lineage()) == 0
-                && spec.members().stream().allMatch(member -> member.priority() <= priority)) {
+        if (term(spec.lineage()) == 0 && spec.members().stream().allMatch(member -> member.priority() <= priority)) {
             ratis.standForElection(spec.lineage());
         }
     }
@@ -264,8 +254,7 @@ public final class RaftHost implements AutoCloseable {
     private RaftMember requireMember(RaftGroupSpec spec) throws IOException {
         return spec.member(nodeId)
                 .filter(m -> m.incarnation().equals(incarnation))
-                .orElseThrow(() ->
-                        new IOException("Node " + self + " is not among the members of " + spec));
+                .orElseThrow(() -> new IOException("Node " + self + " is not among the members of " + spec));
     }
 
     private synchronized void addDurably(RaftGroupSpec spec) throws IOException {
@@ -356,8 +345,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /** Atomically applies a change to the current members, and blocks until it is committed. */
-    public void changeMembers(UUID lineage, UnaryOperator<List<RaftMember>> change)
-            throws IOException {
+    public void changeMembers(UUID lineage, UnaryOperator<List<RaftMember>> change) throws IOException {
         membershipChanger.reconfigure(lineage, change);
     }
 
@@ -385,13 +373,11 @@ public final class RaftHost implements AutoCloseable {
      * @param epoch of the proposer
      * @param operation the idempotency key: a retry with the same id is applied only once
      */
-    public CompletableFuture<CommittedWrite> submit(
-            UUID lineage, Epoch epoch, StateCommand command, UUID operation) {
+    public CompletableFuture<CommittedWrite> submit(UUID lineage, Epoch epoch, StateCommand command, UUID operation) {
         ByteString bytes = new CommandEntry(operation, epoch, 0, command).toBytes();
         Message message = Message.valueOf(ClusterStateMachine.toRatis(bytes));
         return CompletableFuture.supplyAsync(
-                () -> callUnchecked(() -> leaderOperations.write(lineage, message)),
-                ratis.executor());
+                () -> callUnchecked(() -> leaderOperations.write(lineage, message)), ratis.executor());
     }
 
     /** The locally applied state, possibly stale. @throws SubmitException.Unavailable when not open */
@@ -467,8 +453,7 @@ public final class RaftHost implements AutoCloseable {
      * @param lineage open, without state; this node need not lead it
      * @throws CommandRefusedException when the lineage has a state already, or the epoch is not higher
      */
-    public CommittedWrite seed(UUID lineage, SeedSnapshot seed)
-            throws IOException, CommandRefusedException {
+    public CommittedWrite seed(UUID lineage, SeedSnapshot seed) throws IOException, CommandRefusedException {
         Optional<ClusterStateMachine> machine = Optional.ofNullable(stateMachines.get(lineage));
         machine.ifPresent(m -> m.setExpectedSeed(Optional.of(seed.state())));
         try {
@@ -478,22 +463,16 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    private CommittedWrite writeSeed(UUID lineage, SeedSnapshot seed)
-            throws IOException, CommandRefusedException {
+    private CommittedWrite writeSeed(UUID lineage, SeedSnapshot seed) throws IOException, CommandRefusedException {
         ByteString bytes = seed.bytes();
         ByteString hash = seed.state().hash();
         Epoch epoch = seed.change().epoch();
-        UUID id =
-                UUID.nameUUIDFromBytes(
-                        (lineage + "/" + hash).getBytes(java.nio.charset.StandardCharsets.UTF_8));
+        UUID id = UUID.nameUUIDFromBytes((lineage + "/" + hash).getBytes(java.nio.charset.StandardCharsets.UTF_8));
         submitAndAwait(lineage, epoch, new StateCommand.SeedBegin(id, bytes.size(), hash));
         int sequence = 0;
         for (int at = 0; at < bytes.size(); at += StateCommand.MAX_CHUNK_BYTES) {
             int end = Math.min(bytes.size(), at + StateCommand.MAX_CHUNK_BYTES);
-            submitAndAwait(
-                    lineage,
-                    epoch,
-                    new StateCommand.SeedChunk(id, sequence++, bytes.substring(at, end)));
+            submitAndAwait(lineage, epoch, new StateCommand.SeedChunk(id, sequence++, bytes.substring(at, end)));
         }
         return submitAndAwait(lineage, epoch, new StateCommand.SeedEnd(id, seed.change()));
     }
@@ -534,8 +513,7 @@ public final class RaftHost implements AutoCloseable {
         notifyListeners(e -> e.applied(lineage, view.term(), view.index(), view.state()));
     }
 
-    void onChanged(
-            UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> changes) {
+    void onChanged(UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> changes) {
         notifyListeners(e -> e.changed(lineage, state, timeMicros, changes));
     }
 
@@ -572,9 +550,7 @@ public final class RaftHost implements AutoCloseable {
 
     void onDivisionClosed(UUID lineage) {
         if (!closed.get() && !closingLineages.contains(lineage)) {
-            reportFatal(
-                    "Raft closed lineage " + lineage + " by itself (a long pause, or a failure).",
-                    null);
+            reportFatal("Raft closed lineage " + lineage + " by itself (a long pause, or a failure).", null);
         }
     }
 

@@ -24,8 +24,7 @@ public interface RaftHostEventListener {
      * @param state after the entry
      * @param timeMicros leader's time of the entry, epoch microseconds
      */
-    default void changed(
-            UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {}
+    default void changed(UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {}
 
     /** The leader has changed; empty if none is known. */
     default void leaderChanged(UUID lineage, Optional<String> nodeId, long term) {}

@@ -34,16 +34,13 @@ final class RaftLeaderOperations {
         }
         RaftClientReply reply;
         try {
-            reply =
-                    ratis.isLeader(lineage)
-                            ? writeLocally(lineage, message)
-                            : writeViaClient(lineage, message, false);
+            reply = ratis.isLeader(lineage) ? writeLocally(lineage, message) : writeViaClient(lineage, message, false);
         } catch (StateMachineException e) {
             throw new IllegalArgumentException(
                     e.getCause() == null ? e.getMessage() : e.getCause().getMessage(), e);
         }
-        ReplyCodec.WriteReply answer =
-                ReplyCodec.parse(ClusterStateMachine.fromRatis(reply.getMessage().getContent()));
+        ReplyCodec.WriteReply answer = ReplyCodec.parse(
+                ClusterStateMachine.fromRatis(reply.getMessage().getContent()));
         return new CommittedWrite(lineage, answer.index(), answer.term(), answer.reply());
     }
 
@@ -68,8 +65,7 @@ final class RaftLeaderOperations {
     }
 
     /** Once any attempt may have reached a log, a failure is reported as an unknown outcome, never as "not written". */
-    private RaftClientReply writeViaClient(UUID lineage, Message message, boolean triedLocally)
-            throws IOException {
+    private RaftClientReply writeViaClient(UUID lineage, Message message, boolean triedLocally) throws IOException {
         boolean mayBeLogged = triedLocally;
         for (int attempt = 1; ; attempt++) {
             RaftClient client = null;
@@ -114,9 +110,7 @@ final class RaftLeaderOperations {
             return false;
         }
         try {
-            RaftClientReply reply =
-                    ratis.submitLocally(
-                            lineage, Message.EMPTY, RaftClientRequest.readRequestType());
+            RaftClientReply reply = ratis.submitLocally(lineage, Message.EMPTY, RaftClientRequest.readRequestType());
             return reply.isSuccess() && isLeaderInTerm(lineage, term);
         } catch (IOException | RuntimeException e) {
             LOG.debug("{}: no majority of {} answers", ratis.self(), lineage, e);

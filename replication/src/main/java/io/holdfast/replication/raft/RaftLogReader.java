@@ -31,8 +31,7 @@ final class RaftLogReader {
     }
 
     LogTail readTail(UUID lineage) throws IOException {
-        RaftServer.Division division =
-                ratis.division(lineage).orElseThrow(() -> ratis.notOpen(lineage));
+        RaftServer.Division division = ratis.division(lineage).orElseThrow(() -> ratis.notOpen(lineage));
         RaftLog log = division.getRaftLog();
         for (int attempt = 0; attempt < 10; attempt++) {
             View base = views.of(lineage);
@@ -49,13 +48,13 @@ final class RaftLogReader {
             }
             RatisNode.sleepBeforeRetry();
         }
-        throw new IOException(
-                "The log of lineage " + lineage + " changes faster than it can be read.");
+        throw new IOException("The log of lineage " + lineage + " changes faster than it can be read.");
     }
 
     List<LogTail.LogEntry> readLog(UUID lineage, long lastIndex) throws IOException {
-        RaftLog log =
-                ratis.division(lineage).orElseThrow(() -> ratis.notOpen(lineage)).getRaftLog();
+        RaftLog log = ratis.division(lineage)
+                .orElseThrow(() -> ratis.notOpen(lineage))
+                .getRaftLog();
         List<LogTail.LogEntry> entries = List.of();
         for (int attempt = 0; attempt < 10; attempt++) {
             long start = Math.max(0, log.getStartIndex());
@@ -66,9 +65,8 @@ final class RaftLogReader {
             }
             RatisNode.sleepBeforeRetry();
         }
-        throw new IOException(
-                "The log of lineage %s ends after %s entries, before %s."
-                        .formatted(lineage, entries.size(), lastIndex));
+        throw new IOException("The log of lineage %s ends after %s entries, before %s."
+                .formatted(lineage, entries.size(), lastIndex));
     }
 
     /** The entries {@code from} to {@code to}, both included; ends early at one that the log lacks. */
@@ -79,16 +77,13 @@ final class RaftLogReader {
             if (entry == null) {
                 break;
             }
-            entries.add(
-                    new LogTail.LogEntry(
-                            entry.getTerm(),
-                            entry.getIndex(),
-                            entry.hasStateMachineLogEntry()
-                                    ? ByteString.copyFrom(
-                                            entry.getStateMachineLogEntry()
-                                                    .getLogData()
-                                                    .asReadOnlyByteBuffer())
-                                    : ByteString.EMPTY));
+            entries.add(new LogTail.LogEntry(
+                    entry.getTerm(),
+                    entry.getIndex(),
+                    entry.hasStateMachineLogEntry()
+                            ? ByteString.copyFrom(
+                                    entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer())
+                            : ByteString.EMPTY));
         }
         return entries;
     }

@@ -14,8 +14,7 @@ import java.util.UUID;
  * @param voter whether it votes; otherwise it is a listener: it receives the log and never leads
  * @param priority higher values are preferred as leader; 0 for voters of the passive site
  */
-public record RaftMember(
-        String nodeId, UUID incarnation, Endpoint raft, boolean voter, int priority) {
+public record RaftMember(String nodeId, UUID incarnation, Endpoint raft, boolean voter, int priority) {
     public RaftMember {
         if (nodeId.isBlank() || nodeId.indexOf('#') >= 0) {
             throw new FormatException("node id", nodeId, "not blank, without '#'");

@@ -22,15 +22,8 @@ public record RaftSettings(
         int segmentBytes,
         long freeSpaceMinBytes) {
     /** For nodes on one machine: fast elections. */
-    public static final RaftSettings LOOPBACK =
-            new RaftSettings(
-                    Duration.ofMillis(300),
-                    Duration.ofMillis(600),
-                    Duration.ofSeconds(10),
-                    5_000,
-                    10_000,
-                    8 << 20,
-                    64L << 20);
+    public static final RaftSettings LOOPBACK = new RaftSettings(
+            Duration.ofMillis(300), Duration.ofMillis(600), Duration.ofSeconds(10), 5_000, 10_000, 8 << 20, 64L << 20);
 
     /** Checks the order of the election timeouts. */
     public RaftSettings {

@@ -42,8 +42,7 @@ public final class RaftStorageIncarnation {
         UUID incarnation = random.get();
         Files.createDirectories(folder);
         PromotionEligibilityTracker.markUnadmitted(folder, incarnation.toString());
-        DurableFile.write(
-                file, (incarnation + "\n").getBytes(java.nio.charset.StandardCharsets.UTF_8));
+        DurableFile.write(file, (incarnation + "\n").getBytes(java.nio.charset.StandardCharsets.UTF_8));
         DurableFile.syncParent(folder);
         return incarnation;
     }

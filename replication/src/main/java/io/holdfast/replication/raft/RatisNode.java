@@ -72,13 +72,7 @@ final class RatisNode {
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private volatile @Nullable RaftServer server;
 
-    RatisNode(
-            String nodeId,
-            RaftPeerId self,
-            Path folder,
-            Endpoint address,
-            TlsMaterial tls,
-            RaftSettings settings) {
+    RatisNode(String nodeId, RaftPeerId self, Path folder, Endpoint address, TlsMaterial tls, RaftSettings settings) {
         this.nodeId = nodeId;
         this.self = self;
         this.address = address;
@@ -89,22 +83,18 @@ final class RatisNode {
 
     private Parameters parameters(TlsMaterial tls) {
         Parameters p = new Parameters();
-        GrpcTlsConfig config =
-                new GrpcTlsConfig(
-                        tls.keyManager(),
-                        tls.trustManager(
-                                tls.identity().role(),
-                                this::nodeAt,
-                                Optional.empty(),
-                                (_, _, message) -> LOG.warn("{}: {}", self, message)),
-                        true);
+        GrpcTlsConfig config = new GrpcTlsConfig(
+                tls.keyManager(),
+                tls.trustManager(
+                        tls.identity().role(),
+                        this::nodeAt,
+                        Optional.empty(),
+                        (_, _, message) -> LOG.warn("{}: {}", self, message)),
+                true);
         GrpcConfigKeys.TLS.setConf(p, config);
         RevokedPeerFilter revoked = new RevokedPeerFilter(tls, config);
         GrpcConfigKeys.Server.setServicesCustomizer(
-                p,
-                (builder, types) ->
-                        revoked.customize(
-                                builder.intercept(new MisaddressedRpcFilter(self)), types));
+                p, (builder, types) -> revoked.customize(builder.intercept(new MisaddressedRpcFilter(self)), types));
         p.put(EagerCommitGrpc.IDENTITY_KEY, tls, TlsMaterial.class);
         return p;
     }
@@ -129,14 +119,13 @@ final class RatisNode {
     /** Starts the server with every group that its folder holds. */
     RaftServer start(StateMachine.Registry machines) throws IOException {
         requireFreeAddress();
-        RaftServer started =
-                RaftServer.newBuilder()
-                        .setServerId(self)
-                        .setOption(RaftStorage.StartupOption.RECOVER)
-                        .setProperties(properties)
-                        .setParameters(parameters)
-                        .setStateMachineRegistry(machines)
-                        .build();
+        RaftServer started = RaftServer.newBuilder()
+                .setServerId(self)
+                .setOption(RaftStorage.StartupOption.RECOVER)
+                .setProperties(properties)
+                .setParameters(parameters)
+                .setStateMachineRegistry(machines)
+                .build();
         server = started;
         started.start();
         return started;
@@ -180,51 +169,41 @@ final class RatisNode {
     /** Adds the group of a lineage: {@code fresh} with an empty log, else with the log in its folder. */
     void addGroup(RaftGroupSpec spec, boolean fresh) throws IOException {
         RaftGroupId id = RaftGroupId.valueOf(spec.lineage());
-        RaftGroup group =
-                RaftGroup.valueOf(id, spec.members().stream().map(this::registerPeer).toList());
-        var request =
-                GroupManagementRequest.newAdd(
-                        clientId, self, lastCallId.incrementAndGet(), group, fresh);
+        RaftGroup group = RaftGroup.valueOf(
+                id, spec.members().stream().map(this::registerPeer).toList());
+        var request = GroupManagementRequest.newAdd(clientId, self, lastCallId.incrementAndGet(), group, fresh);
         requireSuccess(requireServer().groupManagement(request));
     }
 
     /** Ratis takes this request as if from a leader with an empty log, and ignores it if the lineage has a leader. */
     void standForElection(UUID lineage) throws IOException {
-        var header =
-                RaftProtos.RaftRpcRequestProto.newBuilder()
-                        .setRequestorId(self.toByteString())
-                        .setReplyId(self.toByteString())
-                        .setRaftGroupId(
-                                RaftProtos.RaftGroupIdProto.newBuilder()
-                                        .setId(RaftGroupId.valueOf(lineage).toByteString()));
-        var _ =
-                requireServer()
-                        .startLeaderElection(
-                                RaftProtos.StartLeaderElectionRequestProto.newBuilder()
-                                        .setServerRequest(header)
-                                        .setLeaderLastEntry(
-                                                RaftProtos.TermIndexProto.getDefaultInstance())
-                                        .build());
+        var header = RaftProtos.RaftRpcRequestProto.newBuilder()
+                .setRequestorId(self.toByteString())
+                .setReplyId(self.toByteString())
+                .setRaftGroupId(RaftProtos.RaftGroupIdProto.newBuilder()
+                        .setId(RaftGroupId.valueOf(lineage).toByteString()));
+        var _ = requireServer()
+                .startLeaderElection(RaftProtos.StartLeaderElectionRequestProto.newBuilder()
+                        .setServerRequest(header)
+                        .setLeaderLastEntry(RaftProtos.TermIndexProto.getDefaultInstance())
+                        .build());
     }
 
     /** Stops the group of a lineage, and leaves its folder where it is. */
     void removeGroup(UUID lineage) throws IOException {
         RaftGroupId id = RaftGroupId.valueOf(lineage);
-        var request =
-                GroupManagementRequest.newRemove(
-                        clientId, self, lastCallId.incrementAndGet(), id, false, false);
+        var request = GroupManagementRequest.newRemove(clientId, self, lastCallId.incrementAndGet(), id, false, false);
         requireSuccess(requireServer().groupManagement(request));
     }
 
     long takeSnapshot(UUID lineage) throws IOException {
-        var request =
-                SnapshotManagementRequest.newCreate(
-                        clientId,
-                        self,
-                        RaftGroupId.valueOf(lineage),
-                        lastCallId.incrementAndGet(),
-                        settings.submitTimeout().toMillis(),
-                        1);
+        var request = SnapshotManagementRequest.newCreate(
+                clientId,
+                self,
+                RaftGroupId.valueOf(lineage),
+                lastCallId.incrementAndGet(),
+                settings.submitTimeout().toMillis(),
+                1);
         return requireSuccess(requireServer().snapshotManagement(request)).getLogIndex();
     }
 
@@ -317,8 +296,7 @@ final class RatisNode {
     }
 
     SubmitException.Unavailable notOpen(UUID lineage) {
-        return new SubmitException.Unavailable(
-                "Lineage " + lineage + " is not open at node " + nodeId + ".", null);
+        return new SubmitException.Unavailable("Lineage " + lineage + " is not open at node " + nodeId + ".", null);
     }
 
     private static RaftPeer toPeer(RaftMember member) {
@@ -326,10 +304,7 @@ final class RatisNode {
                 .setId(member.memberId())
                 .setAddress(member.raft().toString())
                 .setPriority(member.priority())
-                .setStartupRole(
-                        member.voter()
-                                ? RaftProtos.RaftPeerRole.FOLLOWER
-                                : RaftProtos.RaftPeerRole.LISTENER)
+                .setStartupRole(member.voter() ? RaftProtos.RaftPeerRole.FOLLOWER : RaftProtos.RaftPeerRole.LISTENER)
                 .build();
     }
 
@@ -357,8 +332,7 @@ final class RatisNode {
 
     // Requests
 
-    private RaftClientRequest newRequest(
-            UUID lineage, Message message, RaftClientRequest.Type type) {
+    private RaftClientRequest newRequest(UUID lineage, Message message, RaftClientRequest.Type type) {
         return RaftClientRequest.newBuilder()
                 .setClientId(clientId)
                 .setServerId(self)
@@ -370,11 +344,9 @@ final class RatisNode {
     }
 
     /** Submits a request to the local server, and waits up to the submit timeout. */
-    RaftClientReply submitLocally(UUID lineage, Message message, RaftClientRequest.Type type)
-            throws IOException {
+    RaftClientReply submitLocally(UUID lineage, Message message, RaftClientRequest.Type type) throws IOException {
         RaftClientRequest request = newRequest(lineage, message, type);
-        CompletableFuture<RaftClientReply> reply =
-                requireServer().submitClientRequestAsync(request);
+        CompletableFuture<RaftClientReply> reply = requireServer().submitClientRequestAsync(request);
         try {
             return reply.get(settings.submitTimeout().toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
@@ -400,20 +372,15 @@ final class RatisNode {
                     "Node " + nodeId + " knows no voter of lineage " + lineage + " yet.", null);
         }
         RaftPeerId leader = division.getInfo().getLeaderId();
-        RaftClient created =
-                RaftClient.newBuilder()
-                        .setProperties(properties)
-                        .setParameters(parameters)
-                        .setRaftGroup(RaftGroup.valueOf(RaftGroupId.valueOf(lineage), voters))
-                        .setLeaderId(leader)
-                        .setRetryPolicy(
-                                RetryPolicies.retryUpToMaximumCountWithFixedSleep(
-                                        (int)
-                                                Math.max(
-                                                        1,
-                                                        settings.submitTimeout().toMillis() / 200),
-                                        RatisProperties.millis(Duration.ofMillis(200))))
-                        .build();
+        RaftClient created = RaftClient.newBuilder()
+                .setProperties(properties)
+                .setParameters(parameters)
+                .setRaftGroup(RaftGroup.valueOf(RaftGroupId.valueOf(lineage), voters))
+                .setLeaderId(leader)
+                .setRetryPolicy(RetryPolicies.retryUpToMaximumCountWithFixedSleep(
+                        (int) Math.max(1, settings.submitTimeout().toMillis() / 200),
+                        RatisProperties.millis(Duration.ofMillis(200))))
+                .build();
         RaftClient raced = clients.putIfAbsent(lineage, created);
         if (raced != null) {
             closeQuietly(created);

@@ -26,14 +26,11 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
  * Terminates the calls of members whose certificate was revoked after they connected. New connections are refused in the handshake,
  * which is limited in time and concurrency. {@link EagerCommitGrpc} handles outgoing connections.
  */
-record RevokedPeerFilter(TlsMaterial tls, GrpcTlsConfig config)
-        implements GrpcServices.Customizer, ServerInterceptor {
+record RevokedPeerFilter(TlsMaterial tls, GrpcTlsConfig config) implements GrpcServices.Customizer, ServerInterceptor {
     @Override
-    public NettyServerBuilder customize(
-            NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
+    public NettyServerBuilder customize(NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
         return RaftEventLoops.configure(builder)
-                .protocolNegotiator(
-                        new RaftConnectionLimiter(GrpcUtil.buildSslContextForServer(config)))
+                .protocolNegotiator(new RaftConnectionLimiter(GrpcUtil.buildSslContextForServer(config)))
                 .maxRstFramesPerWindow(GrpcTls.MAX_RESETS, GrpcTls.RESET_WINDOW_SECONDS)
                 .maxInboundMetadataSize(GrpcTls.MAX_HEADER_BYTES)
                 .handshakeTimeout(GrpcTls.HANDSHAKE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -43,13 +40,10 @@ record RevokedPeerFilter(TlsMaterial tls, GrpcTlsConfig config)
     @Override
     public <A, B> ServerCall.Listener<A> interceptCall(
             ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> next) {
-        SSLSession session =
-                Objects.requireNonNull(
-                        call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION),
-                        "Raft is served by TLS alone");
+        SSLSession session = Objects.requireNonNull(
+                call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION), "Raft is served by TLS alone");
         requireNotRevoked(session);
-        return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
-                next.startCall(call, headers)) {
+        return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
             private long checkedTlsVersion = tls.version();
 
             @Override

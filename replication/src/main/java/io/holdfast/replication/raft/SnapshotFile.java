@@ -78,8 +78,7 @@ final class SnapshotFile {
     }
 
     private static IOException damagedError(Path file, String detail) {
-        return new IOException(
-                "Snapshot %s is damaged: %s. Start this node with an empty Raft folder, as a new member."
-                        .formatted(file, detail));
+        return new IOException("Snapshot %s is damaged: %s. Start this node with an empty Raft folder, as a new member."
+                .formatted(file, detail));
     }
 }

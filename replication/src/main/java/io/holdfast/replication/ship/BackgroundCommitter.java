@@ -40,8 +40,7 @@ final class BackgroundCommitter {
 
     private static final int MAX_CACHED_RESULTS = 32;
 
-    private record Slow(
-            ChunkId piece, StorageSession session, CompletableFuture<List<ChunkId>> missing) {}
+    private record Slow(ChunkId piece, StorageSession session, CompletableFuture<List<ChunkId>> missing) {}
 
     private final Duration foregroundTimeout;
     private final int shareDivisor;
@@ -72,8 +71,7 @@ final class BackgroundCommitter {
      * @param foregroundTimeout how long the shipper waits for a commit
      * @param shareDivisor one client gets at most 1/{@code shareDivisor} of the shipper's time; 0 for no limit
      */
-    private BackgroundCommitter(
-            Duration foregroundTimeout, int shareDivisor, LongSupplier nanoClock) {
+    private BackgroundCommitter(Duration foregroundTimeout, int shareDivisor, LongSupplier nanoClock) {
         this.shareDivisor = shareDivisor;
         this.nanoClock = nanoClock;
         this.foregroundTimeout = foregroundTimeout;
@@ -84,8 +82,7 @@ final class BackgroundCommitter {
      *
      * @return the frames that the peer lacks; an empty optional if the piece must be retried later
      */
-    Optional<List<ChunkId>> commit(
-            PieceHeader piece, StorageSession session, Callable<List<ChunkId>> call)
+    Optional<List<ChunkId>> commit(PieceHeader piece, StorageSession session, Callable<List<ChunkId>> call)
             throws IOException {
         commitsByClient.values().removeIf(this::collectResult);
         List<ChunkId> answered = missingByPiece.remove(piece.id());
@@ -100,14 +97,13 @@ final class BackgroundCommitter {
             return Optional.ofNullable(answered);
         }
         CompletableFuture<List<ChunkId>> missing = new CompletableFuture<>();
-        Runnable run =
-                () -> {
-                    try {
-                        missing.complete(call.call());
-                    } catch (Exception | OutOfMemoryError e) {
-                        missing.completeExceptionally(e);
-                    }
-                };
+        Runnable run = () -> {
+            try {
+                missing.complete(call.call());
+            } catch (Exception | OutOfMemoryError e) {
+                missing.completeExceptionally(e);
+            }
+        };
         Thread.ofVirtual().name("ship-commit").start(Context.current().wrap(run));
         try {
             return Optional.of(missing.get(foregroundTimeout.toNanos(), TimeUnit.NANOSECONDS));
@@ -116,8 +112,7 @@ final class BackgroundCommitter {
             return Optional.empty();
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RemoteException.Unavailable busy && busy.fromServer()) {
-                return Optional
-                        .empty(); // usually busy verifying the same piece for another member of
+                return Optional.empty(); // usually busy verifying the same piece for another member of
                 // this site
             }
             throw e.getCause() instanceof IOException failure
@@ -152,12 +147,10 @@ final class BackgroundCommitter {
 
     /** Runs an action once the session has no commit in progress: at once, or on the thread of the last commit. */
     void runAfterCommits(StorageSession session, Runnable action) {
-        var _ =
-                CompletableFuture.allOf(
-                                commitsByClient.values().stream()
-                                        .filter(slow -> slow.session().equals(session))
-                                        .map(Slow::missing)
-                                        .toArray(CompletableFuture<?>[]::new))
-                        .whenComplete((_, _) -> action.run());
+        var _ = CompletableFuture.allOf(commitsByClient.values().stream()
+                        .filter(slow -> slow.session().equals(session))
+                        .map(Slow::missing)
+                        .toArray(CompletableFuture<?>[]::new))
+                .whenComplete((_, _) -> action.run());
     }
 }

@@ -55,13 +55,8 @@ final class CatchUpMeter {
     /** Records that all frames up to {@code position} are durable at the peer, or cannot be shipped. */
     synchronized void recordPosition(LogPosition position) {
         if (!current.done() && position.compareTo(end) >= 0) {
-            current =
-                    new ShipStatus.CatchUp(
-                            true,
-                            current.framesMissing(),
-                            current.bytesMissing(),
-                            current.framesMoved(),
-                            current.bytesMoved());
+            current = new ShipStatus.CatchUp(
+                    true, current.framesMissing(), current.bytesMissing(), current.framesMoved(), current.bytesMoved());
         }
     }
 

@@ -114,9 +114,9 @@ final class FrameSender implements PriorityShipper.PeerLink {
     void retry() throws IOException {
         tracker.forgetUnshipped(id -> connection.shouldSkip(id) || isSwept(id));
         nextPosition = tracker.resumePosition();
-        for (List<ShipStatus.Unshipped> some :
-                Lists.partition(tracker.stuckPieces(nextPosition), OFFER_BATCH_SIZE)) {
-            BitSet missing = missing(some.stream().map(ShipStatus.Unshipped::piece).toList());
+        for (List<ShipStatus.Unshipped> some : Lists.partition(tracker.stuckPieces(nextPosition), OFFER_BATCH_SIZE)) {
+            BitSet missing =
+                    missing(some.stream().map(ShipStatus.Unshipped::piece).toList());
             for (int i = 0; i < some.size() && connection.isRunning(); i++) {
                 var _ = priorityShipper.takeTurn(this);
                 shipPiece(pieceEntry(some.get(i).piece(), some.get(i).after()), missing.get(i));
@@ -176,7 +176,8 @@ final class FrameSender implements PriorityShipper.PeerLink {
      */
     private boolean yieldToPriorityShipper() throws IOException {
         refreshPeerSpace();
-        long backlogBytes = localStore.measureRange(nextPosition, localStore.durableEnd()).bytes();
+        long backlogBytes =
+                localStore.measureRange(nextPosition, localStore.durableEnd()).bytes();
         if (spaceBudgets.lacksSpaceFor(backlogBytes) || connection.mayBeFlood(backlogBytes)) {
             return priorityShipper.preemptLogOrder(nextPosition, this);
         }
@@ -256,9 +257,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
             return;
         }
         BitSet missing = missing(pieces);
-        for (int i = missing.nextSetBit(0);
-                i >= 0 && connection.isRunning();
-                i = missing.nextSetBit(i + 1)) {
+        for (int i = missing.nextSetBit(0); i >= 0 && connection.isRunning(); i = missing.nextSetBit(i + 1)) {
             log.warn("Backup {} was shipped to {}, which lacks it", pieces.get(i), peerName);
             shipPiece(pieceEntry(pieces.get(i), nextPosition), true);
         }
@@ -287,8 +286,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
             } else {
                 String damage = String.valueOf(e.getMessage());
                 log.warn("Not shipped to {}: {}", peerName, damage);
-                tracker.recordDamaged(
-                        nextPosition, new ShipStatus.Damage(frame.id(), frame.after(), damage));
+                tracker.recordDamaged(nextPosition, new ShipStatus.Damage(frame.id(), frame.after(), damage));
             }
             return;
         }
@@ -340,8 +338,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
             return; // swept since the log was read
         } catch (StoreException.Corrupt e) {
             tracker.recordDamaged(
-                    nextPosition,
-                    new ShipStatus.Damage(id, frame.after(), String.valueOf(e.getMessage())));
+                    nextPosition, new ShipStatus.Damage(id, frame.after(), String.valueOf(e.getMessage())));
             return;
         }
         UUID owner = PieceHeader.parse(bytes).record().client();
@@ -349,8 +346,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
         for (int round = 0; ; round++) {
             Optional<List<ChunkId>> answer = commit(bytes);
             if (answer.isEmpty()) {
-                tracker.recordStuck(
-                        nextPosition, new ShipStatus.Unshipped(id, frame.after(), List.of()));
+                tracker.recordStuck(nextPosition, new ShipStatus.Unshipped(id, frame.after(), List.of()));
                 return;
             }
             List<ChunkId> lacks = answer.get();
@@ -373,8 +369,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
             }
             if (!progress || round == MAX_COMMIT_ROUNDS) {
                 // In a pool, the last member to finish commits the piece.
-                boolean ofOthers =
-                        lacks.stream().allMatch(localStore.poolMembership()::isOwnedByPeer);
+                boolean ofOthers = lacks.stream().allMatch(localStore.poolMembership()::isOwnedByPeer);
                 log.atLevel(ofOthers || tracker.isStuck(id) ? Level.DEBUG : Level.WARN)
                         .log(
                                 "Backup {} stays unshipped to {}: {} frames are missing there",
@@ -383,8 +378,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
                                 lacks.size());
                 tracker.recordStuck(
                         nextPosition,
-                        new ShipStatus.Unshipped(
-                                id, frame.after(), lacks.subList(0, Math.min(100, lacks.size()))));
+                        new ShipStatus.Unshipped(id, frame.after(), lacks.subList(0, Math.min(100, lacks.size()))));
                 return;
             }
         }
@@ -402,8 +396,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
             walk.add(piece);
             List<ChunkId> ids = new ArrayList<>();
             while (walk.hasNext()) {
-                ChunkId id =
-                        walk.next(_ -> {}); // the next commit reports frames that are missing here
+                ChunkId id = walk.next(_ -> {}); // the next commit reports frames that are missing here
                 // too
                 if (!id.equals(piece)) {
                     ids.add(id);

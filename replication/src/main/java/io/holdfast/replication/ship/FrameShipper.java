@@ -162,27 +162,17 @@ public final class FrameShipper implements AutoCloseable {
         this.nanoClock = nanoClock;
         this.pacer = new SendPacer(nanoClock.getAsLong());
         this.flowMeter = new ShipFlowMeter(nanoClock.getAsLong());
-        this.priorityShipper =
-                new PriorityShipper(
-                        localStore,
-                        priorities.expected(),
-                        priorities.claims(),
-                        options.retryInterval(),
-                        nanoClock);
+        this.priorityShipper = new PriorityShipper(
+                localStore, priorities.expected(), priorities.claims(), options.retryInterval(), nanoClock);
         this.spaceBudgets = new PeerSpaceBudgets(options.retryInterval(), System::nanoTime);
-        this.poolReturnWait =
-                new PoolReturnWait(options.retryInterval().multipliedBy(POOL_RETURN_FACTOR));
+        this.poolReturnWait = new PoolReturnWait(options.retryInterval().multipliedBy(POOL_RETURN_FACTOR));
 
-        this.committer =
-                peer instanceof PoolClient
-                        ? BackgroundCommitter.forPool(options.retryInterval(), System::nanoTime)
-                        : BackgroundCommitter.forSingleStore();
+        this.committer = peer instanceof PoolClient
+                ? BackgroundCommitter.forPool(options.retryInterval(), System::nanoTime)
+                : BackgroundCommitter.forSingleStore();
         this.client = peer;
         this.thread =
-                Thread.ofPlatform()
-                        .daemon()
-                        .name("ship-to-" + peerName)
-                        .unstarted(() -> rpcContext.run(this::run));
+                Thread.ofPlatform().daemon().name("ship-to-" + peerName).unstarted(() -> rpcContext.run(this::run));
     }
 
     public FrameShipper start() {
@@ -247,13 +237,12 @@ public final class FrameShipper implements AutoCloseable {
     public ShipFlow flow() {
         synchronized (flowMeter) {
             LogPosition position = tracker.position();
-            ShipFlowMeter.Sample sample =
-                    new ShipFlowMeter.Sample(
-                            nanoClock.getAsLong(),
-                            isShipping(),
-                            lag(position, localStore.durableEnd()).bytes(),
-                            lag(measuredFrom, position).bytes(),
-                            tracker.bytesMoved());
+            ShipFlowMeter.Sample sample = new ShipFlowMeter.Sample(
+                    nanoClock.getAsLong(),
+                    isShipping(),
+                    lag(position, localStore.durableEnd()).bytes(),
+                    lag(measuredFrom, position).bytes(),
+                    tracker.bytesMoved());
             if (flowMeter.add(sample)) {
                 measuredFrom = position;
             }
@@ -393,14 +382,11 @@ public final class FrameShipper implements AutoCloseable {
             if (news) {
                 log.warn("Shipping to {} failed; will retry: {}", peerName, message);
             }
-            backoffMillis =
-                    Math.min(
-                            Math.max(options.initialBackoff().toMillis(), backoffMillis * 2),
-                            options.maxBackoff().toMillis());
+            backoffMillis = Math.min(
+                    Math.max(options.initialBackoff().toMillis(), backoffMillis * 2),
+                    options.maxBackoff().toMillis());
             long until = System.nanoTime() + Duration.ofMillis(backoffMillis).toNanos();
-            for (long left = until - System.nanoTime();
-                    left > 0 && !closed;
-                    left = until - System.nanoTime()) {
+            for (long left = until - System.nanoTime(); left > 0 && !closed; left = until - System.nanoTime()) {
                 awaitSignal(Duration.ofNanos(left));
             }
         } finally {
@@ -432,9 +418,7 @@ public final class FrameShipper implements AutoCloseable {
         // Pool members use one stream each; otherwise they would together take too many of the
         // peer's streams.
         try (StorageClient.PutStream putStream =
-                localStore.poolMembership().isPooled()
-                        ? client.put(session)
-                        : client.putUnordered(session)) {
+                localStore.poolMembership().isPooled() ? client.put(session) : client.putUnordered(session)) {
             Run run = new Run(session, putStream);
             run.loop();
             putStream.finish();
@@ -457,9 +441,7 @@ public final class FrameShipper implements AutoCloseable {
         if (poolReturnWait.shouldWait(absent.isEmpty(), nanoClock.getAsLong())) {
             closeSession(session);
             throw new RemoteException.Unavailable(
-                    "Waits for %s, since the pool has only just returned"
-                            .formatted(String.join(", ", absent)),
-                    null);
+                    "Waits for %s, since the pool has only just returned".formatted(String.join(", ", absent)), null);
         }
         return session;
     }
@@ -553,16 +535,8 @@ public final class FrameShipper implements AutoCloseable {
         Run(StorageSession session, StorageClient.PutStream putStream) {
             this.session = session;
             this.putStream = putStream;
-            this.sender =
-                    new FrameSender(
-                            localStore,
-                            peerName,
-                            client,
-                            tracker,
-                            catchUpMeter,
-                            priorityShipper,
-                            spaceBudgets,
-                            this);
+            this.sender = new FrameSender(
+                    localStore, peerName, client, tracker, catchUpMeter, priorityShipper, spaceBudgets, this);
         }
 
         @Override
@@ -575,11 +549,10 @@ public final class FrameShipper implements AutoCloseable {
             return committer.commit(
                     PieceHeader.parse(frame),
                     session,
-                    () ->
-                            (client instanceof PoolClient pool
-                                            ? pool.commitWithoutFailover(session, frame)
-                                            : client.commitPiece(session, frame))
-                                    .missing());
+                    () -> (client instanceof PoolClient pool
+                                    ? pool.commitWithoutFailover(session, frame)
+                                    : client.commitPiece(session, frame))
+                            .missing());
         }
 
         @Override
@@ -602,8 +575,7 @@ public final class FrameShipper implements AutoCloseable {
             boolean waited = false;
             sender.retry();
             while (isRunning() && !isSessionExpired()) {
-                List<ChunkStore.TailEntry> batch =
-                        localStore.tail(sender.nextPosition(), options.batchFrames());
+                List<ChunkStore.TailEntry> batch = localStore.tail(sender.nextPosition(), options.batchFrames());
                 if (batch.isEmpty()) {
                     idle();
                 } else if (waited || isBatchReady(batch)) {
@@ -650,8 +622,7 @@ public final class FrameShipper implements AutoCloseable {
                 throttled = true;
                 flowMeter.recordThrottled(now);
                 putStream.flush();
-                waitUnlessStopped(
-                        delay.compareTo(RATE_POLL_INTERVAL) < 0 ? delay : RATE_POLL_INTERVAL);
+                waitUnlessStopped(delay.compareTo(RATE_POLL_INTERVAL) < 0 ? delay : RATE_POLL_INTERVAL);
             }
         }
 
@@ -664,14 +635,17 @@ public final class FrameShipper implements AutoCloseable {
         private boolean isBatchReady(List<ChunkStore.TailEntry> batch) {
             return batch.size() == options.batchFrames()
                     || batch.getLast().kind() == FrameKind.PIECE
-                    || batch.stream().mapToLong(ChunkStore.TailEntry::frameBytes).sum()
+                    || batch.stream()
+                                    .mapToLong(ChunkStore.TailEntry::frameBytes)
+                                    .sum()
                             >= MIN_BATCH_BYTES;
         }
 
         /** Runs only the priority shipper while log order waits for free space, until the peer is due to be queried again. */
         private void shipPriorityOnly() throws IOException {
             long began = System.nanoTime();
-            while (isRunning() && System.nanoTime() - began < options.retryInterval().toNanos()) {
+            while (isRunning()
+                    && System.nanoTime() - began < options.retryInterval().toNanos()) {
                 if (!priorityShipper.takeTurn(sender)) {
                     waitUnlessStopped(options.pollInterval());
                 }
@@ -701,8 +675,7 @@ public final class FrameShipper implements AutoCloseable {
 
         private void heartbeatIfDue() throws IOException {
             long now = System.nanoTime();
-            if (now - lastContactNanos
-                    >= (idleMode ? IDLE_HEARTBEAT_INTERVAL : options.heartbeat()).toNanos()) {
+            if (now - lastContactNanos >= (idleMode ? IDLE_HEARTBEAT_INTERVAL : options.heartbeat()).toNanos()) {
                 StoreStatus peer = client.status();
                 spaceBudgets.update(peer);
                 UUID incarnation = peer.incarnation();
@@ -736,10 +709,7 @@ public final class FrameShipper implements AutoCloseable {
                 retryMillis = options.retryInterval().toMillis();
                 retryAtNanos = now + Duration.ofMillis(retryMillis).toNanos();
             } else if (now - retryAtNanos >= 0) {
-                retryMillis =
-                        Math.min(
-                                retryMillis * 2,
-                                options.retryInterval().toMillis() * MAX_RETRY_FACTOR);
+                retryMillis = Math.min(retryMillis * 2, options.retryInterval().toMillis() * MAX_RETRY_FACTOR);
                 retryAtNanos = now + Duration.ofMillis(retryMillis).toNanos();
                 sender.retry();
                 return;

@@ -48,12 +48,11 @@ final class PeerSpaceBudgets {
     PeerSpaceBudgets(Duration statusTtl, LongSupplier nanoClock) {
         this.statusTtlNanos = statusTtl.toNanos();
         this.nanoClock = nanoClock;
-        this.budgets =
-                new ClientBudgets(
-                        StorageLimits.DEFAULT,
-                        resource -> resource == Kind.STORED_BYTES ? diskSpace : indexSpace,
-                        nanoClock,
-                        Instant.EPOCH);
+        this.budgets = new ClientBudgets(
+                StorageLimits.DEFAULT,
+                resource -> resource == Kind.STORED_BYTES ? diskSpace : indexSpace,
+                nanoClock,
+                Instant.EPOCH);
     }
 
     /** Whether the peer must be asked before {@link #tryReserve}. */
@@ -71,29 +70,24 @@ final class PeerSpaceBudgets {
         hasStatus = true;
         statusAtNanos = nanoClock.getAsLong();
         memberCount = peer.members();
-        diskSpace =
-                new FreeSpace(
-                        Math.max(0, peer.roomBytes() / memberCount - bytesInFlight),
-                        peer.diskBytes() / memberCount);
-        indexSpace =
-                FreeSpace.ofIndex(
-                        peer.frames() / memberCount + framesInFlight,
-                        Math.max(0, peer.freeFrames() / memberCount - framesInFlight));
+        diskSpace = new FreeSpace(
+                Math.max(0, peer.roomBytes() / memberCount - bytesInFlight), peer.diskBytes() / memberCount);
+        indexSpace = FreeSpace.ofIndex(
+                peer.frames() / memberCount + framesInFlight,
+                Math.max(0, peer.freeFrames() / memberCount - framesInFlight));
     }
 
     /** Whether the backlog reaches into the last tenth of the peer's disk, or its index is that full. */
     boolean isScarce() {
-        return diskSpace.inLastTenth(backlogBytes / memberCount + 1) > 0
-                || indexSpace.inLastTenth(1) > 0;
+        return diskSpace.inLastTenth(backlogBytes / memberCount + 1) > 0 || indexSpace.inLastTenth(1) > 0;
     }
 
     /** Reserves space for a frame of a client or of {@link #LOG_ORDER}. Returns false if the frame must wait. */
     boolean tryReserve(UUID sender, int bytes) {
         ClientBudget budget = budgets.of(sender.toString());
         boolean isLog = sender.equals(LOG_ORDER);
-        boolean fitsDisk =
-                budget.allows(Kind.STORED_BYTES, bytes)
-                        && (!isLog || diskSpace.inLastTenth(bytes) == 0 || coversBacklog());
+        boolean fitsDisk = budget.allows(Kind.STORED_BYTES, bytes)
+                && (!isLog || diskSpace.inLastTenth(bytes) == 0 || coversBacklog());
         boolean fits = fitsDisk && budget.tryReserve(1, bytes);
         if (fits) {
             diskSpace = new FreeSpace(diskSpace.free() - bytes, diskSpace.total());
@@ -117,8 +111,7 @@ final class PeerSpaceBudgets {
     }
 
     private boolean coversBacklog() {
-        return budgets.of(LOG_ORDER.toString())
-                .allows(Kind.STORED_BYTES, backlogBytes / memberCount);
+        return budgets.of(LOG_ORDER.toString()).allows(Kind.STORED_BYTES, backlogBytes / memberCount);
     }
 
     /** Notes that the peer has all of the log. */

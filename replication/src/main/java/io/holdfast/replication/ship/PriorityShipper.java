@@ -103,7 +103,8 @@ final class PriorityShipper {
         final MarkQueue toOffer = new MarkQueue();
 
         /** The piece's client; null until the piece has been expected in two consecutive checks. */
-        @Nullable UUID client;
+        @Nullable
+        UUID client;
 
         long usedNanos;
         boolean done;
@@ -165,8 +166,7 @@ final class PriorityShipper {
      * @return whether a turn was taken
      */
     boolean preemptLogOrder(LogPosition at, PeerLink link) throws IOException {
-        UnshippedPieces all =
-                unshipped == null ? new UnshippedPieces(localStore, frames) : unshipped;
+        UnshippedPieces all = unshipped == null ? new UnshippedPieces(localStore, frames) : unshipped;
         unshipped = all;
         if (blockedAt == null) {
             all.refresh(at, claims.get(), link);
@@ -208,10 +208,7 @@ final class PriorityShipper {
         long asked = nanoClock.getAsLong();
         link.awaitDurable();
         long began = nanoClock.getAsLong();
-        long deadlineNanos =
-                began
-                        + Math.clamp(
-                                DRAINS_PER_TURN * (began - asked), turnNanos, checkIntervalNanos);
+        long deadlineNanos = began + Math.clamp(DRAINS_PER_TURN * (began - asked), turnNanos, checkIntervalNanos);
         try {
             do {
                 step(next.get(), link, deadlineNanos);
@@ -232,7 +229,8 @@ final class PriorityShipper {
                 piece = new Piece(id);
             } else if (piece.client == null && !piece.done) {
                 try {
-                    piece.client = PieceHeader.parse(localStore.read(id)).record().client();
+                    piece.client =
+                            PieceHeader.parse(localStore.read(id)).record().client();
                 } catch (StoreException e) {
                     piece.done = true;
                 }
@@ -253,13 +251,9 @@ final class PriorityShipper {
         }
         oldest.values().removeIf(piece -> piece.waiting);
         if (unshipped != null && blockedAt != null) {
-            unshipped
-                    .readyPieces(FrameShipper.Claim.FIRST)
-                    .forEach(piece -> oldest.putIfAbsent(piece.client, piece));
+            unshipped.readyPieces(FrameShipper.Claim.FIRST).forEach(piece -> oldest.putIfAbsent(piece.client, piece));
             if (oldest.isEmpty()) {
-                unshipped
-                        .readyPieces(FrameShipper.Claim.LAST)
-                        .forEach(piece -> oldest.put(piece.client, piece));
+                unshipped.readyPieces(FrameShipper.Claim.LAST).forEach(piece -> oldest.put(piece.client, piece));
             }
         }
         return oldest.values().stream().min(Comparator.comparingLong(piece -> piece.usedNanos));
@@ -338,10 +332,7 @@ final class PriorityShipper {
     /** Sends a frame to the peer. Returns false if the piece's client has no space for it. */
     private boolean send(Piece piece, ChunkId id, PeerLink link) throws IOException {
         byte[] frame = localStore.read(id);
-        UUID payer =
-                piece.lowPriority
-                        ? PeerSpaceBudgets.LOG_ORDER
-                        : Objects.requireNonNull(piece.client);
+        UUID payer = piece.lowPriority ? PeerSpaceBudgets.LOG_ORDER : Objects.requireNonNull(piece.client);
         piece.waiting = !link.tryReserveSpace(payer, frame.length);
         piece.lacksSpace = piece.waiting;
         if (!piece.waiting) {

@@ -31,7 +31,8 @@ public final class RemotePoolIncarnation implements Function<List<UUID>, UUID> {
     public RemotePoolIncarnation(Path folder) {
         this.file = folder.resolve("peer-pool");
         try {
-            knownStores.addAll(Files.readAllLines(file).stream().map(UUID::fromString).toList());
+            knownStores.addAll(
+                    Files.readAllLines(file).stream().map(UUID::fromString).toList());
         } catch (IOException | IllegalArgumentException e) {
             log.debug("Nothing is known of the other site's pool: {}", e.toString());
         }
@@ -54,9 +55,7 @@ public final class RemotePoolIncarnation implements Function<List<UUID>, UUID> {
                                 .collect(Collectors.joining())
                                 .getBytes(StandardCharsets.US_ASCII));
             } catch (IOException e) {
-                log.warn(
-                        "Could not save the store list of the other site's pool: {}",
-                        e.getMessage());
+                log.warn("Could not save the store list of the other site's pool: {}", e.getMessage());
             }
         }
         return knownStores.getFirst();

@@ -52,9 +52,7 @@ public final class RemoteRepairSource implements FrameRepairer.RemoteStore {
             readInSession(ids, sink);
             return;
         }
-        Semaphore permits =
-                PERMITS_BY_CALLER.computeIfAbsent(
-                        caller, _ -> new Semaphore(MAX_READS_PER_CALLER, true));
+        Semaphore permits = PERMITS_BY_CALLER.computeIfAbsent(caller, _ -> new Semaphore(MAX_READS_PER_CALLER, true));
         permits.acquireUninterruptibly();
         Context before = Context.ROOT.attach();
         try {
@@ -92,14 +90,12 @@ public final class RemoteRepairSource implements FrameRepairer.RemoteStore {
         Context.CancellableContext call = Context.current().withCancellation();
         Context before = call.attach();
         try {
-            client.inventory(
-                    from,
-                    frame -> {
-                        page.add(frame);
-                        if (page.size() == pageFrames) {
-                            call.cancel(null);
-                        }
-                    });
+            client.inventory(from, frame -> {
+                page.add(frame);
+                if (page.size() == pageFrames) {
+                    call.cancel(null);
+                }
+            });
         } catch (RemoteException e) {
             if (page.size() < pageFrames) {
                 throw e;
@@ -115,21 +111,16 @@ public final class RemoteRepairSource implements FrameRepairer.RemoteStore {
      *
      * @return the ids after that frame
      */
-    private List<ChunkId> fetch(StorageSession session, List<ChunkId> ids, FrameRepairer.Sink sink)
-            throws IOException {
+    private List<ChunkId> fetch(StorageSession session, List<ChunkId> ids, FrameRepairer.Sink sink) throws IOException {
         int[] read = {0};
         try {
-            client.read(
-                    session,
-                    ids,
-                    (_, frame) -> {
-                        read[0]++;
-                        sink.accept(frame);
-                    });
+            client.read(session, ids, (_, frame) -> {
+                read[0]++;
+                sink.accept(frame);
+            });
             return List.of();
         } catch (RemoteException.Refused e) {
-            boolean notWhole =
-                    e.code() == ErrorDetail.Code.CORRUPT || e.code() == ErrorDetail.Code.NOT_FOUND;
+            boolean notWhole = e.code() == ErrorDetail.Code.CORRUPT || e.code() == ErrorDetail.Code.NOT_FOUND;
             if (!notWhole || read[0] == ids.size()) {
                 throw e;
             }

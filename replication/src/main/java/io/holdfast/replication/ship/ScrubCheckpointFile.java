@@ -14,9 +14,7 @@ import java.util.regex.Pattern;
 
 /** The file that records a scrub's progress. Losing it costs one extra pass over the store. */
 final class ScrubCheckpointFile {
-    private static final Pattern CONTENT_PATTERN =
-            Pattern.compile(
-                    """
+    private static final Pattern CONTENT_PATTERN = Pattern.compile("""
                     holdfast-scrub 1
                     position ([0-9]{1,18}):([0-9]{1,18})
                     began ([0-9]{1,12})
@@ -64,13 +62,10 @@ final class ScrubCheckpointFile {
             if (!Files.exists(file) || Files.size(file) > 256) {
                 return Mark.NONE;
             }
-            Matcher matcher =
-                    CONTENT_PATTERN.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
+            Matcher matcher = CONTENT_PATTERN.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
             return matcher.matches()
                     ? new Mark(
-                            new LogPosition(
-                                    Long.parseLong(matcher.group(1)),
-                                    Long.parseLong(matcher.group(2))),
+                            new LogPosition(Long.parseLong(matcher.group(1)), Long.parseLong(matcher.group(2))),
                             Instant.ofEpochSecond(Long.parseLong(matcher.group(3))),
                             Instant.ofEpochSecond(Long.parseLong(matcher.group(4))),
                             Boolean.parseBoolean(matcher.group(5)))
@@ -86,13 +81,12 @@ final class ScrubCheckpointFile {
             throw new IOException("File " + file + " has no folder");
         }
         Files.createDirectories(folder);
-        String text =
-                "holdfast-scrub 1\nposition %s\nbegan %d\nthrough %d\nlevel %s\n"
-                        .formatted(
-                                mark.position(),
-                                mark.began().getEpochSecond(),
-                                mark.lastCompleted().getEpochSecond(),
-                                mark.wasInSync());
+        String text = "holdfast-scrub 1\nposition %s\nbegan %d\nthrough %d\nlevel %s\n"
+                .formatted(
+                        mark.position(),
+                        mark.began().getEpochSecond(),
+                        mark.lastCompleted().getEpochSecond(),
+                        mark.wasInSync());
         DurableFile.write(file, text.getBytes(StandardCharsets.ISO_8859_1));
     }
 }

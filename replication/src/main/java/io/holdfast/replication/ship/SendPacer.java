@@ -20,10 +20,9 @@ final class SendPacer {
     /** How long the next frame must wait at this rate; zero when it may go. */
     Duration delay(long bytesPerSecond, long nowNanos) {
         double paid = (nowNanos - updatedAtNanos) / 1e9 * bytesPerSecond;
-        owedBytes =
-                bytesPerSecond == FrameShipper.NO_LIMIT
-                        ? 0
-                        : Math.max(-CREDIT_SECONDS * bytesPerSecond, owedBytes - paid);
+        owedBytes = bytesPerSecond == FrameShipper.NO_LIMIT
+                ? 0
+                : Math.max(-CREDIT_SECONDS * bytesPerSecond, owedBytes - paid);
         updatedAtNanos = nowNanos;
         return Duration.ofNanos((long) (Math.max(0, owedBytes) / bytesPerSecond * 1e9));
     }

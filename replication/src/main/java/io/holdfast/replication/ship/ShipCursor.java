@@ -22,9 +22,7 @@ import java.util.regex.Pattern;
  * </pre>
  */
 final class ShipCursor {
-    private static final Pattern CONTENT_PATTERN =
-            Pattern.compile(
-                    """
+    private static final Pattern CONTENT_PATTERN = Pattern.compile("""
                     holdfast-ship-cursor 1
                     position ([0-9]{1,18}):([0-9]{1,18})
                     crc32c ([0-9a-f]{8})
@@ -38,8 +36,7 @@ final class ShipCursor {
 
     /** Returns the cursor for a pair of store incarnations, without any I/O. */
     static ShipCursor of(Path folder, UUID localIncarnation, UUID peerIncarnation) {
-        return new ShipCursor(
-                folder.resolve("ship-" + localIncarnation + "-to-" + peerIncarnation + ".cursor"));
+        return new ShipCursor(folder.resolve("ship-" + localIncarnation + "-to-" + peerIncarnation + ".cursor"));
     }
 
     /** Returns the saved position; START if the file is missing, damaged or unreadable. */
@@ -71,8 +68,6 @@ final class ShipCursor {
         Files.createDirectories(folder);
         String body = "holdfast-ship-cursor 1\nposition " + position + "\n";
         DurableFile.write(
-                file,
-                (body + "crc32c " + Checksums.crc32cHex(body) + "\n")
-                        .getBytes(StandardCharsets.ISO_8859_1));
+                file, (body + "crc32c " + Checksums.crc32cHex(body) + "\n").getBytes(StandardCharsets.ISO_8859_1));
     }
 }

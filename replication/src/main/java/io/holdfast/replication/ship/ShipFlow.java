@@ -9,5 +9,4 @@ package io.holdfast.replication.ship;
  * @param limited whether its rate limit has delayed it in the last few seconds
  * @param linkSpeed bytes per second when it last had a backlog and was not throttled; 0 if never measured
  */
-public record ShipFlow(
-        long backlogBytes, boolean moving, boolean sending, boolean limited, long linkSpeed) {}
+public record ShipFlow(long backlogBytes, boolean moving, boolean sending, boolean limited, long linkSpeed) {}

@@ -14,8 +14,7 @@ final class ShipFlowMeter {
      * @param passedBytes how far the peer's durable position has advanced in this window, including frames it already had
      * @param movedBytes the bytes sent since the shipper started
      */
-    record Sample(
-            long nanos, boolean connected, long backlogBytes, long passedBytes, long movedBytes) {}
+    record Sample(long nanos, boolean connected, long backlogBytes, long passedBytes, long movedBytes) {}
 
     private Sample windowStart;
     private long lastMovedBytes;
@@ -56,13 +55,9 @@ final class ShipFlowMeter {
                 && throttledAtNanos - windowStart.nanos() < 0) {
             // Sent bytes include those in buffers, and passed bytes those that the peer had.
             double measured =
-                    Math.min(sample.passedBytes(), sample.movedBytes() - windowStart.movedBytes())
-                            * 1e9
-                            / nanos;
+                    Math.min(sample.passedBytes(), sample.movedBytes() - windowStart.movedBytes()) * 1e9 / nanos;
             bytesPerSecond =
-                    bytesPerSecond == 0
-                            ? measured
-                            : bytesPerSecond + SMOOTHING_FACTOR * (measured - bytesPerSecond);
+                    bytesPerSecond == 0 ? measured : bytesPerSecond + SMOOTHING_FACTOR * (measured - bytesPerSecond);
         }
         windowStart = sample;
         return true;

@@ -28,17 +28,16 @@ public record ShipOptions(
         Duration retryInterval,
         Duration maxSessionAge) {
     /** For two sites on a wide-area link. */
-    public static final ShipOptions DEFAULT =
-            new ShipOptions(
-                    1024,
-                    32L << 20,
-                    Duration.ofMillis(50),
-                    Duration.ofSeconds(2),
-                    Duration.ofSeconds(20),
-                    Duration.ofMillis(50),
-                    Duration.ofSeconds(2),
-                    Duration.ofSeconds(10),
-                    Duration.ofMinutes(5));
+    public static final ShipOptions DEFAULT = new ShipOptions(
+            1024,
+            32L << 20,
+            Duration.ofMillis(50),
+            Duration.ofSeconds(2),
+            Duration.ofSeconds(20),
+            Duration.ofMillis(50),
+            Duration.ofSeconds(2),
+            Duration.ofSeconds(10),
+            Duration.ofMinutes(5));
 
     /** Returns a copy whose session age is capped at {@code age}, or at one second if that is longer. */
     public ShipOptions withMaxSessionAge(Duration age) {
@@ -62,8 +61,7 @@ public record ShipOptions(
 
     public ShipOptions {
         if (batchFrames < 1 || batchFrames > 2048) {
-            throw new IllegalArgumentException(
-                    "batchFrames is " + batchFrames + ", expected 1 to 2048");
+            throw new IllegalArgumentException("batchFrames is " + batchFrames + ", expected 1 to 2048");
         }
     }
 }

@@ -25,7 +25,6 @@ public record ShipPriorities(
 
     /** Only these pieces have priority, and none is skipped. */
     public static ShipPriorities expecting(Supplier<List<ChunkId>> pieces) {
-        return new ShipPriorities(
-                pieces, () -> _ -> FrameShipper.Claim.NONE, _ -> false, () -> false);
+        return new ShipPriorities(pieces, () -> _ -> FrameShipper.Claim.NONE, _ -> false, () -> false);
     }
 }

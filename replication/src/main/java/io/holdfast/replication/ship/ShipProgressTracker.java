@@ -72,12 +72,9 @@ final class ShipProgressTracker {
 
     /** Advances the position, now that all frames up to {@code sequence} are durable at the peer. */
     synchronized void recordDurable(long sequence) {
-        for (Mark mark = pendingMarks.peek();
-                mark != null && mark.sequence() <= sequence;
-                mark = pendingMarks.peek()) {
+        for (Mark mark = pendingMarks.peek(); mark != null && mark.sequence() <= sequence; mark = pendingMarks.peek()) {
             if (mark.position().compareTo(position) > 0) {
-                position =
-                        mark.position(); // never backwards: a walk from the floor starts behind it
+                position = mark.position(); // never backwards: a walk from the floor starts behind it
             }
             pendingMarks.remove();
         }
@@ -103,13 +100,10 @@ final class ShipProgressTracker {
     synchronized void recordStuck(LogPosition before, ShipStatus.Unshipped piece) {
         Stuck was = unshipped.get(piece.piece());
         if (was != null || unshipped.size() < MAX_STUCK_PIECES) {
-            ShipStatus.Unshipped kept =
-                    unshipped.size() < MAX_LISTED_PROBLEMS
-                            ? piece
-                            : new ShipStatus.Unshipped(piece.piece(), piece.after(), List.of());
-            unshipped.put(
-                    piece.piece(),
-                    new Stuck(was == null ? before : min(was.before(), before), kept));
+            ShipStatus.Unshipped kept = unshipped.size() < MAX_LISTED_PROBLEMS
+                    ? piece
+                    : new ShipStatus.Unshipped(piece.piece(), piece.after(), List.of());
+            unshipped.put(piece.piece(), new Stuck(was == null ? before : min(was.before(), before), kept));
         } else {
             firstUnlistedProblem = min(firstUnlistedProblem, before);
         }
@@ -140,9 +134,7 @@ final class ShipProgressTracker {
     }
 
     synchronized int problemCount() {
-        return damage.size()
-                + unshipped.size()
-                + (firstUnlistedProblem.equals(NO_POSITION) ? 0 : 1);
+        return damage.size() + unshipped.size() + (firstUnlistedProblem.equals(NO_POSITION) ? 0 : 1);
     }
 
     synchronized LogPosition position() {

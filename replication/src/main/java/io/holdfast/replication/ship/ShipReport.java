@@ -13,11 +13,7 @@ import java.util.stream.Stream;
  * @param notes notices about the store that put no backup at risk; same limit
  * @param flow empty if the node replicates no store, or does not report it
  */
-public record ShipReport(
-        ShipStatus.CatchUp catchUp,
-        List<String> damage,
-        List<String> notes,
-        Optional<ShipFlow> flow) {
+public record ShipReport(ShipStatus.CatchUp catchUp, List<String> damage, List<String> notes, Optional<ShipFlow> flow) {
     /** The maximum number of damaged frames in a report. */
     public static final int MAX_DAMAGE = 20;
 

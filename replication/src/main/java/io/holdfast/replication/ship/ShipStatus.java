@@ -68,12 +68,7 @@ public record ShipStatus(
      * @param framesMissing the frames that the peer lacked at the start
      * @param framesMoved the frames sent so far
      */
-    public record CatchUp(
-            boolean done,
-            long framesMissing,
-            long bytesMissing,
-            long framesMoved,
-            long bytesMoved) {
+    public record CatchUp(boolean done, long framesMissing, long bytesMissing, long framesMoved, long bytesMoved) {
         public static final CatchUp NONE = new CatchUp(true, 0, 0, 0, 0);
 
         /** Returns the sum of two catch-ups. */

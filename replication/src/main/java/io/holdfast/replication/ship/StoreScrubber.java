@@ -77,12 +77,7 @@ public final class StoreScrubber implements AutoCloseable {
             boolean rescanEarly) {
         /** Once a month; 8 MB/s at least. */
         public static final Options DEFAULT =
-                new Options(
-                        Duration.ofDays(30),
-                        8_000_000,
-                        Duration.ofSeconds(1),
-                        Duration.ofMinutes(1),
-                        true);
+                new Options(Duration.ofDays(30), 8_000_000, Duration.ofSeconds(1), Duration.ofMinutes(1), true);
 
         /** Returns options that scan only once per period, for a store whose reads cost money. */
         public Options withFixedPeriod(Duration other) {
@@ -226,10 +221,9 @@ public final class StoreScrubber implements AutoCloseable {
     private void run() {
         Duration pause = options.tickInterval();
         while (sleepUnlessClosed(pause)) {
-            pause =
-                    externallyScheduled.getAsBoolean()
-                            ? options.tickInterval().multipliedBy(SHORT_RETRY_TICKS)
-                            : scrub();
+            pause = externallyScheduled.getAsBoolean()
+                    ? options.tickInterval().multipliedBy(SHORT_RETRY_TICKS)
+                    : scrub();
         }
     }
 
@@ -262,10 +256,8 @@ public final class StoreScrubber implements AutoCloseable {
         checkPacksWhenDue();
         Instant now = clock.instant();
         long damaged = store.damagedFrames();
-        boolean setBack =
-                nextRepairAt.isAfter(
-                        now.plus(options.retryInterval())
-                                .plus(options.tickInterval().multipliedBy(SHORT_RETRY_TICKS)));
+        boolean setBack = nextRepairAt.isAfter(
+                now.plus(options.retryInterval()).plus(options.tickInterval().multipliedBy(SHORT_RETRY_TICKS)));
         if (damaged > knownDamage || !now.isBefore(nextRepairAt) || setBack) {
             nextRepairAt = now.plus(options.retryInterval());
             knownDamage = damaged;
@@ -345,13 +337,10 @@ public final class StoreScrubber implements AutoCloseable {
             retryRepairSoon();
         }
         lost = Map.copyOf(unrepaired);
-        optionalNoSpace =
-                Maps.filterKeys(deferredPieces, optional::contains).values().stream().findFirst();
-        noSpace =
-                Maps.filterKeys(deferredPieces, piece -> !optional.contains(piece))
-                        .values()
-                        .stream()
-                        .findFirst();
+        optionalNoSpace = Maps.filterKeys(deferredPieces, optional::contains).values().stream()
+                .findFirst();
+        noSpace = Maps.filterKeys(deferredPieces, piece -> !optional.contains(piece)).values().stream()
+                .findFirst();
     }
 
     private void repairKnownDamage(Map<ChunkId, String> unrepaired) throws IOException {
@@ -365,8 +354,7 @@ public final class StoreScrubber implements AutoCloseable {
     }
 
     /** Repairs the given frames, unless the store already has an intact copy. */
-    private void repair(List<ChunkStore.TailEntry> damaged, Map<ChunkId, String> unrepaired)
-            throws IOException {
+    private void repair(List<ChunkStore.TailEntry> damaged, Map<ChunkId, String> unrepaired) throws IOException {
         List<ChunkId> frames = new ArrayList<>();
         for (ChunkStore.TailEntry frame : damaged) {
             if (store.holds(frame.id())) {
@@ -390,8 +378,7 @@ public final class StoreScrubber implements AutoCloseable {
     }
 
     /** Restores missing pieces, and once per scan checks that all frames below every piece are present. */
-    private void repairPieces(
-            Set<ChunkId> pieces, Set<ChunkId> optional, Map<ChunkId, String> unrepaired)
+    private void repairPieces(Set<ChunkId> pieces, Set<ChunkId> optional, Map<ChunkId, String> unrepaired)
             throws IOException {
         Set<ChunkId> lacking = new HashSet<>();
         for (ChunkId piece : pieces) {
@@ -451,17 +438,14 @@ public final class StoreScrubber implements AutoCloseable {
             checkpoint = checkpoint.withStart(clock.instant());
         }
         long total = store.usage().frameBytes();
-        long before =
-                progress.map(Progress::done)
-                        .orElseGet(() ->
-                                total
-                                        / (store.durableEnd().pack() + 1)
-                                        * checkpoint.position().pack());
+        long before = progress.map(Progress::done)
+                .orElseGet(() -> total
+                        / (store.durableEnd().pack() + 1)
+                        * checkpoint.position().pack());
         progress = Optional.of(new Progress(Math.min(before, total), total));
-        long rate =
-                Math.max(
-                        options.minBytesPerSecond(),
-                        total / Math.max(1, options.period().toSeconds()));
+        long rate = Math.max(
+                options.minBytesPerSecond(),
+                total / Math.max(1, options.period().toSeconds()));
         long budget = rate * options.tickInterval().toMillis() / 1000;
         long allowed = budget;
         while (allowed > 0) {
@@ -504,12 +488,11 @@ public final class StoreScrubber implements AutoCloseable {
         Duration took = Duration.between(checkpoint.began(), now);
         Duration rest = took.compareTo(MIN_SCAN_TIME) > 0 ? took : MIN_SCAN_TIME;
         Instant soon = now.plus(rest.multipliedBy(IDLE_FACTOR));
-        checkpoint =
-                new ScrubCheckpointFile.Mark(
-                        LogPosition.START,
-                        options.rescanEarly() && soon.isBefore(latest) ? soon : latest,
-                        now,
-                        checkpoint.wasInSync());
+        checkpoint = new ScrubCheckpointFile.Mark(
+                LogPosition.START,
+                options.rescanEarly() && soon.isBefore(latest) ? soon : latest,
+                now,
+                checkpoint.wasInSync());
         piecesVerified = false;
         // A very short scan is not worth an fsync each time; it is simply repeated after a restart.
         if (took.compareTo(MIN_SCAN_TIME) > 0 || !options.rescanEarly() || !scanEndSaved) {

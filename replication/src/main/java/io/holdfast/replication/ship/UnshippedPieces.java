@@ -56,10 +56,7 @@ final class UnshippedPieces {
     }
 
     /** Queues newly found pieces after a position, and makes all waiting pieces eligible again. */
-    void refresh(
-            LogPosition from,
-            Function<PieceHeader, FrameShipper.Claim> newClaims,
-            PriorityShipper.PeerLink link)
+    void refresh(LogPosition from, Function<PieceHeader, FrameShipper.Claim> newClaims, PriorityShipper.PeerLink link)
             throws IOException {
         claims = newClaims;
         for (Queue queue : queuesByClient.values()) {
@@ -117,8 +114,7 @@ final class UnshippedPieces {
     }
 
     /** Returns the client's current piece, advancing its queue if possible. Only a piece that waits for space blocks later ones. */
-    private PriorityShipper.@Nullable Piece currentPiece(UUID client, Queue queue)
-            throws IOException {
+    private PriorityShipper.@Nullable Piece currentPiece(UUID client, Queue queue) throws IOException {
         PriorityShipper.Piece last = queue.piece;
         if (last != null) {
             if (!last.done && (!last.waiting || last.lacksSpace)) {
@@ -139,8 +135,7 @@ final class UnshippedPieces {
             if (queue.claim != FrameShipper.Claim.NONE) {
                 PriorityShipper.Piece piece = new PriorityShipper.Piece(id);
                 piece.client = client;
-                piece.usedNanos =
-                        queue.usedNanos; // many small pieces get no more time than a large one
+                piece.usedNanos = queue.usedNanos; // many small pieces get no more time than a large one
                 queue.piece = piece;
             }
         }

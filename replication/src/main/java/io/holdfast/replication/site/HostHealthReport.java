@@ -40,32 +40,17 @@ public record HostHealthReport(
         disks = disks.stream().limit(MAX_ITEMS).toList();
         certificates = certificates.stream().limit(MAX_ITEMS).toList();
         floods = floods.stream().limit(MAX_ITEMS).toList();
-        alarms =
-                alarms.stream()
-                        .limit(MAX_ITEMS)
-                        .map(a ->
-                                new Alarm(
-                                        truncate(a.subject()),
-                                        truncate(a.kind()),
-                                        a.count(),
-                                        a.last(),
-                                        truncate(a.message())))
-                        .toList();
+        alarms = alarms.stream()
+                .limit(MAX_ITEMS)
+                .map(a -> new Alarm(
+                        truncate(a.subject()), truncate(a.kind()), a.count(), a.last(), truncate(a.message())))
+                .toList();
         unsentAlerts = unsentAlerts.stream().limit(MAX_ITEMS).toList();
     }
 
     /** Creates the report of a node that has no store and no unsent alerts. */
-    public HostHealthReport(
-            long clockMicros, List<Disk> disks, List<ExpiringCertificate> certificates) {
-        this(
-                clockMicros,
-                disks,
-                certificates,
-                List.of(),
-                Optional.empty(),
-                Optional.empty(),
-                List.of(),
-                List.of());
+    public HostHealthReport(long clockMicros, List<Disk> disks, List<ExpiringCertificate> certificates) {
+        this(clockMicros, disks, certificates, List.of(), Optional.empty(), Optional.empty(), List.of(), List.of());
     }
 
     /**
@@ -78,12 +63,10 @@ public record HostHealthReport(
     public record Intake(String folder, boolean refuses, List<Sender> senders) {
         public Intake {
             folder = truncate(folder);
-            senders =
-                    senders.stream()
-                            .limit(MAX_ITEMS)
-                            .map(one ->
-                                    new Sender(truncate(one.client()), one.bytes(), one.lately()))
-                            .toList();
+            senders = senders.stream()
+                    .limit(MAX_ITEMS)
+                    .map(one -> new Sender(truncate(one.client()), one.bytes(), one.lately()))
+                    .toList();
         }
     }
 
@@ -96,12 +79,7 @@ public record HostHealthReport(
      * @param waitingBytes the bytes that are only on the store's disk
      * @param lacksLock whether it cannot enforce the policies' locks, and nobody has accepted that
      */
-    public record BucketState(
-            String location,
-            String trouble,
-            long sinceMicros,
-            long waitingBytes,
-            boolean lacksLock) {
+    public record BucketState(String location, String trouble, long sinceMicros, long waitingBytes, boolean lacksLock) {
         public BucketState {
             location = truncate(location);
             trouble = truncate(trouble);
@@ -137,8 +115,7 @@ public record HostHealthReport(
      * @param untilMicros when it expires, epoch microseconds
      * @param problem why automatic renewal failed; empty if it must be renewed manually
      */
-    public record ExpiringCertificate(
-            String identity, String name, long untilMicros, String problem) {
+    public record ExpiringCertificate(String identity, String name, long untilMicros, String problem) {
         public ExpiringCertificate {
             identity = truncate(identity);
             name = truncate(name);

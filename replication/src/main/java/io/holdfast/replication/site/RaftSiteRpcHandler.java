@@ -44,10 +44,7 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
      * @param status queried for each description
      */
     public RaftSiteRpcHandler(
-            RaftHost host,
-            EpochGuard epochGuard,
-            SiteAckSender ackSender,
-            Supplier<NodeSiteStatus> status) {
+            RaftHost host, EpochGuard epochGuard, SiteAckSender ackSender, Supplier<NodeSiteStatus> status) {
         this.host = host;
         this.nodeId = host.localMember(false, 0).nodeId();
         this.incarnation = host.localMember(false, 0).incarnation();
@@ -135,15 +132,12 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
             open.add(host.readTail(lineage));
         }
         return LogTail.newest(open)
-                .orElseThrow(() ->
-                        new SubmitException.Unavailable(
-                                "Node " + nodeId + " has no complete copy of the cluster state.",
-                                null));
+                .orElseThrow(() -> new SubmitException.Unavailable(
+                        "Node " + nodeId + " has no complete copy of the cluster state.", null));
     }
 
     @Override
-    public long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join)
-            throws IOException, StaleEpochException {
+    public long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join) throws IOException, StaleEpochException {
         raisePromise(epoch);
         if (join) {
             host.joinLineage(spec);
@@ -163,64 +157,45 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
 
     @Override
     public void receiveReportPart(Epoch epoch, CommandEntry part) throws IOException {
-        boolean report =
-                switch (part.command()) {
-                    case StateCommand.ReportBegin _,
-                            StateCommand.ReportChunk _,
-                            StateCommand.ReportEnd _ ->
-                            true;
-                    default -> false;
-                };
+        boolean report = switch (part.command()) {
+            case StateCommand.ReportBegin _, StateCommand.ReportChunk _, StateCommand.ReportEnd _ -> true;
+            default -> false;
+        };
         if (!report) {
-            throw new IllegalArgumentException(
-                    "A returned site hands over reports, not %s."
-                            .formatted(part.command().getClass().getSimpleName()));
+            throw new IllegalArgumentException("A returned site hands over reports, not %s."
+                    .formatted(part.command().getClass().getSimpleName()));
         }
-        CommittedWrite written =
-                RaftHost.await(
-                        host.submit(requireLineage(), epoch, part.command(), part.operation()));
+        CommittedWrite written = RaftHost.await(host.submit(requireLineage(), epoch, part.command(), part.operation()));
         if (written.reply() instanceof CommandReply.Refused refused) {
             throw new IllegalArgumentException(refused.message() + " " + refused.next());
         }
     }
 
     @Override
-    public boolean askWitness(String candidate, Set<String> lost, long term, long question)
-            throws IOException {
+    public boolean askWitness(String candidate, Set<String> lost, long term, long question) throws IOException {
         throw new IllegalArgumentException("Node " + nodeId + " is not a witness.");
     }
 
     private UUID requireLineage() throws SubmitException.Unavailable {
         return status.get()
                 .lineage()
-                .orElseThrow(() ->
-                        new SubmitException.Unavailable(
-                                "Node " + nodeId + " has no open lineage.", null));
+                .orElseThrow(() -> new SubmitException.Unavailable("Node " + nodeId + " has no open lineage.", null));
     }
 
     @Override
-    public JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
-            throws IOException {
+    public JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs) throws IOException {
         UUID lineage = requireLineage();
         List<UUID> merged = new ArrayList<>();
         List<UUID> known = new ArrayList<>();
         for (JobRecord job : jobs) {
-            UUID operation =
-                    UUID.nameUUIDFromBytes(
-                            ("recover/" + epoch + "/" + fromLineage + "/" + job.id())
-                                    .getBytes(StandardCharsets.UTF_8));
-            CommittedWrite written =
-                    RaftHost.await(
-                            host.submit(
-                                    lineage,
-                                    epoch,
-                                    new StateCommand.PieceRecovered(job, fromLineage),
-                                    operation));
+            UUID operation = UUID.nameUUIDFromBytes(
+                    ("recover/" + epoch + "/" + fromLineage + "/" + job.id()).getBytes(StandardCharsets.UTF_8));
+            CommittedWrite written = RaftHost.await(
+                    host.submit(lineage, epoch, new StateCommand.PieceRecovered(job, fromLineage), operation));
             switch (written.reply()) {
                 case CommandReply.Done done -> (done.version() == 1 ? merged : known).add(job.id());
                 case CommandReply.Refused refused ->
-                        throw new IllegalArgumentException(
-                                refused.message() + " " + refused.next());
+                    throw new IllegalArgumentException(refused.message() + " " + refused.next());
             }
         }
         return new JobMergeResult(merged, known);

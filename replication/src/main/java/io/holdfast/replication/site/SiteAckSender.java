@@ -54,7 +54,9 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
         long index = -1;
         boolean needsSend;
         SiteRpcClient.@Nullable AckStream stream;
-        @Nullable Channel channel;
+
+        @Nullable
+        Channel channel;
     }
 
     /**
@@ -139,8 +141,7 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
         try {
             long pause = RESEND_INTERVAL.toMillis();
             while (!closed) {
-                if (progressByLineage.values().stream().noneMatch(p -> p.needsSend)
-                        || pause == RETRY_MILLIS) {
+                if (progressByLineage.values().stream().noneMatch(p -> p.needsSend) || pause == RETRY_MILLIS) {
                     boolean woken = ackPending.await(pause, TimeUnit.MILLISECONDS);
                     if (!woken) {
                         progressByLineage.values().forEach(p -> p.needsSend = true);
@@ -181,14 +182,7 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
                 closeStream(progress);
                 stream = openStream(to.get(), progress);
             }
-            stream.send(
-                    new SiteAck(
-                            lineage.getKey(),
-                            progress.epoch,
-                            progress.index,
-                            nodeId,
-                            incarnation,
-                            promise));
+            stream.send(new SiteAck(lineage.getKey(), progress.epoch, progress.index, nodeId, incarnation, promise));
             return true;
         } catch (RuntimeException e) {
             LOG.debug("{}: an acknowledgement was not sent", nodeId, e);
@@ -208,9 +202,8 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
         // The stream's end is reported on another thread, possibly after a newer stream was opened,
         // or before this one is recorded: a refused connection ends it at once.
         StreamState streamState = new StreamState();
-        SiteRpcClient.AckStream stream =
-                new SiteRpcClient(channel, RESEND_INTERVAL)
-                        .openAckStream(replyListener, e -> onStreamEnded(progress, streamState, e));
+        SiteRpcClient.AckStream stream = new SiteRpcClient(channel, RESEND_INTERVAL)
+                .openAckStream(replyListener, e -> onStreamEnded(progress, streamState, e));
         streamState.opened = stream;
         if (!streamState.ended) {
             progress.channel = channel;

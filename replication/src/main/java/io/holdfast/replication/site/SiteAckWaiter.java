@@ -18,8 +18,7 @@ public final class SiteAckWaiter implements AutoCloseable {
     private final SiteAckTracker tracker;
 
     /** The pending futures, by log index and waiter id. */
-    private final NavigableMap<Long, Map<Long, CompletableFuture<Long>>> waitersByIndex =
-            new TreeMap<>();
+    private final NavigableMap<Long, Map<Long, CompletableFuture<Long>>> waitersByIndex = new TreeMap<>();
 
     private long nextWaiterId;
     private boolean closed;
@@ -41,8 +40,7 @@ public final class SiteAckWaiter implements AutoCloseable {
         synchronized (this) {
             counts = tracker.recordAck(ack, leaderLastIndex);
             index = tracker.protectedIndex();
-            Map<Long, Map<Long, CompletableFuture<Long>>> reached =
-                    waitersByIndex.headMap(index, true);
+            Map<Long, Map<Long, CompletableFuture<Long>>> reached = waitersByIndex.headMap(index, true);
             reached.values().forEach(w -> ready.addAll(w.values()));
             reached.clear();
         }

@@ -52,8 +52,7 @@ final class SiteProtoCodec {
     }
 
     static Epoch requireEpoch(long encoded, String fieldName) {
-        return decodeEpoch(encoded)
-                .orElseThrow(() -> new FormatException(fieldName, "0", "an epoch"));
+        return decodeEpoch(encoded).orElseThrow(() -> new FormatException(fieldName, "0", "an epoch"));
     }
 
     static io.holdfast.replication.proto.site.v1.SiteAck toProto(SiteAck ack) {
@@ -106,10 +105,8 @@ final class SiteProtoCodec {
 
     private static void addHealth(HostHealthReport host, DescribeReply.Builder reply) {
         reply.setClockMicros(host.clockMicros());
-        reply.setBucket(
-                host.bucket().map(SiteProtoCodec::toProto).orElse(Bucket.getDefaultInstance()));
-        reply.setIntake(
-                host.intake().map(SiteProtoCodec::toProto).orElse(Intake.getDefaultInstance()));
+        reply.setBucket(host.bucket().map(SiteProtoCodec::toProto).orElse(Bucket.getDefaultInstance()));
+        reply.setIntake(host.intake().map(SiteProtoCodec::toProto).orElse(Intake.getDefaultInstance()));
         host.floods().forEach(flood -> reply.addFloods(toProto(flood)));
         host.alarms().forEach(alarm -> reply.addAlarms(toProto(alarm)));
         for (HostHealthReport.Disk disk : host.disks()) {
@@ -160,14 +157,10 @@ final class SiteProtoCodec {
                         p.getClockMicros(),
                         readItems(p.getDisksList(), SiteProtoCodec::fromProto),
                         readItems(p.getEndingsList(), SiteProtoCodec::fromProto),
-                        readItems(
-                                p.getMuteList(),
-                                x -> new HostHealthReport.UnsentAlert(x.getAlert(), x.getWhy())),
+                        readItems(p.getMuteList(), x -> new HostHealthReport.UnsentAlert(x.getAlert(), x.getWhy())),
                         fromProto(p.getBucket()),
                         fromProto(p.getIntake()),
-                        readItems(
-                                p.getFloodsList(),
-                                x -> new Flood(x.getPort(), x.getFrom(), x.getWho())),
+                        readItems(p.getFloodsList(), x -> new Flood(x.getPort(), x.getFrom(), x.getWho())),
                         readItems(p.getAlarmsList(), SiteProtoCodec::fromProto)),
                 p.getMbrRevision());
     }
@@ -177,8 +170,7 @@ final class SiteProtoCodec {
     }
 
     private static HostHealthReport.Disk fromProto(Disk p) {
-        return new HostHealthReport.Disk(
-                p.getFolder(), p.getFreeBytes(), p.getTotalBytes(), p.getFullMicros());
+        return new HostHealthReport.Disk(p.getFolder(), p.getFreeBytes(), p.getTotalBytes(), p.getFullMicros());
     }
 
     private static HostHealthReport.ExpiringCertificate fromProto(Ending p) {
@@ -202,7 +194,11 @@ final class SiteProtoCodec {
     }
 
     private static FloodedPort toProto(Flood f) {
-        return FloodedPort.newBuilder().setPort(f.port()).setFrom(f.from()).setWho(f.who()).build();
+        return FloodedPort.newBuilder()
+                .setPort(f.port())
+                .setFrom(f.from())
+                .setWho(f.who())
+                .build();
     }
 
     private static Intake toProto(HostHealthReport.Intake i) {
@@ -217,15 +213,11 @@ final class SiteProtoCodec {
     }
 
     private static Optional<HostHealthReport.Intake> fromProto(Intake p) {
-        List<ClientBudgets.Sender> senders =
-                p.getSendersList().stream()
-                        .limit(HostHealthReport.MAX_ITEMS)
-                        .map(x ->
-                                new ClientBudgets.Sender(
-                                        x.getClient(),
-                                        Math.max(0, x.getBytes()),
-                                        Math.max(0, x.getLately())))
-                        .toList();
+        List<ClientBudgets.Sender> senders = p.getSendersList().stream()
+                .limit(HostHealthReport.MAX_ITEMS)
+                .map(x ->
+                        new ClientBudgets.Sender(x.getClient(), Math.max(0, x.getBytes()), Math.max(0, x.getLately())))
+                .toList();
         return p.getFolder().isEmpty()
                 ? Optional.empty()
                 : Optional.of(new HostHealthReport.Intake(p.getFolder(), p.getRefuses(), senders));
@@ -244,13 +236,12 @@ final class SiteProtoCodec {
     private static Optional<HostHealthReport.BucketState> fromProto(Bucket p) {
         return p.getLocation().isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        new HostHealthReport.BucketState(
-                                p.getLocation(),
-                                p.getTrouble(),
-                                p.getSinceMicros(),
-                                Math.max(0, p.getWaitingBytes()),
-                                p.getLacksLock()));
+                : Optional.of(new HostHealthReport.BucketState(
+                        p.getLocation(),
+                        p.getTrouble(),
+                        p.getSinceMicros(),
+                        Math.max(0, p.getWaitingBytes()),
+                        p.getLacksLock()));
     }
 
     private static Flow toProto(ShipFlow f) {
@@ -292,32 +283,30 @@ final class SiteProtoCodec {
     }
 
     static void writeTail(LogTail tail, Consumer<TailPart> sink) {
-        sink.accept(
-                TailPart.newBuilder()
-                        .setHeader(
-                                TailHeader.newBuilder()
-                                        .setLineage(WireCodec.bytes(tail.lineage()))
-                                        .setAppliedTerm(tail.appliedTerm())
-                                        .setAppliedIndex(tail.appliedIndex())
-                                        .setLastTerm(tail.lastTerm())
-                                        .setLastIndex(tail.lastIndex())
-                                        .setStateBytes(tail.state().size())
-                                        .setEntries(tail.entries().size())
-                                        .setJoined(tail.joinedEpoch().encoded()))
-                        .build());
+        sink.accept(TailPart.newBuilder()
+                .setHeader(TailHeader.newBuilder()
+                        .setLineage(WireCodec.bytes(tail.lineage()))
+                        .setAppliedTerm(tail.appliedTerm())
+                        .setAppliedIndex(tail.appliedIndex())
+                        .setLastTerm(tail.lastTerm())
+                        .setLastIndex(tail.lastIndex())
+                        .setStateBytes(tail.state().size())
+                        .setEntries(tail.entries().size())
+                        .setJoined(tail.joinedEpoch().encoded()))
+                .build());
         for (int at = 0; at < tail.state().size(); at += PART_BYTES) {
             int end = Math.min(tail.state().size(), at + PART_BYTES);
-            sink.accept(TailPart.newBuilder().setState(tail.state().substring(at, end)).build());
+            sink.accept(TailPart.newBuilder()
+                    .setState(tail.state().substring(at, end))
+                    .build());
         }
         for (LogTail.LogEntry entry : tail.entries()) {
-            sink.accept(
-                    TailPart.newBuilder()
-                            .setEntry(
-                                    TailEntry.newBuilder()
-                                            .setTerm(entry.term())
-                                            .setIndex(entry.index())
-                                            .setData(entry.data()))
-                            .build());
+            sink.accept(TailPart.newBuilder()
+                    .setEntry(TailEntry.newBuilder()
+                            .setTerm(entry.term())
+                            .setIndex(entry.index())
+                            .setData(entry.data()))
+                    .build());
         }
     }
 
@@ -334,14 +323,12 @@ final class SiteProtoCodec {
             switch (part.getPartCase()) {
                 case STATE -> state.add(part.getState());
                 case ENTRY ->
-                        entries.add(
-                                new LogTail.LogEntry(
-                                        part.getEntry().getTerm(),
-                                        part.getEntry().getIndex(),
-                                        part.getEntry().getData()));
+                    entries.add(new LogTail.LogEntry(
+                            part.getEntry().getTerm(),
+                            part.getEntry().getIndex(),
+                            part.getEntry().getData()));
                 case HEADER, PART_NOT_SET ->
-                        throw new FormatException(
-                                "log tail", part.getPartCase().name(), "state or entry");
+                    throw new FormatException("log tail", part.getPartCase().name(), "state or entry");
             }
         }
         ByteString bytes = ByteString.copyFrom(state);

@@ -79,8 +79,7 @@ public final class SiteRpcClient {
         return call(() -> {
             var reply = stub(1).promise(request.build());
             return new Promised(
-                    Epoch.decode(reply.getPromise()),
-                    WireCodec.uuid(reply.getIncarnation(), "incarnation"));
+                    Epoch.decode(reply.getPromise()), WireCodec.uuid(reply.getIncarnation(), "incarnation"));
         });
     }
 
@@ -95,18 +94,16 @@ public final class SiteRpcClient {
     }
 
     private LogTail fetchTail(ReadTailRequest.Builder request, Epoch epoch) throws RemoteException {
-        return call(() ->
-                SiteProtoCodec.readTail(
-                        stub(10).readTail(request.setEpoch(epoch.encoded()).build())));
+        return call(() -> SiteProtoCodec.readTail(
+                stub(10).readTail(request.setEpoch(epoch.encoded()).build())));
     }
 
     /** Asks the peer to open a lineage; see {@link SiteRpcHandler#openLineage}. */
     public long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join) throws RemoteException {
-        var request =
-                OpenLineageRequest.newBuilder()
-                        .setSpec(LineageProtoCodec.toProto(spec))
-                        .setEpoch(epoch.encoded())
-                        .setJoin(join);
+        var request = OpenLineageRequest.newBuilder()
+                .setSpec(LineageProtoCodec.toProto(spec))
+                .setEpoch(epoch.encoded())
+                .setJoin(join);
         return call(() -> stub(1).openLineage(request.build()).getAppliedIndex());
     }
 
@@ -116,22 +113,19 @@ public final class SiteRpcClient {
      * @return the archive path at the peer; empty if it had no such lineage
      */
     public String closeLineage(UUID lineage, Epoch epoch, String reason) throws RemoteException {
-        var request =
-                CloseLineageRequest.newBuilder()
-                        .setLineage(WireCodec.bytes(lineage))
-                        .setEpoch(epoch.encoded())
-                        .setReason(reason);
+        var request = CloseLineageRequest.newBuilder()
+                .setLineage(WireCodec.bytes(lineage))
+                .setEpoch(epoch.encoded())
+                .setReason(reason);
         return call(() -> stub(1).closeLineage(request.build()).getArchive());
     }
 
     /** Offers the completed jobs of a superseded lineage for merging. Idempotent. */
-    public JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
-            throws RemoteException {
-        var request =
-                RecoverRequest.newBuilder()
-                        .setEpoch(epoch.encoded())
-                        .setLineage(WireCodec.bytes(fromLineage))
-                        .addAllJobs(jobs.stream().map(JobRecord::toProto).toList());
+    public JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs) throws RemoteException {
+        var request = RecoverRequest.newBuilder()
+                .setEpoch(epoch.encoded())
+                .setLineage(WireCodec.bytes(fromLineage))
+                .addAllJobs(jobs.stream().map(JobRecord::toProto).toList());
         return call(() -> {
             RecoverReply reply = stub(10).recover(request.build());
             return new JobMergeResult(jobIds(reply.getMergedList()), jobIds(reply.getKnownList()));
@@ -143,37 +137,31 @@ public final class SiteRpcClient {
      *
      * @param member the sending node
      */
-    public void sendReport(Epoch epoch, String member, DivergenceReport report)
-            throws RemoteException {
+    public void sendReport(Epoch epoch, String member, DivergenceReport report) throws RemoteException {
         ByteString bytes = report.toBytes();
         UUID id = UUID.randomUUID();
-        sendReportPart(
-                epoch, new StateCommand.ReportBegin(member, id, bytes.size(), sha256(bytes)));
+        sendReportPart(epoch, new StateCommand.ReportBegin(member, id, bytes.size(), sha256(bytes)));
         int sequence = 0;
         for (int at = 0; at < bytes.size(); at += StateCommand.MAX_CHUNK_BYTES) {
             int end = Math.min(bytes.size(), at + StateCommand.MAX_CHUNK_BYTES);
-            sendReportPart(
-                    epoch, new StateCommand.ReportChunk(id, sequence++, bytes.substring(at, end)));
+            sendReportPart(epoch, new StateCommand.ReportChunk(id, sequence++, bytes.substring(at, end)));
         }
         sendReportPart(epoch, new StateCommand.ReportEnd(id));
     }
 
     private void sendReportPart(Epoch epoch, StateCommand part) throws RemoteException {
         CommandEntry entry = new CommandEntry(UUID.randomUUID(), epoch, 0, part);
-        var request =
-                HandOverRequest.newBuilder().setEpoch(epoch.encoded()).setEntry(entry.toBytes());
+        var request = HandOverRequest.newBuilder().setEpoch(epoch.encoded()).setEntry(entry.toBytes());
         var _ = call(() -> stub(2).handOver(request.build()));
     }
 
     /** Asks the witness, see {@link SiteRpcHandler#askWitness}. */
-    public boolean askWitness(String candidate, Set<String> lost, long term, long question)
-            throws RemoteException {
-        var request =
-                WitnessRequest.newBuilder()
-                        .setCandidate(candidate)
-                        .addAllLost(lost)
-                        .setTerm(term)
-                        .setQuestion(question);
+    public boolean askWitness(String candidate, Set<String> lost, long term, long question) throws RemoteException {
+        var request = WitnessRequest.newBuilder()
+                .setCandidate(candidate)
+                .addAllLost(lost)
+                .setTerm(term)
+                .setQuestion(question);
         return call(() -> stub(1).askWitness(request.build()).getLost());
     }
 
@@ -199,31 +187,24 @@ public final class SiteRpcClient {
      * @param onReply receives the leader's replies
      * @param onEnd called once, when the stream breaks or the leader ends it
      */
-    public AckStream openAckStream(
-            Consumer<SiteRpcHandler.AckAnswer> onReply, Consumer<Throwable> onEnd) {
-        StreamObserver<io.holdfast.replication.proto.site.v1.SiteAck> out =
-                SiteGrpc.newStub(channel)
-                        .ack(
-                                new StreamObserver<AckReply>() {
-                                    @Override
-                                    public void onNext(AckReply reply) {
-                                        onReply.accept(
-                                                new SiteRpcHandler.AckAnswer(
-                                                        reply.getProtectedIndex(),
-                                                        reply.getAdmitted()));
-                                    }
+    public AckStream openAckStream(Consumer<SiteRpcHandler.AckAnswer> onReply, Consumer<Throwable> onEnd) {
+        StreamObserver<io.holdfast.replication.proto.site.v1.SiteAck> out = SiteGrpc.newStub(channel)
+                .ack(new StreamObserver<AckReply>() {
+                    @Override
+                    public void onNext(AckReply reply) {
+                        onReply.accept(new SiteRpcHandler.AckAnswer(reply.getProtectedIndex(), reply.getAdmitted()));
+                    }
 
-                                    @Override
-                                    public void onError(Throwable t) {
-                                        onEnd.accept(t);
-                                    }
+                    @Override
+                    public void onError(Throwable t) {
+                        onEnd.accept(t);
+                    }
 
-                                    @Override
-                                    public void onCompleted() {
-                                        onEnd.accept(
-                                                new java.io.IOException("ended by the leader"));
-                                    }
-                                });
+                    @Override
+                    public void onCompleted() {
+                        onEnd.accept(new java.io.IOException("ended by the leader"));
+                    }
+                });
         return new AckStream() {
             @Override
             public void send(SiteAck ack) {

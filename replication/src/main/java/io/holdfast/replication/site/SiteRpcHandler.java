@@ -58,16 +58,14 @@ public interface SiteRpcHandler {
      * @param join whether the lineage is already running elsewhere
      * @return the locally applied index; -1 for none
      */
-    long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join)
-            throws IOException, StaleEpochException;
+    long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join) throws IOException, StaleEpochException;
 
     /**
      * Closes and archives a lineage.
      *
      * @return the archive path; empty if the lineage was not here
      */
-    Optional<Path> closeLineage(UUID lineage, Epoch epoch, String reason)
-            throws IOException, StaleEpochException;
+    Optional<Path> closeLineage(UUID lineage, Epoch epoch, String reason) throws IOException, StaleEpochException;
 
     /** Records the jobs that a returned site had completed. Served by the leader. */
     JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
@@ -79,8 +77,7 @@ public interface SiteRpcHandler {
      * @param candidate the asking node, which leads in {@code term}
      * @param question the sequence number of the request
      */
-    boolean askWitness(String candidate, Set<String> lost, long term, long question)
-            throws IOException;
+    boolean askWitness(String candidate, Set<String> lost, long term, long question) throws IOException;
 
     /**
      * Records a part of a returned site's divergence report: a {@link

@@ -85,23 +85,21 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
                 yield RpcErrors.fromHandler(impossible);
             }
             case SubmitException.Unavailable unavailable ->
-                    RpcErrors.unavailable(
-                            String.valueOf(unavailable.getMessage()), "Try again later");
+                RpcErrors.unavailable(String.valueOf(unavailable.getMessage()), "Try again later");
             case UnknownVersionException version ->
-                    RpcErrors.status(
-                            ErrorDetail.Code.WRONG_VERSION,
-                            String.valueOf(version.getMessage()),
-                            "Bring both programs to the same version");
+                RpcErrors.status(
+                        ErrorDetail.Code.WRONG_VERSION,
+                        String.valueOf(version.getMessage()),
+                        "Bring both programs to the same version");
             case io.holdfast.standard.FormatException format -> RpcErrors.fromHandler(format);
             case IllegalArgumentException refused ->
-                    RpcErrors.refused(String.valueOf(refused.getMessage()), "Correct the request");
+                RpcErrors.refused(String.valueOf(refused.getMessage()), "Correct the request");
             default -> RpcErrors.fromHandler(e);
         };
     }
 
     @Override
-    public StreamObserver<io.holdfast.replication.proto.site.v1.SiteAck> ack(
-            StreamObserver<AckReply> responses) {
+    public StreamObserver<io.holdfast.replication.proto.site.v1.SiteAck> ack(StreamObserver<AckReply> responses) {
         PeerIdentity peer = PeerIdentity.current();
         return new StreamObserver<>() {
             private boolean failed;
@@ -114,11 +112,10 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
                 try {
                     requireIdentity(peer, ack.getNode());
                     SiteRpcHandler.AckAnswer answer = handler.ack(SiteProtoCodec.fromProto(ack));
-                    responses.onNext(
-                            AckReply.newBuilder()
-                                    .setProtectedIndex(answer.protectedIndex())
-                                    .setAdmitted(answer.admitted())
-                                    .build());
+                    responses.onNext(AckReply.newBuilder()
+                            .setProtectedIndex(answer.protectedIndex())
+                            .setAdmitted(answer.admitted())
+                            .build());
                 } catch (RuntimeException e) {
                     failed = true;
                     responses.onError(toStatus(e));
@@ -143,25 +140,18 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
     public void describe(DescribeRequest request, StreamObserver<DescribeReply> responses) {
         respond(
                 responses,
-                () ->
-                        SiteProtoCodec.toProto(
-                                handler.describe(SiteProtoCodec.decodeEpoch(request.getEpoch()))));
+                () -> SiteProtoCodec.toProto(handler.describe(SiteProtoCodec.decodeEpoch(request.getEpoch()))));
     }
 
     @Override
     public void promise(PromiseRequest request, StreamObserver<PromiseReply> responses) {
-        respond(
-                responses,
-                () -> {
-                    Epoch promise =
-                            handler.promise(
-                                    requireEpoch(request.getEpoch(), "promise"),
-                                    request.getReason());
-                    return PromiseReply.newBuilder()
-                            .setPromise(promise.encoded())
-                            .setIncarnation(WireCodec.bytes(incarnation))
-                            .build();
-                });
+        respond(responses, () -> {
+            Epoch promise = handler.promise(requireEpoch(request.getEpoch(), "promise"), request.getReason());
+            return PromiseReply.newBuilder()
+                    .setPromise(promise.encoded())
+                    .setIncarnation(WireCodec.bytes(incarnation))
+                    .build();
+        });
     }
 
     @Override
@@ -172,8 +162,7 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
             SiteProtoCodec.writeTail(
                     request.getLineage().isEmpty()
                             ? handler.readNewestTail(promise)
-                            : handler.readTail(
-                                    WireCodec.uuid(request.getLineage(), "lineage"), promise),
+                            : handler.readTail(WireCodec.uuid(request.getLineage(), "lineage"), promise),
                     part -> {
                         // On a virtual thread: the receiver sets the pace.
                         while (!call.isReady() && !call.isCancelled()) {
@@ -189,79 +178,62 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
     }
 
     @Override
-    public void openLineage(
-            OpenLineageRequest request, StreamObserver<OpenLineageReply> responses) {
-        respond(
-                responses,
-                () -> {
-                    RaftGroupSpec spec = LineageProtoCodec.fromProto(request.getSpec());
-                    Epoch epoch = requireEpoch(request.getEpoch(), "epoch");
-                    long applied = handler.openLineage(spec, epoch, request.getJoin());
-                    return OpenLineageReply.newBuilder().setAppliedIndex(applied).build();
-                });
+    public void openLineage(OpenLineageRequest request, StreamObserver<OpenLineageReply> responses) {
+        respond(responses, () -> {
+            RaftGroupSpec spec = LineageProtoCodec.fromProto(request.getSpec());
+            Epoch epoch = requireEpoch(request.getEpoch(), "epoch");
+            long applied = handler.openLineage(spec, epoch, request.getJoin());
+            return OpenLineageReply.newBuilder().setAppliedIndex(applied).build();
+        });
     }
 
     @Override
-    public void closeLineage(
-            CloseLineageRequest request, StreamObserver<CloseLineageReply> responses) {
-        respond(
-                responses,
-                () -> {
-                    UUID lineage = WireCodec.uuid(request.getLineage(), "lineage");
-                    Epoch epoch = requireEpoch(request.getEpoch(), "epoch");
-                    var archive = handler.closeLineage(lineage, epoch, request.getReason());
-                    return CloseLineageReply.newBuilder()
-                            .setArchive(archive.map(Object::toString).orElse(""))
-                            .build();
-                });
+    public void closeLineage(CloseLineageRequest request, StreamObserver<CloseLineageReply> responses) {
+        respond(responses, () -> {
+            UUID lineage = WireCodec.uuid(request.getLineage(), "lineage");
+            Epoch epoch = requireEpoch(request.getEpoch(), "epoch");
+            var archive = handler.closeLineage(lineage, epoch, request.getReason());
+            return CloseLineageReply.newBuilder()
+                    .setArchive(archive.map(Object::toString).orElse(""))
+                    .build();
+        });
     }
 
     @Override
     public void recover(RecoverRequest request, StreamObserver<RecoverReply> responses) {
-        respond(
-                responses,
-                () -> {
-                    JobMergeResult recovered =
-                            handler.mergeJobs(
-                                    requireEpoch(request.getEpoch(), "epoch"),
-                                    WireCodec.uuid(request.getLineage(), "lineage"),
-                                    request.getJobsList().stream()
-                                            .map(JobRecord::fromProto)
-                                            .toList());
-                    return RecoverReply.newBuilder()
-                            .addAllMerged(bytes(recovered.merged()))
-                            .addAllKnown(bytes(recovered.known()))
-                            .build();
-                });
+        respond(responses, () -> {
+            JobMergeResult recovered = handler.mergeJobs(
+                    requireEpoch(request.getEpoch(), "epoch"),
+                    WireCodec.uuid(request.getLineage(), "lineage"),
+                    request.getJobsList().stream().map(JobRecord::fromProto).toList());
+            return RecoverReply.newBuilder()
+                    .addAllMerged(bytes(recovered.merged()))
+                    .addAllKnown(bytes(recovered.known()))
+                    .build();
+        });
     }
 
     @Override
     public void handOver(HandOverRequest request, StreamObserver<HandOverReply> responses) {
-        respond(
-                responses,
-                () -> {
-                    handler.receiveReportPart(
-                            requireEpoch(request.getEpoch(), "epoch"),
-                            CommandEntry.parse(request.getEntry()));
-                    return HandOverReply.getDefaultInstance();
-                });
+        respond(responses, () -> {
+            handler.receiveReportPart(
+                    requireEpoch(request.getEpoch(), "epoch"), CommandEntry.parse(request.getEntry()));
+            return HandOverReply.getDefaultInstance();
+        });
     }
 
     @Override
     public void askWitness(WitnessRequest request, StreamObserver<WitnessReply> responses) {
-        respond(
-                responses,
-                () -> {
-                    requireIdentity(PeerIdentity.current(), request.getCandidate());
-                    return WitnessReply.newBuilder()
-                            .setLost(
-                                    handler.askWitness(
-                                            request.getCandidate(),
-                                            Set.copyOf(request.getLostList()),
-                                            request.getTerm(),
-                                            request.getQuestion()))
-                            .build();
-                });
+        respond(responses, () -> {
+            requireIdentity(PeerIdentity.current(), request.getCandidate());
+            return WitnessReply.newBuilder()
+                    .setLost(handler.askWitness(
+                            request.getCandidate(),
+                            Set.copyOf(request.getLostList()),
+                            request.getTerm(),
+                            request.getQuestion()))
+                    .build();
+        });
     }
 
     private static java.util.List<ByteString> bytes(java.util.List<UUID> ids) {

@@ -18,11 +18,10 @@ final class AlertSection extends ClusterStateSection {
     @Override
     void write(State.Builder builder) {
         for (var e : sentByAlert) {
-            var book =
-                    builder.addAlertBooksBuilder()
-                            .setAlert(StateValueCodec.uuid(e.getKey()))
-                            .setMessages(e.getValue().messages())
-                            .setEpoch(StateValueCodec.epoch(e.getValue().epoch()));
+            var book = builder.addAlertBooksBuilder()
+                    .setAlert(StateValueCodec.uuid(e.getKey()))
+                    .setMessages(e.getValue().messages())
+                    .setEpoch(StateValueCodec.epoch(e.getValue().epoch()));
             e.getValue()
                     .open()
                     .forEach((key, micros) -> book.addOpenBuilder().setKey(key).setMicros(micros));
@@ -34,21 +33,15 @@ final class AlertSection extends ClusterStateSection {
         for (var book : proto.getAlertBooksList()) {
             Map<String, Long> open = new TreeMap<>();
             book.getOpenList().forEach(o -> open.put(o.getKey(), o.getMicros()));
-            sentByAlert =
-                    sentByAlert.with(
-                            StateValueCodec.uuid(book.getAlert()),
-                            new SentAlerts(
-                                    book.getMessages(),
-                                    StateValueCodec.epoch(book.getEpoch()),
-                                    open));
+            sentByAlert = sentByAlert.with(
+                    StateValueCodec.uuid(book.getAlert()),
+                    new SentAlerts(book.getMessages(), StateValueCodec.epoch(book.getEpoch()), open));
         }
     }
 
     void onResourceWritten(Resource resource) {
         if (resource.type() == Resource.Type.ALERT && !sentByAlert.containsKey(resource.id())) {
-            sentByAlert =
-                    sentByAlert.with(
-                            resource.id(), new SentAlerts(0, sections.site.epoch, Map.of()));
+            sentByAlert = sentByAlert.with(resource.id(), new SentAlerts(0, sections.site.epoch, Map.of()));
         }
     }
 
@@ -60,10 +53,7 @@ final class AlertSection extends ClusterStateSection {
     CommandReply recordSent(StateCommand.AlertTold command, long nowMicros) {
         sentByAlert
                 .get(command.alert())
-                .ifPresent(book ->
-                        sentByAlert =
-                                sentByAlert.with(
-                                        command.alert(), book.withSent(command, nowMicros)));
+                .ifPresent(book -> sentByAlert = sentByAlert.with(command.alert(), book.withSent(command, nowMicros)));
         return new CommandReply.Done(0);
     }
 }

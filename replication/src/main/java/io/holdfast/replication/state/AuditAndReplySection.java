@@ -52,8 +52,7 @@ final class AuditAndReplySection extends ClusterStateSection {
         chain = AuditChain.read(proto);
         auditDropped = proto.getAuditDropped();
         if (auditDropped < 0 || auditDropped > Long.MAX_VALUE / 2) {
-            throw new FormatException(
-                    "audit records that are kept no more", "" + auditDropped, "a count");
+            throw new FormatException("audit records that are kept no more", "" + auditDropped, "a count");
         }
         long sequence = auditDropped;
         for (var a : proto.getAuditList()) {
@@ -83,56 +82,42 @@ final class AuditAndReplySection extends ClusterStateSection {
     void recordRestoreEnd(JobRecord job, long nowMicros) {
         if (chain.size() > 0) {
             boolean dry =
-                    job.job().pairs().stream()
-                            .anyMatch(p -> p.output().params().contains(new Positional("dry-run")));
-            String client =
-                    sections.resources
-                            .byId
-                            .get(job.client())
-                            .map(c -> c.resource().name())
-                            .orElse(job.client().toString());
-            Deed deed =
-                    new Deed(
-                            "system",
-                            dry ? "end dry run" : "end restore",
-                            client,
-                            job.state().isComplete() ? Deed.Result.DONE : Deed.Result.FAILED,
-                            "job %s; %s; %s files"
-                                    .formatted(job.id(), job.state(), job.totals().files()));
+                    job.job().pairs().stream().anyMatch(p -> p.output().params().contains(new Positional("dry-run")));
+            String client = sections.resources
+                    .byId
+                    .get(job.client())
+                    .map(c -> c.resource().name())
+                    .orElse(job.client().toString());
+            Deed deed = new Deed(
+                    "system",
+                    dry ? "end dry run" : "end restore",
+                    client,
+                    job.state().isComplete() ? Deed.Result.DONE : Deed.Result.FAILED,
+                    "job %s; %s; %s files"
+                            .formatted(job.id(), job.state(), job.totals().files()));
             chain = chain.append(deed, nowMicros, nowMicros, sections.site.epoch);
         }
     }
 
     private void appendToChain(String action, AuditRecord note, long nowMicros) {
         // The id of a lineage tells an auditor nothing.
-        boolean ofLineage =
-                sections.site.epochs.stream()
-                        .anyMatch(e -> e.change().lineage().toString().equals(note.subject()));
-        Deed deed =
-                new Deed(
-                        note.who(),
-                        action,
-                        ofLineage ? "" : note.subject(),
-                        Deed.Result.DONE,
-                        note.what());
+        boolean ofLineage = sections.site.epochs.stream()
+                .anyMatch(e -> e.change().lineage().toString().equals(note.subject()));
+        Deed deed = new Deed(note.who(), action, ofLineage ? "" : note.subject(), Deed.Result.DONE, note.what());
         chain = chain.append(deed, note.timeMicros(), nowMicros, sections.site.epoch);
     }
 
     CommandReply appendDeeds(StateCommand.DeedsNoted command, long nowMicros) {
         if (sections.site.pendingSwitchover != null) {
             return refused(
-                    CommandReply.Code.DRAINING,
-                    "Deeds wait while a switchover is under way.",
-                    "They enter after it.");
+                    CommandReply.Code.DRAINING, "Deeds wait while a switchover is under way.", "They enter after it.");
         }
         if (chain.size() == 0) {
-            Set<String> seen =
-                    new HashSet<>(); // an epoch is noted again by the lineage that it opens
-            for (AuditRecord earlier :
-                    auditRecords
-                            .values()
-                            .skip(Math.max(0, auditRecords.size() - AuditEntry.PART))
-                            .toList()) {
+            Set<String> seen = new HashSet<>(); // an epoch is noted again by the lineage that it opens
+            for (AuditRecord earlier : auditRecords
+                    .values()
+                    .skip(Math.max(0, auditRecords.size() - AuditEntry.PART))
+                    .toList()) {
                 if (seen.add(earlier.who() + earlier.what() + earlier.subject())
                         || !earlier.what().startsWith("epoch ")) {
                     appendToChain("earlier note", earlier, nowMicros);
@@ -140,12 +125,7 @@ final class AuditAndReplySection extends ClusterStateSection {
             }
         }
         for (NotedDeed deed : command.deeds()) {
-            chain =
-                    chain.append(
-                            deed,
-                            command.carried() ? command.node() : "",
-                            nowMicros,
-                            sections.site.epoch);
+            chain = chain.append(deed, command.carried() ? command.node() : "", nowMicros, sections.site.epoch);
         }
         return new Done(0);
     }

@@ -90,9 +90,8 @@ public final class AuditChain {
         }
         return previous.equals(partHash(part))
                 ? Optional.empty()
-                : Optional.of(
-                        "entries %s to %s are not those that the record proves"
-                                .formatted(part * AuditEntry.PART + 1, number));
+                : Optional.of("entries %s to %s are not those that the record proves"
+                        .formatted(part * AuditEntry.PART + 1, number));
     }
 
     /** Whether an event was appended by its own node or, if {@code carried}, by any node. */
@@ -105,11 +104,9 @@ public final class AuditChain {
     public SortedMap<String, Long> missingEventsByNode() {
         SortedMap<String, Long> lacking = new TreeMap<>();
         for (var source : serialsBySource) {
-            long count =
-                    source.getKey().startsWith(CARRIED_PREFIX)
-                            ? 0
-                            : source.getValue()
-                                    .countMissing(serials(CARRIED_PREFIX + source.getKey()));
+            long count = source.getKey().startsWith(CARRIED_PREFIX)
+                    ? 0
+                    : source.getValue().countMissing(serials(CARRIED_PREFIX + source.getKey()));
             if (count > 0) {
                 lacking.merge(source.getKey().split("/", 2)[0], count, Long::sum);
             }
@@ -144,19 +141,11 @@ public final class AuditChain {
             return this;
         }
         long number = size + 1;
-        String line =
-                new AuditEntry(
-                                number,
-                                headHash(),
-                                Micros.toInstant(nowMicros),
-                                epoch.toString(),
-                                carriedBy,
-                                event)
-                        .line();
+        String line = new AuditEntry(
+                        number, headHash(), Micros.toInstant(nowMicros), epoch.toString(), carriedBy, event)
+                .line();
         PersistentMap<Long, String> kept = lines.with(number, line);
-        for (long old = (AuditEntry.partOf(number) - 1) * AuditEntry.PART;
-                kept.containsKey(old);
-                old--) {
+        for (long old = (AuditEntry.partOf(number) - 1) * AuditEntry.PART; kept.containsKey(old); old--) {
             kept = kept.without(old);
         }
         String source = (carriedBy.isEmpty() ? "" : CARRIED_PREFIX) + event.source();
@@ -166,20 +155,17 @@ public final class AuditChain {
                 number % AuditEntry.PART == 0
                         ? partHashes.with(AuditEntry.partOf(number), AuditEntry.hashOf(line))
                         : partHashes,
-                evictOldestIfFull(
-                        serialsBySource.with(
-                                source, serials(source).with(event.serial(), number))));
+                evictOldestIfFull(serialsBySource.with(source, serials(source).with(event.serial(), number))));
     }
 
     private static PersistentMap<String, AuditSerialRanges> evictOldestIfFull(
             PersistentMap<String, AuditSerialRanges> all) {
         return all.size() <= MAX_SOURCES
                 ? all
-                : all.without(
-                        StreamSupport.stream(all.spliterator(), false)
-                                .min(Comparator.comparingLong(e -> e.getValue().newest()))
-                                .orElseThrow()
-                                .getKey());
+                : all.without(StreamSupport.stream(all.spliterator(), false)
+                        .min(Comparator.comparingLong(e -> e.getValue().newest()))
+                        .orElseThrow()
+                        .getKey());
     }
 
     void write(State.Builder state) {
@@ -190,7 +176,9 @@ public final class AuditChain {
         lines.values().forEach(b::addLines);
         partHashes.values().forEach(b::addSeals);
         for (var e : serialsBySource) {
-            var source = b.addSourcesBuilder().setName(e.getKey()).setNewest(e.getValue().newest());
+            var source = b.addSourcesBuilder()
+                    .setName(e.getKey())
+                    .setNewest(e.getValue().newest());
             e.getValue()
                     .ranges()
                     .forEach((first, last) ->
@@ -201,19 +189,15 @@ public final class AuditChain {
     static AuditChain read(State state) {
         var p = state.getAuditChain();
         long dropped = Math.max(0, AuditEntry.partOf(p.getSize()) - 1) * AuditEntry.PART;
-        if (p.getSealsCount() != p.getSize() / AuditEntry.PART
-                || dropped + p.getLinesCount() != p.getSize()) {
+        if (p.getSealsCount() != p.getSize() / AuditEntry.PART || dropped + p.getLinesCount() != p.getSize()) {
             throw new FormatException(
-                    "audit chain",
-                    p.getSize() + " entries",
-                    "a hash for each full part, and the two newest parts");
+                    "audit chain", p.getSize() + " entries", "a hash for each full part, and the two newest parts");
         }
         SortedMap<String, AuditSerialRanges> serialsBySource = new TreeMap<>();
         for (var source : p.getSourcesList()) {
             TreeMap<Long, Long> ranges = new TreeMap<>();
             source.getRangesList().forEach(r -> ranges.put(r.getFirst(), r.getLast()));
-            serialsBySource.put(
-                    source.getName(), new AuditSerialRanges(ranges, source.getNewest()));
+            serialsBySource.put(source.getName(), new AuditSerialRanges(ranges, source.getNewest()));
         }
         return new AuditChain(
                 p.getSize(),

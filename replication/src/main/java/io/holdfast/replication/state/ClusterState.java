@@ -73,8 +73,7 @@ public final class ClusterState {
     private static final ClusterState EMPTY = new ClusterState(new StateSections());
 
     /** Cached because listings need it for each row, and computing it scans past all pieces that wait for a lost site. */
-    private static final DerivedValueCache.Key<Optional<JobRecord>> HISTORY_START_KEY =
-            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<Optional<JobRecord>> HISTORY_START_KEY = new DerivedValueCache.Key<>();
 
     private final StateSections sections;
     private final DerivedValueCache derivedValues = new DerivedValueCache();
@@ -179,7 +178,9 @@ public final class ClusterState {
     /** Whether the job is old enough to have been dropped under {@link #MAX_JOBS}. Its piece, if any, was protected by then. */
     public boolean isJobDropped(UUID job) {
         return !sections.jobs.byId.containsKey(job)
-                && jobHistoryStart().filter(oldest -> job.compareTo(oldest.id()) < 0).isPresent();
+                && jobHistoryStart()
+                        .filter(oldest -> job.compareTo(oldest.id()) < 0)
+                        .isPresent();
     }
 
     /** Returns the job from which, in id order, the history is complete; empty if no job was dropped yet. */
@@ -197,7 +198,9 @@ public final class ClusterState {
     public List<JobRecord> unprotectedPieces() {
         Set<UUID> lost = lostPieces();
         List<JobRecord> all = sections.jobs.unprotected.list();
-        return lost.isEmpty() ? all : all.stream().filter(j -> !lost.contains(j.id())).toList();
+        return lost.isEmpty()
+                ? all
+                : all.stream().filter(j -> !lost.contains(j.id())).toList();
     }
 
     /** Returns the {@link #unprotectedPieces} that SYNC and a switchover wait for; see {@link ReplicationWaitRules}. */
@@ -205,7 +208,9 @@ public final class ClusterState {
         List<JobRecord> pieces = unprotectedPieces();
         return pieces.isEmpty()
                 ? pieces
-                : pieces.stream().filter(new ReplicationWaitRules(this)::isAwaited).toList();
+                : pieces.stream()
+                        .filter(new ReplicationWaitRules(this)::isAwaited)
+                        .toList();
     }
 
     /** Returns a cheap test of whether a client's agents were revoked since a time in epoch microseconds. */
@@ -264,7 +269,11 @@ public final class ClusterState {
 
     /** Returns a legal hold that covers the piece, if any. */
     public Optional<LegalHold> holdOn(UUID piece, UUID client) {
-        return sections.retention.holds.values().filter(h -> h.covers(piece, client)).findFirst();
+        return sections.retention
+                .holds
+                .values()
+                .filter(h -> h.covers(piece, client))
+                .findFirst();
     }
 
     /** The newest runs of garbage collection, oldest first. */
@@ -402,14 +411,16 @@ public final class ClusterState {
     /** Whether DR is active and has recorded that this client's own agent answers it. */
     public boolean isSurvivor(UUID client) {
         return epoch().site() == Site.DR
-                && sections.site.suspendedClients.get(client).filter(String::isEmpty).isPresent();
+                && sections.site
+                        .suspendedClients
+                        .get(client)
+                        .filter(String::isEmpty)
+                        .isPresent();
     }
 
     /** All clients for which {@link #isSurvivor} holds. */
     public Set<UUID> survivors() {
-        return suspendedClients().keySet().stream()
-                .filter(this::isSurvivor)
-                .collect(Collectors.toSet());
+        return suspendedClients().keySet().stream().filter(this::isSurvivor).collect(Collectors.toSet());
     }
 
     /** Returns the reasons that the last {@link StateCommand.SetSuspended} recorded, by client; an empty one marks a survivor. */
@@ -470,91 +481,78 @@ public final class ClusterState {
     }
 
     /** Like {@link #apply(CommandEntry, long)}, but uses {@code expectedSeed} instead of parsing a seed with the same hash. */
-    public LogEntryResult apply(
-            CommandEntry entry, long index, Optional<ClusterState> expectedSeed) {
-        Optional<AuditAndReplySection.CachedReply> before =
-                sections.journal.repliesByOperation.get(entry.operation());
+    public LogEntryResult apply(CommandEntry entry, long index, Optional<ClusterState> expectedSeed) {
+        Optional<AuditAndReplySection.CachedReply> before = sections.journal.repliesByOperation.get(entry.operation());
         if (before.isPresent()) {
             return new LogEntryResult(this, before.get().reply(), before.get().index(), List.of());
         }
         StateSections next = new StateSections(sections);
-        CommandReply reply =
-                checkEpoch(entry).orElseGet(() -> next.apply(entry, index, expectedSeed));
+        CommandReply reply = checkEpoch(entry).orElseGet(() -> next.apply(entry, index, expectedSeed));
         StateSections result =
-                reply instanceof Refused && !next.keepChangesOnRefusal
-                        ? new StateSections(sections)
-                        : next;
+                reply instanceof Refused && !next.keepChangesOnRefusal ? new StateSections(sections) : next;
         result.journal.cacheReply(entry.operation(), index, reply);
         return new LogEntryResult(new ClusterState(result), reply, index, result.events());
     }
 
     private Optional<CommandReply> checkEpoch(CommandEntry entry) {
         if (entry.epoch().compareTo(sections.site.epoch) < 0) {
-            return Optional.of(
-                    refused(
-                            Code.STALE_EPOCH,
-                            "Refused a command of epoch %s: the cluster is in epoch %s."
-                                    .formatted(entry.epoch(), sections.site.epoch),
-                            "Ask a node of site " + sections.site.epoch.site().word() + "."));
+            return Optional.of(refused(
+                    Code.STALE_EPOCH,
+                    "Refused a command of epoch %s: the cluster is in epoch %s."
+                            .formatted(entry.epoch(), sections.site.epoch),
+                    "Ask a node of site " + sections.site.epoch.site().word() + "."));
         }
-        boolean changesEpoch =
-                switch (entry.command()) {
-                    case StateCommand.EpochChange _,
-                            StateCommand.SeedBegin _,
-                            StateCommand.SeedChunk _,
-                            StateCommand.SeedEnd _ ->
-                            true;
-                    case StateCommand.PutMbr _,
-                            StateCommand.PutResource _,
-                            StateCommand.DeleteResource _,
-                            StateCommand.JobOpened _,
-                            StateCommand.JobAmended _,
-                            StateCommand.JobEnded _,
-                            StateCommand.ProtectedMark _,
-                            StateCommand.PieceRecovered _,
-                            StateCommand.ReplStateChange _,
-                            StateCommand.SwitchPrepare _,
-                            StateCommand.SwitchAbort _,
-                            StateCommand.SetSuspended _,
-                            StateCommand.ReportBegin _,
-                            StateCommand.ReportChunk _,
-                            StateCommand.ReportEnd _,
-                            StateCommand.ReportSigned _,
-                            StateCommand.StorageFailover _,
-                            StateCommand.StorageFailback _,
-                            StateCommand.Expire _,
-                            StateCommand.ExpirySettled _,
-                            StateCommand.EndLater _,
-                            StateCommand.TakeBack _,
-                            StateCommand.HoldAdd _,
-                            StateCommand.HoldRelease _,
-                            StateCommand.GcBegin _,
-                            StateCommand.GcEnd _,
-                            StateCommand.AlertTold _,
-                            StateCommand.AbandonSite _,
-                            StateCommand.SetAutoFailover _,
-                            StateCommand.SetAckPolicy _,
-                            StateCommand.DeedsNoted _,
-                            StateCommand.AuditNote _ ->
-                            false;
-                };
+        boolean changesEpoch = switch (entry.command()) {
+            case StateCommand.EpochChange _,
+                    StateCommand.SeedBegin _,
+                    StateCommand.SeedChunk _,
+                    StateCommand.SeedEnd _ -> true;
+            case StateCommand.PutMbr _,
+                    StateCommand.PutResource _,
+                    StateCommand.DeleteResource _,
+                    StateCommand.JobOpened _,
+                    StateCommand.JobAmended _,
+                    StateCommand.JobEnded _,
+                    StateCommand.ProtectedMark _,
+                    StateCommand.PieceRecovered _,
+                    StateCommand.ReplStateChange _,
+                    StateCommand.SwitchPrepare _,
+                    StateCommand.SwitchAbort _,
+                    StateCommand.SetSuspended _,
+                    StateCommand.ReportBegin _,
+                    StateCommand.ReportChunk _,
+                    StateCommand.ReportEnd _,
+                    StateCommand.ReportSigned _,
+                    StateCommand.StorageFailover _,
+                    StateCommand.StorageFailback _,
+                    StateCommand.Expire _,
+                    StateCommand.ExpirySettled _,
+                    StateCommand.EndLater _,
+                    StateCommand.TakeBack _,
+                    StateCommand.HoldAdd _,
+                    StateCommand.HoldRelease _,
+                    StateCommand.GcBegin _,
+                    StateCommand.GcEnd _,
+                    StateCommand.AlertTold _,
+                    StateCommand.AbandonSite _,
+                    StateCommand.SetAutoFailover _,
+                    StateCommand.SetAckPolicy _,
+                    StateCommand.DeedsNoted _,
+                    StateCommand.AuditNote _ -> false;
+        };
         if (changesEpoch) {
             return Optional.empty();
         }
         if (!isSeeded()) {
-            return Optional.of(
-                    refused(
-                            Code.NOT_SEEDED,
-                            "Refused: this lineage has no state yet.",
-                            "Wait until its seed has arrived."));
+            return Optional.of(refused(
+                    Code.NOT_SEEDED, "Refused: this lineage has no state yet.", "Wait until its seed has arrived."));
         }
         if (entry.epoch().compareTo(sections.site.epoch) > 0) {
-            return Optional.of(
-                    refused(
-                            Code.FUTURE_EPOCH,
-                            "Refused a command of epoch %s: this lineage ended in epoch %s."
-                                    .formatted(entry.epoch(), sections.site.epoch),
-                            "Use the lineage of the newer epoch."));
+            return Optional.of(refused(
+                    Code.FUTURE_EPOCH,
+                    "Refused a command of epoch %s: this lineage ended in epoch %s."
+                            .formatted(entry.epoch(), sections.site.epoch),
+                    "Use the lineage of the newer epoch."));
         }
         return Optional.empty();
     }
@@ -567,7 +565,9 @@ public final class ClusterState {
     public static String unsignedReportMessage(DivergenceReport report) {
         return "Refused: what site %s had changed in lineage %s beyond the fork (%s resources) is not signed."
                 .formatted(
-                        report.epoch().site().word(), report.lineage(), report.resources().size());
+                        report.epoch().site().word(),
+                        report.lineage(),
+                        report.resources().size());
     }
 
     @Override

@@ -40,8 +40,7 @@ abstract class ClusterStateSection implements Cloneable {
 
     /** Records an event that can occur without a user's request, and so must enter the {@link AuditChain} from here. */
     final void recordEvent(String action, long nowMicros, String who, String what, String subject) {
-        sections.journal.recordEvent(
-                action, new AuditRecord(nowMicros, sections.site.epoch, who, what, subject));
+        sections.journal.recordEvent(action, new AuditRecord(nowMicros, sections.site.epoch, who, what, subject));
     }
 
     /** Records a note for the nodes' logs only; the request behind it is already in the audit log. */

@@ -11,15 +11,14 @@ final class DivergenceCodec {
     private DivergenceCodec() {}
 
     static ReturnReport report(DivergenceReport r) {
-        var b =
-                ReturnReport.newBuilder()
-                        .setLineage(StateValueCodec.uuid(r.lineage()))
-                        .setEpoch(StateValueCodec.epoch(r.epoch()))
-                        .setForkIndex(r.forkIndex())
-                        .addAllMembers(r.members())
-                        .setLastTerm(r.lastTerm())
-                        .setLastIndex(r.lastIndex())
-                        .setTimeMicros(r.timeMicros());
+        var b = ReturnReport.newBuilder()
+                .setLineage(StateValueCodec.uuid(r.lineage()))
+                .setEpoch(StateValueCodec.epoch(r.epoch()))
+                .setForkIndex(r.forkIndex())
+                .addAllMembers(r.members())
+                .setLastTerm(r.lastTerm())
+                .setLastIndex(r.lastIndex())
+                .setTimeMicros(r.timeMicros());
         for (DivergentResource item : r.resources()) {
             var i = b.addResourcesBuilder().setId(StateValueCodec.uuid(item.id()));
             item.base().ifPresent(v -> i.setBase(StateValueCodec.resource(v)));
@@ -32,26 +31,24 @@ final class DivergenceCodec {
             }
         }
         for (DivergentJob job : r.jobs()) {
-            var j =
-                    b.addJobsBuilder()
-                            .setJob(StateValueCodec.uuid(job.job()))
-                            .setKind(job.kind())
-                            .setClient(StateValueCodec.uuid(job.client()))
-                            .setState(job.state().name())
-                            .setOpenedMicros(job.openedMicros())
-                            .setEndedMicros(job.endedMicros())
-                            .setFate(job.fate().name())
-                            .setMessage(job.message());
+            var j = b.addJobsBuilder()
+                    .setJob(StateValueCodec.uuid(job.job()))
+                    .setKind(job.kind())
+                    .setClient(StateValueCodec.uuid(job.client()))
+                    .setState(job.state().name())
+                    .setOpenedMicros(job.openedMicros())
+                    .setEndedMicros(job.endedMicros())
+                    .setFate(job.fate().name())
+                    .setMessage(job.message());
             job.theirs().ifPresent(h -> j.setTheirs(ByteString.copyFrom(h.bytes())));
             job.ours().ifPresent(h -> j.setOurs(ByteString.copyFrom(h.bytes())));
         }
         r.notes().forEach(n -> b.addNotes(StateValueCodec.audit(n)));
         r.signature()
-                .ifPresent(s ->
-                        b.getSignatureBuilder()
-                                .setWho(s.who())
-                                .setTimeMicros(s.timeMicros())
-                                .setReason(s.reason()));
+                .ifPresent(s -> b.getSignatureBuilder()
+                        .setWho(s.who())
+                        .setTimeMicros(s.timeMicros())
+                        .setReason(s.reason()));
         return b.build();
     }
 
@@ -71,36 +68,31 @@ final class DivergenceCodec {
                 new TreeSet<>(p.getMembersList()),
                 p.getLastTerm(),
                 p.getLastIndex(),
-                p.getResourcesList().stream().map(DivergenceCodec::divergentResource).toList(),
+                p.getResourcesList().stream()
+                        .map(DivergenceCodec::divergentResource)
+                        .toList(),
                 p.getJobsList().stream().map(DivergenceCodec::divergentJob).toList(),
                 p.getNotesList().stream().map(StateValueCodec::audit).toList(),
                 p.getTimeMicros(),
                 p.hasSignature()
-                        ? Optional.of(
-                                new DivergenceReport.Signature(
-                                        p.getSignature().getWho(),
-                                        p.getSignature().getTimeMicros(),
-                                        p.getSignature().getReason()))
+                        ? Optional.of(new DivergenceReport.Signature(
+                                p.getSignature().getWho(),
+                                p.getSignature().getTimeMicros(),
+                                p.getSignature().getReason()))
                         : Optional.empty());
     }
 
-    private static DivergentResource divergentResource(
-            io.holdfast.replication.proto.cluster.v1.DivergentResource p) {
+    private static DivergentResource divergentResource(io.holdfast.replication.proto.cluster.v1.DivergentResource p) {
         return new DivergentResource(
                 StateValueCodec.uuid(p.getId()),
                 p.hasBase() ? Optional.of(StateValueCodec.resource(p.getBase())) : Optional.empty(),
-                p.hasTheirs()
-                        ? Optional.of(StateValueCodec.resource(p.getTheirs()))
-                        : Optional.empty(),
+                p.hasTheirs() ? Optional.of(StateValueCodec.resource(p.getTheirs())) : Optional.empty(),
                 p.getChangesList().stream()
-                        .map(c ->
-                                new DivergentResource.Change(
-                                        c.getIndex(), c.getTimeMicros(), c.getDeletes()))
+                        .map(c -> new DivergentResource.Change(c.getIndex(), c.getTimeMicros(), c.getDeletes()))
                         .toList());
     }
 
-    private static DivergentJob divergentJob(
-            io.holdfast.replication.proto.cluster.v1.DivergentJob p) {
+    private static DivergentJob divergentJob(io.holdfast.replication.proto.cluster.v1.DivergentJob p) {
         return new DivergentJob(
                 StateValueCodec.uuid(p.getJob()),
                 p.getKind(),
@@ -115,7 +107,6 @@ final class DivergenceCodec {
     }
 
     private static DivergentJob.Fate parseFate(String word) {
-        return StateValueCodec.constant(
-                DivergentJob.Fate.class, word, "fate of a job", "RECOVERED, ABORTED, ...");
+        return StateValueCodec.constant(DivergentJob.Fate.class, word, "fate of a job", "RECOVERED, ABORTED, ...");
     }
 }

@@ -56,10 +56,7 @@ public final class DivergenceDetector {
      * @param nameTaken whether another resource has its type and name here
      */
     public static Kind classify(
-            Optional<Resource> base,
-            Optional<Resource> theirs,
-            Optional<Resource> ours,
-            boolean nameTaken) {
+            Optional<Resource> base, Optional<Resource> theirs, Optional<Resource> ours, boolean nameTaken) {
         if (theirs.equals(base)) {
             return Kind.OBSOLETE;
         }
@@ -74,16 +71,11 @@ public final class DivergenceDetector {
 
     /** Classifies a divergent resource against the current surviving state. */
     public static Kind classify(DivergentResource item, ClusterState ours) {
-        boolean taken =
-                item.theirs()
-                        .flatMap(t -> ours.resource(t.type(), t.name()))
-                        .filter(holder -> !holder.resource().id().equals(item.id()))
-                        .isPresent();
-        return classify(
-                item.base(),
-                item.theirs(),
-                ours.resource(item.id()).map(VersionedResource::resource),
-                taken);
+        boolean taken = item.theirs()
+                .flatMap(t -> ours.resource(t.type(), t.name()))
+                .filter(holder -> !holder.resource().id().equals(item.id()))
+                .isPresent();
+        return classify(item.base(), item.theirs(), ours.resource(item.id()).map(VersionedResource::resource), taken);
     }
 
     /**
@@ -114,20 +106,14 @@ public final class DivergenceDetector {
     public static Optional<ForkPoint> forkOf(UUID lineage, ClusterState theirs, ClusterState ours) {
         for (EpochRecord epoch : ours.epochs()) {
             StateCommand.EpochChange change = epoch.change();
-            if (change.parentLineage().equals(Optional.of(lineage))
-                    && ours.isFork(change.epoch())) {
+            if (change.parentLineage().equals(Optional.of(lineage)) && ours.isFork(change.epoch())) {
                 return Optional.of(
-                        new ForkPoint(
-                                change.forkTerm(),
-                                change.forkIndex(),
-                                ours.resourcesBefore(change.epoch())));
+                        new ForkPoint(change.forkTerm(), change.forkIndex(), ours.resourcesBefore(change.epoch())));
             }
         }
-        boolean isAncestor =
-                ours.epochs().stream()
-                        .anyMatch(e ->
-                                e.change().lineage().equals(lineage)
-                                        || e.change().parentLineage().equals(Optional.of(lineage)));
+        boolean isAncestor = ours.epochs().stream()
+                .anyMatch(e -> e.change().lineage().equals(lineage)
+                        || e.change().parentLineage().equals(Optional.of(lineage)));
         if (isAncestor) {
             return Optional.empty();
         }
@@ -170,11 +156,8 @@ public final class DivergenceDetector {
             if (!theirs.wasDone(entry.operation(), at.index()) || !seen.add(entry.operation())) {
                 continue;
             }
-            NoteSink sink =
-                    (who, what, subject) ->
-                            notes.add(
-                                    new AuditRecord(
-                                            entry.timeMicros(), entry.epoch(), who, what, subject));
+            NoteSink sink = (who, what, subject) ->
+                    notes.add(new AuditRecord(entry.timeMicros(), entry.epoch(), who, what, subject));
             collectChanges(entry, at.index(), changes, jobs, sink);
         }
         Map<UUID, Resource> end = new TreeMap<>();
@@ -184,14 +167,12 @@ public final class DivergenceDetector {
         if (purged && fork.isBefore(lastTerm, lastIndex)) {
             touched.addAll(differingIds(fork.base(), end));
         }
-        touched.removeIf(id ->
-                Stream.of(fork.base(), end)
-                        .map(resources -> resources.get(id))
-                        .anyMatch(one ->
-                                one != null
-                                        && (one.type() == Resource.Type.GROUP_RESTORE
-                                                || one.type() == Resource.Type.PLAN_RUN
-                                                || one.type() == Resource.Type.POOL)));
+        touched.removeIf(id -> Stream.of(fork.base(), end)
+                .map(resources -> resources.get(id))
+                .anyMatch(one -> one != null
+                        && (one.type() == Resource.Type.GROUP_RESTORE
+                                || one.type() == Resource.Type.PLAN_RUN
+                                || one.type() == Resource.Type.POOL)));
         return new DivergenceReport(
                 lineage,
                 theirs.epoch(),
@@ -200,12 +181,11 @@ public final class DivergenceDetector {
                 lastTerm,
                 lastIndex,
                 touched.stream()
-                        .map(id ->
-                                new DivergentResource(
-                                        id,
-                                        Optional.ofNullable(fork.base().get(id)),
-                                        Optional.ofNullable(end.get(id)),
-                                        changes.getOrDefault(id, List.of())))
+                        .map(id -> new DivergentResource(
+                                id,
+                                Optional.ofNullable(fork.base().get(id)),
+                                Optional.ofNullable(end.get(id)),
+                                changes.getOrDefault(id, List.of())))
                         .toList(),
                 divergentJobs(jobs, theirs, ours),
                 notes,
@@ -233,28 +213,28 @@ public final class DivergenceDetector {
         long time = entry.timeMicros();
         switch (entry.command()) {
             case StateCommand.PutResource c ->
-                    changes.computeIfAbsent(c.resource().id(), _ -> new ArrayList<>())
-                            .add(new DivergentResource.Change(index, time, false));
+                changes.computeIfAbsent(c.resource().id(), _ -> new ArrayList<>())
+                        .add(new DivergentResource.Change(index, time, false));
             case StateCommand.DeleteResource c ->
-                    changes.computeIfAbsent(c.id(), _ -> new ArrayList<>())
-                            .add(new DivergentResource.Change(index, time, true));
+                changes.computeIfAbsent(c.id(), _ -> new ArrayList<>())
+                        .add(new DivergentResource.Change(index, time, true));
             case StateCommand.JobOpened c -> jobs.add(c.job().id());
             case StateCommand.JobAmended c -> jobs.add(c.job().id());
             case StateCommand.JobEnded c -> jobs.add(c.job());
             case StateCommand.PieceRecovered c -> jobs.add(c.job().id());
             case StateCommand.PutMbr c ->
-                    notes.add(
-                            "system",
-                            "changed the MBR to " + MbrFormat.toJson(c.mbr()).print(),
-                            c.mbr().name());
+                notes.add(
+                        "system",
+                        "changed the MBR to " + MbrFormat.toJson(c.mbr()).print(),
+                        c.mbr().name());
             case StateCommand.AuditNote c -> notes.add(c.who(), c.what(), c.subject());
             case StateCommand.StorageFailover c ->
-                    notes.add(
-                            c.who(),
-                            "placed a lost storage at " + c.servedAt().word(),
-                            c.storage().toString());
+                notes.add(
+                        c.who(),
+                        "placed a lost storage at " + c.servedAt().word(),
+                        c.storage().toString());
             case StateCommand.StorageFailback c ->
-                    notes.add(c.who(), "brought a storage home", c.storage().toString());
+                notes.add(c.who(), "brought a storage home", c.storage().toString());
             case StateCommand.Expire c -> {
                 String where = c.onlyAt().map(s -> " at " + s.word()).orElse("");
                 for (StateCommand.Expiring one : c.pieces()) {
@@ -263,34 +243,31 @@ public final class DivergenceDetector {
                 }
             }
             case StateCommand.EndLater c ->
-                    notes.add(
-                            c.who(),
-                            "was to end %s data pieces and %s holds: %s"
-                                    .formatted(
-                                            c.pieces().size(),
-                                            c.hold().stream().count(),
-                                            c.reason()),
-                            "");
+                notes.add(
+                        c.who(),
+                        "was to end %s data pieces and %s holds: %s"
+                                .formatted(c.pieces().size(), c.hold().stream().count(), c.reason()),
+                        "");
             case StateCommand.TakeBack c ->
-                    notes.add(
-                            c.who(),
-                            "took back the end of %s pieces and holds: %s"
-                                    .formatted(c.ids().size(), c.reason()),
-                            "");
+                notes.add(
+                        c.who(),
+                        "took back the end of %s pieces and holds: %s"
+                                .formatted(c.ids().size(), c.reason()),
+                        "");
             case StateCommand.HoldAdd c ->
-                    notes.add(
-                            c.who(),
-                            "held: " + c.reason(),
-                            c.piece()
-                                    .map(id -> "piece " + id)
-                                    .orElseGet(() -> "client " + c.client().orElseThrow()));
+                notes.add(
+                        c.who(),
+                        "held: " + c.reason(),
+                        c.piece()
+                                .map(id -> "piece " + id)
+                                .orElseGet(() -> "client " + c.client().orElseThrow()));
             case StateCommand.HoldRelease c ->
-                    notes.add(c.who(), "released a hold: " + c.reason(), c.hold().toString());
+                notes.add(c.who(), "released a hold: " + c.reason(), c.hold().toString());
             case StateCommand.AbandonSite c ->
-                    notes.add(c.who(), "abandoned a site: " + c.reason(), c.site().word());
+                notes.add(c.who(), "abandoned a site: " + c.reason(), c.site().word());
             case StateCommand.SetAutoFailover c -> notes.add(c.who(), c.auditText(), "");
             case StateCommand.SetAckPolicy c ->
-                    notes.add(c.who(), "ack policy " + c.policy().word() + ": " + c.reason(), "");
+                notes.add(c.who(), "ack policy " + c.policy().word() + ": " + c.reason(), "");
             case StateCommand.ExpirySettled _,
                     StateCommand.GcBegin _,
                     StateCommand.GcEnd _,
@@ -313,8 +290,7 @@ public final class DivergenceDetector {
     }
 
     /** Classifies the jobs in the divergent log, unprotected pieces, and jobs whose pieces differ between the sites. */
-    private static List<DivergentJob> divergentJobs(
-            Set<UUID> loggedJobs, ClusterState theirs, ClusterState ours) {
+    private static List<DivergentJob> divergentJobs(Set<UUID> loggedJobs, ClusterState theirs, ClusterState ours) {
         Set<UUID> all = new TreeSet<>(loggedJobs);
         theirs.unprotectedPieces().forEach(j -> all.add(j.id()));
         for (JobRecord job : theirs.jobs()) {
@@ -332,23 +308,18 @@ public final class DivergenceDetector {
     private static Optional<DivergentJob> classifyJob(JobRecord theirs, ClusterState ours) {
         Optional<JobRecord> known = ours.job(theirs.id());
         if (isCorrupt(theirs, ours)) {
-            return Optional.of(
-                    toDivergentJob(theirs, Fate.CORRUPTION, known.flatMap(JobRecord::pieceHeader)));
+            return Optional.of(toDivergentJob(theirs, Fate.CORRUPTION, known.flatMap(JobRecord::pieceHeader)));
         }
         if (known.filter(j -> j.state() == theirs.state() && !j.recovered()).isPresent()) {
             return Optional.empty();
         }
-        Fate fate =
-                theirs.state() == JobState.OPEN
-                        ? Fate.ABORTED
-                        : theirs.state().isComplete() && theirs.row().isPresent()
-                                ? Fate.RECOVERED
-                                : Fate.HISTORY;
+        Fate fate = theirs.state() == JobState.OPEN
+                ? Fate.ABORTED
+                : theirs.state().isComplete() && theirs.row().isPresent() ? Fate.RECOVERED : Fate.HISTORY;
         return Optional.of(toDivergentJob(theirs, fate, Optional.empty()));
     }
 
-    private static DivergentJob toDivergentJob(
-            JobRecord job, Fate fate, Optional<io.holdfast.chunk.ChunkId> ours) {
+    private static DivergentJob toDivergentJob(JobRecord job, Fate fate, Optional<io.holdfast.chunk.ChunkId> ours) {
         return new DivergentJob(
                 job.id(),
                 job.kind(),

@@ -54,8 +54,7 @@ public record DivergenceReport(
 
     /** Whether an operator must review the report: a resource diverged, or a piece is corrupt. */
     public boolean needsSignature() {
-        return !resources.isEmpty()
-                || jobs.stream().anyMatch(j -> j.fate() == DivergentJob.Fate.CORRUPTION);
+        return !resources.isEmpty() || jobs.stream().anyMatch(j -> j.fate() == DivergentJob.Fate.CORRUPTION);
     }
 
     /** Whether the report still awaits a signature, and so blocks a switchover. */
@@ -81,17 +80,10 @@ public record DivergenceReport(
     DivergenceReport merge(DivergenceReport other) {
         TreeSet<String> all = new TreeSet<>(members);
         all.addAll(other.members);
-        boolean longer =
-                other.lastTerm != lastTerm
-                        ? other.lastTerm > lastTerm
-                        : other.lastIndex > lastIndex;
+        boolean longer = other.lastTerm != lastTerm ? other.lastTerm > lastTerm : other.lastIndex > lastIndex;
         DivergenceReport winner = longer ? other : this;
-        boolean changed =
-                longer && !other.resources.equals(resources) || longer && !other.jobs.equals(jobs);
-        return winner.copy(
-                all,
-                changed ? other.timeMicros : timeMicros,
-                changed ? Optional.empty() : signature);
+        boolean changed = longer && !other.resources.equals(resources) || longer && !other.jobs.equals(jobs);
+        return winner.copy(all, changed ? other.timeMicros : timeMicros, changed ? Optional.empty() : signature);
     }
 
     /** Returns a copy with the given members, which are empty while their jobs are still being sent. */
@@ -107,8 +99,7 @@ public record DivergenceReport(
         return copy(members, timeMicros, Optional.of(by));
     }
 
-    private DivergenceReport copy(
-            SortedSet<String> newMembers, long micros, Optional<Signature> newSignature) {
+    private DivergenceReport copy(SortedSet<String> newMembers, long micros, Optional<Signature> newSignature) {
         return new DivergenceReport(
                 lineage,
                 epoch,

@@ -30,34 +30,25 @@ final class DivergenceSection extends ClusterStateSection {
     void write(State.Builder builder) {
         reports.forEach(r -> builder.addReports(report(r)));
         uploads.values()
-                .forEach(u ->
-                        builder.addUploadsBuilder()
-                                .setMember(u.member())
-                                .setParts(u.parts().toProto()));
+                .forEach(u -> builder.addUploadsBuilder()
+                        .setMember(u.member())
+                        .setParts(u.parts().toProto()));
     }
 
     @Override
     void read(State proto) {
         reports = proto.getReportsList().stream().map(DivergenceCodec::report).toList();
         for (var u : proto.getUploadsList()) {
-            uploads =
-                    uploads.with(
-                            u.getMember(),
-                            new Upload(u.getMember(), MultipartLogValue.fromProto(u.getParts())));
+            uploads = uploads.with(u.getMember(), new Upload(u.getMember(), MultipartLogValue.fromProto(u.getParts())));
         }
     }
 
     CommandReply beginUpload(StateCommand.ReportBegin command) {
-        uploads =
-                uploads.with(
+        uploads = uploads.with(
+                command.member(),
+                new Upload(
                         command.member(),
-                        new Upload(
-                                command.member(),
-                                new MultipartLogValue(
-                                        command.report(),
-                                        command.totalBytes(),
-                                        command.sha256(),
-                                        List.of())));
+                        new MultipartLogValue(command.report(), command.totalBytes(), command.sha256(), List.of())));
         return new Done(0);
     }
 
@@ -68,8 +59,7 @@ final class DivergenceSection extends ClusterStateSection {
     private CommandReply refuseUnknownUpload(UUID report) {
         return refused(
                 Code.CONFLICT,
-                "Refused: report %s was not begun here, or another one has replaced it."
-                        .formatted(report),
+                "Refused: report %s was not begun here, or another one has replaced it.".formatted(report),
                 "Begin the report again.");
     }
 
@@ -94,10 +84,7 @@ final class DivergenceSection extends ClusterStateSection {
                                     parts.totalBytes()),
                     "Begin the report again.");
         }
-        uploads =
-                uploads.with(
-                        upload.member(),
-                        new Upload(upload.member(), parts.withChunk(command.data())));
+        uploads = uploads.with(upload.member(), new Upload(upload.member(), parts.withChunk(command.data())));
         return new Done(0);
     }
 
@@ -109,8 +96,7 @@ final class DivergenceSection extends ClusterStateSection {
         MultipartLogValue parts = found.get().parts();
         ByteString bytes = ByteString.copyFrom(parts.chunks());
         uploads = uploads.without(found.get().member());
-        if (bytes.size() != parts.totalBytes()
-                || !ClusterState.sha256(bytes).equals(parts.sha256())) {
+        if (bytes.size() != parts.totalBytes() || !ClusterState.sha256(bytes).equals(parts.sha256())) {
             sections.keepChangesOnRefusal = true;
             return refused(
                     Code.CORRUPT,
@@ -151,8 +137,7 @@ final class DivergenceSection extends ClusterStateSection {
                     next.set(
                             i,
                             report.withSignature(
-                                    new DivergenceReport.Signature(
-                                            command.who(), nowMicros, command.reason())));
+                                    new DivergenceReport.Signature(command.who(), nowMicros, command.reason())));
                     reports = List.copyOf(next);
                     recordNote(
                             nowMicros,
@@ -164,8 +149,6 @@ final class DivergenceSection extends ClusterStateSection {
             }
         }
         return refused(
-                Code.NOT_FOUND,
-                "There is no report of lineage " + command.lineage() + ".",
-                "See: holdfast reconcile");
+                Code.NOT_FOUND, "There is no report of lineage " + command.lineage() + ".", "See: holdfast reconcile");
     }
 }

@@ -12,8 +12,7 @@ import java.util.UUID;
  * @param theirs the returned site's last version; empty if deleted
  * @param changes the acknowledged entries, oldest first; empty if the log no longer has them
  */
-public record DivergentResource(
-        UUID id, Optional<Resource> base, Optional<Resource> theirs, List<Change> changes) {
+public record DivergentResource(UUID id, Optional<Resource> base, Optional<Resource> theirs, List<Change> changes) {
     public DivergentResource {
         changes = List.copyOf(changes);
     }

@@ -11,8 +11,7 @@ import java.util.Optional;
  * @param base by resource id; empty if the resource did not exist. Only the newest baseline grows, on each first write of a
  *     resource
  */
-record FailoverBaseline(
-        Epoch epoch, PersistentMap<java.util.UUID, Optional<VersionedResource>> base) {
+record FailoverBaseline(Epoch epoch, PersistentMap<java.util.UUID, Optional<VersionedResource>> base) {
     /** Returns a baseline that includes the resource's current value, unless it already has an earlier one. */
     FailoverBaseline withBase(java.util.UUID id, Optional<VersionedResource> current) {
         return base.containsKey(id) ? this : new FailoverBaseline(epoch, base.with(id, current));

@@ -42,8 +42,7 @@ public record GcRun(
         SWEEP;
 
         static Work ofWord(String word) {
-            return StateValueCodec.constant(
-                    Work.class, word, "garbage collection", "MARK or SWEEP");
+            return StateValueCodec.constant(Work.class, word, "garbage collection", "MARK or SWEEP");
         }
     }
 

@@ -202,11 +202,7 @@ public record JobRecord(
 
     /** Returns a copy with new values for the fields that can change apart from the job's end. */
     private JobRecord copy(
-            Job identifiers,
-            long protectedAt,
-            boolean hasRecovered,
-            long expiredAt,
-            Optional<UUID> successor) {
+            Job identifiers, long protectedAt, boolean hasRecovered, long expiredAt, Optional<UUID> successor) {
         return new JobRecord(
                 identifiers,
                 kind,

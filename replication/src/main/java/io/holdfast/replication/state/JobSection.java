@@ -25,10 +25,9 @@ import java.util.function.UnaryOperator;
 final class JobSection extends ClusterStateSection {
     private static final int DROP_SEARCH_WINDOW = 64;
 
-    private static final Comparator<JobRecord> NEWEST_FIRST =
-            Comparator.comparingLong(JobRecord::openedMicros)
-                    .thenComparing(JobRecord::id)
-                    .reversed();
+    private static final Comparator<JobRecord> NEWEST_FIRST = Comparator.comparingLong(JobRecord::openedMicros)
+            .thenComparing(JobRecord::id)
+            .reversed();
 
     PersistentMap<UUID, JobRecord> byId = PersistentMap.empty();
 
@@ -103,10 +102,7 @@ final class JobSection extends ClusterStateSection {
     private void removeFromClientIndex(JobRecord job) {
         List<JobRecord> own = new ArrayList<>(byClient.get(job.client()).orElseThrow());
         own.remove(Collections.binarySearch(own, job, NEWEST_FIRST));
-        byClient =
-                own.isEmpty()
-                        ? byClient.without(job.client())
-                        : byClient.with(job.client(), new StateList<>(own));
+        byClient = own.isEmpty() ? byClient.without(job.client()) : byClient.with(job.client(), new StateList<>(own));
     }
 
     /** Initializes the section from deserialized jobs. */
@@ -115,7 +111,8 @@ final class JobSection extends ClusterStateSection {
         jobs.values().forEach(job -> updateIndexes(some -> some.with(job)));
         SortedMap<UUID, List<JobRecord>> own = new TreeMap<>();
         jobs.values()
-                .forEach(job -> own.computeIfAbsent(job.client(), _ -> new ArrayList<>()).add(job));
+                .forEach(job -> own.computeIfAbsent(job.client(), _ -> new ArrayList<>())
+                        .add(job));
         own.replaceAll((_, some) -> some.stream().sorted(NEWEST_FIRST).toList());
         byClient = PersistentMap.copyOf(Maps.transformValues(own, StateList::new));
     }
@@ -136,9 +133,7 @@ final class JobSection extends ClusterStateSection {
                 .limit(oldest)
                 .filter(job -> job.state() != JobState.OPEN)
                 .filter(job -> !job.isUnprotectedPiece())
-                .filter(job ->
-                        !job.awaitsSuccessor()
-                                || !sections.resources.byId.containsKey(job.client()))
+                .filter(job -> !job.awaitsSuccessor() || !sections.resources.byId.containsKey(job.client()))
                 .findFirst();
     }
 
@@ -147,9 +142,7 @@ final class JobSection extends ClusterStateSection {
     void write(State.Builder builder) {
         builder.setJobsDropped(droppedCount);
         droppedGoodBackups.forEach(e ->
-                builder.addBackedBeforeBuilder()
-                        .setClient(uuid(e.getKey()))
-                        .setMicros(e.getValue()));
+                builder.addBackedBeforeBuilder().setClient(uuid(e.getKey())).setMicros(e.getValue()));
     }
 
     /** Must run after {@link #load}. */
@@ -176,27 +169,26 @@ final class JobSection extends ClusterStateSection {
             return refuseResume(command.continues().get(), before);
         }
         before.ifPresent(b -> put(b.withSuccessor(id)));
-        put(
-                new JobRecord(
-                        command.job(),
-                        command.kind(),
-                        command.client(),
-                        command.level(),
-                        sections.site.epoch,
-                        nowMicros,
-                        JobState.OPEN,
-                        0,
-                        Optional.empty(),
-                        Optional.empty(),
-                        JobTotals.NONE,
-                        "",
-                        EndReason.OTHER,
-                        Optional.empty(),
-                        0,
-                        false,
-                        0,
-                        command.continues(),
-                        Optional.empty()));
+        put(new JobRecord(
+                command.job(),
+                command.kind(),
+                command.client(),
+                command.level(),
+                sections.site.epoch,
+                nowMicros,
+                JobState.OPEN,
+                0,
+                Optional.empty(),
+                Optional.empty(),
+                JobTotals.NONE,
+                "",
+                EndReason.OTHER,
+                Optional.empty(),
+                0,
+                false,
+                0,
+                command.continues(),
+                Optional.empty()));
         dropOldJobs();
         return new Done(0);
     }
@@ -255,8 +247,7 @@ final class JobSection extends ClusterStateSection {
     }
 
     private void recordIfGoodBackup(JobRecord job) {
-        if (job.isGoodBackup()
-                && lastGoodBackups.get(job.client()).orElse(0L) < job.openedMicros()) {
+        if (job.isGoodBackup() && lastGoodBackups.get(job.client()).orElse(0L) < job.openedMicros()) {
             lastGoodBackups = lastGoodBackups.with(job.client(), job.openedMicros());
         }
     }
@@ -349,8 +340,7 @@ final class JobSection extends ClusterStateSection {
                                             command.fromLineage()),
                             "Verify both pieces.");
         }
-        Optional<CommandReply> drains =
-                sections.site.refuseIfDraining("recovered job " + theirs.id());
+        Optional<CommandReply> drains = sections.site.refuseIfDraining("recovered job " + theirs.id());
         if (drains.isPresent()) {
             return drains.get();
         }
@@ -358,10 +348,9 @@ final class JobSection extends ClusterStateSection {
                 sections.retention.expiries.get(theirs.row().get().piece());
         JobRecord recovered = theirs.asRecovered();
         put( // A piece that expired at only one site was protected before that.
-                expired.map(e ->
-                                e.isExpiredEverywhere()
-                                        ? recovered.withExpiredTime(e.timeMicros())
-                                        : recovered.withProtectedTime(e.timeMicros()))
+                expired.map(e -> e.isExpiredEverywhere()
+                                ? recovered.withExpiredTime(e.timeMicros())
+                                : recovered.withProtectedTime(e.timeMicros()))
                         .orElse(recovered));
         recordIfGoodBackup(recovered);
         dropOldJobs();
@@ -374,19 +363,17 @@ final class JobSection extends ClusterStateSection {
 
     void cancelOpenJobs(Epoch newEpoch, long nowMicros) {
         for (JobRecord job : open.list()) {
-            put(
-                    job.withEnd(
-                            new StateCommand.JobEnded(
-                                    job.id(),
-                                    JobState.CANCELLED,
-                                    Optional.empty(),
-                                    Optional.empty(),
-                                    JobTotals.NONE,
-                                    "Interrupted by the change to epoch %s; run it again."
-                                            .formatted(newEpoch),
-                                    EndReason.INTERRUPTED,
-                                    Optional.empty()),
-                            nowMicros));
+            put(job.withEnd(
+                    new StateCommand.JobEnded(
+                            job.id(),
+                            JobState.CANCELLED,
+                            Optional.empty(),
+                            Optional.empty(),
+                            JobTotals.NONE,
+                            "Interrupted by the change to epoch %s; run it again.".formatted(newEpoch),
+                            EndReason.INTERRUPTED,
+                            Optional.empty()),
+                    nowMicros));
         }
     }
 
@@ -403,8 +390,7 @@ final class JobSection extends ClusterStateSection {
         updateIndexes(some -> some.without(job));
         removeFromClientIndex(job);
         droppedCount++;
-        if (job.isGoodBackup()
-                && lastGoodBackups.get(job.client()).equals(Optional.of(job.openedMicros()))) {
+        if (job.isGoodBackup() && lastGoodBackups.get(job.client()).equals(Optional.of(job.openedMicros()))) {
             droppedGoodBackups = droppedGoodBackups.with(job.client(), job.openedMicros());
         }
     }

@@ -24,7 +24,6 @@ public enum JobState {
     }
 
     static JobState ofWord(String word) {
-        return StateValueCodec.constant(
-                JobState.class, word, "job state", "OPEN, COMPLETE, FAILED, ...");
+        return StateValueCodec.constant(JobState.class, word, "job state", "OPEN, COMPLETE, FAILED, ...");
     }
 }

@@ -35,15 +35,7 @@ public record JobTotals(
     }
 
     public JobTotals withBytesStored(long bytes) {
-        return new JobTotals(
-                files,
-                filesUnchanged,
-                sourceBytes,
-                bytesRead,
-                bytesNew,
-                bytes,
-                warnings,
-                asideMillis);
+        return new JobTotals(files, filesUnchanged, sourceBytes, bytesRead, bytesNew, bytes, warnings, asideMillis);
     }
 
     public static final JobTotals NONE = new JobTotals(0, 0, 0, 0, 0, 0, 0);

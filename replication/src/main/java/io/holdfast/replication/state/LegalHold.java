@@ -13,12 +13,7 @@ import java.util.UUID;
  * @param who the operator
  */
 public record LegalHold(
-        UUID id,
-        Optional<UUID> piece,
-        Optional<UUID> client,
-        long timeMicros,
-        String who,
-        String reason) {
+        UUID id, Optional<UUID> piece, Optional<UUID> client, long timeMicros, String who, String reason) {
     public LegalHold {
         requirePieceOrClient(id, piece, client);
     }

@@ -9,8 +9,7 @@ import java.util.List;
  * @param firstIndex this entry's index or, if it repeats an operation, that of the operation's first entry
  * @param events the changes that the entry made, in order
  */
-public record LogEntryResult(
-        ClusterState state, CommandReply reply, long firstIndex, List<StateChangeEvent> events) {
+public record LogEntryResult(ClusterState state, CommandReply reply, long firstIndex, List<StateChangeEvent> events) {
     public LogEntryResult {
         events = List.copyOf(events);
     }

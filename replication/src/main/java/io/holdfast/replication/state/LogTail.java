@@ -63,9 +63,8 @@ public final class LogTail {
                 known = state();
                 for (LogEntry entry : entries) {
                     if (!entry.data().isEmpty()) {
-                        known =
-                                known.apply(CommandEntry.parse(entry.data()), entry.index())
-                                        .state();
+                        known = known.apply(CommandEntry.parse(entry.data()), entry.index())
+                                .state();
                     }
                 }
                 materialized = known;
@@ -96,16 +95,13 @@ public final class LogTail {
         for (LogEntry entry : entries) {
             expected++;
             if (entry.index() != expected) {
-                throw new FormatException(
-                        "log tail of " + lineage, "entry " + entry.index(), "entry " + expected);
+                throw new FormatException("log tail of " + lineage, "entry " + entry.index(), "entry " + expected);
             }
             term = entry.term();
         }
         if (lastIndex != expected || lastTerm != term) {
             throw new FormatException(
-                    "log tail of " + lineage,
-                    "last entry " + lastTerm + ":" + lastIndex,
-                    term + ":" + expected);
+                    "log tail of " + lineage, "last entry " + lastTerm + ":" + lastIndex, term + ":" + expected);
         }
     }
 
@@ -137,11 +133,7 @@ public final class LogTail {
 
     /** Creates a tail from a parsed state, without a joined epoch. */
     public static LogTail of(
-            UUID lineage,
-            long appliedTerm,
-            long appliedIndex,
-            ClusterState state,
-            List<LogEntry> entries) {
+            UUID lineage, long appliedTerm, long appliedIndex, ClusterState state, List<LogEntry> entries) {
         return new LogTail(
                 lineage,
                 appliedTerm,
@@ -154,8 +146,7 @@ public final class LogTail {
     }
 
     public LogTail withJoinedEpoch(Epoch epoch) {
-        return new LogTail(
-                lineage, appliedTerm, appliedIndex, base, entries, lastTerm, lastIndex, epoch);
+        return new LogTail(lineage, appliedTerm, appliedIndex, base, entries, lastTerm, lastIndex, epoch);
     }
 
     public UUID lineage() {
@@ -218,12 +209,8 @@ public final class LogTail {
         }
         List<Epoch> applied = lineageEpochs(base.state());
         Epoch known = applied.isEmpty() ? all.getFirst() : applied.getLast();
-        return Optional.of(
-                new LogTailRank(
-                        all.getFirst(),
-                        joinedEpoch.compareTo(known) > 0 ? joinedEpoch : known,
-                        lastTerm,
-                        lastIndex));
+        return Optional.of(new LogTailRank(
+                all.getFirst(), joinedEpoch.compareTo(known) > 0 ? joinedEpoch : known, lastTerm, lastIndex));
     }
 
     private List<Epoch> lineageEpochs(ClusterState state) {
@@ -237,8 +224,9 @@ public final class LogTail {
     /** Returns the tail from which a promotion continues (see {@link LogTailRank}); empty if none is complete. */
     public static Optional<LogTail> newest(List<LogTail> tails) {
         record Keyed(LogTailRank rank, LogTail tail) {}
-        List<Keyed> whole =
-                tails.stream().flatMap(t -> t.rank().map(k -> new Keyed(k, t)).stream()).toList();
+        List<Keyed> whole = tails.stream()
+                .flatMap(t -> t.rank().map(k -> new Keyed(k, t)).stream())
+                .toList();
         return LogTailRank.newest(whole, Keyed::rank).map(Keyed::tail);
     }
 
@@ -263,7 +251,8 @@ public final class LogTail {
             String reason,
             String operator,
             long lastContactMicros) {
-        return seed(epoch, newLineage, kind, reason, operator, lastContactMicros).change();
+        return seed(epoch, newLineage, kind, reason, operator, lastContactMicros)
+                .change();
     }
 
     /** Returns the seed of a new lineage: this tail's final state, and the epoch change that forks it. */

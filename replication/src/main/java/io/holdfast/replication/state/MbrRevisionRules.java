@@ -37,8 +37,7 @@ final class MbrRevisionRules {
     /** Returns the refusal, if the change is not allowed. */
     Optional<CommandReply> refusal() {
         if (newMbr.revision() != oldMbr.revision() + 1 || !newMbr.epoch().equals(oldMbr.epoch())) {
-            return refuse(
-                    "the sites, or the active one, have changed meanwhile", "See: holdfast status");
+            return refuse("the sites, or the active one, have changed meanwhile", "See: holdfast status");
         }
         if (newMbr.has(Site.WITNESS)
                 && !oldMbr.has(Site.WITNESS)
@@ -65,12 +64,11 @@ final class MbrRevisionRules {
             needed.addAll(List.of(device.info().getOrDefault("storages", "").split(",")));
         }
         return needed.stream()
-                .filter(node ->
-                        newMbr.node(node).isEmpty()
-                                && oldMbr.siteOf(node).filter(newMbr::has).isPresent())
+                .filter(node -> newMbr.node(node).isEmpty()
+                        && oldMbr.siteOf(node).filter(newMbr::has).isPresent())
                 .findFirst()
-                .flatMap(node ->
-                        refuse(
+                .flatMap(
+                        node -> refuse(
                                 "a pool has node " + node,
                                 "Leave it out of its device's storages, and wait until the pool is steady; see: holdfast storage pool"));
     }
@@ -89,8 +87,7 @@ final class MbrRevisionRules {
                     "First: holdfast ack-policy availability");
         }
         if (state.failedOverStorages().stream().anyMatch(FailedOverStorage::isActive)) {
-            return refuse(
-                    "the store of site dr stands in for a lost one", "See: holdfast storage list");
+            return refuse("the store of site dr stands in for a lost one", "See: holdfast storage list");
         }
         if (state.isAbandoned(Site.DR)) {
             return Optional.empty();
@@ -104,15 +101,12 @@ final class MbrRevisionRules {
         return alone == 0
                 ? Optional.empty()
                 : refuse(
-                        "site dr alone keeps %s%s"
-                                .formatted(alone, alone == 1 ? " data piece" : " data pieces"),
+                        "site dr alone keeps %s%s".formatted(alone, alone == 1 ? " data piece" : " data pieces"),
                         "Let them expire first; see: holdfast retention show --pieces");
     }
 
     private Optional<CommandReply> refuse(String why, String advice) {
-        return Optional.of(
-                sections.site.refused(
-                        Code.CONFLICT, "Refused to change the sites: " + why + ".", advice));
+        return Optional.of(sections.site.refused(Code.CONFLICT, "Refused to change the sites: " + why + ".", advice));
     }
 
     /**
@@ -128,8 +122,7 @@ final class MbrRevisionRules {
         sections.site.abandonedSite = null;
         sections.site.forcedFailoverMicros = 0;
         sections.site.changeReplication(
-                new StateCommand.ReplStateChange(
-                        new ReplicationStatus(ReplicationStatus.Mode.ASYNC, nowMicros, 0)),
+                new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.ASYNC, nowMicros, 0)),
                 nowMicros);
         if (newMbr.has(Site.DR)) {
             return drResources().stream()
@@ -147,14 +140,9 @@ final class MbrRevisionRules {
         List<Function<UUID, Resource>> rows = new ArrayList<>();
         for (Resource resource : resources(Resource.Type.DEVICE)) {
             DeviceResource device = DeviceResource.of(resource);
-            rows.add(
-                    new ReplicationResource(
-                                    device.storage(),
-                                    Endpoint.of(host, device.storage().requirePort()))
-                            ::toResource);
-            rows.add(
-                    new ReplicationResource(Endpoint.ofHost(device.ip()), Endpoint.ofHost(host))
-                            ::toResource);
+            rows.add(new ReplicationResource(
+                    device.storage(), Endpoint.of(host, device.storage().requirePort()))::toResource);
+            rows.add(new ReplicationResource(Endpoint.ofHost(device.ip()), Endpoint.ofHost(host))::toResource);
         }
         for (Resource resource : resources(Resource.Type.CATALOG)) {
             CatalogResource catalog = CatalogResource.of(resource);
@@ -171,14 +159,11 @@ final class MbrRevisionRules {
     private CommandReply put(Function<UUID, Resource> row, long nowMicros) {
         Resource named = row.apply(newMbr.cluster());
         String seed = newMbr.epoch() + "/" + newMbr.revision() + "/" + named.name();
-        UUID id =
-                sections.resources
-                        .findByName(named.type(), named.name())
-                        .map(r -> r.resource().id())
-                        .orElseGet(() ->
-                                UUID.nameUUIDFromBytes(seed.getBytes(StandardCharsets.UTF_8)));
-        return sections.resources.put(
-                new StateCommand.PutResource(row.apply(id), StateCommand.ANY_VERSION), nowMicros);
+        UUID id = sections.resources
+                .findByName(named.type(), named.name())
+                .map(r -> r.resource().id())
+                .orElseGet(() -> UUID.nameUUIDFromBytes(seed.getBytes(StandardCharsets.UTF_8)));
+        return sections.resources.put(new StateCommand.PutResource(row.apply(id), StateCommand.ANY_VERSION), nowMicros);
     }
 
     /** Removes DR's addresses, catalog and pools, and marks all pieces as unprotected. */
@@ -188,13 +173,11 @@ final class MbrRevisionRules {
                         resources(Resource.Type.CATALOG).stream()
                                 .filter(r -> CatalogResource.of(r).combined()))
                 .forEach(r ->
-                        sections.resources.delete(
-                                new StateCommand.DeleteResource(r.id(), StateCommand.ANY_VERSION)));
+                        sections.resources.delete(new StateCommand.DeleteResource(r.id(), StateCommand.ANY_VERSION)));
         for (Resource pool : resources(Resource.Type.POOL)) {
             if (PoolResource.of(pool).members().stream()
                     .allMatch(member -> newMbr.node(member.node()).isEmpty())) {
-                sections.resources.delete(
-                        new StateCommand.DeleteResource(pool.id(), StateCommand.ANY_VERSION));
+                sections.resources.delete(new StateCommand.DeleteResource(pool.id(), StateCommand.ANY_VERSION));
             }
         }
         for (JobRecord job : sections.view().jobs()) {
@@ -203,17 +186,16 @@ final class MbrRevisionRules {
             }
         }
         for (ExpiredPiece e : piecesOnlyAtDr()) { // DR was declared lost, and these pieces with it
-            var piece =
-                    new StateCommand.Expiring(
-                            e.piece(), e.header(), e.client(), e.job(), "only site dr had it");
+            var piece = new StateCommand.Expiring(e.piece(), e.header(), e.client(), e.job(), "only site dr had it");
             sections.retention.expire(
-                    new StateCommand.Expire(List.of(piece), "site remove", Optional.empty()),
-                    nowMicros);
+                    new StateCommand.Expire(List.of(piece), "site remove", Optional.empty()), nowMicros);
         }
     }
 
     private List<Resource> resources(Resource.Type type) {
-        return sections.resources.ofType(type).stream().map(VersionedResource::resource).toList();
+        return sections.resources.ofType(type).stream()
+                .map(VersionedResource::resource)
+                .toList();
     }
 
     private List<ExpiredPiece> piecesOnlyAtDr() {

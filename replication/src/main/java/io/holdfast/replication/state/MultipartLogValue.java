@@ -39,9 +39,6 @@ record MultipartLogValue(UUID id, long totalBytes, ByteString sha256, List<ByteS
 
     static MultipartLogValue fromProto(Seeding proto) {
         return new MultipartLogValue(
-                uuid(proto.getSeed()),
-                proto.getTotalBytes(),
-                proto.getSha256(),
-                proto.getChunksList());
+                uuid(proto.getSeed()), proto.getTotalBytes(), proto.getSha256(), proto.getChunksList());
     }
 }

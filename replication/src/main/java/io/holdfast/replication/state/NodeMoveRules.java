@@ -8,8 +8,7 @@ import java.util.Optional;
 
 /** Decides whether a node may move to another host. Pure. */
 public final class NodeMoveRules {
-    private static final String KEEP_HOST_ADVICE =
-            "Keep its host; if that is a name, point it at the new address.";
+    private static final String KEEP_HOST_ADVICE = "Keep its host; if that is a name, point it at the new address.";
 
     private NodeMoveRules() {}
 
@@ -24,12 +23,9 @@ public final class NodeMoveRules {
     /** Why a node must not move to a host; empty when it may. */
     public static Optional<Refusal> refusal(ClusterState state, String node, String host) {
         return refusal(state.mbr().orElseThrow(), node, host)
-                .or(() ->
-                        state.resources(Resource.Type.POOL).isEmpty()
-                                ? Optional.empty()
-                                : refuse(
-                                        "the nodes of a cluster with a pool cannot move",
-                                        KEEP_HOST_ADVICE));
+                .or(() -> state.resources(Resource.Type.POOL).isEmpty()
+                        ? Optional.empty()
+                        : refuse("the nodes of a cluster with a pool cannot move", KEEP_HOST_ADVICE));
     }
 
     /** Runs only the checks that need no more than the MBR. */
@@ -39,12 +35,10 @@ public final class NodeMoveRules {
         }
         if (mbr.leaving().isPresent()) {
             String site = mbr.leaving().get().word();
-            return refuse(
-                    "site " + site + " is being removed", "First: holdfast site remove " + site);
+            return refuse("site " + site + " is being removed", "First: holdfast site remove " + site);
         }
         if (mbr.sites().values().stream().anyMatch(nodes -> nodes.size() > 1)) {
-            return refuse(
-                    "a node can move only in a cluster with one node per site", KEEP_HOST_ADVICE);
+            return refuse("a node can move only in a cluster with one node per site", KEEP_HOST_ADVICE);
         }
         if (mbr.has(Site.WITNESS)) {
             return refuse(
@@ -54,10 +48,8 @@ public final class NodeMoveRules {
         return mbr.nodeAt(host)
                 .map(NodeAddress::id)
                 .filter(other -> !other.equals(node))
-                .flatMap(other ->
-                        refuse(
-                                host + " is, or was, the host of node " + other,
-                                "Choose another address, or a host name."));
+                .flatMap(other -> refuse(
+                        host + " is, or was, the host of node " + other, "Choose another address, or a host name."));
     }
 
     private static Optional<Refusal> refuse(String why, String advice) {

@@ -15,12 +15,7 @@ import java.util.UUID;
  * @param reason in the operator's words
  */
 public record PendingExpiry(
-        UUID id,
-        Optional<StateCommand.Expiring> piece,
-        long timeMicros,
-        long dueMicros,
-        String who,
-        String reason) {
+        UUID id, Optional<StateCommand.Expiring> piece, long timeMicros, long dueMicros, String who, String reason) {
     /** The reason of an expiry that retention has scheduled. */
     public static final String RETENTION_REASON = "its policy no longer keeps it";
 

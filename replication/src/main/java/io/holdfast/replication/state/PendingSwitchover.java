@@ -9,5 +9,4 @@ import io.holdfast.standard.Site;
  * @param sinceMicros the leader's time of SwitchPrepare, epoch microseconds
  * @param limitMillis the time within which its coordinator completes or aborts it; 0 if unspecified
  */
-public record PendingSwitchover(
-        Site target, long sinceMicros, String reason, String operator, long limitMillis) {}
+public record PendingSwitchover(Site target, long sinceMicros, String reason, String operator, long limitMillis) {}

@@ -15,8 +15,7 @@ import org.pcollections.TreePMap;
  * @param <K> keys, sorted by their natural order
  * @param <V> values
  */
-public final class PersistentMap<K extends Comparable<? super K>, V>
-        implements Iterable<Map.Entry<K, V>> {
+public final class PersistentMap<K extends Comparable<? super K>, V> implements Iterable<Map.Entry<K, V>> {
     private final TreePMap<K, V> map;
     private volatile @Nullable StateList<V> cachedList;
 
@@ -29,8 +28,7 @@ public final class PersistentMap<K extends Comparable<? super K>, V>
     }
 
     /** Copies a map in O(n). */
-    public static <K extends Comparable<? super K>, V> PersistentMap<K, V> copyOf(
-            SortedMap<K, V> sorted) {
+    public static <K extends Comparable<? super K>, V> PersistentMap<K, V> copyOf(SortedMap<K, V> sorted) {
         if (sorted.comparator() != null) {
             throw new IllegalArgumentException("the map is not in the natural order of its keys");
         }

@@ -41,28 +41,23 @@ public final class ReferentialIntegrity {
 
     private record ForeignKey(Resource.Type from, String key, Resource.Type to) {}
 
-    private static final List<ForeignKey> REFERENCES =
-            List.of(
-                    new ForeignKey(Resource.Type.CLIENT, "domainKey", Resource.Type.DOMAIN_KEY),
-                    new ForeignKey(Resource.Type.CLIENT, "group", Resource.Type.GROUP),
-                    new ForeignKey(Resource.Type.CLIENT, CATALOG_COLUMN, Resource.Type.CATALOG),
-                    new ForeignKey(Resource.Type.ALERT, "group", Resource.Type.GROUP),
-                    new ForeignKey(
-                            Resource.Type.PLAN,
-                            PlanResource.TEST_SCHEDULE_KEY,
-                            Resource.Type.SCHEDULE),
-                    new ForeignKey(Resource.Type.GROUP, "schedule", Resource.Type.SCHEDULE),
-                    new ForeignKey(Resource.Type.GROUP, "policy", Resource.Type.POLICY),
-                    new ForeignKey(Resource.Type.GROUP, "device", Resource.Type.DEVICE));
+    private static final List<ForeignKey> REFERENCES = List.of(
+            new ForeignKey(Resource.Type.CLIENT, "domainKey", Resource.Type.DOMAIN_KEY),
+            new ForeignKey(Resource.Type.CLIENT, "group", Resource.Type.GROUP),
+            new ForeignKey(Resource.Type.CLIENT, CATALOG_COLUMN, Resource.Type.CATALOG),
+            new ForeignKey(Resource.Type.ALERT, "group", Resource.Type.GROUP),
+            new ForeignKey(Resource.Type.PLAN, PlanResource.TEST_SCHEDULE_KEY, Resource.Type.SCHEDULE),
+            new ForeignKey(Resource.Type.GROUP, "schedule", Resource.Type.SCHEDULE),
+            new ForeignKey(Resource.Type.GROUP, "policy", Resource.Type.POLICY),
+            new ForeignKey(Resource.Type.GROUP, "device", Resource.Type.DEVICE));
 
     /** The info keys that determine retention, directly or by reference. */
-    private static final Set<String> RETENTION_KEYS =
-            Set.of(
-                    "group",
-                    "policy",
-                    PolicyResource.RETENTION,
-                    PolicyResource.RETENTION_DR,
-                    PolicyResource.DR_MAY_EXPIRE_FIRST);
+    private static final Set<String> RETENTION_KEYS = Set.of(
+            "group",
+            "policy",
+            PolicyResource.RETENTION,
+            PolicyResource.RETENTION_DR,
+            PolicyResource.DR_MAY_EXPIRE_FIRST);
 
     private ReferentialIntegrity() {}
 
@@ -77,11 +72,8 @@ public final class ReferentialIntegrity {
             return untilExpiry ? Optional.empty() : Optional.of("it is locked until expiry");
         }
         Duration lock = PolicyResource.lock(old.info());
-        Duration newLock =
-                untilExpiry ? PolicyResource.of(next).lock() : PolicyResource.lock(next.info());
-        return newLock.compareTo(lock) >= 0
-                ? Optional.empty()
-                : Optional.of("it is locked for " + Retention.of(lock));
+        Duration newLock = untilExpiry ? PolicyResource.of(next).lock() : PolicyResource.lock(next.info());
+        return newLock.compareTo(lock) >= 0 ? Optional.empty() : Optional.of("it is locked for " + Retention.of(lock));
     }
 
     /**
@@ -96,20 +88,19 @@ public final class ReferentialIntegrity {
 
     static boolean differsInRetention(Resource one, Resource other) {
         return RETENTION_KEYS.stream()
-                .anyMatch(key -> !Objects.equals(one.info().get(key), other.info().get(key)));
+                .anyMatch(
+                        key -> !Objects.equals(one.info().get(key), other.info().get(key)));
     }
 
     /** Sorts resources so that each follows those that it refers to. */
     public static List<Resource> inDependencyOrder(List<Resource> resources) {
         List<Resource> sorted = new ArrayList<>(resources);
-        sorted.sort(
-                Comparator.comparingInt(r ->
-                        switch (r.type()) {
-                            case PLAN -> 3;
-                            case CLIENT, ALERT -> 2;
-                            case GROUP -> 1;
-                            default -> 0;
-                        }));
+        sorted.sort(Comparator.comparingInt(r -> switch (r.type()) {
+            case PLAN -> 3;
+            case CLIENT, ALERT -> 2;
+            case GROUP -> 1;
+            default -> 0;
+        }));
         return sorted;
     }
 
@@ -117,23 +108,19 @@ public final class ReferentialIntegrity {
     static Optional<String> danglingReference(ClusterState state, Resource resource) {
         return REFERENCES.stream()
                 .filter(n -> n.from() == resource.type())
-                .flatMap(n ->
-                        referencedName(resource, n).stream()
-                                .filter(name -> state.resource(n.to(), name).isEmpty())
-                                .map(name -> n.to().word() + " '" + name + "'"))
+                .flatMap(n -> referencedName(resource, n).stream()
+                        .filter(name -> state.resource(n.to(), name).isEmpty())
+                        .map(name -> n.to().word() + " '" + name + "'"))
                 .findFirst()
-                .or(() ->
-                        clientsOfPlan(resource).stream()
-                                .filter(name ->
-                                        state.resource(Resource.Type.CLIENT, name).isEmpty())
-                                .map(name -> "client '" + name + "'")
-                                .findFirst());
+                .or(() -> clientsOfPlan(resource).stream()
+                        .filter(name ->
+                                state.resource(Resource.Type.CLIENT, name).isEmpty())
+                        .map(name -> "client '" + name + "'")
+                        .findFirst());
     }
 
     private static List<String> clientsOfPlan(Resource resource) {
-        return resource.type() == Resource.Type.PLAN
-                ? PlanResource.of(resource).clients()
-                : List.of();
+        return resource.type() == Resource.Type.PLAN ? PlanResource.of(resource).clients() : List.of();
     }
 
     /** The names that a resource refers to, by their type. */
@@ -141,27 +128,22 @@ public final class ReferentialIntegrity {
         Map<Resource.Type, String> names = new EnumMap<>(Resource.Type.class);
         REFERENCES.stream()
                 .filter(n -> n.from() == resource.type())
-                .forEach(n ->
-                        referencedName(resource, n).ifPresent(name -> names.put(n.to(), name)));
+                .forEach(n -> referencedName(resource, n).ifPresent(name -> names.put(n.to(), name)));
         return names;
     }
 
     /** Whether a returned site has made a retention change that this state lacks. */
     public static boolean lacksRetentionChange(ClusterState state, DivergentResource item) {
         Optional<Resource> ours =
-                state.resource(item.id())
-                        .map(VersionedResource::resource)
-                        .filter(r -> r.type() != Resource.Type.ALERT);
+                state.resource(item.id()).map(VersionedResource::resource).filter(r -> r.type() != Resource.Type.ALERT);
         return ours.isPresent()
                 && item.base().isPresent()
                 && item.theirs().isPresent()
                 && RETENTION_KEYS.stream()
-                        .anyMatch(key ->
-                                Stream.of(item.base().get(), ours.get())
-                                        .noneMatch(other ->
-                                                Objects.equals(
-                                                        other.info().get(key),
-                                                        item.theirs().get().info().get(key))));
+                        .anyMatch(key -> Stream.of(item.base().get(), ours.get())
+                                .noneMatch(other -> Objects.equals(
+                                        other.info().get(key),
+                                        item.theirs().get().info().get(key))));
     }
 
     private static Optional<String> referencedName(Resource resource, ForeignKey naming) {
@@ -177,26 +159,19 @@ public final class ReferentialIntegrity {
      * @param deleting whether it is deleted, not only renamed
      */
     static Optional<String> findUsage(ClusterState state, Resource resource, boolean deleting) {
-        Optional<String> byName =
-                REFERENCES.stream()
-                        .filter(n -> n.to() == resource.type())
-                        .flatMap(n ->
-                                state.resources(n.from()).stream()
-                                        .map(VersionedResource::resource)
-                                        .filter(r ->
-                                                referencedName(r, n)
-                                                        .equals(Optional.of(resource.name())))
-                                        .map(r -> r.type().word() + " '" + r.name() + "' names it"))
-                        .findFirst()
-                        .or(() ->
-                                state.resources(Resource.Type.PLAN).stream()
-                                        .map(VersionedResource::resource)
-                                        .filter(plan ->
-                                                resource.type() == Resource.Type.CLIENT
-                                                        && clientsOfPlan(plan)
-                                                                .contains(resource.name()))
-                                        .map(plan -> "plan '" + plan.name() + "' names it")
-                                        .findFirst());
+        Optional<String> byName = REFERENCES.stream()
+                .filter(n -> n.to() == resource.type())
+                .flatMap(n -> state.resources(n.from()).stream()
+                        .map(VersionedResource::resource)
+                        .filter(r -> referencedName(r, n).equals(Optional.of(resource.name())))
+                        .map(r -> r.type().word() + " '" + r.name() + "' names it"))
+                .findFirst()
+                .or(() -> state.resources(Resource.Type.PLAN).stream()
+                        .map(VersionedResource::resource)
+                        .filter(plan -> resource.type() == Resource.Type.CLIENT
+                                && clientsOfPlan(plan).contains(resource.name()))
+                        .map(plan -> "plan '" + plan.name() + "' names it")
+                        .findFirst());
         if (byName.isPresent()) {
             return byName;
         }
@@ -209,28 +184,24 @@ public final class ReferentialIntegrity {
         if (!deleting && resource.type() != Resource.Type.CATALOG) {
             return Optional.empty(); // pieces do not refer to their client or device by name
         }
-        Optional<String> open =
-                resource.type() == Resource.Type.CLIENT
-                        ? state.jobsOf(resource.id()).stream()
-                                .filter(j -> j.state() == JobState.OPEN || j.awaitsSuccessor())
-                                .map(j -> "job " + j.id() + " of it has not ended")
-                                .findFirst()
-                        : Optional.empty();
+        Optional<String> open = resource.type() == Resource.Type.CLIENT
+                ? state.jobsOf(resource.id()).stream()
+                        .filter(j -> j.state() == JobState.OPEN || j.awaitsSuccessor())
+                        .map(j -> "job " + j.id() + " of it has not ended")
+                        .findFirst()
+                : Optional.empty();
         if (open.isPresent()) {
             return open;
         }
-        long pieces =
-                state.jobs().stream()
-                        .filter(j -> j.expiredMicros() == 0)
-                        .flatMap(j -> j.row().stream())
-                        .filter(row -> refersTo(row, resource))
-                        .count();
+        long pieces = state.jobs().stream()
+                .filter(j -> j.expiredMicros() == 0)
+                .flatMap(j -> j.row().stream())
+                .filter(row -> refersTo(row, resource))
+                .count();
         return pieces == 0
                 ? Optional.empty()
                 : Optional.of(
-                        pieces
-                                + (pieces == 1 ? " piece needs it" : " pieces need it")
-                                + " until they have expired");
+                        pieces + (pieces == 1 ? " piece needs it" : " pieces need it") + " until they have expired");
     }
 
     private static boolean refersTo(CatalogRecord row, Resource resource) {

@@ -30,8 +30,7 @@ public final class ReplicationWaitRules {
     private static final String AGENT_PREFIX = "agent/";
     private static final int MAX_LISTED_CLIENTS = 5;
 
-    private static final DerivedValueCache.Key<Map<UUID, Long>> REVOKED_UNTIL_KEY =
-            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<Map<UUID, Long>> REVOKED_UNTIL_KEY = new DerivedValueCache.Key<>();
 
     private final ClusterState state;
 
@@ -42,23 +41,19 @@ public final class ReplicationWaitRules {
     public ReplicationWaitRules(ClusterState state) {
         this.state = state;
         var revocations = state.resources(Resource.Type.REVOCATION);
-        this.revokedUntil =
-                revocations.derived().get(REVOKED_UNTIL_KEY, () -> readRevocations(revocations));
+        this.revokedUntil = revocations.derived().get(REVOKED_UNTIL_KEY, () -> readRevocations(revocations));
     }
 
     private static Map<UUID, Long> readRevocations(List<VersionedResource> revocations) {
         Map<UUID, Long> revokedUntil = new HashMap<>();
         for (VersionedResource resource : revocations) {
-            RevocationResource.of(resource.resource())
-                    .line()
-                    .ifPresent(line -> {
-                        long second = line.until().getEpochSecond();
-                        line.subjects().stream()
-                                .filter(subject -> subject.startsWith(AGENT_PREFIX))
-                                .flatMap(agent ->
-                                        parseUuid(agent.substring(AGENT_PREFIX.length())).stream())
-                                .forEach(client -> revokedUntil.merge(client, second, Math::max));
-                    });
+            RevocationResource.of(resource.resource()).line().ifPresent(line -> {
+                long second = line.until().getEpochSecond();
+                line.subjects().stream()
+                        .filter(subject -> subject.startsWith(AGENT_PREFIX))
+                        .flatMap(agent -> parseUuid(agent.substring(AGENT_PREFIX.length())).stream())
+                        .forEach(client -> revokedUntil.merge(client, second, Math::max));
+            });
         }
         return revokedUntil;
     }
@@ -98,13 +93,9 @@ public final class ReplicationWaitRules {
         if (!isRevokedSince(row.client(), row.backupTimeMicros())) {
             return true;
         }
-        boolean wasProtected =
-                parseUuid(row.optional().getOrDefault("job", ""))
-                        .map(id ->
-                                state.job(id)
-                                        .map(JobRecord::isProtected)
-                                        .orElseGet(() -> state.isJobDropped(id)))
-                        .orElse(true);
+        boolean wasProtected = parseUuid(row.optional().getOrDefault("job", ""))
+                .map(id -> state.job(id).map(JobRecord::isProtected).orElseGet(() -> state.isJobDropped(id)))
+                .orElse(true);
         return wasProtected && !isLeftAtDr(row, site);
     }
 
@@ -123,8 +114,8 @@ public final class ReplicationWaitRules {
                 && state.failedOverStorages().stream()
                         .filter(move -> move.servedAt() != site && move.sinceMicros() <= began)
                         .filter(move -> move.isActive() || began <= move.overMicros())
-                        .anyMatch(move ->
-                                move.storage().equals(Identifier.parse(row.location()).endpoint()));
+                        .anyMatch(move -> move.storage()
+                                .equals(Identifier.parse(row.location()).endpoint()));
     }
 
     /** Describes how many of the pieces each client has, starting with the client that has the oldest. */

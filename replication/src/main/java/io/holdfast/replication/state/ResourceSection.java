@@ -38,14 +38,12 @@ final class ResourceSection extends ClusterStateSection {
     private Addresses addresses = new Addresses();
 
     /** A cache of the resources by type. States share it while no resource changes. */
-    private Map<Resource.Type, StateList<VersionedResource>> listsByType =
-            new ConcurrentHashMap<>();
+    private Map<Resource.Type, StateList<VersionedResource>> listsByType = new ConcurrentHashMap<>();
 
     /** A lazily built address map, shared by all states with the same addresses. */
     private static final class Addresses {
         /** The types of resources that the table is made of. */
-        static final Set<Resource.Type> TYPES =
-                Set.of(Resource.Type.REPLICATION, Resource.Type.CLIENT);
+        static final Set<Resource.Type> TYPES = Set.of(Resource.Type.REPLICATION, Resource.Type.CLIENT);
 
         private volatile @Nullable AddressMap table;
 
@@ -58,14 +56,13 @@ final class ResourceSection extends ClusterStateSection {
         private synchronized AddressMap build(ResourceSection resources) {
             AddressMap known = table;
             if (known == null) {
-                known =
-                        AddressMap.of(
-                                resources.ofType(Resource.Type.REPLICATION).stream()
-                                        .map(row -> ReplicationResource.of(row.resource()))
-                                        .toList(),
-                                resources.ofType(Resource.Type.CLIENT).stream()
-                                        .map(VersionedResource::asClient)
-                                        .toList());
+                known = AddressMap.of(
+                        resources.ofType(Resource.Type.REPLICATION).stream()
+                                .map(row -> ReplicationResource.of(row.resource()))
+                                .toList(),
+                        resources.ofType(Resource.Type.CLIENT).stream()
+                                .map(VersionedResource::asClient)
+                                .toList());
                 table = known;
             }
             return known;
@@ -91,10 +88,7 @@ final class ResourceSection extends ClusterStateSection {
             raised.put(
                     entry.getKey(),
                     new VersionedResource(
-                            old.resource(),
-                            old.version() + amount,
-                            old.retentionChangedMicros(),
-                            old.derived()));
+                            old.resource(), old.version() + amount, old.retentionChangedMicros(), old.derived()));
         }
         load(PersistentMap.copyOf(raised), idsByName);
     }
@@ -153,17 +147,14 @@ final class ResourceSection extends ClusterStateSection {
     /** Writes everything except the resources, which are numerous and written separately. */
     @Override
     void write(State.Builder builder) {
-        rescheduledMicros.forEach(e ->
-                builder.addReplannedBuilder()
-                        .setResource(uuid(e.getKey()))
-                        .setMicros(e.getValue()));
+        rescheduledMicros.forEach(
+                e -> builder.addReplannedBuilder().setResource(uuid(e.getKey())).setMicros(e.getValue()));
         for (FailoverBaseline fork : baselines) {
             var f = builder.addForksBuilder().setEpoch(epoch(fork.epoch()));
             for (var e : fork.base()) {
                 var base = f.addBaseBuilder().setId(uuid(e.getKey()));
                 e.getValue()
-                        .ifPresent(r ->
-                                base.setResource(resource(r.resource())).setVersion(r.version()));
+                        .ifPresent(r -> base.setResource(resource(r.resource())).setVersion(r.version()));
             }
         }
     }
@@ -171,9 +162,7 @@ final class ResourceSection extends ClusterStateSection {
     @Override
     void read(State proto) {
         proto.getReplannedList()
-                .forEach(r ->
-                        rescheduledMicros =
-                                rescheduledMicros.with(uuid(r.getResource()), r.getMicros()));
+                .forEach(r -> rescheduledMicros = rescheduledMicros.with(uuid(r.getResource()), r.getMicros()));
         baselines = proto.getForksList().stream().map(StateValueCodec::baseline).toList();
     }
 
@@ -181,8 +170,7 @@ final class ResourceSection extends ClusterStateSection {
         Resource resource = command.resource();
         Optional<VersionedResource> old = byId.get(resource.id());
         long version = old.map(VersionedResource::version).orElse(0L);
-        if (command.expectedVersion() != StateCommand.ANY_VERSION
-                && command.expectedVersion() != version) {
+        if (command.expectedVersion() != StateCommand.ANY_VERSION && command.expectedVersion() != version) {
             return versionMismatch(resource.id(), command.expectedVersion(), version);
         }
         if (isRevocation(old)) {
@@ -207,8 +195,7 @@ final class ResourceSection extends ClusterStateSection {
                             .formatted(resource.type().word(), resource.name(), holder.get()),
                     "Choose another name, or change that one.");
         }
-        Optional<String> missing =
-                ReferentialIntegrity.danglingReference(sections.view(), resource);
+        Optional<String> missing = ReferentialIntegrity.danglingReference(sections.view(), resource);
         if (missing.isPresent()) {
             return refused(
                     Code.CONFLICT,
@@ -216,8 +203,7 @@ final class ResourceSection extends ClusterStateSection {
                             .formatted(resource.type().word(), resource.name(), missing.get()),
                     "Make that first, or name another one.");
         }
-        Optional<String> locked =
-                old.flatMap(o -> ReferentialIntegrity.weakenedLock(o.resource(), resource));
+        Optional<String> locked = old.flatMap(o -> ReferentialIntegrity.weakenedLock(o.resource(), resource));
         if (locked.isPresent()) {
             return refused(
                     Code.CONFLICT,
@@ -226,14 +212,10 @@ final class ResourceSection extends ClusterStateSection {
         }
         Optional<Resource> renamed =
                 old.map(VersionedResource::resource).filter(o -> !o.name().equals(resource.name()));
-        Optional<CommandReply> refusal =
-                renamed.flatMap(o -> refuseIfInUse(o, "cannot be renamed", false))
-                        .or(() ->
-                                old.map(VersionedResource::resource)
-                                        .filter(o ->
-                                                ReferentialIntegrity.dropsKeySlots(o, resource))
-                                        .flatMap(
-                                                o -> refuseIfInUse(o, "cannot be changed", false)));
+        Optional<CommandReply> refusal = renamed.flatMap(o -> refuseIfInUse(o, "cannot be renamed", false))
+                .or(() -> old.map(VersionedResource::resource)
+                        .filter(o -> ReferentialIntegrity.dropsKeySlots(o, resource))
+                        .flatMap(o -> refuseIfInUse(o, "cannot be changed", false)));
         if (refusal.isPresent()) {
             return refusal.get();
         }
@@ -241,22 +223,16 @@ final class ResourceSection extends ClusterStateSection {
         idsByName = idsByName.with(named, resource.id());
         invalidateCaches(resource.type());
         saveBaseline(resource.id(), old);
-        long retentionChanged =
-                old.filter(o -> ReferentialIntegrity.differsInRetention(o.resource(), resource))
-                                .isPresent()
-                        ? nowMicros
-                        : old.map(VersionedResource::retentionChangedMicros).orElse(0L);
-        byId =
-                byId.with(
-                        resource.id(),
-                        new VersionedResource(resource, version + 1, retentionChanged));
+        long retentionChanged = old.filter(o -> ReferentialIntegrity.differsInRetention(o.resource(), resource))
+                        .isPresent()
+                ? nowMicros
+                : old.map(VersionedResource::retentionChangedMicros).orElse(0L);
+        byId = byId.with(resource.id(), new VersionedResource(resource, version + 1, retentionChanged));
         if (old.filter(o -> differsInSchedule(o.resource(), resource)).isPresent()) {
             rescheduledMicros = rescheduledMicros.with(resource.id(), nowMicros);
         }
         sections.alerts.onResourceWritten(resource);
-        sections.emit(
-                new StateChangeEvent.ResourceWritten(
-                        old.map(VersionedResource::resource), resource));
+        sections.emit(new StateChangeEvent.ResourceWritten(old.map(VersionedResource::resource), resource));
         if (resource.type() == Resource.Type.REVOCATION) {
             sections.jobs.onClientRevoked();
         }
@@ -265,18 +241,19 @@ final class ResourceSection extends ClusterStateSection {
 
     private static boolean differsInSchedule(Resource before, Resource after) {
         return Stream.of("group", "retired", "schedule", "cron", "zone", "level", "window")
-                .anyMatch(key -> !Objects.equals(before.info().get(key), after.info().get(key)));
+                .anyMatch(key ->
+                        !Objects.equals(before.info().get(key), after.info().get(key)));
     }
 
     CommandReply delete(StateCommand.DeleteResource command) {
         Optional<VersionedResource> old = byId.get(command.id());
         if (old.isEmpty()) {
-            return refused(
-                    Code.NOT_FOUND, "There is no resource " + command.id() + ".", "Check the id.");
+            return refused(Code.NOT_FOUND, "There is no resource " + command.id() + ".", "Check the id.");
         }
         if (command.expectedVersion() != StateCommand.ANY_VERSION
                 && command.expectedVersion() != old.get().version()) {
-            return versionMismatch(command.id(), command.expectedVersion(), old.get().version());
+            return versionMismatch(
+                    command.id(), command.expectedVersion(), old.get().version());
         }
         if (isRevocation(old)) {
             return refuseRevocationChange(old.get());
@@ -298,16 +275,12 @@ final class ResourceSection extends ClusterStateSection {
 
     private Optional<CommandReply> refuseIfInUse(Resource resource, String what, boolean deleting) {
         return ReferentialIntegrity.findUsage(sections.view(), resource, deleting)
-                .map(why ->
-                        refused(
-                                Code.CONFLICT,
-                                "Refused: %s '%s' %s: %s."
-                                        .formatted(
-                                                resource.type().word(), resource.name(), what, why),
-                                resource.type() == Resource.Type.CLIENT
-                                        ? "Retire it: holdfast client retire %s."
-                                                .formatted(resource.name())
-                                        : "Change first what needs it."));
+                .map(why -> refused(
+                        Code.CONFLICT,
+                        "Refused: %s '%s' %s: %s.".formatted(resource.type().word(), resource.name(), what, why),
+                        resource.type() == Resource.Type.CLIENT
+                                ? "Retire it: holdfast client retire %s.".formatted(resource.name())
+                                : "Change first what needs it."));
     }
 
     private static boolean isRevocation(Optional<VersionedResource> old) {
@@ -347,8 +320,7 @@ final class ResourceSection extends ClusterStateSection {
                         + (actual == 0
                                 ? " does not exist, version " + expected + " was expected."
                                 : " is at version %s, not %s"
-                                        .formatted(
-                                                actual, expected == 0 ? "new." : expected + ".")),
+                                        .formatted(actual, expected == 0 ? "new." : expected + ".")),
                 "Read it again and repeat the change.");
     }
 }

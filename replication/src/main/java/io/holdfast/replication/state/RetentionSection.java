@@ -53,13 +53,12 @@ final class RetentionSection extends ClusterStateSection {
                     .setReason(h.reason());
         }
         for (PendingExpiry e : pendingExpiries.valueList()) {
-            var ending =
-                    builder.addEndingsBuilder()
-                            .setId(uuid(e.id()))
-                            .setTimeMicros(e.timeMicros())
-                            .setDueMicros(e.dueMicros())
-                            .setWho(e.who())
-                            .setReason(e.reason());
+            var ending = builder.addEndingsBuilder()
+                    .setId(uuid(e.id()))
+                    .setTimeMicros(e.timeMicros())
+                    .setDueMicros(e.dueMicros())
+                    .setWho(e.who())
+                    .setReason(e.reason());
             e.piece().ifPresent(piece -> ending.setPiece(StateValueCodec.expiring(piece)));
         }
         for (GcRun r : gcRuns) {
@@ -82,44 +81,39 @@ final class RetentionSection extends ClusterStateSection {
     @Override
     void read(State proto) {
         for (var e : proto.getExpiriesList()) {
-            expiries =
-                    expiries.with(
+            expiries = expiries.with(
+                    uuid(e.getPiece()),
+                    new ExpiredPiece(
                             uuid(e.getPiece()),
-                            new ExpiredPiece(
-                                    uuid(e.getPiece()),
-                                    ChunkId.of(e.getHeader().toByteArray()),
-                                    uuid(e.getClient()),
-                                    optionalUuid(e.getJob()),
-                                    e.getTimeMicros(),
-                                    e.getWho(),
-                                    e.getReason(),
-                                    optionalSite(e.getOnlyAt())));
+                            ChunkId.of(e.getHeader().toByteArray()),
+                            uuid(e.getClient()),
+                            optionalUuid(e.getJob()),
+                            e.getTimeMicros(),
+                            e.getWho(),
+                            e.getReason(),
+                            optionalSite(e.getOnlyAt())));
         }
         for (var h : proto.getHoldsList()) {
-            holds =
-                    holds.with(
+            holds = holds.with(
+                    uuid(h.getId()),
+                    new LegalHold(
                             uuid(h.getId()),
-                            new LegalHold(
-                                    uuid(h.getId()),
-                                    optionalUuid(h.getPiece()),
-                                    optionalUuid(h.getClient()),
-                                    h.getTimeMicros(),
-                                    h.getWho(),
-                                    h.getReason()));
+                            optionalUuid(h.getPiece()),
+                            optionalUuid(h.getClient()),
+                            h.getTimeMicros(),
+                            h.getWho(),
+                            h.getReason()));
         }
         for (var e : proto.getEndingsList()) {
-            pendingExpiries =
-                    pendingExpiries.with(
+            pendingExpiries = pendingExpiries.with(
+                    uuid(e.getId()),
+                    new PendingExpiry(
                             uuid(e.getId()),
-                            new PendingExpiry(
-                                    uuid(e.getId()),
-                                    e.hasPiece()
-                                            ? Optional.of(StateValueCodec.expiring(e.getPiece()))
-                                            : Optional.empty(),
-                                    e.getTimeMicros(),
-                                    e.getDueMicros(),
-                                    e.getWho(),
-                                    e.getReason()));
+                            e.hasPiece() ? Optional.of(StateValueCodec.expiring(e.getPiece())) : Optional.empty(),
+                            e.getTimeMicros(),
+                            e.getDueMicros(),
+                            e.getWho(),
+                            e.getReason()));
         }
         gcRuns = proto.getGcRunsList().stream().map(RetentionSection::gcRun).toList();
     }
@@ -152,19 +146,19 @@ final class RetentionSection extends ClusterStateSection {
     private Optional<ExpiredPiece> nextExpiry(
             StateCommand.Expire command, StateCommand.Expiring expiring, long nowMicros) {
         Optional<ExpiredPiece> old = expiries.get(expiring.piece());
-        if (old.isPresent() && (old.get().isExpiredEverywhere() || command.onlyAt().isPresent())) {
+        if (old.isPresent()
+                && (old.get().isExpiredEverywhere() || command.onlyAt().isPresent())) {
             return Optional.empty();
         }
-        return Optional.of(
-                new ExpiredPiece(
-                        expiring.piece(),
-                        expiring.header(),
-                        expiring.client(),
-                        expiring.job(),
-                        nowMicros,
-                        command.who(),
-                        expiring.reason(),
-                        command.onlyAt()));
+        return Optional.of(new ExpiredPiece(
+                expiring.piece(),
+                expiring.header(),
+                expiring.client(),
+                expiring.job(),
+                nowMicros,
+                command.who(),
+                expiring.reason(),
+                command.onlyAt()));
     }
 
     private Optional<CommandReply> refuseIfHeld(StateCommand.Expiring expiring) {
@@ -228,19 +222,16 @@ final class RetentionSection extends ClusterStateSection {
     }
 
     private static PendingExpiry pending(
-            StateCommand.EndLater command,
-            UUID id,
-            Optional<StateCommand.Expiring> piece,
-            long nowMicros) {
-        return new PendingExpiry(
-                id, piece, nowMicros, command.dueMicros(), command.who(), command.reason());
+            StateCommand.EndLater command, UUID id, Optional<StateCommand.Expiring> piece, long nowMicros) {
+        return new PendingExpiry(id, piece, nowMicros, command.dueMicros(), command.who(), command.reason());
     }
 
     CommandReply cancelPending(StateCommand.TakeBack command, long nowMicros) {
         for (UUID id : command.ids()) {
             if (!pendingExpiries.containsKey(id)) {
-                boolean over =
-                        expiries.get(id).filter(ExpiredPiece::isExpiredEverywhere).isPresent();
+                boolean over = expiries.get(id)
+                        .filter(ExpiredPiece::isExpiredEverywhere)
+                        .isPresent();
                 return refused(
                         Code.NOT_FOUND,
                         over
@@ -269,8 +260,7 @@ final class RetentionSection extends ClusterStateSection {
             if (keeper.isPresent() && keeper.equals(sections.view().mbr().flatMap(Mbr::leaving))) {
                 return refused(
                         Code.CONFLICT,
-                        "Refused to leave piece %s to a site that is being removed."
-                                .formatted(expiring.piece()),
+                        "Refused to leave piece %s to a site that is being removed.".formatted(expiring.piece()),
                         "It stays at site local.");
             }
             if (keeper.isPresent()) {
@@ -298,14 +288,14 @@ final class RetentionSection extends ClusterStateSection {
             return refused(
                     Code.CONFLICT,
                     "Refused to expire %s pieces: %s expired ones are not gone from both sites yet, at most %s may wait."
-                            .formatted(
-                                    command.pieces().size(),
-                                    expiries.size(),
-                                    ClusterState.MAX_EXPIRIES),
+                            .formatted(command.pieces().size(), expiries.size(), ClusterState.MAX_EXPIRIES),
                     "See what holds up the collection: holdfast gc status");
         }
         if (kept > 0
-                && kept + expiries.values().filter(e -> !e.isExpiredEverywhere()).count()
+                && kept
+                                + expiries.values()
+                                        .filter(e -> !e.isExpiredEverywhere())
+                                        .count()
                         > ClusterState.MAX_KEPT_ELSEWHERE) {
             return refused(
                     Code.CONFLICT,
@@ -363,14 +353,8 @@ final class RetentionSection extends ClusterStateSection {
                     "Refused: there are " + ClusterState.MAX_HOLDS + " holds, which is the bound.",
                     "Release some, or hold a client instead of its pieces.");
         }
-        LegalHold hold =
-                new LegalHold(
-                        command.hold(),
-                        command.piece(),
-                        command.client(),
-                        nowMicros,
-                        command.who(),
-                        command.reason());
+        LegalHold hold = new LegalHold(
+                command.hold(), command.piece(), command.client(), nowMicros, command.who(), command.reason());
         holds = holds.with(command.hold(), hold);
         recordNote(nowMicros, command.who(), "hold: " + command.reason(), describeTarget(hold));
         return new Done(0);
@@ -409,9 +393,7 @@ final class RetentionSection extends ClusterStateSection {
                 return new Done(0);
             }
             boolean over =
-                    run.endedMicros() == 0
-                            && run.storage().equals(command.storage())
-                            && run.site() == command.site();
+                    run.endedMicros() == 0 && run.storage().equals(command.storage()) && run.site() == command.site();
             next.add(
                     over
                             ? run.withEnd(
@@ -424,24 +406,20 @@ final class RetentionSection extends ClusterStateSection {
                                     nowMicros)
                             : run);
         }
-        next.add(
-                new GcRun(
-                        command.run(),
-                        command.storage(),
-                        command.site(),
-                        command.work(),
-                        sections.site.epoch,
-                        command.node(),
-                        nowMicros,
-                        0,
-                        "",
-                        List.of(),
-                        0,
-                        0));
-        gcRuns =
-                List.copyOf(
-                        next.subList(
-                                Math.max(0, next.size() - ClusterState.MAX_GC_RUNS), next.size()));
+        next.add(new GcRun(
+                command.run(),
+                command.storage(),
+                command.site(),
+                command.work(),
+                sections.site.epoch,
+                command.node(),
+                nowMicros,
+                0,
+                "",
+                List.of(),
+                0,
+                0));
+        gcRuns = List.copyOf(next.subList(Math.max(0, next.size() - ClusterState.MAX_GC_RUNS), next.size()));
         return new Done(0);
     }
 

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The partially received snapshot that seeds a new lineage. */
 final class SeedSnapshotSection extends ClusterStateSection {
-    @Nullable MultipartLogValue partialSeed;
+    @Nullable
+    MultipartLogValue partialSeed;
 
     SeedSnapshotSection(StateSections sections) {
         super(sections);
@@ -35,13 +36,10 @@ final class SeedSnapshotSection extends ClusterStateSection {
         if (sections.site.epoch.n() > 0) {
             return refused(
                     Code.CONFLICT,
-                    "Refused a seed: this lineage has its state, in epoch %s."
-                            .formatted(sections.site.epoch),
+                    "Refused a seed: this lineage has its state, in epoch %s.".formatted(sections.site.epoch),
                     "Seed a new lineage.");
         }
-        partialSeed =
-                new MultipartLogValue(
-                        command.seed(), command.totalBytes(), command.sha256(), List.of());
+        partialSeed = new MultipartLogValue(command.seed(), command.totalBytes(), command.sha256(), List.of());
         return new Done(0);
     }
 
@@ -76,18 +74,13 @@ final class SeedSnapshotSection extends ClusterStateSection {
                 "Begin the seed again.");
     }
 
-    CommandReply end(
-            StateCommand.SeedEnd command,
-            long nowMicros,
-            long index,
-            Optional<ClusterState> expectedSeed) {
+    CommandReply end(StateCommand.SeedEnd command, long nowMicros, long index, Optional<ClusterState> expectedSeed) {
         MultipartLogValue seed = partialSeed;
         if (seed == null || !seed.id().equals(command.seed())) {
             return refuseUnknownSeed(command.seed());
         }
         ByteString bytes = ByteString.copyFrom(seed.chunks());
-        if (bytes.size() != seed.totalBytes()
-                || !ClusterState.sha256(bytes).equals(seed.sha256())) {
+        if (bytes.size() != seed.totalBytes() || !ClusterState.sha256(bytes).equals(seed.sha256())) {
             sections.keepChangesOnRefusal = true;
             partialSeed = null;
             return refused(
@@ -97,19 +90,16 @@ final class SeedSnapshotSection extends ClusterStateSection {
                     "Begin the seed again.");
         }
         ClusterState seedState =
-                expectedSeed
-                        .filter(k -> k.hash().equals(seed.sha256()))
-                        .orElseGet(() -> ClusterState.parse(bytes));
+                expectedSeed.filter(k -> k.hash().equals(seed.sha256())).orElseGet(() -> ClusterState.parse(bytes));
         int order = command.change().epoch().compareTo(seedState.epoch());
-        boolean completesSwitchover =
-                order == 0
-                        && !seedState.epochs().isEmpty()
-                        && seedState
-                                .epochs()
-                                .getLast()
-                                .change()
-                                .lineage()
-                                .equals(command.change().lineage());
+        boolean completesSwitchover = order == 0
+                && !seedState.epochs().isEmpty()
+                && seedState
+                        .epochs()
+                        .getLast()
+                        .change()
+                        .lineage()
+                        .equals(command.change().lineage());
         if (order < 0 || order == 0 && !completesSwitchover) {
             return refused(
                     Code.STALE_EPOCH,
@@ -127,8 +117,7 @@ final class SeedSnapshotSection extends ClusterStateSection {
             long nowMicros,
             long index,
             boolean completesSwitchover) {
-        PersistentMap<UUID, AuditAndReplySection.CachedReply> own =
-                sections.journal.repliesByOperation;
+        PersistentMap<UUID, AuditAndReplySection.CachedReply> own = sections.journal.repliesByOperation;
         sections.replaceWith(seedState);
         partialSeed = null;
         sections.divergence.uploads = PersistentMap.empty();
@@ -139,12 +128,11 @@ final class SeedSnapshotSection extends ClusterStateSection {
                 .sections()
                 .journal
                 .repliesByOperation
-                .forEach(e -> sections.journal.cacheReply(e.getKey(), index, e.getValue().reply()));
-        own.forEach(e ->
-                sections.journal.cacheReply(
-                        e.getKey(), e.getValue().index(), e.getValue().reply()));
-        sections.site.replicationStatus =
-                new ReplicationStatus(ReplicationStatus.Mode.ASYNC, nowMicros, 0);
+                .forEach(e -> sections.journal.cacheReply(
+                        e.getKey(), index, e.getValue().reply()));
+        own.forEach(e -> sections.journal.cacheReply(
+                e.getKey(), e.getValue().index(), e.getValue().reply()));
+        sections.site.replicationStatus = new ReplicationStatus(ReplicationStatus.Mode.ASYNC, nowMicros, 0);
         if (!completesSwitchover && seedState.isSeeded()) {
             sections.site.forcedFailoverMicros =
                     seedState.hasOneSite() ? 0 : nowMicros; // one site: nothing to reconcile

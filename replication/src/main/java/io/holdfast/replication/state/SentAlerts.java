@@ -27,8 +27,6 @@ public record SentAlerts(long messages, Epoch epoch, Map<String, Long> open) {
         sent.begun().forEach(key -> next.putIfAbsent(key, nowMicros));
         sent.ended().forEach(next::remove);
         return new SentAlerts(
-                Math.max(messages, sent.messages()),
-                sent.epoch().compareTo(epoch) > 0 ? sent.epoch() : epoch,
-                next);
+                Math.max(messages, sent.messages()), sent.epoch().compareTo(epoch) > 0 ? sent.epoch() : epoch, next);
     }
 }

@@ -26,13 +26,22 @@ import org.jspecify.annotations.Nullable;
 /** The state of the sites: the active site and since when, the nodes, replication status, and operators' settings. */
 final class SiteSection extends ClusterStateSection {
     Epoch epoch = ClusterState.NO_EPOCH;
-    @Nullable Mbr mbr;
+
+    @Nullable
+    Mbr mbr;
+
     List<EpochRecord> epochs = List.of();
     ReplicationStatus replicationStatus = new ReplicationStatus(ReplicationStatus.Mode.ASYNC, 0, 0);
     PersistentMap<UUID, String> suspendedClients = PersistentMap.empty();
-    @Nullable PendingSwitchover pendingSwitchover;
+
+    @Nullable
+    PendingSwitchover pendingSwitchover;
+
     List<PossiblyLostJob> lossLedger = List.of();
-    @Nullable AbandonedSite abandonedSite;
+
+    @Nullable
+    AbandonedSite abandonedSite;
+
     long forcedFailoverMicros;
     long recoveredMicros;
     boolean drNeverSynced;
@@ -56,9 +65,7 @@ final class SiteSection extends ClusterStateSection {
                 .setSinceMicros(replicationStatus.sinceMicros())
                 .setLastProtectedIndex(replicationStatus.lastProtectedIndex());
         for (EpochRecord e : epochs) {
-            builder.addEpochsBuilder()
-                    .setChange(epochChange(e.change()))
-                    .setTimeMicros(e.timeMicros());
+            builder.addEpochsBuilder().setChange(epochChange(e.change())).setTimeMicros(e.timeMicros());
         }
         Map<UUID, String> clients = new TreeMap<>();
         suspendedClients.forEach(e -> clients.put(e.getKey(), e.getValue()));
@@ -73,7 +80,9 @@ final class SiteSection extends ClusterStateSection {
                     .setLimitMillis(drain.limitMillis());
         }
         for (PossiblyLostJob entry : lossLedger) {
-            builder.addLossBuilder().setJob(uuid(entry.job())).setState(entry.atFork().name());
+            builder.addLossBuilder()
+                    .setJob(uuid(entry.job()))
+                    .setState(entry.atFork().name());
         }
         AbandonedSite lost = abandonedSite;
         if (lost != null) {
@@ -97,40 +106,26 @@ final class SiteSection extends ClusterStateSection {
     void read(State proto) {
         epoch = epoch(proto.getEpoch());
         mbr = proto.hasMbr() ? mbr(proto.getMbr()) : null;
-        replicationStatus =
-                new ReplicationStatus(
-                        ReplicationStatus.Mode.ofWord(proto.getRepl().getState()),
-                        proto.getRepl().getSinceMicros(),
-                        proto.getRepl().getLastProtectedIndex());
-        epochs =
-                proto.getEpochsList().stream()
-                        .map(e -> new EpochRecord(epochChange(e.getChange()), e.getTimeMicros()))
-                        .toList();
+        replicationStatus = new ReplicationStatus(
+                ReplicationStatus.Mode.ofWord(proto.getRepl().getState()),
+                proto.getRepl().getSinceMicros(),
+                proto.getRepl().getLastProtectedIndex());
+        epochs = proto.getEpochsList().stream()
+                .map(e -> new EpochRecord(epochChange(e.getChange()), e.getTimeMicros()))
+                .toList();
         proto.getSuspendedList()
-                .forEach(s ->
-                        suspendedClients =
-                                suspendedClients.with(uuid(s.getClient()), s.getReason()));
+                .forEach(s -> suspendedClients = suspendedClients.with(uuid(s.getClient()), s.getReason()));
         if (proto.hasDraining()) {
             var d = proto.getDraining();
-            pendingSwitchover =
-                    new PendingSwitchover(
-                            Site.ofWord(d.getTarget()),
-                            d.getSinceMicros(),
-                            d.getReason(),
-                            d.getOperator(),
-                            d.getLimitMillis());
+            pendingSwitchover = new PendingSwitchover(
+                    Site.ofWord(d.getTarget()), d.getSinceMicros(), d.getReason(), d.getOperator(), d.getLimitMillis());
         }
-        lossLedger =
-                proto.getLossList().stream()
-                        .map(l ->
-                                new PossiblyLostJob(
-                                        uuid(l.getJob()), JobState.ofWord(l.getState())))
-                        .toList();
+        lossLedger = proto.getLossList().stream()
+                .map(l -> new PossiblyLostJob(uuid(l.getJob()), JobState.ofWord(l.getState())))
+                .toList();
         if (proto.hasAbandoned()) {
             var a = proto.getAbandoned();
-            abandonedSite =
-                    new AbandonedSite(
-                            Site.ofWord(a.getSite()), a.getTimeMicros(), a.getWho(), a.getReason());
+            abandonedSite = new AbandonedSite(Site.ofWord(a.getSite()), a.getTimeMicros(), a.getWho(), a.getReason());
         }
         forcedFailoverMicros = proto.getForcedMicros();
         recoveredMicros = proto.getRecoveredMicros();
@@ -138,8 +133,7 @@ final class SiteSection extends ClusterStateSection {
         autoFailoverOff = proto.getAutoFailoverOff();
         ackPolicy = proto.getProtectionPolicy() ? AckPolicy.PROTECTION : AckPolicy.AVAILABILITY;
         autoFailoverRequires =
-                parseRequirement(proto.getAutoFailoverRequires())
-                        .orElse(FailoverProfile.Requires.METADATA);
+                parseRequirement(proto.getAutoFailoverRequires()).orElse(FailoverProfile.Requires.METADATA);
     }
 
     CommandReply setSuspended(StateCommand.SetSuspended command) {
@@ -160,11 +154,7 @@ final class SiteSection extends ClusterStateSection {
             return refuseForSingleSite("every write would be refused");
         }
         ackPolicy = command.policy();
-        recordNote(
-                nowMicros,
-                command.who(),
-                "ack policy " + command.policy().word() + ": " + command.reason(),
-                "");
+        recordNote(nowMicros, command.who(), "ack policy " + command.policy().word() + ": " + command.reason(), "");
         return new Done(0);
     }
 
@@ -191,8 +181,7 @@ final class SiteSection extends ClusterStateSection {
     /** Sets the replication status. SYNC ends a forced failover, and SYNC or CATCHUP reinstates an abandoned site. */
     CommandReply changeReplication(StateCommand.ReplStateChange command, long nowMicros) {
         if (replicationStatus.mode() != command.state().mode()) {
-            sections.emit(
-                    new StateChangeEvent.ReplicationChanged(replicationStatus, command.state()));
+            sections.emit(new StateChangeEvent.ReplicationChanged(replicationStatus, command.state()));
         }
         replicationStatus = command.state();
         if (replicationStatus.mode() == ReplicationStatus.Mode.SYNC) {
@@ -200,9 +189,8 @@ final class SiteSection extends ClusterStateSection {
             drNeverSynced = false;
         }
         AbandonedSite lost = abandonedSite;
-        boolean heard =
-                replicationStatus.mode() == ReplicationStatus.Mode.SYNC
-                        || replicationStatus.mode() == ReplicationStatus.Mode.CATCHUP;
+        boolean heard = replicationStatus.mode() == ReplicationStatus.Mode.SYNC
+                || replicationStatus.mode() == ReplicationStatus.Mode.CATCHUP;
         if (lost != null && heard) {
             abandonedSite = null;
             recordEvent(
@@ -219,12 +207,10 @@ final class SiteSection extends ClusterStateSection {
         if (command.epoch().compareTo(epoch) <= 0) {
             return refused(
                     Code.STALE_EPOCH,
-                    "Refused a change to epoch %s: the cluster is in epoch %s."
-                            .formatted(command.epoch(), epoch),
+                    "Refused a change to epoch %s: the cluster is in epoch %s.".formatted(command.epoch(), epoch),
                     "Take a higher epoch.");
         }
-        boolean same =
-                !epochs.isEmpty() && epochs.getLast().change().lineage().equals(command.lineage());
+        boolean same = !epochs.isEmpty() && epochs.getLast().change().lineage().equals(command.lineage());
         boolean takenBack = !same && epoch.n() > 0 && command.epoch().site() == epoch.site();
         if (takenBack) {
             sections.jobs.cancelOpenJobs(command.epoch(), nowMicros);
@@ -262,18 +248,16 @@ final class SiteSection extends ClusterStateSection {
 
     /** Puts the jobs at risk into the loss ledger, and cancels open jobs. */
     void interruptJobs(Epoch newEpoch, long nowMicros) {
-        lossLedger =
-                sections.view().jobsAtRisk().stream()
-                        .map(j -> new PossiblyLostJob(j.id(), j.state()))
-                        .toList();
+        lossLedger = sections.view().jobsAtRisk().stream()
+                .map(j -> new PossiblyLostJob(j.id(), j.state()))
+                .toList();
         sections.jobs.cancelOpenJobs(newEpoch, nowMicros);
     }
 
     /** @param completesSwitchover whether the epoch already began in the drained parent lineage */
     void beginEpoch(StateCommand.EpochChange command, long nowMicros, boolean completesSwitchover) {
         List<EpochRecord> history =
-                new ArrayList<>(
-                        completesSwitchover ? epochs.subList(0, epochs.size() - 1) : epochs);
+                new ArrayList<>(completesSwitchover ? epochs.subList(0, epochs.size() - 1) : epochs);
         history.add(new EpochRecord(command, nowMicros));
         epochs = List.copyOf(history);
         epoch = command.epoch();
@@ -303,8 +287,9 @@ final class SiteSection extends ClusterStateSection {
                     "Refused: a switchover to site " + drain.target().word() + " is under way.",
                     "Abort it first.");
         }
-        Optional<DivergenceReport> open =
-                sections.divergence.reports.stream().filter(DivergenceReport::isOpen).findFirst();
+        Optional<DivergenceReport> open = sections.divergence.reports.stream()
+                .filter(DivergenceReport::isOpen)
+                .findFirst();
         if (open.isPresent()) {
             return refused(
                     Code.CONFLICT,
@@ -317,13 +302,8 @@ final class SiteSection extends ClusterStateSection {
                     "Refused: site " + command.target().word() + " is active already.",
                     "Nothing needs to be done.");
         }
-        PendingSwitchover requested =
-                new PendingSwitchover(
-                        command.target(),
-                        nowMicros,
-                        command.reason(),
-                        command.operator(),
-                        command.limitMillis());
+        PendingSwitchover requested = new PendingSwitchover(
+                command.target(), nowMicros, command.reason(), command.operator(), command.limitMillis());
         if (drain == null) {
             pendingSwitchover = requested;
             recordNote(
@@ -356,9 +336,7 @@ final class SiteSection extends ClusterStateSection {
                     Code.CONFLICT,
                     "Refused: site "
                             + command.site().word()
-                            + (command.site() == Site.WITNESS
-                                    ? " stores no data."
-                                    : " is the active one."),
+                            + (command.site() == Site.WITNESS ? " stores no data." : " is the active one."),
                     "Abandon the other site.");
         }
         if (sections.view().hasOneSite()) {
@@ -375,8 +353,7 @@ final class SiteSection extends ClusterStateSection {
                             .formatted(command.site().word(), replicationStatus.mode()),
                     "Only a site that is lost is abandoned.");
         }
-        abandonedSite =
-                new AbandonedSite(command.site(), nowMicros, command.who(), command.reason());
+        abandonedSite = new AbandonedSite(command.site(), nowMicros, command.who(), command.reason());
         recordNote(
                 nowMicros,
                 command.who(),
@@ -391,12 +368,11 @@ final class SiteSection extends ClusterStateSection {
         if (drain == null) {
             return Optional.empty();
         }
-        return Optional.of(
-                refused(
-                        Code.DRAINING,
-                        "Refused %s: a switchover to site %s is under way."
-                                .formatted(what, drain.target().word()),
-                        "Start it again after the switchover."));
+        return Optional.of(refused(
+                Code.DRAINING,
+                "Refused %s: a switchover to site %s is under way."
+                        .formatted(what, drain.target().word()),
+                "Start it again after the switchover."));
     }
 
     private CommandReply refuseForSingleSite(String consequence) {

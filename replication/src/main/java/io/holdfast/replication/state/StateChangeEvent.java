@@ -15,8 +15,7 @@ public sealed interface StateChangeEvent {
     record JobChanged(Optional<JobRecord> before, JobRecord after) implements StateChangeEvent {}
 
     /** The replication status changed. */
-    record ReplicationChanged(ReplicationStatus before, ReplicationStatus after)
-            implements StateChangeEvent {}
+    record ReplicationChanged(ReplicationStatus before, ReplicationStatus after) implements StateChangeEvent {}
 
     /** An audit note was added, for an epoch change or an operator's action. */
     record Noted(AuditRecord record) implements StateChangeEvent {}

@@ -35,8 +35,7 @@ final class StateCodec {
     private static final int RESOURCE_TAG = State.RESOURCES_FIELD_NUMBER << 3 | MESSAGE_WIRE_TYPE;
     private static final int JOB_TAG = State.JOBS_FIELD_NUMBER << 3 | MESSAGE_WIRE_TYPE;
     private static final int OPERATION_TAG = State.OPERATIONS_FIELD_NUMBER << 3 | MESSAGE_WIRE_TYPE;
-    private static final ExtensionRegistryLite NO_EXTENSIONS =
-            ExtensionRegistryLite.getEmptyRegistry();
+    private static final ExtensionRegistryLite NO_EXTENSIONS = ExtensionRegistryLite.getEmptyRegistry();
 
     private StateCodec() {}
 
@@ -49,11 +48,10 @@ final class StateCodec {
         try {
             CodedOutputStream out = CodedOutputStream.newInstance(bytes);
             int written = 0;
-            for (var field :
-                    new TreeMap<>(
-                                    UnknownFieldSet.parseFrom(smallFields.build().toByteString())
-                                            .asMap())
-                            .entrySet()) {
+            for (var field : new TreeMap<>(
+                            UnknownFieldSet.parseFrom(smallFields.build().toByteString())
+                                    .asMap())
+                    .entrySet()) {
                 written = writeLargeFields(sections, written, field.getKey(), out);
                 field.getValue().writeTo(field.getKey(), out);
             }
@@ -70,8 +68,8 @@ final class StateCodec {
      *
      * @return {@code to}
      */
-    private static int writeLargeFields(
-            StateSections sections, int from, int to, CodedOutputStream out) throws IOException {
+    private static int writeLargeFields(StateSections sections, int from, int to, CodedOutputStream out)
+            throws IOException {
         if (from < State.RESOURCES_FIELD_NUMBER && State.RESOURCES_FIELD_NUMBER < to) {
             for (VersionedResource r : sections.resources.byId.values().toList()) {
                 out.writeMessage(
@@ -91,8 +89,7 @@ final class StateCodec {
         if (from < State.OPERATIONS_FIELD_NUMBER && State.OPERATIONS_FIELD_NUMBER < to) {
             for (var ordered : sections.journal.operationOrder) {
                 UUID operation = ordered.getValue();
-                Optional<AuditAndReplySection.CachedReply> known =
-                        sections.journal.repliesByOperation.get(operation);
+                Optional<AuditAndReplySection.CachedReply> known = sections.journal.repliesByOperation.get(operation);
                 if (known.isPresent()) {
                     out.writeMessage(
                             State.OPERATIONS_FIELD_NUMBER,
@@ -133,8 +130,7 @@ final class StateCodec {
      *
      * @return a message with the remaining fields
      */
-    private static State readLargeFields(ByteString bytes, StateSections sections)
-            throws IOException {
+    private static State readLargeFields(ByteString bytes, StateSections sections) throws IOException {
         SortedMap<UUID, VersionedResource> resources = new TreeMap<>();
         SortedMap<String, UUID> names = new TreeMap<>();
         SortedMap<UUID, JobRecord> jobs = new TreeMap<>();
@@ -145,39 +141,24 @@ final class StateCodec {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
                 case RESOURCE_TAG -> {
-                    var r =
-                            in.readMessage(
-                                    io.holdfast.replication.proto.cluster.v1.VersionedResource
-                                            .parser(),
-                                    NO_EXTENSIONS);
+                    var r = in.readMessage(
+                            io.holdfast.replication.proto.cluster.v1.VersionedResource.parser(), NO_EXTENSIONS);
                     Resource resource = resource(r.getResource());
-                    resources.put(
-                            resource.id(),
-                            new VersionedResource(resource, r.getVersion(), r.getRuledMicros()));
-                    names.put(
-                            ResourceSection.nameKey(resource.type(), resource.name()),
-                            resource.id());
+                    resources.put(resource.id(), new VersionedResource(resource, r.getVersion(), r.getRuledMicros()));
+                    names.put(ResourceSection.nameKey(resource.type(), resource.name()), resource.id());
                 }
                 case JOB_TAG -> {
-                    JobRecord job =
-                            jobRecord(
-                                    in.readMessage(
-                                            io.holdfast.replication.proto.cluster.v1.JobState
-                                                    .parser(),
-                                            NO_EXTENSIONS));
+                    JobRecord job = jobRecord(
+                            in.readMessage(io.holdfast.replication.proto.cluster.v1.JobState.parser(), NO_EXTENSIONS));
                     jobs.put(job.id(), job);
                 }
                 case OPERATION_TAG -> {
                     Remembered r = in.readMessage(Remembered.parser(), NO_EXTENSIONS);
                     UUID operation = uuid(r.getOperation());
                     if (operations.containsKey(operation)) {
-                        throw new FormatException(
-                                "remembered operations", operation.toString(), "each once");
+                        throw new FormatException("remembered operations", operation.toString(), "each once");
                     }
-                    operations.put(
-                            operation,
-                            new AuditAndReplySection.CachedReply(
-                                    r.getIndex(), reply(r.getReply())));
+                    operations.put(operation, new AuditAndReplySection.CachedReply(r.getIndex(), reply(r.getReply())));
                     order.put(new AuditAndReplySection.Ordered(r.getIndex(), operation), operation);
                 }
                 default -> rest.mergeFieldFrom(tag, in);

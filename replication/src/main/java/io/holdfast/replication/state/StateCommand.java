@@ -91,10 +91,8 @@ public sealed interface StateCommand {
             this(job, state, row, pieceHeader, totals, message, EndReason.OTHER, stored);
         }
 
-        public JobEnded withOutcome(
-                JobState otherState, String otherMessage, EndReason otherReason) {
-            return new JobEnded(
-                    job, otherState, row, pieceHeader, totals, otherMessage, otherReason, stored);
+        public JobEnded withOutcome(JobState otherState, String otherMessage, EndReason otherReason) {
+            return new JobEnded(job, otherState, row, pieceHeader, totals, otherMessage, otherReason, stored);
         }
     }
 
@@ -151,32 +149,13 @@ public sealed interface StateCommand {
                 EpochChangeKind kind,
                 String reason,
                 String operator) {
-            this(
-                    epoch,
-                    lineage,
-                    parentLineage,
-                    forkTerm,
-                    forkIndex,
-                    forkHash,
-                    kind,
-                    "",
-                    reason,
-                    operator,
-                    0);
+            this(epoch, lineage, parentLineage, forkTerm, forkIndex, forkHash, kind, "", reason, operator, 0);
         }
 
         /** The first epoch of a new cluster. */
         public static EpochChange first(Epoch epoch, UUID lineage, String operator) {
             return new EpochChange(
-                    epoch,
-                    lineage,
-                    Optional.empty(),
-                    0,
-                    0,
-                    ByteString.EMPTY,
-                    EpochChangeKind.FIRST,
-                    "init",
-                    operator);
+                    epoch, lineage, Optional.empty(), 0, 0, ByteString.EMPTY, EpochChangeKind.FIRST, "init", operator);
         }
     }
 
@@ -185,8 +164,7 @@ public sealed interface StateCommand {
      *
      * @param limitMillis see {@link PendingSwitchover}
      */
-    record SwitchPrepare(Site target, String reason, String operator, long limitMillis)
-            implements StateCommand {}
+    record SwitchPrepare(Site target, String reason, String operator, long limitMillis) implements StateCommand {}
 
     /** A planned switchover is given up, in the same epoch. */
     record SwitchAbort(String reason) implements StateCommand {}
@@ -259,8 +237,7 @@ public sealed interface StateCommand {
      * @param totalBytes the size of the serialized report
      * @param sha256 its hash
      */
-    record ReportBegin(String member, UUID report, long totalBytes, ByteString sha256)
-            implements StateCommand {}
+    record ReportBegin(String member, UUID report, long totalBytes, ByteString sha256) implements StateCommand {}
 
     /**
      * One part of a divergence report.
@@ -287,8 +264,7 @@ public sealed interface StateCommand {
      * @param servedAt the site whose store is used
      * @param lost jobs whose pieces were only there
      */
-    record StorageFailover(
-            Endpoint storage, Site servedAt, List<UUID> lost, String who, String reason)
+    record StorageFailover(Endpoint storage, Site servedAt, List<UUID> lost, String who, String reason)
             implements StateCommand {
         public StorageFailover {
             lost = List.copyOf(lost);
@@ -316,8 +292,7 @@ public sealed interface StateCommand {
      * @param onlyAt the site where they expire while the other keeps them; empty for both sites. If present, pieces that have
      *     already expired at either site are skipped
      */
-    record Expire(List<Expiring> pieces, String who, Optional<Site> onlyAt)
-            implements StateCommand {
+    record Expire(List<Expiring> pieces, String who, Optional<Site> onlyAt) implements StateCommand {
         /** Expires the pieces at both sites. */
         public Expire(List<Expiring> pieces, String who) {
             this(pieces, who, Optional.empty());
@@ -327,8 +302,7 @@ public sealed interface StateCommand {
             pieces = List.copyOf(pieces);
             ExpiredPiece.requireDataSite(onlyAt);
             if (pieces.size() > MAX_EXPIRING_PIECES) {
-                throw new FormatException(
-                        "expiry", pieces.size() + " pieces", "at most " + MAX_EXPIRING_PIECES);
+                throw new FormatException("expiry", pieces.size() + " pieces", "at most " + MAX_EXPIRING_PIECES);
             }
         }
     }
@@ -358,14 +332,12 @@ public sealed interface StateCommand {
      * @param hold to be released; empty: none
      * @param dueMicros leader's time, epoch microseconds
      */
-    record EndLater(
-            List<Expiring> pieces, Optional<UUID> hold, long dueMicros, String who, String reason)
+    record EndLater(List<Expiring> pieces, Optional<UUID> hold, long dueMicros, String who, String reason)
             implements StateCommand {
         public EndLater {
             pieces = List.copyOf(pieces);
             if (pieces.size() > MAX_EXPIRING_PIECES) {
-                throw new FormatException(
-                        "endings", pieces.size() + " pieces", "at most " + MAX_EXPIRING_PIECES);
+                throw new FormatException("endings", pieces.size() + " pieces", "at most " + MAX_EXPIRING_PIECES);
             }
         }
     }
@@ -378,8 +350,7 @@ public sealed interface StateCommand {
     }
 
     /** Adds a {@link LegalHold} on either one piece or all pieces of a client. Refused if the piece has expired. */
-    record HoldAdd(
-            UUID hold, Optional<UUID> piece, Optional<UUID> client, String who, String reason)
+    record HoldAdd(UUID hold, Optional<UUID> piece, Optional<UUID> client, String who, String reason)
             implements StateCommand {
         public HoldAdd {
             LegalHold.requirePieceOrClient(hold, piece, client);
@@ -404,12 +375,10 @@ public sealed interface StateCommand {
     record HoldRelease(UUID hold, String who, String reason) implements StateCommand {}
 
     /** Takes the garbage collection lease on a site's store, ending any unfinished run there. */
-    record GcBegin(UUID run, Endpoint storage, Site site, GcRun.Work work, String node)
-            implements StateCommand {}
+    record GcBegin(UUID run, Endpoint storage, Site site, GcRun.Work work, String node) implements StateCommand {}
 
     /** Records the outcome of a {@link GcRun}. */
-    record GcEnd(UUID run, String outcome, List<String> reasons, long frames, long bytes)
-            implements StateCommand {
+    record GcEnd(UUID run, String outcome, List<String> reasons, long frames, long bytes) implements StateCommand {
         public GcEnd {
             reasons = List.copyOf(reasons);
         }
@@ -423,8 +392,7 @@ public sealed interface StateCommand {
      *
      * @param requires the precondition for that ({@code auto-failover-requires}); empty leaves it unchanged
      */
-    record SetAutoFailover(
-            boolean on, Optional<FailoverProfile.Requires> requires, String who, String reason)
+    record SetAutoFailover(boolean on, Optional<FailoverProfile.Requires> requires, String who, String reason)
             implements StateCommand {
         String auditText() {
             return "automatic failover "

@@ -75,15 +75,7 @@ final class StateSections {
 
     private static List<ClusterStateSection> sectionsOf(StateSections s) {
         return List.of(
-                s.site,
-                s.resources,
-                s.jobs,
-                s.retention,
-                s.storages,
-                s.alerts,
-                s.divergence,
-                s.seeds,
-                s.journal);
+                s.site, s.resources, s.jobs, s.retention, s.storages, s.alerts, s.divergence, s.seeds, s.journal);
     }
 
     /** Returns a view of the state under construction, which callers must not retain. */
@@ -119,7 +111,7 @@ final class StateSections {
             case StateCommand.SetAutoFailover c -> site.setAutoFailover(c, now);
             case StateCommand.SetAckPolicy c -> site.setAckPolicy(c, now);
             case StateCommand.AuditNote c ->
-                    journal.add(new AuditRecord(now, site.epoch, c.who(), c.what(), c.subject()));
+                journal.add(new AuditRecord(now, site.epoch, c.who(), c.what(), c.subject()));
             case StateCommand.DeedsNoted c -> journal.appendDeeds(c, now);
             case StateCommand.SeedBegin c -> seeds.begin(c);
             case StateCommand.SeedChunk c -> seeds.appendChunk(c);

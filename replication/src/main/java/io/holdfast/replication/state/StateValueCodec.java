@@ -43,9 +43,7 @@ final class StateValueCodec {
     private StateValueCodec() {}
 
     static Optional<FailoverProfile.Requires> parseRequirement(String word) {
-        return word.isEmpty()
-                ? Optional.empty()
-                : Optional.of(FailoverProfile.Requires.ofWord(word));
+        return word.isEmpty() ? Optional.empty() : Optional.of(FailoverProfile.Requires.ofWord(word));
     }
 
     // Basic values
@@ -89,8 +87,7 @@ final class StateValueCodec {
     }
 
     static Endpoint endpoint(io.holdfast.replication.proto.cluster.v1.Endpoint p) {
-        return new Endpoint(
-                p.getHost(), p.getPort() == 0 ? OptionalInt.empty() : OptionalInt.of(p.getPort()));
+        return new Endpoint(p.getHost(), p.getPort() == 0 ? OptionalInt.empty() : OptionalInt.of(p.getPort()));
     }
 
     static Epoch epoch(long encoded) {
@@ -105,7 +102,8 @@ final class StateValueCodec {
         List<Text> texts = new ArrayList<>(map.size());
         boolean sorted = map instanceof SortedMap<String, String> s && s.comparator() == null;
         (sorted ? map : new TreeMap<>(map))
-                .forEach((k, v) -> texts.add(Text.newBuilder().setKey(k).setValue(v).build()));
+                .forEach((k, v) ->
+                        texts.add(Text.newBuilder().setKey(k).setValue(v).build()));
         return texts;
     }
 
@@ -117,8 +115,7 @@ final class StateValueCodec {
     }
 
     /** Returns the constant of this name, or throws a {@link FormatException}. */
-    static <E extends Enum<E>> E constant(
-            Class<E> type, String word, String what, String expected) {
+    static <E extends Enum<E>> E constant(Class<E> type, String word, String what, String expected) {
         try {
             return Enum.valueOf(type, word);
         } catch (IllegalArgumentException e) {
@@ -128,8 +125,7 @@ final class StateValueCodec {
 
     static void requireVersion(String what, int found, int supported) {
         if (found != supported) {
-            throw new UnknownVersionException(
-                    what, Integer.toString(found), Integer.toString(supported));
+            throw new UnknownVersionException(what, Integer.toString(found), Integer.toString(supported));
         }
     }
 
@@ -139,8 +135,7 @@ final class StateValueCodec {
 
     // Epoch changes
 
-    static io.holdfast.replication.proto.cluster.v1.EpochChange epochChange(
-            StateCommand.EpochChange c) {
+    static io.holdfast.replication.proto.cluster.v1.EpochChange epochChange(StateCommand.EpochChange c) {
         return io.holdfast.replication.proto.cluster.v1.EpochChange.newBuilder()
                 .setEpoch(epoch(c.epoch()))
                 .setLineage(uuid(c.lineage()))
@@ -162,8 +157,7 @@ final class StateValueCodec {
                 .build();
     }
 
-    static StateCommand.EpochChange epochChange(
-            io.holdfast.replication.proto.cluster.v1.EpochChange c) {
+    static StateCommand.EpochChange epochChange(io.holdfast.replication.proto.cluster.v1.EpochChange c) {
         return new StateCommand.EpochChange(
                 epoch(c.getEpoch()),
                 uuid(c.getLineage()),
@@ -185,32 +179,29 @@ final class StateValueCodec {
             case CHANGE_KIND_FORCED -> EpochChangeKind.FORCED;
             case CHANGE_KIND_AUTOMATIC -> EpochChangeKind.AUTOMATIC;
             case CHANGE_KIND_UNSPECIFIED, UNRECOGNIZED ->
-                    throw new UnknownVersionException(
-                            "a change of epoch", "1 with a kind added later", "1");
+                throw new UnknownVersionException("a change of epoch", "1 with a kind added later", "1");
         };
     }
 
     // Values of the standard
 
     static io.holdfast.replication.proto.cluster.v1.Mbr mbr(Mbr mbr) {
-        var b =
-                io.holdfast.replication.proto.cluster.v1.Mbr.newBuilder()
-                        .setCluster(uuid(mbr.cluster()))
-                        .setName(mbr.name())
-                        .setProfile(mbr.profile())
-                        .setChanges(mbr.revision() - 1)
-                        .setLeaving(mbr.leaving().map(Site::word).orElse(""))
-                        .setResourceDb(mbr.resourceDb())
-                        .setDefaultCatalog(mbr.defaultCatalog())
-                        .setMethodRepository(mbr.methodRepository())
-                        .setEpoch(epoch(mbr.epoch()))
-                        .setLineage(uuid(mbr.lineage()))
-                        .setChunking(
-                                io.holdfast.replication.proto.cluster.v1.Chunking.newBuilder()
-                                        .setMin(mbr.chunking().minBytes())
-                                        .setAverage(mbr.chunking().averageBytes())
-                                        .setMax(mbr.chunking().maxBytes())
-                                        .setNormalization(mbr.chunking().normalization()));
+        var b = io.holdfast.replication.proto.cluster.v1.Mbr.newBuilder()
+                .setCluster(uuid(mbr.cluster()))
+                .setName(mbr.name())
+                .setProfile(mbr.profile())
+                .setChanges(mbr.revision() - 1)
+                .setLeaving(mbr.leaving().map(Site::word).orElse(""))
+                .setResourceDb(mbr.resourceDb())
+                .setDefaultCatalog(mbr.defaultCatalog())
+                .setMethodRepository(mbr.methodRepository())
+                .setEpoch(epoch(mbr.epoch()))
+                .setLineage(uuid(mbr.lineage()))
+                .setChunking(io.holdfast.replication.proto.cluster.v1.Chunking.newBuilder()
+                        .setMin(mbr.chunking().minBytes())
+                        .setAverage(mbr.chunking().averageBytes())
+                        .setMax(mbr.chunking().maxBytes())
+                        .setNormalization(mbr.chunking().normalization()));
         for (Map.Entry<Site, List<NodeAddress>> site : new TreeMap<>(mbr.sites()).entrySet()) {
             var s = b.addSitesBuilder().setSite(site.getKey().code());
             for (NodeAddress n : site.getValue()) {
@@ -233,15 +224,14 @@ final class StateValueCodec {
             sites.put(
                     Site.ofCode(site.getSite()),
                     site.getNodesList().stream()
-                            .map(n ->
-                                    new NodeAddress(
-                                            n.getId(),
-                                            n.getHost(),
-                                            n.getRestPort(),
-                                            n.getRaftPort(),
-                                            n.getSitePort(),
-                                            Set.copyOf(n.getRolesList()),
-                                            n.getFormerHostsList()))
+                            .map(n -> new NodeAddress(
+                                    n.getId(),
+                                    n.getHost(),
+                                    n.getRestPort(),
+                                    n.getRaftPort(),
+                                    n.getSitePort(),
+                                    Set.copyOf(n.getRolesList()),
+                                    n.getFormerHostsList()))
                             .toList());
         }
         var c = p.getChunking();
@@ -262,22 +252,20 @@ final class StateValueCodec {
 
     static io.holdfast.replication.proto.cluster.v1.Resource resource(Resource r) {
         StoredResourceType stored = StoredResourceType.of(r);
-        var b =
-                io.holdfast.replication.proto.cluster.v1.Resource.newBuilder()
-                        .setId(uuid(r.id()))
-                        .setDomain(r.domain())
-                        .setCategory(r.category())
-                        .setName(stored.name())
-                        .setType(stored.type().name())
-                        .addAllInfo(texts(r.info()))
-                        .addAllOptional(texts(r.optional()));
+        var b = io.holdfast.replication.proto.cluster.v1.Resource.newBuilder()
+                .setId(uuid(r.id()))
+                .setDomain(r.domain())
+                .setCategory(r.category())
+                .setName(stored.name())
+                .setType(stored.type().name())
+                .addAllInfo(texts(r.info()))
+                .addAllOptional(texts(r.optional()));
         r.catalog().ifPresent(b::setCatalog);
         return b.build();
     }
 
     static Resource resource(io.holdfast.replication.proto.cluster.v1.Resource p) {
-        StoredResourceType read =
-                new StoredResourceType(resourceType(p.getType()), p.getName()).migrated();
+        StoredResourceType read = new StoredResourceType(resourceType(p.getType()), p.getName()).migrated();
         return new Resource(
                 uuid(p.getId()),
                 p.getDomain(),
@@ -295,19 +283,15 @@ final class StateValueCodec {
                 return type;
             }
         }
-        throw new UnknownVersionException(
-                "a resource of type " + word, "1", "the types of its own version");
+        throw new UnknownVersionException("a resource of type " + word, "1", "the types of its own version");
     }
 
     static io.holdfast.replication.proto.cluster.v1.Job job(Job job) {
-        var b =
-                io.holdfast.replication.proto.cluster.v1.Job.newBuilder()
-                        .setId(uuid(job.id()))
-                        .setParent(optionalUuid(job.parent()));
+        var b = io.holdfast.replication.proto.cluster.v1.Job.newBuilder()
+                .setId(uuid(job.id()))
+                .setParent(optionalUuid(job.parent()));
         for (Job.Pair pair : job.pairs()) {
-            b.addPairsBuilder()
-                    .setInput(identifier(pair.input()))
-                    .setOutput(identifier(pair.output()));
+            b.addPairsBuilder().setInput(identifier(pair.input())).setOutput(identifier(pair.output()));
         }
         return b.build();
     }
@@ -317,23 +301,20 @@ final class StateValueCodec {
                 uuid(p.getId()),
                 optionalUuid(p.getParent()),
                 p.getPairsList().stream()
-                        .map(pair ->
-                                new Job.Pair(
-                                        identifier(pair.getInput()), identifier(pair.getOutput())))
+                        .map(pair -> new Job.Pair(identifier(pair.getInput()), identifier(pair.getOutput())))
                         .toList());
     }
 
     private static io.holdfast.replication.proto.cluster.v1.Identifier identifier(Identifier id) {
-        var b =
-                io.holdfast.replication.proto.cluster.v1.Identifier.newBuilder()
-                        .setEndpoint(endpoint(id.endpoint()))
-                        .setMethod(id.method())
-                        .setLocation(id.location());
+        var b = io.holdfast.replication.proto.cluster.v1.Identifier.newBuilder()
+                .setEndpoint(endpoint(id.endpoint()))
+                .setMethod(id.method())
+                .setLocation(id.location());
         for (Identifier.Param param : id.params()) {
             switch (param) {
                 case Identifier.Param.Positional p -> b.addParamsBuilder().setValue(p.value());
                 case Identifier.Param.KeyValue p ->
-                        b.addParamsBuilder().setKey(p.key()).setValue(p.value());
+                    b.addParamsBuilder().setKey(p.key()).setValue(p.value());
             }
         }
         return b.build();
@@ -423,30 +404,28 @@ final class StateValueCodec {
     }
 
     static StorePosition position(io.holdfast.replication.proto.cluster.v1.StorePosition p) {
-        return new StorePosition(
-                uuid(p.getIncarnation()), new LogPosition(p.getPack(), p.getOffset()));
+        return new StorePosition(uuid(p.getIncarnation()), new LogPosition(p.getPack(), p.getOffset()));
     }
 
     static io.holdfast.replication.proto.cluster.v1.JobState jobRecord(JobRecord j) {
         StoredEnd end = StoredEnd.of(j.state(), j.message(), j.reason());
-        var b =
-                io.holdfast.replication.proto.cluster.v1.JobState.newBuilder()
-                        .setJob(job(j.job()))
-                        .setKind(j.kind())
-                        .setClient(uuid(j.client()))
-                        .setLevel(j.level())
-                        .setEpoch(epoch(j.epoch()))
-                        .setOpenedMicros(j.openedMicros())
-                        .setState(j.state().name())
-                        .setEndedMicros(j.endedMicros())
-                        .setTotals(totals(j.totals()))
-                        .setMessage(end.message())
-                        .setReason(end.reason())
-                        .setProtectedMicros(j.protectedMicros())
-                        .setRecovered(j.recovered())
-                        .setExpiredMicros(j.expiredMicros())
-                        .setContinues(optionalUuid(j.continues()))
-                        .setContinuedBy(optionalUuid(j.continuedBy()));
+        var b = io.holdfast.replication.proto.cluster.v1.JobState.newBuilder()
+                .setJob(job(j.job()))
+                .setKind(j.kind())
+                .setClient(uuid(j.client()))
+                .setLevel(j.level())
+                .setEpoch(epoch(j.epoch()))
+                .setOpenedMicros(j.openedMicros())
+                .setState(j.state().name())
+                .setEndedMicros(j.endedMicros())
+                .setTotals(totals(j.totals()))
+                .setMessage(end.message())
+                .setReason(end.reason())
+                .setProtectedMicros(j.protectedMicros())
+                .setRecovered(j.recovered())
+                .setExpiredMicros(j.expiredMicros())
+                .setContinues(optionalUuid(j.continues()))
+                .setContinuedBy(optionalUuid(j.continuedBy()));
         j.row().ifPresent(r -> b.setRow(row(r)));
         j.pieceHeader().ifPresent(h -> b.setPieceHeader(ByteString.copyFrom(h.bytes())));
         j.stored().ifPresent(s -> b.setStored(position(s)));
@@ -504,14 +483,11 @@ final class StateValueCodec {
     static FailoverBaseline baseline(Fork p) {
         PersistentMap<UUID, Optional<VersionedResource>> base = PersistentMap.empty();
         for (var b : p.getBaseList()) {
-            base =
-                    base.with(
-                            uuid(b.getId()),
-                            b.hasResource()
-                                    ? Optional.of(
-                                            new VersionedResource(
-                                                    resource(b.getResource()), b.getVersion()))
-                                    : Optional.empty());
+            base = base.with(
+                    uuid(b.getId()),
+                    b.hasResource()
+                            ? Optional.of(new VersionedResource(resource(b.getResource()), b.getVersion()))
+                            : Optional.empty());
         }
         return new FailoverBaseline(epoch(p.getEpoch()), base);
     }
@@ -527,8 +503,7 @@ final class StateValueCodec {
     }
 
     static AuditRecord audit(io.holdfast.replication.proto.cluster.v1.AuditRecord a) {
-        return new AuditRecord(
-                a.getTimeMicros(), epoch(a.getEpoch()), a.getWho(), a.getWhat(), a.getSubject());
+        return new AuditRecord(a.getTimeMicros(), epoch(a.getEpoch()), a.getWho(), a.getWhat(), a.getSubject());
     }
 
     // Replies
@@ -538,11 +513,11 @@ final class StateValueCodec {
         switch (reply) {
             case CommandReply.Done d -> b.getDoneBuilder().setVersion(d.version());
             case CommandReply.Refused r ->
-                    b.getRefusedBuilder()
-                            .setCode(r.code().name())
-                            .setMessage(r.message())
-                            .setNext(r.next())
-                            .setEpoch(epoch(r.epoch()));
+                b.getRefusedBuilder()
+                        .setCode(r.code().name())
+                        .setMessage(r.message())
+                        .setNext(r.next())
+                        .setEpoch(epoch(r.epoch()));
         }
         return b.build();
     }
@@ -551,13 +526,12 @@ final class StateValueCodec {
         return switch (p.getOutcomeCase()) {
             case DONE -> new CommandReply.Done(p.getDone().getVersion());
             case REFUSED ->
-                    new CommandReply.Refused(
-                            code(p.getRefused().getCode()),
-                            p.getRefused().getMessage(),
-                            p.getRefused().getNext(),
-                            epoch(p.getRefused().getEpoch()));
-            case OUTCOME_NOT_SET ->
-                    throw new FormatException("reply", p.toString(), "done or refused");
+                new CommandReply.Refused(
+                        code(p.getRefused().getCode()),
+                        p.getRefused().getMessage(),
+                        p.getRefused().getNext(),
+                        epoch(p.getRefused().getEpoch()));
+            case OUTCOME_NOT_SET -> throw new FormatException("reply", p.toString(), "done or refused");
         };
     }
 
@@ -570,12 +544,10 @@ final class StateValueCodec {
     static List<Suspension> suspensions(Map<UUID, String> clients) {
         List<Suspension> list = new ArrayList<>();
         new TreeMap<>(clients)
-                .forEach((id, why) ->
-                        list.add(
-                                Suspension.newBuilder()
-                                        .setClient(uuid(id))
-                                        .setReason(why)
-                                        .build()));
+                .forEach((id, why) -> list.add(Suspension.newBuilder()
+                        .setClient(uuid(id))
+                        .setReason(why)
+                        .build()));
         return list;
     }
 }

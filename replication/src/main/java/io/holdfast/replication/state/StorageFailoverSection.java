@@ -40,17 +40,16 @@ final class StorageFailoverSection extends ClusterStateSection {
     void read(State proto) {
         for (var m : proto.getStorageMovesList()) {
             Endpoint storage = endpoint(m.getStorage());
-            failoversByAddress =
-                    failoversByAddress.with(
-                            storage.toString(),
-                            new FailedOverStorage(
-                                    storage,
-                                    Site.ofWord(m.getServedAt()),
-                                    m.getSinceMicros(),
-                                    m.getWho(),
-                                    m.getReason(),
-                                    uuids(m.getLostList()),
-                                    m.getOverMicros()));
+            failoversByAddress = failoversByAddress.with(
+                    storage.toString(),
+                    new FailedOverStorage(
+                            storage,
+                            Site.ofWord(m.getServedAt()),
+                            m.getSinceMicros(),
+                            m.getWho(),
+                            m.getReason(),
+                            uuids(m.getLostList()),
+                            m.getOverMicros()));
         }
     }
 
@@ -63,28 +62,22 @@ final class StorageFailoverSection extends ClusterStateSection {
                     : refused(
                             Code.CONFLICT,
                             "Refused: storage %s is served at site %s already."
-                                    .formatted(command.storage(), before.get().servedAt().word()),
+                                    .formatted(
+                                            command.storage(),
+                                            before.get().servedAt().word()),
                             "Bring it home first: holdfast storage failback " + command.storage());
         }
         List<UUID> lost = new ArrayList<>(before.map(FailedOverStorage::lost).orElse(List.of()));
         command.lost().stream().filter(id -> !lost.contains(id)).forEach(lost::add);
-        failoversByAddress =
-                failoversByAddress.with(
-                        key,
-                        new FailedOverStorage(
-                                command.storage(),
-                                command.servedAt(),
-                                nowMicros,
-                                command.who(),
-                                command.reason(),
-                                lost,
-                                0));
+        failoversByAddress = failoversByAddress.with(
+                key,
+                new FailedOverStorage(
+                        command.storage(), command.servedAt(), nowMicros, command.who(), command.reason(), lost, 0));
         recordNote(
                 nowMicros,
                 command.who(),
                 "storage lost, served at site %s, %s pieces lost: %s"
-                        .formatted(
-                                command.servedAt().word(), command.lost().size(), command.reason()),
+                        .formatted(command.servedAt().word(), command.lost().size(), command.reason()),
                 key);
         return new Done(0);
     }
@@ -102,19 +95,18 @@ final class StorageFailoverSection extends ClusterStateSection {
         if (!move.isActive()) {
             return new Done(0);
         }
-        failoversByAddress =
-                failoversByAddress.with(
-                        key,
-                        new FailedOverStorage(
-                                move.storage(),
-                                move.servedAt(),
-                                move.sinceMicros(),
-                                move.who(),
-                                move.reason(),
-                                move.lost().stream()
-                                        .filter(id -> !command.found().contains(id))
-                                        .toList(),
-                                nowMicros));
+        failoversByAddress = failoversByAddress.with(
+                key,
+                new FailedOverStorage(
+                        move.storage(),
+                        move.servedAt(),
+                        move.sinceMicros(),
+                        move.who(),
+                        move.reason(),
+                        move.lost().stream()
+                                .filter(id -> !command.found().contains(id))
+                                .toList(),
+                        nowMicros));
         recordNote(nowMicros, command.who(), "storage is home again", key);
         return new Done(0);
     }

@@ -16,16 +16,13 @@ import java.util.regex.Pattern;
 record StoredEnd(String message, String reason) {
     private static final Pattern REASON_SUFFIX = Pattern.compile(" \\[reason: ([a-z-]+)]\\z");
 
-    private static final List<Map.Entry<Pattern, EndReason>> OLD_WORDINGS =
-            List.of(
-                    wording("Interrupted(:| by the change)", EndReason.INTERRUPTED),
-                    wording(
-                            "The agent (did not answer|has not reported)",
-                            EndReason.AGENT_UNREACHABLE),
-                    wording("The agent (was stopped|restarted)", EndReason.AGENT_STOPPED),
-                    wording("Storage \\S+ does not answer", EndReason.STORAGE_UNREACHABLE),
-                    wording(".*is damaged; nothing was restored", EndReason.OTHER),
-                    wording("Refused\\b|.*; nothing was restored", EndReason.REFUSED));
+    private static final List<Map.Entry<Pattern, EndReason>> OLD_WORDINGS = List.of(
+            wording("Interrupted(:| by the change)", EndReason.INTERRUPTED),
+            wording("The agent (did not answer|has not reported)", EndReason.AGENT_UNREACHABLE),
+            wording("The agent (was stopped|restarted)", EndReason.AGENT_STOPPED),
+            wording("Storage \\S+ does not answer", EndReason.STORAGE_UNREACHABLE),
+            wording(".*is damaged; nothing was restored", EndReason.OTHER),
+            wording("Refused\\b|.*; nothing was restored", EndReason.REFUSED));
 
     private static Map.Entry<Pattern, EndReason> wording(String start, EndReason reason) {
         return Map.entry(Pattern.compile("(Its agent says: )?(" + start + ")"), reason);

@@ -8,12 +8,11 @@ import java.util.Map;
  * with a word before the name. Both forms are read. The old one is still written, because a node of 0.4 stops at an unknown type.
  */
 record StoredResourceType(Resource.Type type, String name) {
-    private static final Map<Resource.Type, String> NOTE_PREFIXES =
-            Map.of(
-                    Resource.Type.BACKUP_MARKS, "marks ",
-                    Resource.Type.MACHINES_IN_SERVICE, "machines ",
-                    Resource.Type.FOUND_GUESTS, "guests ",
-                    Resource.Type.LATE_BACKUP, "late ");
+    private static final Map<Resource.Type, String> NOTE_PREFIXES = Map.of(
+            Resource.Type.BACKUP_MARKS, "marks ",
+            Resource.Type.MACHINES_IN_SERVICE, "machines ",
+            Resource.Type.FOUND_GUESTS, "guests ",
+            Resource.Type.LATE_BACKUP, "late ");
 
     static StoredResourceType of(Resource resource) {
         String prefix = NOTE_PREFIXES.get(resource.type());

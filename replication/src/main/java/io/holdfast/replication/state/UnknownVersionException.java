@@ -6,8 +6,7 @@ package io.holdfast.replication.state;
  */
 public final class UnknownVersionException extends RuntimeException {
     public UnknownVersionException(String what, String found, String supported) {
-        super(
-                "Cannot read %s of version %s; this program knows %s. Start a newer version of Holdfast on this node."
-                        .formatted(what, found, supported));
+        super("Cannot read %s of version %s; this program knows %s. Start a newer version of Holdfast on this node."
+                .formatted(what, found, supported));
     }
 }

@@ -27,8 +27,7 @@ public record VersionedResource(
         this(resource, version, 0);
     }
 
-    private static final DerivedValueCache.Key<ClientResource> CLIENT_KEY =
-            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<ClientResource> CLIENT_KEY = new DerivedValueCache.Key<>();
 
     /** Parses the resource as a client. Cached per version, because its addresses and rules are slow to validate. */
     public ClientResource asClient() {

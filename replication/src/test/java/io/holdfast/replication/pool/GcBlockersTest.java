@@ -27,7 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 class GcBlockersTest {
     private static final Pattern EXPIRE = Pattern.compile("holdfast expire((?: [0-9a-f-]{36})+)");
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private final TestFrames.Piece piece = TestFrames.piece(1, 30, 200);
     private final TestFrames.Piece garbage = TestFrames.piece(90, 10, 200);
@@ -75,8 +76,7 @@ class GcBlockersTest {
         pool.settle();
         pool.collect();
         return garbage.below().stream()
-                .noneMatch(frame ->
-                        pool.running().stream().anyMatch(one -> one.store.holds(Frame.id(frame))));
+                .noneMatch(frame -> pool.running().stream().anyMatch(one -> one.store.holds(Frame.id(frame))));
     }
 
     private String refusal() {
@@ -87,8 +87,7 @@ class GcBlockersTest {
     private String told(String node) {
         PoolRebalancer member = pool.at(node).leveller;
         String status = String.join("\n", member.problems());
-        assertThat(expiredBy(String.join("\n", member.sweepBlockers())))
-                .isEqualTo(expiredBy(status));
+        assertThat(expiredBy(String.join("\n", member.sweepBlockers()))).isEqualTo(expiredBy(status));
         return status;
     }
 
@@ -133,9 +132,7 @@ class GcBlockersTest {
             backUp(TestFrames.piece(i, piece.chunks().subList(0, 1)));
         }
         pool.at("a").rot(piece.chunks().getFirst());
-        assertThat(refusal())
-                .contains("40 backups", "the first 30")
-                .hasSizeLessThan(BrokenBackups.MAX_CHARS);
+        assertThat(refusal()).contains("40 backups", "the first 30").hasSizeLessThan(BrokenBackups.MAX_CHARS);
         type(refusal());
         assertThat(expiredBy(refusal())).hasSize(10);
     }
@@ -157,7 +154,9 @@ class GcBlockersTest {
         pool.at("a").rot(piece.chunks().getFirst());
 
         assertThat(collectsGarbage()).isTrue();
-        assertThat(pool.at("a").store.damagedFrames()).as("still to be repaired").isOne();
+        assertThat(pool.at("a").store.damagedFrames())
+                .as("still to be repaired")
+                .isOne();
         assertThat(piece.chunks().subList(1, 30))
                 .allMatch(frame -> pool.at("a").store.holds(Frame.id(frame)));
     }
@@ -167,9 +166,7 @@ class GcBlockersTest {
         pool.held.add(backUp(piece));
         TestFrames.Piece locked = lockedCopy();
         pool.at("a").rot(piece.node());
-        assertThat(refusal())
-                .contains(id(piece), "holdfast hold list")
-                .doesNotContain("holdfast expire");
+        assertThat(refusal()).contains(id(piece), "holdfast hold list").doesNotContain("holdfast expire");
 
         pool.held.clear();
         pool.at("a").rot(locked.node());

@@ -35,7 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** What one compromised client cannot do to a pool of a, b and c, and which pieces a backup builds on there. */
 @Tag("slow")
 class PoolCompromisedClientTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private TestPool pool;
     private final TestFrames.Piece guess = TestFrames.ofAnother(1, 30, 20);
     private final ChunkId header = Frame.id(guess.header());
@@ -86,26 +88,24 @@ class PoolCompromisedClientTest {
         try (TestPool.Job job = pool.begin(guess, List.of())) {
             job.send(guess.below());
             pool.at(other).reads = _ -> walked.complete(null);
-            pool.at(asked).reads =
-                    _ -> {
-                        pool.at(asked).reads = _ -> {};
-                        walked.join();
-                        // Waits for the client's turn there, so the proof is over.
-                        assertThat(missingAt(job, other)).isFalse();
-                        var _ = pool.at(other).service.endJobs(List.of(id));
-                    };
+            pool.at(asked).reads = _ -> {
+                pool.at(asked).reads = _ -> {};
+                walked.join();
+                // Waits for the client's turn there, so the proof is over.
+                assertThat(missingAt(job, other)).isFalse();
+                var _ = pool.at(other).service.endJobs(List.of(id));
+            };
             assertThat(job.commit(guess)).isNotEmpty();
         }
         assertThat(pool.running()).noneMatch(member -> member.store.holds(header));
     }
 
     private boolean missingAt(TestPool.Job job, String member) {
-        ChunkId own =
-                guess.chunks().stream()
-                        .map(Frame::id)
-                        .filter(id -> pool.record.map().isOwner(member, id.prefix()))
-                        .findFirst()
-                        .orElseThrow();
+        ChunkId own = guess.chunks().stream()
+                .map(Frame::id)
+                .filter(id -> pool.record.map().isOwner(member, id.prefix()))
+                .findFirst()
+                .orElseThrow();
         try {
             return job.pool().missing(job.session(), List.of(own)).get(0);
         } catch (RemoteException e) {
@@ -146,7 +146,8 @@ class PoolCompromisedClientTest {
     void aWalkEndsWithItsJob() throws IOException {
         pool.backUp(guess);
         try (TestPool.Job job = nextJob("a")) {
-            pool.at("a").reads = _ -> pool.at("a").service.endJobs(pool.at("a").service.jobIds());
+            pool.at("a").reads =
+                    _ -> pool.at("a").service.endJobs(pool.at("a").service.jobIds());
             assertThatThrownBy(() -> knows(job, header)).hasMessageContaining("is not open");
         }
     }
@@ -217,15 +218,13 @@ class PoolCompromisedClientTest {
                 .asString()
                 .contains("backup " + new UUID(9, 1), "holdfast expire --client crit");
         assertThat(pool.running())
-                .allMatch(member ->
-                        member.leveller.problems().isEmpty() && member.leveller.isHealthy());
+                .allMatch(member -> member.leveller.problems().isEmpty() && member.leveller.isHealthy());
 
         TestFrames.Piece garbage = TestFrames.piece(2, 30, 20);
         pool.expired.add(pool.backUp(garbage));
-        long kept =
-                guess.chunks().stream()
-                        .filter(chunk -> pool.record.map().isOwner("a", Frame.id(chunk).prefix()))
-                        .count();
+        long kept = guess.chunks().stream()
+                .filter(chunk -> pool.record.map().isOwner("a", Frame.id(chunk).prefix()))
+                .count();
         pool.collect();
         assertThat(pool.at("a").chunks()).isEqualTo(kept);
         assertThat(pool.at("b").chunks()).isZero();
@@ -257,14 +256,13 @@ class PoolCompromisedClientTest {
         AtomicInteger reads = new AtomicInteger();
         CompletableFuture<Void> held = new CompletableFuture<>();
         CompletableFuture<Void> goOn = new CompletableFuture<>();
-        pool.at("a").reads =
-                id -> {
-                    // The first is the view's walk, the second the search for what lies elsewhere.
-                    if (id.equals(node) && reads.incrementAndGet() == 2) {
-                        held.complete(null);
-                        goOn.join();
-                    }
-                };
+        pool.at("a").reads = id -> {
+            // The first is the view's walk, the second the search for what lies elsewhere.
+            if (id.equals(node) && reads.incrementAndGet() == 2) {
+                held.complete(null);
+                goOn.join();
+            }
+        };
         ChunkId unknown = Frame.id(TestFrames.data(77, 1));
         try (TestPool.Job one = pool.reading(guess);
                 TestPool.Job two = pool.reading(guess);
@@ -294,8 +292,7 @@ class PoolCompromisedClientTest {
         pool.settle();
         pool.nobodys.clear();
         assertThatThrownBy(pool.at("a")::collect)
-                .hasMessageContainingAll(
-                        "Refused to mark", "backup " + new UUID(9, 1) + " of client crit");
+                .hasMessageContainingAll("Refused to mark", "backup " + new UUID(9, 1) + " of client crit");
         pool.revoked.add(PieceHeader.parse(guess.header()).record().client());
         aloneCollects();
     }
@@ -353,20 +350,14 @@ class PoolCompromisedClientTest {
         pool.settle();
         List<String> opened = new ArrayList<>();
         for (String member : List.of("a", "b", "c")) {
-            StorageTarget storage =
-                    pool.client(
-                            PeerIdentity.AGENT_ROLE,
-                            piece.record().client().toString(),
-                            pool.at(member).address());
+            StorageTarget storage = pool.client(
+                    PeerIdentity.AGENT_ROLE,
+                    piece.record().client().toString(),
+                    pool.at(member).address());
             for (Purpose purpose : tickets.keySet()) {
-                String identifier =
-                        pool.record.storage()
-                                + (purpose == Purpose.BACKUP ? "?WRITE" : "?READ")
-                                + "?/x";
+                String identifier = pool.record.storage() + (purpose == Purpose.BACKUP ? "?WRITE" : "?READ") + "?/x";
                 try {
-                    var _ =
-                            storage.openSession(
-                                    piece.job(), identifier, purpose, tickets.get(purpose));
+                    var _ = storage.openSession(piece.job(), identifier, purpose, tickets.get(purpose));
                     opened.add(member);
                 } catch (RemoteException e) {
                     assertThat(e).hasMessageContaining("leaves its pool");
@@ -399,13 +390,12 @@ class PoolCompromisedClientTest {
         comeBackHollow();
         TestPool.Member b = pool.at("b");
         AtomicInteger tries = new AtomicInteger();
-        b.reads =
-                id -> {
-                    if (id.equals(node)) {
-                        tries.incrementAndGet();
-                        b.skipped = b.skipped.plusHours(1);
-                    }
-                };
+        b.reads = id -> {
+            if (id.equals(node)) {
+                tries.incrementAndGet();
+                b.skipped = b.skipped.plusHours(1);
+            }
+        };
         pool.pass(b);
         TestFrames.Piece victims = TestFrames.piece(2, 30, 21);
         try (TestPool.Job job = pool.beginAt(victims, "a")) {

@@ -22,7 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Members die, come back empty and rot at the worst moment. At first a is all there is. */
 @Tag("slow")
 class PoolFaultTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private TestPool pool;
     private final TestFrames.Piece piece = TestFrames.piece(1, 30, 200);
 
@@ -110,11 +112,10 @@ class PoolFaultTest {
     void aBackupThatExpiresDuringAPassIsNotReportedAsLost() throws IOException {
         pool.stored.add(pool.backUp(piece));
         pool.wish("b");
-        pool.at("b").beforeDial =
-                () -> {
-                    pool.expired.addAll(pool.stored);
-                    pool.stored.clear();
-                };
+        pool.at("b").beforeDial = () -> {
+            pool.expired.addAll(pool.stored);
+            pool.stored.clear();
+        };
 
         boolean complete = pool.at("b").leveller.runPass();
 
@@ -280,19 +281,12 @@ class PoolFaultTest {
 
     private StoreVerifier.Progress verify(String node) throws InterruptedException {
         TestPool.Member member = pool.at(node);
-        FrameRepairer repairer =
-                new FrameRepairer(
-                        member.store,
-                        member.leveller.repairSource(),
-                        _ -> FrameRepairer.Budget.unlimited(member.store));
-        try (StoreVerifier verifier =
-                new StoreVerifier(member.store, repairer, member.leveller::expectedPieces)) {
+        FrameRepairer repairer = new FrameRepairer(
+                member.store, member.leveller.repairSource(), _ -> FrameRepairer.Budget.unlimited(member.store));
+        try (StoreVerifier verifier = new StoreVerifier(member.store, repairer, member.leveller::expectedPieces)) {
             UUID run = UUID.randomUUID();
-            StoreVerifier.Progress now =
-                    Waits.await()
-                            .until(
-                                    () -> verifier.verify(run, List.of(), false).orElseThrow(),
-                                    StoreVerifier.Progress::ended);
+            StoreVerifier.Progress now = Waits.await()
+                    .until(() -> verifier.verify(run, List.of(), false).orElseThrow(), StoreVerifier.Progress::ended);
             assertThat(now.problem()).isEmpty();
             return now;
         }

@@ -36,7 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 class PoolFreeSpaceTest {
     private static final long DISK = 1_000_000;
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private TestPool pool;
     private TestPool.Member b;
     private TestFrames.Piece flood;
@@ -67,8 +69,7 @@ class PoolFreeSpaceTest {
     private ChunkId withoutB(TestFrames.Piece piece) throws IOException {
         PoolMap alone = PoolMap.of(9, List.of(pool.at("a").address()), PoolMap.RENDEZVOUS);
         PoolClient sender = pool.client(PeerIdentity.STORAGE_ROLE, "d1", alone);
-        try (TestPool.Job job =
-                new TestPool.Job(sender, sender.openReplicationSession(UUID.randomUUID()))) {
+        try (TestPool.Job job = new TestPool.Job(sender, sender.openReplicationSession(UUID.randomUUID()))) {
             job.send(piece.below());
             assertThat(job.commit(piece)).isEmpty();
         }
@@ -111,8 +112,7 @@ class PoolFreeSpaceTest {
 
     private List<String> doubts() {
         return PoolSyncStatus.integrityDoubts(
-                pool.record,
-                Map.of("a", pool.at("a").leveller.syncStatus(), "b", b.leveller.syncStatus()));
+                pool.record, Map.of("a", pool.at("a").leveller.syncStatus(), "b", b.leveller.syncStatus()));
     }
 
     @Test
@@ -162,7 +162,9 @@ class PoolFreeSpaceTest {
         pool.wish("b", "c");
         pool.settle();
         assertThat(pool.record.state()).isEqualTo("steady");
-        assertThat(b.leveller.lacksShareOf(header)).as("the other site must keep it").isTrue();
+        assertThat(b.leveller.lacksShareOf(header))
+                .as("the other site must keep it")
+                .isTrue();
 
         b.diskBytes = 0;
         pool.settle();
@@ -235,13 +237,9 @@ class PoolFreeSpaceTest {
         pool.wish("a", "b", "c");
         pool.settle();
         assertThat(pool.record.state()).isEqualTo("steady");
-        assertThat(pool.at("c").leveller.notes())
-                .singleElement()
-                .asString()
-                .contains("has no space");
+        assertThat(pool.at("c").leveller.notes()).singleElement().asString().contains("has no space");
         assertThat(pool.running())
-                .allMatch(member ->
-                        member.leveller.problems().isEmpty() && member.leveller.isHealthy());
+                .allMatch(member -> member.leveller.problems().isEmpty() && member.leveller.isHealthy());
         pool.collect();
         pool.restores(flood);
     }
@@ -283,26 +281,22 @@ class PoolFreeSpaceTest {
             far.append(session, chunk, 0, chunk.length);
         }
         far.sync();
-        try (FrameShipper shipper =
-                new FrameShipper(
-                        far,
-                        "pool",
-                        pool.client(PeerIdentity.STORAGE_ROLE, "d1", pool.record.map()),
-                        () -> TestPool.ONE,
-                        Files.createDirectories(folder.resolve("cursor")),
-                        ShipOptions.DEFAULT,
-                        ShipPriorities.expecting(List::of),
-                        InstantSource.system(),
-                        System::nanoTime)) {
+        try (FrameShipper shipper = new FrameShipper(
+                far,
+                "pool",
+                pool.client(PeerIdentity.STORAGE_ROLE, "d1", pool.record.map()),
+                () -> TestPool.ONE,
+                Files.createDirectories(folder.resolve("cursor")),
+                ShipOptions.DEFAULT,
+                ShipPriorities.expecting(List::of),
+                InstantSource.system(),
+                System::nanoTime)) {
             shipper.start();
             Waits.await()
-                    .until(() ->
-                            shipper.status().lastError().contains("No space left")
-                                    || b.store.holds(Frame.id(chunks.getLast())));
+                    .until(() -> shipper.status().lastError().contains("No space left")
+                            || b.store.holds(Frame.id(chunks.getLast())));
             shipper.pause();
-            Waits.await()
-                    .alias("all that was sent is there")
-                    .until(() -> b.service.openSessionCount() == 0);
+            Waits.await().alias("all that was sent is there").until(() -> b.service.openSessionCount() == 0);
         }
     }
 

@@ -31,7 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Real members in a grid that the test plays: who is let in, who begins tasks, and what happens without it. */
 class PoolGridMembershipTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private TestPool pool;
     private final AtomicLong nanos = new AtomicLong();
     private final Map<String, PoolGridMembership> members = new TreeMap<>();
@@ -85,7 +87,9 @@ class PoolGridMembershipTest {
         public List<String> liveMembers() {
             return apart.contains(self)
                     ? List.of(self)
-                    : nodes.keySet().stream().filter(one -> !apart.contains(one)).toList();
+                    : nodes.keySet().stream()
+                            .filter(one -> !apart.contains(one))
+                            .toList();
         }
 
         @Override
@@ -109,30 +113,25 @@ class PoolGridMembershipTest {
     private void start(String... names) {
         for (String name : names) {
             TestPool.Member member = pool.at(name);
-            PoolGridMembership membership =
-                    new PoolGridMembership(
-                            name,
-                            member.leveller,
-                            (hosts, worker) -> {
-                                if (!installed) {
-                                    throw new IOException("no jars");
-                                }
-                                return nodes.compute(name, (_, _) -> new Node(name, hosts, worker));
-                            },
-                            nanos::get);
-            StoreScrubber scrub =
-                    new StoreScrubber(
-                            member.store,
-                            new FrameRepairer(
-                                    member.store,
-                                    (_, _) -> {},
-                                    _ -> FrameRepairer.Budget.unlimited(member.store)),
-                            () -> Optional.of(Set.of()),
-                            Set::of,
-                            member.leveller::isPooled,
-                            folder,
-                            StoreScrubber.Options.DEFAULT,
-                            InstantSource.system());
+            PoolGridMembership membership = new PoolGridMembership(
+                    name,
+                    member.leveller,
+                    (hosts, worker) -> {
+                        if (!installed) {
+                            throw new IOException("no jars");
+                        }
+                        return nodes.compute(name, (_, _) -> new Node(name, hosts, worker));
+                    },
+                    nanos::get);
+            StoreScrubber scrub = new StoreScrubber(
+                    member.store,
+                    new FrameRepairer(member.store, (_, _) -> {}, _ -> FrameRepairer.Budget.unlimited(member.store)),
+                    () -> Optional.of(Set.of()),
+                    Set::of,
+                    member.leveller::isPooled,
+                    folder,
+                    StoreScrubber.Options.DEFAULT,
+                    InstantSource.system());
             membership.registerScrubber(scrub);
             member.grid = membership;
             members.put(name, membership);
@@ -159,10 +158,9 @@ class PoolGridMembershipTest {
 
     private void change(String... names) {
         pool.wish(names);
-        until(() ->
-                pool.record.state().equals("steady")
-                        && List.of(names).stream()
-                                .allMatch(name -> pool.at(name).leveller.isHealthy()));
+        until(() -> pool.record.state().equals("steady")
+                && List.of(names).stream()
+                        .allMatch(name -> pool.at(name).leveller.isHealthy()));
     }
 
     private boolean allHaveScrubbed() {
@@ -192,9 +190,7 @@ class PoolGridMembershipTest {
         change("a", "b", "c");
         until(this::allHaveScrubbed);
         jobs.clear();
-        until(() ->
-                jobs.containsAll(
-                        List.of("a>a scrub", "a>c scrub", "a>c rebalance", "c>a standing")));
+        until(() -> jobs.containsAll(List.of("a>a scrub", "a>c scrub", "a>c rebalance", "c>a standing")));
         assertThat(jobs).allMatch(job -> job.startsWith("a>") || job.endsWith("standing"));
 
         members.remove("a").close();

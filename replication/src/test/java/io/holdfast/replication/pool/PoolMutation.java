@@ -81,8 +81,7 @@ public enum PoolMutation {
     ClassLoader loader() {
         return new ClassLoader(PoolMutation.class.getClassLoader()) {
             @Override
-            protected synchronized Class<?> loadClass(String name, boolean resolve)
-                    throws ClassNotFoundException {
+            protected synchronized Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
                 if (!name.startsWith("io.holdfast.") || name.contains(".proto.")) {
                     return super.loadClass(name, resolve);
                 }
@@ -90,8 +89,7 @@ public enum PoolMutation {
                     return loaded;
                 }
                 try (InputStream file = getResourceAsStream(name.replace('.', '/') + ".class")) {
-                    byte[] bytes =
-                            name.equals(type) ? mutated(file.readAllBytes()) : file.readAllBytes();
+                    byte[] bytes = name.equals(type) ? mutated(file.readAllBytes()) : file.readAllBytes();
                     return defineClass(name, bytes, 0, bytes.length);
                 } catch (IOException e) {
                     throw new ClassNotFoundException(name, e);
@@ -102,34 +100,21 @@ public enum PoolMutation {
 
     private byte[] mutated(byte[] bytes) {
         ClassModel model = ClassFile.of().parse(bytes);
-        return ClassFile.of()
-                .transformClass(
-                        model,
-                        (builder, element) -> {
-                            if (!(element instanceof MethodModel old
-                                    && old.methodName().equalsString(method))) {
-                                builder.with(element);
-                                return;
-                            }
-                            MethodTypeDesc own = old.methodTypeSymbol();
-                            MethodTypeDesc called =
-                                    old.flags().has(AccessFlag.STATIC)
-                                            ? own
-                                            : own.insertParameterTypes(0, ClassDesc.of(type));
-                            builder.withMethodBody(
-                                    method,
-                                    own,
-                                    old.flags().flagsMask(),
-                                    code -> {
-                                        for (int slot = 0; slot < called.parameterCount(); slot++) {
-                                            code.aload(slot);
-                                        }
-                                        code.invokestatic(
-                                                        ClassDesc.of(PoolMutation.class.getName()),
-                                                        method,
-                                                        called)
-                                                .return_(TypeKind.from(own.returnType()));
-                                    });
-                        });
+        return ClassFile.of().transformClass(model, (builder, element) -> {
+            if (!(element instanceof MethodModel old && old.methodName().equalsString(method))) {
+                builder.with(element);
+                return;
+            }
+            MethodTypeDesc own = old.methodTypeSymbol();
+            MethodTypeDesc called =
+                    old.flags().has(AccessFlag.STATIC) ? own : own.insertParameterTypes(0, ClassDesc.of(type));
+            builder.withMethodBody(method, own, old.flags().flagsMask(), code -> {
+                for (int slot = 0; slot < called.parameterCount(); slot++) {
+                    code.aload(slot);
+                }
+                code.invokestatic(ClassDesc.of(PoolMutation.class.getName()), method, called)
+                        .return_(TypeKind.from(own.returnType()));
+            });
+        });
     }
 }

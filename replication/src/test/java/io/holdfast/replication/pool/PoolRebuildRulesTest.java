@@ -60,18 +60,7 @@ class PoolRebuildRulesTest {
     /** On a disk of 1,000 bytes, with a frame for each byte. */
     private static StoreStatus store(long bytes, long free, long freeFrames) {
         return new StoreStatus(
-                new UUID(1, 1),
-                bytes,
-                bytes,
-                1,
-                free,
-                1000,
-                free,
-                freeFrames,
-                1,
-                16,
-                LogPosition.START,
-                false);
+                new UUID(1, 1), bytes, bytes, 1, free, 1000, free, freeFrames, 1, 16, LogPosition.START, false);
     }
 
     private void answers(String node) {
@@ -90,25 +79,20 @@ class PoolRebuildRulesTest {
         now = now.plus(later);
         Map<String, Duration> waited = new HashMap<>();
         waitingSince.forEach((node, since) -> waited.put(node, Duration.between(since, now)));
-        absent =
-                PoolRebuildRules.nextAbsentMembers(
-                        pool,
-                        new PoolRebuildRules.Settings(named, after),
-                        absent,
-                        new Observation(answering, heard, otherSite, unreplicated, keptOnlyHere),
-                        waited,
-                        now);
-        List<String> waiting =
-                absent.stream()
-                        .filter(one -> one.state() == State.WAITING)
-                        .map(AbsentMember::node)
-                        .toList();
+        absent = PoolRebuildRules.nextAbsentMembers(
+                pool,
+                new PoolRebuildRules.Settings(named, after),
+                absent,
+                new Observation(answering, heard, otherSite, unreplicated, keptOnlyHere),
+                waited,
+                now);
+        List<String> waiting = absent.stream()
+                .filter(one -> one.state() == State.WAITING)
+                .map(AbsentMember::node)
+                .toList();
         waitingSince.keySet().retainAll(waiting);
         waiting.forEach(node -> waitingSince.putIfAbsent(node, now));
-        pool =
-                pool.wish(
-                        PoolRebuildRules.targetMembers(pool, members(), absent),
-                        PoolMap.RENDEZVOUS);
+        pool = pool.wish(PoolRebuildRules.targetMembers(pool, members(), absent), PoolMap.RENDEZVOUS);
     }
 
     private void twoDays() {
@@ -120,12 +104,10 @@ class PoolRebuildRulesTest {
     private void assertBlocked(String... words) {
         twoDays();
         assertThat(pool.goal().nodes()).isEqualTo(named);
-        assertThat(absent)
-                .isNotEmpty()
-                .allSatisfy(one -> {
-                    assertThat(one.state()).isEqualTo(State.BLOCKED);
-                    assertThat(one.obstacle()).contains(words);
-                });
+        assertThat(absent).isNotEmpty().allSatisfy(one -> {
+            assertThat(one.state()).isEqualTo(State.BLOCKED);
+            assertThat(one.obstacle()).contains(words);
+        });
     }
 
     private void assertEvictedLeaving(String... nodes) {
@@ -140,10 +122,7 @@ class PoolRebuildRulesTest {
 
     @Test
     void aMemberWhoseStoreHasFailedIsEvictedAndStaysOut() {
-        answering.put(
-                "c",
-                new StoreStatus(
-                        new UUID(1, 1), 0, 0, 0, 0, 0, 0, 0, 1, 16, LogPosition.START, true));
+        answering.put("c", new StoreStatus(new UUID(1, 1), 0, 0, 0, 0, 0, 0, 0, 1, 16, LogPosition.START, true));
         heard = Set.of("a", "b", "c");
         rebuilt();
         twoDays();

@@ -28,7 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** One restore of his own piece to his machine: an operator's, or an owner's restore test. */
 @Tag("slow")
 class PoolRestoreAbuseTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private TestPool pool;
 
     @BeforeEach
@@ -54,10 +56,7 @@ class PoolRestoreAbuseTest {
         try (TestPool.Job job = pool.readingAt(his, "b")) {
             List<byte[]> read = new ArrayList<>();
             job.pool()
-                    .read(
-                            job.session(),
-                            his.chunks().stream().map(Frame::id).toList(),
-                            (_, frame) -> read.add(frame));
+                    .read(job.session(), his.chunks().stream().map(Frame::id).toList(), (_, frame) -> read.add(frame));
             assertThat(read).hasSize(600);
         }
         long after = pool.at("b").store.usage().frameBytes();
@@ -81,9 +80,7 @@ class PoolRestoreAbuseTest {
                 CompletableFuture.delayedExecutor(5L + 5 * i, TimeUnit.MILLISECONDS)
                         .execute(call::close);
                 call.run(() -> {
-                    var _ =
-                            catchThrowable(
-                                    () -> job.pool().read(job.session(), some, (_, _) -> {}));
+                    var _ = catchThrowable(() -> job.pool().read(job.session(), some, (_, _) -> {}));
                 });
             }
             // Nor does b take the others for silent.
@@ -94,7 +91,9 @@ class PoolRestoreAbuseTest {
     }
 
     private int openSessions() {
-        return pool.running().stream().mapToInt(member -> member.service.openSessionCount()).sum();
+        return pool.running().stream()
+                .mapToInt(member -> member.service.openSessionCount())
+                .sum();
     }
 
     private static long heap() {
@@ -130,8 +129,7 @@ class PoolRestoreAbuseTest {
         pool.settle();
         assertThat(pool.at("b").store.holds(Frame.id(his.header()))).isFalse();
 
-        List<ChunkId> manifest =
-                new ArrayList<>(List.of(Frame.id(his.header()), Frame.id(his.node())));
+        List<ChunkId> manifest = new ArrayList<>(List.of(Frame.id(his.header()), Frame.id(his.node())));
         nodes.forEach(node -> manifest.add(Frame.id(node)));
         long before = heap();
         for (int i = 0; i < 8; i++) {
@@ -156,9 +154,7 @@ class PoolRestoreAbuseTest {
             try (TestPool.Job job = single.readingNames(his)) {
                 for (byte[] frame : all) {
                     ChunkId id = Frame.id(frame);
-                    Throwable refused =
-                            catchThrowable(() ->
-                                    job.pool().read(job.session(), List.of(id), (_, _) -> {}));
+                    Throwable refused = catchThrowable(() -> job.pool().read(job.session(), List.of(id), (_, _) -> {}));
                     answers.add(String.valueOf(refused).replace(id.toString(), "ID"));
                 }
             }

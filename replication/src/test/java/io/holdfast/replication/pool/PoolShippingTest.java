@@ -43,7 +43,9 @@ import org.junit.jupiter.api.io.TempDir;
 class PoolShippingTest implements ClientInterceptor {
     private static final Duration SOON = Duration.ofMillis(50);
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private final MemoryChunkStore local = new MemoryChunkStore(UUID.randomUUID());
     private final Set<ChunkId> thiefs = ConcurrentHashMap.newKeySet();
     private final AtomicInteger begun = new AtomicInteger();
@@ -52,10 +54,8 @@ class PoolShippingTest implements ClientInterceptor {
     private final CountDownLatch proven = new CountDownLatch(1);
 
     @Override
-    public <Q, A> ClientCall<Q, A> interceptCall(
-            MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-        return new ForwardingClientCall.SimpleForwardingClientCall<>(
-                next.newCall(method, options)) {
+    public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+        return new ForwardingClientCall.SimpleForwardingClientCall<>(next.newCall(method, options)) {
             @Override
             public void sendMessage(Q message) {
                 if (message instanceof CommitPieceRequest commit
@@ -87,8 +87,7 @@ class PoolShippingTest implements ClientInterceptor {
         Waits.await().until(() -> opened.get() >= until);
     }
 
-    private FrameShipper shipperTo(TestPool pool, Duration retryInterval, List<ChunkId> expected)
-            throws IOException {
+    private FrameShipper shipperTo(TestPool pool, Duration retryInterval, List<ChunkId> expected) throws IOException {
         Duration second = Duration.ofSeconds(1);
         return new FrameShipper(
                 local,
@@ -96,24 +95,14 @@ class PoolShippingTest implements ClientInterceptor {
                 pool.through(this),
                 () -> TestPool.ONE,
                 Files.createDirectories(folder.resolve("cursor")),
-                new ShipOptions(
-                        64,
-                        1 << 20,
-                        SOON,
-                        second,
-                        second.multipliedBy(60),
-                        SOON,
-                        SOON,
-                        retryInterval,
-                        second),
+                new ShipOptions(64, 1 << 20, SOON, second, second.multipliedBy(60), SOON, SOON, retryInterval, second),
                 ShipPriorities.expecting(() -> expected),
                 InstantSource.system(),
                 System::nanoTime);
     }
 
     /** Starts the shipper while the whole pool is down, and then member a alone. */
-    private static void returnWithOneMember(TestPool pool, FrameShipper shipper)
-            throws IOException {
+    private static void returnWithOneMember(TestPool pool, FrameShipper shipper) throws IOException {
         pool.at("a").kill();
         pool.at("b").kill();
         shipper.start();
@@ -133,9 +122,8 @@ class PoolShippingTest implements ClientInterceptor {
             try (FrameShipper shipper = shipperTo(pool, Duration.ofMinutes(1), List.of())) {
                 returnWithOneMember(pool, shipper);
                 Waits.await()
-                        .until(() ->
-                                shipper.status().lagFrames() == 0
-                                        || shipper.status().lastError().contains("Waits for b"));
+                        .until(() -> shipper.status().lagFrames() == 0
+                                || shipper.status().lastError().contains("Waits for b"));
                 pool.at("b").start();
 
                 Waits.await().until(() -> shipper.status().lagFrames() == 0);
@@ -169,8 +157,7 @@ class PoolShippingTest implements ClientInterceptor {
         try (TestPool pool = new TestPool(folder, "a", "b")) {
             pool.wish("a", "b");
             pool.settle();
-            try (FrameShipper shipper =
-                    shipperTo(pool, Duration.ofSeconds(1), List.copyOf(thiefs))) {
+            try (FrameShipper shipper = shipperTo(pool, Duration.ofSeconds(1), List.copyOf(thiefs))) {
                 shipper.start();
 
                 Waits.await().until(() -> pool.at("a").store.holds(victims) && begun.get() > 0);

@@ -51,9 +51,9 @@ final class PoolSimulation {
     private static final Duration STEP = Duration.ofHours(3);
 
     /** Also moves partitions between members that stay. */
-    private static final PoolMap.Placer IN_TURN =
-            nodes ->
-                    IntStream.range(0, PoolMap.PARTITIONS).mapToObj(p -> p % nodes.size()).toList();
+    private static final PoolMap.Placer IN_TURN = nodes -> IntStream.range(0, PoolMap.PARTITIONS)
+            .mapToObj(p -> p % nodes.size())
+            .toList();
 
     /** What the record says after one of its entries. */
     record Entry(PoolResource pool, Set<ChunkId> expired) {}
@@ -68,8 +68,7 @@ final class PoolSimulation {
         SLOW
     }
 
-    private record Backup(
-            ChunkId piece, PoolMap map, StorageTarget pool, StorageSession session, Manner manner) {
+    private record Backup(ChunkId piece, PoolMap map, StorageTarget pool, StorageSession session, Manner manner) {
         boolean careless() {
             return manner == Manner.CARELESS || manner == Manner.SLY;
         }
@@ -112,15 +111,7 @@ final class PoolSimulation {
         record.add(new Entry(PoolResource.of(members.get("l1").address), Set.of()));
         // Each seed has a mix of its own: what needs peace to go wrong gets it in some.
         mix(8, this::beginBackup, this::send, this::commit, this::commit);
-        mix(
-                8,
-                this::level,
-                this::level,
-                this::level,
-                this::apply,
-                this::apply,
-                this::keep,
-                this::keep);
+        mix(8, this::level, this::level, this::level, this::apply, this::apply, this::keep, this::keep);
         mix(8, this::collect, this::goodMoment, this::revive);
         mix(4, this::collectForDays, this::backUpWithoutOne);
         mix(2, this::wish, this::expire, this::die, this::standStill, this::askWhetherWhole);
@@ -140,10 +131,9 @@ final class PoolSimulation {
     /** What has happened, a line each; the last one begins with {@code BROKEN} where something is. */
     static List<String> run(long seed) throws IOException {
         Path memory = Path.of("/dev/shm"); // an fsync there takes no time
-        Path folder =
-                Files.isWritable(memory)
-                        ? Files.createTempDirectory(memory, "pool-")
-                        : Files.createTempDirectory("pool-");
+        Path folder = Files.isWritable(memory)
+                ? Files.createTempDirectory(memory, "pool-")
+                : Files.createTempDirectory("pool-");
         PoolSimulation one = new PoolSimulation(seed, folder);
         try {
             one.live();
@@ -154,7 +144,8 @@ final class PoolSimulation {
                 member.stop();
             }
             try (Stream<Path> files = Files.walk(folder)) {
-                files.sorted(Comparator.reverseOrder()).forEach(file -> file.toFile().delete());
+                files.sorted(Comparator.reverseOrder())
+                        .forEach(file -> file.toFile().delete());
             }
         }
         return one.trace;
@@ -265,22 +256,20 @@ final class PoolSimulation {
     private void write(PoolResource next) {
         if (!next.equals(pool())) {
             record.add(new Entry(next, expired()));
-            trace.add(
-                    "entry %d: %s, %s, goal %s, leaving %s"
-                            .formatted(
-                                    record.size() - 1,
-                                    next.state(),
-                                    next.map(),
-                                    next.goal(),
-                                    next.leaving().stream().map(PoolMap.Member::node).toList()));
+            trace.add("entry %d: %s, %s, goal %s, leaving %s"
+                    .formatted(
+                            record.size() - 1,
+                            next.state(),
+                            next.map(),
+                            next.goal(),
+                            next.leaving().stream().map(PoolMap.Member::node).toList()));
         }
     }
 
     private void wish() throws IOException {
-        List<SimMember> wished =
-                members.values().stream()
-                        .filter(m -> random.nextInt(3) > 0 && (isInPool(m) || !m.busy))
-                        .toList();
+        List<SimMember> wished = members.values().stream()
+                .filter(m -> random.nextInt(3) > 0 && (isInPool(m) || !m.busy))
+                .toList();
         if (wished.isEmpty()) {
             return;
         }
@@ -291,18 +280,15 @@ final class PoolSimulation {
                 joins.start();
             }
         }
-        write(
-                pool().wish(
-                                wished.stream().map(m -> m.address).toList(),
-                                random.nextBoolean() ? PoolMap.RENDEZVOUS : IN_TURN));
+        write(pool().wish(
+                        wished.stream().map(m -> m.address).toList(),
+                        random.nextBoolean() ? PoolMap.RENDEZVOUS : IN_TURN));
     }
 
     /** One round of the leader. */
     private void keep() throws IOException {
         Map<String, PoolSyncStatus> heard = new TreeMap<>();
-        members.values().stream()
-                .filter(SimMember::answers)
-                .forEach(m -> heard.put(m.name, m.leveller.syncStatus()));
+        members.values().stream().filter(SimMember::answers).forEach(m -> heard.put(m.name, m.leveller.syncStatus()));
         PoolResource next = PoolSyncStatus.next(pool(), heard);
         for (PoolMap.Member leaver : pool().leaving()) {
             // Who is taken out while he is silent is given up, as a lost disk is.
@@ -348,11 +334,10 @@ final class PoolSimulation {
     }
 
     private void standStill() {
-        anyMember(SimMember::answers)
-                .ifPresent(member -> {
-                    trace.add(member.name + " stands still");
-                    member.standsStill = true;
-                });
+        anyMember(SimMember::answers).ifPresent(member -> {
+            trace.add(member.name + " stands still");
+            member.standsStill = true;
+        });
     }
 
     @SuppressWarnings("BadInstanceof") // the pattern is a null check that names the value
@@ -368,8 +353,7 @@ final class PoolSimulation {
 
     @SuppressWarnings("BadInstanceof") // the pattern is a null check that names the value
     private void loseDisk() throws IOException {
-        if (pool().map().members().size() > 1
-                && anyMember(this::isInPool).orElse(null) instanceof SimMember member) {
+        if (pool().map().members().size() > 1 && anyMember(this::isInPool).orElse(null) instanceof SimMember member) {
             trace.add(member.name + " loses its disk");
             giveUp(member);
             member.loseDisk();
@@ -391,8 +375,7 @@ final class PoolSimulation {
 
     private StorageTarget storage(PoolResource pool) {
         PoolMap map = pool.map();
-        return map.members().size() == 1
-                        && map.members().getFirst().endpoint().equals(pool.storage())
+        return map.members().size() == 1 && map.members().getFirst().endpoint().equals(pool.storage())
                 ? member(map.members().getFirst()).storage("sender")
                 : new PoolClient(map, one -> member(one).storage("sender"));
     }
@@ -400,28 +383,15 @@ final class PoolSimulation {
     private void beginBackup() {
         if (running.size() < 3) {
             // A ticket may be used long after it was made.
-            int entry =
-                    Math.max(
-                            0,
-                            record.size() - 1 - (random.nextInt(4) == 0 ? random.nextInt(4) : 0));
+            int entry = Math.max(0, record.size() - 1 - (random.nextInt(4) == 0 ? random.nextInt(4) : 0));
             StorageTarget pool = storage(entry(entry).pool());
             try {
                 StorageSession session = pool.openReplicationSession(UUID.randomUUID());
-                Backup backup =
-                        new Backup(
-                                frames.newPiece(),
-                                entry(entry).pool().map(),
-                                pool,
-                                session,
-                                any(List.of(Manner.values())));
+                Backup backup = new Backup(
+                        frames.newPiece(), entry(entry).pool().map(), pool, session, any(List.of(Manner.values())));
                 pieces.add(backup.piece());
                 running.add(backup);
-                trace.add(
-                        frames.name(backup.piece())
-                                + " begins by entry "
-                                + entry
-                                + ", "
-                                + backup.manner());
+                trace.add(frames.name(backup.piece()) + " begins by entry " + entry + ", " + backup.manner());
             } catch (IOException e) {
                 trace.add("no backup begins by entry " + entry);
             }
@@ -430,9 +400,7 @@ final class PoolSimulation {
 
     private List<ChunkId> below(Backup backup) {
         return frames.closure(backup.piece()).stream()
-                .filter(id ->
-                        !id.equals(backup.piece())
-                                && !(backup.careless() && random.nextInt(4) == 0))
+                .filter(id -> !id.equals(backup.piece()) && !(backup.careless() && random.nextInt(4) == 0))
                 .toList();
     }
 
@@ -448,12 +416,12 @@ final class PoolSimulation {
     }
 
     private void send(Backup backup, List<ChunkId> ids) throws IOException {
-        List<ChunkId> lacked =
-                backup.pool().missing(backup.session(), ids).stream().mapToObj(ids::get).toList();
-        trace.add(
-                frames.name(backup.piece())
-                        + " sends "
-                        + lacked.stream().map(frames::name).toList());
+        List<ChunkId> lacked = backup.pool().missing(backup.session(), ids).stream()
+                .mapToObj(ids::get)
+                .toList();
+        trace.add(frames.name(backup.piece())
+                + " sends "
+                + lacked.stream().map(frames::name).toList());
         try (StorageClient.PutStream put = backup.pool().put(backup.session())) {
             for (ChunkId id : lacked) {
                 if (backup.manner() == Manner.SLY && !frames.isChunk(id)) {
@@ -489,10 +457,9 @@ final class PoolSimulation {
             if (random.nextInt(4) > 0) {
                 send(backup, below(backup));
             }
-            List<ChunkId> missing =
-                    backup.pool()
-                            .commitPiece(backup.session(), frames.bytes(backup.piece()))
-                            .missing();
+            List<ChunkId> missing = backup.pool()
+                    .commitPiece(backup.session(), frames.bytes(backup.piece()))
+                    .missing();
             if (missing.isEmpty()) {
                 acknowledged.add(backup.piece());
                 end(backup, "is committed");
@@ -530,10 +497,7 @@ final class PoolSimulation {
         }
         trace.add(frames.name(piece) + (whole ? " is" : " is not") + " said to be whole");
         if (whole) {
-            require(
-                    piece,
-                    disks(SimMember::answers),
-                    "is said to be whole, and no member that answers has");
+            require(piece, disks(SimMember::answers), "is said to be whole, and no member that answers has");
         }
     }
 
@@ -541,8 +505,7 @@ final class PoolSimulation {
 
     private void level() {
         boolean outermost = members.values().stream().noneMatch(m -> m.busy);
-        anyMember(m -> m.answers() && m.pool().isPresent())
-                .ifPresent(member -> level(member, outermost));
+        anyMember(m -> m.answers() && m.pool().isPresent()).ifPresent(member -> level(member, outermost));
     }
 
     private void level(SimMember member, boolean disturbed) {
@@ -572,26 +535,24 @@ final class PoolSimulation {
     /** One member goes through a whole collection, while the others do nothing. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
     private void collectForDays() {
-        anyMember(m -> m.answers() && isInPool(m))
-                .ifPresent(member -> {
-                    collect(member, false);
-                    hours += 25;
-                    collect(member, false);
-                });
+        anyMember(m -> m.answers() && isInPool(m)).ifPresent(member -> {
+            collect(member, false);
+            hours += 25;
+            collect(member, false);
+        });
     }
 
     private void backUpWithoutOne() {
-        anyMember(m -> m.answers() && isInPool(m))
-                .ifPresent(member -> {
-                    trace.add(member.name + " misses a backup");
-                    member.standsStill = true;
-                    List<Backup> others = List.copyOf(running);
-                    running.clear();
-                    beginBackup();
-                    List.copyOf(running).forEach(this::commit);
-                    running.addAll(others);
-                    member.standsStill = false;
-                });
+        anyMember(m -> m.answers() && isInPool(m)).ifPresent(member -> {
+            trace.add(member.name + " misses a backup");
+            member.standsStill = true;
+            List<Backup> others = List.copyOf(running);
+            running.clear();
+            beginBackup();
+            List.copyOf(running).forEach(this::commit);
+            running.addAll(others);
+            member.standsStill = false;
+        });
     }
 
     private void collect() {
@@ -605,25 +566,19 @@ final class PoolSimulation {
         member.busy = true;
         interruptible = disturbed;
         try {
-            GcEffect marked =
-                    member.store.runMarkPhase(order, expired(), EndedJobPieces.NONE).getLast();
+            GcEffect marked = member.store
+                    .runMarkPhase(order, expired(), EndedJobPieces.NONE)
+                    .getLast();
             Set<ChunkId> before = member.disk();
-            var _ =
-                    member.store.sweep(
-                            order,
-                            new GcEvent.SyncState(
-                                    true,
-                                    "ACTIVE",
-                                    0,
-                                    false,
-                                    Set.copyOf(member.leveller.sweepBlockers())));
+            var _ = member.store.sweep(
+                    order,
+                    new GcEvent.SyncState(true, "ACTIVE", 0, false, Set.copyOf(member.leveller.sweepBlockers())));
             before.removeAll(member.disk());
-            trace.add(
-                    member.name
-                            + " collects: "
-                            + marked.getClass().getSimpleName()
-                            + ", sweeps "
-                            + before.stream().map(frames::name).sorted().toList());
+            trace.add(member.name
+                    + " collects: "
+                    + marked.getClass().getSimpleName()
+                    + ", sweeps "
+                    + before.stream().map(frames::name).sorted().toList());
         } catch (IOException e) {
             trace.add(member.name + " cannot collect");
         }
@@ -656,11 +611,10 @@ final class PoolSimulation {
     }
 
     private void require(ChunkId piece, Set<ChunkId> there, String what) {
-        List<String> lacking =
-                frames.closure(piece).stream()
-                        .filter(id -> !there.contains(id))
-                        .map(frames::name)
-                        .toList();
+        List<String> lacking = frames.closure(piece).stream()
+                .filter(id -> !there.contains(id))
+                .map(frames::name)
+                .toList();
         if (!lacking.isEmpty()) {
             throw new Broken(frames.name(piece) + " " + what + " " + lacking);
         }
@@ -680,7 +634,8 @@ final class PoolSimulation {
             for (SimMember member : members.values()) {
                 member.applied = record.size() - 1;
             }
-            List<SimMember> inPool = members.values().stream().filter(this::isInPool).toList();
+            List<SimMember> inPool =
+                    members.values().stream().filter(this::isInPool).toList();
             inPool.forEach(member -> level(member, false));
             inPool.forEach(member -> collect(member, false));
             keep();
@@ -696,13 +651,12 @@ final class PoolSimulation {
                 .forEach(p -> live.addAll(frames.closure(p)));
         for (String node : pool().map().nodes()) {
             Set<ChunkId> disk = members.get(node).disk();
-            for (ChunkId id : Stream.concat(live.stream(), disk.stream()).sorted().toList()) {
-                boolean due =
-                        live.contains(id)
-                                && (!frames.isChunk(id) || pool().map().isOwner(node, id.prefix()));
+            for (ChunkId id :
+                    Stream.concat(live.stream(), disk.stream()).sorted().toList()) {
+                boolean due = live.contains(id)
+                        && (!frames.isChunk(id) || pool().map().isOwner(node, id.prefix()));
                 if (due != disk.contains(id)) {
-                    throw new Broken(
-                            "in peace, " + node + (due ? " lacks " : " keeps ") + frames.name(id));
+                    throw new Broken("in peace, " + node + (due ? " lacks " : " keeps ") + frames.name(id));
                 }
             }
         }

@@ -33,12 +33,8 @@ class PoolSimulationTest {
     }
 
     /** The trace of the first of these seeds that breaks something. */
-    private static Optional<String> broken(PoolMutation mutation, long first, long count)
-            throws Exception {
-        Method run =
-                mutation.loader()
-                        .loadClass(PoolSimulation.class.getName())
-                        .getDeclaredMethod("run", long.class);
+    private static Optional<String> broken(PoolMutation mutation, long first, long count) throws Exception {
+        Method run = mutation.loader().loadClass(PoolSimulation.class.getName()).getDeclaredMethod("run", long.class);
         run.setAccessible(true);
         for (long seed = first; seed < first + count; seed++) {
             List<?> trace = (List<?>) run.invoke(null, seed);
@@ -55,11 +51,10 @@ class PoolSimulationTest {
     @Test
     @Timeout(value = 1, unit = TimeUnit.DAYS)
     void noSeedBreaksAnything() throws Exception {
-        Optional<String> trace =
-                broken(
-                        PoolMutation.valueOf(System.getProperty("mutation", "NONE")),
-                        Long.getLong("first", 1),
-                        Long.getLong("seeds", 10));
+        Optional<String> trace = broken(
+                PoolMutation.valueOf(System.getProperty("mutation", "NONE")),
+                Long.getLong("first", 1),
+                Long.getLong("seeds", 10));
         trace.ifPresent(System.out::println);
         assertThat(trace.map(lines -> lines.lines().toList().getLast())).isEmpty();
     }

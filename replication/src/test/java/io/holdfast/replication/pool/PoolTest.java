@@ -35,7 +35,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PoolTest {
     private static final int CHUNKS = 60;
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private TestPool pool;
     private final TestFrames.Piece piece = TestFrames.piece(1, CHUNKS, 200);
 
@@ -64,10 +66,9 @@ class PoolTest {
 
     private void assertEachHasItsShareAlone(List<byte[]> chunks) throws IOException {
         for (String node : pool.record.map().nodes()) {
-            assertThat(
-                            pool.at(node).store.inventory().stream()
-                                    .filter(frame -> frame.kind() == FrameKind.DATA)
-                                    .map(ChunkStore.TailEntry::id))
+            assertThat(pool.at(node).store.inventory().stream()
+                            .filter(frame -> frame.kind() == FrameKind.DATA)
+                            .map(ChunkStore.TailEntry::id))
                     .as(node)
                     .isNotEmpty()
                     .containsExactlyInAnyOrderElementsOf(ids(shareOf(node, chunks)));
@@ -75,25 +76,21 @@ class PoolTest {
     }
 
     private void assertNobodyHas(TestFrames.Piece refused) {
-        assertThat(pool.running())
-                .noneMatch(member -> member.store.holds(Frame.id(refused.header())));
+        assertThat(pool.running()).noneMatch(member -> member.store.holds(Frame.id(refused.header())));
     }
 
     @Test
     void chunksGoToTheirOwnersAndManifestsToAll() throws IOException {
         ChunkId header = pool.backUp(piece);
         List<ChunkId> asked = List.of(Frame.id(piece.node()), header);
-        assertThat(
-                        pool
-                                .client(PeerIdentity.NODE_ROLE, "l1", pool.record.map())
-                                .missingPieces(UUID.randomUUID(), asked)
-                                .stream())
+        assertThat(pool
+                        .client(PeerIdentity.NODE_ROLE, "l1", pool.record.map())
+                        .missingPieces(UUID.randomUUID(), asked)
+                        .stream())
                 .containsExactly(0);
         assertEachHasItsShareAlone(piece.chunks());
         for (String node : List.of("a", "b", "c")) {
-            assertThat(
-                            pool.at(node).store.holds(header)
-                                    && pool.at(node).store.holds(Frame.id(piece.node())))
+            assertThat(pool.at(node).store.holds(header) && pool.at(node).store.holds(Frame.id(piece.node())))
                     .isTrue();
         }
         assertThat(pool.holds(piece)).isTrue();
@@ -104,7 +101,8 @@ class PoolTest {
     void noMemberKeepsAPieceOfWhichOneLacksAChunk() throws IOException {
         try (TestPool.Job job = pool.begin(piece, List.of())) {
             job.send(piece.below().subList(1, CHUNKS + 1));
-            assertThat(job.commit(piece)).containsExactly(Frame.id(piece.chunks().getFirst()));
+            assertThat(job.commit(piece))
+                    .containsExactly(Frame.id(piece.chunks().getFirst()));
         }
         assertNobodyHas(piece);
     }
@@ -119,8 +117,7 @@ class PoolTest {
             pool.at(owner.node()).store.append(session, frame, 0, frame.length);
         }
         PoolClient shipper = pool.client(PeerIdentity.STORAGE_ROLE, "d1", pool.record.map());
-        try (TestPool.Job job =
-                new TestPool.Job(shipper, shipper.openReplicationSession(session))) {
+        try (TestPool.Job job = new TestPool.Job(shipper, shipper.openReplicationSession(session))) {
             assertThat(job.commit(piece)).containsExactly(node);
             assertNobodyHas(piece);
             job.send(piece.below());
@@ -134,15 +131,16 @@ class PoolTest {
         ChunkId victims = pool.backUp(piece);
         TestFrames.Piece guess = TestFrames.ofAnother(1, CHUNKS, 200);
         try (TestPool.Job job = pool.begin(guess, List.of(victims))) {
-            assertThat(job.pool().declareBasePieces(job.session(), List.of(victims)).isEmpty())
+            assertThat(job.pool()
+                            .declareBasePieces(job.session(), List.of(victims))
+                            .isEmpty())
                     .isTrue();
             assertThat(job.pool().missing(job.session(), ids(piece.chunks())).cardinality())
                     .isEqualTo(CHUNKS);
             job.send(List.of(guess.node()));
             job.send(shareOf("a", guess.chunks()));
             job.send(shareOf("b", guess.chunks()));
-            assertThat(job.commit(guess))
-                    .containsExactlyInAnyOrderElementsOf(ids(shareOf("c", guess.chunks())));
+            assertThat(job.commit(guess)).containsExactlyInAnyOrderElementsOf(ids(shareOf("c", guess.chunks())));
         }
         assertThat(pool.holds(guess)).isFalse();
         assertNobodyHas(guess);
@@ -156,9 +154,12 @@ class PoolTest {
         TestFrames.Piece first = TestFrames.piece(2, piece.chunks());
         ChunkId without = pool.backUp(first, before);
         try (TestPool.Job job = pool.begin(TestFrames.piece(3, 1, 1), List.of(without))) {
-            assertThat(job.pool().declareBasePieces(job.session(), List.of(without)).get(0))
+            assertThat(job.pool()
+                            .declareBasePieces(job.session(), List.of(without))
+                            .get(0))
                     .isTrue();
-            assertThat(job.pool().missing(job.session(), ids(first.below())).isEmpty()).isTrue();
+            assertThat(job.pool().missing(job.session(), ids(first.below())).isEmpty())
+                    .isTrue();
         }
     }
 
@@ -179,15 +180,10 @@ class PoolTest {
     @Test
     void aStolenStorageOfTheOtherSiteVouchesForNoShare() throws IOException {
         PoolMap made =
-                PoolMap.of(
-                        9,
-                        List.of(pool.at("a").address(), pool.at("d").address()),
-                        PoolMap.RENDEZVOUS);
-        pool.at("d").stale =
-                new PoolResource(pool.record.storage(), made, Optional.empty(), List.of());
+                PoolMap.of(9, List.of(pool.at("a").address(), pool.at("d").address()), PoolMap.RENDEZVOUS);
+        pool.at("d").stale = new PoolResource(pool.record.storage(), made, Optional.empty(), List.of());
         PoolClient shipper = pool.client(PeerIdentity.STORAGE_ROLE, "d", made);
-        try (TestPool.Job job =
-                new TestPool.Job(shipper, shipper.openReplicationSession(UUID.randomUUID()))) {
+        try (TestPool.Job job = new TestPool.Job(shipper, shipper.openReplicationSession(UUID.randomUUID()))) {
             job.send(piece.below());
             var _ = job.commit(piece);
         }
@@ -199,8 +195,7 @@ class PoolTest {
         try (TestPool.Job job = pool.begin(piece, List.of())) {
             job.send(piece.below());
             pool.at("c").kill();
-            assertThat(job.commit(piece))
-                    .containsExactlyInAnyOrderElementsOf(ids(shareOf("c", piece.chunks())));
+            assertThat(job.commit(piece)).containsExactlyInAnyOrderElementsOf(ids(shareOf("c", piece.chunks())));
             job.send(piece.below());
             assertThat(job.commit(piece)).isEmpty();
         }
@@ -234,8 +229,7 @@ class PoolTest {
     void aStandInKeepsAChunkUntilItsOwnerHasIt() throws IOException {
         PoolMap without = PoolMap.of(9, List.of(pool.at("a").address()), PoolMap.RENDEZVOUS);
         PoolClient shipper = pool.client(PeerIdentity.STORAGE_ROLE, "d1", without);
-        try (TestPool.Job job =
-                new TestPool.Job(shipper, shipper.openReplicationSession(UUID.randomUUID()))) {
+        try (TestPool.Job job = new TestPool.Job(shipper, shipper.openReplicationSession(UUID.randomUUID()))) {
             job.send(piece.below());
             assertThat(job.commit(piece)).isEmpty();
         }
@@ -320,10 +314,7 @@ class PoolTest {
         pool.wish("a", "b", "c", "d");
         pool.settle();
         assertThat(pool.record.state()).isEqualTo("moving");
-        assertThat(pool.at("d").leveller.problems())
-                .singleElement()
-                .asString()
-                .contains("which the pool does not");
+        assertThat(pool.at("d").leveller.problems()).singleElement().asString().contains("which the pool does not");
     }
 
     /** Nothing is at the other site, so no lost chunk comes back unseen. */
@@ -340,17 +331,14 @@ class PoolTest {
             } else if (what == 0 && pool.running().size() == 4) {
                 one.kill();
             } else if (what == 1 && random.nextBoolean()) {
-                pool.wish(
-                        Stream.of("a", "b", "c", "d")
-                                .filter(node ->
-                                        node.equals("a")
-                                                || node.equals("b")
-                                                || random.nextBoolean())
-                                .toArray(String[]::new));
+                pool.wish(Stream.of("a", "b", "c", "d")
+                        .filter(node -> node.equals("a") || node.equals("b") || random.nextBoolean())
+                        .toArray(String[]::new));
             } else if (what == 2) {
                 one.stale = one.stale == null && random.nextBoolean() ? pool.record : null;
             } else if (what == 3 && !live.isEmpty()) {
-                pool.expired.add(Frame.id(live.remove(random.nextInt(live.size())).header()));
+                pool.expired.add(
+                        Frame.id(live.remove(random.nextInt(live.size())).header()));
             } else if (what <= 5) {
                 live.add(backUpBeside(random, 100 + step, live));
             } else if (what <= 8) {
@@ -363,10 +351,9 @@ class PoolTest {
                 for (TestFrames.Piece whole : live) {
                     assertThat(ids(whole.below()))
                             .as("seed %d, step %d", seed, step)
-                            .allMatch(id ->
-                                    pool.record.members().stream()
-                                            .anyMatch(member ->
-                                                    pool.at(member.node()).store.holds(id)));
+                            .allMatch(id -> pool.record.members().stream()
+                                    .anyMatch(member ->
+                                            pool.at(member.node()).store.holds(id)));
                 }
             }
         }
@@ -374,18 +361,17 @@ class PoolTest {
     }
 
     /** A backup that shares chunks with earlier ones; a member marks between its frames and its commit. */
-    private TestFrames.Piece backUpBeside(
-            SplittableRandom random, long seed, List<TestFrames.Piece> before) throws IOException {
-        TestFrames.Piece next =
-                TestFrames.piece(
-                        seed,
-                        random.ints(0, 80)
-                                .distinct()
-                                .limit(20)
-                                .mapToObj(n -> TestFrames.data(n, 100))
-                                .toList());
-        try (TestPool.Job job =
-                pool.begin(next, before.stream().map(one -> Frame.id(one.header())).toList())) {
+    private TestFrames.Piece backUpBeside(SplittableRandom random, long seed, List<TestFrames.Piece> before)
+            throws IOException {
+        TestFrames.Piece next = TestFrames.piece(
+                seed,
+                random.ints(0, 80)
+                        .distinct()
+                        .limit(20)
+                        .mapToObj(n -> TestFrames.data(n, 100))
+                        .toList());
+        try (TestPool.Job job = pool.begin(
+                next, before.stream().map(one -> Frame.id(one.header())).toList())) {
             job.send(next.below());
             if (pool.at("a").up) {
                 var _ = pool.at("a").collect();

@@ -40,10 +40,7 @@ final class SimFrames {
         this.seed = seed;
         this.random = random;
         for (int n = 0; n < FOLDERS; n++) {
-            folders.add(
-                    node(
-                            "folder" + n,
-                            List.of(chunk("a" + n), chunk("b" + n), chunk("a" + (n + 1)))));
+            folders.add(node("folder" + n, List.of(chunk("a" + n), chunk("b" + n), chunk("a" + (n + 1)))));
         }
     }
 
@@ -95,41 +92,24 @@ final class SimFrames {
         int first = random.nextInt(FOLDERS);
         int second = (first + 1 + random.nextInt(FOLDERS - 1)) % FOLDERS;
         ChunkId root =
-                node(
-                        "root" + n,
-                        List.of(
-                                folders.get(first),
-                                folders.get(second),
-                                chunk("x" + n),
-                                chunk("y" + n)));
-        CatalogRecord record =
-                new CatalogRecord(
-                        new UUID(9, n),
-                        CLIENT,
-                        "crit",
-                        "/srv/data",
-                        "files/full",
-                        "ann",
-                        "127.10.11.44:6543?WRITE:IP:127.10.11.45?/mtree/backup/x",
-                        1L,
-                        Long.MAX_VALUE,
-                        1L,
-                        "main",
-                        Map.of());
+                node("root" + n, List.of(folders.get(first), folders.get(second), chunk("x" + n), chunk("y" + n)));
+        CatalogRecord record = new CatalogRecord(
+                new UUID(9, n),
+                CLIENT,
+                "crit",
+                "/srv/data",
+                "files/full",
+                "ann",
+                "127.10.11.44:6543?WRITE:IP:127.10.11.45?/mtree/backup/x",
+                1L,
+                Long.MAX_VALUE,
+                1L,
+                "main",
+                Map.of());
         ByteString key = ByteString.copyFrom(new byte[48]);
         return add(
                 "piece" + n,
-                new PieceHeader(
-                                record,
-                                new UUID(8, n),
-                                false,
-                                DOMAIN,
-                                Chunking.DEFAULT,
-                                root,
-                                0,
-                                key,
-                                key)
-                        .frame(),
+                new PieceHeader(record, new UUID(8, n), false, DOMAIN, Chunking.DEFAULT, root, 0, key, key).frame(),
                 List.of(root));
     }
 

@@ -62,15 +62,14 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
     private static final UUID CLUSTER = new UUID(3, 4);
     static final Supplier<RequestContext> CONTEXTS = WireCodec.contexts(CLUSTER, () -> EPOCH);
     private static final Duration YEAR = Duration.ofDays(365);
-    private static final CertificateAuthority ISSUER =
-            CertificateAuthority.createRoot(
-                            CLUSTER, YEAR, InstantSource.system(), new SecureRandom())
-                    .createMemberIssuer("local", YEAR);
+    private static final CertificateAuthority ISSUER = CertificateAuthority.createRoot(
+                    CLUSTER, YEAR, InstantSource.system(), new SecureRandom())
+            .createMemberIssuer("local", YEAR);
     private static final Map<String, TlsMaterial> IDENTITIES = new ConcurrentHashMap<>();
-    private static final Metadata.Key<String> WHO =
-            Metadata.Key.of("who", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> WHO = Metadata.Key.of("who", Metadata.ASCII_STRING_MARSHALLER);
     private static final Executor THREADS = Thread::startVirtualThread;
-    private static final Channel NOWHERE = InProcessChannelBuilder.forName("nowhere").build();
+    private static final Channel NOWHERE =
+            InProcessChannelBuilder.forName("nowhere").build();
     private static final SecurityAlarmSink ALARMS = (_, _, _) -> {};
 
     final String name;
@@ -105,8 +104,7 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
     private static TlsMaterial identity(String name) {
         try {
             return TlsMaterial.of(
-                    ISSUER.enrol(PeerIdentity.STORAGE_ROLE, name, YEAR, List.of()),
-                    InstantSource.system());
+                    ISSUER.enrol(PeerIdentity.STORAGE_ROLE, name, YEAR, List.of()), InstantSource.system());
         } catch (CertificateException e) {
             throw new AssertionError(e);
         }
@@ -121,64 +119,42 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
     }
 
     void start() throws IOException {
-        EpochGuard guard =
-                EpochGuard.openOrCreate(Files.createDirectories(home).resolve("promise"), EPOCH);
-        store =
-                FolderChunkStore.open(
-                        home.resolve("store-" + disks), new FolderChunkStore.Options(1 << 20));
-        service =
-                new StorageService(
-                        store,
-                        guard,
-                        IDENTITIES.computeIfAbsent(name, SimMember::identity),
-                        Set::of,
-                        StorageLimits.DEFAULT,
-                        ALARMS);
+        EpochGuard guard = EpochGuard.openOrCreate(Files.createDirectories(home).resolve("promise"), EPOCH);
+        store = FolderChunkStore.open(home.resolve("store-" + disks), new FolderChunkStore.Options(1 << 20));
+        service = new StorageService(
+                store,
+                guard,
+                IDENTITIES.computeIfAbsent(name, SimMember::identity),
+                Set::of,
+                StorageLimits.DEFAULT,
+                ALARMS);
         service.setPoolAssignment(this);
-        leveller =
-                new PoolRebalancer(
-                        name,
-                        store,
-                        this,
-                        other -> new PoolMemberClient(world.member(other).from(name), CONTEXTS),
-                        world.otherSite(),
-                        service::writerCount,
-                        world::now,
-                        world::nanos);
+        leveller = new PoolRebalancer(
+                name,
+                store,
+                this,
+                other -> new PoolMemberClient(world.member(other).from(name), CONTEXTS),
+                world.otherSite(),
+                service::writerCount,
+                world::now,
+                world::nanos);
         store.setPoolMembership(leveller);
         String at = InProcessServerBuilder.generateName();
-        server =
-                InProcessServerBuilder.forName(at)
-                        .executor(THREADS)
-                        .addService(service)
-                        .addService(
-                                new PoolService(
-                                        store,
-                                        leveller,
-                                        Map::of,
-                                        new RequestContextCheck(CLUSTER, guard, ALARMS)))
-                        .intercept(
-                                new ServerInterceptor() {
-                                    @Override
-                                    public <Q, A> ServerCall.Listener<Q> interceptCall(
-                                            ServerCall<Q, A> call,
-                                            Metadata headers,
-                                            ServerCallHandler<Q, A> next) {
-                                        PeerIdentity who =
-                                                new PeerIdentity(
-                                                        CLUSTER,
-                                                        PeerIdentity.STORAGE_ROLE,
-                                                        headers.get(WHO));
-                                        return Contexts.interceptCall(
-                                                Context.current()
-                                                        .withValue(PeerIdentity.CURRENT, who),
-                                                call,
-                                                headers,
-                                                next);
-                                    }
-                                })
-                        .build()
-                        .start();
+        server = InProcessServerBuilder.forName(at)
+                .executor(THREADS)
+                .addService(service)
+                .addService(new PoolService(store, leveller, Map::of, new RequestContextCheck(CLUSTER, guard, ALARMS)))
+                .intercept(new ServerInterceptor() {
+                    @Override
+                    public <Q, A> ServerCall.Listener<Q> interceptCall(
+                            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+                        PeerIdentity who = new PeerIdentity(CLUSTER, PeerIdentity.STORAGE_ROLE, headers.get(WHO));
+                        return Contexts.interceptCall(
+                                Context.current().withValue(PeerIdentity.CURRENT, who), call, headers, next);
+                    }
+                })
+                .build()
+                .start();
         channel = InProcessChannelBuilder.forName(at).executor(THREADS).build();
     }
 
@@ -204,11 +180,7 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
 
     /** The frames that it has, up or not. */
     Set<ChunkId> disk() throws IOException {
-        return isUp()
-                ? store.inventory().stream()
-                        .map(ChunkStore.TailEntry::id)
-                        .collect(Collectors.toSet())
-                : left;
+        return isUp() ? store.inventory().stream().map(ChunkStore.TailEntry::id).collect(Collectors.toSet()) : left;
     }
 
     /** The way to it. Before each call, something else may happen. */
@@ -218,8 +190,7 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
         return ClientInterceptors.intercept(
                 new Channel() {
                     @Override
-                    public <Q, A> ClientCall<Q, A> newCall(
-                            MethodDescriptor<Q, A> method, CallOptions options) {
+                    public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
                         world.meanwhile();
                         return (answers() ? channel : NOWHERE).newCall(method, options);
                     }
@@ -245,8 +216,7 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
     public Optional<PoolResource> pool() {
         PoolResource pool = world.entry(applied).pool();
         return Optional.of(pool)
-                .filter(_ ->
-                        pool.member(name).isPresent() || pool.storage().equals(address.endpoint()));
+                .filter(_ -> pool.member(name).isPresent() || pool.storage().equals(address.endpoint()));
     }
 
     @Override

@@ -87,10 +87,9 @@ final class TestPool implements AutoCloseable {
     static final Epoch ONE = new Epoch(1, Site.LOCAL);
 
     private static final UUID CLUSTER = UUID.randomUUID();
-    private static final CertificateAuthority AUTHORITY =
-            CertificateAuthority.createRoot(
-                            CLUSTER, Duration.ofDays(9), InstantSource.system(), new SecureRandom())
-                    .createMemberIssuer("local", Duration.ofDays(9));
+    private static final CertificateAuthority AUTHORITY = CertificateAuthority.createRoot(
+                    CLUSTER, Duration.ofDays(9), InstantSource.system(), new SecureRandom())
+            .createMemberIssuer("local", Duration.ofDays(9));
     private static final Map<String, TlsMaterial> IDENTITIES = new ConcurrentHashMap<>();
     private static final SecurityAlarmSink NOBODY = (_, _, _) -> {};
     private static final Supplier<RequestContext> CONTEXTS = WireCodec.contexts(CLUSTER, () -> ONE);
@@ -177,59 +176,48 @@ final class TestPool implements AutoCloseable {
         void start() throws IOException {
             TlsMaterial tls = identity(PeerIdentity.STORAGE_ROLE, node);
             Path promise = folder.resolve(node + ".epoch");
-            EpochGuard guard =
-                    Files.exists(promise)
-                            ? EpochGuard.open(promise)
-                            : EpochGuard.create(promise, ONE);
-            store =
-                    FolderChunkStore.open(
-                            folder.resolve(node + "-" + disk),
-                            new FolderChunkStore.Options(
-                                    1 << 20,
-                                    new GcState.Config(Duration.ZERO, Duration.ofMinutes(5))));
+            EpochGuard guard = Files.exists(promise) ? EpochGuard.open(promise) : EpochGuard.create(promise, ONE);
+            store = FolderChunkStore.open(
+                    folder.resolve(node + "-" + disk),
+                    new FolderChunkStore.Options(1 << 20, new GcState.Config(Duration.ZERO, Duration.ofMinutes(5))));
             CollectableStore sized = sized();
             service = new StorageService(sized, guard, tls, Set::of, StorageLimits.DEFAULT, NOBODY);
             service.setPoolAssignment(this);
-            leveller =
-                    new PoolRebalancer(
-                            node,
-                            sized,
-                            this,
-                            other -> {
-                                beforeDial.run();
-                                return new PoolMemberClient(
-                                        channel(PeerIdentity.STORAGE_ROLE, node, other), CONTEXTS);
-                            },
-                            TestPool.this::fromOtherSite,
-                            service::writerCount,
-                            InstantSource.system(),
-                            () -> System.nanoTime() + skipped.toNanos());
+            leveller = new PoolRebalancer(
+                    node,
+                    sized,
+                    this,
+                    other -> {
+                        beforeDial.run();
+                        return new PoolMemberClient(channel(PeerIdentity.STORAGE_ROLE, node, other), CONTEXTS);
+                    },
+                    TestPool.this::fromOtherSite,
+                    service::writerCount,
+                    InstantSource.system(),
+                    () -> System.nanoTime() + skipped.toNanos());
             store.setPoolMembership(leveller);
-            store.setRepairer(
-                    new FrameRepairer(
-                            sized, leveller.repairSource(), piece -> budget(payer(piece))));
-            host =
-                    GrpcServerHost.builder(tls)
-                            .listen(new InetSocketAddress("127.0.0.1", port))
-                            .service(service, StorageService.ROLES)
-                            .service(
-                                    new PoolService(
-                                            store,
-                                            leveller,
-                                            new PoolService.Grid() {
-                                                @Override
-                                                public Map<String, PoolSyncStatus> census() {
-                                                    return grid.census();
-                                                }
+            store.setRepairer(new FrameRepairer(sized, leveller.repairSource(), piece -> budget(payer(piece))));
+            host = GrpcServerHost.builder(tls)
+                    .listen(new InetSocketAddress("127.0.0.1", port))
+                    .service(service, StorageService.ROLES)
+                    .service(
+                            new PoolService(
+                                    store,
+                                    leveller,
+                                    new PoolService.Grid() {
+                                        @Override
+                                        public Map<String, PoolSyncStatus> census() {
+                                            return grid.census();
+                                        }
 
-                                                @Override
-                                                public Optional<GridStanding> gridStatus() {
-                                                    return grid.gridStatus();
-                                                }
-                                            },
-                                            new RequestContextCheck(CLUSTER, guard, NOBODY)),
-                                    PoolService.ROLES)
-                            .start();
+                                        @Override
+                                        public Optional<GridStanding> gridStatus() {
+                                            return grid.gridStatus();
+                                        }
+                                    },
+                                    new RequestContextCheck(CLUSTER, guard, NOBODY)),
+                            PoolService.ROLES)
+                    .start();
             port = host.port();
             up = true;
             channels.values().forEach(cache -> cache.evict(address().endpoint()));
@@ -237,33 +225,27 @@ final class TestPool implements AutoCloseable {
 
         private CollectableStore sized() {
             FolderChunkStore real = store;
-            InvocationHandler handler =
-                    (_, method, arguments) -> {
-                        if (diskBytes > 0 && method.getName().equals("usage")) {
-                            real.sync();
-                            ChunkStore.Usage is = real.usage();
-                            return new ChunkStore.Usage(
-                                    is.frames(),
-                                    is.frameBytes(),
-                                    is.packs(),
-                                    diskBytes - is.frameBytes(),
-                                    diskBytes,
-                                    is.freeFrames());
-                        }
-                        try {
-                            Object result = method.invoke(real, arguments);
-                            return result instanceof ClientVisibleFrames.Frames frames
-                                    ? watched(frames)
-                                    : result;
-                        } catch (InvocationTargetException e) {
-                            throw e.getCause();
-                        }
-                    };
-            return (CollectableStore)
-                    Proxy.newProxyInstance(
-                            getClass().getClassLoader(),
-                            new Class<?>[] {CollectableStore.class},
-                            handler);
+            InvocationHandler handler = (_, method, arguments) -> {
+                if (diskBytes > 0 && method.getName().equals("usage")) {
+                    real.sync();
+                    ChunkStore.Usage is = real.usage();
+                    return new ChunkStore.Usage(
+                            is.frames(),
+                            is.frameBytes(),
+                            is.packs(),
+                            diskBytes - is.frameBytes(),
+                            diskBytes,
+                            is.freeFrames());
+                }
+                try {
+                    Object result = method.invoke(real, arguments);
+                    return result instanceof ClientVisibleFrames.Frames frames ? watched(frames) : result;
+                } catch (InvocationTargetException e) {
+                    throw e.getCause();
+                }
+            };
+            return (CollectableStore) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {CollectableStore.class}, handler);
         }
 
         private ClientVisibleFrames.Frames watched(ClientVisibleFrames.Frames frames) {
@@ -288,9 +270,8 @@ final class TestPool implements AutoCloseable {
         public Optional<PoolResource> pool() {
             return Optional.ofNullable(stale == null ? record : stale)
                     .filter(_ -> !booting)
-                    .filter(pool ->
-                            pool.member(node).isPresent()
-                                    || pool.storage().equals(address().endpoint()));
+                    .filter(pool -> pool.member(node).isPresent()
+                            || pool.storage().equals(address().endpoint()));
         }
 
         @Override
@@ -371,8 +352,7 @@ final class TestPool implements AutoCloseable {
         void rot(byte[] frame) throws IOException {
             String sought = new String(frame, StandardCharsets.ISO_8859_1);
             try (DirectoryStream<Path> packs =
-                    Files.newDirectoryStream(
-                            folder.resolve(node + "-" + disk + "/packs"), "*.pack")) {
+                    Files.newDirectoryStream(folder.resolve(node + "-" + disk + "/packs"), "*.pack")) {
                 for (Path pack : packs) {
                     int at = Files.readString(pack, StandardCharsets.ISO_8859_1).indexOf(sought);
                     if (at >= 0) {
@@ -391,16 +371,11 @@ final class TestPool implements AutoCloseable {
             // Not in milliseconds: a second mark within the same one would lie before the end of
             // the first.
             long now = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
-            GcEffect marked =
-                    store.runMarkPhase(
-                                    new GcEvent.Order(ONE, now, now, 0),
-                                    Set.copyOf(expired),
-                                    EndedJobPieces.NONE)
-                            .getLast();
-            var _ =
-                    store.sweep(
-                            new GcEvent.Order(ONE, now + 1_000_000, now + 1_000_000, 0),
-                            GcEvent.SyncState.unfrozen("ACTIVE"));
+            GcEffect marked = store.runMarkPhase(
+                            new GcEvent.Order(ONE, now, now, 0), Set.copyOf(expired), EndedJobPieces.NONE)
+                    .getLast();
+            var _ = store.sweep(
+                    new GcEvent.Order(ONE, now + 1_000_000, now + 1_000_000, 0), GcEvent.SyncState.unfrozen("ACTIVE"));
             return marked;
         }
 
@@ -420,17 +395,13 @@ final class TestPool implements AutoCloseable {
     }
 
     private static TlsMaterial identity(String role, String id) {
-        return IDENTITIES.computeIfAbsent(
-                role + id,
-                _ -> {
-                    try {
-                        return TlsMaterial.of(
-                                AUTHORITY.enrol(role, id, Duration.ofDays(1), List.of()),
-                                InstantSource.system());
-                    } catch (Exception e) {
-                        throw new IllegalStateException(e);
-                    }
-                });
+        return IDENTITIES.computeIfAbsent(role + id, _ -> {
+            try {
+                return TlsMaterial.of(AUTHORITY.enrol(role, id, Duration.ofDays(1), List.of()), InstantSource.system());
+            } catch (Exception e) {
+                throw new IllegalStateException(e);
+            }
+        });
     }
 
     private Channel channel(String role, String id, PoolMap.Member to) {
@@ -446,19 +417,17 @@ final class TestPool implements AutoCloseable {
     PoolClient through(ClientInterceptor between) {
         return new PoolClient(
                 record.map(),
-                member ->
-                        new StorageClient(
-                                ClientInterceptors.intercept(reconnecting(member), between),
-                                CONTEXTS,
-                                StorageClient.Options.DEFAULT));
+                member -> new StorageClient(
+                        ClientInterceptors.intercept(reconnecting(member), between),
+                        CONTEXTS,
+                        StorageClient.Options.DEFAULT));
     }
 
     /** A channel that outlives a restart of the member, which closes the cached ones. */
     private Channel reconnecting(PoolMap.Member to) {
         return new Channel() {
             @Override
-            public <Q, A> ClientCall<Q, A> newCall(
-                    MethodDescriptor<Q, A> method, CallOptions options) {
+            public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
                 return channel(PeerIdentity.STORAGE_ROLE, "d1", to).newCall(method, options);
             }
 
@@ -483,10 +452,7 @@ final class TestPool implements AutoCloseable {
     }
 
     void wish(String... nodes) {
-        record =
-                record.wish(
-                        Stream.of(nodes).map(node -> at(node).address()).toList(),
-                        PoolMap.RENDEZVOUS);
+        record = record.wish(Stream.of(nodes).map(node -> at(node).address()).toList(), PoolMap.RENDEZVOUS);
     }
 
     /** One member's round. */
@@ -497,14 +463,10 @@ final class TestPool implements AutoCloseable {
 
     /** The leader's round. */
     void step() {
-        record =
-                PoolSyncStatus.next(
-                        record,
-                        running().stream()
-                                .collect(
-                                        Collectors.toMap(
-                                                member -> member.node,
-                                                member -> member.leveller.syncStatus())));
+        record = PoolSyncStatus.next(
+                record,
+                running().stream()
+                        .collect(Collectors.toMap(member -> member.node, member -> member.leveller.syncStatus())));
     }
 
     /** Rounds enough for any change that can be completed. */
@@ -529,7 +491,8 @@ final class TestPool implements AutoCloseable {
     record Job(PoolClient pool, StorageSession session) implements AutoCloseable {
         /** Sends those that are missing. */
         void send(List<byte[]> frames) throws IOException {
-            BitSet missing = pool.missing(session, frames.stream().map(Frame::id).toList());
+            BitSet missing =
+                    pool.missing(session, frames.stream().map(Frame::id).toList());
             try (StorageClient.PutStream put = pool.put(session)) {
                 for (int i = missing.nextSetBit(0); i >= 0; i = missing.nextSetBit(i + 1)) {
                     put.put(frames.get(i));
@@ -558,25 +521,22 @@ final class TestPool implements AutoCloseable {
                         .setPieces(WireCodec.bytes(before))
                         .setMaxBytes(1L << 40)
                         .setPiece(WireCodec.bytes(row.piece()))
-                        .setFields(
-                                PieceFields.newBuilder()
-                                        .setClient(WireCodec.bytes(row.client()))
-                                        .setClientName(row.clientName())
-                                        .setDataPiece(row.dataPiece())
-                                        .setType(row.type())
-                                        .setOwner(row.owner())
-                                        .setLocation(row.location())
-                                        .setBackupTimeMicros(row.backupTimeMicros())
-                                        .setExpiryMicros(row.expiryMicros())
-                                        .setOriginCatalog(row.originCatalog())));
+                        .setFields(PieceFields.newBuilder()
+                                .setClient(WireCodec.bytes(row.client()))
+                                .setClientName(row.clientName())
+                                .setDataPiece(row.dataPiece())
+                                .setType(row.type())
+                                .setOwner(row.owner())
+                                .setLocation(row.location())
+                                .setBackupTimeMicros(row.backupTimeMicros())
+                                .setExpiryMicros(row.expiryMicros())
+                                .setOriginCatalog(row.originCatalog())));
     }
 
     /** Opens a session that may read this piece. */
     Job reading(TestFrames.Piece piece) throws IOException {
         return open(
-                piece,
-                Purpose.RESTORE,
-                TicketBody.newBuilder().setPieces(WireCodec.bytes(Frame.id(piece.header()))));
+                piece, Purpose.RESTORE, TicketBody.newBuilder().setPieces(WireCodec.bytes(Frame.id(piece.header()))));
     }
 
     /** A session of the piece's client that leaves out all members but these. */
@@ -594,9 +554,7 @@ final class TestPool implements AutoCloseable {
         return open(
                 piece,
                 Purpose.RESTORE,
-                TicketBody.newBuilder()
-                        .setNamesOnly(true)
-                        .setPieces(WireCodec.bytes(Frame.id(piece.header()))));
+                TicketBody.newBuilder().setNamesOnly(true).setPieces(WireCodec.bytes(Frame.id(piece.header()))));
     }
 
     private interface Opening {
@@ -604,10 +562,9 @@ final class TestPool implements AutoCloseable {
     }
 
     private Job onlyAt(Opening opening, String... nodes) throws IOException {
-        leftOut =
-                record.map().nodes().stream()
-                        .filter(node -> !List.of(nodes).contains(node))
-                        .toList();
+        leftOut = record.map().nodes().stream()
+                .filter(node -> !List.of(nodes).contains(node))
+                .toList();
         try {
             return opening.open();
         } finally {
@@ -637,30 +594,23 @@ final class TestPool implements AutoCloseable {
                 identity(PeerIdentity.NODE_ROLE, "l1"));
     }
 
-    private Job open(TestFrames.Piece piece, Purpose purpose, TicketBody.Builder body)
-            throws IOException {
+    private Job open(TestFrames.Piece piece, Purpose purpose, TicketBody.Builder body) throws IOException {
         PieceHeader header = PieceHeader.parse(piece.header());
         UUID client = header.record().client();
         UUID job = purpose == Purpose.BACKUP ? header.job() : UUID.randomUUID();
         PoolMap map = record.map();
         Ticket ticket = ticket(header, job, purpose, body);
-        PoolClient pool =
-                new PoolClient(
-                        map,
-                        member ->
-                                client(
-                                        PeerIdentity.AGENT_ROLE,
-                                        client.toString(),
-                                        leftOut.contains(member.node())
-                                                ? new PoolMap.Member(member.node(), NOWHERE)
-                                                : member));
+        PoolClient pool = new PoolClient(
+                map,
+                member -> client(
+                        PeerIdentity.AGENT_ROLE,
+                        client.toString(),
+                        leftOut.contains(member.node()) ? new PoolMap.Member(member.node(), NOWHERE) : member));
         return new Job(
                 pool,
                 pool.openSession(
                         job,
-                        record.storage()
-                                + (purpose == Purpose.BACKUP ? "?WRITE" : "?READ")
-                                + ":IP:127.0.0.9?/x",
+                        record.storage() + (purpose == Purpose.BACKUP ? "?WRITE" : "?READ") + ":IP:127.0.0.9?/x",
                         purpose,
                         ticket));
     }
@@ -686,19 +636,14 @@ final class TestPool implements AutoCloseable {
         wanted.addAll(piece.chunks());
         List<byte[]> read = new ArrayList<>();
         try (Job job = reading(piece)) {
-            job.pool()
-                    .read(
-                            job.session(),
-                            wanted.stream().map(Frame::id).toList(),
-                            (_, frame) -> read.add(frame));
+            job.pool().read(job.session(), wanted.stream().map(Frame::id).toList(), (_, frame) -> read.add(frame));
         }
         assertThat(read).containsExactlyElementsOf(wanted);
     }
 
     /** What the leader is told when it asks. */
     boolean holds(TestFrames.Piece piece) throws IOException {
-        return client(PeerIdentity.NODE_ROLE, "l1", record.map())
-                .holds(UUID.randomUUID(), Frame.id(piece.header()));
+        return client(PeerIdentity.NODE_ROLE, "l1", record.map()).holds(UUID.randomUUID(), Frame.id(piece.header()));
     }
 
     @Override

@@ -18,17 +18,12 @@ import org.junit.jupiter.api.io.TempDir;
 class FirstElectionTest {
     private static final Epoch EPOCH = new Epoch(1, Site.LOCAL);
     private static final UUID LINEAGE = RaftGroupSpec.idOf(TestNode.CLUSTER, EPOCH);
-    private static final RaftSettings SETTINGS =
-            new RaftSettings(
-                    Duration.ofMinutes(5),
-                    Duration.ofMinutes(10),
-                    Duration.ofSeconds(10),
-                    5_000,
-                    10_000,
-                    8 << 20,
-                    64L << 20);
+    private static final RaftSettings SETTINGS = new RaftSettings(
+            Duration.ofMinutes(5), Duration.ofMinutes(10), Duration.ofSeconds(10), 5_000, 10_000, 8 << 20, 64L << 20);
 
-    @TempDir Path base;
+    @TempDir
+    Path base;
+
     private final Map<String, TestNode> nodes = TestNode.cluster();
 
     @AfterEach
@@ -38,12 +33,9 @@ class FirstElectionTest {
 
     @Test
     void thePreferredMemberIsElectedWithoutATimeout() throws Exception {
-        TestNode l1 =
-                new TestNode("l1", Site.LOCAL, base, "127.10.31.44", SETTINGS, nodes).start(EPOCH);
-        TestNode l2 =
-                new TestNode("l2", Site.LOCAL, base, "127.10.31.45", SETTINGS, nodes).start(EPOCH);
-        RaftGroupSpec spec =
-                new RaftGroupSpec(LINEAGE, List.of(l1.member(true, 2), l2.member(true, 1)));
+        TestNode l1 = new TestNode("l1", Site.LOCAL, base, "127.10.31.44", SETTINGS, nodes).start(EPOCH);
+        TestNode l2 = new TestNode("l2", Site.LOCAL, base, "127.10.31.45", SETTINGS, nodes).start(EPOCH);
+        RaftGroupSpec spec = new RaftGroupSpec(LINEAGE, List.of(l1.member(true, 2), l2.member(true, 1)));
         l1.host.createLineage(spec);
         l2.host.createLineage(spec);
 

@@ -65,17 +65,18 @@ class RaftHostTest {
             tuned(RaftSettings.LOOPBACK, RaftSettings.LOOPBACK.submitTimeout(), 20, 5);
 
     /** Only whole files of a log are removed: small ones show it. */
-    private static final RaftSettings SMALL_FILES =
-            new RaftSettings(
-                    SMALL_LOG.electionMin(),
-                    SMALL_LOG.electionMax(),
-                    SMALL_LOG.submitTimeout(),
-                    SMALL_LOG.snapshotEntries(),
-                    SMALL_LOG.preservedEntries(),
-                    8 << 10,
-                    SMALL_LOG.freeSpaceMinBytes());
+    private static final RaftSettings SMALL_FILES = new RaftSettings(
+            SMALL_LOG.electionMin(),
+            SMALL_LOG.electionMax(),
+            SMALL_LOG.submitTimeout(),
+            SMALL_LOG.snapshotEntries(),
+            SMALL_LOG.preservedEntries(),
+            8 << 10,
+            SMALL_LOG.freeSpaceMinBytes());
 
-    @TempDir Path base;
+    @TempDir
+    Path base;
+
     private final Map<String, TestNode> nodes = TestNode.cluster();
 
     @AfterEach
@@ -83,8 +84,7 @@ class RaftHostTest {
         nodes.values().forEach(TestNode::close);
     }
 
-    private TestNode node(String id, Site site, String address, RaftSettings settings)
-            throws Exception {
+    private TestNode node(String id, Site site, String address, RaftSettings settings) throws Exception {
         return new TestNode(id, site, base, address, settings, nodes).start(E1);
     }
 
@@ -95,28 +95,23 @@ class RaftHostTest {
                 .until(condition);
     }
 
-    private static CommittedWrite write(
-            TestNode node, UUID lineage, Epoch epoch, StateCommand command) throws IOException {
+    private static CommittedWrite write(TestNode node, UUID lineage, Epoch epoch, StateCommand command)
+            throws IOException {
         return RaftHost.await(node.host.submit(lineage, epoch, command, UUID.randomUUID()));
     }
 
     private static void caughtUp(TestNode node, TestNode leader, UUID lineage) throws Exception {
         long target = leader.host.appliedIndex(lineage);
-        eventually(
-                node.id + " has applied " + target,
-                () -> node.host.appliedIndex(lineage) >= target);
+        eventually(node.id + " has applied " + target, () -> node.host.appliedIndex(lineage) >= target);
     }
 
     /** The p2-small layout: l1 votes, d1 listens; both know the first state. */
     private void openSmall(TestNode l1, TestNode d1) throws Exception {
-        RaftGroupSpec spec =
-                new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0)));
+        RaftGroupSpec spec = new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0)));
         l1.host.createLineage(spec);
         d1.host.createLineage(spec);
         l1.host.seed(
-                LINEAGE1,
-                SeedSnapshot.of(
-                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
+                LINEAGE1, SeedSnapshot.of(ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
         write(l1, LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()));
     }
 
@@ -128,9 +123,7 @@ class RaftHostTest {
         SiteAckWaiter watch = l1.watch(LINEAGE1, E1, 1, List.of(d1));
 
         UUID operation = UUID.randomUUID();
-        StateCommand put =
-                new StateCommand.PutResource(
-                        Samples.client(10, "crit"), StateCommand.MUST_NOT_EXIST);
+        StateCommand put = new StateCommand.PutResource(Samples.client(10, "crit"), StateCommand.MUST_NOT_EXIST);
         CommittedWrite here = RaftHost.await(l1.host.submit(LINEAGE1, E1, put, operation));
         assertThat(here.requireDone()).isEqualTo(1);
         watch.whenProtected(here.index()).get(20, TimeUnit.SECONDS);
@@ -139,48 +132,32 @@ class RaftHostTest {
         CommittedWrite again = RaftHost.await(d1.host.submit(LINEAGE1, E1, put, operation));
         assertThat(again.index()).as("asked again through the listener").isEqualTo(here.index());
         assertThat(again.requireDone()).isEqualTo(1);
-        CommittedWrite there =
-                write(
-                        d1,
-                        LINEAGE1,
-                        E1,
-                        new StateCommand.PutResource(Samples.client(10, "renamed"), 1));
+        CommittedWrite there = write(d1, LINEAGE1, E1, new StateCommand.PutResource(Samples.client(10, "renamed"), 1));
         assertThat(there.requireDone()).isEqualTo(2);
         caughtUp(d1, l1, LINEAGE1);
         assertThat(d1.state(LINEAGE1).resource(Resource.Type.CLIENT, "renamed")).isPresent();
         assertThat(l1.state(LINEAGE1).resources()).hasSize(1);
 
         CommittedWrite refused = write(l1, LINEAGE1, E2, new StateCommand.AuditNote("a", "b", ""));
-        assertThat(((CommandReply.Refused) refused.reply()).code())
-                .isEqualTo(CommandReply.Code.FUTURE_EPOCH);
+        assertThat(((CommandReply.Refused) refused.reply()).code()).isEqualTo(CommandReply.Code.FUTURE_EPOCH);
         assertThatThrownBy(refused::requireDone).isInstanceOf(CommandRefusedException.class);
-        assertThatThrownBy(() -> write(l1, LINEAGE2, E1, put))
-                .isInstanceOf(SubmitException.Unavailable.class);
+        assertThatThrownBy(() -> write(l1, LINEAGE2, E1, put)).isInstanceOf(SubmitException.Unavailable.class);
         byte[] big = new byte[ClusterStateMachine.MAX_ENTRY_BYTES + 1];
-        assertThatThrownBy(() ->
-                        write(
-                                l1,
-                                LINEAGE1,
-                                E1,
-                                new StateCommand.SeedChunk(
-                                        UUID.randomUUID(), 0, ByteString.copyFrom(big))))
+        assertThatThrownBy(() -> write(
+                        l1, LINEAGE1, E1, new StateCommand.SeedChunk(UUID.randomUUID(), 0, ByteString.copyFrom(big))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("at most");
         assertThat(l1.state(LINEAGE1).epochs().getFirst().timeMicros())
                 .as("the leader's time")
                 .isPositive();
-        assertThat(l1.host.members(LINEAGE1))
-                .containsExactly(d1.member(false, 0), l1.member(true, 1));
+        assertThat(l1.host.members(LINEAGE1)).containsExactly(d1.member(false, 0), l1.member(true, 1));
 
         // members that are no nodes are not served
-        assertThatThrownBy(() ->
-                        new io.holdfast.replication.site.SiteRpcClient(
-                                        io.holdfast.transport.tls.GrpcTls.channel(
-                                                l1.siteAddress,
-                                                TestNode.tls("agent", "a1"),
-                                                java.util.Set.of("node")),
-                                        Duration.ofSeconds(10))
-                                .describe(Optional.empty()))
+        assertThatThrownBy(() -> new io.holdfast.replication.site.SiteRpcClient(
+                                io.holdfast.transport.tls.GrpcTls.channel(
+                                        l1.siteAddress, TestNode.tls("agent", "a1"), java.util.Set.of("node")),
+                                Duration.ofSeconds(10))
+                        .describe(Optional.empty()))
                 .isInstanceOf(RemoteException.Refused.class);
         assertThat(l1.fatal).isEmpty();
         assertThat(d1.fatal).isEmpty();
@@ -192,12 +169,11 @@ class RaftHostTest {
         List<Socket> sockets = new ArrayList<>();
         try {
             for (int i = 0; i < 600; i++) {
-                sockets.add(
-                        new Socket(
-                                "127.10.11.44",
-                                l1.member(true, 1).raft().requirePort(),
-                                InetAddress.ofLiteral("127.0.0." + (2 + i % 3)),
-                                0));
+                sockets.add(new Socket(
+                        "127.10.11.44",
+                        l1.member(true, 1).raft().requirePort(),
+                        InetAddress.ofLiteral("127.0.0." + (2 + i % 3)),
+                        0));
             }
             TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
             openSmall(l1, d1);
@@ -215,21 +191,21 @@ class RaftHostTest {
         TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
         openSmall(l1, d1);
         caughtUp(d1, l1, LINEAGE1);
-        l1.tls.setRevocations(
-                new RevocationLookup() {
-                    @Override
-                    public Optional<Instant> revokedUntil(String subject) {
-                        return Optional.of(Instant.MAX).filter(_ -> subject.equals("node/d1"));
-                    }
+        l1.tls.setRevocations(new RevocationLookup() {
+            @Override
+            public Optional<Instant> revokedUntil(String subject) {
+                return Optional.of(Instant.MAX).filter(_ -> subject.equals("node/d1"));
+            }
 
-                    @Override
-                    public long version() {
-                        return 1;
-                    }
-                });
+            @Override
+            public long version() {
+                return 1;
+            }
+        });
         long last = 0;
         for (int i = 0; i < 20; i++) {
-            last = write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "b", "" + i)).index();
+            last = write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "b", "" + i))
+                    .index();
         }
         Thread.sleep(1_000); // several heartbeats, each of which would tell it
         assertThat(d1.host.appliedIndex(LINEAGE1)).isLessThan(last);
@@ -255,12 +231,7 @@ class RaftHostTest {
         write(l1, LINEAGE1, E1, Samples.completed(21));
         write(l1, LINEAGE1, E1, Samples.opened(22));
         write(l1, LINEAGE1, E1, Samples.completed(22));
-        write(
-                l1,
-                LINEAGE1,
-                E1,
-                new StateCommand.PutResource(
-                        Samples.client(40, "late"), StateCommand.MUST_NOT_EXIST));
+        write(l1, LINEAGE1, E1, new StateCommand.PutResource(Samples.client(40, "late"), StateCommand.MUST_NOT_EXIST));
         CommittedWrite last = write(l1, LINEAGE1, E1, Samples.opened(23));
         assertThat(watch.whenProtected(last.index())).isNotDone();
         l1.kill();
@@ -270,12 +241,10 @@ class RaftHostTest {
         TestNode dr = d1;
         assertThat(dr.ask(dr).promise(E2, "failover").promise()).isEqualTo(E2);
         assertThatThrownBy(() -> dr.ask(dr).promise(E1, "late"))
-                .isInstanceOfSatisfying(
-                        RemoteException.Refused.class,
-                        e -> {
-                            assertThat(e.isStaleEpoch()).isTrue();
-                            assertThat(e.maxEpoch()).contains(E2);
-                        });
+                .isInstanceOfSatisfying(RemoteException.Refused.class, e -> {
+                    assertThat(e.isStaleEpoch()).isTrue();
+                    assertThat(e.maxEpoch()).contains(E2);
+                });
         LogTail tail = dr.ask(dr).readTail(LINEAGE1, E2);
         assertThat(tail.lastIndex()).isGreaterThanOrEqualTo(open.index());
         ClusterState seed = tail.materialize();
@@ -286,33 +255,17 @@ class RaftHostTest {
         d1.host.seed(
                 LINEAGE2,
                 SeedSnapshot.of(
-                        seed,
-                        tail.fork(
-                                E2,
-                                LINEAGE2,
-                                EpochChangeKind.FORCED,
-                                "failover: site lost",
-                                "alice",
-                                0)));
+                        seed, tail.fork(E2, LINEAGE2, EpochChangeKind.FORCED, "failover: site lost", "alice", 0)));
         assertThat(d1.state(LINEAGE2).epoch()).isEqualTo(E2);
-        assertThat(d1.state(LINEAGE2).job(Samples.id(20)).orElseThrow().isProtected()).isTrue();
-        assertThat(d1.state(LINEAGE2).lossLedger())
-                .containsExactly(new PossiblyLostJob(Samples.id(21), JobState.OPEN));
+        assertThat(d1.state(LINEAGE2).job(Samples.id(20)).orElseThrow().isProtected())
+                .isTrue();
+        assertThat(d1.state(LINEAGE2).lossLedger()).containsExactly(new PossiblyLostJob(Samples.id(21), JobState.OPEN));
         write(d1, LINEAGE2, E2, Samples.opened(30));
         write(d1, LINEAGE2, E2, Samples.completed(30));
         // again, because its outcome might have been unknown: refused, nothing changes
-        assertThatThrownBy(() ->
-                        d1.host.seed(
-                                LINEAGE2,
-                                SeedSnapshot.of(
-                                        seed,
-                                        tail.fork(
-                                                E2,
-                                                LINEAGE2,
-                                                EpochChangeKind.FORCED,
-                                                "again",
-                                                "alice",
-                                                0))))
+        assertThatThrownBy(() -> d1.host.seed(
+                        LINEAGE2,
+                        SeedSnapshot.of(seed, tail.fork(E2, LINEAGE2, EpochChangeKind.FORCED, "again", "alice", 0))))
                 .isInstanceOf(CommandRefusedException.class);
 
         // local returns: Raft lets it write into its own past, epochs do not
@@ -334,93 +287,75 @@ class RaftHostTest {
         ClusterState ours = l1.ask(d1).readTail(LINEAGE2, E2).materialize();
         List<LogTail.LogEntry> pastLog = l1.host.readLog(LINEAGE1, pastTail.lastIndex());
         assertThat(pastLog.getLast().index()).isEqualTo(pastTail.lastIndex());
-        DivergenceReport report =
-                DivergenceDetector.buildReport(
-                        "l1",
-                        LINEAGE1,
-                        DivergenceDetector.forkOf(LINEAGE1, past, ours).orElseThrow(),
-                        past,
-                        pastLog,
-                        pastTail.lastTerm(),
-                        pastTail.lastIndex(),
-                        ours);
+        DivergenceReport report = DivergenceDetector.buildReport(
+                "l1",
+                LINEAGE1,
+                DivergenceDetector.forkOf(LINEAGE1, past, ours).orElseThrow(),
+                past,
+                pastLog,
+                pastTail.lastTerm(),
+                pastTail.lastIndex(),
+                ours);
         l1.ask(d1).sendReport(E2, "l1", report);
         DivergenceReport kept = d1.state(LINEAGE2).divergenceReports().getFirst();
         assertThat(kept.members()).containsExactly("l1");
-        assertThat(kept.resources())
-                .singleElement()
-                .satisfies(r -> {
-                    assertThat(r.theirs()).contains(Samples.client(40, "late"));
-                    assertThat(r.changes()).hasSize(1);
-                });
+        assertThat(kept.resources()).singleElement().satisfies(r -> {
+            assertThat(r.theirs()).contains(Samples.client(40, "late"));
+            assertThat(r.changes()).hasSize(1);
+        });
         assertThat(kept.jobs())
                 .extracting(DivergentJob::fate)
-                .containsExactly(
-                        DivergentJob.Fate.RECOVERED,
-                        DivergentJob.Fate.RECOVERED,
-                        DivergentJob.Fate.ABORTED);
-        CommandEntry note =
-                new CommandEntry(
-                        UUID.randomUUID(), E2, 0, new StateCommand.AuditNote("l1", "sneaks", ""));
+                .containsExactly(DivergentJob.Fate.RECOVERED, DivergentJob.Fate.RECOVERED, DivergentJob.Fate.ABORTED);
+        CommandEntry note = new CommandEntry(UUID.randomUUID(), E2, 0, new StateCommand.AuditNote("l1", "sneaks", ""));
         assertThatThrownBy(() -> d1.handler.receiveReportPart(E2, note))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("AuditNote");
         JobMergeResult recovered = l1.ask(d1).mergeJobs(E2, LINEAGE1, past.unprotectedPieces());
         assertThat(recovered.merged()).containsExactlyInAnyOrder(Samples.id(21), Samples.id(22));
-        assertThat(d1.state(LINEAGE2).job(Samples.id(22)).orElseThrow().recovered()).isTrue();
+        assertThat(d1.state(LINEAGE2).job(Samples.id(22)).orElseThrow().recovered())
+                .isTrue();
         Path old = l1.host.closeLineage(LINEAGE1).orElseThrow();
         assertThat(old.resolve("current/raft-meta")).exists();
-        l1.ask(l1)
-                .openLineage(
-                        new RaftGroupSpec(
-                                LINEAGE2, List.of(d1.member(true, 1), l1.member(false, 0))),
-                        E2,
-                        true);
+        l1.ask(l1).openLineage(new RaftGroupSpec(LINEAGE2, List.of(d1.member(true, 1), l1.member(false, 0))), E2, true);
         SiteAckWaiter drWatch = d1.watch(LINEAGE2, E2, 1, List.of(l1));
         d1.host.addMember(LINEAGE2, l1.member(false, 0));
         caughtUp(l1, d1, LINEAGE2);
         for (int recoveredJob : List.of(21, 22, 30)) {
             write(d1, LINEAGE2, E2, new StateCommand.ProtectedMark(Samples.id(recoveredJob)));
         }
-        StateCommand.SwitchPrepare goHome =
-                new StateCommand.SwitchPrepare(Site.LOCAL, "home", "a", 0);
-        assertThat(write(d1, LINEAGE2, E2, goHome).reply())
-                .isInstanceOf(CommandReply.Refused.class);
+        StateCommand.SwitchPrepare goHome = new StateCommand.SwitchPrepare(Site.LOCAL, "home", "a", 0);
+        assertThat(write(d1, LINEAGE2, E2, goHome).reply()).isInstanceOf(CommandReply.Refused.class);
         write(d1, LINEAGE2, E2, new StateCommand.ReportSigned(LINEAGE1, "alice", "seen"));
         CommittedWrite home = write(d1, LINEAGE2, E2, goHome);
         drWatch.whenProtected(home.index()).get(20, TimeUnit.SECONDS);
 
         // planned way home: the drained lineage ends in the new epoch, local seeds from it
-        CommittedWrite change =
-                write(
-                        d1,
-                        LINEAGE2,
-                        E2,
-                        new StateCommand.EpochChange(
-                                E3,
-                                LINEAGE3,
-                                Optional.of(LINEAGE2),
-                                0,
-                                0,
-                                ByteString.EMPTY,
-                                EpochChangeKind.PLANNED,
-                                "switchover",
-                                "alice"));
+        CommittedWrite change = write(
+                d1,
+                LINEAGE2,
+                E2,
+                new StateCommand.EpochChange(
+                        E3,
+                        LINEAGE3,
+                        Optional.of(LINEAGE2),
+                        0,
+                        0,
+                        ByteString.EMPTY,
+                        EpochChangeKind.PLANNED,
+                        "switchover",
+                        "alice"));
         drWatch.whenProtected(change.index()).get(20, TimeUnit.SECONDS);
         l1.handler.promise(E3, "switchover");
         d1.handler.promise(E3, "switchover");
         LogTail drained = l1.host.readTail(LINEAGE2);
         ClusterState homeState = drained.materialize();
         l1.host.closeLineage(LINEAGE2);
-        RaftGroupSpec third =
-                new RaftGroupSpec(LINEAGE3, List.of(l1.member(true, 1), d1.member(false, 0)));
+        RaftGroupSpec third = new RaftGroupSpec(LINEAGE3, List.of(l1.member(true, 1), d1.member(false, 0)));
         l1.handler.openLineage(third, E3, false);
         l1.host.seed(
                 LINEAGE3,
                 SeedSnapshot.of(
-                        homeState,
-                        drained.fork(
-                                E3, LINEAGE3, EpochChangeKind.PLANNED, "switchover", "alice", 0)));
+                        homeState, drained.fork(E3, LINEAGE3, EpochChangeKind.PLANNED, "switchover", "alice", 0)));
         l1.ask(d1).closeLineage(LINEAGE2, E3, "switchover");
         l1.ask(d1).openLineage(third, E3, true);
         caughtUp(d1, l1, LINEAGE3);
@@ -467,8 +402,7 @@ class RaftHostTest {
                     l1,
                     LINEAGE1,
                     E1,
-                    new StateCommand.PutResource(
-                            Samples.client(10, "crit" + i), StateCommand.ANY_VERSION));
+                    new StateCommand.PutResource(Samples.client(10, "crit" + i), StateCommand.ANY_VERSION));
         }
         Path machine = l1.folder.resolve("raft/lineages/" + LINEAGE1 + "/sm");
         eventually("l1 has taken snapshots", () -> snapshots(machine) > 0);
@@ -516,29 +450,20 @@ class RaftHostTest {
         TestNode d1 = node("d1", Site.DR, "127.50.4.4", SMALL_LOG);
         TestNode w1 = node("w1", Site.WITNESS, "127.60.4.4", SMALL_LOG);
         RaftGroupSpec spec =
-                new RaftGroupSpec(
-                        LINEAGE1,
-                        List.of(l1.member(true, 2), d1.member(true, 1), w1.member(true, 0)));
+                new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 2), d1.member(true, 1), w1.member(true, 0)));
         for (TestNode node : List.of(l1, d1, w1)) {
             node.host.createLineage(spec);
         }
         eventually("l1 leads", () -> l1.host.isLeader(LINEAGE1));
         l1.host.seed(
-                LINEAGE1,
-                SeedSnapshot.of(
-                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
+                LINEAGE1, SeedSnapshot.of(ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
         write(l1, LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()));
         caughtUp(d1, l1, LINEAGE1);
         d1.kill();
         for (int i = 0; i < 30; i++) {
             write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "note " + i, ""));
         }
-        write(
-                l1,
-                LINEAGE1,
-                E1,
-                new StateCommand.PutResource(
-                        Samples.client(40, "late"), StateCommand.MUST_NOT_EXIST));
+        write(l1, LINEAGE1, E1, new StateCommand.PutResource(Samples.client(40, "late"), StateCommand.MUST_NOT_EXIST));
         w1.kill();
 
         Path closed = l1.host.closeLineage(LINEAGE1).orElseThrow();
@@ -546,8 +471,7 @@ class RaftHostTest {
         l1.host.joinLineage(spec);
         assertThat(closed).doesNotExist();
         d1.start(E1);
-        eventually(
-                "one of two leads", () -> l1.host.isLeader(LINEAGE1) || d1.host.isLeader(LINEAGE1));
+        eventually("one of two leads", () -> l1.host.isLeader(LINEAGE1) || d1.host.isLeader(LINEAGE1));
         eventually(
                 "d1 has what l1 and w1 committed",
                 () -> d1.state(LINEAGE1).resource(Resource.Type.CLIENT, "late").isPresent());
@@ -571,22 +495,16 @@ class RaftHostTest {
         l1.host.createLineage(new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1))));
         eventually("l1 leads", () -> l1.host.isLeader(LINEAGE1));
         l1.host.seed(
-                LINEAGE1,
-                SeedSnapshot.of(
-                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
-        d1.host.joinLineage(
-                new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0))));
+                LINEAGE1, SeedSnapshot.of(ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
+        d1.host.joinLineage(new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0))));
         RaftMember listener = d1.member(false, 0);
         l1.host.addMember(LINEAGE1, listener);
         write(l1, LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()));
         caughtUp(d1, l1, LINEAGE1);
 
         d1.kill();
-        Thread.sleep(
-                RaftSettings.LOOPBACK.electionMax().multipliedBy(2)); // until it counts as silent
-        l4.host.joinLineage(
-                new RaftGroupSpec(
-                        LINEAGE1, List.of(l1.member(true, 1), listener, l4.member(false, 0))));
+        Thread.sleep(RaftSettings.LOOPBACK.electionMax().multipliedBy(2)); // until it counts as silent
+        l4.host.joinLineage(new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1), listener, l4.member(false, 0))));
         l1.host.addMember(LINEAGE1, l4.member(false, 0));
 
         write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "after the change", ""));
@@ -601,17 +519,13 @@ class RaftHostTest {
         TestNode l2 = node("l2", Site.LOCAL, "127.10.11.45", RaftSettings.LOOPBACK);
         TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
         RaftGroupSpec spec =
-                new RaftGroupSpec(
-                        LINEAGE1,
-                        List.of(l1.member(true, 2), l2.member(true, 1), d1.member(false, 0)));
+                new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 2), l2.member(true, 1), d1.member(false, 0)));
         for (TestNode node : List.of(l1, l2, d1)) {
             node.host.createLineage(spec);
         }
         eventually("l1 leads", () -> l1.host.isLeader(LINEAGE1));
         l1.host.seed(
-                LINEAGE1,
-                SeedSnapshot.of(
-                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
+                LINEAGE1, SeedSnapshot.of(ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
         l1.host.addMember(LINEAGE1, d1.member(true, 0));
         assertThat(l1.host.members(LINEAGE1)).allMatch(RaftMember::voter).hasSize(3);
         write(l1, LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()));
@@ -647,13 +561,14 @@ class RaftHostTest {
         d1.kill();
         Files.move(d1.folder, base.resolve("lost"));
         d1.start(E1);
-        d1.host.joinLineage(
-                new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0))));
+        d1.host.joinLineage(new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1), d1.member(false, 0))));
         for (int i = 0; i < 40; i++) {
             write(l1, LINEAGE1, E1, new StateCommand.AuditNote("a", "for the lost one", "" + i));
             Thread.sleep(100);
         }
-        assertThat(d1.host.leader(LINEAGE1)).as("nobody has spoken to the new one").isEmpty();
+        assertThat(d1.host.leader(LINEAGE1))
+                .as("nobody has spoken to the new one")
+                .isEmpty();
         assertThat(d1.host.lastIndex(LINEAGE1)).isEqualTo(-1);
 
         l1.host.addMember(LINEAGE1, d1.member(false, 0));
@@ -674,8 +589,7 @@ class RaftHostTest {
                     l1,
                     LINEAGE1,
                     E1,
-                    new StateCommand.PutResource(
-                            Samples.client(i, "crit-" + i), StateCommand.MUST_NOT_EXIST));
+                    new StateCommand.PutResource(Samples.client(i, "crit-" + i), StateCommand.MUST_NOT_EXIST));
         }
         caughtUp(d1, l1, LINEAGE1);
         ClusterState known = d1.state(LINEAGE1);
@@ -714,13 +628,10 @@ class RaftHostTest {
         return RaftProtos.LogEntryProto.newBuilder()
                 .setTerm(term)
                 .setIndex(index)
-                .setStateMachineLogEntry(
-                        RaftProtos.StateMachineLogEntryProto.newBuilder()
-                                .setLogData(
-                                        org.apache.ratis.thirdparty.com.google.protobuf.ByteString
-                                                .copyFrom(data))
-                                .setClientId(ClientId.randomId().toByteString())
-                                .setCallId(index))
+                .setStateMachineLogEntry(RaftProtos.StateMachineLogEntryProto.newBuilder()
+                        .setLogData(org.apache.ratis.thirdparty.com.google.protobuf.ByteString.copyFrom(data))
+                        .setClientId(ClientId.randomId().toByteString())
+                        .setCallId(index))
                 .build();
     }
 
@@ -728,16 +639,13 @@ class RaftHostTest {
         TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", settings);
         l1.host.createLineage(new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1))));
         l1.host.seed(
-                LINEAGE1,
-                SeedSnapshot.of(
-                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
+                LINEAGE1, SeedSnapshot.of(ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
         write(l1, LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()));
         return l1;
     }
 
     private static StateCommand client(int number) {
-        return new StateCommand.PutResource(
-                Samples.client(number, "crit-" + number), StateCommand.MUST_NOT_EXIST);
+        return new StateCommand.PutResource(Samples.client(number, "crit-" + number), StateCommand.MUST_NOT_EXIST);
     }
 
     /** An entry left out would make this member's state another one than the others'. */
@@ -750,18 +658,15 @@ class RaftHostTest {
         long term = division.getInfo().getCurrentTerm();
         CommandEntry sound = new CommandEntry(UUID.randomUUID(), E1, 1, client(11));
         division.getRaftLog()
-                .append(
-                        List.of(
-                                logged(term, last + 1, new byte[] {-1, -1, -1}),
-                                logged(term, last + 2, sound.toBytes().toByteArray())));
+                .append(List.of(
+                        logged(term, last + 1, new byte[] {-1, -1, -1}),
+                        logged(term, last + 2, sound.toBytes().toByteArray())));
         String said = "Entry " + term + ":" + (last + 1) + " of lineage " + LINEAGE1;
         eventually("l1 gives up", () -> !l1.fatal.isEmpty());
         assertThat(l1.fatal).singleElement().asString().startsWith(said).contains("be applied");
-        assertThatThrownBy(() -> write(l1, LINEAGE1, E1, client(12)))
-                .isInstanceOf(SubmitException.class);
+        assertThatThrownBy(() -> write(l1, LINEAGE1, E1, client(12))).isInstanceOf(SubmitException.class);
         eventually(
-                "Ratis has closed the lineage",
-                () -> division.getInfo().getLifeCycleState() == LifeCycle.State.CLOSED);
+                "Ratis has closed the lineage", () -> division.getInfo().getLifeCycleState() == LifeCycle.State.CLOSED);
         assertThat(l1.host.appliedIndex(LINEAGE1)).isEqualTo(last);
         assertThat(l1.state(LINEAGE1)).isEqualTo(before);
         l1.kill();
@@ -790,20 +695,12 @@ class RaftHostTest {
     /** What Ratis did not expect ends its group without a word about the log. */
     @Test
     void aGroupThatClosesItselfIsFatal() throws Exception {
-        failingLog(
-                Files::createDirectory,
-                "Raft closed lineage " + LINEAGE1 + " by itself",
-                "a failure");
+        failingLog(Files::createDirectory, "Raft closed lineage " + LINEAGE1 + " by itself", "a failure");
     }
 
     private void failingLog(InTheWay inTheWay, String said, String next) throws Exception {
-        TestNode l1 =
-                alone(
-                        tuned(
-                                SMALL_FILES,
-                                Duration.ofSeconds(2),
-                                SMALL_FILES.snapshotEntries(),
-                                SMALL_FILES.preservedEntries()));
+        TestNode l1 = alone(tuned(
+                SMALL_FILES, Duration.ofSeconds(2), SMALL_FILES.snapshotEntries(), SMALL_FILES.preservedEntries()));
         List<Path> put = new ArrayList<>();
         for (long i = l1.host.lastIndex(LINEAGE1) + 1; i < 200; i++) {
             Path path = logOf(l1).resolve("log_inprogress_" + i);
@@ -811,13 +708,12 @@ class RaftHostTest {
             put.add(path);
         }
         List<Integer> acknowledged = new ArrayList<>();
-        assertThatThrownBy(
-                        () -> {
-                            for (int i = 10; i < 200; i++) {
-                                write(l1, LINEAGE1, E1, client(i));
-                                acknowledged.add(i);
-                            }
-                        })
+        assertThatThrownBy(() -> {
+                    for (int i = 10; i < 200; i++) {
+                        write(l1, LINEAGE1, E1, client(i));
+                        acknowledged.add(i);
+                    }
+                })
                 .isInstanceOf(SubmitException.class);
         assertThat(acknowledged).as("the first file took some").isNotEmpty();
         eventually("l1 gives up", () -> !l1.fatal.isEmpty());
@@ -845,7 +741,8 @@ class RaftHostTest {
 
     private static List<Path> logFiles(TestNode node) throws IOException {
         try (var files = Files.list(logOf(node))) {
-            return files.filter(f -> f.getFileName().toString().startsWith("log_")).toList();
+            return files.filter(f -> f.getFileName().toString().startsWith("log_"))
+                    .toList();
         }
     }
 
@@ -879,8 +776,7 @@ class RaftHostTest {
         long written = 0;
         for (int i = 0; i < 300; i++) {
             StateCommand.PutResource put =
-                    new StateCommand.PutResource(
-                            Samples.client(10, "crit" + i), StateCommand.ANY_VERSION);
+                    new StateCommand.PutResource(Samples.client(10, "crit" + i), StateCommand.ANY_VERSION);
             written += new CommandEntry(UUID.randomUUID(), E1, 1, put).toBytes().size();
             write(l1, LINEAGE1, E1, put);
         }
@@ -906,7 +802,8 @@ class RaftHostTest {
 
     private static long snapshots(Path folder) throws IOException {
         try (var files = Files.list(folder)) {
-            return files.filter(f -> f.getFileName().toString().startsWith("snapshot")).count();
+            return files.filter(f -> f.getFileName().toString().startsWith("snapshot"))
+                    .count();
         }
     }
 
@@ -916,23 +813,17 @@ class RaftHostTest {
         RaftGroupSpec spec = new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1)));
         l1.host.createLineage(spec);
         l1.host.seed(
-                LINEAGE1,
-                SeedSnapshot.of(
-                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
+                LINEAGE1, SeedSnapshot.of(ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
         l1.kill();
         Path meta = l1.folder.resolve("raft/lineages/" + LINEAGE1 + "/current/raft-meta");
         byte[] kept = Files.readAllBytes(meta);
         Files.delete(meta);
-        assertThatThrownBy(() -> l1.start(E1))
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining("raft-meta");
+        assertThatThrownBy(() -> l1.start(E1)).isInstanceOf(IOException.class).hasMessageContaining("raft-meta");
         Files.write(meta, kept);
         Path incarnation = l1.folder.resolve("raft/incarnation");
         byte[] id = Files.readAllBytes(incarnation);
         Files.delete(incarnation);
-        assertThatThrownBy(() -> l1.start(E1))
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining("incarnation");
+        assertThatThrownBy(() -> l1.start(E1)).isInstanceOf(IOException.class).hasMessageContaining("incarnation");
         Files.write(incarnation, id);
         l1.start(E1);
         eventually("l1 leads again", () -> l1.host.isLeader(LINEAGE1));
@@ -950,33 +841,27 @@ class RaftHostTest {
         l1.kill();
         // a lineage's folder that somebody removed is not made anew, empty
         Files.move(l1.folder.resolve("raft/lineages/" + LINEAGE1), base.resolve("elsewhere"));
-        assertThatThrownBy(() -> l1.start(E1))
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining("disappeared");
+        assertThatThrownBy(() -> l1.start(E1)).isInstanceOf(IOException.class).hasMessageContaining("disappeared");
     }
 
     @Test
     void takenPortIsNamed() throws Exception {
         TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", SMALL_LOG);
-        assertThatThrownBy(() ->
-                        RaftHost.start(
-                                "x",
-                                UUID.randomUUID(),
-                                base.resolve("x"),
-                                l1.raft,
-                                TestNode.tls("node", "x"),
-                                SMALL_LOG,
-                                java.time.InstantSource.system(),
-                                s -> {}))
+        assertThatThrownBy(() -> RaftHost.start(
+                        "x",
+                        UUID.randomUUID(),
+                        base.resolve("x"),
+                        l1.raft,
+                        TestNode.tls("node", "x"),
+                        SMALL_LOG,
+                        java.time.InstantSource.system(),
+                        s -> {}))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(l1.raft.toString());
     }
 
     private static RaftSettings tuned(
-            RaftSettings base,
-            Duration submitTimeout,
-            long snapshotEntries,
-            long preservedEntries) {
+            RaftSettings base, Duration submitTimeout, long snapshotEntries, long preservedEntries) {
         return new RaftSettings(
                 base.electionMin(),
                 base.electionMax(),
@@ -992,26 +877,19 @@ class RaftHostTest {
     void aWriteThatIsInTheLogWhenItsLineageClosesIsUnknown() throws Exception {
         TestNode l1 = node("l1", Site.LOCAL, "127.10.11.44", RaftSettings.LOOPBACK);
         TestNode l2 = node("l2", Site.LOCAL, "127.10.11.45", RaftSettings.LOOPBACK);
-        RaftGroupSpec spec =
-                new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1), l2.member(true, 0)));
+        RaftGroupSpec spec = new RaftGroupSpec(LINEAGE1, List.of(l1.member(true, 1), l2.member(true, 0)));
         l1.host.createLineage(spec);
         l2.host.createLineage(spec);
         eventually("l1 leads", () -> l1.host.isLeader(LINEAGE1));
         l1.host.seed(
-                LINEAGE1,
-                SeedSnapshot.of(
-                        ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
+                LINEAGE1, SeedSnapshot.of(ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "x")));
         l2.host.closeLineage(LINEAGE1);
         long before = l1.host.lastIndex(LINEAGE1);
-        var pending =
-                l1.host.submit(
-                        LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()), UUID.randomUUID());
-        eventually(
-                "it is in the log", () -> l1.host.lastIndex(LINEAGE1) > before || pending.isDone());
+        var pending = l1.host.submit(LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()), UUID.randomUUID());
+        eventually("it is in the log", () -> l1.host.lastIndex(LINEAGE1) > before || pending.isDone());
 
         l1.host.closeLineage(LINEAGE1);
 
-        assertThatThrownBy(() -> RaftHost.await(pending))
-                .isInstanceOf(SubmitException.OutcomeUnknown.class);
+        assertThatThrownBy(() -> RaftHost.await(pending)).isInstanceOf(SubmitException.OutcomeUnknown.class);
     }
 }

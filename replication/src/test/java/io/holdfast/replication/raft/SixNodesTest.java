@@ -37,17 +37,12 @@ class SixNodesTest {
     private static final UUID LINEAGE1 = RaftGroupSpec.idOf(TestNode.CLUSTER, E1);
     private static final UUID LINEAGE2 = RaftGroupSpec.idOf(TestNode.CLUSTER, E2);
     // Calmer than p2-small: six servers share the machine with other tests.
-    private static final RaftSettings SETTINGS =
-            new RaftSettings(
-                    Duration.ofMillis(600),
-                    Duration.ofMillis(1200),
-                    Duration.ofSeconds(20),
-                    5_000,
-                    10_000,
-                    1 << 20,
-                    0);
+    private static final RaftSettings SETTINGS = new RaftSettings(
+            Duration.ofMillis(600), Duration.ofMillis(1200), Duration.ofSeconds(20), 5_000, 10_000, 1 << 20, 0);
 
-    @TempDir Path base;
+    @TempDir
+    Path base;
+
     private final Map<String, TestNode> nodes = TestNode.cluster();
 
     @AfterEach
@@ -62,8 +57,8 @@ class SixNodesTest {
                 .until(condition);
     }
 
-    private static CommittedWrite write(
-            TestNode node, UUID lineage, Epoch epoch, StateCommand command) throws IOException {
+    private static CommittedWrite write(TestNode node, UUID lineage, Epoch epoch, StateCommand command)
+            throws IOException {
         return RaftHost.await(node.host.submit(lineage, epoch, command, UUID.randomUUID()));
     }
 
@@ -72,66 +67,45 @@ class SixNodesTest {
         List<TestNode> local = new ArrayList<>();
         List<TestNode> dr = new ArrayList<>();
         for (int i = 1; i <= 3; i++) {
-            local.add(
-                    new TestNode(
-                                    "l" + i,
-                                    Site.LOCAL,
-                                    base,
-                                    "127.10.11.4" + (3 + i),
-                                    SETTINGS,
-                                    nodes)
-                            .start(E1));
-            dr.add(
-                    new TestNode("d" + i, Site.DR, base, "127.50.4." + (3 + i), SETTINGS, nodes)
-                            .start(E1));
+            local.add(new TestNode("l" + i, Site.LOCAL, base, "127.10.11.4" + (3 + i), SETTINGS, nodes).start(E1));
+            dr.add(new TestNode("d" + i, Site.DR, base, "127.50.4." + (3 + i), SETTINGS, nodes).start(E1));
         }
-        RaftGroupSpec spec =
-                new RaftGroupSpec(
-                        LINEAGE1,
-                        List.of(
-                                local.get(0).member(true, 2),
-                                local.get(1).member(true, 1),
-                                local.get(2).member(true, 1),
-                                dr.get(0).member(true, 0),
-                                dr.get(1).member(true, 0),
-                                dr.get(2).member(false, 0)));
+        RaftGroupSpec spec = new RaftGroupSpec(
+                LINEAGE1,
+                List.of(
+                        local.get(0).member(true, 2),
+                        local.get(1).member(true, 1),
+                        local.get(2).member(true, 1),
+                        dr.get(0).member(true, 0),
+                        dr.get(1).member(true, 0),
+                        dr.get(2).member(false, 0)));
         for (TestNode node : nodes.values()) {
             node.host.createLineage(spec);
         }
-        eventually(
-                "somebody leads",
-                () -> nodes.values().stream().anyMatch(n -> n.host.isLeader(LINEAGE1)));
+        eventually("somebody leads", () -> nodes.values().stream().anyMatch(n -> n.host.isLeader(LINEAGE1)));
         local.get(0)
                 .host
                 .seed(
                         LINEAGE1,
-                        SeedSnapshot.of(
-                                ClusterState.empty(),
-                                StateCommand.EpochChange.first(E1, LINEAGE1, "init")));
+                        SeedSnapshot.of(ClusterState.empty(), StateCommand.EpochChange.first(E1, LINEAGE1, "init")));
         // leadership comes home by priority; then acknowledgements of two of three DR members count
         eventually("l1 leads", () -> local.get(0).host.isLeader(LINEAGE1));
         SiteAckWaiter watch = local.get(0).watch(LINEAGE1, E1, 2, dr);
-        CommittedWrite written =
-                write(local.get(0), LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()));
+        CommittedWrite written = write(local.get(0), LINEAGE1, E1, new StateCommand.PutMbr(Samples.mbr()));
         watch.whenProtected(written.index()).get(30, TimeUnit.SECONDS);
 
         // one voter lost: the others elect, and writes go on from anywhere
         local.get(0).kill();
         eventually(
                 "another leads",
-                () ->
-                        nodes.values().stream()
-                                .filter(n -> n != local.get(0))
-                                .anyMatch(n -> n.host.isLeader(LINEAGE1)));
-        eventually(
-                "a write from a DR voter is done",
-                () -> {
-                    try {
-                        return write(dr.get(1), LINEAGE1, E1, Samples.opened(20)).index() > 0;
-                    } catch (SubmitException e) {
-                        return false;
-                    }
-                });
+                () -> nodes.values().stream().filter(n -> n != local.get(0)).anyMatch(n -> n.host.isLeader(LINEAGE1)));
+        eventually("a write from a DR voter is done", () -> {
+            try {
+                return write(dr.get(1), LINEAGE1, E1, Samples.opened(20)).index() > 0;
+            } catch (SubmitException e) {
+                return false;
+            }
+        });
         long last = dr.get(1).host.lastIndex(LINEAGE1);
         eventually(
                 "two DR members have it",
@@ -149,13 +123,12 @@ class SixNodesTest {
         LogTail tail = LogTail.newest(tails).orElseThrow();
         ClusterState seed = tail.materialize();
         assertThat(seed.job(Samples.id(20))).isPresent();
-        RaftGroupSpec second =
-                new RaftGroupSpec(
-                        LINEAGE2,
-                        List.of(
-                                dr.get(0).member(true, 2),
-                                dr.get(1).member(true, 1),
-                                dr.get(2).member(true, 1)));
+        RaftGroupSpec second = new RaftGroupSpec(
+                LINEAGE2,
+                List.of(
+                        dr.get(0).member(true, 2),
+                        dr.get(1).member(true, 1),
+                        dr.get(2).member(true, 1)));
         for (TestNode d : dr) {
             dr.get(0).ask(d).closeLineage(LINEAGE1, E2, "failover");
             dr.get(0).ask(d).openLineage(second, E2, false);
@@ -166,18 +139,11 @@ class SixNodesTest {
                         LINEAGE2,
                         SeedSnapshot.of(
                                 seed,
-                                tail.fork(
-                                        E2,
-                                        LINEAGE2,
-                                        EpochChangeKind.FORCED,
-                                        "failover: site lost",
-                                        "alice",
-                                        0)));
+                                tail.fork(E2, LINEAGE2, EpochChangeKind.FORCED, "failover: site lost", "alice", 0)));
         CommittedWrite atDr = write(dr.get(2), LINEAGE2, E2, Samples.opened(21));
         assertThat(atDr.requireDone()).isZero();
         for (TestNode d : dr) {
-            eventually(
-                    d.id + " has applied it", () -> d.host.appliedIndex(LINEAGE2) >= atDr.index());
+            eventually(d.id + " has applied it", () -> d.host.appliedIndex(LINEAGE2) >= atDr.index());
             assertThat(d.state(LINEAGE2).epoch()).isEqualTo(E2);
             assertThat(d.fatal).isEmpty();
         }
@@ -200,24 +166,22 @@ class SixNodesTest {
         eventually("d2 leads", () -> dr.get(1).host.isLeader(LINEAGE2));
         eventually(
                 "d2 is preferred",
-                () ->
-                        dr.get(1).host.members(LINEAGE2).stream()
-                                .filter(m -> m.nodeId().equals("d2"))
-                                .allMatch(m -> m.priority() == 2));
+                () -> dr.get(1).host.members(LINEAGE2).stream()
+                        .filter(m -> m.nodeId().equals("d2"))
+                        .allMatch(m -> m.priority() == 2));
 
         // a voter that is silent is not waited for: until it has the lead nobody could write
         dr.get(2).kill();
-        eventually(
-                "d3 is given up",
-                () -> {
-                    try {
-                        dr.get(1).host.transferLeadership(LINEAGE2, "d3", Duration.ofMillis(1));
-                        return false;
-                    } catch (IOException e) {
-                        return e.getMessage().contains("d3 has not answered for");
-                    }
-                });
-        assertThat(write(dr.get(0), LINEAGE2, E2, Samples.opened(22)).requireDone()).isZero();
+        eventually("d3 is given up", () -> {
+            try {
+                dr.get(1).host.transferLeadership(LINEAGE2, "d3", Duration.ofMillis(1));
+                return false;
+            } catch (IOException e) {
+                return e.getMessage().contains("d3 has not answered for");
+            }
+        });
+        assertThat(write(dr.get(0), LINEAGE2, E2, Samples.opened(22)).requireDone())
+                .isZero();
         assertThat(dr.get(1).host.isLeader(LINEAGE2)).isTrue();
     }
 

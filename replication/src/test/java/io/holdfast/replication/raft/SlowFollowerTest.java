@@ -50,39 +50,28 @@ class SlowFollowerTest {
 
     @BeforeEach
     void beginAdoption(@TempDir Path base) throws Exception {
-        leader =
-                new TestNode("l1", Site.LOCAL, base, "127.10.11.44", RaftSettings.LOOPBACK, nodes)
-                        .start(EPOCH);
-        follower =
-                new TestNode("d1", Site.DR, base, "127.50.4.4", RaftSettings.LOOPBACK, nodes)
-                        .start(EPOCH);
+        leader = new TestNode("l1", Site.LOCAL, base, "127.10.11.44", RaftSettings.LOOPBACK, nodes).start(EPOCH);
+        follower = new TestNode("d1", Site.DR, base, "127.50.4.4", RaftSettings.LOOPBACK, nodes).start(EPOCH);
         RaftMember joining = follower.member(false, 0);
         leader.host.createLineage(new RaftGroupSpec(LINEAGE, List.of(leader.member(true, 1))));
         leader.host.seed(
-                LINEAGE,
-                SeedSnapshot.of(
-                        ClusterState.empty(), StateCommand.EpochChange.first(EPOCH, LINEAGE, "x")));
-        CodeInjectionForTesting.put(
-                LOG_WRITER,
-                (_, _, _) -> {
-                    diskWorks.join();
-                    return true;
-                });
-        CodeInjectionForTesting.put(
-                RECEIVED,
-                (_, _, sent) -> {
-                    requests.incrementAndGet();
-                    if (sent[sent.length - 1] instanceof AppendEntriesRequestProto request
-                            && request.getEntriesCount() > 0
-                            && request.getEntries(0).getIndex() == 0) {
-                        timesSent.incrementAndGet();
-                    } else if (timesSent.get() > 0 && !stalled.getAndSet(true)) {
-                        diskWorks.join(); // the first stream falls silent after its first batch
-                    }
-                    return true;
-                });
-        follower.host.joinLineage(
-                new RaftGroupSpec(LINEAGE, List.of(leader.member(true, 1), joining)));
+                LINEAGE, SeedSnapshot.of(ClusterState.empty(), StateCommand.EpochChange.first(EPOCH, LINEAGE, "x")));
+        CodeInjectionForTesting.put(LOG_WRITER, (_, _, _) -> {
+            diskWorks.join();
+            return true;
+        });
+        CodeInjectionForTesting.put(RECEIVED, (_, _, sent) -> {
+            requests.incrementAndGet();
+            if (sent[sent.length - 1] instanceof AppendEntriesRequestProto request
+                    && request.getEntriesCount() > 0
+                    && request.getEntries(0).getIndex() == 0) {
+                timesSent.incrementAndGet();
+            } else if (timesSent.get() > 0 && !stalled.getAndSet(true)) {
+                diskWorks.join(); // the first stream falls silent after its first batch
+            }
+            return true;
+        });
+        follower.host.joinLineage(new RaftGroupSpec(LINEAGE, List.of(leader.member(true, 1), joining)));
         began = System.nanoTime();
         await(stalled::get);
     }
@@ -98,12 +87,8 @@ class SlowFollowerTest {
     @Test
     void aLongerBatchIsAppendedInFull() throws Exception {
         for (int i = 0; i < 3; i++) {
-            RaftHost.await(
-                    leader.host.submit(
-                            LINEAGE,
-                            EPOCH,
-                            new StateCommand.AuditNote("a", "b", "" + i),
-                            UUID.randomUUID()));
+            RaftHost.await(leader.host.submit(
+                    LINEAGE, EPOCH, new StateCommand.AuditNote("a", "b", "" + i), UUID.randomUUID()));
         }
         awaitResend();
         assertCatchesUp();
@@ -120,12 +105,10 @@ class SlowFollowerTest {
 
     @Test
     void theAdoptionOfANodeThatStaysSilentIsGivenUp() {
-        CodeInjectionForTesting.put(
-                RECEIVED,
-                (_, _, _) -> {
-                    diskWorks.join();
-                    return true;
-                });
+        CodeInjectionForTesting.put(RECEIVED, (_, _, _) -> {
+            diskWorks.join();
+            return true;
+        });
         assertThatThrownBy(adoption::get).hasMessageContaining("could not be changed");
     }
 
@@ -138,30 +121,24 @@ class SlowFollowerTest {
 
     private void assertCatchesUp() throws Exception {
         diskWorks.complete(null);
-        await(() ->
-                leader.host.members(LINEAGE).size() == 2
-                        && follower.host.appliedIndex(LINEAGE)
-                                == leader.host.appliedIndex(LINEAGE));
+        await(() -> leader.host.members(LINEAGE).size() == 2
+                && follower.host.appliedIndex(LINEAGE) == leader.host.appliedIndex(LINEAGE));
         assertThat(follower.fatal).isEmpty();
     }
 
     /** Repeats the adoption meanwhile, as a leader does, and checks that the follower has all that it acknowledges. */
     private void await(Callable<Boolean> condition) {
-        Waits.await()
-                .pollInterval(Duration.ofMillis(5))
-                .until(() -> {
-                    if (adoption.isDone()) {
-                        adoption =
-                                CompletableFuture.runAsync(this::adopt, Thread::startVirtualThread);
-                    }
-                    for (long acknowledged : division(leader).getInfo().getFollowerMatchIndices()) {
-                        assertThat(acknowledged)
-                                .as("the acknowledged index, against the follower's disk")
-                                .isLessThanOrEqualTo(
-                                        division(follower).getRaftLog().getFlushIndex());
-                    }
-                    return condition.call();
-                });
+        Waits.await().pollInterval(Duration.ofMillis(5)).until(() -> {
+            if (adoption.isDone()) {
+                adoption = CompletableFuture.runAsync(this::adopt, Thread::startVirtualThread);
+            }
+            for (long acknowledged : division(leader).getInfo().getFollowerMatchIndices()) {
+                assertThat(acknowledged)
+                        .as("the acknowledged index, against the follower's disk")
+                        .isLessThanOrEqualTo(division(follower).getRaftLog().getFlushIndex());
+            }
+            return condition.call();
+        });
     }
 
     private void adopt() {

@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotFileTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     @Test
     void everyFlippedBitIsNoticed() throws IOException {

@@ -11,25 +11,15 @@ public final class SnapshotInstaller {
     private SnapshotInstaller() {}
 
     /** Writes it as a snapshot, in the place of the member's log: Ratis would go on writing at the end of that. */
-    public static void plant(Path raft, UUID lineage, ClusterState state, long term, long index)
-            throws IOException {
+    public static void plant(Path raft, UUID lineage, ClusterState state, long term, long index) throws IOException {
         try (var segments =
-                Files.newDirectoryStream(
-                        raft.resolve(RaftFolder.LINEAGES_DIR + "/" + lineage + "/current"),
-                        "log_*")) {
+                Files.newDirectoryStream(raft.resolve(RaftFolder.LINEAGES_DIR + "/" + lineage + "/current"), "log_*")) {
             for (Path segment : segments) {
                 Files.delete(segment);
             }
         }
         SnapshotFile.write(
-                raft.resolve(
-                        RaftFolder.LINEAGES_DIR
-                                + "/"
-                                + lineage
-                                + "/sm/snapshot."
-                                + term
-                                + "_"
-                                + index),
+                raft.resolve(RaftFolder.LINEAGES_DIR + "/" + lineage + "/sm/snapshot." + term + "_" + index),
                 new SnapshotFile.Content(state, term, index));
     }
 }

@@ -40,10 +40,9 @@ import java.util.concurrent.atomic.AtomicReference;
 final class TestNode implements AutoCloseable {
     static final UUID CLUSTER = UUID.fromString("0190a000-0000-7000-8000-000000000001");
 
-    private static final CertificateAuthority AUTHORITY =
-            CertificateAuthority.createRoot(
-                            CLUSTER, Duration.ofDays(1), InstantSource.system(), new SecureRandom())
-                    .createMemberIssuer("local", Duration.ofDays(1));
+    private static final CertificateAuthority AUTHORITY = CertificateAuthority.createRoot(
+                    CLUSTER, Duration.ofDays(1), InstantSource.system(), new SecureRandom())
+            .createMemberIssuer("local", Duration.ofDays(1));
 
     final String id;
     final Site site;
@@ -63,13 +62,7 @@ final class TestNode implements AutoCloseable {
     RaftSiteRpcHandler handler;
     private GrpcServerHost server;
 
-    TestNode(
-            String id,
-            Site site,
-            Path base,
-            String address,
-            RaftSettings settings,
-            Map<String, TestNode> nodes)
+    TestNode(String id, Site site, Path base, String address, RaftSettings settings, Map<String, TestNode> nodes)
             throws Exception {
         this.id = id;
         this.site = site;
@@ -88,8 +81,7 @@ final class TestNode implements AutoCloseable {
     }
 
     static TlsMaterial tls(String role, String id) throws Exception {
-        return TlsMaterial.of(
-                AUTHORITY.enrol(role, id, Duration.ofHours(2), List.of()), InstantSource.system());
+        return TlsMaterial.of(AUTHORITY.enrol(role, id, Duration.ofHours(2), List.of()), InstantSource.system());
     }
 
     static int freePort(String address) throws IOException {
@@ -99,59 +91,38 @@ final class TestNode implements AutoCloseable {
     }
 
     TestNode start(Epoch first) throws Exception {
-        UUID incarnation =
-                RaftStorageIncarnation.readOrCreate(folder.resolve("raft"), UUID::randomUUID);
+        UUID incarnation = RaftStorageIncarnation.readOrCreate(folder.resolve("raft"), UUID::randomUUID);
         guard = EpochGuard.openOrCreate(folder.resolve("promise"), first);
-        sender =
-                new SiteAckSender(
-                        id,
-                        incarnation,
-                        guard.max(),
-                        lineage ->
-                                Optional.ofNullable(host)
-                                        .flatMap(h -> h.leader(lineage))
-                                        .map(nodes::get)
-                                        .filter(leader -> leader.site != site)
-                                        .map(leader ->
-                                                channels.channel(
-                                                        leader.siteAddress,
-                                                        Set.of(PeerIdentity.NODE_ROLE))),
-                        answer -> {});
-        host =
-                RaftHost.start(
-                        id,
-                        incarnation,
-                        folder.resolve("raft"),
-                        raft,
-                        tls,
-                        settings,
-                        InstantSource.system(),
-                        fatal::add,
-                        sender);
-        handler =
-                new RaftSiteRpcHandler(
-                        host,
-                        guard,
-                        sender,
-                        () ->
-                                new NodeSiteStatus(
-                                        site,
-                                        "STANDBY",
-                                        works.get(),
-                                        0,
-                                        "test",
-                                        ShipReport.NONE,
-                                        HostHealthReport.NONE,
-                                        1));
-        server =
-                GrpcServerHost.builder(tls)
-                        .listen(
-                                new InetSocketAddress(
-                                        siteAddress.host(), siteAddress.requirePort()))
-                        .service(
-                                new SiteRpcService(handler, incarnation, (_, _, _) -> {}),
-                                Set.of(PeerIdentity.NODE_ROLE))
-                        .start();
+        sender = new SiteAckSender(
+                id,
+                incarnation,
+                guard.max(),
+                lineage -> Optional.ofNullable(host)
+                        .flatMap(h -> h.leader(lineage))
+                        .map(nodes::get)
+                        .filter(leader -> leader.site != site)
+                        .map(leader -> channels.channel(leader.siteAddress, Set.of(PeerIdentity.NODE_ROLE))),
+                answer -> {});
+        host = RaftHost.start(
+                id,
+                incarnation,
+                folder.resolve("raft"),
+                raft,
+                tls,
+                settings,
+                InstantSource.system(),
+                fatal::add,
+                sender);
+        handler = new RaftSiteRpcHandler(
+                host,
+                guard,
+                sender,
+                () -> new NodeSiteStatus(
+                        site, "STANDBY", works.get(), 0, "test", ShipReport.NONE, HostHealthReport.NONE, 1));
+        server = GrpcServerHost.builder(tls)
+                .listen(new InetSocketAddress(siteAddress.host(), siteAddress.requirePort()))
+                .service(new SiteRpcService(handler, incarnation, (_, _, _) -> {}), Set.of(PeerIdentity.NODE_ROLE))
+                .start();
         running = true;
         return this;
     }
@@ -163,18 +134,13 @@ final class TestNode implements AutoCloseable {
     /** Asks another node. */
     SiteRpcClient ask(TestNode other) {
         return new SiteRpcClient(
-                channels.channel(other.siteAddress, Set.of(PeerIdentity.NODE_ROLE)),
-                Duration.ofSeconds(10));
+                channels.channel(other.siteAddress, Set.of(PeerIdentity.NODE_ROLE)), Duration.ofSeconds(10));
     }
 
     /** Counts the acknowledgements of these nodes from now on. */
     SiteAckWaiter watch(UUID lineage, Epoch epoch, int quorum, List<TestNode> members) {
-        SiteAckTracker book =
-                new SiteAckTracker(
-                        lineage,
-                        epoch,
-                        Set.copyOf(members.stream().map(m -> m.id).toList()),
-                        quorum);
+        SiteAckTracker book = new SiteAckTracker(
+                lineage, epoch, Set.copyOf(members.stream().map(m -> m.id).toList()), quorum);
         SiteAckWaiter watch = new SiteAckWaiter(book);
         handler.setAckWaiter(Optional.of(watch));
         return watch;

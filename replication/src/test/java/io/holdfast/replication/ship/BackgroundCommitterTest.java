@@ -18,8 +18,7 @@ class BackgroundCommitterTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     private final AtomicLong now = new AtomicLong();
-    private final BackgroundCommitter commits =
-            BackgroundCommitter.forPool(PATIENCE.multipliedBy(5), now::get);
+    private final BackgroundCommitter commits = BackgroundCommitter.forPool(PATIENCE.multipliedBy(5), now::get);
 
     private boolean commitsJustInTime(TestFrames.Piece piece) throws IOException {
         return commits.commit(
@@ -39,7 +38,9 @@ class BackgroundCommitterTest {
             waitedFor += commitsJustInTime(TestFrames.ofAnother(seed, 1)) ? 1 : 0;
         }
         assertThat(waitedFor).isEqualTo(2);
-        assertThat(commitsJustInTime(TestFrames.piece(30, 1, 1))).as("another client").isTrue();
+        assertThat(commitsJustInTime(TestFrames.piece(30, 1, 1)))
+                .as("another client")
+                .isTrue();
 
         now.addAndGet(PATIENCE.multipliedBy(2).toNanos());
         assertThat(commitsJustInTime(TestFrames.ofAnother(31, 1))).isTrue();
@@ -47,20 +48,14 @@ class BackgroundCommitterTest {
 
     @Test
     void theLogGoesOnWhileThePeerProvesThePieceForSomebodyElse() throws IOException {
-        RemoteException busy =
-                RpcErrors.of(
-                        RpcErrors.status(
-                                ErrorDetail.Code.UNAVAILABLE,
-                                "still verifying backup",
-                                "Try again later",
-                                null));
-        assertThat(
-                        commits.commit(
-                                PieceHeader.parse(TestFrames.ofAnother(1, 1).header()),
-                                new StorageSession(UUID.randomUUID(), UUID.randomUUID()),
-                                () -> {
-                                    throw busy;
-                                }))
+        RemoteException busy = RpcErrors.of(
+                RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, "still verifying backup", "Try again later", null));
+        assertThat(commits.commit(
+                        PieceHeader.parse(TestFrames.ofAnother(1, 1).header()),
+                        new StorageSession(UUID.randomUUID(), UUID.randomUUID()),
+                        () -> {
+                            throw busy;
+                        }))
                 .isEmpty();
     }
 }

@@ -64,10 +64,9 @@ class FrameShipperTest {
     private static final Epoch TWO = new Epoch(2, Site.DR);
     private static final UUID SESSION = UUID.randomUUID();
     private static final UUID CLUSTER = UUID.randomUUID();
-    private static final CertificateAuthority AUTHORITY =
-            CertificateAuthority.createRoot(
-                            CLUSTER, Duration.ofDays(9), InstantSource.system(), new SecureRandom())
-                    .createMemberIssuer("local", Duration.ofDays(9));
+    private static final CertificateAuthority AUTHORITY = CertificateAuthority.createRoot(
+                    CLUSTER, Duration.ofDays(9), InstantSource.system(), new SecureRandom())
+            .createMemberIssuer("local", Duration.ofDays(9));
 
     private static ShipOptions options(Duration sessionAge) {
         return new ShipOptions(
@@ -84,7 +83,9 @@ class FrameShipperTest {
 
     private ShipOptions options = options(Duration.ofMillis(300));
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private final List<AutoCloseable> open = new ArrayList<>();
     private final AtomicReference<Epoch> epoch = new AtomicReference<>(ONE);
     private final MemoryChunkStore local = new MemoryChunkStore(UUID.randomUUID());
@@ -95,37 +96,33 @@ class FrameShipperTest {
     private ManagedChannel channel;
 
     private static TlsMaterial member(String role, String id) throws Exception {
-        return TlsMaterial.of(
-                AUTHORITY.enrol(role, id, Duration.ofDays(1), List.of()), InstantSource.system());
+        return TlsMaterial.of(AUTHORITY.enrol(role, id, Duration.ofDays(1), List.of()), InstantSource.system());
     }
 
     @BeforeEach
     void start() throws Exception {
         peerGuard = EpochGuard.create(folder.resolve("peer/epoch"), ONE);
         host = serve(peer, 0);
-        channel =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", host.port()),
-                        member(PeerIdentity.NODE_ROLE, "l1"),
-                        Set.of(PeerIdentity.STORAGE_ROLE));
+        channel = GrpcTls.channel(
+                Endpoint.of("127.0.0.1", host.port()),
+                member(PeerIdentity.NODE_ROLE, "l1"),
+                Set.of(PeerIdentity.STORAGE_ROLE));
         open.add(channel::shutdownNow);
     }
 
     private GrpcServerHost serve(ChunkStore store, int port) throws Exception {
-        service =
-                new StorageService(
-                        store,
-                        peerGuard,
-                        member(PeerIdentity.STORAGE_ROLE, "d1"),
-                        Set::of,
-                        StorageLimits.DEFAULT,
-                        (_, _, _) -> {});
+        service = new StorageService(
+                store,
+                peerGuard,
+                member(PeerIdentity.STORAGE_ROLE, "d1"),
+                Set::of,
+                StorageLimits.DEFAULT,
+                (_, _, _) -> {});
         open.add(service);
-        GrpcServerHost started =
-                GrpcServerHost.builder(member(PeerIdentity.STORAGE_ROLE, "d1"))
-                        .listen(new InetSocketAddress("127.0.0.1", port))
-                        .service(service, StorageService.ROLES)
-                        .start();
+        GrpcServerHost started = GrpcServerHost.builder(member(PeerIdentity.STORAGE_ROLE, "d1"))
+                .listen(new InetSocketAddress("127.0.0.1", port))
+                .service(service, StorageService.ROLES)
+                .start();
         open.add(started::abort);
         return started;
     }
@@ -149,22 +146,17 @@ class FrameShipperTest {
         return shipper(local, epoch::get, System::nanoTime, pieces);
     }
 
-    private FrameShipper shipper(
-            ChunkStore from, Supplier<Epoch> now, LongSupplier nanoClock, List<ChunkId> expected) {
-        FrameShipper shipper =
-                new FrameShipper(
-                        from,
-                        "127.0.0.1:" + host.port(),
-                        new StorageClient(
-                                channel,
-                                WireCodec.contexts(CLUSTER, now),
-                                options.toClientOptions()),
-                        now,
-                        folder.resolve("cursors"),
-                        options,
-                        ShipPriorities.expecting(() -> expected),
-                        InstantSource.system(),
-                        nanoClock);
+    private FrameShipper shipper(ChunkStore from, Supplier<Epoch> now, LongSupplier nanoClock, List<ChunkId> expected) {
+        FrameShipper shipper = new FrameShipper(
+                from,
+                "127.0.0.1:" + host.port(),
+                new StorageClient(channel, WireCodec.contexts(CLUSTER, now), options.toClientOptions()),
+                now,
+                folder.resolve("cursors"),
+                options,
+                ShipPriorities.expecting(() -> expected),
+                InstantSource.system(),
+                nanoClock);
         open.add(shipper);
         return shipper;
     }
@@ -194,9 +186,7 @@ class FrameShipperTest {
     }
 
     private static void awaitCaughtUp(FrameShipper shipper) throws Exception {
-        await(
-                "caught up: " + shipper.status(),
-                () -> shipper.status().state() == ShipStatus.State.CAUGHT_UP);
+        await("caught up: " + shipper.status(), () -> shipper.status().state() == ShipStatus.State.CAUGHT_UP);
     }
 
     @Test
@@ -249,26 +239,24 @@ class FrameShipperTest {
 
     @Test
     void askingForThePeersSpaceDoesNotWaitForTheFramesInFlight() throws Exception {
-        options =
-                new ShipOptions(
-                        16,
-                        1 << 20,
-                        options.pollInterval(),
-                        options.heartbeat(),
-                        options.callTimeout(),
-                        options.initialBackoff(),
-                        options.maxBackoff(),
-                        Duration.ofNanos(1), // the space is asked for before each frame
-                        Duration.ofMinutes(5));
+        options = new ShipOptions(
+                16,
+                1 << 20,
+                options.pollInterval(),
+                options.heartbeat(),
+                options.callTimeout(),
+                options.initialBackoff(),
+                options.maxBackoff(),
+                Duration.ofNanos(1), // the space is asked for before each frame
+                Duration.ofMinutes(5));
         CountDownLatch disk = new CountDownLatch(1);
         AtomicInteger appended = new AtomicInteger();
-        answersInItsPlace(
-                watched(call -> {
-                    appended.addAndGet(call.equals("append") ? 1 : 0);
-                    if (call.equals("sync")) {
-                        disk.await();
-                    }
-                }));
+        answersInItsPlace(watched(call -> {
+            appended.addAndGet(call.equals("append") ? 1 : 0);
+            if (call.equals("sync")) {
+                disk.await();
+            }
+        }));
         ChunkId header = commit(local, TestFrames.piece(1, 10, 40_000));
         var _ = shipper(local).start();
         try {
@@ -283,15 +271,12 @@ class FrameShipperTest {
     @Test
     void goesOnWhenThereIsMemoryAgain() throws Exception {
         AtomicInteger full = new AtomicInteger(2);
-        FrameShipper shipper =
-                shipper(
-                        local,
-                        () -> {
-                            if (full.getAndDecrement() > 0) {
-                                throw new OutOfMemoryError("Cannot reserve direct buffer memory");
-                            }
-                            return ONE;
-                        });
+        FrameShipper shipper = shipper(local, () -> {
+            if (full.getAndDecrement() > 0) {
+                throw new OutOfMemoryError("Cannot reserve direct buffer memory");
+            }
+            return ONE;
+        });
         shipper.start();
         ChunkId header = commit(local, TestFrames.piece(1, 4, 2_000));
         await("the piece", () -> peer.holds(header) && committed(shipper) == 1);
@@ -303,12 +288,11 @@ class FrameShipperTest {
         TestFrames.Piece his = TestFrames.ofAnother(1, 3);
         CountDownLatch proven = new CountDownLatch(1);
         AtomicBoolean isHis = new AtomicBoolean(true);
-        answersInItsPlace(
-                watched(call -> {
-                    if (call.equals("commitPiece") && isHis.getAndSet(false)) {
-                        proven.await();
-                    }
-                }));
+        answersInItsPlace(watched(call -> {
+            if (call.equals("commitPiece") && isHis.getAndSet(false)) {
+                proven.await();
+            }
+        }));
         ChunkId slow = commit(local, his);
         ChunkId honest = commit(local, TestFrames.piece(2, 3, 1_000));
         var _ = shipper(local).start();
@@ -345,8 +329,7 @@ class FrameShipperTest {
         FrameShipper again = shipper(local).start();
         await("the new piece", () -> peer.holds(header) && committed(again) == 1);
         assertThat(again.status().framesMoved()).isEqualTo(4);
-        assertThat(again.status().piecesCommitted())
-                .isEqualTo(1); // older ones lie before the cursor
+        assertThat(again.status().piecesCommitted()).isEqualTo(1); // older ones lie before the cursor
     }
 
     @Test
@@ -381,42 +364,31 @@ class FrameShipperTest {
         }
         awaitCaughtUp(shipper);
         assertThat(headers).allMatch(peer::holds);
-        assertThat(StoreCatchUpPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
+        assertThat(StoreCatchUpPlan.of(local.inventory(), peer.inventory()).bytes())
+                .isZero();
         // What was in flight at each of the three kills, at most the newest piece, goes twice.
         long frameBytes = local.usage().frameBytes();
-        assertThat(shipper.status().bytesMoved())
-                .isLessThanOrEqualTo(frameBytes + 3 * frameBytes / 12);
+        assertThat(shipper.status().bytesMoved()).isLessThanOrEqualTo(frameBytes + 3 * frameBytes / 12);
     }
 
     @Test
     void aFullPeerIsToldOfUntilItHasSpaceAndKeepsNoSessionOfTheFailures() throws Exception {
         int sessions = 3;
-        StorageService few =
-                new StorageService(
-                        peer,
-                        peerGuard,
-                        member(PeerIdentity.STORAGE_ROLE, "d1"),
-                        Set::of,
-                        new StorageLimits(
-                                16,
-                                sessions,
-                                Duration.ofHours(1),
-                                32,
-                                64,
-                                64,
-                                64 << 20,
-                                64 << 20,
-                                1),
-                        (_, _, _) -> {});
+        StorageService few = new StorageService(
+                peer,
+                peerGuard,
+                member(PeerIdentity.STORAGE_ROLE, "d1"),
+                Set::of,
+                new StorageLimits(16, sessions, Duration.ofHours(1), 32, 64, 64, 64 << 20, 64 << 20, 1),
+                (_, _, _) -> {});
         open.add(few);
         AtomicInteger refused = new AtomicInteger();
         int port = host.port();
         host.abort();
-        host =
-                GrpcServerHost.builder(member(PeerIdentity.STORAGE_ROLE, "d1"))
-                        .listen(new InetSocketAddress("127.0.0.1", port))
-                        .service(few, StorageService.ROLES)
-                        .start();
+        host = GrpcServerHost.builder(member(PeerIdentity.STORAGE_ROLE, "d1"))
+                .listen(new InetSocketAddress("127.0.0.1", port))
+                .service(few, StorageService.ROLES)
+                .start();
         open.add(host::abort);
         peer.onFull(refused::incrementAndGet);
         FrameShipper shipper = shipper(local);
@@ -459,21 +431,17 @@ class FrameShipperTest {
         await("the good piece", () -> peer.holds(goodHeader) && committed(shipper) == 1);
         awaitCaughtUp(shipper);
         ShipStatus status = shipper.status();
-        assertThat(status.damage())
-                .singleElement()
-                .satisfies(damage -> {
-                    assertThat(damage.id()).isEqualTo(flipped);
-                    assertThat(damage.message()).contains(flipped.toString());
-                });
+        assertThat(status.damage()).singleElement().satisfies(damage -> {
+            assertThat(damage.id()).isEqualTo(flipped);
+            assertThat(damage.message()).contains(flipped.toString());
+        });
         assertThat(shipper.report().damage())
                 .singleElement()
                 .satisfies(text -> assertThat(text).contains(flipped.toString()));
-        assertThat(status.unshipped())
-                .singleElement()
-                .satisfies(stuck -> {
-                    assertThat(stuck.piece()).isEqualTo(badHeader);
-                    assertThat(stuck.missing()).containsExactly(flipped);
-                });
+        assertThat(status.unshipped()).singleElement().satisfies(stuck -> {
+            assertThat(stuck.piece()).isEqualTo(badHeader);
+            assertThat(stuck.missing()).containsExactly(flipped);
+        });
         assertThat(peer.holds(flipped)).isFalse();
         assertThat(peer.holds(badHeader)).isFalse();
         assertThat(shipper.status().piecesCommitted()).isEqualTo(1);
@@ -482,9 +450,8 @@ class FrameShipperTest {
         await("the healed piece", () -> peer.holds(badHeader) && committed(shipper) == 2);
         await(
                 "no problems: " + shipper.status(),
-                () ->
-                        shipper.status().damage().isEmpty()
-                                && shipper.status().unshipped().isEmpty());
+                () -> shipper.status().damage().isEmpty()
+                        && shipper.status().unshipped().isEmpty());
         assertThat(peer.holds(badHeader)).isTrue();
     }
 
@@ -544,7 +511,8 @@ class FrameShipperTest {
         awaitCaughtUp(shipper);
         answersInItsPlace(peer);
         await("the piece", () -> peer.holds(header));
-        assertThat(StoreCatchUpPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
+        assertThat(StoreCatchUpPlan.of(local.inventory(), peer.inventory()).bytes())
+                .isZero();
     }
 
     @Test
@@ -609,7 +577,8 @@ class FrameShipperTest {
         ChunkId header = commit(from, TestFrames.piece(1, 60, 50_000));
         await("the piece", () -> to.holds(header) && committed(shipper) == 1);
         awaitCaughtUp(shipper);
-        assertThat(StoreCatchUpPlan.of(from.inventory(), to.inventory()).bytes()).isZero();
+        assertThat(StoreCatchUpPlan.of(from.inventory(), to.inventory()).bytes())
+                .isZero();
         assertThat(shipper.status().bytesMoved()).isEqualTo(from.usage().frameBytes());
         assertThat(to.inventory()).hasSize(62);
         assertThat(LogPosition.START).isLessThan(to.durableEnd());
@@ -619,8 +588,7 @@ class FrameShipperTest {
     @Test
     void aPeerThatCollectsIsNotKeptWaiting() throws Exception {
         FolderChunkStore.Options impatient =
-                new FolderChunkStore.Options(
-                        1 << 20, new GcState.Config(Duration.ZERO, Duration.ofMinutes(5)));
+                new FolderChunkStore.Options(1 << 20, new GcState.Config(Duration.ZERO, Duration.ofMinutes(5)));
         FolderChunkStore to = FolderChunkStore.open(folder.resolve("to"), impatient);
         open.add(to);
         int port = host.port();
@@ -635,16 +603,11 @@ class FrameShipperTest {
         assertThat(before).isNotEmpty();
         assertThat(to.runMarkPhase(order(), Set.of(header), EndedJobPieces.NONE).getLast())
                 .isInstanceOf(GcEffect.Fossilise.class);
-        await(
-                "another session",
-                () -> to.gcStatus().state().sessions().stream().noneMatch(before::contains));
-        await(
-                "the sweep",
-                () -> {
-                    to.runMarkPhase(order(), Set.of(header), EndedJobPieces.NONE);
-                    return to.sweep(order(), GcEvent.SyncState.unfrozen("STANDBY")).getLast()
-                            instanceof GcEffect.Delete;
-                });
+        await("another session", () -> to.gcStatus().state().sessions().stream().noneMatch(before::contains));
+        await("the sweep", () -> {
+            to.runMarkPhase(order(), Set.of(header), EndedJobPieces.NONE);
+            return to.sweep(order(), GcEvent.SyncState.unfrozen("STANDBY")).getLast() instanceof GcEffect.Delete;
+        });
         assertThat(to.inventory()).isEmpty();
         assertThat(shipper.status().framesMoved()).isEqualTo(moved);
     }
@@ -712,10 +675,12 @@ class FrameShipperTest {
         assertThat(peer.inventory().subList(0, 200))
                 .extracting(ChunkStore.TailEntry::id)
                 .contains(header);
-        assertThat(StoreCatchUpPlan.of(local.inventory(), peer.inventory()).bytes()).isZero();
+        assertThat(StoreCatchUpPlan.of(local.inventory(), peer.inventory()).bytes())
+                .isZero();
         assertThat(shipper.status().piecesCommitted()).isEqualTo(2);
         await("the end of the catch-up", () -> shipper.status().catchUp().done());
-        assertThat(shipper.status().catchUp().bytesMissing()).isEqualTo(local.usage().frameBytes());
+        assertThat(shipper.status().catchUp().bytesMissing())
+                .isEqualTo(local.usage().frameBytes());
     }
 
     /** Each new proof would slow down those before it, and the other site would do nothing else. */
@@ -725,13 +690,12 @@ class FrameShipperTest {
         AtomicInteger proofs = new AtomicInteger();
         CountDownLatch proved = new CountDownLatch(1);
         open.add(proved::countDown);
-        answersInItsPlace(
-                watched(call -> {
-                    if (call.equals("commitPiece")) {
-                        proofs.incrementAndGet();
-                        proved.await();
-                    }
-                }));
+        answersInItsPlace(watched(call -> {
+            if (call.equals("commitPiece")) {
+                proofs.incrementAndGet();
+                proved.await();
+            }
+        }));
         FrameShipper first = shipper(local).start();
         await("the proof", () -> proofs.get() == 1);
         first.close();
@@ -751,18 +715,15 @@ class FrameShipperTest {
 
     /** The peer's store, with somebody who hears of each call first. */
     private ChunkStore watched(Watcher watcher) {
-        return (ChunkStore)
-                Proxy.newProxyInstance(
-                        ChunkStore.class.getClassLoader(),
-                        new Class<?>[] {ChunkStore.class},
-                        (_, method, arguments) -> {
-                            watcher.before(method.getName());
-                            try {
-                                return method.invoke(peer, arguments);
-                            } catch (InvocationTargetException e) {
-                                throw e.getCause();
-                            }
-                        });
+        return (ChunkStore) Proxy.newProxyInstance(
+                ChunkStore.class.getClassLoader(), new Class<?>[] {ChunkStore.class}, (_, method, arguments) -> {
+                    watcher.before(method.getName());
+                    try {
+                        return method.invoke(peer, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
     }
 
     /** A stolen client sends a chain of nodes, and commits it when the peer has swept them. */
@@ -779,12 +740,10 @@ class FrameShipperTest {
         ChunkId header = commit(local, deep);
         AtomicInteger calls = new AtomicInteger();
 
-        shipper(
-                        local,
-                        () -> {
-                            calls.addAndGet(peer.holds(header) ? 0 : 1); // afterwards it idles
-                            return ONE;
-                        })
+        shipper(local, () -> {
+                    calls.addAndGet(peer.holds(header) ? 0 : 1); // afterwards it idles
+                    return ONE;
+                })
                 .start();
 
         await("the piece", () -> peer.holds(header));
@@ -799,32 +758,24 @@ class FrameShipperTest {
             deep = TestFrames.piece(level, List.of(deep.node()));
         }
         ChunkId header = commit(peer, deep);
-        RemoteRepairSource there =
-                new RemoteRepairSource(
-                        new StorageClient(
-                                channel,
-                                WireCodec.contexts(CLUSTER, epoch::get),
-                                options.toClientOptions()),
-                        options);
+        RemoteRepairSource there = new RemoteRepairSource(
+                new StorageClient(channel, WireCodec.contexts(CLUSTER, epoch::get), options.toClientOptions()),
+                options);
         AtomicInteger questions = new AtomicInteger();
-        FrameRepairer.RemoteStore other =
-                new FrameRepairer.RemoteStore() {
-                    @Override
-                    public void read(List<ChunkId> ids, FrameRepairer.Sink sink)
-                            throws IOException {
-                        assertThat(questions.incrementAndGet()).isLessThan(100);
-                        there.read(ids, sink);
-                    }
+        FrameRepairer.RemoteStore other = new FrameRepairer.RemoteStore() {
+            @Override
+            public void read(List<ChunkId> ids, FrameRepairer.Sink sink) throws IOException {
+                assertThat(questions.incrementAndGet()).isLessThan(100);
+                there.read(ids, sink);
+            }
 
-                    @Override
-                    public List<ChunkStore.TailEntry> tail(LogPosition from) throws IOException {
-                        return there.tail(from);
-                    }
-                };
+            @Override
+            public List<ChunkStore.TailEntry> tail(LogPosition from) throws IOException {
+                return there.tail(from);
+            }
+        };
 
-        assertThat(
-                        new FrameRepairer(local, other, _ -> FrameRepairer.Budget.unlimited(local))
-                                .repairPiece(header))
+        assertThat(new FrameRepairer(local, other, _ -> FrameRepairer.Budget.unlimited(local)).repairPiece(header))
                 .isEmpty();
         assertThat(local.holds(header)).isTrue();
     }

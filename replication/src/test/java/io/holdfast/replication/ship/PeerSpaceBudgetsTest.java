@@ -15,28 +15,26 @@ class PeerSpaceBudgetsTest {
     private static final UUID HONEST = new UUID(7, 7);
 
     private long nanos;
-    private final PeerSpaceBudgets budgets =
-            new PeerSpaceBudgets(Duration.ofSeconds(10), () -> nanos);
+    private final PeerSpaceBudgets budgets = new PeerSpaceBudgets(Duration.ofSeconds(10), () -> nanos);
     private long free = 800;
     private long frames;
     private long freeFrames = Long.MAX_VALUE;
 
     /** @return how many of so many units the peer is sent today */
     private int aDay(UUID sender, int units) {
-        budgets.update(
-                new StoreStatus(
-                        PeerSpaceBudgets.LOG_ORDER,
-                        frames,
-                        0,
-                        0,
-                        free * UNIT,
-                        DISK,
-                        free * UNIT,
-                        freeFrames,
-                        1,
-                        0,
-                        LogPosition.START,
-                        false));
+        budgets.update(new StoreStatus(
+                PeerSpaceBudgets.LOG_ORDER,
+                frames,
+                0,
+                0,
+                free * UNIT,
+                DISK,
+                free * UNIT,
+                freeFrames,
+                1,
+                0,
+                LogPosition.START,
+                false));
         if (sender.equals(PeerSpaceBudgets.LOG_ORDER)) {
             var _ = budgets.lacksSpaceFor((long) units * UNIT);
         }

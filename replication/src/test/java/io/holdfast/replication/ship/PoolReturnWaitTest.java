@@ -18,7 +18,9 @@ class PoolReturnWaitTest {
         wait.recordOutage();
         assertThat(wait.shouldWait(false, 1_000)).isTrue();
         assertThat(wait.shouldWait(true, 1_001)).isFalse();
-        assertThat(wait.shouldWait(false, 1_002)).as("a later loss of one member").isFalse();
+        assertThat(wait.shouldWait(false, 1_002))
+                .as("a later loss of one member")
+                .isFalse();
     }
 
     @Test

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ShipCursorTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     @Test
     void isOfOnePairAndStartsOverWhenDamaged() throws Exception {
@@ -21,10 +22,8 @@ class ShipCursorTest {
         ShipCursor cursor = ShipCursor.of(folder.resolve("ship"), own, peer);
         assertThat(cursor.load()).isEqualTo(LogPosition.START);
         cursor.save(new LogPosition(12, 345_678));
-        assertThat(ShipCursor.of(folder.resolve("ship"), own, peer).load())
-                .isEqualTo(new LogPosition(12, 345_678));
-        assertThat(ShipCursor.of(folder.resolve("ship"), peer, own).load())
-                .isEqualTo(LogPosition.START);
+        assertThat(ShipCursor.of(folder.resolve("ship"), own, peer).load()).isEqualTo(new LogPosition(12, 345_678));
+        assertThat(ShipCursor.of(folder.resolve("ship"), peer, own).load()).isEqualTo(LogPosition.START);
 
         Path file;
         try (Stream<Path> files = Files.list(folder.resolve("ship"))) {

@@ -21,8 +21,7 @@ class ShipFlowMeterTest {
                 .as("buffers hold the rest")
                 .isEqualTo(new ShipFlow(5_000, true, true, false, 1_000));
         meter.recordThrottled(11 * SECOND);
-        assertThat(at(12, 4_900, 100, 6_100))
-                .isEqualTo(new ShipFlow(4_900, true, true, true, 1_000));
+        assertThat(at(12, 4_900, 100, 6_100)).isEqualTo(new ShipFlow(4_900, true, true, true, 1_000));
         assertThat(at(60, 0, 4_900, 9_000).linkSpeed()).as("it ran out of work").isEqualTo(1_000);
         assertThat(at(64, 0, 0, 9_000)).isEqualTo(new ShipFlow(0, true, false, false, 1_000));
     }

@@ -47,8 +47,7 @@ class ShipProgressTrackerTest {
         assertThat(book.floor()).isEqualTo(at(10));
         assertThat(book.problemCount()).isEqualTo(2);
 
-        book.recordPending(
-                0, at(20)); // a second walk, from the floor, does not take the position back
+        book.recordPending(0, at(20)); // a second walk, from the floor, does not take the position back
         book.recordDurable(0);
         assertThat(book.position()).isEqualTo(at(50));
         book.recordPresentAtPeer(id(1));

@@ -30,14 +30,11 @@ import org.junit.jupiter.api.io.TempDir;
 class StoreScrubberTest {
     private static final UUID SESSION = UUID.randomUUID();
     private static final StoreScrubber.Options FAST =
-            new StoreScrubber.Options(
-                    Duration.ofDays(30),
-                    1 << 30,
-                    Duration.ofMillis(5),
-                    Duration.ofMillis(50),
-                    true);
+            new StoreScrubber.Options(Duration.ofDays(30), 1 << 30, Duration.ofMillis(5), Duration.ofMillis(50), true);
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private final TestFrames.Piece piece = TestFrames.piece(1, 40, 3_000);
     private final ChunkId header = TestFrames.id(piece.header());
     private final MemoryChunkStore there = new MemoryChunkStore(UUID.randomUUID());
@@ -73,8 +70,7 @@ class StoreScrubberTest {
     private StoreScrubber scrub() {
         return new StoreScrubber(
                         here,
-                        new FrameRepairer(
-                                here, this::fetch, _ -> FrameRepairer.Budget.unlimited(here)),
+                        new FrameRepairer(here, this::fetch, _ -> FrameRepairer.Budget.unlimited(here)),
                         () -> Optional.of(Set.of(header)),
                         Set::of,
                         () -> false,
@@ -180,8 +176,7 @@ class StoreScrubberTest {
         Instant through = scrub.report().lastCompleted();
         restart();
 
-        assertThat(scrub.report().lastCompleted().getEpochSecond())
-                .isEqualTo(through.getEpochSecond());
+        assertThat(scrub.report().lastCompleted().getEpochSecond()).isEqualTo(through.getEpochSecond());
     }
 
     @Test
@@ -190,17 +185,15 @@ class StoreScrubberTest {
         StoreScrubber.Options paid = FAST.withFixedPeriod(Duration.ofDays(90));
         Path marks = folder.resolve("paid");
         InstantSource clock = () -> Instant.now().plus(Duration.ofDays(1));
-        scrub =
-                new StoreScrubber(
-                        here,
-                        new FrameRepairer(
-                                here, this::fetch, _ -> FrameRepairer.Budget.unlimited(here)),
-                        Optional::empty,
-                        Set::of,
-                        () -> false,
-                        marks,
-                        paid,
-                        clock);
+        scrub = new StoreScrubber(
+                here,
+                new FrameRepairer(here, this::fetch, _ -> FrameRepairer.Budget.unlimited(here)),
+                Optional::empty,
+                Set::of,
+                () -> false,
+                marks,
+                paid,
+                clock);
         scrub.start();
         await(() -> scrub.report().lastCompleted().isAfter(Instant.EPOCH));
         scrub.close();
@@ -219,20 +212,16 @@ class StoreScrubberTest {
         Files.write(pack, bytes);
         InstantSource later = () -> Instant.now().plus(Duration.ofDays(31));
 
-        scrub =
-                new StoreScrubber(
-                                here,
-                                new FrameRepairer(
-                                        here,
-                                        this::fetch,
-                                        _ -> FrameRepairer.Budget.unlimited(here)),
-                                () -> Optional.of(Set.of(header)),
-                                Set::of,
-                                () -> false,
-                                folder.resolve("marks"),
-                                FAST,
-                                later)
-                        .start();
+        scrub = new StoreScrubber(
+                        here,
+                        new FrameRepairer(here, this::fetch, _ -> FrameRepairer.Budget.unlimited(here)),
+                        () -> Optional.of(Set.of(header)),
+                        Set::of,
+                        () -> false,
+                        folder.resolve("marks"),
+                        FAST,
+                        later)
+                .start();
 
         await(() -> scrub.report().repaired() == 1);
         await(this::isWhole);

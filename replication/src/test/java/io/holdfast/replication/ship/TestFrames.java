@@ -23,13 +23,12 @@ import java.util.UUID;
 public final class TestFrames {
     static final UUID DOMAIN = new UUID(1, 2);
     private static final UUID CLIENT = new UUID(5, 6);
-    private static final ClientKeys KEYS =
-            ClientKeys.create(
-                    DOMAIN,
-                    CLIENT,
-                    ClientKeys.newSecret(new SecureRandom()),
-                    RecoveryKey.create(new SecureRandom()).publicKey(),
-                    new SecureRandom());
+    private static final ClientKeys KEYS = ClientKeys.create(
+            DOMAIN,
+            CLIENT,
+            ClientKeys.newSecret(new SecureRandom()),
+            RecoveryKey.create(new SecureRandom()).publicKey(),
+            new SecureRandom());
 
     /** Chunks, then the one node that names them, then the PIECE. */
     public record Piece(List<byte[]> chunks, byte[] node, byte[] header) {
@@ -89,12 +88,7 @@ public final class TestFrames {
     /** The same as a part piece. */
     public static Piece asPart(Piece whole) throws IOException {
         PieceHeader header = PieceHeader.parse(whole.header());
-        return piece(
-                header.record().client(),
-                header.job().getLeastSignificantBits(),
-                whole.chunks(),
-                true,
-                Map.of());
+        return piece(header.record().client(), header.job().getLeastSignificantBits(), whole.chunks(), true, Map.of());
     }
 
     /** A piece of another client, under a lock of a month. */
@@ -107,38 +101,33 @@ public final class TestFrames {
     }
 
     private static Piece piece(
-            UUID client,
-            long seed,
-            List<byte[]> frames,
-            boolean part,
-            Map<String, String> optional) {
+            UUID client, long seed, List<byte[]> frames, boolean part, Map<String, String> optional) {
         List<ChunkId> children = frames.stream().map(TestFrames::id).toList();
         byte[] plain = ("node " + seed).getBytes(java.nio.charset.StandardCharsets.UTF_8);
         ChunkSealer.Sealed node;
         try (ChunkSealer sealer = new ChunkSealer(KEYS)) {
             node = sealer.node(plain, children);
         }
-        byte[] header =
-                PieceHeader.seal(
-                                new CatalogRecord(
-                                        new UUID(9, seed),
-                                        client,
-                                        "crit",
-                                        "/srv/data",
-                                        "files/full",
-                                        "ann",
-                                        "127.10.11.44:6543?WRITE:IP:127.10.11.45?/mtree/backup/x",
-                                        ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()),
-                                        Long.MAX_VALUE,
-                                        123L,
-                                        "main",
-                                        optional),
-                                new UUID(8, seed),
-                                part,
-                                Chunking.DEFAULT,
-                                node.reference(),
-                                KEYS)
-                        .frame();
+        byte[] header = PieceHeader.seal(
+                        new CatalogRecord(
+                                new UUID(9, seed),
+                                client,
+                                "crit",
+                                "/srv/data",
+                                "files/full",
+                                "ann",
+                                "127.10.11.44:6543?WRITE:IP:127.10.11.45?/mtree/backup/x",
+                                ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()),
+                                Long.MAX_VALUE,
+                                123L,
+                                "main",
+                                optional),
+                        new UUID(8, seed),
+                        part,
+                        Chunking.DEFAULT,
+                        node.reference(),
+                        KEYS)
+                .frame();
         return new Piece(frames, node.frame(), header);
     }
 }

@@ -85,19 +85,13 @@ class SiteAckSenderTest {
     void aStreamThatEndsWhileItIsOpenedIsReplaced(boolean elsewhere) throws Exception {
         RefusingOnce leader = new RefusingOnce(elsewhere);
         UUID lineage = UUID.randomUUID();
-        ClusterState state =
-                ClusterState.empty()
-                        .apply(
-                                new CommandEntry(
-                                        UUID.randomUUID(),
-                                        E1,
-                                        1,
-                                        StateCommand.EpochChange.first(E1, lineage, "init")),
-                                1)
-                        .state();
+        ClusterState state = ClusterState.empty()
+                .apply(
+                        new CommandEntry(UUID.randomUUID(), E1, 1, StateCommand.EpochChange.first(E1, lineage, "init")),
+                        1)
+                .state();
         assertThat(state.epoch()).isEqualTo(E1);
-        try (SiteAckSender sender =
-                new SiteAckSender("d1", UUID.randomUUID(), E1, _ -> Optional.of(leader), _ -> {})) {
+        try (SiteAckSender sender = new SiteAckSender("d1", UUID.randomUUID(), E1, _ -> Optional.of(leader), _ -> {})) {
             sender.applied(lineage, 1, 5, state);
             assertThat(leader.heard.await(60, TimeUnit.SECONDS)).isTrue();
         }

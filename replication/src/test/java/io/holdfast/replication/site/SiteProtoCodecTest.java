@@ -19,27 +19,18 @@ import org.junit.jupiter.api.Test;
 
 class SiteProtoCodecTest {
     private static final ShipReport SHIPPING =
-            new ShipReport(
-                    new ShipStatus.CatchUp(false, 7, 700, 3, 300), List.of("chunk a is damaged"));
+            new ShipReport(new ShipStatus.CatchUp(false, 7, 700, 3, 300), List.of("chunk a is damaged"));
 
-    private static final HostHealthReport MACHINE =
-            new HostHealthReport(
-                    7_000,
-                    List.of(new HostHealthReport.Disk("/srv/d1/data", 118_000, 400_000_000, 9_000)),
-                    List.of(new HostHealthReport.ExpiringCertificate("node/d1", "d1", 8_000, "")),
-                    List.of(),
-                    Optional.of(
-                            new HostHealthReport.BucketState(
-                                    "s3://backups/d1", "away", 6_000, 4711, true)),
-                    Optional.of(
-                            new HostHealthReport.Intake(
-                                    "/srv/d1/data",
-                                    true,
-                                    List.of(new ClientBudgets.Sender("c", 9, 7)))),
-                    List.of(new Flood(6543, "10.1.2.3", "ada")),
-                    List.of(
-                            new Alarm(
-                                    "client evil", "request", 3, Instant.ofEpochSecond(9), "no")));
+    private static final HostHealthReport MACHINE = new HostHealthReport(
+            7_000,
+            List.of(new HostHealthReport.Disk("/srv/d1/data", 118_000, 400_000_000, 9_000)),
+            List.of(new HostHealthReport.ExpiringCertificate("node/d1", "d1", 8_000, "")),
+            List.of(),
+            Optional.of(new HostHealthReport.BucketState("s3://backups/d1", "away", 6_000, 4711, true)),
+            Optional.of(
+                    new HostHealthReport.Intake("/srv/d1/data", true, List.of(new ClientBudgets.Sender("c", 9, 7)))),
+            List.of(new Flood(6543, "10.1.2.3", "ada")),
+            List.of(new Alarm("client evil", "request", 3, Instant.ofEpochSecond(9), "no")));
 
     private static NodeDescription description(ShipReport shipping) {
         return new NodeDescription(
@@ -75,18 +66,17 @@ class SiteProtoCodecTest {
     /** A node that has not been updated says nothing of its store. */
     @Test
     void whoSaysNothingOfAStoreHasNothingToCatchUp() {
-        DescribeReply old =
-                SiteProtoCodec.toProto(description(SHIPPING)).toBuilder()
-                        .clearCatchUp()
-                        .clearDamage()
-                        .clearClockMicros()
-                        .clearDisks()
-                        .clearEndings()
-                        .clearBucket()
-                        .clearIntake()
-                        .clearFloods()
-                        .clearAlarms()
-                        .build();
+        DescribeReply old = SiteProtoCodec.toProto(description(SHIPPING)).toBuilder()
+                .clearCatchUp()
+                .clearDamage()
+                .clearClockMicros()
+                .clearDisks()
+                .clearEndings()
+                .clearBucket()
+                .clearIntake()
+                .clearFloods()
+                .clearAlarms()
+                .build();
         assertThat(SiteProtoCodec.fromProto(old).shipping()).isEqualTo(ShipReport.NONE);
         assertThat(SiteProtoCodec.fromProto(old).machine()).isEqualTo(HostHealthReport.NONE);
     }
@@ -99,7 +89,6 @@ class SiteProtoCodecTest {
         assertThat(twice.damage()).hasSize(2);
         assertThat(ShipReport.NONE.plus(SHIPPING)).isEqualTo(SHIPPING);
         List<String> all = IntStream.range(0, 1_000).mapToObj(i -> "chunk " + i).toList();
-        assertThat(new ShipReport(ShipStatus.CatchUp.NONE, all).damage())
-                .hasSize(ShipReport.MAX_DAMAGE);
+        assertThat(new ShipReport(ShipStatus.CatchUp.NONE, all).damage()).hasSize(ShipReport.MAX_DAMAGE);
     }
 }

@@ -34,10 +34,7 @@ class ClusterStateProperties {
                 assertThat(b.reply()).as("seed %d entry %d", seed, i).isEqualTo(a.reply());
                 assertThat(b.firstIndex()).isEqualTo(a.firstIndex());
                 straight = a.state();
-                reloaded =
-                        random.nextInt(5) == 0
-                                ? ClusterState.parse(b.state().toBytes())
-                                : b.state();
+                reloaded = random.nextInt(5) == 0 ? ClusterState.parse(b.state().toBytes()) : b.state();
             }
             assertThat(reloaded.toBytes()).as("seed %d", seed).isEqualTo(straight.toBytes());
         }
@@ -81,13 +78,11 @@ class ClusterStateProperties {
         state.jobs().stream()
                 .sorted(Comparator.comparingLong(JobRecord::openedMicros))
                 .collect(Collectors.groupingBy(JobRecord::client))
-                .forEach((client, jobs) ->
-                        assertThat(state.jobsOf(client)).isEqualTo(jobs.reversed()));
+                .forEach((client, jobs) -> assertThat(state.jobsOf(client)).isEqualTo(jobs.reversed()));
         assertThat(state.resources(Resource.Type.CLIENT))
-                .containsExactlyInAnyOrderElementsOf(
-                        state.resources().stream()
-                                .filter(r -> r.resource().type() == Resource.Type.CLIENT)
-                                .toList());
+                .containsExactlyInAnyOrderElementsOf(state.resources().stream()
+                        .filter(r -> r.resource().type() == Resource.Type.CLIENT)
+                        .toList());
     }
 
     @Test
@@ -103,7 +98,8 @@ class ClusterStateProperties {
                         .isGreaterThanOrEqualTo(0);
                 state = next;
             }
-            List<Epoch> epochs = state.epochs().stream().map(e -> e.change().epoch()).toList();
+            List<Epoch> epochs =
+                    state.epochs().stream().map(e -> e.change().epoch()).toList();
             assertThat(epochs).as("seed %d", seed).isSorted().doesNotHaveDuplicates();
         }
     }
@@ -121,11 +117,9 @@ class ClusterStateProperties {
                     if (!state.expiry(expiry.piece()).equals(Optional.of(expiry))) {
                         expired++;
                         expiry.onlyAt()
-                                .ifPresent(_ ->
-                                        assertThat(expiry.job().flatMap(next::job))
-                                                .as("kept by the other site alone")
-                                                .matches(
-                                                        j -> j.isEmpty() || j.get().isProtected()));
+                                .ifPresent(_ -> assertThat(expiry.job().flatMap(next::job))
+                                        .as("kept by the other site alone")
+                                        .matches(j -> j.isEmpty() || j.get().isProtected()));
                         assertThat(state.holdOn(expiry.piece(), expiry.client()))
                                 .as("seed %d entry %d", seed, index)
                                 .isEmpty();
@@ -142,107 +136,68 @@ class ClusterStateProperties {
     private static List<CommandEntry> history(Random random, int length) {
         List<CommandEntry> log = new ArrayList<>();
         Epoch epoch = Samples.FIRST;
-        log.add(
-                new CommandEntry(
-                        uuid(random),
-                        epoch,
-                        1,
-                        StateCommand.EpochChange.first(epoch, Samples.LINEAGE, "init")));
+        log.add(new CommandEntry(
+                uuid(random), epoch, 1, StateCommand.EpochChange.first(epoch, Samples.LINEAGE, "init")));
         for (int i = 1; i < length; i++) {
             long n = 20L + random.nextInt(8);
-            StateCommand command =
-                    switch (random.nextInt(16)) {
-                        case 0 -> new StateCommand.PutMbr(Samples.mbr());
-                        case 1, 2 ->
-                                new StateCommand.PutResource(
-                                        Samples.client(n, "c" + random.nextInt(4)),
-                                        random.nextInt(4) - 1);
-                        case 3 -> new StateCommand.DeleteResource(Samples.id(n), -1);
-                        case 4, 5 ->
-                                random.nextInt(4) == 0
-                                        ? Samples.continuing(n, 20 + random.nextInt(8))
-                                        : Samples.opened(n);
-                        case 6, 7 ->
-                                random.nextInt(4) == 0
-                                        ? Samples.checkpointed(n)
-                                        : Samples.completed(n);
-                        case 8 -> new StateCommand.ProtectedMark(Samples.id(n));
-                        case 9 ->
-                                new StateCommand.PieceRecovered(
-                                        Samples.recovered(n), Samples.LINEAGE);
-                        case 11 ->
-                                switch (random.nextInt(3)) {
-                                    case 0 -> Samples.expireAt(n, Site.LOCAL);
-                                    case 1 -> Samples.expireAt(n, Site.DR);
-                                    default -> Samples.expire(n);
-                                };
-                        case 12 ->
-                                switch (random.nextInt(4)) {
-                                    case 0 -> Samples.hold(70 + random.nextInt(4), n + 1000);
-                                    case 1 ->
-                                            new StateCommand.HoldRelease(
-                                                    Samples.id(70 + random.nextInt(4)), "o", "r");
-                                    case 2 ->
-                                            new StateCommand.EndLater(
-                                                    Samples.expire(n).pieces(),
-                                                    Optional.empty(),
-                                                    i,
-                                                    "o",
-                                                    "r");
-                                    default ->
-                                            new StateCommand.TakeBack(
-                                                    List.of(Samples.id(n + 1000)), "o", "r");
-                                };
-                        case 13 ->
-                                random.nextBoolean()
-                                        ? Samples.gcBegin(80 + random.nextInt(4))
-                                        : new StateCommand.GcEnd(
-                                                Samples.id(80 + random.nextInt(4)),
-                                                "DONE",
-                                                List.of("r"),
-                                                1,
-                                                2);
-                        case 14 ->
-                                switch (random.nextInt(3)) {
-                                    case 0 ->
-                                            new StateCommand.ExpirySettled(
-                                                    List.of(Samples.id(n + 1000)));
-                                    case 1 -> new StateCommand.AbandonSite(Site.DR, "o", "r");
-                                    default ->
-                                            new StateCommand.ReplStateChange(
-                                                    new ReplicationStatus(
-                                                            random.nextBoolean()
-                                                                    ? ReplicationStatus.Mode.SYNC
-                                                                    : ReplicationStatus.Mode.ASYNC,
-                                                            i,
-                                                            i));
-                                };
-                        case 10 ->
-                                random.nextBoolean()
-                                        ? new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0)
-                                        : new StateCommand.SwitchAbort("r");
-                        default -> {
-                            if (random.nextInt(4) == 0) {
-                                epoch =
-                                        epoch.successor(
-                                                random.nextBoolean() ? Site.DR : Site.LOCAL);
-                                yield new StateCommand.EpochChange(
-                                        epoch,
-                                        // The same lineage takes it; another only when drained.
-                                        random.nextInt(4) == 0
-                                                ? Samples.id(epoch.n())
-                                                : Samples.LINEAGE,
-                                        Optional.empty(),
-                                        0,
-                                        0,
-                                        com.google.protobuf.ByteString.EMPTY,
-                                        EpochChangeKind.PLANNED,
-                                        "r",
-                                        "o");
-                            }
-                            yield new StateCommand.AuditNote("a", "b", "c");
-                        }
+            StateCommand command = switch (random.nextInt(16)) {
+                case 0 -> new StateCommand.PutMbr(Samples.mbr());
+                case 1, 2 ->
+                    new StateCommand.PutResource(Samples.client(n, "c" + random.nextInt(4)), random.nextInt(4) - 1);
+                case 3 -> new StateCommand.DeleteResource(Samples.id(n), -1);
+                case 4, 5 -> random.nextInt(4) == 0 ? Samples.continuing(n, 20 + random.nextInt(8)) : Samples.opened(n);
+                case 6, 7 -> random.nextInt(4) == 0 ? Samples.checkpointed(n) : Samples.completed(n);
+                case 8 -> new StateCommand.ProtectedMark(Samples.id(n));
+                case 9 -> new StateCommand.PieceRecovered(Samples.recovered(n), Samples.LINEAGE);
+                case 11 ->
+                    switch (random.nextInt(3)) {
+                        case 0 -> Samples.expireAt(n, Site.LOCAL);
+                        case 1 -> Samples.expireAt(n, Site.DR);
+                        default -> Samples.expire(n);
                     };
+                case 12 ->
+                    switch (random.nextInt(4)) {
+                        case 0 -> Samples.hold(70 + random.nextInt(4), n + 1000);
+                        case 1 -> new StateCommand.HoldRelease(Samples.id(70 + random.nextInt(4)), "o", "r");
+                        case 2 -> new StateCommand.EndLater(Samples.expire(n).pieces(), Optional.empty(), i, "o", "r");
+                        default -> new StateCommand.TakeBack(List.of(Samples.id(n + 1000)), "o", "r");
+                    };
+                case 13 ->
+                    random.nextBoolean()
+                            ? Samples.gcBegin(80 + random.nextInt(4))
+                            : new StateCommand.GcEnd(Samples.id(80 + random.nextInt(4)), "DONE", List.of("r"), 1, 2);
+                case 14 ->
+                    switch (random.nextInt(3)) {
+                        case 0 -> new StateCommand.ExpirySettled(List.of(Samples.id(n + 1000)));
+                        case 1 -> new StateCommand.AbandonSite(Site.DR, "o", "r");
+                        default ->
+                            new StateCommand.ReplStateChange(new ReplicationStatus(
+                                    random.nextBoolean() ? ReplicationStatus.Mode.SYNC : ReplicationStatus.Mode.ASYNC,
+                                    i,
+                                    i));
+                    };
+                case 10 ->
+                    random.nextBoolean()
+                            ? new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0)
+                            : new StateCommand.SwitchAbort("r");
+                default -> {
+                    if (random.nextInt(4) == 0) {
+                        epoch = epoch.successor(random.nextBoolean() ? Site.DR : Site.LOCAL);
+                        yield new StateCommand.EpochChange(
+                                epoch,
+                                // The same lineage takes it; another only when drained.
+                                random.nextInt(4) == 0 ? Samples.id(epoch.n()) : Samples.LINEAGE,
+                                Optional.empty(),
+                                0,
+                                0,
+                                com.google.protobuf.ByteString.EMPTY,
+                                EpochChangeKind.PLANNED,
+                                "r",
+                                "o");
+                    }
+                    yield new StateCommand.AuditNote("a", "b", "c");
+                }
+            };
             Epoch proposer = random.nextInt(10) == 0 ? Samples.FIRST : epoch;
             log.add(new CommandEntry(uuid(random), proposer, 10L * i, command));
         }

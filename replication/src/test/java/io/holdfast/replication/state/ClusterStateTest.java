@@ -46,8 +46,7 @@ class ClusterStateTest {
 
     private LogEntryResult apply(UUID operation, Epoch proposer, StateCommand command) {
         index++;
-        LogEntryResult applied =
-                state.apply(new CommandEntry(operation, proposer, 1_000 * index, command), index);
+        LogEntryResult applied = state.apply(new CommandEntry(operation, proposer, 1_000 * index, command), index);
         state = applied.state();
         return applied;
     }
@@ -81,9 +80,7 @@ class ClusterStateTest {
     @Test
     void resourcesOfATypeAreThatTypesByName() {
         for (int i : new int[] {3, 1, 2}) {
-            done(
-                    new StateCommand.PutResource(
-                            client(10 + i, "crit-" + i), StateCommand.MUST_NOT_EXIST));
+            done(new StateCommand.PutResource(client(10 + i, "crit-" + i), StateCommand.MUST_NOT_EXIST));
         }
         assertThat(state.resources(Resource.Type.CLIENT))
                 .extracting(r -> r.resource().name())
@@ -129,7 +126,9 @@ class ClusterStateTest {
         assertThat(state.hasOneSite()).isFalse();
         assertThat(state.unprotectedPieces().size()).isGreaterThanOrEqualTo(100);
         assertThat(state.jobs().size()).isLessThan(ClusterState.MAX_JOBS + 101);
-        assertThat(state.isJobDropped(id(200))).as("or its piece is not shown protected").isTrue();
+        assertThat(state.isJobDropped(id(200)))
+                .as("or its piece is not shown protected")
+                .isTrue();
         assertThat(state.isJobDropped(id(2_000))).isFalse();
         assertThat(state.jobHistoryStart())
                 .as("looked for once: a list asks for each of its rows")
@@ -194,29 +193,20 @@ class ClusterStateTest {
     }
 
     private static Resource row(int i) {
-        return new ReplicationResource(
-                        Endpoint.of("10.10.11." + i, 7000), Endpoint.of("10.50.4." + i, 7000))
+        return new ReplicationResource(Endpoint.of("10.10.11." + i, 7000), Endpoint.of("10.50.4." + i, 7000))
                 .toResource(id(i));
     }
 
     @Test
     void resourceIsWrittenWithItsVersion() {
-        assertThat(
-                        done(
-                                new StateCommand.PutResource(
-                                        client(10, "crit"), StateCommand.MUST_NOT_EXIST)))
+        assertThat(done(new StateCommand.PutResource(client(10, "crit"), StateCommand.MUST_NOT_EXIST)))
                 .isEqualTo(1);
         refused(
                 new StateCommand.PutResource(client(10, "crit"), StateCommand.MUST_NOT_EXIST),
                 CommandReply.Code.VERSION_MISMATCH);
-        refused(
-                new StateCommand.PutResource(client(10, "crit"), 7),
-                CommandReply.Code.VERSION_MISMATCH);
+        refused(new StateCommand.PutResource(client(10, "crit"), 7), CommandReply.Code.VERSION_MISMATCH);
         assertThat(done(new StateCommand.PutResource(client(10, "renamed"), 1))).isEqualTo(2);
-        assertThat(
-                        done(
-                                new StateCommand.PutResource(
-                                        client(10, "again"), StateCommand.ANY_VERSION)))
+        assertThat(done(new StateCommand.PutResource(client(10, "again"), StateCommand.ANY_VERSION)))
                 .isEqualTo(3);
         assertThat(state.resource(Resource.Type.CLIENT, "renamed")).isEmpty();
         assertThat(state.resource(Resource.Type.CLIENT, "again").orElseThrow().version())
@@ -230,27 +220,11 @@ class ClusterStateTest {
                 new StateCommand.PutResource(client(11, "crit"), StateCommand.MUST_NOT_EXIST),
                 CommandReply.Code.NAME_TAKEN);
         Resource group =
-                new Resource(
-                        id(12),
-                        "",
-                        "",
-                        "crit",
-                        Resource.Type.GROUP,
-                        Map.of(),
-                        Optional.empty(),
-                        Map.of());
+                new Resource(id(12), "", "", "crit", Resource.Type.GROUP, Map.of(), Optional.empty(), Map.of());
         done(new StateCommand.PutResource(group, StateCommand.MUST_NOT_EXIST));
         refused(
                 new StateCommand.PutResource(
-                        new Resource(
-                                id(12),
-                                "",
-                                "",
-                                "g",
-                                Resource.Type.DEVICE,
-                                Map.of(),
-                                Optional.empty(),
-                                Map.of()),
+                        new Resource(id(12), "", "", "g", Resource.Type.DEVICE, Map.of(), Optional.empty(), Map.of()),
                         StateCommand.ANY_VERSION),
                 CommandReply.Code.CONFLICT);
         refused(new StateCommand.DeleteResource(id(10), 9), CommandReply.Code.VERSION_MISMATCH);
@@ -262,28 +236,20 @@ class ClusterStateTest {
     @Test
     void repeatedOperationGetsItsFirstReply() {
         UUID operation = id(500);
-        StateCommand put =
-                new StateCommand.PutResource(client(10, "crit"), StateCommand.MUST_NOT_EXIST);
+        StateCommand put = new StateCommand.PutResource(client(10, "crit"), StateCommand.MUST_NOT_EXIST);
         LogEntryResult first = apply(operation, epoch, put);
         done(new StateCommand.PutResource(client(10, "crit"), 1));
         LogEntryResult second = apply(operation, epoch, put);
         assertThat(second.reply()).isEqualTo(first.reply());
         assertThat(second.firstIndex()).isEqualTo(first.firstIndex()).isLessThan(index);
         assertThat(state.resource(id(10)).orElseThrow().version()).isEqualTo(2);
-        LogEntryResult stale =
-                apply(
-                        id(501),
-                        new Epoch(1, Site.LOCAL),
-                        new StateCommand.DeleteResource(id(404), -1));
+        LogEntryResult stale = apply(id(501), new Epoch(1, Site.LOCAL), new StateCommand.DeleteResource(id(404), -1));
         assertThat(apply(id(501), epoch, put).reply()).isEqualTo(stale.reply());
     }
 
     @Test
     void operationIsForgottenAfterADistance() {
-        apply(
-                id(500),
-                epoch,
-                new StateCommand.PutResource(client(10, "crit"), StateCommand.MUST_NOT_EXIST));
+        apply(id(500), epoch, new StateCommand.PutResource(client(10, "crit"), StateCommand.MUST_NOT_EXIST));
         index += ClusterState.REPLY_CACHE_ENTRIES;
         done(new StateCommand.AuditNote("a", "b", ""));
         assertThat(state.sections().journal.repliesByOperation.get(id(500))).isEmpty();
@@ -300,9 +266,7 @@ class ClusterStateTest {
         done(new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0));
         done(switchover(SECOND, id(3)));
         refused(new StateCommand.AuditNote("a", "b", ""), CommandReply.Code.STALE_EPOCH);
-        refused(
-                StateCommand.EpochChange.first(new Epoch(5, Site.DR), id(9), "x"),
-                CommandReply.Code.STALE_EPOCH);
+        refused(StateCommand.EpochChange.first(new Epoch(5, Site.DR), id(9), "x"), CommandReply.Code.STALE_EPOCH);
         epoch = SECOND;
         refused(StateCommand.EpochChange.first(SECOND, id(9), "x"), CommandReply.Code.STALE_EPOCH);
         done(new StateCommand.AuditNote("a", "b", ""));
@@ -343,18 +307,14 @@ class ClusterStateTest {
     @Test
     void drainingOpensNoJob() {
         done(opened(20));
-        refused(
-                new StateCommand.SwitchPrepare(Site.LOCAL, "x", "alice", 0),
-                CommandReply.Code.CONFLICT);
+        refused(new StateCommand.SwitchPrepare(Site.LOCAL, "x", "alice", 0), CommandReply.Code.CONFLICT);
         done(new StateCommand.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
         refused(opened(21), CommandReply.Code.DRAINING);
         done(completed(20));
         done(new StateCommand.SwitchAbort("timeout"));
         assertThat(state.pendingSwitchover()).isEmpty();
         done(opened(21));
-        assertThat(state.audit())
-                .extracting(AuditRecord::what)
-                .anyMatch(w -> w.contains("aborted"));
+        assertThat(state.audit()).extracting(AuditRecord::what).anyMatch(w -> w.contains("aborted"));
     }
 
     @Test
@@ -418,9 +378,12 @@ class ClusterStateTest {
 
         // the lost site returns: 22 was completed there, 23 was never heard of
         epoch = SECOND;
-        assertThat(done(new StateCommand.PieceRecovered(recovered(22), LINEAGE))).isEqualTo(1);
-        assertThat(done(new StateCommand.PieceRecovered(recovered(23), LINEAGE))).isEqualTo(1);
-        assertThat(done(new StateCommand.PieceRecovered(recovered(23), LINEAGE))).isZero();
+        assertThat(done(new StateCommand.PieceRecovered(recovered(22), LINEAGE)))
+                .isEqualTo(1);
+        assertThat(done(new StateCommand.PieceRecovered(recovered(23), LINEAGE)))
+                .isEqualTo(1);
+        assertThat(done(new StateCommand.PieceRecovered(recovered(23), LINEAGE)))
+                .isZero();
         assertThat(state.job(id(22)).orElseThrow().recovered()).isTrue();
         assertThat(state.job(id(22)).orElseThrow().isUnprotectedPiece()).isTrue();
         JobRecord other = recovered(21);
@@ -455,15 +418,14 @@ class ClusterStateTest {
         done(new StateCommand.DeedsNoted("l1", List.of(), false));
         StateCommand.JobOpened like = Samples.opened(30);
         done(new StateCommand.JobOpened(like.job(), "restore", like.client(), ""));
-        done(
-                new StateCommand.JobEnded(
-                        like.job().id(),
-                        JobState.FAILED,
-                        Optional.empty(),
-                        Optional.empty(),
-                        Samples.completed(30).totals(),
-                        "payroll.xlsx",
-                        Optional.empty()));
+        done(new StateCommand.JobEnded(
+                like.job().id(),
+                JobState.FAILED,
+                Optional.empty(),
+                Optional.empty(),
+                Samples.completed(30).totals(),
+                "payroll.xlsx",
+                Optional.empty()));
         assertThat(state.auditChain().lines(0).getLast())
                 .contains("end restore", "\"failed\"", like.job().id().toString())
                 .doesNotContain("payroll");
@@ -485,23 +447,22 @@ class ClusterStateTest {
         state = ClusterState.parse(state.toBytes());
         assertThat(state.isSeeded()).isFalse();
         done(new StateCommand.SeedChunk(id(5), 1, bytes.substring(cut)));
-        CommandEntry end =
-                new CommandEntry(
-                        id(99),
-                        newEpoch,
-                        1_000 * index,
-                        new StateCommand.SeedEnd(
-                                id(5),
-                                new StateCommand.EpochChange(
-                                        newEpoch,
-                                        lineage,
-                                        Optional.of(LINEAGE),
-                                        3,
-                                        99,
-                                        old.hash(),
-                                        EpochChangeKind.FORCED,
-                                        "failover",
-                                        "alice")));
+        CommandEntry end = new CommandEntry(
+                id(99),
+                newEpoch,
+                1_000 * index,
+                new StateCommand.SeedEnd(
+                        id(5),
+                        new StateCommand.EpochChange(
+                                newEpoch,
+                                lineage,
+                                Optional.of(LINEAGE),
+                                3,
+                                99,
+                                old.hash(),
+                                EpochChangeKind.FORCED,
+                                "failover",
+                                "alice")));
         ClusterState received = state;
         LogEntryResult applied = received.apply(end, ++index);
         assertThat(applied.reply()).isInstanceOf(CommandReply.Done.class);
@@ -524,16 +485,12 @@ class ClusterStateTest {
         byte[] flipped = bytes.toByteArray();
         flipped[flipped.length / 2] ^= 1;
         done(new StateCommand.SeedChunk(id(5), 0, ByteString.copyFrom(flipped)));
-        StateCommand end =
-                new StateCommand.SeedEnd(
-                        id(5), StateCommand.EpochChange.first(SECOND, id(3), "alice"));
+        StateCommand end = new StateCommand.SeedEnd(id(5), StateCommand.EpochChange.first(SECOND, id(3), "alice"));
         refused(end, CommandReply.Code.CORRUPT);
         refused(end, CommandReply.Code.CONFLICT);
         done(new StateCommand.SeedBegin(id(6), bytes.size(), old.hash()));
         done(new StateCommand.SeedChunk(id(6), 0, bytes));
-        done(
-                new StateCommand.SeedEnd(
-                        id(6), StateCommand.EpochChange.first(SECOND, id(3), "alice")));
+        done(new StateCommand.SeedEnd(id(6), StateCommand.EpochChange.first(SECOND, id(3), "alice")));
         refused(new StateCommand.SeedBegin(id(7), 1, old.hash()), CommandReply.Code.CONFLICT);
         assertThat(state.mbr()).isPresent();
     }
@@ -546,8 +503,7 @@ class ClusterStateTest {
         done(new StateCommand.SeedBegin(id(5), old.toBytes().size(), old.hash()));
         done(new StateCommand.SeedChunk(id(5), 0, old.toBytes()));
         refused(
-                new StateCommand.SeedEnd(
-                        id(5), StateCommand.EpochChange.first(FIRST, id(3), "alice")),
+                new StateCommand.SeedEnd(id(5), StateCommand.EpochChange.first(FIRST, id(3), "alice")),
                 CommandReply.Code.STALE_EPOCH);
         assertThat(state.isSeeded()).isFalse();
     }
@@ -602,11 +558,11 @@ class ClusterStateTest {
         done(completed(20));
         done(new StateCommand.ProtectedMark(id(20)));
         done(switchover(SECOND, id(3)));
-        CommandReply late = apply(UUID.randomUUID(), FIRST, switchover(home, id(4))).reply();
+        CommandReply late =
+                apply(UUID.randomUUID(), FIRST, switchover(home, id(4))).reply();
         assertThat(late)
                 .isInstanceOfSatisfying(
-                        CommandReply.Refused.class,
-                        r -> assertThat(r.code()).isEqualTo(CommandReply.Code.STALE_EPOCH));
+                        CommandReply.Refused.class, r -> assertThat(r.code()).isEqualTo(CommandReply.Code.STALE_EPOCH));
         assertThat(state.epoch()).isEqualTo(SECOND);
     }
 
@@ -614,9 +570,7 @@ class ClusterStateTest {
     @Test
     void drainingRecoversNoPiece() {
         done(new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0));
-        refused(
-                new StateCommand.PieceRecovered(recovered(23), LINEAGE),
-                CommandReply.Code.DRAINING);
+        refused(new StateCommand.PieceRecovered(recovered(23), LINEAGE), CommandReply.Code.DRAINING);
         done(new StateCommand.SwitchAbort("r"));
         done(new StateCommand.PieceRecovered(recovered(23), LINEAGE));
     }
@@ -637,26 +591,20 @@ class ClusterStateTest {
     @Test
     void whatAnAutomaticFailoverRequiresStandsUntilItIsSaidAnew() {
         assertThat(state.autoFailoverRequires()).isEqualTo(FailoverProfile.Requires.METADATA);
-        Optional<FailoverProfile.Requires> backups =
-                Optional.of(FailoverProfile.Requires.PROTECTED_BACKUPS);
-        StateCommand.SetAutoFailover strict =
-                new StateCommand.SetAutoFailover(true, backups, "a", "audit");
-        assertThat(
-                        CommandEntry.parse(new CommandEntry(id(9), FIRST, 0, strict).toBytes())
-                                .command())
+        Optional<FailoverProfile.Requires> backups = Optional.of(FailoverProfile.Requires.PROTECTED_BACKUPS);
+        StateCommand.SetAutoFailover strict = new StateCommand.SetAutoFailover(true, backups, "a", "audit");
+        assertThat(CommandEntry.parse(new CommandEntry(id(9), FIRST, 0, strict).toBytes())
+                        .command())
                 .isEqualTo(strict);
         done(strict);
         done(new StateCommand.SetAutoFailover(false, Optional.empty(), "a", "maintenance"));
         state = ClusterState.parse(state.toBytes());
         assertThat(state.autoFailover()).isFalse();
-        assertThat(state.autoFailoverRequires())
-                .isEqualTo(FailoverProfile.Requires.PROTECTED_BACKUPS);
+        assertThat(state.autoFailoverRequires()).isEqualTo(FailoverProfile.Requires.PROTECTED_BACKUPS);
         assertThat(state.audit())
                 .extracting(AuditRecord::what)
                 .contains("automatic failover on, requires protected-backups: audit");
-        done(
-                new StateCommand.SetAutoFailover(
-                        true, Optional.of(FailoverProfile.Requires.METADATA), "a", "over"));
+        done(new StateCommand.SetAutoFailover(true, Optional.of(FailoverProfile.Requires.METADATA), "a", "over"));
         assertThat(state.autoFailoverRequires()).isEqualTo(FailoverProfile.Requires.METADATA);
     }
 
@@ -666,8 +614,7 @@ class ClusterStateTest {
             done(new StateCommand.AuditNote("a", "n" + i, ""));
         }
         assertThat(state.audit()).hasSize(ClusterState.MAX_AUDIT_RECORDS);
-        assertThat(state.audit().getLast().what())
-                .isEqualTo("n" + (ClusterState.MAX_AUDIT_RECORDS + 9));
+        assertThat(state.audit().getLast().what()).isEqualTo("n" + (ClusterState.MAX_AUDIT_RECORDS + 9));
         ClusterState again = ClusterState.parse(state.toBytes());
         assertThat(again).isEqualTo(state);
         state = again;
@@ -717,9 +664,7 @@ class ClusterStateTest {
     private void handOver(UUID upload, String member, DivergenceReport report) {
         ByteString bytes = report.toBytes();
         int cut = bytes.size() / 2;
-        done(
-                new StateCommand.ReportBegin(
-                        member, upload, bytes.size(), ClusterState.sha256(bytes)));
+        done(new StateCommand.ReportBegin(member, upload, bytes.size(), ClusterState.sha256(bytes)));
         refused(new StateCommand.ReportChunk(upload, 1, bytes), CommandReply.Code.CORRUPT);
         done(new StateCommand.ReportChunk(upload, 0, bytes.substring(0, cut)));
         done(new StateCommand.ReportChunk(upload, 0, bytes.substring(0, cut)));
@@ -739,9 +684,13 @@ class ClusterStateTest {
         done(new StateCommand.ReportSigned(LINEAGE, "alice", "seen"));
         assertThat(state.divergenceReports().getFirst().isOpen()).isFalse();
         handOver(id(62), "l3", report("l3", 20, 1));
-        assertThat(state.divergenceReports().getFirst().isOpen()).as("nothing new").isFalse();
+        assertThat(state.divergenceReports().getFirst().isOpen())
+                .as("nothing new")
+                .isFalse();
         handOver(id(63), "l4", report("l4", 30, 2));
-        assertThat(state.divergenceReports().getFirst().isOpen()).as("it knows more").isTrue();
+        assertThat(state.divergenceReports().getFirst().isOpen())
+                .as("it knows more")
+                .isTrue();
         assertThat(state.divergenceReports().getFirst().resources()).hasSize(2);
         assertThat(state.divergenceReports().getFirst().members()).hasSize(4);
     }
@@ -756,7 +705,11 @@ class ClusterStateTest {
         refused(new StateCommand.ReportSigned(id(99), "alice", ""), CommandReply.Code.NOT_FOUND);
         done(new StateCommand.ReportSigned(LINEAGE, "alice", "seen"));
         done(new StateCommand.ReportSigned(LINEAGE, "bob", "too late"));
-        assertThat(state.divergenceReports().getFirst().signature().orElseThrow().who())
+        assertThat(state.divergenceReports()
+                        .getFirst()
+                        .signature()
+                        .orElseThrow()
+                        .who())
                 .isEqualTo("alice");
         done(new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0));
     }
@@ -792,21 +745,16 @@ class ClusterStateTest {
     @Test
     void aLostStorageIsServedElsewhereUntilItIsHome() {
         var storage = io.holdfast.standard.Endpoint.of("127.10.11.44", 6543);
-        var lost =
-                new StateCommand.StorageFailover(
-                        storage, Site.DR, java.util.List.of(id(20)), "a", "r");
+        var lost = new StateCommand.StorageFailover(storage, Site.DR, java.util.List.of(id(20)), "a", "r");
         for (long job : new long[] {20, 21}) {
             done(opened(job));
             done(completed(job));
         }
-        refused(
-                new StateCommand.StorageFailback(storage, java.util.List.of(), "a"),
-                CommandReply.Code.NOT_FOUND);
+        refused(new StateCommand.StorageFailback(storage, java.util.List.of(), "a"), CommandReply.Code.NOT_FOUND);
         done(lost);
         done(lost);
         refused(
-                new StateCommand.StorageFailover(
-                        storage, Site.LOCAL, java.util.List.of(), "a", "r"),
+                new StateCommand.StorageFailover(storage, Site.LOCAL, java.util.List.of(), "a", "r"),
                 CommandReply.Code.CONFLICT);
         state = ClusterState.parse(state.toBytes());
         assertThat(state.failedOverStorages()).singleElement().matches(FailedOverStorage::isActive);
@@ -816,9 +764,7 @@ class ClusterStateTest {
         done(new StateCommand.StorageFailback(storage, java.util.List.of(), "a"));
         assertThat(state.failedOverStorages()).singleElement().matches(m -> !m.isActive());
         assertThat(state.lostPieces()).containsExactly(id(20));
-        done(
-                new StateCommand.StorageFailover(
-                        storage, Site.DR, java.util.List.of(id(21)), "a", "again"));
+        done(new StateCommand.StorageFailover(storage, Site.DR, java.util.List.of(id(21)), "a", "again"));
         assertThat(state.lostPieces()).containsExactlyInAnyOrder(id(20), id(21));
         done(new StateCommand.StorageFailback(storage, java.util.List.of(id(20)), "a"));
         assertThat(state.lostPieces()).containsExactly(id(21));
@@ -853,17 +799,14 @@ class ClusterStateTest {
         done(opened(21));
         done(completed(21));
         done(Samples.hold(70, 1020));
-        StateCommand.Expire both =
-                new StateCommand.Expire(
-                        java.util.List.of(
-                                Samples.expire(21).pieces().getFirst(),
-                                Samples.expire(20).pieces().getFirst()),
-                        "retention");
+        StateCommand.Expire both = new StateCommand.Expire(
+                java.util.List.of(
+                        Samples.expire(21).pieces().getFirst(),
+                        Samples.expire(20).pieces().getFirst()),
+                "retention");
         refused(both, CommandReply.Code.CONFLICT);
         assertThat(state.expiries()).isEmpty();
-        done(
-                new StateCommand.HoldAdd(
-                        id(71), Optional.empty(), Optional.of(id(10)), "bob", "all of it"));
+        done(new StateCommand.HoldAdd(id(71), Optional.empty(), Optional.of(id(10)), "bob", "all of it"));
         done(new StateCommand.HoldRelease(id(70), "bob", "over"));
         refused(new StateCommand.HoldRelease(id(70), "bob", "over"), CommandReply.Code.NOT_FOUND);
         refused(both, CommandReply.Code.CONFLICT);
@@ -880,18 +823,15 @@ class ClusterStateTest {
         done(completed(20));
         done(Samples.hold(70, 1020));
         java.util.List<StateCommand.Expiring> pieces = Samples.expire(20).pieces();
-        StateCommand.EndLater piece =
-                new StateCommand.EndLater(pieces, Optional.empty(), 99, "alice", "wrong");
+        StateCommand.EndLater piece = new StateCommand.EndLater(pieces, Optional.empty(), 99, "alice", "wrong");
         refused(piece, CommandReply.Code.CONFLICT);
         StateCommand.EndLater hold =
-                new StateCommand.EndLater(
-                        java.util.List.of(), Optional.of(id(70)), 99, "alice", "over");
+                new StateCommand.EndLater(java.util.List.of(), Optional.of(id(70)), 99, "alice", "over");
         assertThat(done(hold)).isEqualTo(1);
         assertThat(done(hold)).isZero();
         refused(piece, CommandReply.Code.CONFLICT);
         assertThat(((CommandReply.Refused) apply(piece)).next())
-                .isEqualTo(
-                        "It is released, and ends at 1970-01-01T00:00:00.000099Z: try again then.");
+                .isEqualTo("It is released, and ends at 1970-01-01T00:00:00.000099Z: try again then.");
         done(new StateCommand.HoldRelease(id(70), "alice", "over"));
         assertThat(state.pendingExpiries()).isEmpty();
         refused(hold, CommandReply.Code.NOT_FOUND);
@@ -900,11 +840,8 @@ class ClusterStateTest {
         state = ClusterState.parse(state.toBytes());
         assertThat(state.pendingExpiry(id(1020)).orElseThrow().piece()).contains(pieces.getFirst());
         assertThat(state.unprotectedPieces()).hasSize(1);
-        StateCommand.TakeBack back =
-                new StateCommand.TakeBack(java.util.List.of(id(1020)), "bob", "needed after all");
-        refused(
-                new StateCommand.TakeBack(java.util.List.of(id(1020), id(9)), "bob", ""),
-                CommandReply.Code.NOT_FOUND);
+        StateCommand.TakeBack back = new StateCommand.TakeBack(java.util.List.of(id(1020)), "bob", "needed after all");
+        refused(new StateCommand.TakeBack(java.util.List.of(id(1020), id(9)), "bob", ""), CommandReply.Code.NOT_FOUND);
         assertThat(done(back)).isEqualTo(1);
         assertThat(state.pendingExpiries()).isEmpty();
         refused(back, CommandReply.Code.NOT_FOUND);
@@ -1000,19 +937,13 @@ class ClusterStateTest {
     void aSiteIsAbandonedOnlyWhileItIsNotThere() {
         refused(new StateCommand.AbandonSite(Site.LOCAL, "a", "r"), CommandReply.Code.CONFLICT);
         refused(new StateCommand.AbandonSite(Site.WITNESS, "a", "r"), CommandReply.Code.CONFLICT);
-        done(
-                new StateCommand.ReplStateChange(
-                        new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
+        done(new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
         refused(new StateCommand.AbandonSite(Site.DR, "a", "r"), CommandReply.Code.CONFLICT);
-        done(
-                new StateCommand.ReplStateChange(
-                        new ReplicationStatus(ReplicationStatus.Mode.ASYNC, 1, 1)));
+        done(new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.ASYNC, 1, 1)));
         done(new StateCommand.AbandonSite(Site.DR, "a", "r"));
         state = ClusterState.parse(state.toBytes());
         assertThat(state.abandonedSite().orElseThrow().site()).isEqualTo(Site.DR);
-        done(
-                new StateCommand.ReplStateChange(
-                        new ReplicationStatus(ReplicationStatus.Mode.CATCHUP, 1, 1)));
+        done(new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.CATCHUP, 1, 1)));
         assertThat(state.abandonedSite()).isEmpty();
     }
 
@@ -1022,13 +953,9 @@ class ClusterStateTest {
         assertThat(state.forcedFailoverMicros()).isPositive();
         state = ClusterState.parse(state.toBytes());
         assertThat(state.forcedFailoverMicros()).isPositive();
-        done(
-                new StateCommand.ReplStateChange(
-                        new ReplicationStatus(ReplicationStatus.Mode.CATCHUP, 1, 1)));
+        done(new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.CATCHUP, 1, 1)));
         assertThat(state.forcedFailoverMicros()).isPositive();
-        done(
-                new StateCommand.ReplStateChange(
-                        new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
+        done(new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
         assertThat(state.forcedFailoverMicros()).isZero();
     }
 
@@ -1048,34 +975,17 @@ class ClusterStateTest {
         assertThat(ClusterState.parse(state.toBytes()).ackPolicy()).isEqualTo(AckPolicy.PROTECTION);
 
         done(new StateCommand.AbandonSite(Site.DR, "alice", "burnt"));
-        assertThat(state.effectiveAckPolicy())
-                .as("nobody to protect it")
-                .isEqualTo(AckPolicy.AVAILABILITY);
+        assertThat(state.effectiveAckPolicy()).as("nobody to protect it").isEqualTo(AckPolicy.AVAILABILITY);
         assertThat(state.ackPolicy()).isEqualTo(AckPolicy.PROTECTION);
-        done(
-                new StateCommand.ReplStateChange(
-                        new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
+        done(new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
         assertThat(state.effectiveAckPolicy()).isEqualTo(AckPolicy.PROTECTION);
 
         // DR takes over in the same log, as with a witness.
-        done(
-                new StateCommand.EpochChange(
-                        SECOND,
-                        LINEAGE,
-                        Optional.empty(),
-                        0,
-                        0,
-                        ByteString.EMPTY,
-                        EpochChangeKind.AUTOMATIC,
-                        "auto",
-                        "d1"));
+        done(new StateCommand.EpochChange(
+                SECOND, LINEAGE, Optional.empty(), 0, 0, ByteString.EMPTY, EpochChangeKind.AUTOMATIC, "auto", "d1"));
         epoch = SECOND;
-        assertThat(state.effectiveAckPolicy())
-                .as("local is lost")
-                .isEqualTo(AckPolicy.AVAILABILITY);
-        done(
-                new StateCommand.ReplStateChange(
-                        new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
+        assertThat(state.effectiveAckPolicy()).as("local is lost").isEqualTo(AckPolicy.AVAILABILITY);
+        done(new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
         assertThat(state.effectiveAckPolicy()).isEqualTo(AckPolicy.PROTECTION);
     }
 }

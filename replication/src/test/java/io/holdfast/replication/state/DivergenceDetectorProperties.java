@@ -60,9 +60,8 @@ class DivergenceDetectorProperties {
             if (applied.firstIndex() == index && applied.reply() instanceof CommandReply.Done) {
                 switch (entry.command()) {
                     case StateCommand.PutResource c ->
-                            acknowledged.add(new Acknowledged(c.resource().id(), index, false));
-                    case StateCommand.DeleteResource c ->
-                            acknowledged.add(new Acknowledged(c.id(), index, true));
+                        acknowledged.add(new Acknowledged(c.resource().id(), index, false));
+                    case StateCommand.DeleteResource c -> acknowledged.add(new Acknowledged(c.id(), index, true));
                     case StateCommand.AuditNote _ -> notes++;
                     default -> {}
                 }
@@ -75,17 +74,16 @@ class DivergenceDetectorProperties {
             long n = 20L + random.nextInt(10);
             switch (random.nextInt(10)) {
                 case 0, 1, 2, 3 ->
-                        apply(
-                                new StateCommand.PutResource(
-                                        Samples.client(n, "c" + random.nextInt(12)),
-                                        random.nextInt(3) - 1));
+                    apply(new StateCommand.PutResource(
+                            Samples.client(n, "c" + random.nextInt(12)), random.nextInt(3) - 1));
                 case 4, 5 -> apply(new StateCommand.DeleteResource(Samples.id(n), -1));
                 case 6 -> apply(Samples.opened(firstJob + random.nextInt(6)));
                 case 7 -> apply(Samples.completed(firstJob + random.nextInt(6)));
                 case 8 -> apply(new StateCommand.AuditNote("bob", "looked", "n" + index));
                 default -> {
                     if (!log.isEmpty()) {
-                        apply(CommandEntry.parse(log.get(random.nextInt(log.size())).data()));
+                        apply(CommandEntry.parse(
+                                log.get(random.nextInt(log.size())).data()));
                     }
                 }
             }
@@ -119,20 +117,18 @@ class DivergenceDetectorProperties {
         UUID seed = Samples.id(5);
         ours.apply(new StateCommand.SeedBegin(seed, at.toBytes().size(), at.hash()));
         ours.apply(new StateCommand.SeedChunk(seed, 0, at.toBytes()));
-        CommandReply planted =
-                ours.apply(
-                        new StateCommand.SeedEnd(
-                                seed,
-                                new StateCommand.EpochChange(
-                                        Samples.SECOND,
-                                        CHILD,
-                                        Optional.of(Samples.LINEAGE),
-                                        1,
-                                        common.index,
-                                        at.hash(),
-                                        EpochChangeKind.FORCED,
-                                        "failover: x",
-                                        "alice")));
+        CommandReply planted = ours.apply(new StateCommand.SeedEnd(
+                seed,
+                new StateCommand.EpochChange(
+                        Samples.SECOND,
+                        CHILD,
+                        Optional.of(Samples.LINEAGE),
+                        1,
+                        common.index,
+                        at.hash(),
+                        EpochChangeKind.FORCED,
+                        "failover: x",
+                        "alice")));
         assertThat(planted).isInstanceOf(CommandReply.Done.class);
         Line theirs = new Line(random, Samples.FIRST, at, common.index);
         theirs.log.addAll(common.log);
@@ -145,15 +141,13 @@ class DivergenceDetectorProperties {
         return new Forked(theirs, ours, common.index, at);
     }
 
-    private static DivergenceReport report(
-            Forked forked, List<LogTail.LogEntry> log, ClusterState ours) {
+    private static DivergenceReport report(Forked forked, List<LogTail.LogEntry> log, ClusterState ours) {
         Line theirs = forked.theirs;
         DivergenceDetector.ForkPoint point =
                 DivergenceDetector.forkOf(Samples.LINEAGE, theirs.state, ours).orElseThrow();
         assertThat(point.index()).isEqualTo(forked.forkIndex);
         assertThat(point.base()).isEqualTo(forked.base());
-        return DivergenceDetector.buildReport(
-                "l1", Samples.LINEAGE, point, theirs.state, log, 1, theirs.index, ours);
+        return DivergenceDetector.buildReport("l1", Samples.LINEAGE, point, theirs.state, log, 1, theirs.index, ours);
     }
 
     @Test
@@ -167,14 +161,11 @@ class DivergenceDetectorProperties {
             DivergenceReport report = report(forked, theirs.log, ours);
             List<Acknowledged> reported = new ArrayList<>();
             for (DivergentResource item : report.resources()) {
-                item.changes()
-                        .forEach(c ->
-                                reported.add(new Acknowledged(item.id(), c.index(), c.deletes())));
+                item.changes().forEach(c -> reported.add(new Acknowledged(item.id(), c.index(), c.deletes())));
                 assertThat(item.base())
                         .isEqualTo(Optional.ofNullable(forked.base().get(item.id())));
                 assertThat(item.theirs())
-                        .isEqualTo(
-                                theirs.state.resource(item.id()).map(VersionedResource::resource));
+                        .isEqualTo(theirs.state.resource(item.id()).map(VersionedResource::resource));
             }
             reported.sort(Comparator.comparingLong(Acknowledged::index));
             assertThat(reported).as("seed %d", seed).isEqualTo(theirs.acknowledged);
@@ -206,14 +197,12 @@ class DivergenceDetectorProperties {
             int keep = random.nextInt(log.size() + 1);
             List<LogTail.LogEntry> left = log.subList(log.size() - keep, log.size());
             Set<UUID> different = new HashSet<>(forked.base().keySet());
-            forked.theirs.state.resources().forEach(r -> different.add(r.resource().id()));
-            different.removeIf(id ->
-                    Optional.ofNullable(forked.base().get(id))
-                            .equals(
-                                    forked.theirs
-                                            .state
-                                            .resource(id)
-                                            .map(VersionedResource::resource)));
+            forked.theirs
+                    .state
+                    .resources()
+                    .forEach(r -> different.add(r.resource().id()));
+            different.removeIf(id -> Optional.ofNullable(forked.base().get(id))
+                    .equals(forked.theirs.state.resource(id).map(VersionedResource::resource)));
             assertThat(report(forked, left, forked.ours.state).resources())
                     .as("seed %d, %d of %d entries", seed, keep, log.size())
                     .extracting(DivergentResource::id)
@@ -233,14 +222,10 @@ class DivergenceDetectorProperties {
                 Kind kind = DivergenceDetector.classify(item, ours.state);
                 met.add(kind);
                 if (kind == Kind.ADDITIVE) {
-                    CommandReply reply =
-                            ours.apply(
-                                    new StateCommand.PutResource(
-                                            item.theirs().orElseThrow(),
-                                            StateCommand.MUST_NOT_EXIST));
+                    CommandReply reply = ours.apply(
+                            new StateCommand.PutResource(item.theirs().orElseThrow(), StateCommand.MUST_NOT_EXIST));
                     assertThat(reply).as("seed %d", seed).isInstanceOf(CommandReply.Done.class);
-                    assertThat(DivergenceDetector.classify(item, ours.state))
-                            .isEqualTo(Kind.IDENTICAL);
+                    assertThat(DivergenceDetector.classify(item, ours.state)).isEqualTo(Kind.IDENTICAL);
                 }
             }
         }
@@ -253,32 +238,28 @@ class DivergenceDetectorProperties {
         Line ours = new Line(new Random(1), Samples.FIRST, theirs.state, 10);
         theirs.apply(Samples.completed(40));
         StateCommand.JobEnded end = Samples.completed(40);
-        ours.apply(
-                new StateCommand.JobEnded(
-                        end.job(),
-                        end.state(),
-                        end.row(),
-                        Optional.of(Samples.chunk(99)),
-                        end.totals(),
-                        end.message(),
-                        end.stored()));
-        DivergenceReport report =
-                DivergenceDetector.buildReport(
-                        "l1",
-                        Samples.LINEAGE,
-                        new DivergenceDetector.ForkPoint(1, 5, Map.of()),
-                        theirs.state,
-                        theirs.log,
-                        1,
-                        theirs.index,
-                        ours.state);
-        assertThat(report.jobs())
-                .singleElement()
-                .satisfies(j -> {
-                    assertThat(j.fate()).isEqualTo(Fate.CORRUPTION);
-                    assertThat(j.theirs()).contains(Samples.chunk(40));
-                    assertThat(j.ours()).contains(Samples.chunk(99));
-                });
+        ours.apply(new StateCommand.JobEnded(
+                end.job(),
+                end.state(),
+                end.row(),
+                Optional.of(Samples.chunk(99)),
+                end.totals(),
+                end.message(),
+                end.stored()));
+        DivergenceReport report = DivergenceDetector.buildReport(
+                "l1",
+                Samples.LINEAGE,
+                new DivergenceDetector.ForkPoint(1, 5, Map.of()),
+                theirs.state,
+                theirs.log,
+                1,
+                theirs.index,
+                ours.state);
+        assertThat(report.jobs()).singleElement().satisfies(j -> {
+            assertThat(j.fate()).isEqualTo(Fate.CORRUPTION);
+            assertThat(j.theirs()).contains(Samples.chunk(40));
+            assertThat(j.ours()).contains(Samples.chunk(99));
+        });
         assertThat(report.needsSignature()).isTrue();
     }
 
@@ -289,25 +270,23 @@ class DivergenceDetectorProperties {
         theirs.apply(Samples.completed(40));
         theirs.apply(Samples.opened(41));
         theirs.apply(Samples.opened(42));
-        theirs.apply(
-                new StateCommand.JobEnded(
-                        Samples.id(42),
-                        JobState.FAILED,
-                        Optional.empty(),
-                        Optional.empty(),
-                        JobTotals.NONE,
-                        "disk full",
-                        Optional.empty()));
-        DivergenceReport report =
-                DivergenceDetector.buildReport(
-                        "l1",
-                        Samples.LINEAGE,
-                        new DivergenceDetector.ForkPoint(1, 5, Map.of()),
-                        theirs.state,
-                        theirs.log,
-                        1,
-                        theirs.index,
-                        ours);
+        theirs.apply(new StateCommand.JobEnded(
+                Samples.id(42),
+                JobState.FAILED,
+                Optional.empty(),
+                Optional.empty(),
+                JobTotals.NONE,
+                "disk full",
+                Optional.empty()));
+        DivergenceReport report = DivergenceDetector.buildReport(
+                "l1",
+                Samples.LINEAGE,
+                new DivergenceDetector.ForkPoint(1, 5, Map.of()),
+                theirs.state,
+                theirs.log,
+                1,
+                theirs.index,
+                ours);
         assertThat(report.jobs())
                 .extracting(DivergentJob::fate)
                 .containsExactly(Fate.RECOVERED, Fate.ABORTED, Fate.HISTORY);

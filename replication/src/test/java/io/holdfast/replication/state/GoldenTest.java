@@ -35,9 +35,7 @@ class GoldenTest {
         });
         for (Map.Entry<String, CommandEntry> expected : entries.entrySet()) {
             ByteString golden = golden("entry-" + expected.getKey(), bytes.get(expected.getKey()));
-            assertThat(CommandEntry.parse(golden))
-                    .as(expected.getKey())
-                    .isEqualTo(expected.getValue());
+            assertThat(CommandEntry.parse(golden)).as(expected.getKey()).isEqualTo(expected.getValue());
             assertThat(bytes.get(expected.getKey())).as(expected.getKey()).isEqualTo(golden);
         }
     }
@@ -52,16 +50,14 @@ class GoldenTest {
     void stateReadsAndWritesAsItAlwaysDid() throws IOException {
         ClusterState state = ClusterState.empty();
         long index = 0;
-        state =
-                state.apply(
-                                new CommandEntry(
-                                        Samples.id(700),
-                                        Samples.FIRST,
-                                        1,
-                                        StateCommand.EpochChange.first(
-                                                Samples.FIRST, Samples.LINEAGE, "init")),
-                                index++)
-                        .state();
+        state = state.apply(
+                        new CommandEntry(
+                                Samples.id(700),
+                                Samples.FIRST,
+                                1,
+                                StateCommand.EpochChange.first(Samples.FIRST, Samples.LINEAGE, "init")),
+                        index++)
+                .state();
         for (StateCommand command : Samples.commands().values()) {
             if (command instanceof StateCommand.EpochChange
                     || command instanceof StateCommand.SwitchAbort
@@ -72,9 +68,7 @@ class GoldenTest {
                     || command instanceof StateCommand.TakeBack) {
                 continue; // the last ones came later: older bytes must go on to be read
             }
-            CommandEntry entry =
-                    new CommandEntry(
-                            Samples.id(800 + index), Samples.FIRST, 1_000 * index, command);
+            CommandEntry entry = new CommandEntry(Samples.id(800 + index), Samples.FIRST, 1_000 * index, command);
             state = state.apply(entry, index++).state();
         }
         ByteString golden = golden("state", state.toBytes());
@@ -85,13 +79,8 @@ class GoldenTest {
     /** The fields that came later; the file of the test above was written without them. */
     @Test
     void stateWithCheckpointsReadsAndWritesAsItAlwaysDid() throws IOException {
-        ClusterState state =
-                ClusterState.parse(
-                        ByteString.copyFrom(
-                                HexFormat.of()
-                                        .parseHex(
-                                                Files.readString(FOLDER.resolve("state.hex"))
-                                                        .replaceAll("\\s", ""))));
+        ClusterState state = ClusterState.parse(ByteString.copyFrom(HexFormat.of()
+                .parseHex(Files.readString(FOLDER.resolve("state.hex")).replaceAll("\\s", ""))));
         long index = 500;
         state = applied(state, new StateCommand.SwitchAbort("free the way"), index++);
         for (StateCommand command : Samples.checkpoints().values()) {
@@ -109,10 +98,7 @@ class GoldenTest {
 
     private static ClusterState applied(ClusterState state, StateCommand command, long index) {
         LogEntryResult next =
-                state.apply(
-                        new CommandEntry(
-                                Samples.id(800 + index), state.epoch(), 1_000 * index, command),
-                        index);
+                state.apply(new CommandEntry(Samples.id(800 + index), state.epoch(), 1_000 * index, command), index);
         assertThat(next.reply()).as(command.toString()).isInstanceOf(CommandReply.Done.class);
         return next.state();
     }
@@ -120,29 +106,23 @@ class GoldenTest {
     /** Older bytes, which name no site, mean both; those of the other goldens are from before there was one. */
     @Test
     void anExpiryAtOneSiteHasItsOwnBytes() throws IOException {
-        CommandEntry entry =
-                new CommandEntry(
-                        Samples.id(1234), Samples.FIRST, 5_678, Samples.expireAt(20, Site.LOCAL));
+        CommandEntry entry = new CommandEntry(Samples.id(1234), Samples.FIRST, 5_678, Samples.expireAt(20, Site.LOCAL));
         ByteString written = golden("entry-expire-at-local", entry.toBytes());
         assertThat(CommandEntry.parse(written)).isEqualTo(entry);
         assertThat(entry.toBytes()).isEqualTo(written);
-        ByteString older =
-                golden(
-                        "entry-expire",
-                        new CommandEntry(Samples.id(1234), Samples.FIRST, 5_678, Samples.expire(20))
-                                .toBytes());
-        assertThat(((StateCommand.Expire) CommandEntry.parse(older).command()).onlyAt()).isEmpty();
+        ByteString older = golden(
+                "entry-expire", new CommandEntry(Samples.id(1234), Samples.FIRST, 5_678, Samples.expire(20)).toBytes());
+        assertThat(((StateCommand.Expire) CommandEntry.parse(older).command()).onlyAt())
+                .isEmpty();
 
         ClusterState state = ClusterState.empty();
         long index = 0;
-        for (StateCommand command :
-                List.of(
-                        StateCommand.EpochChange.first(Samples.FIRST, Samples.LINEAGE, "init"),
-                        Samples.expireAt(20, Site.LOCAL),
-                        Samples.expireAt(21, Site.DR),
-                        Samples.expire(22))) {
-            CommandEntry next =
-                    new CommandEntry(Samples.id(800 + index), Samples.FIRST, 1_000, command);
+        for (StateCommand command : List.of(
+                StateCommand.EpochChange.first(Samples.FIRST, Samples.LINEAGE, "init"),
+                Samples.expireAt(20, Site.LOCAL),
+                Samples.expireAt(21, Site.DR),
+                Samples.expire(22))) {
+            CommandEntry next = new CommandEntry(Samples.id(800 + index), Samples.FIRST, 1_000, command);
             state = state.apply(next, index++).state();
         }
         ByteString golden = golden("state-expiries", state.toBytes());
@@ -157,55 +137,39 @@ class GoldenTest {
 
     @Test
     void unknownVersionIsRefusedWithAMessage() throws IOException {
-        ByteString entry =
-                CommandEntryCodec.toProto(
-                                new CommandEntry(
-                                        Samples.id(1),
-                                        Samples.FIRST,
-                                        0,
-                                        new StateCommand.SwitchAbort("x")))
-                        .toBuilder()
-                        .setVersion(2)
-                        .build()
-                        .toByteString();
+        ByteString entry = CommandEntryCodec.toProto(
+                        new CommandEntry(Samples.id(1), Samples.FIRST, 0, new StateCommand.SwitchAbort("x")))
+                .toBuilder()
+                .setVersion(2)
+                .build()
+                .toByteString();
         assertThatThrownBy(() -> CommandEntry.parse(entry))
                 .isInstanceOf(UnknownVersionException.class)
                 .hasMessageContaining("version 2")
                 .hasMessageContaining("newer version of Holdfast");
-        ByteString state =
-                State.parseFrom(ClusterState.empty().toBytes()).toBuilder()
-                        .setVersion(9)
-                        .build()
-                        .toByteString();
-        assertThatThrownBy(() -> ClusterState.parse(state))
-                .isInstanceOf(UnknownVersionException.class);
-        ByteString unknownCommand =
-                CommandEntryCodec.toProto(
-                                new CommandEntry(
-                                        Samples.id(1),
-                                        Samples.FIRST,
-                                        0,
-                                        new StateCommand.SwitchAbort("x")))
-                        .toBuilder()
-                        .clearCommand()
-                        .build()
-                        .toByteString();
-        assertThatThrownBy(() -> CommandEntry.parse(unknownCommand))
-                .isInstanceOf(UnknownVersionException.class);
+        ByteString state = State.parseFrom(ClusterState.empty().toBytes()).toBuilder()
+                .setVersion(9)
+                .build()
+                .toByteString();
+        assertThatThrownBy(() -> ClusterState.parse(state)).isInstanceOf(UnknownVersionException.class);
+        ByteString unknownCommand = CommandEntryCodec.toProto(
+                        new CommandEntry(Samples.id(1), Samples.FIRST, 0, new StateCommand.SwitchAbort("x")))
+                .toBuilder()
+                .clearCommand()
+                .build()
+                .toByteString();
+        assertThatThrownBy(() -> CommandEntry.parse(unknownCommand)).isInstanceOf(UnknownVersionException.class);
     }
 
     /** A node that guessed would hold another state than its peers. */
     @Test
     void aChangeOfEpochOfAnUnknownKindIsRefused() {
-        var entry =
-                CommandEntryCodec.toProto(
-                        new CommandEntry(
-                                Samples.id(1),
-                                Samples.FIRST,
-                                0,
-                                StateCommand.EpochChange.first(
-                                        Samples.FIRST, Samples.LINEAGE, "init")))
-                        .toBuilder();
+        var entry = CommandEntryCodec.toProto(new CommandEntry(
+                        Samples.id(1),
+                        Samples.FIRST,
+                        0,
+                        StateCommand.EpochChange.first(Samples.FIRST, Samples.LINEAGE, "init")))
+                .toBuilder();
         entry.getEpochChangeBuilder().setKindValue(99);
         assertThatThrownBy(() -> CommandEntry.parse(entry.build().toByteString()))
                 .isInstanceOf(UnknownVersionException.class)
@@ -219,10 +183,7 @@ class GoldenTest {
         Path file = FOLDER.resolve(name + ".hex");
         if (Boolean.getBoolean("golden.write")) {
             Files.createDirectories(FOLDER);
-            Files.writeString(
-                    file,
-                    HexFormat.of().formatHex(now.toByteArray()).replaceAll("(.{96})", "$1\n")
-                            + "\n");
+            Files.writeString(file, HexFormat.of().formatHex(now.toByteArray()).replaceAll("(.{96})", "$1\n") + "\n");
         }
         return ByteString.copyFrom(
                 HexFormat.of().parseHex(Files.readString(file).replaceAll("\\s", "")));

@@ -15,9 +15,7 @@ import org.junit.jupiter.api.Test;
 class LogTailTest {
     private static LogTail.LogEntry entry(long term, long index, StateCommand command) {
         return new LogTail.LogEntry(
-                term,
-                index,
-                new CommandEntry(new UUID(7, index), Samples.FIRST, index, command).toBytes());
+                term, index, new CommandEntry(new UUID(7, index), Samples.FIRST, index, command).toBytes());
     }
 
     private static LogTail tail(long term, LogTail.LogEntry... entries) {
@@ -31,8 +29,7 @@ class LogTailTest {
                                         Samples.id(1),
                                         Samples.FIRST,
                                         0,
-                                        StateCommand.EpochChange.first(
-                                                Samples.FIRST, Samples.LINEAGE, "init")),
+                                        StateCommand.EpochChange.first(Samples.FIRST, Samples.LINEAGE, "init")),
                                 0)
                         .state()
                         .toBytes(),
@@ -43,22 +40,15 @@ class LogTailTest {
 
     @Test
     void uncommittedEntriesAreTakenOver() {
-        LogTail tail =
-                tail(
-                        2,
-                        entry(1, 1, Samples.opened(20)),
-                        new LogTail.LogEntry(2, 2, ByteString.EMPTY),
-                        entry(2, 3, Samples.completed(20)));
+        LogTail tail = tail(
+                2,
+                entry(1, 1, Samples.opened(20)),
+                new LogTail.LogEntry(2, 2, ByteString.EMPTY),
+                entry(2, 3, Samples.completed(20)));
         ClusterState state = tail.materialize();
         assertThat(state.unprotectedPieces()).hasSize(1);
         StateCommand.EpochChange fork =
-                tail.fork(
-                        Samples.SECOND,
-                        Samples.id(3),
-                        EpochChangeKind.FORCED,
-                        "failover",
-                        "alice",
-                        0);
+                tail.fork(Samples.SECOND, Samples.id(3), EpochChangeKind.FORCED, "failover", "alice", 0);
         assertThat(fork.forkTerm()).isEqualTo(2);
         assertThat(fork.forkIndex()).isEqualTo(3);
         assertThat(fork.forkHash()).isEqualTo(seedState(tail, Samples.SECOND).hash());
@@ -72,32 +62,29 @@ class LogTailTest {
         LogTail shared = tail(1, entry(1, 1, put));
         ClusterState old = tail(1, entry(1, 1, put), entry(1, 2, put)).materialize();
         ClusterState forked = apply(seedState(shared, Samples.SECOND), put).state();
-        ClusterState rival = apply(seedState(shared, new Epoch(2, Site.LOCAL)), put).state();
+        ClusterState rival =
+                apply(seedState(shared, new Epoch(2, Site.LOCAL)), put).state();
 
         for (ClusterState other : List.of(old, rival)) {
             long read = other.resource(client.id()).orElseThrow().version();
             assertThat(apply(forked, new StateCommand.PutResource(client, read)).reply())
                     .isInstanceOfSatisfying(
                             CommandReply.Refused.class,
-                            refused ->
-                                    assertThat(refused.code())
-                                            .isEqualTo(CommandReply.Code.VERSION_MISMATCH));
+                            refused -> assertThat(refused.code()).isEqualTo(CommandReply.Code.VERSION_MISMATCH));
         }
     }
 
     @Test
     void aSwitchoverKeepsTheVersions() {
-        StateCommand put =
-                new StateCommand.PutResource(Samples.client(10, "web1"), StateCommand.ANY_VERSION);
+        StateCommand put = new StateCommand.PutResource(Samples.client(10, "web1"), StateCommand.ANY_VERSION);
         LogTail drained = tail(1, entry(1, 1, put));
 
-        assertThat(seedState(drained, drained.materialize().epoch()))
-                .isEqualTo(drained.materialize());
+        assertThat(seedState(drained, drained.materialize().epoch())).isEqualTo(drained.materialize());
     }
 
     private static ClusterState seedState(LogTail tail, Epoch epoch) {
-        return ClusterState.parse(
-                tail.seed(epoch, Samples.id(3), EpochChangeKind.FORCED, "", "alice", 0).bytes());
+        return ClusterState.parse(tail.seed(epoch, Samples.id(3), EpochChangeKind.FORCED, "", "alice", 0)
+                .bytes());
     }
 
     private static LogEntryResult apply(ClusterState state, StateCommand command) {
@@ -134,8 +121,7 @@ class LogTailTest {
     /** A member that has joined and waits for its seed counts with the log of the lineage before. */
     @Test
     void aLogWithoutItsSeedIsNotWhole() {
-        LogTail joined =
-                new LogTail(Samples.id(3), 0, -1, ClusterState.empty().toBytes(), List.of(), 0, -1);
+        LogTail joined = new LogTail(Samples.id(3), 0, -1, ClusterState.empty().toBytes(), List.of(), 0, -1);
         LogTail old = tail(1, entry(1, 1, Samples.opened(20)));
         assertThat(joined.rank()).isEmpty();
         assertThat(LogTail.newest(List.of(joined, old))).contains(old);
@@ -144,23 +130,18 @@ class LogTailTest {
     }
 
     private static LogTail seeded(Epoch epoch, UUID lineage) {
-        ClusterState state =
-                ClusterState.empty()
-                        .apply(
-                                new CommandEntry(
-                                        Samples.id(9),
-                                        epoch,
-                                        0,
-                                        StateCommand.EpochChange.first(epoch, lineage, "init")),
-                                0)
-                        .state();
+        ClusterState state = ClusterState.empty()
+                .apply(
+                        new CommandEntry(
+                                Samples.id(9), epoch, 0, StateCommand.EpochChange.first(epoch, lineage, "init")),
+                        0)
+                .state();
         return new LogTail(lineage, 1, 0, state.toBytes(), List.of(), 1, 0);
     }
 
     @Test
     void gapIsRefused() {
-        assertThatThrownBy(() ->
-                        tail(1, entry(1, 1, Samples.opened(20)), entry(1, 3, Samples.opened(21))))
+        assertThatThrownBy(() -> tail(1, entry(1, 1, Samples.opened(20)), entry(1, 3, Samples.opened(21))))
                 .hasMessageContaining("expected entry 2");
     }
 }

@@ -23,14 +23,11 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class MbrRevisionRulesTest {
     private static final List<NodeAddress> DR =
-            List.of(
-                    new NodeAddress(
-                            "d1", "dr.example", 1, 2, 3, Set.of("backup-server", "storage")));
+            List.of(new NodeAddress("d1", "dr.example", 1, 2, 3, Set.of("backup-server", "storage")));
     private static final List<NodeAddress> WITNESS =
             List.of(new NodeAddress("w1", "w.example", 1, 2, 3, Set.of("witness")));
     private static final StateCommand SYNC =
-            new StateCommand.ReplStateChange(
-                    new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1));
+            new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1));
 
     private ClusterState state = ClusterState.empty();
     private long index;
@@ -39,31 +36,19 @@ class MbrRevisionRulesTest {
     void oneSite() {
         done(StateCommand.EpochChange.first(Samples.FIRST, Samples.LINEAGE, "init"));
         done(new StateCommand.PutMbr(Samples.mbr().withSite(Site.DR, List.of())));
-        done(
-                new StateCommand.PutResource(
-                        new DeviceResource(
-                                        "disk",
-                                        "l.example",
-                                        Endpoint.parse("l.example:6543"),
-                                        "/mtree")
-                                .toResource(id(3)),
-                        StateCommand.MUST_NOT_EXIST));
-        done(
-                new StateCommand.PutResource(
-                        new CatalogResource("main", Endpoint.parse("l.example:9873"), false)
-                                .toResource(id(4)),
-                        StateCommand.MUST_NOT_EXIST));
+        done(new StateCommand.PutResource(
+                new DeviceResource("disk", "l.example", Endpoint.parse("l.example:6543"), "/mtree").toResource(id(3)),
+                StateCommand.MUST_NOT_EXIST));
+        done(new StateCommand.PutResource(
+                new CatalogResource("main", Endpoint.parse("l.example:9873"), false).toResource(id(4)),
+                StateCommand.MUST_NOT_EXIST));
         done(Samples.opened(20));
         done(Samples.completed(20));
     }
 
     private CommandReply apply(StateCommand command) {
         CommandEntry entry =
-                new CommandEntry(
-                        UUID.randomUUID(),
-                        state.isSeeded() ? state.epoch() : Samples.FIRST,
-                        ++index,
-                        command);
+                new CommandEntry(UUID.randomUUID(), state.isSeeded() ? state.epoch() : Samples.FIRST, ++index, command);
         LogEntryResult applied = state.apply(entry, index);
         state = applied.state();
         return applied.reply();
@@ -136,7 +121,9 @@ class MbrRevisionRulesTest {
         done(leaving(Site.DR));
         done(with(Site.DR, List.of()));
         assertThat(state.expiries()).singleElement().matches(ExpiredPiece::isExpiredEverywhere);
-        assertThat(state.unprotectedPieces()).as("what the next DR site would wait for").isEmpty();
+        assertThat(state.unprotectedPieces())
+                .as("what the next DR site would wait for")
+                .isEmpty();
     }
 
     @Test
@@ -166,13 +153,10 @@ class MbrRevisionRulesTest {
         assertThat(why(small.withSite(Site.WITNESS, WITNESS), "d1", "x.example"))
                 .contains("witness");
         assertThat(why(small.withLeaving(Site.DR), "d1", "x.example")).contains("being removed");
-        assertThat(
-                        why(
-                                small.withSite(
-                                        Site.LOCAL,
-                                        List.of(first, first.storageBeside("l4", "s.example"))),
-                                "d1",
-                                "x.example"))
+        assertThat(why(
+                        small.withSite(Site.LOCAL, List.of(first, first.storageBeside("l4", "s.example"))),
+                        "d1",
+                        "x.example"))
                 .contains("one node per site");
     }
 

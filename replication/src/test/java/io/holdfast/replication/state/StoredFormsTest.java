@@ -12,8 +12,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class StoredFormsTest {
     private static final String CLIENT = Samples.id(7).toString();
 
-    private static io.holdfast.replication.proto.cluster.v1.Resource stored(
-            String type, String name) {
+    private static io.holdfast.replication.proto.cluster.v1.Resource stored(String type, String name) {
         return io.holdfast.replication.proto.cluster.v1.Resource.newBuilder()
                 .setId(StateValueCodec.uuid(Samples.id(8)))
                 .setDomain("default")
@@ -24,12 +23,7 @@ class StoredFormsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "marks, BACKUP_MARKS",
-        "machines, MACHINES_IN_SERVICE",
-        "guests, FOUND_GUESTS",
-        "late, LATE_BACKUP"
-    })
+    @CsvSource({"marks, BACKUP_MARKS", "machines, MACHINES_IN_SERVICE", "guests, FOUND_GUESTS", "late, LATE_BACKUP"})
     void aNoteAboutAClientGetsItsOwnType(String word, Resource.Type type) {
         var note = stored("OWNER_NOTE", word + " " + CLIENT);
 
@@ -50,10 +44,7 @@ class StoredFormsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     Interrupted by the change to epoch 2.dr; run it again. | INTERRUPTED
                     The agent did not answer for 30 s | AGENT_UNREACHABLE
                     Its agent says: The agent restarted while job 1 was running | AGENT_STOPPED

@@ -17,49 +17,41 @@ import java.util.stream.Stream;
 
 /** Starts an application on the critical client's stand-in by a recovery plan, and asks it for data from before the disaster. */
 record DrillApplication(
-        DrillWorkspace workspace,
-        ProgramLauncher launcher,
-        CliDriver cli,
-        DrillProgressPrinter progress) {
+        DrillWorkspace workspace, ProgramLauncher launcher, CliDriver cli, DrillProgressPrinter progress) {
     private static final String PAGE_FILE = "drill-orders.txt";
     private static final String PAGE = "order 1, taken at local";
-    private static final String HOST = Endpoint.parse(DrillTopology.CRITICAL_DR_ADDRESS).host();
+    private static final String HOST =
+            Endpoint.parse(DrillTopology.CRITICAL_DR_ADDRESS).host();
     private static final int PORT = 18_080;
     private static final String URL = "http://" + HOST + ":" + PORT + "/";
 
     private Path hooksFolder() {
-        return launcher.programs()
-                .agentConfig(DrillTopology.CRITICAL_DR_AGENT)
-                .resolveSibling("data/hooks");
+        return launcher.programs().agentConfig(DrillTopology.CRITICAL_DR_AGENT).resolveSibling("data/hooks");
     }
 
     /** Writes the application's data, hook and plan. */
     void install(String client, Path data) throws IOException, CommandFailed {
         Files.writeString(data.resolve(PAGE_FILE), PAGE);
         Path hooks = hooksFolder();
-        Files.setPosixFilePermissions(
-                Files.createDirectories(hooks), PosixFilePermissions.fromString("rwx------"));
-        String command =
-                Stream.of(
-                                Path.of(System.getProperty("java.home"), "bin", "java"),
-                                "-cp",
-                                System.getProperty("java.class.path"),
-                                DrillWebServer.class.getName(),
-                                HOST,
-                                PORT,
-                                data.resolve(PAGE_FILE),
-                                ProcessHandle.current().pid())
-                        .map(word -> "'" + word.toString().replace("'", "'\\''") + "'")
-                        .collect(Collectors.joining(" "));
+        Files.setPosixFilePermissions(Files.createDirectories(hooks), PosixFilePermissions.fromString("rwx------"));
+        String command = Stream.of(
+                        Path.of(System.getProperty("java.home"), "bin", "java"),
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        DrillWebServer.class.getName(),
+                        HOST,
+                        PORT,
+                        data.resolve(PAGE_FILE),
+                        ProcessHandle.current().pid())
+                .map(word -> "'" + word.toString().replace("'", "'\\''") + "'")
+                .collect(Collectors.joining(" "));
         Path hook = hooks.resolve("shop");
-        Files.writeString(
-                hook, "#!/bin/sh\n%s >/dev/null 2>&1 &\necho $! >shop.pid\n".formatted(command));
+        Files.writeString(hook, "#!/bin/sh\n%s >/dev/null 2>&1 &\necho $! >shop.pid\n".formatted(command));
         Files.setPosixFilePermissions(hook, PosixFilePermissions.fromString("rwx------"));
-        Path plan =
-                Files.writeString(
-                        workspace.resolve("shop.yaml"),
-                        "plans:\n  shop:\n    steps:\n      - {name: web, restore: %s, start: shop, check: '%s'}\n"
-                                .formatted(client, URL));
+        Path plan = Files.writeString(
+                workspace.resolve("shop.yaml"),
+                "plans:\n  shop:\n    steps:\n      - {name: web, restore: %s, start: shop, check: '%s'}\n"
+                        .formatted(client, URL));
         cli.runEchoed("apply", "-f", plan.toString(), "--yes");
     }
 

@@ -40,7 +40,9 @@ import picocli.CommandLine.Spec;
             "With a witness and no failover command: holdfast drill ~/projects --profile p3-small"
         })
 final class DrillCommand implements Callable<Integer> {
-    @Spec @Nullable CommandSpec spec;
+    @Spec
+    @Nullable
+    CommandSpec spec;
 
     @Parameters(
             index = "0",
@@ -48,18 +50,16 @@ final class DrillCommand implements Callable<Integer> {
             paramLabel = "DIR",
             description =
                     "Folder to protect; default: the checkout that this command is run from, without .git and build output.")
-    @Nullable Path directory;
+    @Nullable
+    Path directory;
 
-    @Option(
-            names = "--json",
-            description = "Print the result as one JSON object; progress goes to stderr.")
+    @Option(names = "--json", description = "Print the result as one JSON object; progress goes to stderr.")
     boolean json;
 
     @Option(
             names = "--keep",
-            description =
-                    "Leave the cluster running at the end, also when the drill failed, and say how to"
-                            + " look at it. A drill that passed gets a portal, and a data owner to sign in as.")
+            description = "Leave the cluster running at the end, also when the drill failed, and say how to"
+                    + " look at it. A drill that passed gets a portal, and a data owner to sign in as.")
     boolean keep;
 
     @Option(
@@ -125,8 +125,7 @@ final class DrillCommand implements Callable<Integer> {
                         "A pool keeps nothing in a bucket: omit --storages or --local-storage.");
             }
             folder = resolveSource(directory, checkoutPath());
-            if (!nodesWithBucket(topology).isEmpty()
-                    && Files.notExists(DrillS3Server.serverJar(checkoutPath()))) {
+            if (!nodesWithBucket(topology).isEmpty() && Files.notExists(DrillS3Server.serverJar(checkoutPath()))) {
                 throw new IllegalArgumentException(
                         "There is no S3 server at %s. Run this drill in a checkout, whose build fetches it."
                                 .formatted(DrillS3Server.serverJar(checkoutPath())));
@@ -141,18 +140,14 @@ final class DrillCommand implements Callable<Integer> {
         try {
             topology.requireFreeAddresses();
             folder = folder.toRealPath();
-            source =
-                    directory == null
-                            ? DrillSource.ofCheckout(folder)
-                            : DrillSource.ofFolder(folder);
+            source = directory == null ? DrillSource.ofCheckout(folder) : DrillSource.ofFolder(folder);
             size = DrillWorkspace.measure(source);
             workspace = DrillWorkspace.create(folder, size, keep);
             processes = newProcesses(workspace, json ? err : out);
         } catch (DrillFailed | IOException | RuntimeException e) {
             return reportNotStarted(ExitCode.FAILED, describe(e), out, err);
         }
-        DrillProgressPrinter progress =
-                new DrillProgressPrinter(json ? err : out, !json && isTerminal());
+        DrillProgressPrinter progress = new DrillProgressPrinter(json ? err : out, !json && isTerminal());
         return run(source, size, topology, workspace, processes, progress, json ? err : out, out);
     }
 
@@ -205,18 +200,14 @@ final class DrillCommand implements Callable<Integer> {
         return System.console() != null && System.console().isTerminal();
     }
 
-    private static ClusterProcesses newProcesses(DrillWorkspace workspace, PrintWriter console)
-            throws IOException {
+    private static ClusterProcesses newProcesses(DrillWorkspace workspace, PrintWriter console) throws IOException {
         Path logs = workspace.resolve("logs");
-        return new ClusterProcesses(
-                logs,
-                () -> {
-                    console.println();
-                    console.println(
-                            "Interrupted: all processes were ended. Logs: %s; remove %s when done."
-                                    .formatted(logs, workspace.root()));
-                    console.flush();
-                });
+        return new ClusterProcesses(logs, () -> {
+            console.println();
+            console.println("Interrupted: all processes were ended. Logs: %s; remove %s when done."
+                    .formatted(logs, workspace.root()));
+            console.flush();
+        });
     }
 
     private int run(
@@ -238,8 +229,7 @@ final class DrillCommand implements Callable<Integer> {
             // Training costs more than it saves in one drill, so a first try, without DIR, skips
             // it.
             if (directory != null
-                    && AotTraining.prepare(
-                            workspace.resolve("training"), processes, progress::printLine)) {
+                    && AotTraining.prepare(workspace.resolve("training"), processes, progress::printLine)) {
                 // Measure again: the caches are in the checkout, which may be the source.
                 DrillWorkspace.Size now = DrillWorkspace.measure(source);
                 workspace.requireSpace(now);
@@ -249,19 +239,16 @@ final class DrillCommand implements Callable<Integer> {
             Path cluster = workspace.resolve("cluster");
             CliDriver commands = new CliDriver(new InProcessCli(), progress::printCommand, cluster);
             ProgramLauncher launcher = new ProgramLauncher(processes, cluster);
-            DrillS3Server s3Server =
-                    new DrillS3Server(
-                            nodesWithBucket(topology),
-                            DrillS3Server.serverJar(checkoutPath()),
-                            workspace,
-                            processes,
-                            launcher,
-                            commands,
-                            progress);
-            SiteLossDrill drill =
-                    new SiteLossDrill(
-                            source, topology, workspace, processes, launcher, commands, progress,
-                            report, s3Server);
+            DrillS3Server s3Server = new DrillS3Server(
+                    nodesWithBucket(topology),
+                    DrillS3Server.serverJar(checkoutPath()),
+                    workspace,
+                    processes,
+                    launcher,
+                    commands,
+                    progress);
+            SiteLossDrill drill = new SiteLossDrill(
+                    source, topology, workspace, processes, launcher, commands, progress, report, s3Server);
             drill.run();
             if (keep) {
                 portal = drill.startPortal();
@@ -293,8 +280,7 @@ final class DrillCommand implements Callable<Integer> {
         }
         if (!report.hasPassed()) {
             console.println(
-                    "Kept for you to look at: %s (logs in %s)"
-                            .formatted(workspace.root(), processes.logFolder()));
+                    "Kept for you to look at: %s (logs in %s)".formatted(workspace.root(), processes.logFolder()));
         }
         if (keepRunning) {
             printKeptClusterHelp(console, workspace, processes);
@@ -310,24 +296,18 @@ final class DrillCommand implements Callable<Integer> {
             DrillTopology topology,
             DrillWorkspace workspace,
             DrillProgressPrinter progress) {
-        progress.printLine(
-                "Holdfast drill, profile %s: %s, %s, %s"
-                        .formatted(
-                                topology.profile(),
-                                source,
-                                Counts.of(size.files(), "file"),
-                                UnitFormat.bytes(size.bytes())));
-        progress.printLine(
-                "Everything happens in D="
-                        + workspace.root()
-                        + ", which may grow to "
-                        + UnitFormat.bytes(DrillWorkspace.requiredBytes(size, keep)));
+        progress.printLine("Holdfast drill, profile %s: %s, %s, %s"
+                .formatted(
+                        topology.profile(), source, Counts.of(size.files(), "file"), UnitFormat.bytes(size.bytes())));
+        progress.printLine("Everything happens in D="
+                + workspace.root()
+                + ", which may grow to "
+                + UnitFormat.bytes(DrillWorkspace.requiredBytes(size, keep)));
         progress.abbreviateFolder(workspace.root().toString());
     }
 
     /** Blocks after Ctrl-C until the JVM exits, so that failures caused by the shutdown hook are not reported. */
-    private static void blockIfShuttingDown(ClusterProcesses processes)
-            throws InterruptedException {
+    private static void blockIfShuttingDown(ClusterProcesses processes) throws InterruptedException {
         if (processes.isShuttingDown()) {
             new CountDownLatch(1).await();
         }
@@ -345,8 +325,7 @@ final class DrillCommand implements Callable<Integer> {
         processes.release();
     }
 
-    private static void deleteWorkspace(
-            DrillWorkspace workspace, DrillReport report, PrintWriter console)
+    private static void deleteWorkspace(DrillWorkspace workspace, DrillReport report, PrintWriter console)
             throws InterruptedException {
         try {
             workspace.delete();
@@ -366,12 +345,11 @@ final class DrillCommand implements Callable<Integer> {
         for (String name : processes.names()) {
             List<String> tail = processes.logTail(name, processes.isAlive(name) ? 8 : 25);
             if (!tail.isEmpty()) {
-                console.println(
-                        "-- %s%s, last lines of %s"
-                                .formatted(
-                                        name,
-                                        processes.exitDescription(name),
-                                        processes.get(name).log()));
+                console.println("-- %s%s, last lines of %s"
+                        .formatted(
+                                name,
+                                processes.exitDescription(name),
+                                processes.get(name).log()));
                 tail.forEach(line -> console.println("   " + line));
             }
         }
@@ -380,8 +358,9 @@ final class DrillCommand implements Callable<Integer> {
 
     private static void printKeptClusterHelp(
             PrintWriter console, DrillWorkspace workspace, ClusterProcesses processes) {
-        List<Long> pids =
-                processes.aliveNames().stream().map(n -> processes.get(n).process().pid()).toList();
+        List<Long> pids = processes.aliveNames().stream()
+                .map(n -> processes.get(n).process().pid())
+                .toList();
         console.println();
         KeptClusterHelp.lines(checkoutPath(), workspace.root(), pids).forEach(console::println);
     }

@@ -35,11 +35,7 @@ final class DrillJobRunner {
     }
 
     DrillJobRunner(
-            DrillWorkspace workspace,
-            CliDriver cli,
-            Poller poller,
-            DrillProgressPrinter progress,
-            DrillReport report)
+            DrillWorkspace workspace, CliDriver cli, Poller poller, DrillProgressPrinter progress, DrillReport report)
             throws IOException {
         this.workspace = workspace;
         this.cli = cli;
@@ -47,10 +43,9 @@ final class DrillJobRunner {
         this.progress = progress;
         this.report = report;
         Path root = workspace.root();
-        this.comparer =
-                new TreeComparer(
-                        ((Number) Files.getAttribute(root, "unix:uid")).longValue(),
-                        ((Number) Files.getAttribute(root, "unix:gid")).longValue());
+        this.comparer = new TreeComparer(
+                ((Number) Files.getAttribute(root, "unix:uid")).longValue(),
+                ((Number) Files.getAttribute(root, "unix:gid")).longValue());
     }
 
     JobView backup(String phase, String client, boolean full) throws DrillFailed, CommandFailed {
@@ -62,45 +57,40 @@ final class DrillJobRunner {
     private JobView recordBackup(String label, JobView job) throws DrillFailed {
         if (!job.state().succeeded()) {
             throw new DrillFailed(
-                    "backup of %s ended as %s: %s"
-                            .formatted(job.clientName(), job.state(), job.message()));
+                    "backup of %s ended as %s: %s".formatted(job.clientName(), job.state(), job.message()));
         }
         JobView.Progress p = job.progress();
-        DrillReport.Backup backup =
-                new DrillReport.Backup(
-                        label,
-                        requirePiece(job),
-                        p.files(),
-                        p.filesUnchanged(),
-                        p.sourceBytes(),
-                        p.bytesRead(),
-                        p.bytesNew(),
-                        p.bytesStored(),
-                        p.seconds(),
-                        job.protectedSeconds());
+        DrillReport.Backup backup = new DrillReport.Backup(
+                label,
+                requirePiece(job),
+                p.files(),
+                p.filesUnchanged(),
+                p.sourceBytes(),
+                p.bytesRead(),
+                p.bytesNew(),
+                p.bytesStored(),
+                p.seconds(),
+                job.protectedSeconds());
         report.addBackup(backup);
         jobIdByPiece.put(backup.piece(), job.id());
-        String dedupNote =
-                p.bytesStored() == 0
-                        ? ", all of it known"
-                        : String.format(Locale.ROOT, ", dedup %.1f:1", backup.dedupRatio());
-        progress.printDetail(
-                "%s, %s; read %s, new %s, stored %s%s, %s"
-                        .formatted(
-                                Counts.of(p.files(), "file"),
-                                UnitFormat.bytes(p.sourceBytes()),
-                                UnitFormat.bytes(p.bytesRead()),
-                                UnitFormat.bytes(p.bytesNew()),
-                                UnitFormat.bytes(p.bytesStored()),
-                                dedupNote,
-                                UnitFormat.rate(p.sourceBytes(), p.seconds())));
+        String dedupNote = p.bytesStored() == 0
+                ? ", all of it known"
+                : String.format(Locale.ROOT, ", dedup %.1f:1", backup.dedupRatio());
+        progress.printDetail("%s, %s; read %s, new %s, stored %s%s, %s"
+                .formatted(
+                        Counts.of(p.files(), "file"),
+                        UnitFormat.bytes(p.sourceBytes()),
+                        UnitFormat.bytes(p.bytesRead()),
+                        UnitFormat.bytes(p.bytesNew()),
+                        UnitFormat.bytes(p.bytesStored()),
+                        dedupNote,
+                        UnitFormat.rate(p.sourceBytes(), p.seconds())));
         if (job.warnings() > 0) {
-            String firstWarning =
-                    job.log().stream()
-                            .filter(l -> l.level().equals("WARNING"))
-                            .findFirst()
-                            .map(l -> ", first: " + l.path() + ": " + l.message())
-                            .orElse("");
+            String firstWarning = job.log().stream()
+                    .filter(l -> l.level().equals("WARNING"))
+                    .findFirst()
+                    .map(l -> ", first: " + l.path() + ": " + l.message())
+                    .orElse("");
             progress.printDetail(Counts.of(job.warnings(), "warning") + firstWarning);
         }
         return job;
@@ -140,49 +130,36 @@ final class DrillJobRunner {
     }
 
     JobView awaitJob(UUID id) throws DrillFailed, CommandFailed, InterruptedException {
-        JobView job =
-                poller.await(
-                        "the end of job " + id,
-                        JOB_TIMEOUT_SECONDS,
-                        () -> cli.job(id),
-                        j -> j.state() != JobView.State.OPEN,
-                        j ->
-                                j.progress().phase()
-                                        + " "
-                                        + UnitFormat.bytes(j.progress().bytesRead()));
+        JobView job = poller.await(
+                "the end of job " + id,
+                JOB_TIMEOUT_SECONDS,
+                () -> cli.job(id),
+                j -> j.state() != JobView.State.OPEN,
+                j -> j.progress().phase() + " " + UnitFormat.bytes(j.progress().bytesRead()));
         if (!job.state().succeeded()) {
-            throw new DrillFailed(
-                    job.kind() + " " + id + " ended as " + job.state() + ": " + job.message());
+            throw new DrillFailed(job.kind() + " " + id + " ended as " + job.state() + ": " + job.message());
         }
-        String warningsNote =
-                job.warnings() == 0 ? "" : ", " + Counts.of(job.warnings(), "warning");
-        progress.printDetail(
-                "%s: %s, %s in %s%s"
-                        .formatted(
-                                job.kind(),
-                                Counts.of(job.progress().files(), "file"),
-                                UnitFormat.bytes(job.progress().bytesRead()),
-                                UnitFormat.seconds(job.progress().seconds()),
-                                warningsNote));
+        String warningsNote = job.warnings() == 0 ? "" : ", " + Counts.of(job.warnings(), "warning");
+        progress.printDetail("%s: %s, %s in %s%s"
+                .formatted(
+                        job.kind(),
+                        Counts.of(job.progress().files(), "file"),
+                        UnitFormat.bytes(job.progress().bytesRead()),
+                        UnitFormat.seconds(job.progress().seconds()),
+                        warningsNote));
         return job;
     }
 
     /** Compares a restored tree with its expected digest, reports the result, and returns whether they match. */
-    boolean compare(String label, TreeDigest expected, Path actual)
-            throws DrillFailed, IOException {
+    boolean compare(String label, TreeDigest expected, Path actual) throws DrillFailed, IOException {
         progress.beginPhase("compare: " + label);
         TreeComparer.Report found = comparer.compare(expected, TreeDigest.of(actual));
         report.addComparison(label, found);
-        String verdict =
-                found.isIdentical()
-                        ? "the same in every byte and attribute"
-                        : Counts.of(found.differences().size(), "MISMATCH");
+        String verdict = found.isIdentical()
+                ? "the same in every byte and attribute"
+                : Counts.of(found.differences().size(), "MISMATCH");
         progress.printDetail(
-                "%s, %s: %s"
-                        .formatted(
-                                Counts.of(found.paths(), "path"),
-                                UnitFormat.bytes(found.bytes()),
-                                verdict));
+                "%s, %s: %s".formatted(Counts.of(found.paths(), "path"), UnitFormat.bytes(found.bytes()), verdict));
         found.differences().stream().limit(5).forEach(d -> progress.printDetail("  " + d));
         found.notCompared().forEach(n -> progress.printDetail("  not compared: " + n));
         progress.endPhase();

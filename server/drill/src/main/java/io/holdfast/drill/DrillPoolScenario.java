@@ -74,8 +74,7 @@ final class DrillPoolScenario {
     }
 
     /** Creates the pool, if the drill has one. Both sites must be in SYNC. */
-    void create(String passphrase)
-            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+    void create(String passphrase) throws DrillFailed, CommandFailed, IOException, InterruptedException {
         if (topology.storages() > 1) {
             progress.beginPhase("a pool of " + topology.storages() + " storages at the local site");
             for (int n = 1; n < topology.storages(); n++) {
@@ -100,26 +99,19 @@ final class DrillPoolScenario {
     /** Sets the pool's members, and waits until it is rebalanced. */
     private void rebalance() throws DrillFailed, CommandFailed, InterruptedException {
         cli.setStorages(members());
-        List<CliDriver.Pool> pools =
-                poller.await(
-                        "a steady pool of " + members(),
-                        TIMEOUT_SECONDS,
-                        cli::pools,
-                        all -> {
-                            poller.requireAlive(members());
-                            return all.stream()
-                                    .anyMatch(pool -> pool.isSteadyWith(Set.copyOf(members())));
-                        },
-                        Object::toString);
-        progress.printDetail(
-                pools.getFirst().members().stream()
-                        .map(m ->
-                                "%s has %s partitions and %s"
-                                        .formatted(
-                                                m.node(),
-                                                m.partitions(),
-                                                UnitFormat.bytes(m.bytes())))
-                        .collect(Collectors.joining(", ")));
+        List<CliDriver.Pool> pools = poller.await(
+                "a steady pool of " + members(),
+                TIMEOUT_SECONDS,
+                cli::pools,
+                all -> {
+                    poller.requireAlive(members());
+                    return all.stream().anyMatch(pool -> pool.isSteadyWith(Set.copyOf(members())));
+                },
+                Object::toString);
+        progress.printDetail(pools.getFirst().members().stream()
+                .map(m ->
+                        "%s has %s partitions and %s".formatted(m.node(), m.partitions(), UnitFormat.bytes(m.bytes())))
+                .collect(Collectors.joining(", ")));
     }
 
     /**
@@ -144,8 +136,7 @@ final class DrillPoolScenario {
         workspace.discard(launcher.storeFolder(lost));
         JobView ended = jobs.awaitJob(job);
         TreeDigest after = jobs.digest("checksum its files", tree);
-        restoreAndCompare(
-                "older backup, a storage lost", new KnownBackup(OTHER_CLIENT, older, before), tree);
+        restoreAndCompare("older backup, a storage lost", new KnownBackup(OTHER_CLIENT, older, before), tree);
 
         progress.beginPhase("a new storage takes its place");
         addStorageNode(topology.storages(), passphrase);
@@ -155,9 +146,7 @@ final class DrillPoolScenario {
                 "a healthy pool",
                 members(),
                 TIMEOUT_SECONDS,
-                s ->
-                        s.unprotectedPieces() == 0
-                                && s.stores().stream().allMatch(StatusView.Store::reachable));
+                s -> s.unprotectedPieces() == 0 && s.stores().stream().allMatch(StatusView.Store::reachable));
         poller.await(
                 "every backup DR_PROTECTED again",
                 TIMEOUT_SECONDS,
@@ -173,40 +162,33 @@ final class DrillPoolScenario {
     }
 
     /** Starts a large backup, and returns once it has a durable chunk but is still running. */
-    private UUID startBackup(Path videos)
-            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+    private UUID startBackup(Path videos) throws DrillFailed, CommandFailed, IOException, InterruptedException {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             progress.beginPhase("a large backup of " + OTHER_CLIENT);
             long bytes = LARGE_FILE_BYTES << attempt;
             TreeMutator.writeRandom(videos.resolve(attempt + ".bin"), bytes, 300 + attempt);
             UUID id = cli.startBackup(OTHER_CLIENT).id();
-            JobView job =
-                    poller.await(
-                            "a durable chunk",
-                            TIMEOUT_SECONDS,
-                            () -> cli.job(id),
-                            j ->
-                                    j.state() != JobView.State.OPEN
-                                            || j.progress().chunksDurable() > 0,
-                            j -> j.progress().phase());
+            JobView job = poller.await(
+                    "a durable chunk",
+                    TIMEOUT_SECONDS,
+                    () -> cli.job(id),
+                    j -> j.state() != JobView.State.OPEN || j.progress().chunksDurable() > 0,
+                    j -> j.progress().phase());
             if (job.state() == JobView.State.OPEN) {
                 return id;
             }
-            progress.printDetail(
-                    "it finished too quickly (" + job.state() + "); retrying with more data");
+            progress.printDetail("it finished too quickly (" + job.state() + "); retrying with more data");
         }
         throw new DrillFailed("no backup was seen with a durable chunk before its end");
     }
 
     /** Checks that the pool has all of DR's frames; otherwise the next restore could succeed from DR's store. */
     private void requireInSyncWithDr() throws DrillFailed, IOException {
-        long lacking =
-                StoreDifference.between(
-                                storeFolders(), launcher.storeFolder(topology.dr().getFirst()))
-                        .missingAtFirst();
+        long lacking = StoreDifference.between(
+                        storeFolders(), launcher.storeFolder(topology.dr().getFirst()))
+                .missingAtFirst();
         if (lacking > 0) {
-            throw new DrillFailed(
-                    "the pool is said to be steady and lacks " + lacking + " bytes of DR's frames");
+            throw new DrillFailed("the pool is said to be steady and lacks " + lacking + " bytes of DR's frames");
         }
         progress.printDetail("by the stores' own indexes, the pool lacks nothing that DR has");
     }

@@ -36,8 +36,7 @@ final class DrillPortalSetup {
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         progress.beginPhase("a portal, and a data owner");
         String password = UUID.randomUUID().toString().substring(0, 18);
-        Path passphraseFile =
-                Files.writeString(workspace.resolve("passphrase.txt"), passphrase + "\n");
+        Path passphraseFile = Files.writeString(workspace.resolve("passphrase.txt"), passphrase + "\n");
         Path passwordFile = Files.writeString(workspace.resolve("password.txt"), password + "\n");
         Path folder = workspace.resolve("portal");
         try {
@@ -70,12 +69,10 @@ final class DrillPortalSetup {
                     USER_NAME,
                     "--test-folder",
                     Files.createDirectory(workspace.resolve("restore-tests")).toString());
-            for (String client :
-                    List.of(DrillTopology.CRITICAL_CLIENT, DrillTopology.OTHER_CLIENT)) {
+            for (String client : List.of(DrillTopology.CRITICAL_CLIENT, DrillTopology.OTHER_CLIENT)) {
                 cli.runEchoed("client", "set", client, "--owner", "finance");
             }
-            cli.runEchoed(
-                    "owner", "permit", "finance", "--passphrase-file", passphraseFile.toString());
+            cli.runEchoed("owner", "permit", "finance", "--passphrase-file", passphraseFile.toString());
         } finally {
             Files.delete(passphraseFile);
             Files.delete(passwordFile);
@@ -89,8 +86,7 @@ final class DrillPortalSetup {
         progress.endPhase();
         return List.of(
                 "Its data owners' portal, with a certificate that your browser does not know:",
-                "  https://%s:%s   name: %s   password: %s"
-                        .formatted(HOST, PORT, USER_NAME, password));
+                "  https://%s:%s   name: %s   password: %s".formatted(HOST, PORT, USER_NAME, password));
     }
 
     private static boolean isListening() {

@@ -74,11 +74,7 @@ final class DrillProgressPrinter {
 
     /** Prints a command as a user would type it. */
     void printCommand(String line) {
-        printOrBuffer(
-                "       $ "
-                        + (abbreviatedFolder.isEmpty()
-                                ? line
-                                : line.replace(abbreviatedFolder, "$D")));
+        printOrBuffer("       $ " + (abbreviatedFolder.isEmpty() ? line : line.replace(abbreviatedFolder, "$D")));
     }
 
     /** Prints a result below the current phase. */

@@ -59,16 +59,7 @@ final class DrillReport {
 
         Backup withProtectedSeconds(double after) {
             return new Backup(
-                    what,
-                    piece,
-                    files,
-                    filesUnchanged,
-                    sourceBytes,
-                    bytesRead,
-                    bytesNew,
-                    bytesStored,
-                    seconds,
-                    after);
+                    what, piece, files, filesUnchanged, sourceBytes, bytesRead, bytesNew, bytesStored, seconds, after);
         }
     }
 
@@ -98,10 +89,8 @@ final class DrillReport {
 
     /** Records how long an already reported backup took to reach DR. */
     void recordProtection(UUID piece, double seconds) {
-        backups.replaceAll(b ->
-                b.piece().equals(piece)
-                        ? b.withProtectedSeconds(UnitFormat.roundToMillis(seconds))
-                        : b);
+        backups.replaceAll(
+                b -> b.piece().equals(piece) ? b.withProtectedSeconds(UnitFormat.roundToMillis(seconds)) : b);
     }
 
     void addEvent(double afterKill, String what) {
@@ -151,7 +140,9 @@ final class DrillReport {
 
     /** Returns the number of differences over all comparisons. */
     long mismatches() {
-        return comparisons.stream().mapToLong(c -> c.report().differences().size()).sum();
+        return comparisons.stream()
+                .mapToLong(c -> c.report().differences().size())
+                .sum();
     }
 
     /** Whether no step failed, and comparisons were made and found no difference. */
@@ -230,21 +221,15 @@ final class DrillReport {
         Map<String, Object> speed = new LinkedHashMap<>();
         backups.stream()
                 .findFirst()
-                .ifPresent(full ->
-                        speed.put(
-                                "firstFullMegabytesPerSecond",
-                                UnitFormat.roundToMillis(
-                                        full.sourceBytes()
-                                                / 1e6
-                                                / Math.max(full.seconds(), 1e-3))));
+                .ifPresent(full -> speed.put(
+                        "firstFullMegabytesPerSecond",
+                        UnitFormat.roundToMillis(full.sourceBytes() / 1e6 / Math.max(full.seconds(), 1e-3))));
         backups.stream()
                 .filter(b -> b.files() > 0 && b.bytesRead() == 0)
                 .findFirst()
-                .ifPresent(unchanged ->
-                        speed.put(
-                                "unchangedSecondsPer20000Files",
-                                UnitFormat.roundToMillis(
-                                        unchanged.seconds() * 20_000 / unchanged.files())));
+                .ifPresent(unchanged -> speed.put(
+                        "unchangedSecondsPer20000Files",
+                        UnitFormat.roundToMillis(unchanged.seconds() * 20_000 / unchanged.files())));
         return speed;
     }
 
@@ -293,9 +278,7 @@ final class DrillReport {
                     UnitFormat.bytes(b.bytesStored()),
                     b.bytesStored() == 0 ? "all" : formatRatio(b.dedupRatio()),
                     UnitFormat.seconds(b.seconds()),
-                    b.protectedSeconds() == null
-                            ? "-"
-                            : "+" + UnitFormat.seconds(b.protectedSeconds()));
+                    b.protectedSeconds() == null ? "-" : "+" + UnitFormat.seconds(b.protectedSeconds()));
         }
     }
 
@@ -326,12 +309,9 @@ final class DrillReport {
         printRtoRow(out, "RTO  first restored byte", "firstRestoreByte");
         printRtoRow(out, "RTO  first critical backup started", "firstCriticalBackup");
         if (rpoSeconds > 0) {
-            String lost =
-                    reconcileReport == null || reconcileReport.merged().isEmpty()
-                            ? ""
-                            : "   ("
-                                    + Counts.of(reconcileReport.merged().size(), "backup")
-                                    + " came back with the site)";
+            String lost = reconcileReport == null || reconcileReport.merged().isEmpty()
+                    ? ""
+                    : "   (" + Counts.of(reconcileReport.merged().size(), "backup") + " came back with the site)";
             out.printf(
                     Locale.ROOT,
                     "   %-36s %18s%s%n",

@@ -80,17 +80,16 @@ final class DrillS3Server {
     }
 
     private void start() throws IOException, DrillFailed, InterruptedException {
-        Path buckets = Files.createDirectories(workspace.resolve("s3/buckets/drill")).getParent();
-        Files.setPosixFilePermissions(
-                workspace.resolve("s3"), PosixFilePermissions.fromString("rwx------"));
+        Path buckets =
+                Files.createDirectories(workspace.resolve("s3/buckets/drill")).getParent();
+        Files.setPosixFilePermissions(workspace.resolve("s3"), PosixFilePermissions.fromString("rwx------"));
         int port;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
         }
         endpoint = "http://127.0.0.1:" + port;
         UUID secret = UUID.randomUUID();
-        Files.writeString(
-                credentialsFile(), "aws_access_key_id = drill\naws_secret_access_key = " + secret);
+        Files.writeString(credentialsFile(), "aws_access_key_id = drill\naws_secret_access_key = " + secret);
         Path properties = workspace.resolve("s3/server.properties");
         Files.write(
                 properties,
@@ -113,9 +112,7 @@ final class DrillS3Server {
                         "--properties",
                         properties.toString()),
                 workspace.root());
-        for (double until = Poller.nowSeconds() + TIMEOUT_SECONDS;
-                !isListening(port);
-                Poller.pause()) {
+        for (double until = Poller.nowSeconds() + TIMEOUT_SECONDS; !isListening(port); Poller.pause()) {
             if (!processes.isAlive(PROCESS_NAME) || Poller.nowSeconds() > until) {
                 throw new DrillFailed("the S3 server does not start");
             }
@@ -131,15 +128,13 @@ final class DrillS3Server {
     }
 
     /** Waits until each store can be rebuilt completely from its bucket. */
-    void awaitBucketComplete()
-            throws IOException, CommandFailed, DrillFailed, InterruptedException {
+    void awaitBucketComplete() throws IOException, CommandFailed, DrillFailed, InterruptedException {
         for (String node : nodes) {
             awaitBucketComplete(node);
         }
     }
 
-    private void awaitBucketComplete(String node)
-            throws IOException, CommandFailed, DrillFailed, InterruptedException {
+    private void awaitBucketComplete(String node) throws IOException, CommandFailed, DrillFailed, InterruptedException {
         progress.beginPhase("rebuild the store of " + node + " from its bucket alone");
         double until = Poller.nowSeconds() + TIMEOUT_SECONDS;
         while (true) {
@@ -154,8 +149,7 @@ final class DrillS3Server {
                 return;
             }
             if (Poller.nowSeconds() > until) {
-                throw new DrillFailed(
-                        "the bucket of " + node + " lacks " + UnitFormat.bytes(lacks));
+                throw new DrillFailed("the bucket of " + node + " lacks " + UnitFormat.bytes(lacks));
             }
         }
     }

@@ -35,9 +35,7 @@ record DrillSource(Path folder, List<Path> skipped) {
         }
         List<Path> children = children(path);
         Predicate<String> has = name -> children.contains(path.resolve(name));
-        if ((has.test("STORE") && has.test("packs"))
-                || has.test("postmaster.pid")
-                || has.test("ibtmp1")) {
+        if ((has.test("STORE") && has.test("packs")) || has.test("postmaster.pid") || has.test("ibtmp1")) {
             skipped.add(path);
             return;
         }
@@ -91,8 +89,6 @@ record DrillSource(Path folder, List<Path> skipped) {
             return folder.toString();
         }
         String first = folder + " without " + folder.relativize(skipped.getFirst());
-        return skipped.size() == 1
-                ? first
-                : first + " and " + Counts.of(skipped.size() - 1, "more folder");
+        return skipped.size() == 1 ? first : first + " and " + Counts.of(skipped.size() - 1, "more folder");
     }
 }

@@ -27,14 +27,12 @@ record DrillSurvivorScenario(
     void requireSuspended() throws DrillFailed, CommandFailed {
         progress.beginPhase("the client without a DR address");
         StatusView status = cli.status();
-        StatusView.ClientState other =
-                status.clients().stream()
-                        .filter(c -> c.name().equals(OTHER_CLIENT))
-                        .findFirst()
-                        .orElseThrow(() -> new DrillFailed(OTHER_CLIENT + " is not in the status"));
+        StatusView.ClientState other = status.clients().stream()
+                .filter(c -> c.name().equals(OTHER_CLIENT))
+                .findFirst()
+                .orElseThrow(() -> new DrillFailed(OTHER_CLIENT + " is not in the status"));
         if (!other.state().equals("SUSPENDED") || other.reason() == null) {
-            throw new DrillFailed(
-                    "%s is %s in DR mode, not SUSPENDED".formatted(OTHER_CLIENT, other.state()));
+            throw new DrillFailed("%s is %s in DR mode, not SUSPENDED".formatted(OTHER_CLIENT, other.state()));
         }
         progress.printDetail(other.name() + " is " + other.state() + ": " + other.reason());
         try {
@@ -53,8 +51,7 @@ record DrillSurvivorScenario(
      *
      * @param digest the digest of {@code source} before it was hidden
      */
-    void restart(Path source, TreeDigest digest)
-            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+    void restart(Path source, TreeDigest digest) throws DrillFailed, CommandFailed, IOException, InterruptedException {
         progress.beginPhase("its machine has survived, and starts again");
         Files.move(workspace.hiddenPath("local-" + OTHER_CLIENT), source);
         progress.printCommand(launcher.startAgent(DrillTopology.OTHER_AGENT));
@@ -66,10 +63,6 @@ record DrillSurvivorScenario(
         progress.printDetail("DR has found its own agent, without a command");
         JobView job = jobs.backup("backup of " + OTHER_CLIENT + " at DR", OTHER_CLIENT, false);
         Path copy = source.resolveSibling("from-dr");
-        jobs.verifyRestore(
-                "restore it there",
-                "the surviving client, from DR",
-                KnownBackup.of(job, digest),
-                copy);
+        jobs.verifyRestore("restore it there", "the surviving client, from DR", KnownBackup.of(job, digest), copy);
     }
 }

@@ -17,12 +17,10 @@ import java.util.List;
  * @param witness the witness at a third site; empty in P2
  * @param storages the number of storages at the local site; several form a pool
  */
-public record DrillTopology(
-        String profile, List<String> local, List<String> dr, List<String> witness, int storages) {
+public record DrillTopology(String profile, List<String> local, List<String> dr, List<String> witness, int storages) {
     private static final int MAX_STORAGES = 8;
 
-    private static final List<String> LOCAL_HOSTS =
-            List.of("127.10.11.44", "127.10.11.46", "127.10.11.47");
+    private static final List<String> LOCAL_HOSTS = List.of("127.10.11.44", "127.10.11.46", "127.10.11.47");
     private static final List<String> DR_HOSTS = List.of("127.50.4.4", "127.50.4.5", "127.50.4.6");
     private static final List<String> WITNESS_HOSTS = List.of("127.90.0.9");
     private static final int[] SERVER_PORTS = {8443, 8444, 8445, 9871, 9872, 9873};
@@ -53,34 +51,23 @@ public record DrillTopology(
     public static DrillTopology of(String profile) {
         return switch (profile) {
             case "p2-small" -> new DrillTopology(profile, List.of("l1"), List.of("d1"), List.of());
-            case "p2" ->
-                    new DrillTopology(
-                            profile,
-                            List.of("l1", "l2", "l3"),
-                            List.of("d1", "d2", "d3"),
-                            List.of());
-            case "p3-small" ->
-                    new DrillTopology(profile, List.of("l1"), List.of("d1"), List.of("w1"));
-            case "p3" ->
-                    new DrillTopology(
-                            profile, List.of("l1", "l2"), List.of("d1", "d2"), List.of("w1"));
+            case "p2" -> new DrillTopology(profile, List.of("l1", "l2", "l3"), List.of("d1", "d2", "d3"), List.of());
+            case "p3-small" -> new DrillTopology(profile, List.of("l1"), List.of("d1"), List.of("w1"));
+            case "p3" -> new DrillTopology(profile, List.of("l1", "l2"), List.of("d1", "d2"), List.of("w1"));
             default ->
-                    throw new IllegalArgumentException(
-                            "Unknown profile '%s'; expected p2-small, p2, p3-small or p3"
-                                    .formatted(profile));
+                throw new IllegalArgumentException(
+                        "Unknown profile '%s'; expected p2-small, p2, p3-small or p3".formatted(profile));
         };
     }
 
-    private DrillTopology(
-            String profile, List<String> local, List<String> dr, List<String> witness) {
+    private DrillTopology(String profile, List<String> local, List<String> dr, List<String> witness) {
         this(profile, local, dr, witness, 1);
     }
 
     /** @throws IllegalArgumentException if the count is out of range */
     DrillTopology withStorages(int count) {
         if (count < 1 || count > MAX_STORAGES) {
-            throw new IllegalArgumentException(
-                    "A drill has 1 to " + MAX_STORAGES + " storages, not " + count + ".");
+            throw new IllegalArgumentException("A drill has 1 to " + MAX_STORAGES + " storages, not " + count + ".");
         }
         return new DrillTopology(profile, local, dr, witness, count);
     }
@@ -126,10 +113,7 @@ public record DrillTopology(
         addIfInUse(DrillPortalSetup.HOST, DrillPortalSetup.PORT, taken);
         for (String address : List.of(CRITICAL_ADDRESS, CRITICAL_DR_ADDRESS, OTHER_ADDRESS)) {
             int colon = address.indexOf(':');
-            addIfInUse(
-                    address.substring(0, colon),
-                    Integer.parseInt(address.substring(colon + 1)),
-                    taken);
+            addIfInUse(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)), taken);
         }
         if (!taken.isEmpty()) {
             throw new DrillFailed(

@@ -53,32 +53,27 @@ final class DrillWorkspace {
     static Size measure(DrillSource source) throws IOException {
         long[] sums = new long[2];
         List<Path> unreadable = new ArrayList<>();
-        Files.walkFileTree(
-                source.folder(),
-                new SimpleFileVisitor<>() {
-                    @Override
-                    public FileVisitResult preVisitDirectory(
-                            Path folder, BasicFileAttributes attributes) {
-                        return source.skipped().contains(folder)
-                                ? FileVisitResult.SKIP_SUBTREE
-                                : FileVisitResult.CONTINUE;
-                    }
+        Files.walkFileTree(source.folder(), new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
+                return source.skipped().contains(folder) ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
+            }
 
-                    @Override
-                    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                        if (attributes.isRegularFile()) {
-                            sums[0]++;
-                            sums[1] += attributes.size();
-                        }
-                        return FileVisitResult.CONTINUE;
-                    }
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                if (attributes.isRegularFile()) {
+                    sums[0]++;
+                    sums[1] += attributes.size();
+                }
+                return FileVisitResult.CONTINUE;
+            }
 
-                    @Override
-                    public FileVisitResult visitFileFailed(Path file, IOException why) {
-                        unreadable.add(file);
-                        return FileVisitResult.CONTINUE;
-                    }
-                });
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException why) {
+                unreadable.add(file);
+                return FileVisitResult.CONTINUE;
+            }
+        });
         return new Size(sums[0], sums[1], List.copyOf(unreadable));
     }
 
@@ -88,8 +83,7 @@ final class DrillWorkspace {
      * @param keepFiles whether to keep all intermediate files
      * @throws DrillFailed if there is not enough space, or the folder would be inside {@code source}
      */
-    static DrillWorkspace create(Path source, Size size, boolean keepFiles)
-            throws IOException, DrillFailed {
+    static DrillWorkspace create(Path source, Size size, boolean keepFiles) throws IOException, DrillFailed {
         Path base = TempFolders.base();
         if (base.startsWith(source)) {
             throw new DrillFailed(
@@ -105,8 +99,7 @@ final class DrillWorkspace {
         requireSpace(root, size, keepFiles);
     }
 
-    private static void requireSpace(Path folder, Size size, boolean keepFiles)
-            throws IOException, DrillFailed {
+    private static void requireSpace(Path folder, Size size, boolean keepFiles) throws IOException, DrillFailed {
         long needed = requiredBytes(size, keepFiles);
         long free = Files.getFileStore(folder).getUsableSpace();
         if (free < needed) {
@@ -142,8 +135,7 @@ final class DrillWorkspace {
      */
     List<String> copy(DrillSource from, Path to) throws IOException, InterruptedException {
         Files.createDirectories(to);
-        List<String> command =
-                new ArrayList<>(List.of("cp", "-a", "--reflink=auto", "-t", to + "/"));
+        List<String> command = new ArrayList<>(List.of("cp", "-a", "--reflink=auto", "-t", to + "/"));
         if (from.skipped().isEmpty()) {
             command.add(from.folder() + "/.");
         } else {
@@ -154,16 +146,14 @@ final class DrillWorkspace {
             }
             parts.forEach(part -> command.add(from.folder().relativize(part).toString()));
         }
-        Process cp =
-                new ProcessBuilder(command)
-                        .directory(from.folder().toFile())
-                        .redirectErrorStream(true)
-                        .redirectInput(new File("/dev/null"))
-                        .start();
-        List<String> lines =
-                new String(cp.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
-                        .lines()
-                        .toList();
+        Process cp = new ProcessBuilder(command)
+                .directory(from.folder().toFile())
+                .redirectErrorStream(true)
+                .redirectInput(new File("/dev/null"))
+                .start();
+        List<String> lines = new String(cp.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+                .lines()
+                .toList();
         int exit = cp.waitFor();
         if (exit != 0 && lines.isEmpty()) {
             throw new IOException("cp -a " + from + " ended with exit code " + exit);

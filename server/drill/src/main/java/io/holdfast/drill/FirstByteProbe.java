@@ -15,8 +15,7 @@ final class FirstByteProbe {
         if (!Files.isDirectory(folder)) {
             return false;
         }
-        try (Stream<Path> found =
-                Files.find(folder, Integer.MAX_VALUE, (_, a) -> isNonEmptyFile(a))) {
+        try (Stream<Path> found = Files.find(folder, Integer.MAX_VALUE, (_, a) -> isNonEmptyFile(a))) {
             return found.findFirst().isPresent();
         } catch (java.io.UncheckedIOException changing) {
             // A file vanished during the walk, because the restore is running.

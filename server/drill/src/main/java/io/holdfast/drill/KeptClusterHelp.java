@@ -20,24 +20,21 @@ final class KeptClusterHelp {
      * @param pids the ids of all running processes
      */
     static List<String> lines(String home, Path root, List<Long> pids) {
-        String program =
-                home.isBlank()
-                        ? "holdfast"
-                        : CliDriver.shellQuote(
-                                Path.of(home).toAbsolutePath().resolve("holdfast").toString());
-        String context =
-                " --context "
-                        + CliDriver.shellQuote(
-                                root.resolve("cluster/operator/context.json").toString());
+        String program = home.isBlank()
+                ? "holdfast"
+                : CliDriver.shellQuote(
+                        Path.of(home).toAbsolutePath().resolve("holdfast").toString());
+        String context = " --context "
+                + CliDriver.shellQuote(
+                        root.resolve("cluster/operator/context.json").toString());
         List<String> lines = new ArrayList<>();
         lines.add("The cluster is still running. Look at it:");
         INSPECT_COMMANDS.forEach(command -> lines.add("  " + program + " " + command + context));
         lines.add("Stop it:");
-        lines.add(
-                "  kill -KILL "
-                        + String.join(" ", pids.stream().map(String::valueOf).toList())
-                        + "; rm -rf "
-                        + CliDriver.shellQuote(root.toString()));
+        lines.add("  kill -KILL "
+                + String.join(" ", pids.stream().map(String::valueOf).toList())
+                + "; rm -rf "
+                + CliDriver.shellQuote(root.toString()));
         return List.copyOf(lines);
     }
 }

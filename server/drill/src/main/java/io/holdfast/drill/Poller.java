@@ -34,10 +34,7 @@ final class Poller {
     }
 
     StatusView awaitStatus(
-            String description,
-            List<String> requiredProcesses,
-            double timeoutSeconds,
-            Condition<StatusView> condition)
+            String description, List<String> requiredProcesses, double timeoutSeconds, Condition<StatusView> condition)
             throws DrillFailed, InterruptedException {
         double deadline = nowSeconds() + timeoutSeconds;
         String last = "no answer";
@@ -48,20 +45,14 @@ final class Poller {
                 if (condition.test(status)) {
                     return status;
                 }
-                last =
-                        "%s is %s, epoch %s, replication %s"
-                                .formatted(
-                                        status.node(),
-                                        status.role(),
-                                        status.epoch(),
-                                        status.replication());
+                last = "%s is %s, epoch %s, replication %s"
+                        .formatted(status.node(), status.role(), status.epoch(), status.replication());
             } catch (CommandFailed notYet) {
                 last = notYet.getMessage();
             }
             if (nowSeconds() > deadline) {
-                throw new DrillFailed(
-                        "waited %s for %s; last seen: %s"
-                                .formatted(UnitFormat.seconds(timeoutSeconds), description, last));
+                throw new DrillFailed("waited %s for %s; last seen: %s"
+                        .formatted(UnitFormat.seconds(timeoutSeconds), description, last));
             }
             pause();
         }
@@ -81,12 +72,8 @@ final class Poller {
                 return now;
             }
             if (nowSeconds() > deadline) {
-                throw new DrillFailed(
-                        "waited %s for %s; last seen: %s"
-                                .formatted(
-                                        UnitFormat.seconds(timeoutSeconds),
-                                        description,
-                                        formatter.apply(now)));
+                throw new DrillFailed("waited %s for %s; last seen: %s"
+                        .formatted(UnitFormat.seconds(timeoutSeconds), description, formatter.apply(now)));
             }
             pause();
         }

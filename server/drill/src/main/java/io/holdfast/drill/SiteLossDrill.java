@@ -108,9 +108,7 @@ final class SiteLossDrill {
         this.application = new DrillApplication(workspace, launcher, cli, progress);
         this.poller = new Poller(processes, cli);
         this.jobs = new DrillJobRunner(workspace, cli, poller, progress, report);
-        this.pool =
-                new DrillPoolScenario(
-                        topology, workspace, processes, launcher, cli, progress, jobs);
+        this.pool = new DrillPoolScenario(topology, workspace, processes, launcher, cli, progress, jobs);
     }
 
     /** Runs steps 1 to 8. The caller prints the result. */
@@ -118,8 +116,7 @@ final class SiteLossDrill {
         createCluster();
         backUp();
         awaitProtection();
-        pool.killAndReplaceMember(
-                Objects.requireNonNull(otherClientBackup).piece(), otherDataFolder(), passphrase);
+        pool.killAndReplaceMember(Objects.requireNonNull(otherClientBackup).piece(), otherDataFolder(), passphrase);
         killLocalSite();
         failOver();
         restoreAtDr();
@@ -133,13 +130,11 @@ final class SiteLossDrill {
      *
      * @return the sign-in instructions
      */
-    List<String> startPortal()
-            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+    List<String> startPortal() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         return DrillPortalSetup.start(workspace, cli, launcher, poller, progress, passphrase);
     }
 
-    private void createCluster()
-            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+    private void createCluster() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         progress.beginStep(
                 1,
                 topology.hasAutomaticFailover()
@@ -151,25 +146,20 @@ final class SiteLossDrill {
         new TreeMutator(otherDataFolder(), "own", 11).apply(2000);
         workspace.syncToDisk();
         if (!uncopied.isEmpty()) {
-            progress.printDetail(
-                    Counts.of(uncopied.size(), "path")
-                            + " could not be read and are skipped, first: "
-                            + uncopied.iterator().next());
+            progress.printDetail(Counts.of(uncopied.size(), "path")
+                    + " could not be read and are skipped, first: "
+                    + uncopied.iterator().next());
         }
         progress.beginPhase("certificates, Master Backup Record, keys");
         Path file = Files.writeString(workspace.resolve("passphrase.txt"), passphrase + "\n");
         cli.init(topology.profile(), file);
         Files.delete(file);
-        progress.printDetail(
-                "the passphrase file is deleted: no backup, failover or restore can ask for it");
+        progress.printDetail("the passphrase file is deleted: no backup, failover or restore can ask for it");
         progress.printCommand("export HOLDFAST_CONTEXT=" + cli.contextFile());
         s3Server.startAndAttach();
-        progress.beginPhase(
-                "start %s + %s%s servers, each a process"
-                        .formatted(
-                                topology.local().size(),
-                                topology.dr().size(),
-                                topology.hasAutomaticFailover() ? " + 1" : ""));
+        progress.beginPhase("start %s + %s%s servers, each a process"
+                .formatted(
+                        topology.local().size(), topology.dr().size(), topology.hasAutomaticFailover() ? " + 1" : ""));
         for (String node : allServers()) {
             progress.printCommand(launcher.startServer(node));
         }
@@ -191,23 +181,19 @@ final class SiteLossDrill {
         for (String agent : agents()) {
             progress.printCommand(launcher.startAgent(agent));
         }
-        StatusView status =
-                poller.awaitStatus(
-                        "replication in SYNC with DR",
-                        allProcesses(),
-                        START_TIMEOUT_SECONDS,
-                        s ->
-                                s.role().equals("ACTIVE")
-                                        && s.replication().equals("SYNC")
-                                        && allReachable(s)
-                                        && s.stores().stream()
-                                                .allMatch(StatusView.Store::reachable));
-        progress.printDetail(
-                "replication %s, %s: %s"
-                        .formatted(
-                                status.replication(),
-                                Counts.of(processes.aliveNames().size(), "process", "processes"),
-                                String.join(" ", processes.aliveNames())));
+        StatusView status = poller.awaitStatus(
+                "replication in SYNC with DR",
+                allProcesses(),
+                START_TIMEOUT_SECONDS,
+                s -> s.role().equals("ACTIVE")
+                        && s.replication().equals("SYNC")
+                        && allReachable(s)
+                        && s.stores().stream().allMatch(StatusView.Store::reachable));
+        progress.printDetail("replication %s, %s: %s"
+                .formatted(
+                        status.replication(),
+                        Counts.of(processes.aliveNames().size(), "process", "processes"),
+                        String.join(" ", processes.aliveNames())));
         pool.create(passphrase);
         progress.endPhase();
     }
@@ -217,10 +203,7 @@ final class SiteLossDrill {
     }
 
     private static List<String> agents() {
-        return List.of(
-                DrillTopology.CRITICAL_AGENT,
-                DrillTopology.OTHER_AGENT,
-                DrillTopology.CRITICAL_DR_AGENT);
+        return List.of(DrillTopology.CRITICAL_AGENT, DrillTopology.OTHER_AGENT, DrillTopology.CRITICAL_DR_AGENT);
     }
 
     private List<String> allProcesses() {
@@ -253,81 +236,62 @@ final class SiteLossDrill {
 
     private void backUp() throws DrillFailed, CommandFailed, IOException {
         progress.beginStep(2, "Back up: full, then what has changed");
-        TreeDigest firstFullDigest =
-                jobs.digest("checksum the critical client's files", criticalDataFolder());
+        TreeDigest firstFullDigest = jobs.digest("checksum the critical client's files", criticalDataFolder());
         JobView full = jobs.backup("full backup of " + CRITICAL_CLIENT, CRITICAL_CLIENT, true);
         firstFullBackup = KnownBackup.of(full, firstFullDigest);
         jobs.backup("full backup of " + OTHER_CLIENT, OTHER_CLIENT, true);
 
         progress.beginPhase("a day's work on the critical client");
-        List<TreeMutator.Change> changes =
-                new TreeMutator(criticalDataFolder(), "day-1", 101).apply(100);
+        List<TreeMutator.Change> changes = new TreeMutator(criticalDataFolder(), "day-1", 101).apply(100);
         progress.printDetail(TreeMutator.summary(changes));
         application.install(CRITICAL_CLIENT, criticalDataFolder());
-        TreeDigest newestProtectedDigest =
-                jobs.digest("checksum its files again", criticalDataFolder());
-        JobView incremental =
-                jobs.backup("incremental backup of " + CRITICAL_CLIENT, CRITICAL_CLIENT, false);
+        TreeDigest newestProtectedDigest = jobs.digest("checksum its files again", criticalDataFolder());
+        JobView incremental = jobs.backup("incremental backup of " + CRITICAL_CLIENT, CRITICAL_CLIENT, false);
         newestProtectedBackup = KnownBackup.of(incremental, newestProtectedDigest);
-        TreeDigest otherClientDigest =
-                jobs.digest("checksum the other client's files", otherDataFolder());
+        TreeDigest otherClientDigest = jobs.digest("checksum the other client's files", otherDataFolder());
         JobView unchanged =
-                jobs.backup(
-                        "incremental backup of " + OTHER_CLIENT + ", nothing changed",
-                        OTHER_CLIENT,
-                        false);
+                jobs.backup("incremental backup of " + OTHER_CLIENT + ", nothing changed", OTHER_CLIENT, false);
         otherClientBackup = KnownBackup.of(unchanged, otherClientDigest);
         progress.endPhase();
     }
 
-    private void awaitProtection()
-            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+    private void awaitProtection() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         progress.beginStep(3, "Wait until every backup is at DR");
         progress.beginPhase("chunks, manifests, catalog rows, keys");
-        List<PieceView> pieces =
-                poller.await(
-                        "every backup DR_PROTECTED",
-                        PROTECT_TIMEOUT_SECONDS,
-                        cli::pieces,
-                        list ->
-                                list.size() >= report.backups().size()
-                                        && list.stream()
-                                                .allMatch(p ->
-                                                        p.protection() == Protection.DR_PROTECTED),
-                        list ->
-                                list.stream()
-                                                .filter(p ->
-                                                        p.protection() == Protection.DR_PROTECTED)
-                                                .count()
-                                        + " of "
-                                        + list.size());
+        List<PieceView> pieces = poller.await(
+                "every backup DR_PROTECTED",
+                PROTECT_TIMEOUT_SECONDS,
+                cli::pieces,
+                list -> list.size() >= report.backups().size()
+                        && list.stream().allMatch(p -> p.protection() == Protection.DR_PROTECTED),
+                list -> list.stream()
+                                .filter(p -> p.protection() == Protection.DR_PROTECTED)
+                                .count()
+                        + " of "
+                        + list.size());
         pieces.forEach(p -> protectedPieces.add(p.piece()));
         for (DrillReport.Backup backup : report.backups()) {
             JobView job = jobs.jobOf(backup.piece());
             Double after = job.protectedSeconds();
             if (after != null) {
                 report.recordProtection(backup.piece(), after);
-                progress.printDetail(
-                        String.format(
-                                Locale.ROOT,
-                                "%-40s DR_PROTECTED %s after its acknowledgement",
-                                backup.what(),
-                                UnitFormat.seconds(after)));
+                progress.printDetail(String.format(
+                        Locale.ROOT,
+                        "%-40s DR_PROTECTED %s after its acknowledgement",
+                        backup.what(),
+                        UnitFormat.seconds(after)));
             }
         }
         s3Server.awaitBucketComplete();
         progress.endPhase();
     }
 
-    private void killLocalSite()
-            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+    private void killLocalSite() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         progress.beginStep(4, "Lose the local site, at a bad moment");
         // Do this before pausing DR: on a large tree it takes minutes, and a node exits after a
         // one-minute pause.
         progress.beginPhase("another day's work on the critical client");
-        progress.printDetail(
-                TreeMutator.summary(
-                        new TreeMutator(criticalDataFolder(), "day-2", 102).apply(150)));
+        progress.printDetail(TreeMutator.summary(new TreeMutator(criticalDataFolder(), "day-2", 102).apply(150)));
         TreeDigest unprotectedDigest = jobs.digest("checksum its files", criticalDataFolder());
         progress.beginPhase("pause DR (SIGSTOP)");
         List<String> dr = topology.drProcesses();
@@ -335,25 +299,16 @@ final class SiteLossDrill {
         processes.pause(dr);
         // Every change that DR will lack is made after this moment.
         long oldestChangeNanos = System.nanoTime();
-        JobView alone =
-                jobs.backup(
-                        "incremental backup of %s, DR out of reach".formatted(CRITICAL_CLIENT),
-                        CRITICAL_CLIENT,
-                        false);
+        JobView alone = jobs.backup(
+                "incremental backup of %s, DR out of reach".formatted(CRITICAL_CLIENT), CRITICAL_CLIENT, false);
         unprotectedBackup = KnownBackup.of(alone, unprotectedDigest);
         if (alone.protection() != Protection.UNPROTECTED) {
-            throw new DrillFailed(
-                    "the backup without DR is shown " + alone.protection() + ", not UNPROTECTED");
+            throw new DrillFailed("the backup without DR is shown " + alone.protection() + ", not UNPROTECTED");
         }
-        StatusView status =
-                poller.awaitStatus(
-                        "RPO at risk",
-                        topology.local(),
-                        30,
-                        s -> s.unprotectedPieces() > 0 && s.rpoSeconds() > 0);
-        progress.printDetail(
-                "shown UNPROTECTED; replication %s, RPO at risk for %s"
-                        .formatted(status.replication(), UnitFormat.seconds(status.rpoSeconds())));
+        StatusView status = poller.awaitStatus(
+                "RPO at risk", topology.local(), 30, s -> s.unprotectedPieces() > 0 && s.rpoSeconds() > 0);
+        progress.printDetail("shown UNPROTECTED; replication %s, RPO at risk for %s"
+                .formatted(status.replication(), UnitFormat.seconds(status.rpoSeconds())));
         JobView unfinished = startLargeBackup();
         progress.beginPhase("SIGKILL for every local process");
         List<String> local = pool.withStorageNodes(topology.localProcesses());
@@ -362,14 +317,11 @@ final class SiteLossDrill {
         processes.kill(local);
         // No change is made after the kill, so this interval is an upper bound of the RPO.
         report.recordRpo(Poller.secondsSince(oldestChangeNanos));
-        progress.printDetail(
-                "the unfinished job had %s (%s)"
-                        .formatted(
-                                Counts.of(unfinished.progress().chunksDurable(), "durable chunk"),
-                                UnitFormat.bytes(unfinished.progress().bytesDurable())));
-        report.addEvent(
-                0,
-                "local site lost: " + Counts.of(local.size(), "process", "processes") + " killed");
+        progress.printDetail("the unfinished job had %s (%s)"
+                .formatted(
+                        Counts.of(unfinished.progress().chunksDurable(), "durable chunk"),
+                        UnitFormat.bytes(unfinished.progress().bytesDurable())));
+        report.addEvent(0, "local site lost: " + Counts.of(local.size(), "process", "processes") + " killed");
         workspace.hide(criticalDataFolder(), "local-" + CRITICAL_CLIENT);
         workspace.hide(otherDataFolder(), "local-" + OTHER_CLIENT);
         progress.printDetail("the disks of both local clients are out of reach");
@@ -385,8 +337,7 @@ final class SiteLossDrill {
     }
 
     /** Starts a large backup, and returns once it has a durable chunk but is still running. */
-    private JobView startLargeBackup()
-            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+    private JobView startLargeBackup() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         long bytes = LARGE_FILE_BYTES;
         for (int attempt = 1; attempt <= MAX_LARGE_BACKUP_ATTEMPTS; attempt++) {
             progress.beginPhase("yet another backup, unfinished");
@@ -401,8 +352,7 @@ final class SiteLossDrill {
                 Poller.pause();
                 job = cli.job(job.id());
             }
-            progress.printDetail(
-                    "it finished too quickly (" + job.state() + "); retrying with more data");
+            progress.printDetail("it finished too quickly (" + job.state() + "); retrying with more data");
             bytes *= 2;
         }
         throw new DrillFailed("no backup was seen with a durable chunk before its end");
@@ -416,23 +366,19 @@ final class SiteLossDrill {
                         : "Fail over at DR, by one command and without a passphrase");
         Path state = Files.createDirectories(clientDisk(CRITICAL_CLIENT).resolve("dr-state"));
         Files.writeString(state.resolve("orders.log"), "jobs accepted at DR\n");
-        TimedFailover takeover =
-                new TimedFailover(topology, cli, poller, progress, report, killedNanos);
+        TimedFailover takeover = new TimedFailover(topology, cli, poller, progress, report, killedNanos);
         drRestoreJob =
-                takeover.run(
-                        Objects.requireNonNull(newestProtectedBackup).piece(),
-                        criticalDataFolder(),
-                        state);
+                takeover.run(Objects.requireNonNull(newestProtectedBackup).piece(), criticalDataFolder(), state);
         progress.endPhase();
     }
 
-    private void restoreAtDr()
-            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+    private void restoreAtDr() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         progress.beginStep(6, "Restore onto the critical client's DR system, and compare");
         progress.beginPhase("every protected backup is known at DR");
         Set<UUID> known = new HashSet<>();
         cli.pieces().forEach(p -> known.add(p.piece()));
-        List<UUID> lost = protectedPieces.stream().filter(p -> !known.contains(p)).toList();
+        List<UUID> lost =
+                protectedPieces.stream().filter(p -> !known.contains(p)).toList();
         if (!lost.isEmpty()) {
             throw new DrillFailed("DR_PROTECTED, but not known at DR: " + lost);
         }
@@ -454,34 +400,26 @@ final class SiteLossDrill {
         addEvent("restored at DR and compared");
     }
 
-    private void continueAtDr()
-            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+    private void continueAtDr() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         progress.beginStep(7, "Continue at DR");
         if (application.startAndAsk()) {
             addEvent("an application answers at DR");
         }
-        poller.awaitStatus(
-                "the plan's backup to end",
-                topology.dr(),
-                PROTECT_TIMEOUT_SECONDS,
-                s -> s.openJobs() == 0);
+        poller.awaitStatus("the plan's backup to end", topology.dr(), PROTECT_TIMEOUT_SECONDS, s -> s.openJobs() == 0);
         progress.beginPhase("a day's work on the DR system");
-        progress.printDetail(
-                TreeMutator.summary(
-                        new TreeMutator(criticalDataFolder(), "day-3", 103).apply(120)));
+        progress.printDetail(TreeMutator.summary(new TreeMutator(criticalDataFolder(), "day-3", 103).apply(120)));
         TreeDigest drDigest = jobs.digest("checksum its files", criticalDataFolder());
-        JobView job =
-                jobs.backup("backup of " + CRITICAL_CLIENT + " at DR", CRITICAL_CLIENT, false);
+        JobView job = jobs.backup("backup of " + CRITICAL_CLIENT + " at DR", CRITICAL_CLIENT, false);
         drBackup = KnownBackup.of(job, drDigest);
         for (JobView.Pair pair : job.identifiers()) {
             showRewritten(pair.input());
             showRewritten(pair.output());
         }
         addEvent("the DR system's new files backed up at DR");
-        DrillSurvivorScenario survivor =
-                new DrillSurvivorScenario(workspace, launcher, cli, poller, jobs, progress);
+        DrillSurvivorScenario survivor = new DrillSurvivorScenario(workspace, launcher, cli, poller, jobs, progress);
         survivor.requireSuspended();
-        survivor.restart(otherDataFolder(), Objects.requireNonNull(otherClientBackup).digest());
+        survivor.restart(
+                otherDataFolder(), Objects.requireNonNull(otherClientBackup).digest());
         addEvent("a surviving client backed up and restored at DR");
         progress.endPhase();
     }
@@ -489,20 +427,16 @@ final class SiteLossDrill {
     private void showRewritten(IdentifierView view) {
         report.addRewrittenIdentifier(view);
         progress.printDetail("logical   " + view.logical());
-        progress.printDetail(
-                "rewritten " + (view.physical() == null ? view.refusal() : view.physical()));
+        progress.printDetail("rewritten " + (view.physical() == null ? view.refusal() : view.physical()));
     }
 
     private void failBack() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         progress.beginStep(8, "Local comes back, is fenced, catches up, and takes over again");
         progress.beginPhase("compare the two stores' pack indexes");
-        StoreDifference difference =
-                StoreDifference.between(pool.storeFolders(), launcher.storeFolder(firstDrNode()));
-        progress.printDetail(
-                "local lacks %s of DR's frames, DR lacks %s of local's"
-                        .formatted(
-                                UnitFormat.bytes(difference.missingAtFirst()),
-                                UnitFormat.bytes(difference.missingAtSecond())));
+        StoreDifference difference = StoreDifference.between(pool.storeFolders(), launcher.storeFolder(firstDrNode()));
+        progress.printDetail("local lacks %s of DR's frames, DR lacks %s of local's"
+                .formatted(
+                        UnitFormat.bytes(difference.missingAtFirst()), UnitFormat.bytes(difference.missingAtSecond())));
         progress.beginPhase("start the local site as new processes");
         for (String node : pool.withStorageNodes(topology.local())) {
             progress.printCommand(launcher.startServer(node));
@@ -510,46 +444,38 @@ final class SiteLossDrill {
         progress.printCommand(launcher.startAgent(DrillTopology.CRITICAL_AGENT));
         addEvent("local site started again");
         Set<String> roles = new LinkedHashSet<>();
-        poller.awaitStatus(
-                "local fenced by DR",
-                allProcesses(),
-                RETURN_TIMEOUT_SECONDS,
-                s -> {
-                    for (StatusView.Member member : s.members()) {
-                        if (member.site().equals("local") && member.reachable()) {
-                            if (member.role().equals("ACTIVE")) {
-                                throw new DrillFailed(
-                                        "%s came back as ACTIVE in epoch %s"
-                                                .formatted(member.node(), member.epoch()));
-                            }
-                            roles.add(member.role());
-                        }
+        poller.awaitStatus("local fenced by DR", allProcesses(), RETURN_TIMEOUT_SECONDS, s -> {
+            for (StatusView.Member member : s.members()) {
+                if (member.site().equals("local") && member.reachable()) {
+                    if (member.role().equals("ACTIVE")) {
+                        throw new DrillFailed(
+                                "%s came back as ACTIVE in epoch %s".formatted(member.node(), member.epoch()));
                     }
-                    return allReachable(s)
-                            && s.activeSite().equals("dr")
-                            && roles.stream().anyMatch(FENCED_ROLES::contains);
-                });
-        progress.printDetail(
-                "it learns of the failover and is fenced; its role: " + String.join(", ", roles));
+                    roles.add(member.role());
+                }
+            }
+            return allReachable(s)
+                    && s.activeSite().equals("dr")
+                    && roles.stream().anyMatch(FENCED_ROLES::contains);
+        });
+        progress.printDetail("it learns of the failover and is fenced; its role: " + String.join(", ", roles));
 
         progress.beginPhase("merge and catch up");
-        ReconcileView reconciled =
-                poller.await(
-                        "the returned site to be reconciled",
-                        RETURN_TIMEOUT_SECONDS,
-                        cli::reconcileReport,
-                        r -> r.state().equals("DONE"),
-                        ReconcileView::state);
+        ReconcileView reconciled = poller.await(
+                "the returned site to be reconciled",
+                RETURN_TIMEOUT_SECONDS,
+                cli::reconcileReport,
+                r -> r.state().equals("DONE"),
+                ReconcileView::state);
         report.setReconcileReport(reconciled);
         report.recordFailback(difference.missingAtFirst(), reconciled.bytesMoved());
         for (ReconcileView.Merged merged : reconciled.merged()) {
-            progress.printDetail(
-                    "merged: backup %s of %s, %s, backed up %s"
-                            .formatted(
-                                    merged.piece(),
-                                    merged.clientName(),
-                                    UnitFormat.bytes(merged.sizeBytes()),
-                                    merged.backupTime().iso()));
+            progress.printDetail("merged: backup %s of %s, %s, backed up %s"
+                    .formatted(
+                            merged.piece(),
+                            merged.clientName(),
+                            UnitFormat.bytes(merged.sizeBytes()),
+                            merged.backupTime().iso()));
         }
         reconciled.aborted().forEach(job -> progress.printDetail("aborted: unfinished job " + job));
         UUID unprotected = Objects.requireNonNull(unprotectedBackup).piece();
@@ -557,36 +483,23 @@ final class SiteLossDrill {
             // With a witness there is one log: DR knew of the backup, and lacked only its data and
             // catalog row.
             if (cli.pieces().stream()
-                    .noneMatch(p ->
-                            p.piece().equals(unprotected)
-                                    && p.protection() == Protection.DR_PROTECTED)) {
-                throw new DrillFailed(
-                        "backup %s was acknowledged at local and is not at DR"
-                                .formatted(unprotected));
+                    .noneMatch(p -> p.piece().equals(unprotected) && p.protection() == Protection.DR_PROTECTED)) {
+                throw new DrillFailed("backup %s was acknowledged at local and is not at DR".formatted(unprotected));
             }
-            progress.printDetail(
-                    "backup " + unprotected + " came back with its site: at both sites now");
+            progress.printDetail("backup " + unprotected + " came back with its site: at both sites now");
         } else if (reconciled.merged().stream().noneMatch(m -> m.piece().equals(unprotected))) {
-            throw new DrillFailed(
-                    "backup %s was acknowledged at local and was not merged"
-                            .formatted(unprotected));
+            throw new DrillFailed("backup %s was acknowledged at local and was not merged".formatted(unprotected));
         }
-        progress.printDetail(
-                "moved %s to local, %s were missing"
-                        .formatted(
-                                UnitFormat.bytes(reconciled.bytesMoved()),
-                                UnitFormat.bytes(difference.missingAtFirst())));
+        progress.printDetail("moved %s to local, %s were missing"
+                .formatted(UnitFormat.bytes(reconciled.bytesMoved()), UnitFormat.bytes(difference.missingAtFirst())));
         if (reconciled.bytesMoved() > difference.missingAtFirst()) {
-            throw new DrillFailed(
-                    "catch-up moved %s bytes, only %s were missing"
-                            .formatted(reconciled.bytesMoved(), difference.missingAtFirst()));
+            throw new DrillFailed("catch-up moved %s bytes, only %s were missing"
+                    .formatted(reconciled.bytesMoved(), difference.missingAtFirst()));
         }
-        StoreDifference after =
-                StoreDifference.between(pool.storeFolders(), launcher.storeFolder(firstDrNode()));
+        StoreDifference after = StoreDifference.between(pool.storeFolders(), launcher.storeFolder(firstDrNode()));
         if (after.missingAtFirst() > 0) {
-            throw new DrillFailed(
-                    "local is said to have caught up and still lacks %s bytes of DR's frames"
-                            .formatted(after.missingAtFirst()));
+            throw new DrillFailed("local is said to have caught up and still lacks %s bytes of DR's frames"
+                    .formatted(after.missingAtFirst()));
         }
         progress.printDetail("compared again: local lacks nothing that DR has");
         TimedFailover.showLedger(cli.lossLedger(), progress, report);
@@ -608,16 +521,13 @@ final class SiteLossDrill {
             cli.signReconcile();
         }
         SwitchoverView switchover = cli.switchover("local");
-        StatusView home =
-                poller.awaitStatus(
-                        "local ACTIVE",
-                        allServers(),
-                        RETURN_TIMEOUT_SECONDS,
-                        s -> s.role().equals("ACTIVE") && s.site().equals("local"));
+        StatusView home = poller.awaitStatus(
+                "local ACTIVE",
+                allServers(),
+                RETURN_TIMEOUT_SECONDS,
+                s -> s.role().equals("ACTIVE") && s.site().equals("local"));
         progress.printDetail(
-                "resumed: "
-                        + String.join(", ", switchover.resumed())
-                        + suspendedSuffix(switchover.suspended()));
+                "resumed: " + String.join(", ", switchover.resumed()) + suspendedSuffix(switchover.suspended()));
         addEvent("failback: " + home.activeSite() + " is active");
         progress.endPhase();
     }
@@ -625,28 +535,19 @@ final class SiteLossDrill {
     private static String suspendedSuffix(List<SuspendedView> views) {
         return views.isEmpty()
                 ? ""
-                : "; suspended: "
-                        + views.stream().map(SuspendedView::name).collect(Collectors.joining(", "));
+                : "; suspended: " + views.stream().map(SuspendedView::name).collect(Collectors.joining(", "));
     }
 
-    private void restoreAtLocal()
-            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+    private void restoreAtLocal() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         progress.beginPhase("hide every origin folder");
         workspace.hide(workspace.resolve("systems"), "dr-systems");
         Files.createDirectories(clientDisk(CRITICAL_CLIENT));
         Files.createDirectories(clientDisk(OTHER_CLIENT));
         jobs.restore(
-                "restore at local what was backed up at DR",
-                Objects.requireNonNull(drBackup),
-                criticalDataFolder());
+                "restore at local what was backed up at DR", Objects.requireNonNull(drBackup), criticalDataFolder());
         jobs.compare(
-                "backed up at DR, at local",
-                Objects.requireNonNull(drBackup).digest(),
-                criticalDataFolder());
-        jobs.restore(
-                "restore the other client at local",
-                Objects.requireNonNull(otherClientBackup),
-                otherDataFolder());
+                "backed up at DR, at local", Objects.requireNonNull(drBackup).digest(), criticalDataFolder());
+        jobs.restore("restore the other client at local", Objects.requireNonNull(otherClientBackup), otherDataFolder());
         jobs.compare(
                 "the other client, at local",
                 Objects.requireNonNull(otherClientBackup).digest(),
@@ -659,22 +560,19 @@ final class SiteLossDrill {
     }
 
     /** Restores an old backup over work that no backup has, and takes that back. */
-    private void undoRestore()
-            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+    private void undoRestore() throws DrillFailed, CommandFailed, IOException, InterruptedException {
         progress.beginPhase("a day's work on the other client");
-        progress.printDetail(
-                TreeMutator.summary(new TreeMutator(otherDataFolder(), "day-4", 104).apply(50)));
+        progress.printDetail(TreeMutator.summary(new TreeMutator(otherDataFolder(), "day-4", 104).apply(50)));
         TreeDigest work = jobs.digest("checksum its files", otherDataFolder());
         progress.beginPhase("restore over that work by mistake");
-        UUID restore =
-                cli.startRestore(
-                                Objects.requireNonNull(otherClientBackup).piece(),
-                                OTHER_CLIENT,
-                                otherDataFolder(),
-                                "--overwrite",
-                                "changed",
-                                "--delete")
-                        .id();
+        UUID restore = cli.startRestore(
+                        Objects.requireNonNull(otherClientBackup).piece(),
+                        OTHER_CLIENT,
+                        otherDataFolder(),
+                        "--overwrite",
+                        "changed",
+                        "--delete")
+                .id();
         jobs.awaitJob(restore);
         progress.printDetail(cli.job(restore).message());
         progress.beginPhase("undo that restore");

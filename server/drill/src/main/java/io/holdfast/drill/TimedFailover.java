@@ -68,20 +68,14 @@ final class TimedFailover {
             }
             if (Poller.secondsSince(commandNanos) > DrillJobRunner.JOB_TIMEOUT_SECONDS) {
                 throw new DrillFailed(
-                        "no byte was restored within "
-                                + UnitFormat.seconds(DrillJobRunner.JOB_TIMEOUT_SECONDS));
+                        "no byte was restored within " + UnitFormat.seconds(DrillJobRunner.JOB_TIMEOUT_SECONDS));
             }
             Thread.sleep(10);
         }
         recordRto("firstRestoreByte", "first byte restored");
 
         progress.beginPhase("first critical backup");
-        JobView backup =
-                cli.startBackup(
-                        DrillTopology.CRITICAL_CLIENT,
-                        "--source",
-                        backupSource.toString(),
-                        "--full");
+        JobView backup = cli.startBackup(DrillTopology.CRITICAL_CLIENT, "--source", backupSource.toString(), "--full");
         recordRto("firstCriticalBackup", "first critical backup started at DR");
         progress.printDetail("job " + backup.id() + " is " + backup.state());
         return restore.id();
@@ -93,20 +87,14 @@ final class TimedFailover {
         FailoverView failover = cli.failover();
         recordRto("writable", "DR is active and writable");
         failover.steps()
-                .forEach(s ->
-                        progress.printDetail(
-                                String.format(
-                                        Locale.ROOT,
-                                        "%-44s %7s",
-                                        s.title(),
-                                        UnitFormat.seconds(s.millis() / 1000.0))));
+                .forEach(s -> progress.printDetail(
+                        String.format(Locale.ROOT, "%-44s %7s", s.title(), UnitFormat.seconds(s.millis() / 1000.0))));
         failover.rewritten().forEach(report::addRewrittenIdentifier);
         showLedger(failover.lossLedger(), progress, report);
     }
 
     /** Waits until DR is active and accepts a write. */
-    private void awaitAutomaticFailover(Path backupSource)
-            throws DrillFailed, CommandFailed, InterruptedException {
+    private void awaitAutomaticFailover(Path backupSource) throws DrillFailed, CommandFailed, InterruptedException {
         progress.beginPhase("wait for the witness and DR");
         report.markAutomatic();
         commandNanos = killedNanos;
@@ -118,12 +106,8 @@ final class TimedFailover {
                 StatusView seen = cli.status();
                 last = seen.node() + " is " + seen.role() + ", epoch " + seen.epoch();
                 if (seen.role().equals("ACTIVE") && seen.activeSite().equals("dr")) {
-                    JobView first =
-                            cli.startBackup(
-                                    DrillTopology.CRITICAL_CLIENT,
-                                    "--source",
-                                    backupSource.toString(),
-                                    "--full");
+                    JobView first = cli.startBackup(
+                            DrillTopology.CRITICAL_CLIENT, "--source", backupSource.toString(), "--full");
                     recordRto("writable", "the first write is accepted at DR: job " + first.id());
                     break;
                 }
@@ -142,11 +126,10 @@ final class TimedFailover {
         }
         showLedger(cli.lossLedger(), progress, report);
         if (report.secondsFromKill("writable") > MAX_AUTO_FAILOVER_SECONDS) {
-            throw new DrillFailed(
-                    "the first write was accepted "
-                            + UnitFormat.seconds(report.secondsFromKill("writable"))
-                            + " after the kill; the limit is "
-                            + UnitFormat.seconds(MAX_AUTO_FAILOVER_SECONDS));
+            throw new DrillFailed("the first write was accepted "
+                    + UnitFormat.seconds(report.secondsFromKill("writable"))
+                    + " after the kill; the limit is "
+                    + UnitFormat.seconds(MAX_AUTO_FAILOVER_SECONDS));
         }
     }
 
@@ -155,35 +138,24 @@ final class TimedFailover {
         double sinceCommand = Poller.secondsSince(commandNanos);
         report.recordRto(milestone, sinceKill, sinceCommand);
         report.addEvent(sinceKill, event);
-        String sinceWhat =
-                topology.hasAutomaticFailover()
-                        ? " after the kill"
-                        : " after the command, %s after the kill"
-                                .formatted(UnitFormat.seconds(sinceKill));
-        progress.printDetail(
-                "%s: %s%s".formatted(event, UnitFormat.seconds(sinceCommand), sinceWhat));
+        String sinceWhat = topology.hasAutomaticFailover()
+                ? " after the kill"
+                : " after the command, %s after the kill".formatted(UnitFormat.seconds(sinceKill));
+        progress.printDetail("%s: %s%s".formatted(event, UnitFormat.seconds(sinceCommand), sinceWhat));
     }
 
     /** Prints the loss ledger, and adds it to the report. */
-    static void showLedger(
-            LossLedgerView ledger, DrillProgressPrinter progress, DrillReport report) {
+    static void showLedger(LossLedgerView ledger, DrillProgressPrinter progress, DrillReport report) {
         report.setLossLedger(ledger);
-        String completeness =
-                ledger.complete() || ledger.unknownSince() == null
-                        ? "complete"
-                        : "unknown since the last contact at " + ledger.unknownSince().iso();
+        String completeness = ledger.complete() || ledger.unknownSince() == null
+                ? "complete"
+                : "unknown since the last contact at " + ledger.unknownSince().iso();
         progress.printDetail("loss ledger: " + completeness);
         for (LossLedgerView.Entry entry : ledger.entries()) {
             String resolutionSuffix = entry.resolution() == null ? "" : ", " + entry.resolution();
             String noteSuffix = entry.note().isBlank() ? "" : " (" + entry.note() + ")";
-            progress.printDetail(
-                    "  %s job %s: %s%s%s"
-                            .formatted(
-                                    entry.clientName(),
-                                    entry.job(),
-                                    entry.state(),
-                                    resolutionSuffix,
-                                    noteSuffix));
+            progress.printDetail("  %s job %s: %s%s%s"
+                    .formatted(entry.clientName(), entry.job(), entry.state(), resolutionSuffix, noteSuffix));
         }
     }
 }

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What keeps a drill from beginning; none begins here. */
 class DrillCommandTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
@@ -42,8 +43,7 @@ class DrillCommandTest {
     @Test
     void anUnknownProfileIsUsage() {
         assertThat(drill(folder.toString(), "--profile", "x")).isEqualTo(ExitCode.USAGE);
-        assertThat(err.toString())
-                .contains("Unknown profile 'x'", "p2-small, p2, p3-small or p3", "--help");
+        assertThat(err.toString()).contains("Unknown profile 'x'", "p2-small, p2, p3-small or p3", "--help");
         assertThat(out.toString()).isEmpty();
     }
 
@@ -76,10 +76,8 @@ class DrillCommandTest {
     @Test
     void withoutAFolderTheCheckoutIsProtectedWhereverThisRuns() {
         assertThat(DrillCommand.resolveSource(null, folder.toString())).isEqualTo(folder);
-        assertThat(DrillCommand.resolveSource(Path.of("/"), folder.toString()))
-                .isEqualTo(Path.of("/"));
-        assertThatThrownBy(() -> DrillCommand.resolveSource(null, ""))
-                .isInstanceOf(IllegalArgumentException.class);
+        assertThat(DrillCommand.resolveSource(Path.of("/"), folder.toString())).isEqualTo(Path.of("/"));
+        assertThatThrownBy(() -> DrillCommand.resolveSource(null, "")).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test

@@ -24,88 +24,44 @@ class DrillReportTest {
     private static DrillReport full() {
         DrillReport report = new DrillReport("p2-small");
         report.setSourceSize(new DrillWorkspace.Size(1234, 98_000_000, List.of()));
+        report.addBackup(new DrillReport.Backup(
+                "full crit", ID, 1234, 0, 98_000_000, 98_000_000, 90_000_000, 40_000_000, 0.5, null));
         report.addBackup(
-                new DrillReport.Backup(
-                        "full crit",
-                        ID,
-                        1234,
-                        0,
-                        98_000_000,
-                        98_000_000,
-                        90_000_000,
-                        40_000_000,
-                        0.5,
-                        null));
-        report.addBackup(
-                new DrillReport.Backup(
-                        "nothing changed",
-                        new UUID(1, 3),
-                        1000,
-                        1000,
-                        98_000_000,
-                        0,
-                        0,
-                        400,
-                        0.1,
-                        0.2));
+                new DrillReport.Backup("nothing changed", new UUID(1, 3), 1000, 1000, 98_000_000, 0, 0, 400, 0.1, 0.2));
         report.recordProtection(ID, 1.25);
         report.recordRpo(2.5);
         report.recordRto("writable", 7, 3.1);
         report.recordRto("firstRestoreByte", 8, 4.1);
         report.recordRto("firstCriticalBackup", 9, 5.1);
         report.addEvent(0, "local site lost");
-        report.setLossLedger(
-                new LossLedgerView(
-                        "2.dr",
-                        Moment.of(1_000_000),
-                        false,
-                        List.of(
-                                new LossLedgerView.Entry(
-                                        ID,
-                                        null,
-                                        "crit",
-                                        null,
-                                        "OPEN",
-                                        Moment.of(5),
-                                        null,
-                                        0,
-                                        null,
-                                        "no outcome seen")),
-                        List.of()));
-        report.setReconcileReport(
-                new ReconcileView(
-                        "DONE",
-                        "local",
-                        ID,
-                        7,
-                        List.of("l1"),
-                        List.of(
-                                new ReconcileView.Merged(
-                                        ID,
-                                        ID,
-                                        ID,
-                                        "crit",
-                                        "/data",
-                                        Moment.of(9),
-                                        10,
-                                        Protection.DR_PROTECTED)),
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        false,
-                        null,
-                        0,
-                        0,
-                        0,
-                        0,
-                        null,
-                        null));
+        report.setLossLedger(new LossLedgerView(
+                "2.dr",
+                Moment.of(1_000_000),
+                false,
+                List.of(new LossLedgerView.Entry(
+                        ID, null, "crit", null, "OPEN", Moment.of(5), null, 0, null, "no outcome seen")),
+                List.of()));
+        report.setReconcileReport(new ReconcileView(
+                "DONE",
+                "local",
+                ID,
+                7,
+                List.of("l1"),
+                List.of(new ReconcileView.Merged(
+                        ID, ID, ID, "crit", "/data", Moment.of(9), 10, Protection.DR_PROTECTED)),
+                List.of(),
+                List.of(),
+                List.of(),
+                false,
+                null,
+                0,
+                0,
+                0,
+                0,
+                null,
+                null));
         report.addRewrittenIdentifier(
-                new IdentifierView(
-                        "127.10.11.22:3456?READ?/data",
-                        "127.50.4.22:3456?READ?/data",
-                        null,
-                        List.of()));
+                new IdentifierView("127.10.11.22:3456?READ?/data", "127.50.4.22:3456?READ?/data", null, List.of()));
         report.recordFailback(5_000_000, 4_900_000);
         return report;
     }
@@ -119,10 +75,7 @@ class DrillReportTest {
         DrillReport report = full();
         report.addComparison("at DR", same());
         JsonNode json =
-                new ObjectMapper()
-                        .readTree(
-                                report.toJson(
-                                        List.of(new DrillProgressPrinter.Phase("create", 1.5))));
+                new ObjectMapper().readTree(report.toJson(List.of(new DrillProgressPrinter.Phase("create", 1.5))));
         assertThat(json.get("ok").booleanValue()).isTrue();
         assertThat(json.get("profile").textValue()).isEqualTo("p2-small");
         assertThat(json.get("files").longValue()).isEqualTo(1234);
@@ -142,7 +95,8 @@ class DrillReportTest {
         assertThat(json.at("/phases/0/name").textValue()).isEqualTo("create");
         assertThat(json.at("/phases/0/seconds").doubleValue()).isEqualTo(1.5);
         assertThat(json.at("/speed/firstFullMegabytesPerSecond").doubleValue()).isEqualTo(196);
-        assertThat(json.at("/speed/unchangedSecondsPer20000Files").doubleValue()).isEqualTo(2);
+        assertThat(json.at("/speed/unchangedSecondsPer20000Files").doubleValue())
+                .isEqualTo(2);
         assertThat(json.at("/backups/0/protectedSeconds").doubleValue()).isEqualTo(1.25);
     }
 

@@ -11,17 +11,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DrillWorkspaceTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     @Test
     void aCheckoutIsCopiedWithoutHistoryAndBuildOutput() throws Exception {
         List<String> sources =
-                List.of(
-                        "pom.xml",
-                        "-n",
-                        "libs/a b/pom.xml",
-                        "libs/a b/src/target/A.java",
-                        "docs/target/page");
+                List.of("pom.xml", "-n", "libs/a b/pom.xml", "libs/a b/src/target/A.java", "docs/target/page");
         List<String> others = List.of(".git/HEAD", "target/log", "libs/a b/target/a.jar");
         for (String name : Stream.concat(sources.stream(), others.stream()).toList()) {
             Files.createDirectories(folder.resolve(name).getParent());
@@ -46,12 +42,7 @@ class DrillWorkspaceTest {
     @Test
     void whatABackupOfFilesLeavesOutIsNoPartOfADrill() throws Exception {
         for (String name :
-                List.of(
-                        "a/store/STORE",
-                        "a/store/packs/1.pack",
-                        "pg/postmaster.pid",
-                        "shop/STORE",
-                        "a/kept")) {
+                List.of("a/store/STORE", "a/store/packs/1.pack", "pg/postmaster.pid", "shop/STORE", "a/kept")) {
             Files.createDirectories(folder.resolve(name).getParent());
             Files.writeString(folder.resolve(name), name);
         }
@@ -134,10 +125,8 @@ class DrillWorkspaceTest {
     void onlyItsOwnFoldersAreDiscarded() throws Exception {
         DrillWorkspace workspace = workspace(false);
         try {
-            assertThatThrownBy(() -> workspace.discard(folder))
-                    .isInstanceOf(IllegalArgumentException.class);
-            assertThatThrownBy(() -> workspace.discard(workspace.root()))
-                    .isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> workspace.discard(folder)).isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> workspace.discard(workspace.root())).isInstanceOf(IllegalArgumentException.class);
             assertThat(folder).exists();
             assertThat(workspace.root()).exists();
         } finally {
@@ -147,7 +136,6 @@ class DrillWorkspaceTest {
 
     private DrillWorkspace workspace(boolean keep) throws Exception {
         Path source = Files.createDirectories(folder.resolve("source"));
-        return DrillWorkspace.create(
-                source, DrillWorkspace.measure(DrillSource.ofFolder(source)), keep);
+        return DrillWorkspace.create(source, DrillWorkspace.measure(DrillSource.ofFolder(source)), keep);
     }
 }

@@ -11,8 +11,7 @@ class KeptClusterHelpTest {
     void theCommandsWorkFromAnyFolder() {
         assertThat(KeptClusterHelp.lines("/opt/holdfast", Path.of("/tmp/d"), List.of(7L, 9L)))
                 .contains(
-                        "  /opt/holdfast/holdfast status --context"
-                                + " /tmp/d/cluster/operator/context.json",
+                        "  /opt/holdfast/holdfast status --context" + " /tmp/d/cluster/operator/context.json",
                         "  kill -KILL 7 9; rm -rf /tmp/d");
     }
 
@@ -20,8 +19,7 @@ class KeptClusterHelpTest {
     void aFolderWithASpaceIsOneWord() {
         assertThat(KeptClusterHelp.lines("/opt/my backups", Path.of("/tmp/a b"), List.of(7L)))
                 .contains(
-                        "  '/opt/my backups/holdfast' status --context"
-                                + " '/tmp/a b/cluster/operator/context.json'",
+                        "  '/opt/my backups/holdfast' status --context" + " '/tmp/a b/cluster/operator/context.json'",
                         "  kill -KILL 7; rm -rf '/tmp/a b'");
     }
 }

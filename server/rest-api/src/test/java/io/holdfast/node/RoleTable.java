@@ -23,22 +23,12 @@ import java.util.function.Predicate;
 public final class RoleTable {
     /** Whoever may ask. {@code nobody} has no certificate. */
     public static final List<String> COLUMNS =
-            List.of(
-                    "nobody",
-                    "agent",
-                    "stand-in",
-                    "storage",
-                    "node",
-                    "witness",
-                    "operator",
-                    "portal",
-                    "rehearsal");
+            List.of("nobody", "agent", "stand-in", "storage", "node", "witness", "operator", "portal", "rehearsal");
 
     public static final String NO = "–";
     public static final String YES = "yes";
 
-    private static final Path FILE =
-            Path.of(System.getProperty("holdfast.sources"), "cluster-node/ROLES.md");
+    private static final Path FILE = Path.of(System.getProperty("holdfast.sources"), "cluster-node/ROLES.md");
 
     private final Map<String, List<String>> found = new LinkedHashMap<>();
 
@@ -61,30 +51,22 @@ public final class RoleTable {
 
     /** Compares what was found with the rows of the document that it is about. */
     public void assertPublished(Predicate<String> about) throws IOException {
-        List<String> published =
-                Files.readAllLines(FILE).stream()
-                        .filter(line -> line.startsWith("| `") && about.test(call(line)))
-                        .map(RoleTable::plain)
-                        .sorted()
-                        .toList();
-        List<String> seen =
-                found.entrySet().stream()
-                        .map(row ->
-                                "| `"
-                                        + row.getKey()
-                                        + "` | "
-                                        + String.join(" | ", row.getValue())
-                                        + " |")
-                        .sorted()
-                        .toList();
+        List<String> published = Files.readAllLines(FILE).stream()
+                .filter(line -> line.startsWith("| `") && about.test(call(line)))
+                .map(RoleTable::plain)
+                .sorted()
+                .toList();
+        List<String> seen = found.entrySet().stream()
+                .map(row -> "| `" + row.getKey() + "` | " + String.join(" | ", row.getValue()) + " |")
+                .sorted()
+                .toList();
         List<String> missing = new ArrayList<>(seen);
         missing.removeAll(published);
         List<String> wrong = new ArrayList<>(published);
         wrong.removeAll(seen);
         if (!missing.isEmpty() || !wrong.isEmpty()) {
             fail(
-                    "%s says%n%s%nand found was%n%s%nChange the roles, or the document if that is"
-                            + " what is meant.",
+                    "%s says%n%s%nand found was%n%s%nChange the roles, or the document if that is" + " what is meant.",
                     FILE.toAbsolutePath(), String.join("\n", wrong), String.join("\n", missing));
         }
     }
@@ -97,7 +79,9 @@ public final class RoleTable {
         return "| "
                 + String.join(
                         " | ",
-                        Arrays.stream(line.substring(1).split("\\|")).map(String::strip).toList())
+                        Arrays.stream(line.substring(1).split("\\|"))
+                                .map(String::strip)
+                                .toList())
                 + " |";
     }
 }

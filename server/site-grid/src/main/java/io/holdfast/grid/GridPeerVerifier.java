@@ -38,21 +38,20 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
 
     /** Returns a new TLS context factory with these checks, so that no session of an earlier Ignite node is resumed. */
     Factory<SSLContext> newContextFactory() {
-        AbstractSslContextFactory contexts =
-                new AbstractSslContextFactory() {
-                    @Override
-                    protected void checkParameters() {}
+        AbstractSslContextFactory contexts = new AbstractSslContextFactory() {
+            @Override
+            protected void checkParameters() {}
 
-                    @Override
-                    protected KeyManager[] createKeyManagers() {
-                        return new KeyManager[] {tls.keyManager()};
-                    }
+            @Override
+            protected KeyManager[] createKeyManagers() {
+                return new KeyManager[] {tls.keyManager()};
+            }
 
-                    @Override
-                    protected TrustManager[] createTrustManagers() {
-                        return new TrustManager[] {GridPeerVerifier.this};
-                    }
-                };
+            @Override
+            protected TrustManager[] createTrustManagers() {
+                return new TrustManager[] {GridPeerVerifier.this};
+            }
+        };
         contexts.setProtocols("TLSv1.3");
         return contexts;
     }
@@ -71,18 +70,15 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
 
     private void requireMember(PeerIdentity peer) throws CertificateException {
         if (!isMember.test(peer.id())) {
-            throw new CertificateException(
-                    "Storage " + peer.id() + " is not a member of this pool");
+            throw new CertificateException("Storage " + peer.id() + " is not a member of this pool");
         }
     }
 
     /** @param socket null where Ignite does not say who has connected */
-    private void admit(X509Certificate[] chain, @Nullable Socket socket)
-            throws CertificateException {
+    private void admit(X509Certificate[] chain, @Nullable Socket socket) throws CertificateException {
         PeerIdentity claimed = tls.verifyPeer(List.of(chain));
         if (!claimed.role().equals(PeerIdentity.STORAGE_ROLE)) {
-            String message =
-                    "Refused a certificate of role " + claimed.role() + " at a pool's port";
+            String message = "Refused a certificate of role " + claimed.role() + " at a pool's port";
             if (socket != null) {
                 // Name the address, not the certificate's owner: the key is not proven yet, and
                 // anybody can copy a certificate.
@@ -99,38 +95,32 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
     }
 
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type)
-            throws CertificateException {
+    public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
         admit(chain, null);
     }
 
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
-            throws CertificateException {
+    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
         admit(chain, socket);
     }
 
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
-            throws CertificateException {
+    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
         admit(chain, null);
     }
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type)
-            throws CertificateException {
+    public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
         admit(chain, null);
     }
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
-            throws CertificateException {
+    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
         admit(chain, socket);
     }
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
-            throws CertificateException {
+    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
         admit(chain, null);
     }
 

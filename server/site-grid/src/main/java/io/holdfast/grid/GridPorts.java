@@ -56,8 +56,7 @@ final class GridPorts implements AutoCloseable {
     }
 
     private void accept(ServerSocket listener, int ignitePort) {
-        try (ConnectionLimiter limiter =
-                ConnectionLimiter.of(listener.getLocalSocketAddress(), MAX_PENDING)) {
+        try (ConnectionLimiter limiter = ConnectionLimiter.of(listener.getLocalSocketAddress(), MAX_PENDING)) {
             while (!closed) {
                 Socket peer = track(listener.accept());
                 ConnectionLimiter.Connection connection =
@@ -76,11 +75,10 @@ final class GridPorts implements AutoCloseable {
     private void relay(Socket peer, ConnectionLimiter.Connection connection, int ignitePort) {
         Socket ignite = track(new Socket());
         // Closes the plain sockets, since closing one with TLS can block.
-        Runnable end =
-                () -> {
-                    closeQuietly(peer);
-                    closeQuietly(ignite);
-                };
+        Runnable end = () -> {
+            closeQuietly(peer);
+            closeQuietly(ignite);
+        };
         try {
             SSLSocket outer = handshake(peer, connection);
             if (connection.authenticate(PeerIdentity.of(outer.getSession()), MAX_PER_MEMBER)) {
@@ -103,8 +101,7 @@ final class GridPorts implements AutoCloseable {
         }
     }
 
-    private SSLSocket handshake(Socket peer, ConnectionLimiter.Connection connection)
-            throws IOException {
+    private SSLSocket handshake(Socket peer, ConnectionLimiter.Connection connection) throws IOException {
         CompletableFuture.delayedExecutor(MAX_HANDSHAKE_SECONDS, TimeUnit.SECONDS, Runnable::run)
                 .execute(() -> {
                     if (!connection.isAuthenticated()) {
@@ -121,13 +118,8 @@ final class GridPorts implements AutoCloseable {
     private SSLSocket withTls(Socket plain) throws IOException {
         plain.setTcpNoDelay(true);
         plain.setKeepAlive(true);
-        return (SSLSocket)
-                tls.getSocketFactory()
-                        .createSocket(
-                                plain,
-                                plain.getInetAddress().getHostAddress(),
-                                plain.getPort(),
-                                true);
+        return (SSLSocket) tls.getSocketFactory()
+                .createSocket(plain, plain.getInetAddress().getHostAddress(), plain.getPort(), true);
     }
 
     private static void copy(Socket from, Socket to) {

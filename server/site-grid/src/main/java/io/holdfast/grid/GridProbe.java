@@ -25,19 +25,15 @@ record GridProbe(SSLContext tls, String localAddress) {
 
     /** Returns, in order, the hosts that accept this member at both ports. Blocks. */
     List<String> joinableHosts(Collection<String> hosts) {
-        List<CompletableFuture<List<String>>> probes =
-                hosts.stream()
-                        .map(host ->
-                                CompletableFuture.supplyAsync(
-                                        () -> isJoinable(host) ? List.of(host) : List.<String>of(),
-                                        Thread::startVirtualThread))
-                        .toList();
+        List<CompletableFuture<List<String>>> probes = hosts.stream()
+                .map(host -> CompletableFuture.supplyAsync(
+                        () -> isJoinable(host) ? List.of(host) : List.<String>of(), Thread::startVirtualThread))
+                .toList();
         return probes.stream().flatMap(probe -> probe.join().stream()).toList();
     }
 
     private boolean isJoinable(String host) {
-        return acceptsConnection(host, ComputeGrid.PORT)
-                && acceptsConnection(host, ComputeGrid.PORT + 1);
+        return acceptsConnection(host, ComputeGrid.PORT) && acceptsConnection(host, ComputeGrid.PORT + 1);
     }
 
     private boolean acceptsConnection(String host, int port) {

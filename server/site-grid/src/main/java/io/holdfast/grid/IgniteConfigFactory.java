@@ -56,8 +56,7 @@ final class IgniteConfigFactory {
         communication.setSelectorsCount(1);
         communication.setMessageQueueLimit(1_024);
         return new IgniteConfiguration()
-                .setIgniteInstanceName(
-                        self + "@" + address.host() + "#" + INSTANCE_COUNTER.incrementAndGet())
+                .setIgniteInstanceName(self + "@" + address.host() + "#" + INSTANCE_COUNTER.incrementAndGet())
                 .setConsistentId(self)
                 .setLocalHost(address.local().getHostAddress())
                 .setAddressResolver(bound -> List.of(address.external(bound.getPort())))
@@ -85,15 +84,12 @@ final class IgniteConfigFactory {
                 .setSystemThreadPoolSize(2)
                 .setStripedPoolSize(1)
                 .setDataStreamerThreadPoolSize(1)
-                .setDataStorageConfiguration(
-                        new DataStorageConfiguration()
-                                .setSystemDataRegionConfiguration(
-                                        new SystemDataRegionConfiguration()
-                                                .setInitialSize(REGION_BYTES)
-                                                .setMaxSize(REGION_BYTES))
-                                .setDefaultDataRegionConfiguration(
-                                        new DataRegionConfiguration()
-                                                .setInitialSize(REGION_BYTES)
-                                                .setMaxSize(REGION_BYTES)));
+                .setDataStorageConfiguration(new DataStorageConfiguration()
+                        .setSystemDataRegionConfiguration(new SystemDataRegionConfiguration()
+                                .setInitialSize(REGION_BYTES)
+                                .setMaxSize(REGION_BYTES))
+                        .setDefaultDataRegionConfiguration(new DataRegionConfiguration()
+                                .setInitialSize(REGION_BYTES)
+                                .setMaxSize(REGION_BYTES)));
     }
 }

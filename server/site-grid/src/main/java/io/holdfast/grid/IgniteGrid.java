@@ -56,8 +56,7 @@ final class IgniteGrid implements ComputeGrid {
     private final Worker worker;
     private final SecurityAlarmSink alarms;
     private final CountDownLatch closed = new CountDownLatch(1);
-    private final Thread supervisor =
-            Thread.ofPlatform().name("grid").daemon().unstarted(this::supervise);
+    private final Thread supervisor = Thread.ofPlatform().name("grid").daemon().unstarted(this::supervise);
     private volatile NavigableMap<String, String> hostsByMember;
     private volatile @Nullable IgniteLifecycle lifecycle;
 
@@ -116,8 +115,7 @@ final class IgniteGrid implements ComputeGrid {
      * @return the reason why it ended
      */
     private String runNode() throws IOException {
-        GridPeerVerifier verifier =
-                new GridPeerVerifier(tls, member -> hostsByMember.containsKey(member), alarms);
+        GridPeerVerifier verifier = new GridPeerVerifier(tls, member -> hostsByMember.containsKey(member), alarms);
         AtomicReference<@Nullable String> failure = new AtomicReference<>();
         Consumer<String> failed = why -> failure.compareAndSet(null, why);
         String host = hostsByMember.getOrDefault(self, "localhost");
@@ -125,18 +123,17 @@ final class IgniteGrid implements ComputeGrid {
         SSLContext context = verifier.newContextFactory().create();
         GridProbe probe = new GridProbe(context, address.local().getHostAddress());
         try (GridPorts ports = new GridPorts(BindAddressChooser.bindHost(host), context, failed);
-                IgniteLifecycle node =
-                        new IgniteLifecycle(
-                                IgniteConfigFactory.create(
-                                        self,
-                                        address,
-                                        ports,
-                                        () -> probe.joinableHosts(otherHosts()),
-                                        Files.createDirectories(workFolder),
-                                        verifier.newContextFactory(),
-                                        failed),
-                                worker,
-                                failed)) {
+                IgniteLifecycle node = new IgniteLifecycle(
+                        IgniteConfigFactory.create(
+                                self,
+                                address,
+                                ports,
+                                () -> probe.joinableHosts(otherHosts()),
+                                Files.createDirectories(workFolder),
+                                verifier.newContextFactory(),
+                                failed),
+                        worker,
+                        failed)) {
             lifecycle = node;
             List<String> loggedMembers = List.of();
             for (int splitChecks = 0, checks = 1; sleepUnlessClosed(CHECK_INTERVAL); checks++) {
@@ -153,8 +150,7 @@ final class IgniteGrid implements ComputeGrid {
                 List<String> present = liveMembers();
                 if (present.isEmpty()) {
                     if (checks > MAX_STARTUP_CHECKS) {
-                        throw new IOException(
-                                "it has not started in " + MAX_STARTUP_CHECKS + " seconds");
+                        throw new IOException("it has not started in " + MAX_STARTUP_CHECKS + " seconds");
                     }
                     continue;
                 }
@@ -163,14 +159,10 @@ final class IgniteGrid implements ComputeGrid {
                     LOG.info("The grid has {} of {}", present, hostsByMember.keySet());
                     loggedMembers = present;
                 }
-                backoffChecks =
-                        present.containsAll(hostsByMember.keySet())
-                                ? MIN_BACKOFF_CHECKS
-                                : backoffChecks;
-                boolean split =
-                        !probe.joinableHosts(
-                                        hostsByMember.headMap(Collections.min(present)).values())
-                                .isEmpty();
+                backoffChecks = present.containsAll(hostsByMember.keySet()) ? MIN_BACKOFF_CHECKS : backoffChecks;
+                boolean split = !probe.joinableHosts(
+                                hostsByMember.headMap(Collections.min(present)).values())
+                        .isEmpty();
                 splitChecks = split ? splitChecks + 1 : 0;
                 if (splitChecks > backoffChecks) {
                     backoffChecks = Math.min(2 * backoffChecks, MAX_BACKOFF_CHECKS);
@@ -199,7 +191,8 @@ final class IgniteGrid implements ComputeGrid {
         }
     }
 
-    @Nullable Ignite ignite() {
+    @Nullable
+    Ignite ignite() {
         IgniteLifecycle now = lifecycle;
         return now == null ? null : now.node();
     }
@@ -230,8 +223,7 @@ final class IgniteGrid implements ComputeGrid {
             task.failAll(request.length + " bytes exceed the grid's message size limit");
         } else {
             // Ignite connects on the calling thread, and would block it on a stalled member.
-            Thread.startVirtualThread(
-                    () -> runTask(node, new MemberTask(kind, task), request, task));
+            Thread.startVirtualThread(() -> runTask(node, new MemberTask(kind, task), request, task));
         }
         return task;
     }

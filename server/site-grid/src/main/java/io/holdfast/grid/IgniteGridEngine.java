@@ -32,8 +32,10 @@ public final class IgniteGridEngine implements GridEngine {
             int full = Math.ceilDiv(PoolMap.PARTITIONS, names.size());
             List<Integer> owners = new ArrayList<>();
             for (List<Integer> ranked : rankings(names)) {
-                int owner =
-                        ranked.stream().filter(one -> shares[one] < full).findFirst().orElseThrow();
+                int owner = ranked.stream()
+                        .filter(one -> shares[one] < full)
+                        .findFirst()
+                        .orElseThrow();
                 shares[owner]++;
                 owners.add(owner);
             }
@@ -43,14 +45,13 @@ public final class IgniteGridEngine implements GridEngine {
 
     /** Returns, for each partition, the indexes of all names in order of preference. */
     static List<List<Integer>> rankings(List<String> names) {
-        RendezvousAffinityFunction affinity =
-                new RendezvousAffinityFunction(false, PoolMap.PARTITIONS);
-        List<ClusterNode> nodes = names.stream().sorted().<ClusterNode>map(NamedNode::new).toList();
+        RendezvousAffinityFunction affinity = new RendezvousAffinityFunction(false, PoolMap.PARTITIONS);
+        List<ClusterNode> nodes =
+                names.stream().sorted().<ClusterNode>map(NamedNode::new).toList();
         return IntStream.range(0, PoolMap.PARTITIONS)
-                .mapToObj(partition ->
-                        affinity.assignPartition(partition, nodes, nodes.size() - 1, null).stream()
-                                .map(node -> names.indexOf((String) node.consistentId()))
-                                .toList())
+                .mapToObj(partition -> affinity.assignPartition(partition, nodes, nodes.size() - 1, null).stream()
+                        .map(node -> names.indexOf((String) node.consistentId()))
+                        .toList())
                 .toList();
     }
 

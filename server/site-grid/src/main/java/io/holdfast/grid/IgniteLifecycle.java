@@ -20,17 +20,11 @@ final class IgniteLifecycle implements AutoCloseable {
     private final Thread thread;
     private volatile @Nullable Ignite node;
 
-    IgniteLifecycle(
-            IgniteConfiguration settings, ComputeGrid.Worker worker, Consumer<String> onFailure) {
-        thread =
-                Thread.ofPlatform()
-                        .name("grid-node")
-                        .daemon()
-                        .start(() -> run(settings, worker, onFailure));
+    IgniteLifecycle(IgniteConfiguration settings, ComputeGrid.Worker worker, Consumer<String> onFailure) {
+        thread = Thread.ofPlatform().name("grid-node").daemon().start(() -> run(settings, worker, onFailure));
     }
 
-    private void run(
-            IgniteConfiguration settings, ComputeGrid.Worker worker, Consumer<String> onFailure) {
+    private void run(IgniteConfiguration settings, ComputeGrid.Worker worker, Consumer<String> onFailure) {
         try (Ignite started = Ignition.start(settings)) {
             started.cluster().nodeLocalMap().put(MemberJob.WORKER_KEY, worker);
             node = started;
@@ -46,7 +40,8 @@ final class IgniteLifecycle implements AutoCloseable {
     }
 
     /** Returns the node, or null while it is starting. */
-    @Nullable Ignite node() {
+    @Nullable
+    Ignite node() {
         return node;
     }
 

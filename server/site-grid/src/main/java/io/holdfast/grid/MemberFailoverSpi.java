@@ -33,9 +33,7 @@ final class MemberFailoverSpi extends IgniteSpiAdapter implements FailoverSpi {
      * @return false if it has had too many
      */
     static boolean tryCountFailover(ComputeJobResult failed) {
-        int moves =
-                Objects.requireNonNullElse(
-                        failed.getJobContext().getAttribute(FAILOVER_COUNT_KEY), 0);
+        int moves = Objects.requireNonNullElse(failed.getJobContext().getAttribute(FAILOVER_COUNT_KEY), 0);
         failed.getJobContext().setAttribute(FAILOVER_COUNT_KEY, moves + 1);
         return moves < MAX_FAILOVERS;
     }

@@ -34,8 +34,12 @@ final class MemberJob implements ComputeJob {
     private final String kind;
     private final byte[] order;
     private transient volatile boolean cancelled;
-    @IgniteInstanceResource private transient Ignite ignite;
-    @TaskSessionResource private transient ComputeTaskSession session;
+
+    @IgniteInstanceResource
+    private transient Ignite ignite;
+
+    @TaskSessionResource
+    private transient ComputeTaskSession session;
 
     MemberJob(String member, TaskKind kind, byte[] order) {
         this.member = member;
@@ -50,12 +54,11 @@ final class MemberJob implements ComputeJob {
     @Override
     public Object execute() {
         try {
-            return member.equals(ignite.cluster().localNode().consistentId())
-                    ? runWorker()
-                    : awaitMember();
+            return member.equals(ignite.cluster().localNode().consistentId()) ? runWorker() : awaitMember();
         } catch (ExecutionException e) {
             if (!cancelled) {
-                return String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage());
+                return String.valueOf(
+                        Objects.requireNonNullElse(e.getCause(), e).getMessage());
             }
         } catch (InterruptedException e) {
             cancelled = true;
@@ -67,11 +70,9 @@ final class MemberJob implements ComputeJob {
     private Object runWorker() throws InterruptedException, ExecutionException {
         // A node is in the topology a moment before its start returns.
         for (int poll = 0; poll < MAX_POLLS; poll++) {
-            if (ignite.cluster().nodeLocalMap().get(WORKER_KEY)
-                    instanceof ComputeGrid.Worker worker) {
+            if (ignite.cluster().nodeLocalMap().get(WORKER_KEY) instanceof ComputeGrid.Worker worker) {
                 FutureTask<byte[]> work =
-                        new FutureTask<>(() ->
-                                worker.work(TaskKind.valueOf(kind), order, this::reportProgress));
+                        new FutureTask<>(() -> worker.work(TaskKind.valueOf(kind), order, this::reportProgress));
                 Thread.startVirtualThread(work);
                 return work.get();
             }

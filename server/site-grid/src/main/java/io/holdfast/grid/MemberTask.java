@@ -30,7 +30,9 @@ final class MemberTask implements ComputeTask<byte[], Boolean> {
 
     private final TaskKind kind;
     private final transient GridTask task;
-    @TaskSessionResource private transient ComputeTaskSession session;
+
+    @TaskSessionResource
+    private transient ComputeTaskSession session;
 
     MemberTask(TaskKind kind, GridTask task) {
         this.kind = kind;
@@ -38,8 +40,7 @@ final class MemberTask implements ComputeTask<byte[], Boolean> {
     }
 
     @Override
-    public Map<? extends ComputeJob, ClusterNode> map(
-            List<ClusterNode> nodes, byte @Nullable [] order) {
+    public Map<? extends ComputeJob, ClusterNode> map(List<ClusterNode> nodes, byte @Nullable [] order) {
         session.addAttributeListener(
                 (key, value) -> {
                     if (key instanceof String member
@@ -55,11 +56,7 @@ final class MemberTask implements ComputeTask<byte[], Boolean> {
                     .filter(node -> member.equals(node.consistentId()))
                     .findFirst()
                     .ifPresentOrElse(
-                            node ->
-                                    jobs.put(
-                                            new MemberJob(
-                                                    member, kind, Objects.requireNonNull(order)),
-                                            node),
+                            node -> jobs.put(new MemberJob(member, kind, Objects.requireNonNull(order)), node),
                             () -> task.fail(member, "it is not in the grid"));
         }
         return jobs;

@@ -25,8 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RelayedDiscoverySpi extends TcpDiscoverySpi {
     private static final int COMMUNICATION_PORT = ComputeGrid.PORT + 1;
-    private static final String COMMUNICATION_PREFIX =
-            TcpCommunicationSpi.class.getSimpleName() + ".";
+    private static final String COMMUNICATION_PREFIX = TcpCommunicationSpi.class.getSimpleName() + ".";
 
     private final GridPorts ports;
     private final GridAddress address;
@@ -54,16 +53,12 @@ final class RelayedDiscoverySpi extends TcpDiscoverySpi {
     @Override
     public void setNodeAttributes(Map<String, Object> attributes, IgniteProductVersion version) {
         Map<String, Object> announced = new HashMap<>(attributes);
-        Object bound =
-                announced.put(
-                        COMMUNICATION_PREFIX + TcpCommunicationSpi.ATTR_PORT, COMMUNICATION_PORT);
+        Object bound = announced.put(COMMUNICATION_PREFIX + TcpCommunicationSpi.ATTR_PORT, COMMUNICATION_PORT);
         Map.of(
                         TcpCommunicationSpi.ATTR_ADDRS, List.of(address.local().getHostAddress()),
                         TcpCommunicationSpi.ATTR_HOST_NAMES, List.of(),
-                        TcpCommunicationSpi.ATTR_EXT_ADDRS,
-                                List.of(address.external(COMMUNICATION_PORT)))
-                .forEach((name, values) ->
-                        announced.put(COMMUNICATION_PREFIX + name, new ArrayList<>(values)));
+                        TcpCommunicationSpi.ATTR_EXT_ADDRS, List.of(address.external(COMMUNICATION_PORT)))
+                .forEach((name, values) -> announced.put(COMMUNICATION_PREFIX + name, new ArrayList<>(values)));
         try {
             ports.open(COMMUNICATION_PORT, (Integer) Objects.requireNonNull(bound));
         } catch (IOException e) {
@@ -105,8 +100,7 @@ final class RelayedDiscoverySpi extends TcpDiscoverySpi {
         }
 
         @Override
-        public ServerSocket createServerSocket(int port, int backlog, InetAddress address)
-                throws IOException {
+        public ServerSocket createServerSocket(int port, int backlog, InetAddress address) throws IOException {
             return createServerSocket(port);
         }
 

@@ -66,11 +66,12 @@ class IgniteGridTest {
     private final List<String> alarms = new CopyOnWriteArrayList<>();
     private final List<String> givenUp = new CopyOnWriteArrayList<>();
     private volatile boolean finish;
-    @TempDir Path folder;
+
+    @TempDir
+    Path folder;
 
     private static CertificateAuthority issuer() {
-        return CertificateAuthority.createRoot(
-                        UUID.randomUUID(), YEAR, InstantSource.system(), new SecureRandom())
+        return CertificateAuthority.createRoot(UUID.randomUUID(), YEAR, InstantSource.system(), new SecureRandom())
                 .createMemberIssuer("local", YEAR);
     }
 
@@ -84,29 +85,22 @@ class IgniteGridTest {
 
     private ComputeGrid start(TlsMaterial tls, Map<String, String> hosts) throws Exception {
         String name = tls.identity().id();
-        ComputeGrid.Worker worker =
-                (_, order, progress) -> {
-                    String said = new String(order, UTF_8);
-                    if (said.isEmpty()) {
-                        throw new IOException("nothing was asked");
-                    }
-                    while (said.equals(LONG) && !finish) {
-                        if (!progress.report((name + " works").getBytes(UTF_8))) {
-                            givenUp.add(name);
-                            throw new IOException("given up");
-                        }
-                        LockSupport.parkNanos(100_000_000);
-                    }
-                    return (name + " heard " + said).getBytes(UTF_8);
-                };
+        ComputeGrid.Worker worker = (_, order, progress) -> {
+            String said = new String(order, UTF_8);
+            if (said.isEmpty()) {
+                throw new IOException("nothing was asked");
+            }
+            while (said.equals(LONG) && !finish) {
+                if (!progress.report((name + " works").getBytes(UTF_8))) {
+                    givenUp.add(name);
+                    throw new IOException("given up");
+                }
+                LockSupport.parkNanos(100_000_000);
+            }
+            return (name + " heard " + said).getBytes(UTF_8);
+        };
         ComputeGrid grid =
-                GridEngine.load()
-                        .start(
-                                tls,
-                                hosts,
-                                folder.resolve(name),
-                                worker,
-                                (who, _, _) -> alarms.add(who));
+                GridEngine.load().start(tls, hosts, folder.resolve(name), worker, (who, _, _) -> alarms.add(who));
         grids.add(grid);
         return grid;
     }
@@ -119,8 +113,7 @@ class IgniteGridTest {
 
     private static String result(GridTask task, String member) {
         return task.result(member)
-                .handle((said, failure) ->
-                        failure == null ? new String(said, UTF_8) : failure.getMessage())
+                .handle((said, failure) -> failure == null ? new String(said, UTF_8) : failure.getMessage())
                 .join();
     }
 
@@ -129,8 +122,7 @@ class IgniteGridTest {
     }
 
     private static String ask(ComputeGrid grid, String member, String order) {
-        return result(
-                grid.execute(TaskKind.STANDING, order.getBytes(UTF_8), List.of(member)), member);
+        return result(grid.execute(TaskKind.STANDING, order.getBytes(UTF_8), List.of(member)), member);
     }
 
     private static void await(Callable<Boolean> wish) {
@@ -141,8 +133,7 @@ class IgniteGridTest {
         await(() -> ask(grid, member, "you").equals(member + " heard you"));
     }
 
-    private static GridTask beginLong(ComputeGrid grid, TaskKind kind, String... members)
-            throws Exception {
+    private static GridTask beginLong(ComputeGrid grid, TaskKind kind, String... members) throws Exception {
         GridTask task = grid.execute(kind, LONG.getBytes(UTF_8), List.of(members));
         for (String member : members) {
             await(() -> latest(task, member).equals(member + " works"));
@@ -157,8 +148,7 @@ class IgniteGridTest {
         ComputeGrid c = start("c", Map.of("b", B, "c", C));
         awaitAnswer(b, "c");
         awaitAnswer(a, "a");
-        assertThat(ask(b, "a", "you"))
-                .contains("Storage a has not done its job: it is not in the grid");
+        assertThat(ask(b, "a", "you")).contains("Storage a has not done its job: it is not in the grid");
 
         grids.forEach(grid -> grid.setMembers(THREE));
         await(() -> a.liveMembers().size() == 3);
@@ -168,8 +158,7 @@ class IgniteGridTest {
         String much = "x".repeat(ComputeGrid.MAX_MESSAGE_BYTES - 100);
         assertThat(ask(c, "a", much).equals("a heard " + much)).isTrue();
         assertThat(ask(c, "a", "")).contains("nothing was asked");
-        assertThat(ask(c, "a", much + "x".repeat(101)))
-                .contains("exceed the grid's message size limit");
+        assertThat(ask(c, "a", much + "x".repeat(101))).contains("exceed the grid's message size limit");
         assertThat(alarms).isEmpty();
     }
 
@@ -233,12 +222,10 @@ class IgniteGridTest {
         CompletableFuture<Void> begun = new CompletableFuture<>();
         CompletableFuture<Void> released = new CompletableFuture<>();
         try {
-            var _ =
-                    stuck.compute(stuck.cluster().forLocal())
-                            .runAsync(() -> {
-                                begun.complete(null);
-                                released.join(); // ignores interrupts
-                            });
+            var _ = stuck.compute(stuck.cluster().forLocal()).runAsync(() -> {
+                begun.complete(null);
+                released.join(); // ignores interrupts
+            });
             begun.get();
             Map<String, String> withoutB = Map.of("a", A, "c", C);
             a.setMembers(withoutB);
@@ -260,17 +247,12 @@ class IgniteGridTest {
             for (int i = 0; i < 400; i++) {
                 SocketChannel stranger = SocketChannel.open();
                 strangers.add(stranger);
-                stranger.bind(new InetSocketAddress(C, 0))
-                        .connect(new InetSocketAddress(A, ComputeGrid.PORT + i % 2));
+                stranger.bind(new InetSocketAddress(C, 0)).connect(new InetSocketAddress(A, ComputeGrid.PORT + i % 2));
                 stranger.configureBlocking(false);
             }
             // A port accepts in order, so it has then decided on all strangers.
             for (int port : List.of(ComputeGrid.PORT, ComputeGrid.PORT + 1)) {
-                assertThat(
-                                getsIn(
-                                        identity("storage", "b")
-                                                .sslContext(PeerIdentity.PRODUCTION_ROLES),
-                                        port))
+                assertThat(getsIn(identity("storage", "b").sslContext(PeerIdentity.PRODUCTION_ROLES), port))
                         .isTrue();
             }
             assertThat(countOpen(strangers)).isLessThanOrEqualTo(2 * GridPorts.MAX_PENDING);
@@ -297,9 +279,7 @@ class IgniteGridTest {
         ComputeGrid a = start("a", TWO);
         start("b", TWO);
         awaitAnswer(a, "b");
-        assertThat(ports())
-                .filteredOn(p -> !before.contains(p))
-                .containsOnly(ComputeGrid.PORT, ComputeGrid.PORT + 1);
+        assertThat(ports()).filteredOn(p -> !before.contains(p)).containsOnly(ComputeGrid.PORT, ComputeGrid.PORT + 1);
 
         for (int port : List.of(ComputeGrid.PORT, ComputeGrid.PORT + 1)) {
             new ServerSocket(port, 1, InetAddress.getByName(C)).close(); // nobody has all addresses
@@ -307,31 +287,15 @@ class IgniteGridTest {
 
         SSLContext nobody = SSLContext.getInstance("TLS");
         nobody.init(
-                null,
-                new javax.net.ssl.TrustManager[] {
-                    identity("agent", "x").trustManager(Set.of("storage"))
-                },
-                null);
+                null, new javax.net.ssl.TrustManager[] {identity("agent", "x").trustManager(Set.of("storage"))}, null);
         for (int port : List.of(ComputeGrid.PORT, ComputeGrid.PORT + 1)) {
-            assertThat(
-                            getsIn(
-                                    identity("storage", "b")
-                                            .sslContext(PeerIdentity.PRODUCTION_ROLES),
-                                    port))
+            assertThat(getsIn(identity("storage", "b").sslContext(PeerIdentity.PRODUCTION_ROLES), port))
                     .isTrue();
             assertThat(getsIn(nobody, port)).as("without a certificate").isFalse();
-            assertThat(
-                            getsIn(
-                                    identity("storage", "d1")
-                                            .sslContext(PeerIdentity.PRODUCTION_ROLES),
-                                    port))
+            assertThat(getsIn(identity("storage", "d1").sslContext(PeerIdentity.PRODUCTION_ROLES), port))
                     .isFalse();
             for (String role : List.of("agent", "node", "operator", "portal", "rehearsal")) {
-                assertThat(
-                                getsIn(
-                                        identity(role, "b")
-                                                .sslContext(PeerIdentity.PRODUCTION_ROLES),
-                                        port))
+                assertThat(getsIn(identity(role, "b").sslContext(PeerIdentity.PRODUCTION_ROLES), port))
                         .as(role)
                         .isFalse();
             }
@@ -353,9 +317,7 @@ class IgniteGridTest {
     }
 
     private static boolean getsIn(SSLContext tls, int port) {
-        try (SSLSocket socket =
-                (SSLSocket)
-                        tls.getSocketFactory().createSocket(A, port, InetAddress.getByName(B), 0)) {
+        try (SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket(A, port, InetAddress.getByName(B), 0)) {
             socket.startHandshake();
             socket.setSoTimeout(3_000);
             return socket.getInputStream().read() >= 0;

@@ -14,7 +14,9 @@ class PartitionAffinityTest {
     private final PoolMap.Placer placer = new IgniteGridEngine().placer();
 
     private static List<String> nodes(int size) {
-        return IntStream.range(0, size).mapToObj(n -> "l" + (n == 0 ? 1 : n + 3)).toList();
+        return IntStream.range(0, size)
+                .mapToObj(n -> "l" + (n == 0 ? 1 : n + 3))
+                .toList();
     }
 
     private static int fullest(PoolMap.Placer placer, int size) {
@@ -44,25 +46,25 @@ class PartitionAffinityTest {
         print("Ignite's function, with even shares", placer);
         print(
                 "the same without that bound",
-                names -> IgniteGridEngine.rankings(names).stream().map(List::getFirst).toList());
+                names -> IgniteGridEngine.rankings(names).stream()
+                        .map(List::getFirst)
+                        .toList());
         print(
                 "in turn",
-                names ->
-                        IntStream.range(0, PoolMap.PARTITIONS)
-                                .mapToObj(p -> p % names.size())
-                                .toList());
+                names -> IntStream.range(0, PoolMap.PARTITIONS)
+                        .mapToObj(p -> p % names.size())
+                        .toList());
     }
 
     /** A line of the table that the decision rests on. */
     private static void print(String name, PoolMap.Placer placer) {
         StringBuilder line = new StringBuilder("| " + name + " |");
         for (int size : List.of(3, 8, 16)) {
-            line.append(
-                    String.format(
-                            Locale.ROOT,
-                            " %.2f, %d %% |",
-                            (double) fullest(placer, size) * size / PoolMap.PARTITIONS,
-                            100 * moved(placer, size) / PoolMap.PARTITIONS));
+            line.append(String.format(
+                    Locale.ROOT,
+                    " %.2f, %d %% |",
+                    (double) fullest(placer, size) * size / PoolMap.PARTITIONS,
+                    100 * moved(placer, size) / PoolMap.PARTITIONS));
         }
         System.out.println(line);
     }

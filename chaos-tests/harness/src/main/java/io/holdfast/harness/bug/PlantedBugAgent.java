@@ -20,11 +20,7 @@ public final class PlantedBugAgent implements ClassFileTransformer {
 
     @Override
     public byte @Nullable [] transform(
-            ClassLoader loader,
-            @Nullable String name,
-            Class<?> redefined,
-            ProtectionDomain domain,
-            byte[] original) {
+            ClassLoader loader, @Nullable String name, Class<?> redefined, ProtectionDomain domain, byte[] original) {
         if (name == null || !name.startsWith("io/holdfast/")) {
             return null;
         }

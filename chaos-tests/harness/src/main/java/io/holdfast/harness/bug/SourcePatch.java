@@ -24,42 +24,31 @@ record SourcePatch(String module, String file, String original, String replaceme
     static Path compile(List<SourcePatch> patches, Path folder) throws IOException {
         Path sources = Files.createDirectories(folder.resolve("patched-sources"));
         Path classes = Files.createDirectories(folder.resolve("patched-classes"));
-        List<String> arguments =
-                new ArrayList<>(
-                        List.of(
-                                "-proc:none",
-                                "-cp",
-                                System.getProperty("java.class.path"),
-                                "-parameters",
-                                "-nowarn",
-                                "-d",
-                                classes.toString()));
+        List<String> arguments = new ArrayList<>(List.of(
+                "-proc:none",
+                "-cp",
+                System.getProperty("java.class.path"),
+                "-parameters",
+                "-nowarn",
+                "-d",
+                classes.toString()));
         for (SourcePatch patch : patches) {
             arguments.add(patch.applyToCopyIn(sources).toString());
         }
         ByteArrayOutputStream errors = new ByteArrayOutputStream();
-        if (ToolProvider.getSystemJavaCompiler()
-                        .run(null, errors, errors, arguments.toArray(String[]::new))
-                != 0) {
-            throw new IOException(
-                    "The planted bug does not compile: " + errors.toString(StandardCharsets.UTF_8));
+        if (ToolProvider.getSystemJavaCompiler().run(null, errors, errors, arguments.toArray(String[]::new)) != 0) {
+            throw new IOException("The planted bug does not compile: " + errors.toString(StandardCharsets.UTF_8));
         }
         return agentJar(classes, folder.resolve("planted-bug.jar"));
     }
 
     private Path applyToCopyIn(Path folder) throws IOException {
-        Path path =
-                Path.of(
-                        System.getProperty("holdfast.sources"),
-                        module,
-                        "src/main/java/io/holdfast",
-                        file);
+        Path path = Path.of(System.getProperty("holdfast.sources"), module, "src/main/java/io/holdfast", file);
         Path copy = folder.resolve(path.getFileName());
         String source = Files.readString(Files.exists(copy) ? copy : path);
         if (!source.contains(original)) {
             throw new IOException(
-                    "The planted bug no longer fits %s, which lacks: %s Update PlantedBug."
-                            .formatted(path, original));
+                    "The planted bug no longer fits %s, which lacks: %s Update PlantedBug.".formatted(path, original));
         }
         return Files.writeString(copy, source.replace(original, replacement));
     }
@@ -70,9 +59,7 @@ record SourcePatch(String module, String file, String original, String replaceme
         manifest.getMainAttributes().putValue("Premain-Class", PlantedBugAgent.class.getName());
         String agent = PlantedBugAgent.class.getName().replace('.', '/') + ".class";
         try (var out = new JarOutputStream(Files.newOutputStream(jar), manifest);
-                var agentBytes =
-                        Objects.requireNonNull(
-                                PlantedBugAgent.class.getResourceAsStream("/" + agent));
+                var agentBytes = Objects.requireNonNull(PlantedBugAgent.class.getResourceAsStream("/" + agent));
                 Stream<Path> files = Files.walk(classes)) {
             out.putNextEntry(new JarEntry(agent));
             agentBytes.transferTo(out);

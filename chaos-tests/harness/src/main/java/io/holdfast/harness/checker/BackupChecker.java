@@ -23,14 +23,12 @@ public final class BackupChecker {
             Operation backup = set.backupsByPiece().get(piece);
             if (restore.isOk()) {
                 if (backup == null || !backup.text("content").equals(restore.text("content"))) {
-                    findings.addViolation(
-                            restore + " gave other bytes than " + backup + " had read.");
+                    findings.addViolation(restore + " gave other bytes than " + backup + " had read.");
                 } else if (restore.flag("required")) {
                     proven.add(piece);
                 }
             } else if (restore.flag("required") && !set.mayBeExpiredAt(piece, restore.end())) {
-                String problem =
-                        backup + " does not restore: " + restore + ": " + restore.text("error");
+                String problem = backup + " does not restore: " + restore + ": " + restore.text("error");
                 if (restore.outcome() == Outcome.FAILED) {
                     findings.addViolation(problem);
                 } else {
@@ -38,20 +36,18 @@ public final class BackupChecker {
                 }
             }
         }
-        set.backupsByPiece()
-                .forEach((piece, backup) -> {
-                    if (!set.mayBeExpiredAt(piece, Long.MAX_VALUE)) {
-                        if (!set.isProtectedAt(piece, Long.MAX_VALUE)) {
-                            findings.addViolation(backup + " never became DR_PROTECTED.");
-                        } else if (!proven.contains(piece)) {
-                            findings.addDoubt(backup + " has no final restore.");
-                        }
-                    }
-                });
+        set.backupsByPiece().forEach((piece, backup) -> {
+            if (!set.mayBeExpiredAt(piece, Long.MAX_VALUE)) {
+                if (!set.isProtectedAt(piece, Long.MAX_VALUE)) {
+                    findings.addViolation(backup + " never became DR_PROTECTED.");
+                } else if (!proven.contains(piece)) {
+                    findings.addDoubt(backup + " has no final restore.");
+                }
+            }
+        });
         List<Operation> verifications = Operation.successful(history, OperationType.VERIFY);
-        verifications.forEach(verify ->
-                verify.list("problems")
-                        .forEach(problem -> findings.addViolation(verify + ": " + problem)));
+        verifications.forEach(
+                verify -> verify.list("problems").forEach(problem -> findings.addViolation(verify + ": " + problem)));
         findings.requireEvidence(verifications, "verification of the stores");
         findings.requireEvidence(List.copyOf(proven), "final restore");
         return findings.toResult(
@@ -59,6 +55,7 @@ public final class BackupChecker {
                 "%d backups, %d restores compared"
                         .formatted(
                                 set.backupsByPiece().size(),
-                                Operation.successful(history, OperationType.RESTORE).size()));
+                                Operation.successful(history, OperationType.RESTORE)
+                                        .size()));
     }
 }

@@ -15,8 +15,7 @@ final class BackupSet {
     private final Map<String, Long> expiredAt = new HashMap<>();
 
     BackupSet(List<Operation> history) {
-        Operation.successful(history, OperationType.BACKUP)
-                .forEach(op -> backupsByPiece.put(op.text("piece"), op));
+        Operation.successful(history, OperationType.BACKUP).forEach(op -> backupsByPiece.put(op.text("piece"), op));
         for (Operation list : Operation.successful(history, OperationType.LIST_PROTECTED)) {
             list.list("pieces").forEach(piece -> protectedAt.merge(piece, list.end(), Math::min));
         }

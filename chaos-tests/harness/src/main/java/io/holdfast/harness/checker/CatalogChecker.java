@@ -27,50 +27,39 @@ public final class CatalogChecker {
             boolean refilling = completeAt.getOrDefault(read.node(), 0L) < wiped;
             if (set.backupsByPiece().entrySet().stream()
                     .filter(backup ->
-                            backup.getValue().start() < wiped
-                                    || set.isProtectedAt(backup.getKey(), read.start()))
+                            backup.getValue().start() < wiped || set.isProtectedAt(backup.getKey(), read.start()))
                     .map(Map.Entry::getKey)
-                    .allMatch(piece ->
-                            sizes.containsKey(piece) || set.mayBeExpiredAt(piece, read.end()))) {
+                    .allMatch(piece -> sizes.containsKey(piece) || set.mayBeExpiredAt(piece, read.end()))) {
                 completeAt.put(read.node(), read.start());
             }
-            set.backupsByPiece()
-                    .forEach((piece, backup) -> {
-                        String size = sizes.get(piece);
-                        if (size != null && !size.equals(backup.text("bytes"))) {
-                            findings.addViolation(
-                                    "%s has %s bytes for %s, not %s."
-                                            .formatted(read, size, backup, backup.text("bytes")));
-                        }
-                        boolean due =
-                                read.flag("last")
-                                        || (!refilling && set.isProtectedAt(piece, read.start()));
-                        if (size == null && due && !set.mayBeExpiredAt(piece, read.end())) {
-                            findings.addViolation(
-                                    "%s of site %s lacks %s."
-                                            .formatted(read, read.text("site"), backup));
-                        }
-                    });
+            set.backupsByPiece().forEach((piece, backup) -> {
+                String size = sizes.get(piece);
+                if (size != null && !size.equals(backup.text("bytes"))) {
+                    findings.addViolation(
+                            "%s has %s bytes for %s, not %s.".formatted(read, size, backup, backup.text("bytes")));
+                }
+                boolean due = read.flag("last") || (!refilling && set.isProtectedAt(piece, read.start()));
+                if (size == null && due && !set.mayBeExpiredAt(piece, read.end())) {
+                    findings.addViolation("%s of site %s lacks %s.".formatted(read, read.text("site"), backup));
+                }
+            });
             if (read.flag("last")) {
                 last.put(read.text("site"), sizes);
             }
         }
-        List<String> sums =
-                last.entrySet().stream()
-                        .map(site ->
-                                "%s has %d rows of %d bytes"
-                                        .formatted(
-                                                site.getKey(),
-                                                site.getValue().size(),
-                                                site.getValue().values().stream()
-                                                        .mapToLong(Long::parseLong)
-                                                        .sum()))
-                        .toList();
+        List<String> sums = last.entrySet().stream()
+                .map(site -> "%s has %d rows of %d bytes"
+                        .formatted(
+                                site.getKey(),
+                                site.getValue().size(),
+                                site.getValue().values().stream()
+                                        .mapToLong(Long::parseLong)
+                                        .sum()))
+                .toList();
         if (last.size() < 2) {
             findings.addDoubt("The history has no final read of both catalogs.");
         } else if (last.values().stream().distinct().count() > 1) {
-            findings.addViolation(
-                    "The catalogs end with different rows: " + String.join(", ", sums) + ".");
+            findings.addViolation("The catalogs end with different rows: " + String.join(", ", sums) + ".");
         }
         findings.requireEvidence(List.copyOf(set.backupsByPiece().keySet()), "acknowledged backup");
         return findings.toResult("catalog", reads.size() + " reads; " + String.join(", ", sums));
@@ -79,10 +68,9 @@ public final class CatalogChecker {
     /** Returns when the last wipe of the read's node ended; 0 if there was none. */
     private static long wipedAt(List<Operation> history, Operation read) {
         return Operation.ofType(history, OperationType.FAULT).stream()
-                .filter(op ->
-                        op.text("fault").equals("wipe")
-                                && op.list("machines").contains(read.node())
-                                && op.start() < read.end())
+                .filter(op -> op.text("fault").equals("wipe")
+                        && op.list("machines").contains(read.node())
+                        && op.start() < read.end())
                 .mapToLong(Operation::end)
                 .max()
                 .orElse(0);

@@ -38,8 +38,7 @@ public record CheckResult(String name, Verdict verdict, String summary, List<Str
             if (!violations.isEmpty()) {
                 return new CheckResult(name, Verdict.INVALID, summary, violations);
             }
-            return new CheckResult(
-                    name, doubts.isEmpty() ? Verdict.VALID : Verdict.UNKNOWN, summary, doubts);
+            return new CheckResult(name, doubts.isEmpty() ? Verdict.VALID : Verdict.UNKNOWN, summary, doubts);
         }
     }
 }

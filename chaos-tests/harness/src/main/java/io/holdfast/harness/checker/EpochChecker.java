@@ -23,10 +23,9 @@ public final class EpochChecker {
     public static CheckResult check(List<Operation> history) {
         CheckResult.Findings findings = new CheckResult.Findings();
         List<Operation> healths = Operation.successful(history, OperationType.HEALTH);
-        List<Operation> active =
-                healths.stream()
-                        .filter(op -> isActive(op) && isEpochOfOwnSite(op) && op.flag("writable"))
-                        .toList();
+        List<Operation> active = healths.stream()
+                .filter(op -> isActive(op) && isEpochOfOwnSite(op) && op.flag("writable"))
+                .toList();
         List<Operation> writes = Operation.successful(history, OperationType.WRITE);
         findings.requireEvidence(writes, "acknowledged write");
 
@@ -34,9 +33,7 @@ public final class EpochChecker {
         for (Operation health : healths) {
             Operation before = newest.put(health.node(), health);
             if (before != null && epoch(health).compareTo(epoch(before)) < 0) {
-                findings.addViolation(
-                        "%s is in epoch %s, after %s."
-                                .formatted(health, epoch(health), epoch(before)));
+                findings.addViolation("%s is in epoch %s, after %s.".formatted(health, epoch(health), epoch(before)));
             }
         }
 
@@ -44,23 +41,19 @@ public final class EpochChecker {
         active.forEach(health -> activeSince.merge(epoch(health), health.end(), Math::min));
         checkSteppingDown(healths, findings);
 
-        Set<String> forced =
-                Operation.ofType(history, OperationType.FAILOVER).stream()
-                        .filter(op -> op.flag("alive"))
-                        .map(op -> op.text("fromEpoch"))
-                        .collect(Collectors.toSet());
-        for (List<Operation> acts :
-                List.of(active, writes, Operation.successful(history, OperationType.BACKUP))) {
+        Set<String> forced = Operation.ofType(history, OperationType.FAILOVER).stream()
+                .filter(op -> op.flag("alive"))
+                .map(op -> op.text("fromEpoch"))
+                .collect(Collectors.toSet());
+        for (List<Operation> acts : List.of(active, writes, Operation.successful(history, OperationType.BACKUP))) {
             for (Operation act : acts) {
                 boolean stale =
-                        activeSince.tailMap(epoch(act), false).values().stream()
-                                .anyMatch(since -> since < act.start());
+                        activeSince.tailMap(epoch(act), false).values().stream().anyMatch(since -> since < act.start());
                 if (stale
                         && (!forced.contains(act.text("epoch"))
                                 || act.text("level").equals("PROTECTED"))) {
                     findings.addViolation(
-                            "%s is of epoch %s, and began after a higher one was active."
-                                    .formatted(act, epoch(act)));
+                            "%s is of epoch %s, and began after a higher one was active.".formatted(act, epoch(act)));
                 }
             }
         }
@@ -72,15 +65,12 @@ public final class EpochChecker {
                     .equals(write.text("lineage"))) {
                 findings.addViolation(write + " is in a second log of epoch " + epoch(write) + ".");
             }
-            Operation other =
-                    entries.put(write.text("lineage") + " " + write.number("index"), write);
+            Operation other = entries.put(write.text("lineage") + " " + write.number("index"), write);
             if (other != null) {
-                findings.addViolation(
-                        write + " and " + other + " were acknowledged as the same log entry.");
+                findings.addViolation(write + " and " + other + " were acknowledged as the same log entry.");
             }
         }
-        return findings.toResult(
-                "epochs", healths.size() + " observations in " + activeSince.size() + " epochs");
+        return findings.toResult("epochs", healths.size() + " observations in " + activeSince.size() + " epochs");
     }
 
     /**
@@ -94,9 +84,8 @@ public final class EpochChecker {
                 since.remove(health.node());
             } else if (health.start() - since.computeIfAbsent(health.node(), _ -> health.end())
                     > MAX_STEP_DOWN_MICROS) {
-                findings.addViolation(
-                        "%s still shows site %s active in epoch %s."
-                                .formatted(health, health.text("site"), epoch(health)));
+                findings.addViolation("%s still shows site %s active in epoch %s."
+                        .formatted(health, health.text("site"), epoch(health)));
             }
         }
     }

@@ -13,24 +13,18 @@ public final class FencingChecker {
         List<Operation> answered = Operation.successful(history, OperationType.STALE_ORDER);
         for (Operation order : answered) {
             if (order.flag("accepted")) {
-                findings.addViolation(
-                        "%s: %s of epoch %s passed, although the node obeys %s."
-                                .formatted(
-                                        order,
-                                        order.text("call"),
-                                        order.text("epoch"),
-                                        order.text("obeyed")));
+                findings.addViolation("%s: %s of epoch %s passed, although the node obeys %s."
+                        .formatted(order, order.text("call"), order.text("epoch"), order.text("obeyed")));
             }
         }
         Operation.ofType(history, OperationType.STALE_ORDER).stream()
                 .map(order -> order.text("call"))
                 .distinct()
-                .forEach(call ->
-                        findings.requireEvidence(
-                                answered.stream()
-                                        .filter(order -> order.text("call").equals(call))
-                                        .toList(),
-                                "answer to a stale " + call));
+                .forEach(call -> findings.requireEvidence(
+                        answered.stream()
+                                .filter(order -> order.text("call").equals(call))
+                                .toList(),
+                        "answer to a stale " + call));
         findings.requireEvidence(answered, "stale order");
         return findings.toResult("fencing", answered.size() + " stale orders answered");
     }

@@ -17,9 +17,9 @@ import java.util.stream.Stream;
  * list nothing else, and no PROTECTED write may be dropped.
  */
 public final class ForkChecker {
-    private static final Comparator<Operation> LOG_ORDER =
-            Comparator.comparing((Operation write) -> Epoch.parse(write.text("epoch")))
-                    .thenComparingLong(write -> write.number("index"));
+    private static final Comparator<Operation> LOG_ORDER = Comparator.comparing(
+                    (Operation write) -> Epoch.parse(write.text("epoch")))
+            .thenComparingLong(write -> write.number("index"));
 
     private ForkChecker() {}
 
@@ -32,20 +32,13 @@ public final class ForkChecker {
         findings.requireEvidence(acknowledged, "acknowledged write");
         for (Operation write : acknowledged) {
             if (writes.isBeyondFork(write) && !writes.isDropped(write)) {
-                findings.addViolation(
-                        write + " was acknowledged as PROTECTED, and a failover left it behind.");
+                findings.addViolation(write + " was acknowledged as PROTECTED, and a failover left it behind.");
             }
         }
         for (Operation report : reports) {
             Map<String, String> theirs = report.map("theirs");
             byKey.forEach((key, ops) ->
-                    checkReported(
-                            key,
-                            ops,
-                            report,
-                            Optional.ofNullable(theirs.get(key)),
-                            writes,
-                            findings));
+                    checkReported(key, ops, report, Optional.ofNullable(theirs.get(key)), writes, findings));
         }
         Optional<Operation> last = writes.finalRead(findings);
         if (last.isPresent()) {
@@ -53,14 +46,14 @@ public final class ForkChecker {
             byKey.forEach((key, ops) -> {
                 Optional<Operation> newest = ops.stream().filter(writes::isKept).max(LOG_ORDER);
                 String value = values.getOrDefault(key, "");
-                if (!value.equals(valueOf(newest)) && !valuesOfUnknownWrites(ops).contains(value)) {
-                    findings.addViolation(
-                            "Resource %s ends as '%s', not as '%s'%s."
-                                    .formatted(
-                                            key,
-                                            value,
-                                            valueOf(newest),
-                                            newest.map(write -> " of " + write).orElse("")));
+                if (!value.equals(valueOf(newest))
+                        && !valuesOfUnknownWrites(ops).contains(value)) {
+                    findings.addViolation("Resource %s ends as '%s', not as '%s'%s."
+                            .formatted(
+                                    key,
+                                    value,
+                                    valueOf(newest),
+                                    newest.map(write -> " of " + write).orElse("")));
                 }
             });
         }
@@ -80,38 +73,28 @@ public final class ForkChecker {
             Optional<String> reported,
             ResourceWrites writes,
             CheckResult.Findings findings) {
-        Optional<Operation> newest =
-                ops.stream()
-                        .filter(write ->
-                                writes.isBeyondFork(write)
-                                        && write.text("lineage").equals(report.text("lineage")))
-                        .max(LOG_ORDER);
-        Set<String> possible =
-                Stream.concat(
-                                newest.stream().map(write -> write.text("value")),
-                                valuesOfUnknownWrites(ops).stream())
-                        .collect(Collectors.toSet());
+        Optional<Operation> newest = ops.stream()
+                .filter(write ->
+                        writes.isBeyondFork(write) && write.text("lineage").equals(report.text("lineage")))
+                .max(LOG_ORDER);
+        Set<String> possible = Stream.concat(
+                        newest.stream().map(write -> write.text("value")), valuesOfUnknownWrites(ops).stream())
+                .collect(Collectors.toSet());
         if (reported.isPresent()) {
             if (!possible.contains(reported.get())) {
-                findings.addViolation(
-                        "%s shows %s as '%s', which the old site did not end with."
-                                .formatted(report, key, reported.get()));
+                findings.addViolation("%s shows %s as '%s', which the old site did not end with."
+                        .formatted(report, key, reported.get()));
             }
-        } else if (newest.isPresent()
-                && !(possible.contains("") && mayBeAbsentAtFork(ops, newest.get(), writes))) {
-            findings.addViolation(
-                    report + " lacks " + key + ", although " + newest.get() + " was dropped.");
+        } else if (newest.isPresent() && !(possible.contains("") && mayBeAbsentAtFork(ops, newest.get(), writes))) {
+            findings.addViolation(report + " lacks " + key + ", although " + newest.get() + " was dropped.");
         }
     }
 
     /** A resource that was made and deleted after the logs diverged has not changed, and needs no line in the report. */
-    private static boolean mayBeAbsentAtFork(
-            List<Operation> ops, Operation dropped, ResourceWrites writes) {
-        Optional<Operation> base =
-                ops.stream()
-                        .filter(write ->
-                                writes.isKept(write) && LOG_ORDER.compare(write, dropped) < 0)
-                        .max(LOG_ORDER);
+    private static boolean mayBeAbsentAtFork(List<Operation> ops, Operation dropped, ResourceWrites writes) {
+        Optional<Operation> base = ops.stream()
+                .filter(write -> writes.isKept(write) && LOG_ORDER.compare(write, dropped) < 0)
+                .max(LOG_ORDER);
         return valueOf(base).isEmpty() || valuesOfUnknownWrites(ops).contains("");
     }
 

@@ -28,16 +28,12 @@ public final class GcChecker {
         Map<String, Fossils> stores = new HashMap<>();
         long deleted = 0;
         for (Operation run : Operation.successful(history, OperationType.GC_RUN)) {
-            Fossils fossils =
-                    stores.computeIfAbsent(
-                            run.text("store") + " " + run.text("epoch"), _ -> new Fossils());
+            Fossils fossils = stores.computeIfAbsent(run.text("store") + " " + run.text("epoch"), _ -> new Fossils());
             long frames = run.number("frames");
             if (run.text("work").equals("SWEEP")) {
                 if (frames > fossils.markedTwice) {
-                    findings.addViolation(
-                            "%s deleted %d frames of store %s, but only %d had been marked twice."
-                                    .formatted(
-                                            run, frames, run.text("store"), fossils.markedTwice));
+                    findings.addViolation("%s deleted %d frames of store %s, but only %d had been marked twice."
+                            .formatted(run, frames, run.text("store"), fossils.markedTwice));
                 }
                 fossils.markedTwice = Math.max(0, fossils.markedTwice - frames);
                 deleted += frames;

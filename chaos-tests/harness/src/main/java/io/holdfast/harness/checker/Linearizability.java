@@ -31,8 +31,7 @@ final class Linearizability {
     /** Returns UNKNOWN after {@code limit} configurations. */
     static <S> Verdict check(S initial, List<Call<S>> calls, int limit) {
         Set<Configuration<S>> seen = new HashSet<>();
-        Deque<Configuration<S>> open =
-                new ArrayDeque<>(List.of(new Configuration<>(new BitSet(), initial)));
+        Deque<Configuration<S>> open = new ArrayDeque<>(List.of(new Configuration<>(new BitSet(), initial)));
         while (!open.isEmpty()) {
             if (seen.size() > limit) {
                 return Verdict.UNKNOWN;
@@ -52,10 +51,7 @@ final class Linearizability {
                     i < calls.size();
                     i = now.done().nextClearBit(i + 1)) {
                 Call<S> call = calls.get(i);
-                Optional<S> state =
-                        call.start() <= deadline
-                                ? call.step().apply(now.state())
-                                : Optional.empty();
+                Optional<S> state = call.start() <= deadline ? call.step().apply(now.state()) : Optional.empty();
                 if (state.isPresent()) {
                     BitSet done = (BitSet) now.done().clone();
                     done.set(i);

@@ -20,12 +20,10 @@ public final class RecoveryChecker {
             if (one.writeRto().orElse(Double.MAX_VALUE) > limit
                     || one.restoreRto().orElse(Double.MAX_VALUE) > limit) {
                 findings.addViolation(
-                        "No write, or no restore, succeeded within a minute of the end of %s."
-                                .formatted(one.fault()));
+                        "No write, or no restore, succeeded within a minute of the end of %s.".formatted(one.fault()));
             }
         }
-        findings.requireEvidence(
-                Operation.successful(history, OperationType.WRITE), "acknowledged write");
+        findings.requireEvidence(Operation.successful(history, OperationType.WRITE), "acknowledged write");
         return findings.toResult(
                 "recovery",
                 "longest RTO %.1f s for a write, %.1f s for a restore; longest RPO %.1f s"
@@ -46,8 +44,10 @@ public final class RecoveryChecker {
         return deadline;
     }
 
-    private static double maxSeconds(
-            List<RecoveryTimes> times, Function<RecoveryTimes, OptionalDouble> metric) {
-        return times.stream().flatMapToDouble(one -> metric.apply(one).stream()).max().orElse(0);
+    private static double maxSeconds(List<RecoveryTimes> times, Function<RecoveryTimes, OptionalDouble> metric) {
+        return times.stream()
+                .flatMapToDouble(one -> metric.apply(one).stream())
+                .max()
+                .orElse(0);
     }
 }

@@ -15,11 +15,7 @@ import java.util.OptionalDouble;
  *     site would have cost
  */
 public record RecoveryTimes(
-        Operation fault,
-        OptionalDouble writeRto,
-        OptionalDouble restoreRto,
-        OptionalDouble backupRto,
-        double rpo) {
+        Operation fault, OptionalDouble writeRto, OptionalDouble restoreRto, OptionalDouble backupRto, double rpo) {
     /** Returns the recovery times of each fault in the history. */
     public static List<RecoveryTimes> of(List<Operation> history) {
         List<Operation> faults = Operation.successful(history, OperationType.FAULT);
@@ -28,22 +24,19 @@ public record RecoveryTimes(
         List<Operation> backups = Operation.successful(history, OperationType.BACKUP);
         return faults.stream()
                 .map(fault -> {
-                    long next =
-                            faults.stream()
-                                    .mapToLong(Operation::start)
-                                    .filter(start -> start > fault.end())
-                                    .min()
-                                    .orElse(Long.MAX_VALUE);
+                    long next = faults.stream()
+                            .mapToLong(Operation::start)
+                            .filter(start -> start > fault.end())
+                            .min()
+                            .orElse(Long.MAX_VALUE);
                     return new RecoveryTimes(
                             fault,
                             secondsToFirstSuccess(writes, fault),
                             secondsToFirstSuccess(restores, fault),
                             secondsToFirstSuccess(backups, fault),
-                            longestUnprotectedSeconds(
-                                    writes.stream()
-                                            .filter(op ->
-                                                    op.end() >= fault.start() && op.start() < next)
-                                            .toList()));
+                            longestUnprotectedSeconds(writes.stream()
+                                    .filter(op -> op.end() >= fault.start() && op.start() < next)
+                                    .toList()));
                 })
                 .toList();
     }

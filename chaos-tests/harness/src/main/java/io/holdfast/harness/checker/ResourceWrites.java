@@ -29,9 +29,7 @@ final class ResourceWrites {
     Map<String, List<Operation>> byKey(OperationType type, String clientPrefix) {
         return Operation.ofType(history, type).stream()
                 .filter(op -> op.client().startsWith(clientPrefix))
-                .collect(
-                        Collectors.groupingBy(
-                                op -> op.text("key"), TreeMap::new, Collectors.toList()));
+                .collect(Collectors.groupingBy(op -> op.text("key"), TreeMap::new, Collectors.toList()));
     }
 
     boolean hasForks() {
@@ -41,8 +39,7 @@ final class ResourceWrites {
     /** Whether the write was acknowledged after the sites' logs diverged, PROTECTED or not. */
     boolean isBeyondFork(Operation write) {
         return write.isOk()
-                && write.number("index")
-                        > forkIndexByLineage.getOrDefault(write.text("lineage"), Long.MAX_VALUE);
+                && write.number("index") > forkIndexByLineage.getOrDefault(write.text("lineage"), Long.MAX_VALUE);
     }
 
     /** Whether the write was acknowledged as UNPROTECTED and legitimately dropped by a failover. */

@@ -31,28 +31,21 @@ public final class RunChecker {
     public static CheckResult checkLiveness(List<Operation> history) {
         CheckResult.Findings findings = new CheckResult.Findings();
         List<Operation> recoveries = Operation.ofType(history, OperationType.RECOVER);
-        for (OperationType type :
-                List.of(
-                        OperationType.RECOVER,
-                        OperationType.FAILOVER,
-                        OperationType.SWITCHOVER,
-                        OperationType.RECONCILE)) {
+        for (OperationType type : List.of(
+                OperationType.RECOVER, OperationType.FAILOVER, OperationType.SWITCHOVER, OperationType.RECONCILE)) {
             Operation.ofType(history, type).stream()
                     .filter(op -> op.outcome() != Outcome.OK)
                     .forEach(op -> findings.addViolation(op + ": " + op.text("error")));
         }
         List<Operation> exits = Operation.ofType(history, OperationType.EXIT);
         for (Operation exit : exits) {
-            if (Operation.ofType(history, OperationType.FAULT).stream()
-                    .noneMatch(fault -> explainsExit(fault, exit))) {
+            if (Operation.ofType(history, OperationType.FAULT).stream().noneMatch(fault -> explainsExit(fault, exit))) {
                 findings.addViolation(
-                        "%s with code %s; see logs/%s."
-                                .formatted(exit, exit.number("code"), exit.text("log")));
+                        "%s with code %s; see logs/%s.".formatted(exit, exit.number("code"), exit.text("log")));
             }
         }
         findings.requireEvidence(recoveries, "recovery");
-        return findings.toResult(
-                "liveness", recoveries.size() + " recoveries, " + exits.size() + " exits");
+        return findings.toResult("liveness", recoveries.size() + " recoveries, " + exits.size() + " exits");
     }
 
     private static boolean explainsExit(Operation fault, Operation exit) {

@@ -31,8 +31,7 @@ public final class Await {
                 return attempt.get();
             } catch (OperationFailed | CliDriver.CommandFailed | ApiException | RemoteException e) {
                 if (System.nanoTime() > end) {
-                    throw OperationFailed.indeterminate(
-                            "after " + timeout.toSeconds() + " s: " + e.getMessage());
+                    throw OperationFailed.indeterminate("after " + timeout.toSeconds() + " s: " + e.getMessage());
                 }
             }
             Thread.sleep(RETRY_INTERVAL);
@@ -49,11 +48,9 @@ public final class Await {
     /** Waits until the condition holds; after the timeout, fails with this message. */
     public static void until(Duration timeout, Attempt<Boolean> condition, String message)
             throws OperationFailed, IOException, InterruptedException {
-        untilSuccess(
-                timeout,
-                () -> {
-                    require(condition.get(), message);
-                    return true;
-                });
+        untilSuccess(timeout, () -> {
+            require(condition.get(), message);
+            return true;
+        });
     }
 }

@@ -58,8 +58,7 @@ public final class BackupClient {
     }
 
     /** Backs up a folder without subfolders. After an unknown outcome, a job may still read it. */
-    public Operation backUp(String client, Path source)
-            throws OperationFailed, IOException, InterruptedException {
+    public Operation backUp(String client, Path source) throws OperationFailed, IOException, InterruptedException {
         return backUp(client, ClusterUnderTest.CLIENT, source);
     }
 
@@ -70,13 +69,9 @@ public final class BackupClient {
         for (Path file : listFiles(source)) {
             bytes += Files.size(file);
         }
-        Operation op =
-                history.invoke(
-                                client,
-                                OperationType.BACKUP,
-                                node,
-                                Map.of("content", hashFolder(source), "bytes", bytes))
-                        .perform(JOB_TIMEOUT, () -> backUpAt(node, machine, source));
+        Operation op = history.invoke(
+                        client, OperationType.BACKUP, node, Map.of("content", hashFolder(source), "bytes", bytes))
+                .perform(JOB_TIMEOUT, () -> backUpAt(node, machine, source));
         if (op.isOk()) {
             machineByPiece.put(op.text("piece"), machine);
             liveBackups.add(op.text("piece"));
@@ -93,8 +88,7 @@ public final class BackupClient {
             // cancelled may complete at the old site.
             throw OperationFailed.indeterminate(job.state() + ": " + job.message());
         }
-        return Map.of(
-                "piece", Objects.requireNonNull(job.piece()).toString(), "epoch", job.epoch());
+        return Map.of("piece", Objects.requireNonNull(job.piece()).toString(), "epoch", job.epoch());
     }
 
     /** Backs up one new file of random bytes, and returns the piece once it is DR_PROTECTED. */
@@ -108,34 +102,28 @@ public final class BackupClient {
     }
 
     /** Backs up and restores the client without a stand-in. Its backup is then expired, since a later site loss suspends that client. */
-    public void requireSurvivorServed(String client)
-            throws OperationFailed, IOException, InterruptedException {
+    public void requireSurvivorServed(String client) throws OperationFailed, IOException, InterruptedException {
         Path source = newFolder();
         TreeMutator.writeRandom(source.resolve("file"), 100_000, liveBackups.size());
         String piece = requireBackup(client, ClusterUnderTest.SURVIVOR_CLIENT, source);
-        Await.require(
-                requireRestores(client, List.of(piece)), "the surviving client was not restored");
-        Await.require(
-                expire(client, piece).outcome() != Outcome.FAILED, "its backup was not expired");
+        Await.require(requireRestores(client, List.of(piece)), "the surviving client was not restored");
+        Await.require(expire(client, piece).outcome() != Outcome.FAILED, "its backup was not expired");
     }
 
     private String requireBackup(String client, String machine, Path source)
             throws OperationFailed, IOException, InterruptedException {
-        return Await.untilSuccess(
-                SiteOperator.RECOVERY_TIMEOUT,
-                () -> {
-                    Operation backup = backUp(client, machine, source);
-                    Await.require(backup.isOk(), backup.text("error"));
-                    return backup.text("piece");
-                });
+        return Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, () -> {
+            Operation backup = backUp(client, machine, source);
+            Await.require(backup.isOk(), backup.text("error"));
+            return backup.text("piece");
+        });
     }
 
     /** Records the backups that are newly shown as DR_PROTECTED. */
     public void listProtected(String client) throws OperationFailed, InterruptedException {
         String node = monitor.activeNode();
-        Operation list =
-                history.invoke(client, OperationType.LIST_PROTECTED, node, Map.of())
-                        .perform(CALL_TIMEOUT, () -> Map.of("pieces", newlyProtected(node)));
+        Operation list = history.invoke(client, OperationType.LIST_PROTECTED, node, Map.of())
+                .perform(CALL_TIMEOUT, () -> Map.of("pieces", newlyProtected(node)));
         protectedBackups.addAll(list.list("pieces"));
     }
 
@@ -154,15 +142,11 @@ public final class BackupClient {
     /** Waits until these backups are shown as DR_PROTECTED. */
     public void awaitProtected(String client, Set<String> pieces)
             throws OperationFailed, IOException, InterruptedException {
-        Await.untilSuccess(
-                PROTECTION_TIMEOUT,
-                () -> {
-                    listProtected(client);
-                    Await.require(
-                            protectedBackups.containsAll(pieces),
-                            "not all backups are DR_PROTECTED");
-                    return true;
-                });
+        Await.untilSuccess(PROTECTION_TIMEOUT, () -> {
+            listProtected(client);
+            Await.require(protectedBackups.containsAll(pieces), "not all backups are DR_PROTECTED");
+            return true;
+        });
     }
 
     /** The acknowledged backups that no client has begun to expire. */
@@ -176,8 +160,7 @@ public final class BackupClient {
     }
 
     /** Attempts a restore, which is allowed to fail under a fault. */
-    public Operation restore(String client, String piece)
-            throws OperationFailed, InterruptedException {
+    public Operation restore(String client, String piece) throws OperationFailed, InterruptedException {
         String node = monitor.activeNode();
         return history.invoke(client, OperationType.RESTORE, node, Map.of("piece", piece))
                 .perform(JOB_TIMEOUT, () -> restoreAt(node, piece));
@@ -186,15 +169,8 @@ public final class BackupClient {
     /** Restores backups that must be restorable now, and returns false at the first that is not. */
     public boolean requireRestores(String client, List<String> pieces) throws InterruptedException {
         for (String piece : pieces) {
-            Operation op =
-                    history.invoke(
-                                    client,
-                                    OperationType.RESTORE,
-                                    "",
-                                    Map.of("piece", piece, "required", true))
-                            .perform(
-                                    SiteOperator.OPERATION_TIMEOUT,
-                                    () -> restoreWithRetries(piece));
+            Operation op = history.invoke(client, OperationType.RESTORE, "", Map.of("piece", piece, "required", true))
+                    .perform(SiteOperator.OPERATION_TIMEOUT, () -> restoreWithRetries(piece));
             if (!op.isOk() && liveBackups.contains(piece)) {
                 return false;
             }
@@ -206,9 +182,7 @@ public final class BackupClient {
             throws OperationFailed, IOException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
             try {
-                return restoreAt(
-                        Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, monitor::activeNode),
-                        piece);
+                return restoreAt(Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, monitor::activeNode), piece);
             } catch (OperationFailed | ApiException e) {
                 if (attempt == REQUIRED_RESTORE_ATTEMPTS || !liveBackups.contains(piece)) {
                     throw OperationFailed.definite(String.valueOf(e.getMessage()));
@@ -221,18 +195,17 @@ public final class BackupClient {
     private Map<String, Object> restoreAt(String node, String piece)
             throws OperationFailed, IOException, InterruptedException {
         Path target = workFolder.resolve("restored-" + UUID.randomUUID());
-        var request =
-                new Requests.Restore(
-                        UUID.fromString(piece),
-                        Objects.requireNonNull(machineByPiece.get(piece)),
-                        target.toString(),
-                        null,
-                        List.of(),
-                        null,
-                        false,
-                        false,
-                        null,
-                        null);
+        var request = new Requests.Restore(
+                UUID.fromString(piece),
+                Objects.requireNonNull(machineByPiece.get(piece)),
+                target.toString(),
+                null,
+                List.of(),
+                null,
+                false,
+                false,
+                null,
+                null);
         JobView job = awaitEnd(cluster.api(node).startRestore(request));
         Await.require(job.state() == JobView.State.COMPLETE, job.state() + ": " + job.message());
         if (!Files.isDirectory(target)) {
@@ -243,30 +216,22 @@ public final class BackupClient {
         return Map.of("content", content);
     }
 
-    private JobView awaitEnd(JobView started)
-            throws OperationFailed, IOException, InterruptedException {
-        return Await.untilSuccess(
-                SiteOperator.RECOVERY_TIMEOUT,
-                () -> {
-                    JobView job = cluster.api(monitor.activeNode()).job(started.id());
-                    Await.require(
-                            job.state() != JobView.State.OPEN, "job " + job.id() + " is open");
-                    return job;
-                });
+    private JobView awaitEnd(JobView started) throws OperationFailed, IOException, InterruptedException {
+        return Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, () -> {
+            JobView job = cluster.api(monitor.activeNode()).job(started.id());
+            Await.require(job.state() != JobView.State.OPEN, "job " + job.id() + " is open");
+            return job;
+        });
     }
 
-    public Operation expire(String client, String piece)
-            throws OperationFailed, InterruptedException {
+    public Operation expire(String client, String piece) throws OperationFailed, InterruptedException {
         String node = monitor.activeNode();
-        History.Pending pending =
-                history.invoke(client, OperationType.EXPIRE, node, Map.of("piece", piece));
+        History.Pending pending = history.invoke(client, OperationType.EXPIRE, node, Map.of("piece", piece));
         liveBackups.remove(piece);
-        var request =
-                new Requests.Expire(List.of(UUID.fromString(piece)), null, "chaos drill", null);
-        Operation op =
-                pending.perform(
-                        CALL_TIMEOUT,
-                        () -> Map.of("level", cluster.api(node).expire(request).level().name()));
+        var request = new Requests.Expire(List.of(UUID.fromString(piece)), null, "chaos drill", null);
+        Operation op = pending.perform(
+                CALL_TIMEOUT,
+                () -> Map.of("level", cluster.api(node).expire(request).level().name()));
         if (op.outcome() == Outcome.FAILED) {
             liveBackups.add(piece);
         }
@@ -275,43 +240,34 @@ public final class BackupClient {
 
     /** Expires all backups without recording it in the history, so that the next run starts with none. */
     public void expireAll() throws OperationFailed, IOException, InterruptedException {
-        Await.untilSuccess(
-                SiteOperator.RECOVERY_TIMEOUT,
-                () -> {
-                    String node = monitor.activeNode();
-                    List<UUID> pieces =
-                            listPieces(node).stream()
-                                    .filter(piece -> !piece.keptAt().isEmpty() && !piece.ending())
-                                    .map(PieceView::piece)
-                                    .limit(Requests.MAX_EXPIRING)
-                                    .toList();
-                    return pieces.isEmpty()
-                            ? pieces
-                            : cluster.api(node)
-                                    .expire(new Requests.Expire(pieces, null, "chaos drill", null));
-                });
+        Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, () -> {
+            String node = monitor.activeNode();
+            List<UUID> pieces = listPieces(node).stream()
+                    .filter(piece -> !piece.keptAt().isEmpty() && !piece.ending())
+                    .map(PieceView::piece)
+                    .limit(Requests.MAX_EXPIRING)
+                    .toList();
+            return pieces.isEmpty()
+                    ? pieces
+                    : cluster.api(node).expire(new Requests.Expire(pieces, null, "chaos drill", null));
+        });
         ClusterMachines.run("rm", "-rf", workFolder.toString());
     }
 
     /** Verifies all stores completely, without recording it in the history. */
-    public VerificationView verify(boolean heal)
-            throws OperationFailed, IOException, InterruptedException {
+    public VerificationView verify(boolean heal) throws OperationFailed, IOException, InterruptedException {
         return verify(new Requests.Verify(UUID.randomUUID(), null, heal));
     }
 
     /** Starts or resumes the given verification, and waits for its end. */
-    public VerificationView verify(Requests.Verify request)
-            throws OperationFailed, IOException, InterruptedException {
-        return Await.untilSuccess(
-                SiteOperator.RECOVERY_TIMEOUT,
-                () -> {
-                    VerificationView view = cluster.api(monitor.activeNode()).verify(request);
-                    Await.require(
-                            view.stores().stream()
-                                    .allMatch(store -> store.ended() || store.problem() != null),
-                            "the verification has not ended");
-                    return view;
-                });
+    public VerificationView verify(Requests.Verify request) throws OperationFailed, IOException, InterruptedException {
+        return Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, () -> {
+            VerificationView view = cluster.api(monitor.activeNode()).verify(request);
+            Await.require(
+                    view.stores().stream().allMatch(store -> store.ended() || store.problem() != null),
+                    "the verification has not ended");
+            return view;
+        });
     }
 
     private static List<Path> listFiles(Path folder) throws IOException {
@@ -324,9 +280,7 @@ public final class BackupClient {
     private static String hashFolder(Path folder) throws IOException {
         Hasher hasher = Hashing.sha256().newHasher();
         for (Path file : listFiles(folder)) {
-            hasher.putString(
-                            file.getFileName() + "/" + Files.size(file) + "/",
-                            StandardCharsets.UTF_8)
+            hasher.putString(file.getFileName() + "/" + Files.size(file) + "/", StandardCharsets.UTF_8)
                     .putBytes(Files.readAllBytes(file));
         }
         return hasher.hash().toString();

@@ -29,8 +29,7 @@ public final class ClusterMachines implements AutoCloseable {
     private static final String QUICK_JIT_OPTION = "-XX:TieredStopAtLevel=1";
 
     /** Makes the servers collect garbage within seconds instead of days. */
-    private static final String FAST_GC_CONFIG =
-            """
+    private static final String FAST_GC_CONFIG = """
             collection:
               graceSeconds: 3
               everySeconds: 2
@@ -48,24 +47,21 @@ public final class ClusterMachines implements AutoCloseable {
     /** A machine; {@code disk} is empty for an agent. */
     private record Host(Site site, List<String> addresses, Optional<PowerLossDisk> disk) {}
 
-    ClusterMachines(ClusterSpec spec, Path folder)
-            throws IOException, FaultUnavailable, InterruptedException {
+    ClusterMachines(ClusterSpec spec, Path folder) throws IOException, FaultUnavailable, InterruptedException {
         this.spec = spec;
         this.folder = folder;
         this.programs = new ProgramCommandLines(folder.resolve("cluster"));
-        this.bugJar =
-                spec.bug().isEmpty()
-                        ? Optional.empty()
-                        : Optional.of(spec.bug().get().compile(folder));
+        this.bugJar = spec.bug().isEmpty()
+                ? Optional.empty()
+                : Optional.of(spec.bug().get().compile(folder));
         Files.createDirectories(clientFiles());
-        this.backend =
-                switch (spec.backend()) {
-                    case NAMESPACES -> {
-                        AotTraining.prepare(System.err::println);
-                        yield NamespaceBackend.createInOwnNamespace(folder, () -> {});
-                    }
-                    case CONTAINERS -> new ContainerBackend(folder, clientFiles());
-                };
+        this.backend = switch (spec.backend()) {
+            case NAMESPACES -> {
+                AotTraining.prepare(System.err::println);
+                yield NamespaceBackend.createInOwnNamespace(folder, () -> {});
+            }
+            case CONTAINERS -> new ContainerBackend(folder, clientFiles());
+        };
     }
 
     /** Starts the server of a node whose folder exists. */
@@ -75,12 +71,8 @@ public final class ClusterMachines implements AutoCloseable {
         Files.writeString(config, FAST_GC_CONFIG, StandardOpenOption.APPEND);
         Path data = Files.createDirectories(programs.dataFolder(node));
         Path initial = Files.move(data, folder.resolve(node + ".initial"));
-        PowerLossDisk disk =
-                PowerLossDisk.mount(
-                        folder.resolve(node + ".image"),
-                        data,
-                        PowerLossDisk.FileSystem.EXT4,
-                        DISK_MEGABYTES);
+        PowerLossDisk disk = PowerLossDisk.mount(
+                folder.resolve(node + ".image"), data, PowerLossDisk.FileSystem.EXT4, DISK_MEGABYTES);
         hosts.put(node, new Host(site, addresses, Optional.of(disk)));
         run("cp", "-a", initial + "/.", data.toString());
         run("sync", "-f", data.toString());
@@ -88,10 +80,7 @@ public final class ClusterMachines implements AutoCloseable {
         if (bugJar.isPresent()) {
             // The jar goes into the node's folder, which a container also sees. An AOT cache cannot
             // be used with a Java agent.
-            program.add(
-                    1,
-                    "-javaagent:"
-                            + Files.copy(bugJar.get(), config.resolveSibling("planted-bug.jar")));
+            program.add(1, "-javaagent:" + Files.copy(bugJar.get(), config.resolveSibling("planted-bug.jar")));
             program.removeIf(option -> option.startsWith("-XX:AOTCache="));
         }
         // Linux divides CPU time between sessions. In a shared session, the other machines' busy
@@ -107,12 +96,8 @@ public final class ClusterMachines implements AutoCloseable {
     /** Starts an agent whose folder exists. */
     void addAgent(String name, Site site, String address) throws IOException {
         hosts.put(name, new Host(site, List.of(address), Optional.empty()));
-        backend.add(
-                new ClusterBackend.Machine(
-                        name,
-                        List.of(address),
-                        programs.agentConfig(name).resolveSibling("data"),
-                        programs.agent(name)));
+        backend.add(new ClusterBackend.Machine(
+                name, List.of(address), programs.agentConfig(name).resolveSibling("data"), programs.agent(name)));
         backend.start(List.of(name));
     }
 
@@ -177,8 +162,7 @@ public final class ClusterMachines implements AutoCloseable {
     }
 
     /** Runs a command within a machine's network, and returns its output. */
-    public String runOn(String machine, String... command)
-            throws IOException, InterruptedException {
+    public String runOn(String machine, String... command) throws IOException, InterruptedException {
         return awaitOutput(backend.startOnMachine(machine, List.of(command)), command);
     }
 
@@ -187,10 +171,8 @@ public final class ClusterMachines implements AutoCloseable {
         return awaitOutput(new ProcessBuilder(command).redirectErrorStream(true).start(), command);
     }
 
-    private static String awaitOutput(Process process, String... command)
-            throws IOException, InterruptedException {
-        String output =
-                new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+    private static String awaitOutput(Process process, String... command) throws IOException, InterruptedException {
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
         if (process.waitFor() != 0) {
             throw new IOException(String.join(" ", command) + " failed: " + output);
         }

@@ -8,8 +8,7 @@ import java.util.Optional;
  *
  * @param settableClocks whether the servers' clocks can be set, which slows them down
  */
-public record ClusterSpec(
-        Layout layout, Backend backend, boolean settableClocks, Optional<PlantedBug> bug) {
+public record ClusterSpec(Layout layout, Backend backend, boolean settableClocks, Optional<PlantedBug> bug) {
     /** Where the machines run. */
     public enum Backend {
         /** Plain processes of this build, each in a network namespace. */

@@ -46,14 +46,16 @@ public final class ClusterUnderTest implements AutoCloseable {
         this.spec = spec;
         this.profile = spec.layout().profile();
         this.machines = machines;
-        this.cli = new CliDriver(new InProcessCli(), _ -> {}, machines.programs().clusterFolder());
+        this.cli =
+                new CliDriver(new InProcessCli(), _ -> {}, machines.programs().clusterFolder());
         // Workloads expire what they have just backed up.
         cli.init(
                 profile.name(),
                 passphrase,
                 Stream.concat(Stream.of(profile.hostOptions()), Stream.of("--lock=none"))
                         .toArray(String[]::new));
-        this.operatorTls = TlsMaterial.load(OperatorContext.read(cli.contextFile()).identity());
+        this.operatorTls =
+                TlsMaterial.load(OperatorContext.read(cli.contextFile()).identity());
         this.http = TlsIdentity.newHttpClient(operatorTls);
     }
 
@@ -85,13 +87,10 @@ public final class ClusterUnderTest implements AutoCloseable {
         }
     }
 
-    private void startServers()
-            throws IOException, FaultUnavailable, InterruptedException, OperationFailed {
+    private void startServers() throws IOException, FaultUnavailable, InterruptedException, OperationFailed {
         for (String node : profile.servers()) {
             Site site =
-                    profile.local().contains(node)
-                            ? Site.LOCAL
-                            : profile.dr().contains(node) ? Site.DR : Site.WITNESS;
+                    profile.local().contains(node) ? Site.LOCAL : profile.dr().contains(node) ? Site.DR : Site.WITNESS;
             machines.addServer(node, site, profile.addresses(node));
         }
         Await.until(START_TIMEOUT, () -> api("l1").health().writable(), "l1 is not writable");
@@ -99,16 +98,8 @@ public final class ClusterUnderTest implements AutoCloseable {
 
     private void addClient() throws IOException, CliDriver.CommandFailed {
         Path source = Files.createDirectories(machines.clientFiles().resolve("source"));
-        Files.writeString(
-                source.resolve("readme"), "The client's own source, for scheduled backups.\n");
-        cli.addClient(
-                CLIENT,
-                source,
-                "--address",
-                "10.10.11.22:3456",
-                "--dr-address",
-                "10.50.4.22:3456",
-                "--critical");
+        Files.writeString(source.resolve("readme"), "The client's own source, for scheduled backups.\n");
+        cli.addClient(CLIENT, source, "--address", "10.10.11.22:3456", "--dr-address", "10.50.4.22:3456", "--critical");
         machines.addAgent(CLIENT + "-local", Site.LOCAL, "10.10.11.22");
         machines.addAgent(CLIENT + "-dr", Site.DR, "10.50.4.22");
         cli.addClient(SURVIVOR_CLIENT, source, "--address", "10.10.11.23:3456");
@@ -116,18 +107,11 @@ public final class ClusterUnderTest implements AutoCloseable {
     }
 
     private void addPool(Path passphrase)
-            throws IOException,
-                    CliDriver.CommandFailed,
-                    FaultUnavailable,
-                    InterruptedException,
-                    OperationFailed {
+            throws IOException, CliDriver.CommandFailed, FaultUnavailable, InterruptedException, OperationFailed {
         List<String> members = new ArrayList<>(List.of("l1"));
         for (String node : spec.layout().storageNodes()) {
             String host = "10.10.11." + (50 + members.size());
-            Await.until(
-                    START_TIMEOUT,
-                    () -> cli.status().replication().equals("SYNC"),
-                    "replication is not in SYNC");
+            Await.until(START_TIMEOUT, () -> cli.status().replication().equals("SYNC"), "replication is not in SYNC");
             cli.addStorageNode(node, host, passphrase);
             machines.addServer(node, Site.LOCAL, List.of(host));
             members.add(node);
@@ -136,9 +120,7 @@ public final class ClusterUnderTest implements AutoCloseable {
             cli.setStorages(members);
             Await.until(
                     START_TIMEOUT,
-                    () ->
-                            cli.pools().stream()
-                                    .anyMatch(pool -> pool.isSteadyWith(Set.copyOf(members))),
+                    () -> cli.pools().stream().anyMatch(pool -> pool.isSteadyWith(Set.copyOf(members))),
                     "the pool is not steady");
         }
     }
@@ -167,7 +149,8 @@ public final class ClusterUnderTest implements AutoCloseable {
 
     /** One node's REST API. */
     public NodeApi api(String node) {
-        return RestClient.of(http, new TlsIdentity(operatorTls), endpoint(node, REST_PORT)).api();
+        return RestClient.of(http, new TlsIdentity(operatorTls), endpoint(node, REST_PORT))
+                .api();
     }
 
     public Endpoint endpoint(String node, int port) {
@@ -179,12 +162,8 @@ public final class ClusterUnderTest implements AutoCloseable {
         copyLogs(machines, target);
     }
 
-    private static void copyLogs(ClusterMachines machines, Path target)
-            throws IOException, InterruptedException {
-        machines.all()
-                .forEach(
-                        machines.backend()
-                                ::logFile); // a container's log is written only on request
+    private static void copyLogs(ClusterMachines machines, Path target) throws IOException, InterruptedException {
+        machines.all().forEach(machines.backend()::logFile); // a container's log is written only on request
         ClusterMachines.run("cp", "-rT", machines.logs().toString(), target.toString());
     }
 

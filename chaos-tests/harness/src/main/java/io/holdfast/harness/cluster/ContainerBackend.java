@@ -56,7 +56,10 @@ public final class ContainerBackend extends SupervisedBackend {
 
     static final class ContainerHost extends Host {
         final Shipped networkHolder;
-        @Nullable Shipped program;
+
+        @Nullable
+        Shipped program;
+
         int startCount;
 
         ContainerHost(Machine machine, Shipped networkHolder) {
@@ -95,12 +98,10 @@ public final class ContainerBackend extends SupervisedBackend {
     public synchronized void add(Machine machine) throws IOException {
         String address = machine.addresses().getFirst();
         String subnet = address.replaceFirst("[0-9]+\\.[0-9]+$", "0.0/16");
-        Shipped networkHolder =
-                new Shipped("agent")
-                        .withNetwork(networks.computeIfAbsent(subnet, ContainerBackend::network))
-                        .withCommand("infinity")
-                        .withCreateContainerCmdModifier(
-                                c -> c.withEntrypoint("sleep").withIpv4Address(address));
+        Shipped networkHolder = new Shipped("agent")
+                .withNetwork(networks.computeIfAbsent(subnet, ContainerBackend::network))
+                .withCommand("infinity")
+                .withCreateContainerCmdModifier(c -> c.withEntrypoint("sleep").withIpv4Address(address));
         networkHolder.start();
         hosts.put(machine.name(), new ContainerHost(machine, networkHolder));
         router.attach(
@@ -112,7 +113,9 @@ public final class ContainerBackend extends SupervisedBackend {
 
     private static Network network(String subnet) {
         Ipam addresses = new Ipam().withConfig(new Ipam.Config().withSubnet(subnet));
-        return Network.builder().createNetworkCmdModifier(c -> c.withIpam(addresses)).build();
+        return Network.builder()
+                .createNetworkCmdModifier(c -> c.withIpam(addresses))
+                .build();
     }
 
     @Override
@@ -129,9 +132,7 @@ public final class ContainerBackend extends SupervisedBackend {
         }
         ContainerHost host = host(machine);
         removeContainer(host);
-        host.program =
-                container(program)
-                        .withNetworkMode("container:" + host.networkHolder.getContainerId());
+        host.program = container(program).withNetworkMode("container:" + host.networkHolder.getContainerId());
         if (host.clock != null) {
             String library = host.clock.library().toString();
             String folder = clockFolder(machine).toString();
@@ -144,10 +145,7 @@ public final class ContainerBackend extends SupervisedBackend {
         host.shouldRun = true;
         int start = ++host.startCount;
         String id = containerId(machine);
-        Thread.ofPlatform()
-                .daemon()
-                .name("supervisor of " + machine)
-                .start(() -> supervise(host, program, id, start));
+        Thread.ofPlatform().daemon().name("supervisor of " + machine).start(() -> supervise(host, program, id, start));
     }
 
     private Shipped container(List<String> program) throws IOException {
@@ -156,47 +154,39 @@ public final class ContainerBackend extends SupervisedBackend {
             throw new IllegalArgumentException("neither a server nor an agent: " + program);
         }
         boolean server = program.get(config - 1).equals("server");
-        Path configFolder = Objects.requireNonNull(Path.of(program.get(config + 1)).getParent());
+        Path configFolder =
+                Objects.requireNonNull(Path.of(program.get(config + 1)).getParent());
         // With AOTMode=on, the JVM fails to start unless the image's cache is usable. No cache
         // works with a Java agent.
-        String options =
-                program.stream()
-                        .filter(word -> word.startsWith("-javaagent:"))
-                        .findFirst()
-                        .map(agent -> "-XX:AOTMode=off " + agent)
-                        .orElse("-XX:AOTMode=on");
-        Shipped container =
-                new Shipped(server ? "server" : "agent")
-                        .withCommand(
-                                program.subList(server ? config - 1 : config, program.size())
-                                        .toArray(String[]::new))
-                        .withEnv("HOLDFAST_JAVA_OPTS", options)
-                        .withFileSystemBind(
-                                configFolder.toString(),
-                                configFolder.toString(),
-                                BindMode.READ_WRITE)
-                        .withTmpFs(Map.of("/tmp", "noexec,mode=1777"));
+        String options = program.stream()
+                .filter(word -> word.startsWith("-javaagent:"))
+                .findFirst()
+                .map(agent -> "-XX:AOTMode=off " + agent)
+                .orElse("-XX:AOTMode=on");
+        Shipped container = new Shipped(server ? "server" : "agent")
+                .withCommand(program.subList(server ? config - 1 : config, program.size())
+                        .toArray(String[]::new))
+                .withEnv("HOLDFAST_JAVA_OPTS", options)
+                .withFileSystemBind(configFolder.toString(), configFolder.toString(), BindMode.READ_WRITE)
+                .withTmpFs(Map.of("/tmp", "noexec,mode=1777"));
         if (server) {
             try (Stream<Path> files = Files.walk(configFolder)) {
                 for (Path file : files.toList()) {
                     Files.setAttribute(file, "unix:uid", NODE_UID);
                 }
             }
-            container.withCreateContainerCmdModifier(c ->
-                    Objects.requireNonNull(c.getHostConfig())
-                            .withReadonlyRootfs(true)
-                            .withCapDrop(Capability.ALL));
+            container.withCreateContainerCmdModifier(c -> Objects.requireNonNull(c.getHostConfig())
+                    .withReadonlyRootfs(true)
+                    .withCapDrop(Capability.ALL));
         } else {
-            container.withFileSystemBind(
-                    clientFiles.toString(), clientFiles.toString(), BindMode.READ_WRITE);
+            container.withFileSystemBind(clientFiles.toString(), clientFiles.toString(), BindMode.READ_WRITE);
         }
-        return container.withStartupCheckStrategy(
-                new StartupCheckStrategy() {
-                    @Override
-                    public StartupStatus checkStartupState(DockerClient client, String id) {
-                        return StartupStatus.SUCCESSFUL; // the supervisor detects an early exit
-                    }
-                });
+        return container.withStartupCheckStrategy(new StartupCheckStrategy() {
+            @Override
+            public StartupStatus checkStartupState(DockerClient client, String id) {
+                return StartupStatus.SUCCESSFUL; // the supervisor detects an early exit
+            }
+        });
     }
 
     private int awaitExit(String id) {
@@ -237,7 +227,8 @@ public final class ContainerBackend extends SupervisedBackend {
     @Override
     public synchronized void kill(Collection<String> machines) {
         machines.forEach(machine -> host(machine).shouldRun = false);
-        List<String> ids = machines.stream().filter(this::isAlive).map(this::containerId).toList();
+        List<String> ids =
+                machines.stream().filter(this::isAlive).map(this::containerId).toList();
         for (String id : ids) {
             try {
                 docker.killContainerCmd(id).exec();
@@ -250,12 +241,14 @@ public final class ContainerBackend extends SupervisedBackend {
 
     @Override
     public void pause(Collection<String> machines) {
-        machines.forEach(m -> docker.killContainerCmd(containerId(m)).withSignal("STOP").exec());
+        machines.forEach(
+                m -> docker.killContainerCmd(containerId(m)).withSignal("STOP").exec());
     }
 
     @Override
     public void resume(Collection<String> machines) {
-        machines.forEach(m -> docker.killContainerCmd(containerId(m)).withSignal("CONT").exec());
+        machines.forEach(
+                m -> docker.killContainerCmd(containerId(m)).withSignal("CONT").exec());
     }
 
     @Override
@@ -302,7 +295,8 @@ public final class ContainerBackend extends SupervisedBackend {
     }
 
     private synchronized Process startHelper(List<String> command) throws IOException {
-        var log = ProcessBuilder.Redirect.appendTo(workFolder.resolve("logs/guests.log").toFile());
+        var log = ProcessBuilder.Redirect.appendTo(
+                workFolder.resolve("logs/guests.log").toFile());
         helperProcesses.add(new ProcessBuilder(command).redirectError(log).start());
         return helperProcesses.getLast();
     }
@@ -310,7 +304,8 @@ public final class ContainerBackend extends SupervisedBackend {
     @Override
     public synchronized List<String> logTail(String machine, int lines) {
         Shipped program = hosts.containsKey(machine) ? host(machine).program : null;
-        List<String> all = program == null ? List.of() : program.getLogs().lines().toList();
+        List<String> all =
+                program == null ? List.of() : program.getLogs().lines().toList();
         return all.subList(Math.max(0, all.size() - lines), all.size());
     }
 

@@ -32,7 +32,8 @@ public final class NodeMonitor {
         this.history = history;
         cluster.machines()
                 .all()
-                .forEach(machine -> recordedExitCounts.put(machine, exitsOf(machine).size()));
+                .forEach(machine ->
+                        recordedExitCounts.put(machine, exitsOf(machine).size()));
     }
 
     private List<ProgramExit> exitsOf(String machine) {
@@ -42,8 +43,7 @@ public final class NodeMonitor {
     /** Polls a machine once. Each machine is polled by one thread. */
     public void poll(String machine) throws InterruptedException {
         List<ProgramExit> all = exitsOf(machine);
-        for (ProgramExit exit :
-                all.subList(recordedExitCounts.getOrDefault(machine, 0), all.size())) {
+        for (ProgramExit exit : all.subList(recordedExitCounts.getOrDefault(machine, 0), all.size())) {
             history.invoke("monitor", OperationType.EXIT, machine, Map.of())
                     .complete(
                             Outcome.OK,
@@ -60,21 +60,18 @@ public final class NodeMonitor {
     }
 
     private Operation queryHealth(String node) throws InterruptedException {
-        return history.invoke("monitor", OperationType.HEALTH, node, Map.of())
-                .perform(
-                        TIMEOUT,
-                        () -> {
-                            HealthView health = cluster.api(node).health();
-                            return Map.of(
-                                    "site",
-                                    health.site(),
-                                    "role",
-                                    health.role(),
-                                    "epoch",
-                                    health.epoch(),
-                                    "writable",
-                                    health.writable());
-                        });
+        return history.invoke("monitor", OperationType.HEALTH, node, Map.of()).perform(TIMEOUT, () -> {
+            HealthView health = cluster.api(node).health();
+            return Map.of(
+                    "site",
+                    health.site(),
+                    "role",
+                    health.role(),
+                    "epoch",
+                    health.epoch(),
+                    "writable",
+                    health.writable());
+        });
     }
 
     /** A node's answer to its last poll, if it gave one. */

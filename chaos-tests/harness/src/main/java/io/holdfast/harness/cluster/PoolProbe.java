@@ -32,12 +32,8 @@ public final class PoolProbe implements AutoCloseable {
     private final Supplier<RequestContext> contexts;
 
     public PoolProbe(ClusterUnderTest cluster, Epoch epoch) throws IOException {
-        TlsMaterial identity =
-                TlsMaterial.load(
-                        cluster.machines()
-                                .programs()
-                                .serverConfig("l1")
-                                .resolveSibling("identity"));
+        TlsMaterial identity = TlsMaterial.load(
+                cluster.machines().programs().serverConfig("l1").resolveSibling("identity"));
         this.cluster = cluster;
         this.channels = new ChannelCache(identity);
         this.contexts = WireCodec.contexts(identity.identity().cluster(), () -> epoch);
@@ -48,7 +44,9 @@ public final class PoolProbe implements AutoCloseable {
         try {
             return PoolGrpc.newBlockingStub(channel(member))
                     .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-                    .standing(StandingRequest.newBuilder().setContext(contexts.get()).build())
+                    .standing(StandingRequest.newBuilder()
+                            .setContext(contexts.get())
+                            .build())
                     .getGrid();
         } catch (StatusRuntimeException e) {
             throw OperationFailed.definite(member + " does not answer: " + e.getMessage());
@@ -67,8 +65,7 @@ public final class PoolProbe implements AutoCloseable {
     }
 
     private ManagedChannel channel(String member) {
-        ManagedChannel channel =
-                channels.channel(cluster.endpoint(member, PORT), PeerIdentity.STORAGE_ROLE, member);
+        ManagedChannel channel = channels.channel(cluster.endpoint(member, PORT), PeerIdentity.STORAGE_ROLE, member);
         channel.resetConnectBackoff();
         return channel;
     }

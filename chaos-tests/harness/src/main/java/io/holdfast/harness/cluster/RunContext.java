@@ -20,8 +20,7 @@ public record RunContext(
         // runs.
         Path files = Files.createTempDirectory(cluster.machines().clientFiles(), "run");
         NodeMonitor monitor = new NodeMonitor(cluster, history);
-        ResourceClient resources =
-                new ResourceClient(cluster, history, monitor, files.getFileName() + "-");
+        ResourceClient resources = new ResourceClient(cluster, history, monitor, files.getFileName() + "-");
         return new RunContext(
                 cluster,
                 history,

@@ -15,9 +15,8 @@ public record FaultChoice(Fault fault, Optional<String> target) {
         String[] parts = text.split(":", 2);
         Fault fault = EnumNames.parse(Fault.class, parts[0]);
         if (parts.length == 2 && !fault.targets().contains(parts[1])) {
-            throw new IllegalArgumentException(
-                    "'%s' is no target of %s; choose from %s"
-                            .formatted(parts[1], parts[0], String.join(", ", fault.targets())));
+            throw new IllegalArgumentException("'%s' is no target of %s; choose from %s"
+                    .formatted(parts[1], parts[0], String.join(", ", fault.targets())));
         }
         return new FaultChoice(fault, parts.length == 2 ? Optional.of(parts[1]) : Optional.empty());
     }
@@ -25,7 +24,9 @@ public record FaultChoice(Fault fault, Optional<String> target) {
     /** Expands a pool fault into one choice per target, so that a run covers them all. Returns any other fault unchanged. */
     public List<FaultChoice> expandPerTarget() {
         return fault.needsPool()
-                ? targets().stream().map(one -> new FaultChoice(fault, Optional.of(one))).toList()
+                ? targets().stream()
+                        .map(one -> new FaultChoice(fault, Optional.of(one)))
+                        .toList()
                 : List.of(this);
     }
 

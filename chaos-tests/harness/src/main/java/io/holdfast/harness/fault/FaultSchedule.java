@@ -35,8 +35,9 @@ final class FaultSchedule {
     private boolean allFaultsCovered;
 
     FaultSchedule(List<FaultChoice> choices, long seed, int maxDurationSeconds) {
-        this.choices =
-                choices.stream().flatMap(choice -> choice.expandPerTarget().stream()).toList();
+        this.choices = choices.stream()
+                .flatMap(choice -> choice.expandPerTarget().stream())
+                .toList();
         this.random = new SplittableRandom(seed);
         this.maxDurationSeconds = maxDurationSeconds;
     }
@@ -49,13 +50,10 @@ final class FaultSchedule {
     Round nextRound() {
         FaultChoice first = takeShuffled(pendingFaults, choices);
         List<PlannedFault> faults = new ArrayList<>(List.of(plan(first)));
-        List<FaultChoice> onProcesses =
-                choices.stream()
-                        .filter(choice -> choice.fault().scope() == Fault.Scope.PROCESS)
-                        .toList();
-        if (first.fault().scope() == Fault.Scope.NETWORK
-                && !onProcesses.isEmpty()
-                && random.nextBoolean()) {
+        List<FaultChoice> onProcesses = choices.stream()
+                .filter(choice -> choice.fault().scope() == Fault.Scope.PROCESS)
+                .toList();
+        if (first.fault().scope() == Fault.Scope.NETWORK && !onProcesses.isEmpty() && random.nextBoolean()) {
             FaultChoice second = onProcesses.get(random.nextInt(onProcesses.size()));
             pendingFaults.remove(second);
             faults.add(plan(second));
@@ -68,20 +66,16 @@ final class FaultSchedule {
     }
 
     private PlannedFault plan(FaultChoice choice) {
-        String target =
-                takeShuffled(
-                        pendingTargets.computeIfAbsent(choice, _ -> new ArrayDeque<>()),
-                        choice.targets());
-        Duration duration =
-                switch (choice.fault()) {
-                    case LONG_PAUSE -> Duration.ofSeconds(70);
-                    case BIT_ROT, WIPE -> Duration.ofSeconds(1);
-                    // The operator reacts to these faults at once.
-                    case SITE_LOSS, SERVER_LOSS, SWITCHOVER, REHEARSAL -> Duration.ZERO;
-                    // These faults last until the grid has detected them.
-                    case TASK_KILL, TASK_PARTITION -> Duration.ZERO;
-                    default -> Duration.ofMillis(random.nextInt(3000, maxDurationSeconds * 1000));
-                };
+        String target = takeShuffled(pendingTargets.computeIfAbsent(choice, _ -> new ArrayDeque<>()), choice.targets());
+        Duration duration = switch (choice.fault()) {
+            case LONG_PAUSE -> Duration.ofSeconds(70);
+            case BIT_ROT, WIPE -> Duration.ofSeconds(1);
+            // The operator reacts to these faults at once.
+            case SITE_LOSS, SERVER_LOSS, SWITCHOVER, REHEARSAL -> Duration.ZERO;
+            // These faults last until the grid has detected them.
+            case TASK_KILL, TASK_PARTITION -> Duration.ZERO;
+            default -> Duration.ofMillis(random.nextInt(3000, maxDurationSeconds * 1000));
+        };
         return new PlannedFault(choice.fault(), target, duration, random.nextLong());
     }
 

@@ -45,10 +45,7 @@ public final class Nemesis {
         // Long enough that some faults outlast the acknowledgement timeout and, with a witness, the
         // automatic failover's delay.
         FaultSchedule schedule =
-                new FaultSchedule(
-                        faults,
-                        seed,
-                        context.cluster().spec().layout() == Layout.WITNESS ? 22 : 14);
+                new FaultSchedule(faults, seed, context.cluster().spec().layout() == Layout.WITNESS ? 22 : 14);
         long end = System.nanoTime() + duration.toNanos();
         while (System.nanoTime() < end || !schedule.hasCoveredAllFaults()) {
             Round round = schedule.nextRound();
@@ -66,41 +63,29 @@ public final class Nemesis {
         }
         PlannedFault planned = faults.getFirst();
         String name = EnumNames.of(planned.fault());
-        History.Pending pending =
-                context.history()
-                        .invoke(
-                                "nemesis",
-                                OperationType.FAULT,
-                                "",
-                                Map.of(
-                                        "fault",
-                                        name,
-                                        "target",
-                                        planned.target(),
-                                        "mayExit",
-                                        planned.fault().mayCauseExit()));
+        History.Pending pending = context.history()
+                .invoke(
+                        "nemesis",
+                        OperationType.FAULT,
+                        "",
+                        Map.of(
+                                "fault",
+                                name,
+                                "target",
+                                planned.target(),
+                                "mayExit",
+                                planned.fault().mayCauseExit()));
         Map<String, Object> result = new HashMap<>(Map.of("error", "it had no visible effect"));
         try {
             Injection injection =
-                    inject(
-                            planned,
-                            new Targets(
-                                    context.machines(),
-                                    status,
-                                    new SplittableRandom(planned.seed())));
+                    inject(planned, new Targets(context.machines(), status, new SplittableRandom(planned.seed())));
             result.put("machines", injection.machines());
             result.put("injected", context.history().elapsedMicros());
-            progress.accept(
-                    "%s:%s on %s"
-                            .formatted(
-                                    name,
-                                    planned.target(),
-                                    String.join(", ", injection.machines())));
+            progress.accept("%s:%s on %s".formatted(name, planned.target(), String.join(", ", injection.machines())));
             Thread.sleep(planned.duration());
             runRound(faults.subList(1, faults.size()), status);
             String evidence = injection.healing().heal();
-            progress.accept(
-                    name + " healed; " + (evidence.isEmpty() ? "no effect was seen" : evidence));
+            progress.accept(name + " healed; " + (evidence.isEmpty() ? "no effect was seen" : evidence));
             if (!evidence.isEmpty()) {
                 result.remove("error");
                 result.put("evidence", evidence);

@@ -13,18 +13,14 @@ import java.util.stream.Collectors;
 
 /** Faults of the links between machines. The harness's own clients reach every node throughout. */
 record NetworkFaults(ClusterMachines machines, Targets targets) {
-    private static final Pattern PACKET_COUNTER_PATTERN =
-            Pattern.compile("counter packets ([0-9]+)");
+    private static final Pattern PACKET_COUNTER_PATTERN = Pattern.compile("counter packets ([0-9]+)");
 
     /** Prints the microseconds that a TCP handshake with a node's REST port takes. */
     private static final String CONNECT_TIME_SCRIPT =
             "before=${EPOCHREALTIME/[.,]/}; exec 3<>/dev/tcp/$0/8443; echo $((${EPOCHREALTIME/[.,]/} - before))";
 
     Injection partition(String target) throws IOException {
-        List<String> alone =
-                target.equals("sites")
-                        ? machines.all(targets.activeSite())
-                        : targets.resolve(target);
+        List<String> alone = target.equals("sites") ? machines.all(targets.activeSite()) : targets.resolve(target);
         return cut(alone, targets.allExcept(alone));
     }
 
@@ -33,14 +29,13 @@ record NetworkFaults(ClusterMachines machines, Targets targets) {
         List<String> servers = new ArrayList<>(machines.servers());
         Collections.shuffle(servers, targets.random());
         int half = servers.size() / 2;
-        return cut(
-                servers.subList(0, half),
-                servers.subList(servers.size() > 2 ? half + 1 : half, servers.size()));
+        return cut(servers.subList(0, half), servers.subList(servers.size() > 2 ? half + 1 : half, servers.size()));
     }
 
     private Injection cut(List<String> some, List<String> others) throws IOException {
         machines.backend().partition(some, others);
-        return new Injection(List.copyOf(some), () -> dropEvidence(machines.backend().heal()));
+        return new Injection(
+                List.copyOf(some), () -> dropEvidence(machines.backend().heal()));
     }
 
     /** Dropping one direction's packets would break TCP both ways, so this drops those to a listening port. */
@@ -64,30 +59,19 @@ record NetworkFaults(ClusterMachines machines, Targets targets) {
         List<String> active = machines.all(targets.activeSite());
         Duration oneWay = Duration.ofMillis(targets.random().nextInt(50, 251));
         machines.backend().delay(active, targets.allExcept(active), oneWay);
-        String far =
-                machines.addresses(machines.servers(targets.passiveSite()).getFirst()).getFirst();
-        long millis =
-                Long.parseLong(
-                                machines.runOn(
-                                        active.getFirst(), "bash", "-c", CONNECT_TIME_SCRIPT, far))
-                        / 1000;
-        return new Injection(
-                active,
-                () -> {
-                    var _ = machines.backend().heal();
-                    return millis >= 2 * oneWay.toMillis() - 1
-                            ? "a round trip took " + millis + " ms"
-                            : "";
-                });
+        String far = machines.addresses(machines.servers(targets.passiveSite()).getFirst())
+                .getFirst();
+        long millis = Long.parseLong(machines.runOn(active.getFirst(), "bash", "-c", CONNECT_TIME_SCRIPT, far)) / 1000;
+        return new Injection(active, () -> {
+            var _ = machines.backend().heal();
+            return millis >= 2 * oneWay.toMillis() - 1 ? "a round trip took " + millis + " ms" : "";
+        });
     }
 
     private void addDropRule(List<String> receivers, List<String> senders, String match)
             throws IOException, InterruptedException {
         String sources =
-                senders.stream()
-                        .map(machines::addresses)
-                        .flatMap(List::stream)
-                        .collect(Collectors.joining(", "));
+                senders.stream().map(machines::addresses).flatMap(List::stream).collect(Collectors.joining(", "));
         for (String receiver : receivers) {
             machines.runOn(
                     receiver,
@@ -101,9 +85,7 @@ record NetworkFaults(ClusterMachines machines, Targets targets) {
     private long removeDropRules(List<String> receivers) throws IOException, InterruptedException {
         long packets = 0;
         for (String receiver : receivers) {
-            Matcher counter =
-                    PACKET_COUNTER_PATTERN.matcher(
-                            machines.runOn(receiver, "nft", "list table ip fault"));
+            Matcher counter = PACKET_COUNTER_PATTERN.matcher(machines.runOn(receiver, "nft", "list table ip fault"));
             packets += counter.find() ? Long.parseLong(counter.group(1)) : 0;
             machines.runOn(receiver, "nft", "delete table ip fault");
         }

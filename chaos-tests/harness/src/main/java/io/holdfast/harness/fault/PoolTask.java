@@ -32,20 +32,17 @@ interface PoolTask {
     void start() throws OperationFailed, IOException, FaultUnavailable, InterruptedException;
 
     /** Waits until the work that was interrupted at the given time is complete. */
-    void awaitComplete(Instant interruptedAt)
-            throws OperationFailed, IOException, InterruptedException;
+    void awaitComplete(Instant interruptedAt) throws OperationFailed, IOException, InterruptedException;
 
     /**
      * @param victim the member that the fault hits
      * @param bystander the other storage node
      */
-    static PoolTask of(
-            String kind, RunContext context, PoolProbe probe, String victim, String bystander) {
+    static PoolTask of(String kind, RunContext context, PoolProbe probe, String victim, String bystander) {
         return switch (kind) {
             case "mark" -> new Mark(context, probe, victim, bystander);
             case "scrub" -> new Scrub(context, victim);
-            case "verify" ->
-                    new Verify(context, new Requests.Verify(UUID.randomUUID(), null, false));
+            case "verify" -> new Verify(context, new Requests.Verify(UUID.randomUUID(), null, false));
             case "rebalance" -> new Rebalance(context, probe, bystander);
             default -> throw new IllegalArgumentException("no task is called " + kind);
         };
@@ -55,38 +52,31 @@ interface PoolTask {
      * A garbage collection mark, which the leader starts every few seconds. It first queries the other members, so a slow link
      * prolongs it.
      */
-    record Mark(RunContext context, PoolProbe probe, String victim, String bystander)
-            implements PoolTask {
+    record Mark(RunContext context, PoolProbe probe, String victim, String bystander) implements PoolTask {
         @Override
         public void start() throws IOException, FaultUnavailable {
             context.backend().delay(List.of(victim), List.of(bystander), Duration.ofMillis(300));
         }
 
         @Override
-        public void awaitComplete(Instant interruptedAt)
-                throws OperationFailed, IOException, InterruptedException {
-            Await.untilSuccess(
-                    SiteOperator.RECOVERY_TIMEOUT,
-                    () -> {
-                        var runs =
-                                context.cluster().api(context.monitor().activeNode()).gc().runs();
-                        for (String member : context.machines().servers(Site.LOCAL)) {
-                            Await.require(
-                                    runs.stream()
-                                            .filter(one ->
-                                                    one.site().equals(Site.LOCAL.word())
-                                                            && one.storage()
-                                                                    .equals(probe.endpoint(member)))
-                                            .filter(one ->
-                                                    one.began().micros() / 1000
-                                                            > interruptedAt.toEpochMilli())
-                                            .anyMatch(one ->
-                                                    one.work().equals("MARK")
-                                                            && one.outcome().equals("DONE")),
-                                    member + " has completed no mark since");
-                        }
-                        return true;
-                    });
+        public void awaitComplete(Instant interruptedAt) throws OperationFailed, IOException, InterruptedException {
+            Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, () -> {
+                var runs = context.cluster()
+                        .api(context.monitor().activeNode())
+                        .gc()
+                        .runs();
+                for (String member : context.machines().servers(Site.LOCAL)) {
+                    Await.require(
+                            runs.stream()
+                                    .filter(one -> one.site().equals(Site.LOCAL.word())
+                                            && one.storage().equals(probe.endpoint(member)))
+                                    .filter(one -> one.began().micros() / 1000 > interruptedAt.toEpochMilli())
+                                    .anyMatch(one -> one.work().equals("MARK")
+                                            && one.outcome().equals("DONE")),
+                            member + " has completed no mark since");
+                }
+                return true;
+            });
         }
     }
 
@@ -98,8 +88,7 @@ interface PoolTask {
         public void start() {}
 
         @Override
-        public void awaitComplete(Instant interruptedAt)
-                throws OperationFailed, IOException, InterruptedException {
+        public void awaitComplete(Instant interruptedAt) throws OperationFailed, IOException, InterruptedException {
             Await.until(
                     SiteOperator.RECOVERY_TIMEOUT,
                     () -> lastCompletedEpochSecond() >= interruptedAt.getEpochSecond(),
@@ -109,8 +98,7 @@ interface PoolTask {
         private long lastCompletedEpochSecond() throws IOException {
             long newest = 0;
             Path folder = context.machines().programs().dataFolder(victim).resolve("ship");
-            try (DirectoryStream<Path> files =
-                    Files.newDirectoryStream(folder, "scrub-*-????????????")) {
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "scrub-*-????????????")) {
                 for (Path file : files) {
                     Matcher time = COMPLETED_AT_PATTERN.matcher(Files.readString(file));
                     newest = Math.max(newest, time.find() ? Long.parseLong(time.group(1)) : 0);
@@ -135,20 +123,18 @@ interface PoolTask {
         }
 
         @Override
-        public void awaitComplete(Instant interruptedAt)
-                throws OperationFailed, IOException, InterruptedException {
-            for (VerificationView.Store store : context.backups().verify(request).stores()) {
+        public void awaitComplete(Instant interruptedAt) throws OperationFailed, IOException, InterruptedException {
+            for (VerificationView.Store store :
+                    context.backups().verify(request).stores()) {
                 Await.require(
                         !store.whole() || store.bytes() > 0,
-                        "the interrupted verification calls %s whole without reading it"
-                                .formatted(store.endpoint()));
+                        "the interrupted verification calls %s whole without reading it".formatted(store.endpoint()));
             }
         }
     }
 
     /** A rebalance, caused by removing the bystander from the pool at a low move rate. It later rejoins with a new store. */
-    record Rebalance(RunContext context, PoolProbe probe, String leavingMember)
-            implements PoolTask {
+    record Rebalance(RunContext context, PoolProbe probe, String leavingMember) implements PoolTask {
         private static final String SLOW_MOVE_RATE = "300kB";
         private static final String NORMAL_MOVE_RATE = "50MB";
 
@@ -162,28 +148,17 @@ interface PoolTask {
         }
 
         @Override
-        public void awaitComplete(Instant interruptedAt)
-                throws OperationFailed, IOException, InterruptedException {
+        public void awaitComplete(Instant interruptedAt) throws OperationFailed, IOException, InterruptedException {
             rebalanceTo(remainingMembers());
-            UUID store =
-                    Await.untilSuccess(
-                            SiteOperator.RECOVERY_TIMEOUT, () -> probe.storeId(leavingMember));
+            UUID store = Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, () -> probe.storeId(leavingMember));
             context.backend().kill(List.of(leavingMember));
             MoreFiles.deleteRecursively(
                     context.machines().programs().dataFolder(leavingMember).resolve("store"));
             StringWriter output = new StringWriter();
             PrintWriter out = new PrintWriter(output, true);
-            String config = context.machines().programs().serverConfig(leavingMember).toString();
-            int exit =
-                    new InProcessCli()
-                            .run(
-                                    out,
-                                    out,
-                                    "storage",
-                                    "give-up",
-                                    store.toString(),
-                                    "--config",
-                                    config);
+            String config =
+                    context.machines().programs().serverConfig(leavingMember).toString();
+            int exit = new InProcessCli().run(out, out, "storage", "give-up", store.toString(), "--config", config);
             Await.require(exit == 0, output.toString());
             context.backend().start(List.of(leavingMember));
             rebalanceTo(context.machines().servers(Site.LOCAL));
@@ -193,8 +168,7 @@ interface PoolTask {
             return Targets.except(context.machines().servers(Site.LOCAL), List.of(leavingMember));
         }
 
-        private void rebalanceTo(List<String> members)
-                throws OperationFailed, IOException, InterruptedException {
+        private void rebalanceTo(List<String> members) throws OperationFailed, IOException, InterruptedException {
             setMembers(members, NORMAL_MOVE_RATE);
             Await.until(
                     SiteOperator.RECOVERY_TIMEOUT,
@@ -204,21 +178,19 @@ interface PoolTask {
 
         private void setMembers(List<String> members, String rate)
                 throws OperationFailed, IOException, InterruptedException {
-            Await.untilSuccess(
-                    SiteOperator.RECOVERY_TIMEOUT,
-                    () -> {
-                        context.cli()
-                                .runEchoed(
-                                        "device",
-                                        "set",
-                                        "backup-media",
-                                        "--storages",
-                                        String.join(",", members),
-                                        "--move-rate",
-                                        rate,
-                                        "--yes");
-                        return true;
-                    });
+            Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, () -> {
+                context.cli()
+                        .runEchoed(
+                                "device",
+                                "set",
+                                "backup-media",
+                                "--storages",
+                                String.join(",", members),
+                                "--move-rate",
+                                rate,
+                                "--yes");
+                return true;
+            });
         }
     }
 }

@@ -55,12 +55,9 @@ final class PoolTaskFaults {
             epoch = Epoch.parse(context.operator().status().epoch());
         }
         while (ballastBackups.size() < BALLAST_BACKUPS) {
-            ballastBackups.add(
-                    context.backups()
-                            .createProtectedBackup(
-                                    CLIENT_NAME,
-                                    BALLAST_BYTES,
-                                    targets.random().nextLong() ^ System.nanoTime()));
+            ballastBackups.add(context.backups()
+                    .createProtectedBackup(
+                            CLIENT_NAME, BALLAST_BYTES, targets.random().nextLong() ^ System.nanoTime()));
         }
         List<String> storages = Targets.except(members(), context.cluster().apiNodes());
         List<String> victims = targets.pickOne(storages);
@@ -68,13 +65,12 @@ final class PoolTaskFaults {
         try (PoolProbe probe = new PoolProbe(context.cluster(), epoch)) {
             awaitGrid(probe, members());
             for (int attempt = 1; ; attempt++) {
-                PoolTask task =
-                        PoolTask.of(
-                                kind,
-                                context,
-                                probe,
-                                victim,
-                                Targets.except(storages, victims).getFirst());
+                PoolTask task = PoolTask.of(
+                        kind,
+                        context,
+                        probe,
+                        victim,
+                        Targets.except(storages, victims).getFirst());
                 task.start();
                 Optional<RunningTask> hit = injectDuringTask(fault, kind, probe, victim, targets);
                 Instant interrupted = Instant.now();
@@ -83,16 +79,10 @@ final class PoolTaskFaults {
                 }
                 heal(fault, victims);
                 if (hit.isPresent() || attempt == MAX_ATTEMPTS) {
-                    recordCompletion(
-                            fault, kind, victim, hit.isPresent(), probe, task, interrupted);
-                    String evidence =
-                            hit.map(running ->
-                                            "its %s was at %d of %d, and the grid dropped it"
-                                                    .formatted(
-                                                            kind,
-                                                            running.getDone(),
-                                                            running.getTotal()))
-                                    .orElse("");
+                    recordCompletion(fault, kind, victim, hit.isPresent(), probe, task, interrupted);
+                    String evidence = hit.map(running -> "its %s was at %d of %d, and the grid dropped it"
+                                    .formatted(kind, running.getDone(), running.getTotal()))
+                            .orElse("");
                     return new Injection(victims, () -> evidence);
                 }
                 context.operator().awaitRecovery(false);
@@ -109,17 +99,11 @@ final class PoolTaskFaults {
             Fault fault, String kind, PoolProbe probe, String victim, Targets targets)
             throws IOException, InterruptedException {
         AtomicReference<Optional<RunningTask>> last = new AtomicReference<>(Optional.empty());
-        Thread watcher =
-                Thread.ofPlatform().daemon().start(() -> pollTask(probe, victim, kind, last));
+        Thread watcher = Thread.ofPlatform().daemon().start(() -> pollTask(probe, victim, kind, last));
         try {
-            long end =
-                    System.nanoTime()
-                            + (kind.equals("verify")
-                                            ? Duration.ofSeconds(15)
-                                            : SiteOperator.RECOVERY_TIMEOUT)
-                                    .toNanos();
-            while (last.get().filter(PoolTaskFaults::hasWorkLeft).isEmpty()
-                    && System.nanoTime() < end) {
+            long end = System.nanoTime()
+                    + (kind.equals("verify") ? Duration.ofSeconds(15) : SiteOperator.RECOVERY_TIMEOUT).toNanos();
+            while (last.get().filter(PoolTaskFaults::hasWorkLeft).isEmpty() && System.nanoTime() < end) {
                 Thread.sleep(1);
             }
             if (fault == Fault.TASK_KILL) {
@@ -132,9 +116,7 @@ final class PoolTaskFaults {
             watcher.interrupt();
             watcher.join();
         }
-        return fault == Fault.TASK_KILL
-                ? last.get()
-                : isolateAndResume(kind, probe, victim, targets);
+        return fault == Fault.TASK_KILL ? last.get() : isolateAndResume(kind, probe, victim, targets);
     }
 
     /**
@@ -142,8 +124,7 @@ final class PoolTaskFaults {
      *
      * @return the task, if the member's first status afterwards shows it
      */
-    private Optional<RunningTask> isolateAndResume(
-            String kind, PoolProbe probe, String victim, Targets targets)
+    private Optional<RunningTask> isolateAndResume(String kind, PoolProbe probe, String victim, Targets targets)
             throws IOException, InterruptedException {
         FutureTask<GridStanding> answer = new FutureTask<>(() -> probe.gridStatus(victim));
         try {
@@ -161,15 +142,11 @@ final class PoolTaskFaults {
 
     /** A mark is hit while it waits for the other members, before it knows its total. */
     private static boolean hasWorkLeft(RunningTask task) {
-        return (task.getTotal() > 0 || task.getKind().equals("mark"))
-                && 2 * task.getDone() <= task.getTotal();
+        return (task.getTotal() > 0 || task.getKind().equals("mark")) && 2 * task.getDone() <= task.getTotal();
     }
 
     private static void pollTask(
-            PoolProbe probe,
-            String member,
-            String kind,
-            AtomicReference<Optional<RunningTask>> last) {
+            PoolProbe probe, String member, String kind, AtomicReference<Optional<RunningTask>> last) {
         while (true) {
             try {
                 last.set(findRunningTask(probe.gridStatus(member), kind));
@@ -185,7 +162,9 @@ final class PoolTaskFaults {
     }
 
     private static Optional<RunningTask> findRunningTask(GridStanding grid, String kind) {
-        return grid.getTasksList().stream().filter(task -> task.getKind().equals(kind)).findFirst();
+        return grid.getTasksList().stream()
+                .filter(task -> task.getKind().equals(kind))
+                .findFirst();
     }
 
     private void heal(Fault fault, List<String> victims) throws IOException {
@@ -198,27 +177,19 @@ final class PoolTaskFaults {
     /** Waits until these members, and no others, are in the grid of each of them. */
     private void awaitGrid(PoolProbe probe, List<String> members)
             throws OperationFailed, IOException, InterruptedException {
-        Await.untilSuccess(
-                SiteOperator.RECOVERY_TIMEOUT,
-                () -> {
-                    for (String member : members) {
-                        List<String> present = probe.gridStatus(member).getMembersList();
-                        Await.require(
-                                present.size() == members.size() && present.containsAll(members),
-                                "the grid of " + member + " has " + present + ", not " + members);
-                    }
-                    return true;
-                });
+        Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, () -> {
+            for (String member : members) {
+                List<String> present = probe.gridStatus(member).getMembersList();
+                Await.require(
+                        present.size() == members.size() && present.containsAll(members),
+                        "the grid of " + member + " has " + present + ", not " + members);
+            }
+            return true;
+        });
     }
 
     private void recordCompletion(
-            Fault fault,
-            String kind,
-            String victim,
-            boolean hit,
-            PoolProbe probe,
-            PoolTask task,
-            Instant interrupted)
+            Fault fault, String kind, String victim, boolean hit, PoolProbe probe, PoolTask task, Instant interrupted)
             throws InterruptedException {
         context.history()
                 .invoke(
@@ -226,32 +197,24 @@ final class PoolTaskFaults {
                         OperationType.POOL_TASK,
                         victim,
                         Map.of("fault", EnumNames.of(fault), "task", kind, "hit", hit))
-                .perform(
-                        COMPLETION_TIMEOUT,
-                        () -> {
-                            task.awaitComplete(interrupted);
-                            awaitGrid(probe, members());
-                            awaitStoresIntact();
-                            Await.require(
-                                    context.backups()
-                                            .requireRestores(
-                                                    CLIENT_NAME, ballastBackups.subList(0, 1)),
-                                    "a backup from before the fault was not restored");
-                            return Map.of();
-                        });
+                .perform(COMPLETION_TIMEOUT, () -> {
+                    task.awaitComplete(interrupted);
+                    awaitGrid(probe, members());
+                    awaitStoresIntact();
+                    Await.require(
+                            context.backups().requireRestores(CLIENT_NAME, ballastBackups.subList(0, 1)),
+                            "a backup from before the fault was not restored");
+                    return Map.of();
+                });
     }
 
     /** Waits until all stores verify. A returned member needs a moment to fetch its share of the newest backups. */
     private void awaitStoresIntact() throws OperationFailed, IOException, InterruptedException {
-        Await.untilSuccess(
-                SiteOperator.RECOVERY_TIMEOUT,
-                () -> {
-                    for (VerificationView.Store store : context.backups().verify(false).stores()) {
-                        Await.require(
-                                store.whole(),
-                                "store " + store.endpoint() + " does not verify: " + store);
-                    }
-                    return true;
-                });
+        Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, () -> {
+            for (VerificationView.Store store : context.backups().verify(false).stores()) {
+                Await.require(store.whole(), "store " + store.endpoint() + " does not verify: " + store);
+            }
+            return true;
+        });
     }
 }

@@ -18,13 +18,9 @@ public final class EnumNames {
         return Arrays.stream(all)
                 .filter(constant -> of(constant).equals(name))
                 .findFirst()
-                .orElseThrow(() ->
-                        new IllegalArgumentException(
-                                "'"
-                                        + name
-                                        + "' is unknown; choose from "
-                                        + Arrays.stream(all)
-                                                .map(EnumNames::of)
-                                                .collect(Collectors.joining(", "))));
+                .orElseThrow(() -> new IllegalArgumentException("'"
+                        + name
+                        + "' is unknown; choose from "
+                        + Arrays.stream(all).map(EnumNames::of).collect(Collectors.joining(", "))));
     }
 }

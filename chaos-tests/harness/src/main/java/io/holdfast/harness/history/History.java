@@ -42,18 +42,9 @@ public final class History implements AutoCloseable {
     }
 
     /** Records an invocation. */
-    public Pending invoke(
-            String client, OperationType type, String node, Map<String, Object> arguments) {
-        Operation invoked =
-                new Operation(
-                        lastId.incrementAndGet(),
-                        client,
-                        type,
-                        node,
-                        elapsedMicros(),
-                        0,
-                        Outcome.UNKNOWN,
-                        arguments);
+    public Pending invoke(String client, OperationType type, String node, Map<String, Object> arguments) {
+        Operation invoked = new Operation(
+                lastId.incrementAndGet(), client, type, node, elapsedMicros(), 0, Outcome.UNKNOWN, arguments);
         writeEvent("invoke", invoked.start(), invoked, arguments);
         return new Pending(invoked);
     }
@@ -70,16 +61,15 @@ public final class History implements AutoCloseable {
         public Operation complete(Outcome outcome, Map<String, Object> result) {
             Map<String, Object> fields = new HashMap<>(invoked.fields());
             fields.putAll(result);
-            Operation op =
-                    new Operation(
-                            invoked.id(),
-                            invoked.client(),
-                            invoked.type(),
-                            invoked.node(),
-                            invoked.start(),
-                            elapsedMicros(),
-                            outcome,
-                            fields);
+            Operation op = new Operation(
+                    invoked.id(),
+                    invoked.client(),
+                    invoked.type(),
+                    invoked.node(),
+                    invoked.start(),
+                    elapsedMicros(),
+                    outcome,
+                    fields);
             synchronized (History.this) {
                 completed.add(op);
                 writeEvent(EnumNames.of(outcome), op.end(), op, result);
@@ -92,20 +82,16 @@ public final class History implements AutoCloseable {
          *
          * @throws IllegalStateException if the call fails with anything but a cluster error, which is a harness bug
          */
-        public Operation perform(Duration timeout, Callable<Map<String, Object>> call)
-                throws InterruptedException {
+        public Operation perform(Duration timeout, Callable<Map<String, Object>> call) throws InterruptedException {
             FutureTask<Map<String, Object>> task = new FutureTask<>(call);
             Thread.startVirtualThread(task);
             try {
                 return complete(Outcome.OK, task.get(timeout.toMillis(), TimeUnit.MILLISECONDS));
             } catch (TimeoutException e) {
-                return complete(
-                        Outcome.UNKNOWN,
-                        Map.of("error", "no answer within " + timeout.toSeconds() + " s"));
+                return complete(Outcome.UNKNOWN, Map.of("error", "no answer within " + timeout.toSeconds() + " s"));
             } catch (ExecutionException e) {
                 Throwable cause = e.getCause() == null ? e : e.getCause();
-                return complete(
-                        outcomeOf(cause), Map.of("error", String.valueOf(cause.getMessage())));
+                return complete(outcomeOf(cause), Map.of("error", String.valueOf(cause.getMessage())));
             } finally {
                 task.cancel(true);
             }
@@ -117,18 +103,17 @@ public final class History implements AutoCloseable {
         return switch (error) {
             case OperationFailed failed -> failed.outcome();
             case ApiException api ->
-                    switch (api.kind()) {
-                        case REFUSED, STALE_EPOCH, NOT_FOUND, UNAVAILABLE, USAGE -> Outcome.FAILED;
-                        case UNKNOWN, FAILED -> Outcome.UNKNOWN;
-                    };
+                switch (api.kind()) {
+                    case REFUSED, STALE_EPOCH, NOT_FOUND, UNAVAILABLE, USAGE -> Outcome.FAILED;
+                    case UNKNOWN, FAILED -> Outcome.UNKNOWN;
+                };
             case RemoteException.Unknown _ -> Outcome.UNKNOWN;
             case RemoteException _ -> Outcome.FAILED;
             default -> throw new IllegalStateException(error.toString(), error);
         };
     }
 
-    private synchronized void writeEvent(
-            String event, long micros, Operation op, Map<String, Object> fields) {
+    private synchronized void writeEvent(String event, long micros, Operation op, Map<String, Object> fields) {
         Map<String, Object> line = new LinkedHashMap<>();
         line.put("micros", micros);
         line.put("event", event);
@@ -147,7 +132,9 @@ public final class History implements AutoCloseable {
 
     /** The operations that have ended, in the order of their invocation. */
     public synchronized List<Operation> operations() {
-        return completed.stream().sorted(Comparator.comparingLong(Operation::start)).toList();
+        return completed.stream()
+                .sorted(Comparator.comparingLong(Operation::start))
+                .toList();
     }
 
     @Override

@@ -71,7 +71,6 @@ public record Operation(
     /** Includes the id, so that the operation can be found in the history file. */
     @Override
     public String toString() {
-        return "%s #%d (%s%.1f s)"
-                .formatted(EnumNames.of(type), id, node.isEmpty() ? "" : node + ", ", start / 1e6);
+        return "%s #%d (%s%.1f s)".formatted(EnumNames.of(type), id, node.isEmpty() ? "" : node + ", ", start / 1e6);
     }
 }

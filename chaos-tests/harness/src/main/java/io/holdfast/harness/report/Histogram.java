@@ -17,12 +17,14 @@ final class Histogram {
     static String render(String title, double[] seconds) {
         double[] sorted = Arrays.stream(seconds).sorted().toArray();
         if (sorted.length == 0) {
-            return "<figure><figcaption><b>%s</b><br>not measured in this run</figcaption></figure>"
-                    .formatted(title);
+            return "<figure><figcaption><b>%s</b><br>not measured in this run</figcaption></figure>".formatted(title);
         }
         int[] counts = new int[BIN_BOUNDS_SECONDS.size() + 1];
         for (double value : sorted) {
-            counts[(int) BIN_BOUNDS_SECONDS.stream().filter(bound -> value >= bound).count()]++;
+            counts[
+                    (int) BIN_BOUNDS_SECONDS.stream()
+                            .filter(bound -> value >= bound)
+                            .count()]++;
         }
         int maxCount = Arrays.stream(counts).max().orElseThrow();
         Svg svg = new Svg(BIN_WIDTH * counts.length, BASELINE_Y + 20);
@@ -39,9 +41,7 @@ final class Histogram {
                     "middle",
                     (i + 0.5) * BIN_WIDTH,
                     BASELINE_Y + 15,
-                    i < BIN_BOUNDS_SECONDS.size()
-                            ? "<" + BIN_BOUNDS_SECONDS.get(i) + " s"
-                            : "more");
+                    i < BIN_BOUNDS_SECONDS.size() ? "<" + BIN_BOUNDS_SECONDS.get(i) + " s" : "more");
         }
         return String.format(
                 Locale.ROOT,

@@ -18,8 +18,7 @@ import java.util.stream.Collectors;
 public final class ReportPage {
     private static final int SHOWN_PROBLEMS = 10;
 
-    private static final String STYLE =
-            """
+    private static final String STYLE = """
             body { font: 14px/1.45 system-ui, sans-serif; color: #1c2330; max-width: 1200px; margin: 24px auto; padding: 0 16px }
             h1 { font-size: 24px; margin: 0 } h2 { font-size: 17px; margin: 26px 0 6px } p { margin: 6px 0 }
             code { overflow-wrap: anywhere } table { border-collapse: collapse; width: 100% } ul { margin: 2px 0 }
@@ -39,15 +38,10 @@ public final class ReportPage {
     private ReportPage() {}
 
     public static String render(
-            String command,
-            List<CheckResult> checks,
-            List<String> machines,
-            List<Operation> history) {
+            String command, List<CheckResult> checks, List<String> machines, List<Operation> history) {
         Timeline timeline = new Timeline(history);
         List<RecoveryTimes> times =
-                Operation.successful(history, OperationType.WRITE).isEmpty()
-                        ? List.of()
-                        : RecoveryTimes.of(history);
+                Operation.successful(history, OperationType.WRITE).isEmpty() ? List.of() : RecoveryTimes.of(history);
         return "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">"
                 + "<title>Chaos run: "
                 + EnumNames.of(Verdict.of(checks))
@@ -95,12 +89,11 @@ public final class ReportPage {
 
     private static String checkRow(CheckResult check) {
         int more = check.problems().size() - SHOWN_PROBLEMS;
-        String problems =
-                check.problems().stream()
-                                .limit(SHOWN_PROBLEMS)
-                                .map(problem -> "<li>" + escape(problem))
-                                .collect(Collectors.joining())
-                        + (more > 0 ? "<li>and " + more + " more, in result.json" : "");
+        String problems = check.problems().stream()
+                        .limit(SHOWN_PROBLEMS)
+                        .map(problem -> "<li>" + escape(problem))
+                        .collect(Collectors.joining())
+                + (more > 0 ? "<li>and " + more + " more, in result.json" : "");
         return "<tr><td>%s<th>%s<td>%s%s"
                 .formatted(
                         verdict(check.verdict()),
@@ -131,10 +124,11 @@ public final class ReportPage {
     }
 
     private static String histogram(
-            String title,
-            List<RecoveryTimes> times,
-            Function<RecoveryTimes, OptionalDouble> figure) {
+            String title, List<RecoveryTimes> times, Function<RecoveryTimes, OptionalDouble> figure) {
         return Histogram.render(
-                title, times.stream().flatMapToDouble(one -> figure.apply(one).stream()).toArray());
+                title,
+                times.stream()
+                        .flatMapToDouble(one -> figure.apply(one).stream())
+                        .toArray());
     }
 }

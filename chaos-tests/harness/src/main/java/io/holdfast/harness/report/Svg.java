@@ -20,27 +20,20 @@ final class Svg {
 
     /** @param tooltip empty for none */
     void rect(String style, double x, double y, double w, double h, String tooltip) {
-        shapes.append(
-                String.format(
-                        Locale.ROOT,
-                        "<rect class=\"%s\" x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\">%s</rect>",
-                        escape(style),
-                        x,
-                        y,
-                        w,
-                        h,
-                        tooltip.isEmpty() ? "" : "<title>" + escape(tooltip) + "</title>"));
+        shapes.append(String.format(
+                Locale.ROOT,
+                "<rect class=\"%s\" x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\">%s</rect>",
+                escape(style),
+                x,
+                y,
+                w,
+                h,
+                tooltip.isEmpty() ? "" : "<title>" + escape(tooltip) + "</title>"));
     }
 
     void text(String style, double x, double y, String text) {
-        shapes.append(
-                String.format(
-                        Locale.ROOT,
-                        "<text class=\"%s\" x=\"%.1f\" y=\"%.1f\">%s</text>",
-                        style,
-                        x,
-                        y,
-                        escape(text)));
+        shapes.append(String.format(
+                Locale.ROOT, "<text class=\"%s\" x=\"%.1f\" y=\"%.1f\">%s</text>", style, x, y, escape(text)));
     }
 
     String render(String label) {

@@ -18,14 +18,9 @@ final class Timeline {
     private static final int AXIS_HEIGHT = 20;
     private static final int DECADE_HEIGHT = 36;
     private static final double LETTER_WIDTH = 6.2;
-    private static final List<String> DECADE_LABELS =
-            List.of("1 ms", "10 ms", "100 ms", "1 s", "10 s", "100 s");
+    private static final List<String> DECADE_LABELS = List.of("1 ms", "10 ms", "100 ms", "1 s", "10 s", "100 s");
     private static final Set<OperationType> SHOWN_TYPES =
-            Set.of(
-                    OperationType.WRITE,
-                    OperationType.BACKUP,
-                    OperationType.RESTORE,
-                    OperationType.EXPIRE);
+            Set.of(OperationType.WRITE, OperationType.BACKUP, OperationType.RESTORE, OperationType.EXPIRE);
 
     private final List<Operation> history;
     private final long endMicros;
@@ -63,13 +58,7 @@ final class Timeline {
                             6,
                             op + " " + op.text("error"));
                 } else if (op.node().equals(machine) && op.type() == OperationType.EXIT) {
-                    svg.rect(
-                            "exit",
-                            toX(op.start()),
-                            top + 28,
-                            3,
-                            24,
-                            op + ", code " + op.text("code"));
+                    svg.rect("exit", toX(op.start()), top + 28, 3, 24, op + ", code " + op.text("code"));
                 }
             }
         }
@@ -89,33 +78,26 @@ final class Timeline {
                         fault.start() < busyUntil ? top + 14 : top,
                         13,
                         name,
-                        name
-                                + ":"
-                                + fault.text("target")
-                                + ", "
-                                + fault.text("evidence")
-                                + fault.text("error"));
+                        name + ":" + fault.text("target") + ", " + fault.text("evidence") + fault.text("error"));
                 busyUntil = Math.max(busyUntil, fault.end());
             }
         }
     }
 
     private void drawRoles(Svg svg, String machine, int top) {
-        List<Operation> polls =
-                Operation.ofType(history, OperationType.HEALTH).stream()
-                        .filter(op -> op.node().equals(machine))
-                        .toList();
+        List<Operation> polls = Operation.ofType(history, OperationType.HEALTH).stream()
+                .filter(op -> op.node().equals(machine))
+                .toList();
         int first = 0;
         for (int i = 1; i <= polls.size(); i++) {
             Operation poll = polls.get(first);
             if (i == polls.size() || !describeState(polls.get(i)).equals(describeState(poll))) {
-                String style =
-                        switch (poll.text("role")) {
-                            case "ACTIVE" -> "active";
-                            case "STANDBY", "WITNESS", "STORAGE" -> "standby";
-                            case "" -> "silent";
-                            default -> "changing";
-                        };
+                String style = switch (poll.text("role")) {
+                    case "ACTIVE" -> "active";
+                    case "STANDBY", "WITNESS", "STORAGE" -> "standby";
+                    case "" -> "silent";
+                    default -> "changing";
+                };
                 drawBar(
                         svg,
                         style,
@@ -134,15 +116,7 @@ final class Timeline {
         return poll.isOk() ? poll.text("role") + " in epoch " + poll.text("epoch") : "no answer";
     }
 
-    private void drawBar(
-            Svg svg,
-            String style,
-            long from,
-            long to,
-            int top,
-            int height,
-            String label,
-            String tooltip) {
+    private void drawBar(Svg svg, String style, long from, long to, int top, int height, String label, String tooltip) {
         double width = Math.max(1, toX(to) - toX(from));
         svg.rect(style, toX(from), top, width, height, tooltip);
         int letters = (int) (width / LETTER_WIDTH);
@@ -161,12 +135,7 @@ final class Timeline {
         Svg svg = new Svg(WIDTH, bottom + AXIS_HEIGHT);
         for (Operation fault : Operation.ofType(history, OperationType.FAULT)) {
             svg.rect(
-                    "shade",
-                    toX(fault.start()),
-                    0,
-                    toX(fault.end()) - toX(fault.start()),
-                    bottom,
-                    fault.text("fault"));
+                    "shade", toX(fault.start()), 0, toX(fault.end()) - toX(fault.start()), bottom, fault.text("fault"));
         }
         drawAxis(svg, bottom);
         for (int i = 0; i < DECADE_LABELS.size(); i++) {
@@ -175,22 +144,14 @@ final class Timeline {
         }
         Set<String> drawn = new HashSet<>();
         for (Operation op : history) {
-            double y =
-                    bottom
-                            - DECADE_HEIGHT
-                                    * Math.clamp(
-                                            Math.log10((op.end() - op.start()) / 1000.0),
-                                            0,
-                                            DECADE_LABELS.size() - 1);
-            String style =
-                    op.isOk()
-                                    && op.type() != OperationType.WRITE
-                                    && op.type() != OperationType.EXPIRE
-                            ? "job"
-                            : EnumNames.of(op.outcome());
+            double y = bottom
+                    - DECADE_HEIGHT
+                            * Math.clamp(Math.log10((op.end() - op.start()) / 1000.0), 0, DECADE_LABELS.size() - 1);
+            String style = op.isOk() && op.type() != OperationType.WRITE && op.type() != OperationType.EXPIRE
+                    ? "job"
+                    : EnumNames.of(op.outcome());
             if (SHOWN_TYPES.contains(op.type())
-                    && drawn.add(
-                            Math.round(toX(op.start()) / 2) + " " + Math.round(y / 2) + style)) {
+                    && drawn.add(Math.round(toX(op.start()) / 2) + " " + Math.round(y / 2) + style)) {
                 svg.rect(style, toX(op.start()), y - 1, 2.2, 2.2, "");
             }
         }
@@ -199,11 +160,10 @@ final class Timeline {
 
     private void drawAxis(Svg svg, int bottom) {
         long seconds = endMicros / 1_000_000;
-        long step =
-                LongStream.of(5, 10, 30, 60, 120, 300)
-                        .filter(candidate -> seconds / candidate <= 14)
-                        .findFirst()
-                        .orElse(600);
+        long step = LongStream.of(5, 10, 30, 60, 120, 300)
+                .filter(candidate -> seconds / candidate <= 14)
+                .findFirst()
+                .orElse(600);
         for (long second = 0; second <= seconds; second += step) {
             svg.rect("rule", toX(second * 1_000_000), 0, 1, bottom, "");
             svg.text("middle", toX(second * 1_000_000), bottom + 15, second + " s");

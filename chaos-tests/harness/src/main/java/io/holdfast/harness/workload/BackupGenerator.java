@@ -40,10 +40,7 @@ final class BackupGenerator implements Generator {
         return List.of(
                 new Source("backups-0").client(),
                 new Source("backups-1").client(),
-                new Client(
-                        "backups-list",
-                        Duration.ofMillis(1500),
-                        _ -> backups.listProtected("backups-list")));
+                new Client("backups-list", Duration.ofMillis(1500), _ -> backups.listProtected("backups-list")));
     }
 
     private final class Source {
@@ -57,20 +54,16 @@ final class BackupGenerator implements Generator {
         }
 
         Client client() {
-            return new Client(
-                    name,
-                    Duration.ofSeconds(3),
-                    random -> {
-                        backUp(random);
-                        // Retire up to two per step, so that a backlog from a fault shrinks.
-                        for (int i = 0; i < 2 && pieces.size() > BACKUPS_KEPT_PER_CLIENT; i++) {
-                            retireOldest();
-                        }
-                    });
+            return new Client(name, Duration.ofSeconds(3), random -> {
+                backUp(random);
+                // Retire up to two per step, so that a backlog from a fault shrinks.
+                for (int i = 0; i < 2 && pieces.size() > BACKUPS_KEPT_PER_CLIENT; i++) {
+                    retireOldest();
+                }
+            });
         }
 
-        private void backUp(RandomGenerator random)
-                throws OperationFailed, IOException, InterruptedException {
+        private void backUp(RandomGenerator random) throws OperationFailed, IOException, InterruptedException {
             int content = random.nextInt(SHARED_CONTENT_COUNT);
             replaceFile("shared-" + random.nextInt(3), 40_000L * (content + 1), content);
             replaceFile("unique", random.nextLong(1, 50_000), random.nextLong());
@@ -114,9 +107,8 @@ final class BackupGenerator implements Generator {
         for (var store : backups.verify(false).stores()) {
             if (!store.whole()) {
                 String reason = store.problem() == null ? "" : "; " + store.problem();
-                problems.add(
-                        "store %s has %d damaged or missing chunks%s"
-                                .formatted(store.endpoint(), store.left(), reason));
+                problems.add("store %s has %d damaged or missing chunks%s"
+                        .formatted(store.endpoint(), store.left(), reason));
             }
         }
         return problems;

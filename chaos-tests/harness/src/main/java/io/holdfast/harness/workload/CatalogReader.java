@@ -35,11 +35,7 @@ final class CatalogReader implements Generator {
     @Override
     public List<Client> start() {
         return Stream.of(Site.LOCAL, Site.DR)
-                .map(site ->
-                        new Client(
-                                "catalog-" + site.word(),
-                                Duration.ofSeconds(2),
-                                _ -> read(site, false)))
+                .map(site -> new Client("catalog-" + site.word(), Duration.ofSeconds(2), _ -> read(site, false)))
                 .toList();
     }
 
@@ -54,9 +50,8 @@ final class CatalogReader implements Generator {
             if (isFinal) {
                 return;
             }
-            isFinal =
-                    (local.isOk() && dr.isOk() && local.map("sizes").equals(dr.map("sizes")))
-                            || System.nanoTime() > end;
+            isFinal = (local.isOk() && dr.isOk() && local.map("sizes").equals(dr.map("sizes")))
+                    || System.nanoTime() > end;
             if (!isFinal) {
                 Thread.sleep(500);
             }
@@ -65,39 +60,31 @@ final class CatalogReader implements Generator {
 
     private Operation read(Site site, boolean isFinal) throws InterruptedException {
         String node = context.machines().servers(site).getFirst();
-        var channel =
-                channels.channel(
-                        context.cluster().endpoint(node, PORT), PeerIdentity.NODE_ROLE, node);
+        var channel = channels.channel(context.cluster().endpoint(node, PORT), PeerIdentity.NODE_ROLE, node);
         channel.resetConnectBackoff();
-        Epoch epoch =
-                Epoch.parse(
-                        context.monitor()
-                                .health(node)
-                                .map(health -> health.text("epoch"))
-                                .orElse("1.local"));
-        CatalogClient catalog =
-                new CatalogClient(
-                        channel,
-                        WireCodec.contexts(
-                                context.cluster().operatorTls().identity().cluster(), () -> epoch),
-                        TIMEOUT);
+        Epoch epoch = Epoch.parse(context.monitor()
+                .health(node)
+                .map(health -> health.text("epoch"))
+                .orElse("1.local"));
+        CatalogClient catalog = new CatalogClient(
+                channel,
+                WireCodec.contexts(context.cluster().operatorTls().identity().cluster(), () -> epoch),
+                TIMEOUT);
         return context.history()
                 .invoke(
                         "catalog-" + site.word(),
                         OperationType.READ_CATALOG,
                         node,
                         Map.of("site", site.word(), "last", isFinal))
-                .perform(
-                        TIMEOUT,
-                        () -> {
-                            Map<String, Long> sizes = new TreeMap<>();
-                            for (CatalogPiece piece : catalog.listAll(CatalogFilter.all())) {
-                                sizes.put(
-                                        piece.row().piece().toString(),
-                                        piece.row().record().sizeBytes());
-                            }
-                            return Map.of("sizes", sizes);
-                        });
+                .perform(TIMEOUT, () -> {
+                    Map<String, Long> sizes = new TreeMap<>();
+                    for (CatalogPiece piece : catalog.listAll(CatalogFilter.all())) {
+                        sizes.put(
+                                piece.row().piece().toString(),
+                                piece.row().record().sizeBytes());
+                    }
+                    return Map.of("sizes", sizes);
+                });
     }
 
     @Override

@@ -30,8 +30,7 @@ final class GcObserver implements Generator {
     public List<Client> start() throws OperationFailed, IOException, InterruptedException {
         // Record earlier marks, since this run may sweep their fossils. Skip earlier sweeps, whose
         // marks may no longer be listed.
-        for (GcView.Run earlier :
-                Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, this::fetchGcRuns)) {
+        for (GcView.Run earlier : Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, this::fetchGcRuns)) {
             if (earlier.work().equals("SWEEP")) {
                 recordedRunIds.add(earlier.id());
             }
@@ -47,13 +46,11 @@ final class GcObserver implements Generator {
                 var _ = context.backups().expire("gc", piece);
             }
         }
-        Await.untilSuccess(
-                SiteOperator.RECOVERY_TIMEOUT,
-                () -> {
-                    poll();
-                    Await.require(sweepSeen, "no sweep has deleted anything");
-                    return true;
-                });
+        Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, () -> {
+            poll();
+            Await.require(sweepSeen, "no sweep has deleted anything");
+            return true;
+        });
     }
 
     private List<GcView.Run> fetchGcRuns() throws OperationFailed {

@@ -36,68 +36,47 @@ final class ResourceGenerators {
 
     /** Returns clients that either write a register, or read and then compare-and-set it. */
     List<Client> registerClients() {
-        return clients(
-                "register",
-                4,
-                6,
-                (client, node, random) -> {
-                    String key = "register-" + weightedWriteCount.get() / WRITES_PER_KEY;
-                    if (random.nextBoolean()) {
-                        writeResource(client, node, key, nextValue(), ResourceClient.ANY_VERSION);
-                        return;
-                    }
-                    Operation read = resources.read(client, node, key);
-                    if (read.isOk()) {
-                        writeResource(client, node, key, nextValue(), read.number("version"));
-                    }
-                });
+        return clients("register", 4, 6, (client, node, random) -> {
+            String key = "register-" + weightedWriteCount.get() / WRITES_PER_KEY;
+            if (random.nextBoolean()) {
+                writeResource(client, node, key, nextValue(), ResourceClient.ANY_VERSION);
+                return;
+            }
+            Operation read = resources.read(client, node, key);
+            if (read.isOk()) {
+                writeResource(client, node, key, nextValue(), read.number("version"));
+            }
+        });
     }
 
     /** Returns clients that append to a list by a read and a compare-and-set. */
     List<Client> appendClients() {
-        return clients(
-                "append",
-                2,
-                2,
-                (client, node, _) -> {
-                    String key = "list-" + weightedWriteCount.get() / WRITES_PER_KEY;
-                    Operation read = resources.read(client, node, key);
-                    if (read.isOk()) {
-                        String list = (read.text("value") + " " + nextValue()).strip();
-                        count(resources.replace(client, node, read, list));
-                    }
-                });
+        return clients("append", 2, 2, (client, node, _) -> {
+            String key = "list-" + weightedWriteCount.get() / WRITES_PER_KEY;
+            Operation read = resources.read(client, node, key);
+            if (read.isOk()) {
+                String list = (read.text("value") + " " + nextValue()).strip();
+                count(resources.replace(client, node, read, list));
+            }
+        });
     }
 
     /** Returns clients that create, change and delete keys, only a few times each, so that most writes decide a final value. */
     List<Client> editClients() {
-        return clients(
-                "fork",
-                2,
-                2,
-                (client, node, random) -> {
-                    String key = "edit-" + (weightedWriteCount.get() / 3 + random.nextInt(4));
-                    writeResource(
-                            client,
-                            node,
-                            key,
-                            random.nextInt(4) == 0 ? "" : nextValue(),
-                            ResourceClient.ANY_VERSION);
-                });
+        return clients("fork", 2, 2, (client, node, random) -> {
+            String key = "edit-" + (weightedWriteCount.get() / 3 + random.nextInt(4));
+            writeResource(client, node, key, random.nextInt(4) == 0 ? "" : nextValue(), ResourceClient.ANY_VERSION);
+        });
     }
 
-    private List<Client> clients(
-            String workload, int minClients, int stepsPerSecond, NodeStep step) {
+    private List<Client> clients(String workload, int minClients, int stepsPerSecond, NodeStep step) {
         List<String> nodes = context.cluster().apiNodes();
         int count = Math.max(minClients, nodes.size());
         Duration pause = Duration.ofSeconds(count).dividedBy(stepsPerSecond);
         return IntStream.range(0, count)
                 .mapToObj(i -> {
                     String name = workload + "-" + i;
-                    return new Client(
-                            name,
-                            pause,
-                            random -> step.run(name, nodes.get(i % nodes.size()), random));
+                    return new Client(name, pause, random -> step.run(name, nodes.get(i % nodes.size()), random));
                 })
                 .toList();
     }

@@ -45,35 +45,24 @@ final class StaleOrderGenerator implements Generator {
 
     StaleOrderGenerator(RunContext context) throws IOException {
         this.context = context;
-        this.identity =
-                TlsMaterial.load(
-                        context.machines()
-                                .programs()
-                                .serverConfig("l1")
-                                .resolveSibling("identity"));
+        this.identity = TlsMaterial.load(
+                context.machines().programs().serverConfig("l1").resolveSibling("identity"));
         this.channels = new ChannelCache(identity);
     }
 
     @Override
     public List<Client> start() {
         return Stream.of(Site.LOCAL, Site.DR)
-                .map(site ->
-                        new Client(
-                                "fencing-" + site.word(),
-                                Duration.ofSeconds(2),
-                                _ -> sendAll(site)))
+                .map(site -> new Client("fencing-" + site.word(), Duration.ofSeconds(2), _ -> sendAll(site)))
                 .toList();
     }
 
     private void sendAll(Site site) throws OperationFailed, InterruptedException {
         String node = context.machines().servers(site).getFirst();
-        Epoch obeyed =
-                Epoch.parse(
-                        context.monitor()
-                                .health(node)
-                                .orElseThrow(
-                                        () -> OperationFailed.definite(node + " does not answer"))
-                                .text("epoch"));
+        Epoch obeyed = Epoch.parse(context.monitor()
+                .health(node)
+                .orElseThrow(() -> OperationFailed.definite(node + " does not answer"))
+                .text("epoch"));
         if (obeyed.n() == 0) {
             return;
         }
@@ -84,13 +73,7 @@ final class StaleOrderGenerator implements Generator {
                             "fencing-" + site.word(),
                             OperationType.STALE_ORDER,
                             node,
-                            Map.of(
-                                    "call",
-                                    order.name(),
-                                    "epoch",
-                                    stale.toString(),
-                                    "obeyed",
-                                    obeyed.toString()))
+                            Map.of("call", order.name(), "epoch", stale.toString(), "obeyed", obeyed.toString()))
                     .perform(TIMEOUT, () -> Map.of("accepted", isAccepted(order, node, stale)));
         }
     }
@@ -107,34 +90,26 @@ final class StaleOrderGenerator implements Generator {
         }
     }
 
-    private void send(Order order, String node, Supplier<RequestContext> contexts)
-            throws RemoteException {
+    private void send(Order order, String node, Supplier<RequestContext> contexts) throws RemoteException {
         int storagePort = STORAGE_PORTS.getOrDefault(context.machines().site(node), 0);
         switch (order) {
             case OPEN_SESSION -> {
-                StorageClient storage =
-                        new StorageClient(
-                                channel(node, storagePort, PeerIdentity.STORAGE_ROLE),
-                                contexts,
-                                StorageClient.Options.DEFAULT);
+                StorageClient storage = new StorageClient(
+                        channel(node, storagePort, PeerIdentity.STORAGE_ROLE), contexts, StorageClient.Options.DEFAULT);
                 storage.closeSession(storage.openReplicationSession(UUID.randomUUID()));
             }
             case END_JOBS ->
-                    new GcClient(channel(node, storagePort, PeerIdentity.STORAGE_ROLE), contexts)
-                            .endJobs(List.of(UUID.randomUUID()));
+                new GcClient(channel(node, storagePort, PeerIdentity.STORAGE_ROLE), contexts)
+                        .endJobs(List.of(UUID.randomUUID()));
             case SWEEP_CATALOG -> {
-                var _ =
-                        new CatalogClient(
-                                        channel(node, CatalogReader.PORT, PeerIdentity.NODE_ROLE),
-                                        contexts)
-                                .sweep(List.of(), 0, Optional.empty());
+                var _ = new CatalogClient(channel(node, CatalogReader.PORT, PeerIdentity.NODE_ROLE), contexts)
+                        .sweep(List.of(), 0, Optional.empty());
             }
         }
     }
 
     private Channel channel(String node, int port, String role) {
-        ManagedChannel channel =
-                channels.channel(context.cluster().endpoint(node, port), role, node);
+        ManagedChannel channel = channels.channel(context.cluster().endpoint(node, port), role, node);
         channel.resetConnectBackoff();
         return channel;
     }

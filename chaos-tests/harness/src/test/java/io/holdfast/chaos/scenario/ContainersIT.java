@@ -13,8 +13,7 @@ class ContainersIT {
     @Test
     void drTakesOverAndLocalReturnsWithWhatOnlyItHad() throws Exception {
         try (ScenarioCluster cluster =
-                ScenarioCluster.start(
-                        folder -> new ContainerBackend(folder, folder), "p2-small", _ -> {})) {
+                ScenarioCluster.start(folder -> new ContainerBackend(folder, folder), "p2-small", _ -> {})) {
             cluster.partSites();
             UUID atLocal = cluster.backUp();
             cluster.backend.kill(cluster.localMachines());

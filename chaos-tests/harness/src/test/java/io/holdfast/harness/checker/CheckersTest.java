@@ -26,26 +26,10 @@ class CheckersTest {
     @Test
     void everyFaultOfAPoolMustHitItsTaskAndTheWorkMustBeCompleted() {
         List<String> planned = List.of("task-kill:mark", "task-kill:scrub");
-        TestHistory history =
-                new TestHistory("nemesis")
-                        .ok(
-                                OperationType.POOL_TASK,
-                                "fault",
-                                "task-kill",
-                                "task",
-                                "mark",
-                                "hit",
-                                true)
-                        .ok(
-                                OperationType.POOL_TASK,
-                                "fault",
-                                "task-kill",
-                                "task",
-                                "scrub",
-                                "hit",
-                                false);
-        assertThat(PoolTaskChecker.check(history.ops, planned).verdict())
-                .isEqualTo(Verdict.UNKNOWN);
+        TestHistory history = new TestHistory("nemesis")
+                .ok(OperationType.POOL_TASK, "fault", "task-kill", "task", "mark", "hit", true)
+                .ok(OperationType.POOL_TASK, "fault", "task-kill", "task", "scrub", "hit", false);
+        assertThat(PoolTaskChecker.check(history.ops, planned).verdict()).isEqualTo(Verdict.UNKNOWN);
 
         history.ok(OperationType.POOL_TASK, "fault", "task-kill", "task", "scrub", "hit", true);
         CheckResult result = PoolTaskChecker.check(history.ops, planned);
@@ -63,8 +47,7 @@ class CheckersTest {
                 true,
                 "error",
                 "no mark");
-        assertThat(PoolTaskChecker.check(history.ops, planned).verdict())
-                .isEqualTo(Verdict.INVALID);
+        assertThat(PoolTaskChecker.check(history.ops, planned).verdict()).isEqualTo(Verdict.INVALID);
     }
 
     @Test
@@ -88,20 +71,18 @@ class CheckersTest {
         expect(INVALID, RegisterChecker.check(register().write("b", 1).endsAs("b", 1)));
         expect(
                 INVALID,
-                RegisterChecker.check(
-                        register()
-                                .ok(OperationType.READ, "key", "k", "value", "x", "version", 1)
-                                .endsAs("a", 1)));
+                RegisterChecker.check(register()
+                        .ok(OperationType.READ, "key", "k", "value", "x", "version", 1)
+                        .endsAs("a", 1)));
     }
 
     @Test
     void aFailoverMayDropOnlyUnprotectedWritesAndMustReportThem() {
-        List<Operation> good =
-                register()
-                        .write("b", 2, "UNPROTECTED")
-                        .fork(1, Map.of("k", "b"))
-                        .write("c", 2)
-                        .endsAs("c", 2);
+        List<Operation> good = register()
+                .write("b", 2, "UNPROTECTED")
+                .fork(1, Map.of("k", "b"))
+                .write("c", 2)
+                .endsAs("c", 2);
         expect(VALID, RegisterChecker.check(good));
         expect(VALID, ForkChecker.check(good));
         List<Operation> lostProtected =
@@ -110,13 +91,17 @@ class CheckersTest {
         expect(INVALID, ForkChecker.check(lostProtected));
         expect(
                 INVALID,
-                ForkChecker.check(
-                        register().write("b", 2, "UNPROTECTED").fork(1, Map.of()).endsAs("a", 1)));
+                ForkChecker.check(register()
+                        .write("b", 2, "UNPROTECTED")
+                        .fork(1, Map.of())
+                        .endsAs("a", 1)));
         expect(INVALID, ForkChecker.check(register().fork(1, Map.of("k", "a")).endsAs("a", 1)));
         expect(
                 INVALID,
-                ForkChecker.check(
-                        register().write("b", 2, "UNPROTECTED").fork(2, Map.of()).endsAs("a", 1)));
+                ForkChecker.check(register()
+                        .write("b", 2, "UNPROTECTED")
+                        .fork(2, Map.of())
+                        .endsAs("a", 1)));
     }
 
     @Test
@@ -150,40 +135,18 @@ class CheckersTest {
         expect(
                 VALID,
                 BackupChecker.check(
-                        backup().ok(
-                                        OperationType.RESTORE,
-                                        "piece",
-                                        "p",
-                                        "required",
-                                        true,
-                                        "content",
-                                        "abc")
-                                .ops));
+                        backup().ok(OperationType.RESTORE, "piece", "p", "required", true, "content", "abc").ops));
+        expect(INVALID, BackupChecker.check(backup().ok(OperationType.RESTORE, "piece", "p", "content", "abd").ops));
         expect(
                 INVALID,
                 BackupChecker.check(
-                        backup().ok(OperationType.RESTORE, "piece", "p", "content", "abd").ops));
-        expect(
-                INVALID,
-                BackupChecker.check(
-                        backup().add(
-                                        OperationType.RESTORE,
-                                        Outcome.FAILED,
-                                        "piece",
-                                        "p",
-                                        "required",
-                                        true)
-                                .ops));
-        expect(
-                INVALID,
-                BackupChecker.check(
-                        backup().ok(OperationType.VERIFY, "problems", List.of("damage")).ops));
+                        backup().add(OperationType.RESTORE, Outcome.FAILED, "piece", "p", "required", true).ops));
+        expect(INVALID, BackupChecker.check(backup().ok(OperationType.VERIFY, "problems", List.of("damage")).ops));
         expect(UNKNOWN, BackupChecker.check(backup().ops));
     }
 
     private static List<Operation> catalogs(Map<String, Integer> local, Map<String, Integer> dr) {
-        return backup().ok(
-                        OperationType.READ_CATALOG, "site", "local", "last", true, "sizes", local)
+        return backup().ok(OperationType.READ_CATALOG, "site", "local", "last", true, "sizes", local)
                 .ok(OperationType.READ_CATALOG, "site", "dr", "last", true, "sizes", dr)
                 .ops;
     }
@@ -205,24 +168,21 @@ class CheckersTest {
 
     @Test
     void aWipedCatalogIsNotCompleteWithoutABackupWhoseProtectionIsSeenLater() {
-        TestHistory history =
-                backup().ok(OperationType.BACKUP, "piece", "q", "bytes", 1)
-                        .ok(OperationType.FAULT, "fault", "wipe", "machines", List.of("l1"))
-                        .ok(OperationType.READ_CATALOG, "sizes", Map.of("p", 7))
-                        .ok(OperationType.LIST_PROTECTED, "pieces", List.of("p", "q"))
-                        .ok(OperationType.READ_CATALOG, "sizes", Map.of("p", 7));
+        TestHistory history = backup().ok(OperationType.BACKUP, "piece", "q", "bytes", 1)
+                .ok(OperationType.FAULT, "fault", "wipe", "machines", List.of("l1"))
+                .ok(OperationType.READ_CATALOG, "sizes", Map.of("p", 7))
+                .ok(OperationType.LIST_PROTECTED, "pieces", List.of("p", "q"))
+                .ok(OperationType.READ_CATALOG, "sizes", Map.of("p", 7));
         expect(VALID, CatalogChecker.check(withFinalCatalogs(history, Map.of("p", 7, "q", 1))));
     }
 
     private static List<Operation> readsAfterWipe(List<Map<String, Integer>> reads) {
-        TestHistory history =
-                backup().ok(OperationType.FAULT, "fault", "wipe", "machines", List.of("l1"));
+        TestHistory history = backup().ok(OperationType.FAULT, "fault", "wipe", "machines", List.of("l1"));
         reads.forEach(sizes -> history.ok(OperationType.READ_CATALOG, "sizes", sizes));
         return withFinalCatalogs(history, Map.of("p", 7));
     }
 
-    private static List<Operation> withFinalCatalogs(
-            TestHistory history, Map<String, Integer> sizes) {
+    private static List<Operation> withFinalCatalogs(TestHistory history, Map<String, Integer> sizes) {
         for (String site : List.of("local", "dr")) {
             history.ok(OperationType.READ_CATALOG, "site", site, "last", true, "sizes", sizes);
         }
@@ -267,51 +227,33 @@ class CheckersTest {
         expect(
                 VALID,
                 EpochChecker.check(
-                        failedOver(true)
-                                .health("local", "ACTIVE", "1.local")
-                                .write("b", 2, "UNPROTECTED")
-                                .ops));
+                        failedOver(true).health("local", "ACTIVE", "1.local").write("b", 2, "UNPROTECTED").ops));
         expect(INVALID, EpochChecker.check(failedOver(true).write("b", 2).ops));
         expect(INVALID, EpochChecker.check(failedOver(false).write("b", 2, "UNPROTECTED").ops));
+        expect(INVALID, EpochChecker.check(failedOver(false).health("local", "ACTIVE", "1.local").ops));
         expect(
                 INVALID,
-                EpochChecker.check(failedOver(false).health("local", "ACTIVE", "1.local").ops));
-        expect(
-                INVALID,
-                EpochChecker.check(
-                        failedOver(true)
-                                .health("local", "ACTIVE", "2.dr")
-                                .idle(11)
-                                .health("local", "ACTIVE", "2.dr")
-                                .ops));
-        expect(
-                INVALID,
-                EpochChecker.check(failedOver(true).health("dr", "STANDBY", "1.local").ops));
+                EpochChecker.check(failedOver(true)
+                        .health("local", "ACTIVE", "2.dr")
+                        .idle(11)
+                        .health("local", "ACTIVE", "2.dr")
+                        .ops));
+        expect(INVALID, EpochChecker.check(failedOver(true).health("dr", "STANDBY", "1.local").ops));
     }
 
     @Test
     void aStaleOrderMustBeAnsweredAndRefused() {
-        expect(
-                VALID,
-                FencingChecker.check(
-                        register().ok(OperationType.STALE_ORDER, "accepted", false).ops));
-        expect(
-                INVALID,
-                FencingChecker.check(
-                        register().ok(OperationType.STALE_ORDER, "accepted", true).ops));
-        expect(
-                UNKNOWN,
-                FencingChecker.check(
-                        register().add(OperationType.STALE_ORDER, Outcome.FAILED).ops));
+        expect(VALID, FencingChecker.check(register().ok(OperationType.STALE_ORDER, "accepted", false).ops));
+        expect(INVALID, FencingChecker.check(register().ok(OperationType.STALE_ORDER, "accepted", true).ops));
+        expect(UNKNOWN, FencingChecker.check(register().add(OperationType.STALE_ORDER, Outcome.FAILED).ops));
     }
 
     @Test
     void serviceResumesAfterAFault() {
-        TestHistory history =
-                register()
-                        .ok(OperationType.FAULT, "injected", 12)
-                        .write("b", 2, "UNPROTECTED")
-                        .write("c", 3, "UNPROTECTED");
+        TestHistory history = register()
+                .ok(OperationType.FAULT, "injected", 12)
+                .write("b", 2, "UNPROTECTED")
+                .write("c", 3, "UNPROTECTED");
         expect(INVALID, RecoveryChecker.check(history.ops));
         expect(VALID, RecoveryChecker.check(history.ok(OperationType.RESTORE).ops));
         RecoveryTimes times = RecoveryTimes.of(history.ops).getFirst();
@@ -321,8 +263,7 @@ class CheckersTest {
 
     private static Operation at(long second, OperationType type) {
         long micros = second * 1_000_000;
-        return new Operation(
-                second, "", type, "", micros, micros, Outcome.OK, Map.of("injected", micros));
+        return new Operation(second, "", type, "", micros, micros, Outcome.OK, Map.of("injected", micros));
     }
 
     @Test
@@ -330,26 +271,22 @@ class CheckersTest {
         for (int second : List.of(50, 70)) {
             expect(
                     second < 60 ? VALID : INVALID,
-                    RecoveryChecker.check(
-                            List.of(
-                                    at(0, OperationType.FAULT),
-                                    at(second, OperationType.FAULT),
-                                    at(80, OperationType.WRITE),
-                                    at(80, OperationType.RESTORE))));
+                    RecoveryChecker.check(List.of(
+                            at(0, OperationType.FAULT),
+                            at(second, OperationType.FAULT),
+                            at(80, OperationType.WRITE),
+                            at(80, OperationType.RESTORE))));
         }
     }
 
     @Test
     void aFaultWithoutEffectAndAnUnexplainedExitAreNoPass() {
-        expect(
-                UNKNOWN,
-                RunChecker.checkFaults(register().add(OperationType.FAULT, Outcome.UNKNOWN).ops));
+        expect(UNKNOWN, RunChecker.checkFaults(register().add(OperationType.FAULT, Outcome.UNKNOWN).ops));
         for (boolean mayExit : List.of(true, false)) {
-            TestHistory history =
-                    register()
-                            .ok(OperationType.FAULT, "mayExit", mayExit, "machines", List.of("l1"))
-                            .ok(OperationType.EXIT, "code", 70)
-                            .ok(OperationType.RECOVER);
+            TestHistory history = register()
+                    .ok(OperationType.FAULT, "mayExit", mayExit, "machines", List.of("l1"))
+                    .ok(OperationType.EXIT, "code", 70)
+                    .ok(OperationType.RECOVER);
             expect(mayExit ? VALID : INVALID, RunChecker.checkLiveness(history.ops));
         }
     }

@@ -38,15 +38,13 @@ class LinearizabilityTest {
         assertThat(check(List.of(write(5, Call.NEVER, 1), read(8, 9, 0)))).isEqualTo(Verdict.VALID);
         assertThat(check(List.of(write(5, Call.NEVER, 1), read(6, 7, 0), read(8, 9, 1))))
                 .isEqualTo(Verdict.VALID);
-        assertThat(check(List.of(write(5, Call.NEVER, 1), read(1, 2, 1))))
-                .isEqualTo(Verdict.INVALID);
+        assertThat(check(List.of(write(5, Call.NEVER, 1), read(1, 2, 1)))).isEqualTo(Verdict.INVALID);
     }
 
     @Test
     void aSearchThatIsTooLongIsUnknown() {
-        List<Call<Integer>> calls =
-                new ArrayList<>(
-                        IntStream.range(0, 30).mapToObj(i -> write(0, Call.NEVER, i)).toList());
+        List<Call<Integer>> calls = new ArrayList<>(
+                IntStream.range(0, 30).mapToObj(i -> write(0, Call.NEVER, i)).toList());
         calls.add(read(1, 2, 99));
         assertThat(check(calls)).isEqualTo(Verdict.UNKNOWN);
     }
@@ -63,15 +61,10 @@ class LinearizabilityTest {
                 calls.add(
                         random.nextBoolean()
                                 ? read(start, end, random.nextInt(3))
-                                : write(
-                                        start,
-                                        random.nextInt(4) == 0 ? Call.NEVER : end,
-                                        random.nextInt(3)));
+                                : write(start, random.nextInt(4) == 0 ? Call.NEVER : end, random.nextInt(3)));
             }
             Verdict verdict = check(calls);
-            assertThat(verdict)
-                    .as("seed %d", seed)
-                    .isEqualTo(hasOrder(0, calls, 0) ? Verdict.VALID : Verdict.INVALID);
+            assertThat(verdict).as("seed %d", seed).isEqualTo(hasOrder(0, calls, 0) ? Verdict.VALID : Verdict.INVALID);
             seen.merge(verdict, 1, Integer::sum);
         }
         assertThat(seen.values()).hasSize(2).allMatch(count -> count > 300);

@@ -26,16 +26,15 @@ final class TestHistory {
             fields.put((String) namesAndValues[i], namesAndValues[i + 1]);
         }
         long start = 10L * ops.size() + idle;
-        ops.add(
-                new Operation(
-                        ops.size(),
-                        client,
-                        type,
-                        (String) fields.getOrDefault("node", "l1"),
-                        start,
-                        start + 5,
-                        outcome,
-                        fields));
+        ops.add(new Operation(
+                ops.size(),
+                client,
+                type,
+                (String) fields.getOrDefault("node", "l1"),
+                start,
+                start + 5,
+                outcome,
+                fields));
         return this;
     }
 
@@ -87,27 +86,10 @@ final class TestHistory {
     }
 
     TestHistory health(String site, String role, String in) {
-        return ok(
-                OperationType.HEALTH,
-                "node",
-                site,
-                "site",
-                site,
-                "role",
-                role,
-                "epoch",
-                in,
-                "writable",
-                true);
+        return ok(OperationType.HEALTH, "node", site, "site", site, "role", role, "epoch", in, "writable", true);
     }
 
     List<Operation> endsAs(String value, long version) {
-        return ok(
-                        OperationType.FINAL_READ,
-                        "values",
-                        Map.of("k", value),
-                        "versions",
-                        Map.of("k", version))
-                .ops;
+        return ok(OperationType.FINAL_READ, "values", Map.of("k", value), "versions", Map.of("k", version)).ops;
     }
 }

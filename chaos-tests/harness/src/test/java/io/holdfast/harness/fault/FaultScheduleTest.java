@@ -12,13 +12,12 @@ import org.junit.jupiter.api.Test;
 
 class FaultScheduleTest {
     private static List<Round> untilCovered(long seed) {
-        FaultSchedule schedule =
-                new FaultSchedule(
-                        Arrays.stream(Fault.values())
-                                .map(fault -> new FaultChoice(fault, Optional.empty()))
-                                .toList(),
-                        seed,
-                        8);
+        FaultSchedule schedule = new FaultSchedule(
+                Arrays.stream(Fault.values())
+                        .map(fault -> new FaultChoice(fault, Optional.empty()))
+                        .toList(),
+                seed,
+                8);
         List<Round> rounds = new ArrayList<>();
         while (!schedule.hasCoveredAllFaults()) {
             rounds.add(schedule.nextRound());
@@ -42,10 +41,9 @@ class FaultScheduleTest {
                     .contains(Fault.values());
             assertThat(rounds)
                     .filteredOn(round -> round.faults().size() > 1)
-                    .allSatisfy(round ->
-                            assertThat(round.faults())
-                                    .map(planned -> planned.fault().scope())
-                                    .containsExactly(Fault.Scope.NETWORK, Fault.Scope.PROCESS));
+                    .allSatisfy(round -> assertThat(round.faults())
+                            .map(planned -> planned.fault().scope())
+                            .containsExactly(Fault.Scope.NETWORK, Fault.Scope.PROCESS));
         }
     }
 }

@@ -16,21 +16,12 @@ class ReportPageTest {
     void aServersMessageStaysTextAndThePageNeedsNoOtherFile() {
         String hostile = "<script>x</script>";
         Operation write =
-                new Operation(
-                        1,
-                        "c",
-                        OperationType.WRITE,
-                        "l1",
-                        0,
-                        9,
-                        Outcome.FAILED,
-                        Map.of("error", hostile));
-        String page =
-                ReportPage.render(
-                        "ops/chaos",
-                        List.of(new CheckResult("register", Verdict.INVALID, "", List.of(hostile))),
-                        List.of("l1"),
-                        List.of(write));
+                new Operation(1, "c", OperationType.WRITE, "l1", 0, 9, Outcome.FAILED, Map.of("error", hostile));
+        String page = ReportPage.render(
+                "ops/chaos",
+                List.of(new CheckResult("register", Verdict.INVALID, "", List.of(hostile))),
+                List.of("l1"),
+                List.of(write));
         assertThat(page)
                 .contains("<title>Chaos run: invalid", "&lt;script&gt;")
                 .doesNotContain("<script", "src=", "href=");

@@ -24,8 +24,11 @@ public final class AccessSummary {
         AccountSupport accounts = new AccountSupport(cluster);
         SequencedMap<String, List<String>> summary = new LinkedHashMap<>();
         summary.put("Operators", operators(cluster));
-        summary.put("Users", accounts.users().stream().map(AccessSummary::describe).toList());
-        summary.put("API tokens", accounts.tokens().stream().map(AccessSummary::describe).toList());
+        summary.put(
+                "Users", accounts.users().stream().map(AccessSummary::describe).toList());
+        summary.put(
+                "API tokens",
+                accounts.tokens().stream().map(AccessSummary::describe).toList());
         summary.put(
                 "Single sign-on",
                 Stream.of(false, true)
@@ -44,15 +47,10 @@ public final class AccessSummary {
     }
 
     private static List<String> operators(ClusterClient cluster) {
-        Map<String, String> roles =
-                cluster.resources(Resource.Type.OPERATOR).stream()
-                        .collect(
-                                Collectors.toMap(
-                                        ResourceView::name,
-                                        r ->
-                                                OperatorResource.of(r.toResource())
-                                                        .rights()
-                                                        .toString()));
+        Map<String, String> roles = cluster.resources(Resource.Type.OPERATOR).stream()
+                .collect(Collectors.toMap(
+                        ResourceView::name,
+                        r -> OperatorResource.of(r.toResource()).rights().toString()));
         return cluster.read(api -> api.certificates()).stream()
                 .filter(c -> c.identity().startsWith(PeerIdentity.OPERATOR_ROLE + "/"))
                 .map(c -> line(c.name(), roles.getOrDefault(c.name(), "unknown"), c.problem()))
@@ -65,8 +63,7 @@ public final class AccessSummary {
     }
 
     private static String describe(SsoConfig provider, boolean portal) {
-        return "%s: %s, client id %s"
-                .formatted(portal ? "portals" : "console", provider.issuer(), provider.client());
+        return "%s: %s, client id %s".formatted(portal ? "portals" : "console", provider.issuer(), provider.client());
     }
 
     private static String line(String name, String roles, @Nullable String problem) {

@@ -104,11 +104,15 @@ public final class AccountSupport {
     }
 
     List<AccountView> users() {
-        return allAccounts.get().stream().filter(a -> a.way() != AccountView.Way.TOKEN).toList();
+        return allAccounts.get().stream()
+                .filter(a -> a.way() != AccountView.Way.TOKEN)
+                .toList();
     }
 
     List<AccountView> tokens() {
-        return allAccounts.get().stream().filter(a -> a.way() == AccountView.Way.TOKEN).toList();
+        return allAccounts.get().stream()
+                .filter(a -> a.way() == AccountView.Way.TOKEN)
+                .toList();
     }
 
     /** @param kind {@code user} or {@code token} */
@@ -123,8 +127,7 @@ public final class AccountSupport {
     void requireAvailableName(String name) {
         if (!name.matches("[a-z0-9][a-z0-9._@-]{0,99}")) {
             throw CliException.usage(
-                    "'" + name + "' is not a valid name.",
-                    "Use up to 100 lower-case letters, digits and . _ @ -");
+                    "'" + name + "' is not a valid name.", "Use up to 100 lower-case letters, digits and . _ @ -");
         }
         if (!findByName(name).isEmpty()
                 || cluster.findResource(Resource.Type.OPERATOR, name).isPresent()) {
@@ -139,21 +142,13 @@ public final class AccountSupport {
      * replaces.
      */
     private Instant validityStart(String name, Optional<AccountView> old) {
-        Instant wanted =
-                old.map(a ->
-                                Collections.max(
-                                        List.of(
-                                                now.minus(CLOCK_SKEW),
-                                                leafCertificate(a)
-                                                        .getNotBefore()
-                                                        .toInstant()
-                                                        .plusSeconds(1))))
-                        .orElse(now.minus(CertificateAuthority.BACKDATE));
-        Instant begin =
-                RevokeSupport.fetchRevocations(cluster).earliestNotBefore(subject(name), wanted);
+        Instant wanted = old.map(a -> Collections.max(List.of(
+                        now.minus(CLOCK_SKEW),
+                        leafCertificate(a).getNotBefore().toInstant().plusSeconds(1))))
+                .orElse(now.minus(CertificateAuthority.BACKDATE));
+        Instant begin = RevokeSupport.fetchRevocations(cluster).earliestNotBefore(subject(name), wanted);
         if (begin.isAfter(now)) {
-            LockSupport.parkNanos(
-                    TimeUnit.SECONDS.toNanos(1)); // wait until the new certificate is valid
+            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1)); // wait until the new certificate is valid
         }
         return begin;
     }
@@ -167,18 +162,16 @@ public final class AccountSupport {
     }
 
     /** Generates a key pair and issues its certificate. */
-    NewAccount createWithNewKey(
-            String name, Optional<AccountView> old, CertificateAuthority issuer, Duration validity)
+    NewAccount createWithNewKey(String name, Optional<AccountView> old, CertificateAuthority issuer, Duration validity)
             throws IOException {
         KeyPair pair = EcKeys.generate(new SecureRandom());
-        List<X509Certificate> chain =
-                issuer.issue(
-                        PeerIdentity.OPERATOR_ROLE,
-                        name,
-                        pair.getPublic(),
-                        validityStart(name, old),
-                        now.plus(validity),
-                        List.of());
+        List<X509Certificate> chain = issuer.issue(
+                PeerIdentity.OPERATOR_ROLE,
+                name,
+                pair.getPublic(),
+                validityStart(name, old),
+                now.plus(validity),
+                List.of());
         return new NewAccount(
                 UserAccount.create(
                         old.map(AccountView::id).orElseGet(JobCommandSupport::newId),
@@ -212,8 +205,7 @@ public final class AccountSupport {
             RevokeSupport.fetchRevocations(cluster).check(leaf);
         } catch (CertificateException e) {
             throw CliException.refused(
-                    "The key of " + old.name() + " is revoked.",
-                    "Add --reset, which makes a new one.");
+                    "The key of " + old.name() + " is revoked.", "Add --reset, which makes a new one.");
         }
         return withChain(
                 old,
@@ -227,8 +219,7 @@ public final class AccountSupport {
     }
 
     private static UserAccount withChain(AccountView old, List<X509Certificate> chain) {
-        return new UserAccount(
-                old.id(), old.name(), Map.of(UserAccount.CHAIN_FIELD, Pem.text(chain)));
+        return new UserAccount(old.id(), old.name(), Map.of(UserAccount.CHAIN_FIELD, Pem.text(chain)));
     }
 
     /** Renews the certificates of all users who are not revoked, and returns their subjects. Tokens keep their expiry. */
@@ -237,12 +228,7 @@ public final class AccountSupport {
         for (AccountView user : users()) {
             if (!UserAccount.PROBLEM_REVOKED.equals(user.problem())
                     && !user.name().startsWith(UserAccount.TOKEN_NAME_PREFIX)) {
-                var _ =
-                        put(
-                                withChain(
-                                        user,
-                                        issuer.renew(verifiedCertificate(user, issuer), validity)),
-                                user.chain());
+                var _ = put(withChain(user, issuer.renew(verifiedCertificate(user, issuer), validity)), user.chain());
                 renewed.add(subject(user.name()));
             }
         }
@@ -254,21 +240,14 @@ public final class AccountSupport {
      *
      * @return the subjects of the tokens, which keep their certificates
      */
-    public List<String> recertify(CertificateAuthority successor, Duration validity)
-            throws CertificateException {
+    public List<String> recertify(CertificateAuthority successor, Duration validity) throws CertificateException {
         RevocationLookup revoked = RevokeSupport.fetchRevocations(cluster);
         List<String> tokens = new ArrayList<>();
         for (AccountView account : allAccounts.get()) {
-            if (account.way() == AccountView.Way.TOKEN
-                    || account.name().startsWith(UserAccount.TOKEN_NAME_PREFIX)) {
+            if (account.way() == AccountView.Way.TOKEN || account.name().startsWith(UserAccount.TOKEN_NAME_PREFIX)) {
                 tokens.add(subject(account.name()));
             } else if (isValid(account, revoked)) {
-                var _ =
-                        put(
-                                withChain(
-                                        account,
-                                        successor.renew(leafCertificate(account), validity)),
-                                account.chain());
+                var _ = put(withChain(account, successor.renew(leafCertificate(account), validity)), account.chain());
             }
         }
         return tokens;
@@ -293,8 +272,7 @@ public final class AccountSupport {
 
     private Saved<AccountView> put(UserAccount account, String oldChain) {
         var request =
-                new PeopleApi.AccountChange(
-                        account.id(), account.name(), JoinToken.digest(oldChain), account.fields());
+                new PeopleApi.AccountChange(account.id(), account.name(), JoinToken.digest(oldChain), account.fields());
         return cluster.write(api -> api.putAccount(request));
     }
 
@@ -306,18 +284,12 @@ public final class AccountSupport {
                 .revokedUntil(subject(old.name()))
                 .filter(until -> !until.isBefore(before))
                 .isEmpty()) {
-            String signed =
-                    Revocation.sign(
-                                    cluster.identity(),
-                                    List.of(subject(old.name())),
-                                    InstantSource.fixed(before))
-                            .text();
+            String signed = Revocation.sign(
+                            cluster.identity(), List.of(subject(old.name())), InstantSource.fixed(before))
+                    .text();
             try {
-                var request =
-                        new CertificateApi.Revoke(
-                                signed,
-                                cluster.context().operator(),
-                                "replaced by a new certificate");
+                var request = new CertificateApi.Revoke(
+                        signed, cluster.context().operator(), "replaced by a new certificate");
                 var _ = cluster.write(api -> api.revoke(request));
             } catch (ApiException e) {
                 throw new ApiException(
@@ -355,8 +327,7 @@ public final class AccountSupport {
     static String readSecret(Path file) throws IOException {
         UnreadableFileExplainer.requireReadable(file);
         if (!Files.exists(file)) {
-            throw CliException.usage(
-                    "There is no file " + file + ".", "Write one whose first line is the secret.");
+            throw CliException.usage("There is no file " + file + ".", "Write one whose first line is the secret.");
         }
         try (InputStream in = Files.newInputStream(file)) {
             return TextFiles.firstLine(in.readNBytes(4096));
@@ -365,16 +336,14 @@ public final class AccountSupport {
 
     static int printList(String kind, List<AccountView> accounts, CommandOutput output) {
         CliFormat.Table table =
-                new CliFormat.Table(
-                        kind.toUpperCase(Locale.ROOT), "ROLE", "OPENED BY", "UNTIL", "MADE BY", "");
-        accounts.forEach(a ->
-                table.row(
-                        a.name(),
-                        a.rights(),
-                        a.way().words(),
-                        CliFormat.time(a.until()),
-                        a.by(),
-                        Objects.toString(a.problem(), "")));
+                new CliFormat.Table(kind.toUpperCase(Locale.ROOT), "ROLE", "OPENED BY", "UNTIL", "MADE BY", "");
+        accounts.forEach(a -> table.row(
+                a.name(),
+                a.rights(),
+                a.way().words(),
+                CliFormat.time(a.until()),
+                a.by(),
+                Objects.toString(a.problem(), "")));
         String none = "There is no " + kind + ". See: holdfast " + kind + " add --help";
         output.result(accounts, table.toStringOr(none));
         return ExitCode.DONE;

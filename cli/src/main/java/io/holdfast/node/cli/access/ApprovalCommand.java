@@ -39,13 +39,8 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: holdfast approval list"})
 public final class ApprovalCommand {
     private static String describe(Request request) {
-        StringBuilder text =
-                new StringBuilder(
-                        "Request %s of %s: %s\n"
-                                .formatted(
-                                        request.id(),
-                                        CliFormat.time(request.asked()),
-                                        request.state()));
+        StringBuilder text = new StringBuilder(
+                "Request %s of %s: %s\n".formatted(request.id(), CliFormat.time(request.asked()), request.state()));
         String reasonSuffix = request.reason().isEmpty() ? "." : ": \"" + request.reason() + "\"";
         text.append("%s asks to %s%s\n".formatted(request.by(), request.what(), reasonSuffix));
         request.harm().forEach(line -> text.append("! " + line + "\n"));
@@ -61,10 +56,8 @@ public final class ApprovalCommand {
         if (request.state() != ApprovalApi.State.WAITING) {
             return describe(request);
         }
-        String whoSigns =
-                request.hindrance() == null ? "You can sign" : "Another approver must sign";
-        return "%s%s: holdfast approval approve %s\n"
-                .formatted(describe(request), whoSigns, request.id());
+        String whoSigns = request.hindrance() == null ? "You can sign" : "Another approver must sign";
+        return "%s%s: holdfast approval approve %s\n".formatted(describe(request), whoSigns, request.id());
     }
 
     private static int submitAndPrint(
@@ -81,27 +74,21 @@ public final class ApprovalCommand {
 
     /** Base class of the commands that act on one request. */
     abstract static class OfOne extends ApiCommand {
-        @Parameters(
-                index = "0",
-                paramLabel = "REQUEST",
-                description = "See: holdfast approval list.")
+        @Parameters(index = "0", paramLabel = "REQUEST", description = "See: holdfast approval list.")
         private @Nullable ShortId requestId;
 
         Request findRequest(ClusterClient cluster) {
             List<Request> all = cluster.read(NodeApi::approvals).requests();
-            UUID id =
-                    Objects.requireNonNull(requestId)
-                            .resolve(
-                                    "request",
-                                    "holdfast approval list",
-                                    () -> all.stream().map(Request::id));
+            UUID id = Objects.requireNonNull(requestId)
+                    .resolve(
+                            "request",
+                            "holdfast approval list",
+                            () -> all.stream().map(Request::id));
             return all.stream()
                     .filter(r -> r.id().equals(id))
                     .findFirst()
-                    .orElseThrow(() ->
-                            CliException.failed(
-                                    "There is no request " + id + " for you.",
-                                    "See: holdfast approval list."));
+                    .orElseThrow(() -> CliException.failed(
+                            "There is no request " + id + " for you.", "See: holdfast approval list."));
         }
     }
 
@@ -124,18 +111,11 @@ public final class ApprovalCommand {
             ApprovalApi.Approvals all = cluster.read(NodeApi::approvals);
             CliFormat.Table table = new CliFormat.Table("REQUEST", "STATE", "ASKED", "BY", "TO");
             all.requests()
-                    .forEach(r ->
-                            table.row(
-                                    r.id().toString(),
-                                    r.state().name(),
-                                    CliFormat.time(r.asked()),
-                                    r.by(),
-                                    r.what()));
-            String approvalState =
-                    all.on()
-                            ? "Two-person approval is on. Approvers: "
-                                    + String.join(", ", all.people())
-                            : "Two-person approval is off. To enable it: holdfast approval on";
+                    .forEach(r -> table.row(
+                            r.id().toString(), r.state().name(), CliFormat.time(r.asked()), r.by(), r.what()));
+            String approvalState = all.on()
+                    ? "Two-person approval is on. Approvers: " + String.join(", ", all.people())
+                    : "Two-person approval is off. To enable it: holdfast approval on";
             output.result(all, approvalState + "\n" + (table.isEmpty() ? "No requests.\n" : table));
             return ExitCode.DONE;
         }
@@ -159,7 +139,8 @@ public final class ApprovalCommand {
             description = "Approve a request. It runs as soon as it has two signatures.",
             footer = {"", "Example: holdfast approval approve 5e6f7a8b"})
     static final class Approve extends OfOne {
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
@@ -184,23 +165,18 @@ public final class ApprovalCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             UUID id = findRequest(cluster).id();
-            return submitAndPrint(
-                    cluster, output, api -> api.reject(new ApprovalApi.Verdict(id, reason)));
+            return submitAndPrint(cluster, output, api -> api.reject(new ApprovalApi.Verdict(id, reason)));
         }
     }
 
     @Command(
             name = "on",
-            description =
-                    "Enable two-person approval. You and whoever approves this become the first approvers.",
+            description = "Enable two-person approval. You and whoever approves this become the first approvers.",
             footer = {"", "Example: holdfast approval on"})
     static final class On extends RequestCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            return submitAndPrint(
-                    cluster,
-                    output,
-                    api -> api.switchFourEyes(new ApprovalApi.Switch(true, reason)));
+            return submitAndPrint(cluster, output, api -> api.switchFourEyes(new ApprovalApi.Switch(true, reason)));
         }
     }
 
@@ -211,10 +187,7 @@ public final class ApprovalCommand {
     static final class Off extends RequestCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            return submitAndPrint(
-                    cluster,
-                    output,
-                    api -> api.switchFourEyes(new ApprovalApi.Switch(false, reason)));
+            return submitAndPrint(cluster, output, api -> api.switchFourEyes(new ApprovalApi.Switch(false, reason)));
         }
     }
 
@@ -225,8 +198,7 @@ public final class ApprovalCommand {
     static final class Join extends RequestCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            return submitAndPrint(
-                    cluster, output, api -> api.joinFourEyes(new ApprovalApi.Join(reason)));
+            return submitAndPrint(cluster, output, api -> api.joinFourEyes(new ApprovalApi.Join(reason)));
         }
     }
 }

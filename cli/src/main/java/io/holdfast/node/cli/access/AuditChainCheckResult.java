@@ -24,10 +24,7 @@ record AuditChainCheckResult(long first, long last, String hash, Optional<String
                 Optional.ofNullable(line).flatMap(AuditEntry::read).filter(e -> e.number() > 0);
         if (start.isEmpty()) {
             return new AuditChainCheckResult(
-                    0,
-                    0,
-                    AuditEntry.START,
-                    Optional.of("its first line is no entry, or was changed"));
+                    0, 0, AuditEntry.START, Optional.of("its first line is no entry, or was changed"));
         }
         long first = start.get().number();
         long last = first - 1;

@@ -39,11 +39,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "audit",
         description = "The audit log: who did what, from where, with what result.",
-        subcommands = {
-            AuditCommand.Listing.class,
-            AuditCommand.Verify.class,
-            AuditCommand.Export.class
-        },
+        subcommands = {AuditCommand.Listing.class, AuditCommand.Verify.class, AuditCommand.Export.class},
         footer = {"", "Example: holdfast audit list --since 2d"})
 public final class AuditCommand {
 
@@ -72,20 +68,13 @@ public final class AuditCommand {
         @Option(
                 names = "--since",
                 paramLabel = "TIME",
-                description =
-                        "Only since this time: yesterday, 2026-12-19, '2026-12-19 14:30', 3h, 2d.")
+                description = "Only since this time: yesterday, 2026-12-19, '2026-12-19 14:30', 3h, 2d.")
         private @Nullable String since;
 
-        @Option(
-                names = "--before",
-                paramLabel = "NUMBER",
-                description = "Only entries before this one.")
+        @Option(names = "--before", paramLabel = "NUMBER", description = "Only entries before this one.")
         private @Nullable Long beforeEntry;
 
-        @Option(
-                names = "--limit",
-                paramLabel = "N",
-                description = "Maximum number of entries. Default: 50.")
+        @Option(names = "--limit", paramLabel = "N", description = "Maximum number of entries. Default: 50.")
         private int limit = 50;
 
         @Override
@@ -96,10 +85,9 @@ public final class AuditCommand {
                         "For all entries: holdfast audit export");
             }
             AuditPage page = cluster.read(api -> fetchEntries(api, output));
-            CliFormat.Table table =
-                    new CliFormat.Table("NUMBER", "TIME", "WHO", "FROM", "RESULT", "WHAT");
-            List<AuditView> all =
-                    Stream.concat(page.noted().stream(), page.entries().stream()).toList();
+            CliFormat.Table table = new CliFormat.Table("NUMBER", "TIME", "WHO", "FROM", "RESULT", "WHAT");
+            List<AuditView> all = Stream.concat(page.noted().stream(), page.entries().stream())
+                    .toList();
             for (AuditView e : all) {
                 table.row(
                         e.number() == 0 ? "-" : Long.toString(e.number()),
@@ -116,8 +104,7 @@ public final class AuditCommand {
                             ? "No entry matches; the log has " + CliFormat.count(page.size()) + "."
                             : table.toString());
             if (!page.noted().isEmpty()) {
-                output.note(
-                        "Entries without a number are still queued on node " + page.node() + ".");
+                output.note("Entries without a number are still queued on node " + page.node() + ".");
             }
             if (page.next() != null) {
                 output.note("For older ones: --before " + page.next());
@@ -127,24 +114,17 @@ public final class AuditCommand {
         }
 
         private AuditPage fetchEntries(AuditApi api, CommandOutput output) {
-            Long from =
-                    since == null
-                            ? null
-                            : Micros.of(
-                                    TimeOptions.parseStart(
-                                            since, Instant.now(), ZoneId.systemDefault()));
-            AuditPage first =
-                    api.audit(new AuditFilter(user, text, result, from, beforeEntry, limit));
+            Long from = since == null
+                    ? null
+                    : Micros.of(TimeOptions.parseStart(since, Instant.now(), ZoneId.systemDefault()));
+            AuditPage first = api.audit(new AuditFilter(user, text, result, from, beforeEntry, limit));
             List<AuditView> entries = new ArrayList<>(first.entries());
             Set<String> problems = new LinkedHashSet<>(first.problems());
             Long next = first.next();
             try (CommandOutput.Progress progress = output.progress()) {
                 while (next != null && entries.size() < limit) {
-                    progress.show(
-                            "%s found, %s entries to go"
-                                    .formatted(entries.size(), CliFormat.count(next - 1)));
-                    var older =
-                            new AuditFilter(user, text, result, from, next, limit - entries.size());
+                    progress.show("%s found, %s entries to go".formatted(entries.size(), CliFormat.count(next - 1)));
+                    var older = new AuditFilter(user, text, result, from, next, limit - entries.size());
                     AuditPage more = api.audit(older);
                     entries.addAll(more.entries());
                     problems.addAll(more.problems());
@@ -169,11 +149,7 @@ public final class AuditCommand {
                 "Verify that no entry was changed, added or removed, in every node's copy or in an export.",
                 "Keep the head that it prints where the cluster's administrators cannot write. Exit code 1: something is wrong; 6: a node did not answer."
             },
-            footer = {
-                "",
-                "Example: holdfast audit verify",
-                "         holdfast audit verify --file audit.jsonl"
-            })
+            footer = {"", "Example: holdfast audit verify", "         holdfast audit verify --file audit.jsonl"})
     static final class Verify extends ApiCommand {
         @Option(
                 names = "--file",
@@ -198,9 +174,7 @@ public final class AuditCommand {
                         "'" + expectedHead + "' is not a valid head.",
                         "Expected NUMBER:HASH, as holdfast audit verify prints it.");
             }
-            return file == null
-                    ? verifyNodeCopies(cluster, output)
-                    : verifyExport(file, cluster, output);
+            return file == null ? verifyNodeCopies(cluster, output) : verifyExport(file, cluster, output);
         }
 
         private int verifyNodeCopies(ClusterClient cluster, CommandOutput output) {
@@ -209,31 +183,23 @@ public final class AuditCommand {
                 progress.show("Verifying each node's copy ...");
                 proofs = cluster.read(AuditApi::verifyAudit);
             }
-            Optional<String> rewritten =
-                    Optional.ofNullable(expectedHead).flatMap(h -> findHeadMismatch(cluster, h));
-            List<String> problems =
-                    Stream.concat(
-                                    rewritten.stream(),
-                                    proofs.stream().flatMap(p -> p.problems().stream()))
-                            .distinct()
-                            .toList();
+            Optional<String> rewritten = Optional.ofNullable(expectedHead).flatMap(h -> findHeadMismatch(cluster, h));
+            List<String> problems = Stream.concat(
+                            rewritten.stream(), proofs.stream().flatMap(p -> p.problems().stream()))
+                    .distinct()
+                    .toList();
             CliFormat.Table table = new CliFormat.Table("NODE", "ENTRIES", "COPY");
-            proofs.forEach(p ->
-                    table.row(
-                            p.node(),
-                            p.answered() ? CliFormat.count(p.size()) : "",
-                            !p.answered()
-                                    ? "unknown"
-                                    : p.problems().isEmpty() ? "whole" : "DAMAGED"));
+            proofs.forEach(p -> table.row(
+                    p.node(),
+                    p.answered() ? CliFormat.count(p.size()) : "",
+                    !p.answered() ? "unknown" : p.problems().isEmpty() ? "whole" : "DAMAGED"));
             boolean damaged =
                     proofs.stream().anyMatch(p -> p.answered() && !p.problems().isEmpty());
             String newest = proofs.getFirst().size() + ":" + proofs.getFirst().head();
-            String findings =
-                    problems.isEmpty() ? "The audit log is intact." : String.join("\n", problems);
-            String repairHint =
-                    damaged
-                            ? "\nNodes repair their files from each other, and keep the damaged ones in data/audit/aside. Repeat this in a minute."
-                            : "";
+            String findings = problems.isEmpty() ? "The audit log is intact." : String.join("\n", problems);
+            String repairHint = damaged
+                    ? "\nNodes repair their files from each other, and keep the damaged ones in data/audit/aside. Repeat this in a minute."
+                    : "";
             output.result(
                     new Verdict(problems.isEmpty(), newest, proofs, problems),
                     "%s\n%s%s\nHead: %s".formatted(table, findings, repairHint, newest));
@@ -242,25 +208,23 @@ public final class AuditCommand {
                     : problems.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
 
-        private int verifyExport(Path path, ClusterClient cluster, CommandOutput output)
-                throws IOException {
+        private int verifyExport(Path path, ClusterClient cluster, CommandOutput output) throws IOException {
             AuditChainCheckResult found;
-            try (Reader in =
-                            new BufferedReader(
-                                    new InputStreamReader(
-                                            Files.newInputStream(path), StandardCharsets.UTF_8));
+            try (Reader in = new BufferedReader(
+                            new InputStreamReader(Files.newInputStream(path), StandardCharsets.UTF_8));
                     CommandOutput.Progress progress = output.progress()) {
-                found =
-                        AuditChainCheckResult.read(
-                                in, number -> progress.show("Entry " + CliFormat.count(number)));
+                found = AuditChainCheckResult.read(in, number -> progress.show("Entry " + CliFormat.count(number)));
             }
             Optional<String> flaw = found.flaw().or(() -> checkEnd(cluster, found.head()));
             output.result(
-                    new Verdict(flaw.isEmpty(), found.head(), List.of(), flaw.stream().toList()),
+                    new Verdict(
+                            flaw.isEmpty(),
+                            found.head(),
+                            List.of(),
+                            flaw.stream().toList()),
                     flaw.map(why -> "The export is NOT INTACT: " + why)
-                            .orElse(
-                                    "The export has entries %s to %s, all unchanged.\nHead: %s"
-                                            .formatted(found.first(), found.last(), found.head())));
+                            .orElse("The export has entries %s to %s, all unchanged.\nHead: %s"
+                                    .formatted(found.first(), found.last(), found.head())));
             return flaw.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
 
@@ -276,17 +240,11 @@ public final class AuditCommand {
         private static Optional<String> findHeadMismatch(ClusterClient cluster, String head) {
             String[] parts = head.split(":", 2);
             long number = Long.parseLong(parts[0]);
-            boolean has =
-                    cluster.read(api ->
-                            number <= api.audit(AuditFilter.newest(1)).size()
-                                    && AuditEntry.hashOf(
-                                                    api.auditPart(AuditEntry.partOf(number))
-                                                            .get(
-                                                                    (int)
-                                                                            ((number - 1)
-                                                                                    % AuditEntry
-                                                                                            .PART)))
-                                            .equals(parts[1]));
+            boolean has = cluster.read(api ->
+                    number <= api.audit(AuditFilter.newest(1)).size()
+                            && AuditEntry.hashOf(api.auditPart(AuditEntry.partOf(number))
+                                            .get((int) ((number - 1) % AuditEntry.PART)))
+                                    .equals(parts[1]));
             return has
                     ? Optional.empty()
                     : Optional.of(
@@ -306,30 +264,20 @@ public final class AuditCommand {
                 "         holdfast audit export --from 1201 >> audit.jsonl"
             })
     static final class Export extends ApiCommand {
-        @Option(
-                names = "--from",
-                paramLabel = "NUMBER",
-                description = "The first entry. Default: 1.")
+        @Option(names = "--from", paramLabel = "NUMBER", description = "The first entry. Default: 1.")
         private long firstEntry = 1;
 
-        @Option(
-                names = "--to",
-                paramLabel = "NUMBER",
-                description = "The last entry. Default: the newest.")
+        @Option(names = "--to", paramLabel = "NUMBER", description = "The last entry. Default: the newest.")
         private @Nullable Long lastEntry;
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             if (firstEntry < 1) {
-                throw CliException.usage(
-                        "There is no entry " + firstEntry + ".", "Entries count from 1.");
+                throw CliException.usage("There is no entry " + firstEntry + ".", "Entries count from 1.");
             }
             // Read everything from one node, since two nodes may have different chains.
-            Map.Entry<AuditApi, AuditPage> node =
-                    cluster.read(api -> Map.entry(api, api.audit(AuditFilter.newest(1))));
-            long last =
-                    Math.min(
-                            node.getValue().size(), lastEntry == null ? Long.MAX_VALUE : lastEntry);
+            Map.Entry<AuditApi, AuditPage> node = cluster.read(api -> Map.entry(api, api.audit(AuditFilter.newest(1))));
+            long last = Math.min(node.getValue().size(), lastEntry == null ? Long.MAX_VALUE : lastEntry);
             PrintWriter out = spec.commandLine().getOut();
             List<String> part = List.of();
             String line = "";
@@ -339,9 +287,7 @@ public final class AuditCommand {
                     int place = (int) ((number - 1) % AuditEntry.PART);
                     if (place == 0 || number == firstEntry) {
                         requireWritten(out);
-                        progress.show(
-                                "Entry %s of %s"
-                                        .formatted(CliFormat.count(number), CliFormat.count(last)));
+                        progress.show("Entry %s of %s".formatted(CliFormat.count(number), CliFormat.count(last)));
                         part = node.getKey().auditPart(AuditEntry.partOf(number));
                     }
                     line = part.get(place);
@@ -356,9 +302,8 @@ public final class AuditCommand {
                             : "Entries %s to %s. Head: %s:%s"
                                     .formatted(firstEntry, last, last, AuditEntry.hashOf(line)));
             if (node.getValue().waiting() > 0) {
-                output.note(
-                        "Not included: %s queued on node %s; see: holdfast audit list"
-                                .formatted(node.getValue().waiting(), node.getValue().node()));
+                output.note("Not included: %s queued on node %s; see: holdfast audit list"
+                        .formatted(node.getValue().waiting(), node.getValue().node()));
             }
             return ExitCode.DONE;
         }

@@ -59,30 +59,24 @@ public final class CertificatesCommand extends ApiCommand {
     public static String formatTable(List<CertificateView> all) {
         CliFormat.Table table = new CliFormat.Table("CERTIFICATE", "OF", "SEEN BY", "UNTIL", "");
         all.stream()
-                .sorted(
-                        Comparator.comparing((CertificateView c) -> !c.endsSoon())
-                                .thenComparing(CertificateView::identity)
-                                .thenComparing(CertificateView::name))
-                .forEach(c ->
-                        table.row(
-                                c.identity(),
-                                c.name(),
-                                c.holder(),
-                                CliFormat.time(c.until()),
-                                remark(c)));
+                .sorted(Comparator.comparing((CertificateView c) -> !c.endsSoon())
+                        .thenComparing(CertificateView::identity)
+                        .thenComparing(CertificateView::name))
+                .forEach(c -> table.row(c.identity(), c.name(), c.holder(), CliFormat.time(c.until()), remark(c)));
         return table.toString();
     }
 
     @Command(
             name = "renew",
-            description =
-                    "Renew the certificates of all nodes, their storages and issuers, all users, and"
-                            + " your own, with the passphrase. Keys stay where they are; nothing is restarted.",
+            description = "Renew the certificates of all nodes, their storages and issuers, all users, and"
+                    + " your own, with the passphrase. Keys stay where they are; nothing is restarted.",
             footer = {"", "Example: holdfast certificates renew --passphrase-file passphrase.txt"})
     static final class Renew implements Callable<Integer> {
-        @Mixin private CommonOptions options = new CommonOptions();
+        @Mixin
+        private CommonOptions options = new CommonOptions();
 
-        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
+        @Mixin
+        private MemberCaOptions caOptions = new MemberCaOptions();
 
         @Option(
                 names = "--days",
@@ -124,10 +118,7 @@ public final class CertificatesCommand extends ApiCommand {
             for (CertificateView certificate : before) {
                 if (certificate.chain() != null) {
                     try {
-                        chains.add(
-                                Pem.text(
-                                        issuer.renewForNode(
-                                                Pem.certificates(certificate.chain()), validity)));
+                        chains.add(Pem.text(issuer.renewForNode(Pem.certificates(certificate.chain()), validity)));
                     } catch (CertificateException e) {
                         throw CliException.refused(
                                 "No node was renewed. A node claiming to be %s requested more privileges than it has: %s."
@@ -137,9 +128,7 @@ public final class CertificatesCommand extends ApiCommand {
                 }
             }
             List<String> renewed =
-                    new ArrayList<>(
-                            cluster.write(api ->
-                                    api.renewCertificates(new CertificateApi.Renewals(chains))));
+                    new ArrayList<>(cluster.write(api -> api.renewCertificates(new CertificateApi.Renewals(chains))));
             if (!InServerTerminal.CURRENT.isBound()) {
                 renewed.add(own.identity().subject());
                 updateOperatorExpiry(cluster, own);
@@ -148,40 +137,30 @@ public final class CertificatesCommand extends ApiCommand {
             if (!cluster.resources(Resource.Type.ACCOUNT).isEmpty()) {
                 renewed.addAll(new AccountSupport(cluster).renew(issuer, validity));
             }
-            List<String> missing =
-                    before.stream()
-                            .filter(c -> c.until() == null && c.identity().startsWith("node/"))
-                            .map(CertificateView::holder)
-                            .toList();
+            List<String> missing = before.stream()
+                    .filter(c -> c.until() == null && c.identity().startsWith("node/"))
+                    .map(CertificateView::holder)
+                    .toList();
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("renewed", renewed);
             result.put("missing", missing);
-            String missingNote =
-                    missing.isEmpty()
-                            ? ""
-                            : "Did not answer: %s. Repeat this when they are back.\n"
-                                    .formatted(String.join(", ", missing));
-            output.result(
-                    result, "Renewed: %s\n%s".formatted(String.join(", ", renewed), missingNote));
+            String missingNote = missing.isEmpty()
+                    ? ""
+                    : "Did not answer: %s. Repeat this when they are back.\n".formatted(String.join(", ", missing));
+            output.result(result, "Renewed: %s\n%s".formatted(String.join(", ", renewed), missingNote));
             return missing.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
 
         private static void updateOperatorExpiry(ClusterClient cluster, TlsMaterial own) {
             Instant until = own.chain().get(0).getNotAfter().toInstant();
-            cluster.findResource(Resource.Type.OPERATOR, own.identity().id())
-                    .ifPresent(r -> {
-                        OperatorResource old = OperatorResource.of(r.toResource());
-                        ResourceView renewed =
-                                ResourceView.of(
-                                        new OperatorResource(
-                                                        old.name(),
-                                                        until.toString(),
-                                                        old.enrolledBy(),
-                                                        old.rights())
-                                                .toResource(r.id()),
-                                        r.version());
-                        var _ = cluster.put(renewed);
-                    });
+            cluster.findResource(Resource.Type.OPERATOR, own.identity().id()).ifPresent(r -> {
+                OperatorResource old = OperatorResource.of(r.toResource());
+                ResourceView renewed = ResourceView.of(
+                        new OperatorResource(old.name(), until.toString(), old.enrolledBy(), old.rights())
+                                .toResource(r.id()),
+                        r.version());
+                var _ = cluster.put(renewed);
+            });
         }
     }
 }

@@ -23,11 +23,7 @@ import picocli.CommandLine.Parameters;
             "Show, allow or forbid downloads in the console and the portal.",
             "A download passes through the backup server unencrypted, so downloads are off until an administrator turns them on for a client."
         },
-        footer = {
-            "",
-            "Example: holdfast downloads on db1 web1",
-            "         holdfast downloads off --all"
-        })
+        footer = {"", "Example: holdfast downloads on db1 web1", "         holdfast downloads off --all"})
 public final class DownloadsCommand extends ApiCommand {
     @Parameters(
             index = "0",
@@ -53,13 +49,12 @@ public final class DownloadsCommand extends ApiCommand {
                         "Expected on or off, and then either clients or --all.",
                         "For example: holdfast downloads on db1");
             }
-            for (ResourceView client :
-                    allClients
-                            ? cluster.resources(Resource.Type.CLIENT)
-                            : clients.stream()
-                                    .distinct()
-                                    .map(name -> ResourceLookup.requireClient(cluster, name))
-                                    .toList()) {
+            for (ResourceView client : allClients
+                    ? cluster.resources(Resource.Type.CLIENT)
+                    : clients.stream()
+                            .distinct()
+                            .map(name -> ResourceLookup.requireClient(cluster, name))
+                            .toList()) {
                 setConsent(cluster, client, state.equals("on"), output);
             }
         }
@@ -81,19 +76,14 @@ public final class DownloadsCommand extends ApiCommand {
                 .toList();
     }
 
-    private static void setConsent(
-            ClusterClient cluster, ResourceView client, boolean on, CommandOutput output) {
+    private static void setConsent(ClusterClient cluster, ResourceView client, boolean on, CommandOutput output) {
         Resource old = client.toResource();
         if (on || DownloadPermit.consentOf(old).isPresent()) {
-            ResourceView changed =
-                    ResourceView.of(
-                            old.withOptional(
-                                    DownloadPermit.CONSENT_KEY,
-                                    on
-                                            ? DownloadPermit.signConsent(
-                                                    old.id(), cluster.identity())
-                                            : ""),
-                            client.version());
+            ResourceView changed = ResourceView.of(
+                    old.withOptional(
+                            DownloadPermit.CONSENT_KEY,
+                            on ? DownloadPermit.signConsent(old.id(), cluster.identity()) : ""),
+                    client.version());
             if (cluster.put(changed).level() != Level.PROTECTED) {
                 output.note("The change of " + client.name() + " is saved at one site only.");
             }

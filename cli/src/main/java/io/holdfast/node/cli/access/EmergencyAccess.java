@@ -33,8 +33,7 @@ public record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority m
     private static final Duration CERTIFICATE_VALIDITY = Duration.ofHours(1);
 
     /** Unlocks the member CA next to a {@code node.yml}. The caller wipes the passphrase. */
-    public static EmergencyAccess open(Path file, char[] passphrase)
-            throws IOException, ConfigException {
+    public static EmergencyAccess open(Path file, char[] passphrase) throws IOException, ConfigException {
         UnreadableFileExplainer.requireReadable(file);
         NodeConfig node = NodeConfig.load(file);
         Path home = node.file().resolveSibling("");
@@ -45,33 +44,22 @@ public record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority m
                     "Use another node, or copy the folder ca there from any operator or node.");
         }
         return new EmergencyAccess(
-                node,
-                home,
-                MemberCaOptions.open(ClusterFolderLayout.memberCaFolder(home), passphrase));
+                node, home, MemberCaOptions.open(ClusterFolderLayout.memberCaFolder(home), passphrase));
     }
 
     /** Connects to the cluster in the node's MBR as operator {@code passphrase@NODE}, whose key exists only in memory. */
     public ClusterClient connect(Consumer<String> notes) throws IOException, CertificateException {
-        Mbr mbr =
-                MbrFormat.parse(
-                        TextFiles.decode(InputFiles.read(node.mbr())),
-                        ClusterFolderLayout.readPublicKey(
-                                node.identity().resolve("cluster-pub.pem")));
+        Mbr mbr = MbrFormat.parse(
+                TextFiles.decode(InputFiles.read(node.mbr())),
+                ClusterFolderLayout.readPublicKey(node.identity().resolve("cluster-pub.pem")));
         String name = "passphrase@" + node.node();
         List<OperatorContext.Node> nodes = OperatorContext.nodesOf(mbr);
         Path nowhere = home.resolve("no-operator");
         return new ClusterClient(
                 new OperatorContext(
-                        nowhere.resolve("context.json"),
-                        mbr.cluster(),
-                        mbr.name(),
-                        name,
-                        nowhere,
-                        home,
-                        nodes),
+                        nowhere.resolve("context.json"), mbr.cluster(), mbr.name(), name, nowhere, home, nodes),
                 TlsMaterial.of(
-                        memberCa.enrol(
-                                PeerIdentity.OPERATOR_ROLE, name, CERTIFICATE_VALIDITY, List.of()),
+                        memberCa.enrol(PeerIdentity.OPERATOR_ROLE, name, CERTIFICATE_VALIDITY, List.of()),
                         InstantSource.system()),
                 notes);
     }

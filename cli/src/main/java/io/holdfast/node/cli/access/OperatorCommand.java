@@ -80,10 +80,7 @@ public final class OperatorCommand {
                 "         holdfast operator add bob --role restore-operator:group=web"
             })
     static final class Add extends ApiCommand {
-        @Parameters(
-                index = "0",
-                paramLabel = "NAME",
-                description = "The name shown in the audit log.")
+        @Parameters(index = "0", paramLabel = "NAME", description = "The name shown in the audit log.")
         private String name = "";
 
         @Option(
@@ -99,13 +96,15 @@ public final class OperatorCommand {
                         "viewer, restore-operator, backup-operator, dr-operator, security-officer or administrator (the default); with :group=NAME or :domain=NAME for those clients alone. May be repeated.")
         private List<String> roles = List.of();
 
-        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
-        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+        @Mixin
+        private MemberCaOptions caOptions = new MemberCaOptions();
+
+        @Mixin
+        private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws Exception {
-            Rights rights =
-                    roles.isEmpty() ? Rights.ADMINISTRATOR : Rights.parse(String.join(",", roles));
+            Rights rights = roles.isEmpty() ? Rights.ADMINISTRATOR : Rights.parse(String.join(",", roles));
             warnOfEmptyScopes(cluster, rights, output);
             OperatorContext context = cluster.context();
             Optional<ResourceView> before = cluster.findResource(Resource.Type.OPERATOR, name);
@@ -117,13 +116,10 @@ public final class OperatorCommand {
                     && invitations.findUnused(subject).isEmpty()) {
                 throw CliException.failed(
                         "Operator " + name + " already exists.",
-                        "Choose another name, or revoke that one first: holdfast operator revoke "
-                                + name);
+                        "Choose another name, or revoke that one first: holdfast operator revoke " + name);
             }
             if (cluster.findResource(Resource.Type.ACCOUNT, name).isPresent()) {
-                throw CliException.failed(
-                        "A user or token named " + name + " already exists.",
-                        "Choose another name.");
+                throw CliException.failed("A user or token named " + name + " already exists.", "Choose another name.");
             }
             Path dir = caOptions.clusterDir(context.clusterDir());
             Path home = folder;
@@ -133,26 +129,22 @@ public final class OperatorCommand {
                 Saved<JoinShellSnippet> invited =
                         invitations.inviteOperator(name, id, issuer, caOptions.encryptedFiles(dir));
                 output.printSaved(
-                        invited, "Operator " + name + " is added. " + invited.result().text());
+                        invited,
+                        "Operator " + name + " is added. " + invited.result().text());
                 return ExitCode.DONE;
             }
-            MemberCredentials credentials =
-                    issuer.enrol(
-                            PeerIdentity.OPERATOR_ROLE,
-                            name,
-                            revocations.earliestNotBefore(
-                                    subject,
-                                    InstantSource.system()
-                                            .instant()
-                                            .minus(CertificateAuthority.BACKDATE)),
-                            ClusterFolderCreator.MEMBER_VALIDITY,
-                            List.of());
+            MemberCredentials credentials = issuer.enrol(
+                    PeerIdentity.OPERATOR_ROLE,
+                    name,
+                    revocations.earliestNotBefore(
+                            subject, InstantSource.system().instant().minus(CertificateAuthority.BACKDATE)),
+                    ClusterFolderCreator.MEMBER_VALIDITY,
+                    List.of());
             Path file = OperatorFolder.create(home, context, name, credentials, dir);
             Saved<ResourceView> saved;
             try {
-                saved =
-                        OperatorRegistration.register(
-                                cluster, id, name, credentials.chain().getFirst());
+                saved = OperatorRegistration.register(
+                        cluster, id, name, credentials.chain().getFirst());
             } catch (ApiException e) {
                 if (e.kind() != ApiException.Kind.UNKNOWN) {
                     OperatorFolder.delete(home);
@@ -178,7 +170,8 @@ public final class OperatorCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast operator list.")
         private String name = "";
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
@@ -195,7 +188,9 @@ public final class OperatorCommand {
         }
     }
 
-    private record Listed(@JsonUnwrapped CertificateView certificate, @Nullable String rights) {}
+    private record Listed(
+            @JsonUnwrapped CertificateView certificate,
+            @Nullable String rights) {}
 
     @Command(
             name = "list",
@@ -204,25 +199,24 @@ public final class OperatorCommand {
     static final class Listing extends ApiCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            List<CertificateView> operators =
-                    cluster.read(api -> api.certificates()).stream()
-                            .filter(c -> c.identity().startsWith(PeerIdentity.OPERATOR_ROLE + "/"))
-                            .toList();
+            List<CertificateView> operators = cluster.read(api -> api.certificates()).stream()
+                    .filter(c -> c.identity().startsWith(PeerIdentity.OPERATOR_ROLE + "/"))
+                    .toList();
             Map<String, String> rights = new HashMap<>();
             cluster.resources(Resource.Type.OPERATOR)
-                    .forEach(r ->
-                            rights.put(
-                                    r.name(),
-                                    OperatorResource.of(r.toResource()).rights().toString()));
+                    .forEach(r -> rights.put(
+                            r.name(),
+                            OperatorResource.of(r.toResource()).rights().toString()));
             CliFormat.Table table = new CliFormat.Table("CERTIFICATE", "ROLES", "UNTIL", "");
-            operators.forEach(c ->
-                    table.row(
-                            c.identity(),
-                            rights.getOrDefault(c.name(), "unknown"),
-                            CliFormat.time(c.until()),
-                            CertificatesCommand.remark(c)));
+            operators.forEach(c -> table.row(
+                    c.identity(),
+                    rights.getOrDefault(c.name(), "unknown"),
+                    CliFormat.time(c.until()),
+                    CertificatesCommand.remark(c)));
             output.result(
-                    operators.stream().map(c -> new Listed(c, rights.get(c.name()))).toList(),
+                    operators.stream()
+                            .map(c -> new Listed(c, rights.get(c.name())))
+                            .toList(),
                     table.toString());
             return ExitCode.DONE;
         }

@@ -62,8 +62,7 @@ public final class OwnerCommand {
 
     @Command(
             name = "systems",
-            description =
-                    "List the clients with their owners, and whether these have certified a restore.",
+            description = "List the clients with their owners, and whether these have certified a restore.",
             footer = {"", "Example: holdfast owner systems --orphaned"})
     static final class Systems extends ApiCommand {
         @Option(
@@ -74,33 +73,22 @@ public final class OwnerCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            List<OwnerApi.Owned> all =
-                    cluster.read(api -> api.systems()).stream()
-                            .filter(system ->
-                                    !orphanedOnly
-                                            || system.people().isEmpty()
-                                            || declinedBy(system).isPresent())
-                            .toList();
+            List<OwnerApi.Owned> all = cluster.read(api -> api.systems()).stream()
+                    .filter(system -> !orphanedOnly
+                            || system.people().isEmpty()
+                            || declinedBy(system).isPresent())
+                    .toList();
             CliFormat.Table table =
-                    new CliFormat.Table(
-                            "CLIENT", "OWNER", "PEOPLE", "ACCEPTED", "CERTIFICATION", "UNTIL");
-            all.forEach(system ->
-                    table.row(
-                            system.name(),
-                            system.owner(),
-                            system.people().isEmpty()
-                                    ? "ORPHANED"
-                                    : String.join(", ", system.people()),
-                            declinedBy(system)
-                                    .map(who -> "NO, says " + who)
-                                    .orElse(
-                                            system.people().isEmpty()
-                                                    ? "-"
-                                                    : system.handover() == null
-                                                            ? "yes"
-                                                            : "not yet"),
-                            system.certification().words(),
-                            CliFormat.time(system.until())));
+                    new CliFormat.Table("CLIENT", "OWNER", "PEOPLE", "ACCEPTED", "CERTIFICATION", "UNTIL");
+            all.forEach(system -> table.row(
+                    system.name(),
+                    system.owner(),
+                    system.people().isEmpty() ? "ORPHANED" : String.join(", ", system.people()),
+                    declinedBy(system)
+                            .map(who -> "NO, says " + who)
+                            .orElse(system.people().isEmpty() ? "-" : system.handover() == null ? "yes" : "not yet"),
+                    system.certification().words(),
+                    CliFormat.time(system.until())));
             output.result(all, all.isEmpty() ? "None." : table.toString());
             return ExitCode.DONE;
         }
@@ -108,8 +96,7 @@ public final class OwnerCommand {
 
     @Command(
             name = "verdicts",
-            description =
-                    "Show the owners' verdicts on a client's restore tests; with --json, their signatures.",
+            description = "Show the owners' verdicts on a client's restore tests; with --json, their signatures.",
             footer = {"", "Example: holdfast owner verdicts payroll --json"})
     static final class Verdicts extends ApiCommand {
         @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
@@ -119,14 +106,7 @@ public final class OwnerCommand {
         public int run(ClusterClient cluster, CommandOutput output) {
             List<OwnerApi.Verdict> all = cluster.read(api -> api.verdicts(client));
             CliFormat.Table table =
-                    new CliFormat.Table(
-                            "TESTED",
-                            "BACKUP OF",
-                            ">RESTORED",
-                            ">TOOK",
-                            "VERDICT",
-                            "BY",
-                            "COMMENT");
+                    new CliFormat.Table("TESTED", "BACKUP OF", ">RESTORED", ">TOOK", "VERDICT", "BY", "COMMENT");
             for (OwnerApi.Verdict verdict : all) {
                 OwnerApi.Judgement judgement = verdict.judgement();
                 table.row(
@@ -141,18 +121,14 @@ public final class OwnerCommand {
                         judgement.comment());
             }
             output.result(
-                    all,
-                    all.isEmpty()
-                            ? "No owner has judged a restore test of " + client + "."
-                            : table.toString());
+                    all, all.isEmpty() ? "No owner has judged a restore test of " + client + "." : table.toString());
             return ExitCode.DONE;
         }
     }
 
     @Command(
             name = "messages",
-            description =
-                    "Show what the owners of a client have written to the backup team, and answer them.",
+            description = "Show what the owners of a client have written to the backup team, and answer them.",
             footer = {
                 "",
                 "Example: holdfast owner messages payroll --answer 'The permissions are fixed. Please test again.'"
@@ -164,37 +140,29 @@ public final class OwnerCommand {
         @Option(
                 names = "--answer",
                 paramLabel = "TEXT",
-                description =
-                        "Post this reply first. The owners see it in the portal and are notified.")
+                description = "Post this reply first. The owners see it in the portal and are notified.")
         private @Nullable String answer;
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            Optional<Saved<OwnerApi.Message>> saved =
-                    Optional.ofNullable(answer)
-                            .map(said ->
-                                    cluster.write(api ->
-                                            api.writeMessage(new OwnerApi.Writing(client, said))));
-            List<OwnerApi.Message> all =
-                    Stream.of(
-                                    cluster.read(api -> api.verdicts(client)).stream()
-                                            .flatMap(verdict -> verdict.asMessage().stream()),
-                                    cluster.read(api -> api.messages(client)).stream(),
-                                    saved.stream().map(Saved::result))
-                            .flatMap(some -> some)
-                            .distinct()
-                            .sorted(Comparator.comparingLong(message -> message.at().micros()))
-                            .toList();
+            Optional<Saved<OwnerApi.Message>> saved = Optional.ofNullable(answer)
+                    .map(said -> cluster.write(api -> api.writeMessage(new OwnerApi.Writing(client, said))));
+            List<OwnerApi.Message> all = Stream.of(
+                            cluster.read(api -> api.verdicts(client)).stream()
+                                    .flatMap(verdict -> verdict.asMessage().stream()),
+                            cluster.read(api -> api.messages(client)).stream(),
+                            saved.stream().map(Saved::result))
+                    .flatMap(some -> some)
+                    .distinct()
+                    .sorted(Comparator.comparingLong(message -> message.at().micros()))
+                    .toList();
             CliFormat.Table table = new CliFormat.Table("WHEN", "WHO", "SAYS");
-            all.forEach(message ->
-                    table.row(
-                            CliFormat.time(message.at()),
-                            message.by() + (message.ofOwner() ? " (owner)" : ""),
-                            LogSanitizer.of(message.text())));
+            all.forEach(message -> table.row(
+                    CliFormat.time(message.at()),
+                    message.by() + (message.ofOwner() ? " (owner)" : ""),
+                    LogSanitizer.of(message.text())));
             String shown = all.isEmpty() ? "No messages about " + client + "." : table.toString();
-            saved.ifPresentOrElse(
-                    done -> output.printSaved(done.with(all), shown),
-                    () -> output.result(all, shown));
+            saved.ifPresentOrElse(done -> output.printSaved(done.with(all), shown), () -> output.result(all, shown));
             return ExitCode.DONE;
         }
     }
@@ -207,69 +175,51 @@ public final class OwnerCommand {
             },
             footer = {"", "Example: holdfast owner permit finance"})
     static final class Permit extends ApiCommand {
-        @Parameters(
-                index = "0",
-                arity = "0..1",
-                paramLabel = "OWNER",
-                description = "See: holdfast owner list.")
+        @Parameters(index = "0", arity = "0..1", paramLabel = "OWNER", description = "See: holdfast owner list.")
         private @Nullable String name;
 
-        @Option(
-                names = "--all",
-                description = "Every owner that has several clients, or has a permit.")
+        @Option(names = "--all", description = "Every owner that has several clients, or has a permit.")
         private boolean allOwners;
 
         @Option(names = "--off", description = "Revoke the permit instead; needs no passphrase.")
         private boolean revoke;
 
-        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
+        @Mixin
+        private MemberCaOptions caOptions = new MemberCaOptions();
 
         @Override
-        public int run(ClusterClient cluster, CommandOutput output)
-                throws IOException, CertificateException {
+        public int run(ClusterClient cluster, CommandOutput output) throws IOException, CertificateException {
             if (allOwners == (name != null)) {
                 throw CliException.usage("Missing owner.", "Name an owner, or give --all.");
             }
-            Map<String, List<Resource>> clients =
-                    cluster.resources(Resource.Type.CLIENT).stream()
-                            .map(ResourceView::toResource)
-                            .collect(
-                                    Collectors.groupingBy(
-                                            client -> client.info().getOrDefault("owner", "")));
-            Predicate<ResourceView> isChosen =
-                    owner ->
-                            allOwners
-                                    ? hasPermit(owner)
-                                            || (!revoke
-                                                    && clients.getOrDefault(owner.name(), List.of())
-                                                                    .size()
-                                                            > 1)
-                                    : owner.name().equals(name);
-            List<ResourceView> owners =
-                    cluster.resources(Resource.Type.OWNER).stream().filter(isChosen).toList();
+            Map<String, List<Resource>> clients = cluster.resources(Resource.Type.CLIENT).stream()
+                    .map(ResourceView::toResource)
+                    .collect(Collectors.groupingBy(client -> client.info().getOrDefault("owner", "")));
+            Predicate<ResourceView> isChosen = owner -> allOwners
+                    ? hasPermit(owner)
+                            || (!revoke
+                                    && clients.getOrDefault(owner.name(), List.of())
+                                                    .size()
+                                            > 1)
+                    : owner.name().equals(name);
+            List<ResourceView> owners = cluster.resources(Resource.Type.OWNER).stream()
+                    .filter(isChosen)
+                    .toList();
             if (owners.isEmpty()) {
                 throw CliException.failed(
-                        allOwners
-                                ? "No owner has several clients, or a permit."
-                                : "There is no owner " + name + ".",
+                        allOwners ? "No owner has several clients, or a permit." : "There is no owner " + name + ".",
                         "See: holdfast owner systems.");
             }
             CertificateAuthority issuer =
-                    revoke
-                            ? null
-                            : caOptions
-                                    .open(cluster)
-                                    .withRights(Rights.of(Rights.Role.RESTORE_OPERATOR));
+                    revoke ? null : caOptions.open(cluster).withRights(Rights.of(Rights.Role.RESTORE_OPERATOR));
             Map<String, List<String>> done = new TreeMap<>();
             Saved<?> saved = null;
             for (ResourceView owner : owners) {
-                List<Resource> own =
-                        revoke ? List.of() : clients.getOrDefault(owner.name(), List.of());
+                List<Resource> own = revoke ? List.of() : clients.getOrDefault(owner.name(), List.of());
                 saved = savePermit(cluster, owner, own, issuer);
                 List<String> names = own.stream().map(Resource::name).toList();
                 done.put(owner.name(), names);
-                String permitState =
-                        revoke ? "has no permit" : "may restore among: " + String.join(", ", names);
+                String permitState = revoke ? "has no permit" : "may restore among: " + String.join(", ", names);
                 output.note("Owner %s %s.".formatted(owner.name(), permitState));
             }
             output.printSaved(
@@ -294,36 +244,21 @@ public final class OwnerCommand {
             Map<UUID, List<PublicKey>> keys =
                     clients.stream().collect(Collectors.toMap(Resource::id, AgentPublicKey::all));
             if (OwnerPermitCrypto.exceeds(OwnerPermitCrypto.of(owner.toResource()), keys)) {
-                var _ =
-                        RevokeSupport.revoke(
-                                cluster,
-                                List.of(subject),
-                                "the permit of owner " + owner.name() + " is replaced");
+                var _ = RevokeSupport.revoke(
+                        cluster, List.of(subject), "the permit of owner " + owner.name() + " is replaced");
             }
             String permit = "";
             if (issuer != null) {
                 Instant begin = RevokeSupport.validityStart(cluster, subject);
                 // The key is thrown away: it signs nothing else.
-                MemberCredentials key =
-                        issuer.enrol(
-                                PeerIdentity.OPERATOR_ROLE,
-                                signer,
-                                begin,
-                                ClusterFolderCreator.MEMBER_VALIDITY,
-                                List.of());
-                permit =
-                        Base64.getEncoder()
-                                .encodeToString(
-                                        OwnerPermitCrypto.sign(
-                                                        keys,
-                                                        TlsMaterial.of(
-                                                                key, InstantSource.fixed(begin)))
-                                                .toByteArray());
+                MemberCredentials key = issuer.enrol(
+                        PeerIdentity.OPERATOR_ROLE, signer, begin, ClusterFolderCreator.MEMBER_VALIDITY, List.of());
+                permit = Base64.getEncoder()
+                        .encodeToString(OwnerPermitCrypto.sign(keys, TlsMaterial.of(key, InstantSource.fixed(begin)))
+                                .toByteArray());
             }
             ResourceView next =
-                    ResourceView.of(
-                            owner.toResource().withOptional(OwnerResource.PERMIT, permit),
-                            owner.version());
+                    ResourceView.of(owner.toResource().withOptional(OwnerResource.PERMIT, permit), owner.version());
             return cluster.put(next);
         }
     }

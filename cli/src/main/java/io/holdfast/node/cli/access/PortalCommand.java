@@ -44,38 +44,29 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "portal",
         description = "Run the data owners' portal until it is stopped (SIGTERM).",
-        subcommands = {
-            PortalCommand.Add.class,
-            PortalCommand.Listing.class,
-            PortalCommand.Revoke.class
-        },
+        subcommands = {PortalCommand.Add.class, PortalCommand.Listing.class, PortalCommand.Revoke.class},
         footer = {"", "Example: holdfast portal --config /srv/holdfast-portal/portal.yml"})
 public final class PortalCommand implements Callable<Integer> {
     private static final String ADDRESS_KEY = "address";
     private static final String EXPIRY_KEY = "until";
 
-    @Option(
-            names = "--config",
-            paramLabel = "FILE",
-            description = "The portal.yml that 'portal add' wrote.")
+    @Option(names = "--config", paramLabel = "FILE", description = "The portal.yml that 'portal add' wrote.")
     private @Nullable Path config;
 
     @Override
     public Integer call() throws Exception {
         if (config == null) {
             throw CliException.usage(
-                    "Which portal? Name its configuration with --config.",
-                    "To create one: holdfast portal add --help");
+                    "Which portal? Name its configuration with --config.", "To create one: holdfast portal add --help");
         }
         UnreadableFileExplainer.requireReadable(config);
         PortalConfig read = PortalConfig.load(config);
         LegacyIdentityDetector.requireNotLegacy(read.identity(), "The identity " + read.identity());
         ServiceLoader.load(PortalRunner.class)
                 .findFirst()
-                .orElseThrow(() ->
-                        CliException.failed(
-                                "The portal's program is not on the class path.",
-                                "Start it with the script, and give --config first."))
+                .orElseThrow(() -> CliException.failed(
+                        "The portal's program is not on the class path.",
+                        "Start it with the script, and give --config first."))
                 .run(read);
         return ExitCode.DONE;
     }
@@ -85,7 +76,9 @@ public final class PortalCommand implements Callable<Integer> {
     }
 
     static List<String> urls(ClusterClient cluster) {
-        return cluster.resources(Resource.Type.PORTAL).stream().map(PortalCommand::urlOf).toList();
+        return cluster.resources(Resource.Type.PORTAL).stream()
+                .map(PortalCommand::urlOf)
+                .toList();
     }
 
     /** Returns the URL given to data owners: that of the first portal by name. */
@@ -93,26 +86,21 @@ public final class PortalCommand implements Callable<Integer> {
         return cluster.resources(Resource.Type.PORTAL).stream()
                 .findFirst()
                 .map(PortalCommand::urlOf)
-                .orElseThrow(() ->
-                        CliException.failed(
-                                "A data owner signs in at a portal, and there is none; nothing was done.",
-                                "Create one first: holdfast portal add --help"));
+                .orElseThrow(() -> CliException.failed(
+                        "A data owner signs in at a portal, and there is none; nothing was done.",
+                        "Create one first: holdfast portal add --help"));
     }
 
     @Command(
             name = "add",
             description =
                     "Create the folder of a portal: its key, its certificate for two years, and portal.yml. Needs the passphrase.",
-            footer = {
-                "",
-                "Example: holdfast portal add main --address backups.acme.example --folder portal"
-            })
+            footer = {"", "Example: holdfast portal add main --address backups.acme.example --folder portal"})
     static final class Add extends ApiCommand {
         @Parameters(
                 index = "0",
                 paramLabel = "NAME",
-                description =
-                        "The portal's name. Links for new owners point to the first portal by name.")
+                description = "The portal's name. Links for new owners point to the first portal by name.")
         private String name = "";
 
         @Option(
@@ -135,15 +123,17 @@ public final class PortalCommand implements Callable<Integer> {
                         "Renew an existing portal's certificate: replace its identity folder with the new one, then restart it.")
         private boolean renew;
 
-        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
+        @Mixin
+        private MemberCaOptions caOptions = new MemberCaOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Endpoint given = Endpoint.parse(address);
             Endpoint at = Endpoint.of(given.host(), given.port().orElse(PortalConfig.DEFAULT_PORT));
             Path home = Objects.requireNonNull(folder);
-            List<Endpoint> nodes =
-                    cluster.context().nodes().stream().map(OperatorContext.Node::rest).toList();
+            List<Endpoint> nodes = cluster.context().nodes().stream()
+                    .map(OperatorContext.Node::rest)
+                    .toList();
             if (nodes.stream().anyMatch(node -> node.host().equalsIgnoreCase(at.host()))) {
                 throw CliException.usage(
                         at.host()
@@ -160,56 +150,42 @@ public final class PortalCommand implements Callable<Integer> {
                         "Choose another name. For a new certificate, add --renew.");
             }
             if (ClusterFolderLayout.isOccupied(home)) {
-                throw CliException.usage(
-                        "Folder " + home + " is not empty.", "Name a new one with --folder.");
+                throw CliException.usage("Folder " + home + " is not empty.", "Name a new one with --folder.");
             }
-            MemberCredentials own =
-                    caOptions
-                            .open(cluster)
-                            .enrol(
-                                    PeerIdentity.PORTAL_ROLE,
-                                    name,
-                                    RevokeSupport.validityStart(
-                                            cluster, PeerIdentity.PORTAL_ROLE + "/" + name),
-                                    ClusterFolderCreator.MEMBER_VALIDITY,
-                                    List.of(at.host()));
-            Map<String, String> info =
-                    Map.of(
-                            ADDRESS_KEY,
-                            at.toString(),
-                            EXPIRY_KEY,
-                            own.chain().getFirst().getNotAfter().toInstant().toString());
-            ResourceView listed =
-                    new ResourceView(
-                            old.map(ResourceView::id).orElseGet(JobCommandSupport::newId),
-                            -1,
-                            "",
-                            "",
+            MemberCredentials own = caOptions
+                    .open(cluster)
+                    .enrol(
+                            PeerIdentity.PORTAL_ROLE,
                             name,
-                            Resource.Type.PORTAL.word(),
-                            info,
-                            null,
-                            Map.of());
+                            RevokeSupport.validityStart(cluster, PeerIdentity.PORTAL_ROLE + "/" + name),
+                            ClusterFolderCreator.MEMBER_VALIDITY,
+                            List.of(at.host()));
+            Map<String, String> info = Map.of(
+                    ADDRESS_KEY,
+                    at.toString(),
+                    EXPIRY_KEY,
+                    own.chain().getFirst().getNotAfter().toInstant().toString());
+            ResourceView listed = new ResourceView(
+                    old.map(ResourceView::id).orElseGet(JobCommandSupport::newId),
+                    -1,
+                    "",
+                    "",
+                    name,
+                    Resource.Type.PORTAL.word(),
+                    info,
+                    null,
+                    Map.of());
             // Register the portal before writing its key, so that it can always be revoked.
             Saved<ResourceView> saved = cluster.put(listed);
             Path file = home.resolve("portal.yml");
             own.save(home.resolve("identity"));
-            DurableFile.write(
-                    file, PortalConfig.initialYaml(at, nodes).getBytes(StandardCharsets.UTF_8));
-            String folderStep =
-                    renew
-                            ? "Replace its old identity with " + home.resolve("identity")
-                            : "Copy its folder to that host";
+            DurableFile.write(file, PortalConfig.initialYaml(at, nodes).getBytes(StandardCharsets.UTF_8));
+            String folderStep = renew
+                    ? "Replace its old identity with " + home.resolve("identity")
+                    : "Copy its folder to that host";
             output.printSaved(
-                    saved.with(
-                            new TreeMap<>(
-                                    Map.of(
-                                            "portal",
-                                            name,
-                                            ADDRESS_KEY,
-                                            urlOf(listed),
-                                            "config",
-                                            file.toString()))),
+                    saved.with(new TreeMap<>(
+                            Map.of("portal", name, ADDRESS_KEY, urlOf(listed), "config", file.toString()))),
                     "Portal %s is created, for %s. %s, and start it there: holdfast portal --config %s\n"
                             .formatted(name, urlOf(listed), folderStep, file));
             return ExitCode.DONE;
@@ -234,28 +210,21 @@ public final class PortalCommand implements Callable<Integer> {
     @Command(
             name = "revoke",
             description = "Refuse a portal from now on, at both sites.",
-            footer = {
-                "",
-                "Example: holdfast portal revoke main --reason 'its machine was broken into'"
-            })
+            footer = {"", "Example: holdfast portal revoke main --reason 'its machine was broken into'"})
     static final class Revoke extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast portal list.")
         private String name = "";
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            ResourceView portal =
-                    cluster.findResource(Resource.Type.PORTAL, name)
-                            .orElseThrow(() -> CliException.notListed("portal", name));
-            confirmation.require(
-                    cluster, "Portal " + name + " will be refused by every node, forever.", output);
-            var _ =
-                    RevokeSupport.revoke(
-                            cluster,
-                            List.of(PeerIdentity.PORTAL_ROLE + "/" + name),
-                            confirmation.reason());
+            ResourceView portal = cluster.findResource(Resource.Type.PORTAL, name)
+                    .orElseThrow(() -> CliException.notListed("portal", name));
+            confirmation.require(cluster, "Portal " + name + " will be refused by every node, forever.", output);
+            var _ = RevokeSupport.revoke(
+                    cluster, List.of(PeerIdentity.PORTAL_ROLE + "/" + name), confirmation.reason());
             output.printSaved(
                     cluster.write(api -> api.deleteResource(portal.id())),
                     "Portal %s is revoked. If it was compromised, so are the passwords typed there: holdfast user set NAME --reset"

@@ -47,27 +47,20 @@ public final class SsoCommand {
 
     static ResourceView requireConfig(ClusterClient cluster, boolean portal) {
         return findConfig(cluster, portal)
-                .orElseThrow(() ->
-                        CliException.failed(
-                                portal
-                                        ? "The portals have no single sign-on."
-                                        : "This cluster has no single sign-on.",
-                                "See: holdfast sso set --help"));
+                .orElseThrow(() -> CliException.failed(
+                        portal ? "The portals have no single sign-on." : "This cluster has no single sign-on.",
+                        "See: holdfast sso set --help"));
     }
 
     private static String describe(SsoConfig provider, ClusterClient cluster, boolean portal) {
-        Stream<String> baseUrls =
-                portal
-                        ? PortalCommand.urls(cluster).stream()
-                        : cluster.context().nodes().stream()
-                                .map(n -> AccountToken.consoleUrl(n.rest()));
-        String redirectLines =
-                baseUrls.map(baseUrl -> "  " + baseUrl + SsoConfig.CALLBACK_PATH + "\n")
-                        .collect(Collectors.joining());
-        String emailHint =
-                provider.identifiesByEmail()
-                        ? "The provider must mark addresses as verified. By default, Entra ID and authentik do not: use --name-claim oid for the first, sub for the second.\n"
-                        : "";
+        Stream<String> baseUrls = portal
+                ? PortalCommand.urls(cluster).stream()
+                : cluster.context().nodes().stream().map(n -> AccountToken.consoleUrl(n.rest()));
+        String redirectLines = baseUrls.map(baseUrl -> "  " + baseUrl + SsoConfig.CALLBACK_PATH + "\n")
+                .collect(Collectors.joining());
+        String emailHint = provider.identifiesByEmail()
+                ? "The provider must mark addresses as verified. By default, Entra ID and authentik do not: use --name-claim oid for the first, sub for the second.\n"
+                : "";
         return "Users sign in at %s, where this cluster is client %s. They are identified by the claim %s.%nAllow these redirect addresses there, under the names that browsers use:%n"
                         .formatted(provider.issuer(), provider.client(), provider.nameClaim())
                 + redirectLines
@@ -77,8 +70,7 @@ public final class SsoCommand {
 
     @Command(
             name = "set",
-            description =
-                    "Configure the provider, with all its settings. Users with a password do not depend on it.",
+            description = "Configure the provider, with all its settings. Users with a password do not depend on it.",
             footer = {
                 "",
                 "Example: holdfast sso set https://id.acme.example/realms/it --client-id holdfast --secret-file secret.txt"
@@ -125,15 +117,15 @@ public final class SsoCommand {
                 description = "The provider's CA certificate, in PEM. Default: a public one.")
         private @Nullable Path caFile;
 
-        @Mixin private AudienceOption audience = new AudienceOption();
+        @Mixin
+        private AudienceOption audience = new AudienceOption();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             String pem = caFile == null ? "" : Pem.text(Pem.readCertificates(caFile));
             if (pem.length() > MAX_PEM_BYTES) {
                 throw CliException.usage(
-                        caFile + " has too many certificates.",
-                        "Use a file with only the provider's CA certificate.");
+                        caFile + " has too many certificates.", "Use a file with only the provider's CA certificate.");
             }
             SsoConfig open = new SsoConfig(issuer, clientId, "", nameClaim, keyClaim, pem);
             if (findConfig(cluster, !audience.portal)
@@ -144,27 +136,18 @@ public final class SsoCommand {
                         "Create another client there, and name it with --client-id.");
             }
             AccountSupport accounts = new AccountSupport(cluster);
-            SsoConfig next =
-                    secretFile == null
-                            ? open
-                            : open.withSecret(
-                                    AccountSupport.readSecret(secretFile),
-                                    accounts.nodesPublicKey(),
-                                    new SecureRandom());
+            SsoConfig next = secretFile == null
+                    ? open
+                    : open.withSecret(
+                            AccountSupport.readSecret(secretFile), accounts.nodesPublicKey(), new SecureRandom());
             Optional<ResourceView> old = findConfig(cluster, audience.portal);
-            ResourceView view =
-                    ResourceView.of(
-                            next.toResource(
-                                    old.map(ResourceView::id).orElseGet(JobCommandSupport::newId),
-                                    audience.portal),
-                            -1);
+            ResourceView view = ResourceView.of(
+                    next.toResource(old.map(ResourceView::id).orElseGet(JobCommandSupport::newId), audience.portal),
+                    -1);
             Saved<ResourceView> saved = cluster.put(view);
-            boolean another =
-                    old.filter(o ->
-                                    !SsoConfig.of(o.info())
-                                            .providerBinding()
-                                            .equals(next.providerBinding()))
-                            .isPresent();
+            boolean another = old.filter(
+                            o -> !SsoConfig.of(o.info()).providerBinding().equals(next.providerBinding()))
+                    .isPresent();
             output.printSaved(
                     saved.with(saved.result().without(SsoConfig.SECRET_FIELD)),
                     describe(next, cluster, audience.portal)
@@ -180,7 +163,8 @@ public final class SsoCommand {
             description = "Show the provider and the settings to enter there.",
             footer = {"", "Example: holdfast sso show --json"})
     static final class Show extends ApiCommand {
-        @Mixin private AudienceOption audience = new AudienceOption();
+        @Mixin
+        private AudienceOption audience = new AudienceOption();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
@@ -195,7 +179,8 @@ public final class SsoCommand {
             description = "Turn single sign-on off. Its users stay, and cannot sign in again.",
             footer = {"", "Example: holdfast sso remove"})
     static final class Remove extends ApiCommand {
-        @Mixin private AudienceOption audience = new AudienceOption();
+        @Mixin
+        private AudienceOption audience = new AudienceOption();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {

@@ -32,82 +32,51 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "token",
         description = "API tokens for scripts, each with a role and an expiry date.",
-        subcommands = {
-            TokenCommand.Add.class,
-            TokenCommand.Listing.class,
-            TokenCommand.Revoke.class
-        },
+        subcommands = {TokenCommand.Add.class, TokenCommand.Listing.class, TokenCommand.Revoke.class},
         footer = {"", "Example: holdfast token add grafana --role viewer"})
 public final class TokenCommand {
     private static String accountName(String name) {
-        return name.startsWith(UserAccount.TOKEN_NAME_PREFIX)
-                ? name
-                : UserAccount.TOKEN_NAME_PREFIX + name;
+        return name.startsWith(UserAccount.TOKEN_NAME_PREFIX) ? name : UserAccount.TOKEN_NAME_PREFIX + name;
     }
 
     @Command(
             name = "add",
             description = "Create a token, and print it once. Needs the passphrase.",
-            footer = {
-                "",
-                "Example: holdfast token add deploy --role backup-operator:group=web --valid 30d"
-            })
+            footer = {"", "Example: holdfast token add deploy --role backup-operator:group=web --valid 30d"})
     static final class Add extends ApiCommand {
-        @Parameters(
-                index = "0",
-                paramLabel = "NAME",
-                description = "Shown in the audit log as token.NAME.")
+        @Parameters(index = "0", paramLabel = "NAME", description = "Shown in the audit log as token.NAME.")
         private String name = "";
 
-        @Mixin private AccountSupport.RoleOption role = new AccountSupport.RoleOption();
+        @Mixin
+        private AccountSupport.RoleOption role = new AccountSupport.RoleOption();
 
-        @Option(
-                names = "--valid",
-                paramLabel = "TIME",
-                description = "Validity; at most 730d. Default: 90d.")
+        @Option(names = "--valid", paramLabel = "TIME", description = "Validity; at most 730d. Default: 90d.")
         private String validFor = "90d";
 
-        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
+        @Mixin
+        private MemberCaOptions caOptions = new MemberCaOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Rights rights = role.rights(cluster, output);
             Duration validity = TimeSpan.parse(validFor);
-            if (!validity.isPositive()
-                    || validity.compareTo(ClusterFolderCreator.MEMBER_VALIDITY) > 0) {
+            if (!validity.isPositive() || validity.compareTo(ClusterFolderCreator.MEMBER_VALIDITY) > 0) {
                 throw CliException.usage(
-                        "A token cannot be valid for " + validFor + ".",
-                        "Give --valid a time of at most 730d.");
+                        "A token cannot be valid for " + validFor + ".", "Give --valid a time of at most 730d.");
             }
             AccountSupport accounts = new AccountSupport(cluster);
             accounts.requireAvailableName(accountName(name));
-            AccountSupport.NewAccount fresh =
-                    accounts.createWithNewKey(
-                            accountName(name),
-                            Optional.empty(),
-                            caOptions.open(cluster).withRights(rights),
-                            validity);
+            AccountSupport.NewAccount fresh = accounts.createWithNewKey(
+                    accountName(name), Optional.empty(), caOptions.open(cluster).withRights(rights), validity);
             SecureRandom random = new SecureRandom();
             AccountToken token = new AccountToken(fresh.account().id(), SealingKey.random(random));
-            Saved<AccountView> saved =
-                    accounts.add(
-                            fresh.account()
-                                    .withApiToken(
-                                            token, fresh.secrets().withoutEnrolmentKeys(), random));
+            Saved<AccountView> saved = accounts.add(
+                    fresh.account().withApiToken(token, fresh.secrets().withoutEnrolmentKeys(), random));
             Moment until = saved.result().until();
             String api = AccountToken.consoleUrl(accounts.preferredEndpoint()) + "/api/v1";
             output.printSaved(
-                    saved.with(
-                            new TreeMap<>(
-                                    Map.of(
-                                            "name",
-                                            accountName(name),
-                                            "token",
-                                            token.print(),
-                                            "until",
-                                            until,
-                                            "api",
-                                            api))),
+                    saved.with(new TreeMap<>(
+                            Map.of("name", accountName(name), "token", token.print(), "until", until, "api", api))),
                     "This token is %s until %s. It is shown only now:%n%n  %s%n%nSend it in the header 'Authorization: Bearer TOKEN', as to %s/status"
                             .formatted(rights.title(), CliFormat.time(until), token.print(), api));
             return ExitCode.DONE;
@@ -133,17 +102,15 @@ public final class TokenCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast token list.")
         private String name = "";
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             AccountSupport accounts = new AccountSupport(cluster);
-            AccountView token =
-                    AccountSupport.requireNamed(accounts.tokens(), "token", accountName(name));
-            confirmation.require(
-                    cluster, "Scripts that use " + token.name() + " will be refused.", output);
-            output.printSaved(
-                    accounts.remove(token, confirmation.reason()), "Revoked " + token.name() + ".");
+            AccountView token = AccountSupport.requireNamed(accounts.tokens(), "token", accountName(name));
+            confirmation.require(cluster, "Scripts that use " + token.name() + " will be refused.", output);
+            output.printSaved(accounts.remove(token, confirmation.reason()), "Revoked " + token.name() + ".");
             return ExitCode.DONE;
         }
     }

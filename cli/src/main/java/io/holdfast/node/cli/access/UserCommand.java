@@ -51,24 +51,22 @@ public final class UserCommand {
         @Option(
                 names = "--password-file",
                 paramLabel = "FILE",
-                description =
-                        "First line: the password. Default: print a link at which the person chooses one.")
+                description = "First line: the password. Default: print a link at which the person chooses one.")
         private @Nullable Path passwordFile;
 
         @Option(
                 names = "--sso",
                 paramLabel = "WHO",
-                description =
-                        "Sign in with this single sign-on identity instead of a password. See: holdfast sso set.")
+                description = "Sign in with this single sign-on identity instead of a password. See: holdfast sso set.")
         private @Nullable String ssoIdentity;
 
         @Option(
                 names = "--trust-nodes",
-                description =
-                        "With --sso and no key claim: accept that whoever has a node can act as this user.")
+                description = "With --sso and no key claim: accept that whoever has a node can act as this user.")
         private boolean trustNodes;
 
-        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+        @Mixin
+        private InviteExpiryOption validity = new InviteExpiryOption();
 
         /** Refuses rights that a stolen node could use, for an account whose key the nodes have. */
         void requireTrustedNodes(Rights rights) {
@@ -93,60 +91,40 @@ public final class UserCommand {
             boolean isOwner = account.isDataOwner();
 
             String signInUrl =
-                    isOwner
-                            ? PortalCommand.defaultUrl(cluster)
-                            : AccountToken.consoleUrl(accounts.preferredEndpoint());
+                    isOwner ? PortalCommand.defaultUrl(cluster) : AccountToken.consoleUrl(accounts.preferredEndpoint());
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("user", account.name());
             result.put(isOwner ? "portal" : "console", signInUrl);
             String text = "Sign in at " + signInUrl;
             if (ssoIdentity != null) {
                 String person = ssoIdentity;
-                SsoConfig provider =
-                        requireProvider(cluster, accounts, account.name(), person, isOwner);
+                SsoConfig provider = requireProvider(cluster, accounts, account.name(), person, isOwner);
                 if (provider.keyClaim().isEmpty()) {
                     requireTrustedNodes(CertifiedRights.ofOrNone(account.chain().getFirst()));
-                    account =
-                            provider.sealAccount(
-                                    account,
-                                    person,
-                                    fresh.secrets(),
-                                    accounts.nodesPublicKey(),
-                                    random);
+                    account = provider.sealAccount(account, person, fresh.secrets(), accounts.nodesPublicKey(), random);
                     text +=
                             "\nThe nodes can open this account: whoever steals one can act as this user. See --key-claim in: holdfast sso set --help";
                 } else {
                     SealingKey claimed = SealingKey.random(random);
-                    account =
-                            provider.sealAccount(account, person, fresh.secrets(), claimed, random);
+                    account = provider.sealAccount(account, person, fresh.secrets(), claimed, random);
                     result.put("claim", claimed.print());
-                    text +=
-                            " once the provider sends this as the user's claim %s. It is shown only now:\n\n  %s\n\n"
-                                    .formatted(provider.keyClaim(), claimed.print());
+                    text += " once the provider sends this as the user's claim %s. It is shown only now:\n\n  %s\n\n"
+                            .formatted(provider.keyClaim(), claimed.print());
                 }
             } else if (passwordFile != null) {
                 String password = AccountSupport.readSecret(passwordFile);
-                UserAccount.passwordWeakness(account.name(), password)
-                        .ifPresent(why -> {
-                            throw CliException.usage(why, "Choose another one; nothing was done.");
-                        });
-                account =
-                        account.withPassword(
-                                password, fresh.secrets(), SealingKey.random(random), random);
+                UserAccount.passwordWeakness(account.name(), password).ifPresent(why -> {
+                    throw CliException.usage(why, "Choose another one; nothing was done.");
+                });
+                account = account.withPassword(password, fresh.secrets(), SealingKey.random(random), random);
             } else {
                 AccountToken token = new AccountToken(account.id(), SealingKey.random(random));
-                account =
-                        account.withInvitationLink(
-                                token,
-                                accounts.now().plus(validity.duration()),
-                                fresh.secrets(),
-                                random);
+                account = account.withInvitationLink(
+                        token, accounts.now().plus(validity.duration()), fresh.secrets(), random);
                 result.put("link", token.invitationLink(signInUrl));
                 text =
                         "Give this link to that person alone, to choose a password. It works once, within %s:\n\n  %s\n\n"
-                                .formatted(
-                                        TimeSpan.of(validity.duration()),
-                                        token.invitationLink(signInUrl));
+                                .formatted(TimeSpan.of(validity.duration()), token.invitationLink(signInUrl));
             }
             Saved<AccountView> saved = write.apply(account);
             result.put("rights", saved.result().rights());
@@ -155,24 +133,17 @@ public final class UserCommand {
         }
 
         private SsoConfig requireProvider(
-                ClusterClient cluster,
-                AccountSupport accounts,
-                String name,
-                String person,
-                boolean isOwner) {
+                ClusterClient cluster, AccountSupport accounts, String name, String person, boolean isOwner) {
             if (passwordFile != null || person.isBlank()) {
                 throw CliException.usage(
                         "A user with --sso cannot also have a password.",
                         "For provider outages, add a second user with a password.");
             }
             if (accounts.users().stream()
-                    .anyMatch(u ->
-                            !u.name().equals(name)
-                                    && person.equalsIgnoreCase(u.signOn())
-                                    && Rights.parse(u.rights()).isOwner() == isOwner)) {
-                throw CliException.failed(
-                        "Another user signs in as " + person + ".",
-                        "See: holdfast user list --json");
+                    .anyMatch(u -> !u.name().equals(name)
+                            && person.equalsIgnoreCase(u.signOn())
+                            && Rights.parse(u.rights()).isOwner() == isOwner)) {
+                throw CliException.failed("Another user signs in as " + person + ".", "See: holdfast user list --json");
             }
             return SsoConfig.of(SsoCommand.requireConfig(cluster, isOwner).info());
         }
@@ -184,20 +155,20 @@ public final class UserCommand {
 
     @Command(
             name = "add",
-            description =
-                    "Create a user, with a key and a role of their own. Needs the passphrase.",
+            description = "Create a user, with a key and a role of their own. Needs the passphrase.",
             footer = {"", "Example: holdfast user add ada --role restore-operator:group=web"})
     static final class Add extends ApiCommand {
-        @Parameters(
-                index = "0",
-                paramLabel = "NAME",
-                description = "The sign-in name, also shown in the audit log.")
+        @Parameters(index = "0", paramLabel = "NAME", description = "The sign-in name, also shown in the audit log.")
         private String name = "";
 
-        @Mixin private AccountSupport.RoleOption role = new AccountSupport.RoleOption();
+        @Mixin
+        private AccountSupport.RoleOption role = new AccountSupport.RoleOption();
 
-        @Mixin private CredentialOptions credentialOptions = new CredentialOptions();
-        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
+        @Mixin
+        private CredentialOptions credentialOptions = new CredentialOptions();
+
+        @Mixin
+        private MemberCaOptions caOptions = new MemberCaOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
@@ -206,8 +177,7 @@ public final class UserCommand {
             accounts.requireAvailableName(name);
             CertificateAuthority issuer = caOptions.open(cluster).withRights(rights);
             return credentialOptions.saveWithCredential(
-                    accounts.createWithNewKey(
-                            name, Optional.empty(), issuer, ClusterFolderCreator.MEMBER_VALIDITY),
+                    accounts.createWithNewKey(name, Optional.empty(), issuer, ClusterFolderCreator.MEMBER_VALIDITY),
                     cluster,
                     accounts,
                     accounts::add,
@@ -217,8 +187,7 @@ public final class UserCommand {
 
     @Command(
             name = "set",
-            description =
-                    "Change a user's role, or reset a lost password or second factor. Needs the passphrase.",
+            description = "Change a user's role, or reset a lost password or second factor. Needs the passphrase.",
             footer = {"", "Example: holdfast user set ada --reset"})
     static final class Change extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast user list.")
@@ -233,41 +202,34 @@ public final class UserCommand {
                         "Make a new key: password, second factor and all sessions end. --password-file and --sso do that, too.")
         private boolean reset;
 
-        @Mixin private CredentialOptions credentialOptions = new CredentialOptions();
-        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
+        @Mixin
+        private CredentialOptions credentialOptions = new CredentialOptions();
+
+        @Mixin
+        private MemberCaOptions caOptions = new MemberCaOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             boolean needsNewKey =
-                    reset
-                            || credentialOptions.passwordFile != null
-                            || credentialOptions.ssoIdentity != null;
+                    reset || credentialOptions.passwordFile != null || credentialOptions.ssoIdentity != null;
             Optional<Rights> wanted = Optional.ofNullable(role).map(Rights::parse);
             if (!needsNewKey && wanted.isEmpty()) {
                 throw CliException.usage("Nothing is to be changed.", "Give --role or --reset.");
             }
             AccountSupport accounts = new AccountSupport(cluster);
             wanted.ifPresent(rights -> OperatorCommand.warnOfEmptyScopes(cluster, rights, output));
-            AccountView old =
-                    AccountSupport.requireNamed(
-                            accounts.findByName(name).stream()
-                                    .filter(a -> a.way() != AccountView.Way.TOKEN)
-                                    .toList(),
-                            "user",
-                            name);
+            AccountView old = AccountSupport.requireNamed(
+                    accounts.findByName(name).stream()
+                            .filter(a -> a.way() != AccountView.Way.TOKEN)
+                            .toList(),
+                    "user",
+                    name);
             CertificateAuthority opened = caOptions.open(cluster);
-            CertificateAuthority issuer =
-                    opened.withRights(
-                            wanted.orElseGet(() ->
-                                    CertifiedRights.ofOrNone(
-                                            AccountSupport.verifiedCertificate(old, opened))));
+            CertificateAuthority issuer = opened.withRights(
+                    wanted.orElseGet(() -> CertifiedRights.ofOrNone(AccountSupport.verifiedCertificate(old, opened))));
             if (needsNewKey) {
                 return credentialOptions.saveWithCredential(
-                        accounts.createWithNewKey(
-                                name,
-                                Optional.of(old),
-                                issuer,
-                                ClusterFolderCreator.MEMBER_VALIDITY),
+                        accounts.createWithNewKey(name, Optional.of(old), issuer, ClusterFolderCreator.MEMBER_VALIDITY),
                         cluster,
                         accounts,
                         next -> accounts.replace(old, next),
@@ -285,8 +247,7 @@ public final class UserCommand {
             if (old.way() == AccountView.Way.SIGN_ON) {
                 credentialOptions.requireTrustedNodes(wanted.orElseThrow());
             }
-            Saved<AccountView> saved =
-                    accounts.replace(old, accounts.reissueCertificate(old, issuer));
+            Saved<AccountView> saved = accounts.replace(old, accounts.reissueCertificate(old, issuer));
             output.printSaved(
                     saved,
                     describeRole(saved.result())
@@ -316,24 +277,21 @@ public final class UserCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast user list.")
         private String name = "";
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             AccountSupport accounts = new AccountSupport(cluster);
             AccountView user = AccountSupport.requireNamed(accounts.users(), "user", name);
-            confirmation.require(
-                    cluster, "User " + name + " will be signed out and removed.", output);
-            List<String> createdByUser =
-                    Stream.concat(accounts.users().stream(), accounts.tokens().stream())
-                            .filter(a -> a.by().equals(name) && !a.equals(user))
-                            .map(AccountView::name)
-                            .toList();
-            String stillValidNote =
-                    createdByUser.isEmpty()
-                            ? ""
-                            : " Created by that user and still valid: %s."
-                                    .formatted(String.join(", ", createdByUser));
+            confirmation.require(cluster, "User " + name + " will be signed out and removed.", output);
+            List<String> createdByUser = Stream.concat(accounts.users().stream(), accounts.tokens().stream())
+                    .filter(a -> a.by().equals(name) && !a.equals(user))
+                    .map(AccountView::name)
+                    .toList();
+            String stillValidNote = createdByUser.isEmpty()
+                    ? ""
+                    : " Created by that user and still valid: %s.".formatted(String.join(", ", createdByUser));
             output.printSaved(
                     accounts.remove(user, confirmation.reason()),
                     "User %s is removed.%s".formatted(name, stillValidNote));

@@ -27,14 +27,16 @@ abstract class BackupReadCommand implements Callable<Integer> {
     static final String BACKUP_HELP =
             "CLIENT:/PATH for the newest backup of that, or a backup's id or id prefix, or ID:/PATH.";
 
-    static final String AT_HELP =
-            "As it was then: yesterday, 2026-12-19, '2026-12-19 14:30', 3h or 2d ago.";
+    static final String AT_HELP = "As it was then: yesterday, 2026-12-19, '2026-12-19 14:30', 3h or 2d ago.";
 
     static final String LAST_CLEAN_HELP =
             "Use the newest backup that is neither suspect nor bad. Without this, such a backup is refused.";
 
-    @Mixin private BackupReadOptions readOptions = new BackupReadOptions();
-    @Mixin private CommonOptions options = new CommonOptions();
+    @Mixin
+    private BackupReadOptions readOptions = new BackupReadOptions();
+
+    @Mixin
+    private CommonOptions options = new CommonOptions();
 
     @Override
     public final Integer call() throws Exception {
@@ -55,14 +57,9 @@ abstract class BackupReadCommand implements Callable<Integer> {
 
     /** Finds a backup, and prints which one was selected. */
     static BackupSelection selectBackup(
-            BackupReader backups,
-            String text,
-            @Nullable String at,
-            boolean lastClean,
-            CommandOutput output)
+            BackupReader backups, String text, @Nullable String at, boolean lastClean, CommandOutput output)
             throws IOException {
-        BackupSelection choice =
-                backups.find(text, at, lastClean ? Unclean.SKIP : Unclean.REFUSE, output::note);
+        BackupSelection choice = backups.find(text, at, lastClean ? Unclean.SKIP : Unclean.REFUSE, output::note);
         choice.print(output);
         return choice;
     }
@@ -73,8 +70,7 @@ abstract class BackupReadCommand implements Callable<Integer> {
      * @param paths the paths being read, relative to the backup's root; empty for all
      * @return the number of warnings
      */
-    static int warnOfOmissions(
-            PieceView backup, PieceReader piece, List<String> paths, CommandOutput output)
+    static int warnOfOmissions(PieceView backup, PieceReader piece, List<String> paths, CommandOutput output)
             throws IOException {
         OmissionReport report = OmissionReport.of(piece, paths);
         List<String> warnings = new ArrayList<>(report.lines());

@@ -19,35 +19,32 @@ final class BackupReadOptions {
             names = "--passphrase-file",
             paramLabel = "FILE",
             description = "First line: the passphrase, where one is needed. Default: ask.")
-    @Nullable Path passphraseFile;
+    @Nullable
+    Path passphraseFile;
 
     @Option(
             names = "--agent-config",
             paramLabel = "FILE",
-            description =
-                    "On a client: its agent.json. Its own keys open its backups, instead of the passphrase.")
+            description = "On a client: its agent.json. Its own keys open its backups, instead of the passphrase.")
     private @Nullable Path agentConfig;
 
-    @Mixin private StoreOptions stores = new StoreOptions();
+    @Mixin
+    private StoreOptions stores = new StoreOptions();
 
     @Option(
             names = "--mbr",
             paramLabel = "FILE",
-            description =
-                    "With --store: a node's mbr.json. Needed only for a store of release 0.2.")
+            description = "With --store: a node's mbr.json. Needed only for a store of release 0.2.")
     private @Nullable Path mbr;
 
-    BackupReader open(CommonOptions common, CommandOutput output)
-            throws IOException, InterruptedException {
+    BackupReader open(CommonOptions common, CommandOutput output) throws IOException, InterruptedException {
         ClientKeys clientKeys = agentConfig == null ? null : loadClientKeys(agentConfig);
-        BackupReader reader =
-                new BackupReader(
-                        stores.isGiven()
-                                ? stores.open(mbr, output)
-                                : new ClusterBackups(
-                                        ClusterClient.open(common.context(), output::note)),
-                        passphraseFile,
-                        clientKeys);
+        BackupReader reader = new BackupReader(
+                stores.isGiven()
+                        ? stores.open(mbr, output)
+                        : new ClusterBackups(ClusterClient.open(common.context(), output::note)),
+                passphraseFile,
+                clientKeys);
         if (stores.isGiven()) {
             try {
                 reader.readClusterState();
@@ -73,11 +70,11 @@ final class BackupReadOptions {
     static final class OrAgent {
         @Option(
                 names = "--no-agent",
-                description =
-                        "Decrypt the names here, with the passphrase: for a client that is gone.")
+                description = "Decrypt the names here, with the passphrase: for a client that is gone.")
         private boolean withoutAgent;
 
-        @Mixin BackupReadOptions local = new BackupReadOptions();
+        @Mixin
+        BackupReadOptions local = new BackupReadOptions();
 
         /** Whether an option is given that only applies to local decryption. */
         boolean isLocal() {

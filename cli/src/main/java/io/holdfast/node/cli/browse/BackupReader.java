@@ -50,8 +50,7 @@ final class BackupReader implements Closeable {
     private char @Nullable [] passphrase;
 
     /** @param source closed when this reader is closed */
-    BackupReader(
-            BackupSource source, @Nullable Path passphraseFile, @Nullable ClientKeys clientKeys) {
+    BackupReader(BackupSource source, @Nullable Path passphraseFile, @Nullable ClientKeys clientKeys) {
         this.clientKeys = clientKeys;
         this.source = source;
         this.passphraseFile = passphraseFile;
@@ -86,8 +85,7 @@ final class BackupReader implements Closeable {
      * Like {@link BackupSource#find}, but skips imported backups that lack the path. Their listed sources may be mere parents
      * of what they contain, and a bare store does not list sources at all.
      */
-    BackupSelection find(String text, @Nullable String at, Unclean unclean, Consumer<String> note)
-            throws IOException {
+    BackupSelection find(String text, @Nullable String at, Unclean unclean, Consumer<String> note) throws IOException {
         BackupSelection first = source.find(text, at, unclean);
         if (!first.isNamedByClient(text) || !isImportWithoutPath(first)) {
             return first;
@@ -99,14 +97,8 @@ final class BackupReader implements Closeable {
             String series = importSeries(choice.piece());
             others.removeIf(other -> isImport(other) && importSeries(other).equals(series));
             try {
-                choice =
-                        BackupSelection.newest(
-                                first.piece().clientName(),
-                                others.stream(),
-                                first.absolutePath(),
-                                at,
-                                unclean,
-                                _ -> {});
+                choice = BackupSelection.newest(
+                        first.piece().clientName(), others.stream(), first.absolutePath(), at, unclean, _ -> {});
             } catch (ApiException noOther) {
                 return first;
             }
@@ -120,8 +112,7 @@ final class BackupReader implements Closeable {
             return false;
         }
         Unlocked backup = unlock(choice.piece());
-        try (PieceReader piece =
-                PieceReader.open(backup.storage(), backup.key(), backup.header())) {
+        try (PieceReader piece = PieceReader.open(backup.storage(), backup.key(), backup.header())) {
             return piece.entry(choice.path()).isEmpty();
         }
     }
@@ -150,14 +141,10 @@ final class BackupReader implements Closeable {
         PieceHeader header = source.header(backup);
         try {
             Reference root =
-                    clientKeys == null
-                            ? header.recover(recoveryKey(header).privateKey())
-                            : header.open(clientKeys);
-            return new Unlocked(
-                    header.id(), _ -> root, new ReadOnlyStorage(header, source.frames(backup)));
+                    clientKeys == null ? header.recover(recoveryKey(header).privateKey()) : header.open(clientKeys);
+            return new Unlocked(header.id(), _ -> root, new ReadOnlyStorage(header, source.frames(backup)));
         } catch (WrongKey e) {
-            throw CliException.failed(
-                    "Cannot open " + e.getMessage() + ".", "Choose another backup.");
+            throw CliException.failed("Cannot open " + e.getMessage() + ".", "Choose another backup.");
         }
     }
 
@@ -169,22 +156,17 @@ final class BackupReader implements Closeable {
     }
 
     /** Lists a backup's entries in the same form as an agent does. */
-    List<EntryView> listEntries(PieceView backup, String path, boolean recursive)
-            throws IOException {
+    List<EntryView> listEntries(PieceView backup, String path, boolean recursive) throws IOException {
         Unlocked piece = unlock(backup);
         List<EntryView> entries = new ArrayList<>();
-        new PieceListingJob(
-                        piece.key(),
-                        piece.storage(),
-                        entry -> {
-                            if (entries.size() == MAX_LISTED_ENTRIES) {
-                                throw CliException.failed(
-                                        "That is more than %s entries."
-                                                .formatted(CliFormat.count(MAX_LISTED_ENTRIES)),
-                                        "Name a folder below it, or see: holdfast mount --help");
-                            }
-                            entries.add(toEntryView(entry));
-                        })
+        new PieceListingJob(piece.key(), piece.storage(), entry -> {
+                    if (entries.size() == MAX_LISTED_ENTRIES) {
+                        throw CliException.failed(
+                                "That is more than %s entries.".formatted(CliFormat.count(MAX_LISTED_ENTRIES)),
+                                "Name a folder below it, or see: holdfast mount --help");
+                    }
+                    entries.add(toEntryView(entry));
+                })
                 .run(piece.header(), path, recursive);
         return entries;
     }

@@ -29,11 +29,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "backups",
         description = "List the backups that can be restored, newest first.",
-        footer = {
-            "",
-            "Example: holdfast backups --client crit",
-            "         holdfast backups --store /mnt/disk"
-        })
+        footer = {"", "Example: holdfast backups --client crit", "         holdfast backups --store /mnt/disk"})
 public final class BackupsCommand extends ApiCommand {
     @Option(names = "--client", paramLabel = "CLIENT", description = "Only this client's.")
     private @Nullable String client;
@@ -48,11 +44,11 @@ public final class BackupsCommand extends ApiCommand {
     @Option(
             names = "--passphrase-file",
             paramLabel = "FILE",
-            description =
-                    "With --store: also read the backups' labels and their clients' present names.")
+            description = "With --store: also read the backups' labels and their clients' present names.")
     private @Nullable Path passphraseFile;
 
-    @Mixin private StoreOptions stores = new StoreOptions();
+    @Mixin
+    private StoreOptions stores = new StoreOptions();
 
     @Override
     public boolean readsBackupsLocally() {
@@ -75,15 +71,7 @@ public final class BackupsCommand extends ApiCommand {
 
     private void printStoreBackups(List<PieceView> pieces, int total, CommandOutput output) {
         CliFormat.Table table =
-                new CliFormat.Table(
-                        "BACKUP",
-                        "CLIENT",
-                        "BACKED UP",
-                        ">SIZE",
-                        ">FILES",
-                        "LABEL",
-                        "MACHINE",
-                        "WHAT");
+                new CliFormat.Table("BACKUP", "CLIENT", "BACKED UP", ">SIZE", ">FILES", "LABEL", "MACHINE", "WHAT");
         for (PieceView piece : pieces) {
             table.row(
                     piece.piece().toString(),
@@ -96,15 +84,12 @@ public final class BackupsCommand extends ApiCommand {
                     formatSources(piece));
         }
         output.result(pieces, table.toStringOr("The store has no backups."));
-        output.note(
-                "A store may also have backups that have expired."
-                        + (passphraseFile == null
-                                ? " To see which are suspect, bad or incomplete, add --passphrase-file."
-                                : ""));
+        output.note("A store may also have backups that have expired."
+                + (passphraseFile == null
+                        ? " To see which are suspect, bad or incomplete, add --passphrase-file."
+                        : ""));
         if (total > pieces.size()) {
-            output.note(
-                    CliFormat.count(total - pieces.size())
-                            + " older ones are not shown; raise --limit.");
+            output.note(CliFormat.count(total - pieces.size()) + " older ones are not shown; raise --limit.");
         }
     }
 
@@ -118,26 +103,18 @@ public final class BackupsCommand extends ApiCommand {
     private static String formatSources(PieceView piece) {
         return piece.sources().stream()
                 .map(s ->
-                        piece.lacks().stream().anyMatch(lost -> ClientResource.isIn(lost, s))
-                                ? s + " (incomplete)"
-                                : s)
+                        piece.lacks().stream().anyMatch(lost -> ClientResource.isIn(lost, s)) ? s + " (incomplete)" : s)
                 .collect(Collectors.joining(", "));
     }
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
         Set<String> unreachable = new LinkedHashSet<>();
-        Function<Requests.PieceFilter, List<PieceView>> fetchPage =
-                filter ->
-                        cluster.readNewest(
-                                false,
-                                api ->
-                                        PagedPieceFetcher.fetchAvailable(
-                                                api, filter, unreachable::add));
-        List<PieceView> pieces =
-                limit > Requests.PieceFilter.MOST
-                        ? PagedPieceFetcher.stream(client, fetchPage).limit(limit).toList()
-                        : fetchPage.apply(new Requests.PieceFilter(client, limit));
+        Function<Requests.PieceFilter, List<PieceView>> fetchPage = filter ->
+                cluster.readNewest(false, api -> PagedPieceFetcher.fetchAvailable(api, filter, unreachable::add));
+        List<PieceView> pieces = limit > Requests.PieceFilter.MOST
+                ? PagedPieceFetcher.stream(client, fetchPage).limit(limit).toList()
+                : fetchPage.apply(new Requests.PieceFilter(client, limit));
         if (unreachable.isEmpty() || !pieces.isEmpty() || output.isJson()) {
             printCatalogBackups(pieces, output);
         }
@@ -146,24 +123,24 @@ public final class BackupsCommand extends ApiCommand {
     }
 
     private void printCatalogBackups(List<PieceView> pieces, CommandOutput output) {
-        CliFormat.Table table =
-                new CliFormat.Table(
-                        "BACKUP",
-                        "CLIENT",
-                        "TYPE",
-                        "BACKED UP",
-                        "EXPIRES",
-                        ">SIZE",
-                        ">FILES",
-                        ">NEW DATA",
-                        "CHANGED FILES",
-                        "SAFETY",
-                        "CATALOG",
-                        "LABEL",
-                        "MACHINE",
-                        "WHAT");
+        CliFormat.Table table = new CliFormat.Table(
+                "BACKUP",
+                "CLIENT",
+                "TYPE",
+                "BACKED UP",
+                "EXPIRES",
+                ">SIZE",
+                ">FILES",
+                ">NEW DATA",
+                "CHANGED FILES",
+                "SAFETY",
+                "CATALOG",
+                "LABEL",
+                "MACHINE",
+                "WHAT");
         for (PieceView piece : pieces) {
-            String markSuffix = BackupMark.warningOf(piece).map(mark -> " " + mark).orElse("");
+            String markSuffix =
+                    BackupMark.warningOf(piece).map(mark -> " " + mark).orElse("");
             String stateSuffix = piece.state().equals("NORMAL") ? "" : " " + piece.state();
             String siteSuffix =
                     piece.keptAt().size() == 1 ? ", only at " + piece.keptAt().getFirst() : "";
@@ -179,10 +156,7 @@ public final class BackupsCommand extends ApiCommand {
                     formatFileCount(piece),
                     piece.storedBytes().map(CliFormat::bytes).orElse("-"),
                     FileChanges.of(piece.optional()).map(FileChanges::words).orElse("-"),
-                    JobCommandSupport.formatProtection(piece.protection())
-                            + markSuffix
-                            + stateSuffix
-                            + siteSuffix,
+                    JobCommandSupport.formatProtection(piece.protection()) + markSuffix + stateSuffix + siteSuffix,
                     piece.originCatalog(),
                     piece.facts().labelWords(),
                     piece.facts().machineName(),

@@ -13,14 +13,10 @@ final class BucketOptions {
     @Option(
             names = "--endpoint",
             paramLabel = "URL",
-            description =
-                    "For a bucket: the server, as in https://s3.example.com. Default: Amazon's or Microsoft's.")
+            description = "For a bucket: the server, as in https://s3.example.com. Default: Amazon's or Microsoft's.")
     private @Nullable String endpoint;
 
-    @Option(
-            names = "--region",
-            paramLabel = "NAME",
-            description = "For s3://: the region. Default: us-east-1.")
+    @Option(names = "--region", paramLabel = "NAME", description = "For s3://: the region. Default: us-east-1.")
     private String region = "us-east-1";
 
     @Option(
@@ -31,10 +27,7 @@ final class BucketOptions {
                             + " Default: the environment, or the machine's role. For azure://: a file with the account's key or a shared access signature.")
     private @Nullable Path credentials;
 
-    @Option(
-            names = "--ca",
-            paramLabel = "FILE",
-            description = "For a bucket: the certificates to trust, as PEM.")
+    @Option(names = "--ca", paramLabel = "FILE", description = "For a bucket: the certificates to trust, as PEM.")
     private @Nullable Path caFile;
 
     /** Returns the settings for read-only access to a bucket. */

@@ -72,24 +72,19 @@ public final class CatCommand extends BackupReadCommand {
     @Option(names = "--last-clean", description = LAST_CLEAN_HELP)
     private boolean lastClean;
 
-    @Option(
-            names = "--archive",
-            paramLabel = "FORMAT",
-            description = "tar or zip. Needed for a folder.")
+    @Option(names = "--archive", paramLabel = "FORMAT", description = "tar or zip. Needed for a folder.")
     private @Nullable Archive archive;
 
     @Override
     void validateOptions(CommandOutput output) throws IOException {
         if (archive != null && output.isJson()) {
-            throw CliException.usage(
-                    "--archive and --json cannot be combined.", "Omit one of them.");
+            throw CliException.usage("--archive and --json cannot be combined.", "Omit one of them.");
         }
         Path stdout = Path.of("/proc/self/fd/1");
         if (archive != null
                 && Files.isSymbolicLink(stdout)
                 && Files.readSymbolicLink(stdout).toString().matches("/dev/(pts/|tty).*")) {
-            throw CliException.usage(
-                    "An archive is not written to a terminal.", "Redirect it: > FILE");
+            throw CliException.usage("An archive is not written to a terminal.", "Redirect it: > FILE");
         }
     }
 
@@ -102,29 +97,21 @@ public final class CatCommand extends BackupReadCommand {
         ManifestEntry entry = piece.entry(choice.path()).orElseThrow(() -> notInBackup(choice));
         // A single file is complete even if the catalog reports that others were omitted.
         boolean whole =
-                archive == null
-                        ? OmissionReport.of(piece, paths).omissions().isEmpty()
-                        : omissions == 0;
+                archive == null ? OmissionReport.of(piece, paths).omissions().isEmpty() : omissions == 0;
         if (output.isJson()) {
             output.result(toJsonResult(piece, entry, choice), "");
             return whole ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
         // Unlike System.out, this stream reports a full disk.
-        OutputStream out =
-                new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES);
+        OutputStream out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES);
         try {
             int code = ExitCode.DONE;
             if (archive == null) {
                 requireFile(entry, choice.absolutePath());
                 new FileContent(piece, entry).copyTo(out);
             } else {
-                code =
-                        writeArchive(
-                                archive == Archive.TAR ? new TarWriter(out) : new ZipWriter(out),
-                                piece,
-                                entry,
-                                choice,
-                                output);
+                code = writeArchive(
+                        archive == Archive.TAR ? new TarWriter(out) : new ZipWriter(out), piece, entry, choice, output);
             }
             out.flush();
             return whole ? code : ExitCode.INCOMPLETE;
@@ -138,8 +125,8 @@ public final class CatCommand extends BackupReadCommand {
     /** The result of {@code --json}. */
     record Printed(UUID backup, String path, long size, String base64) {}
 
-    private static Printed toJsonResult(
-            PieceReader piece, ManifestEntry file, BackupSelection choice) throws IOException {
+    private static Printed toJsonResult(PieceReader piece, ManifestEntry file, BackupSelection choice)
+            throws IOException {
         requireFile(file, choice.absolutePath());
         if (file.size() > MAX_JSON_BYTES) {
             throw CliException.usage(
@@ -160,38 +147,27 @@ public final class CatCommand extends BackupReadCommand {
         switch (entry.type()) {
             case FILE -> {}
             case SYMLINK ->
-                    throw CliException.usage(
-                            "%s is a symbolic link to %s."
-                                    .formatted(path, PathEscaper.of(entry.linkTarget())),
-                            "Name the file that it points to.");
+                throw CliException.usage(
+                        "%s is a symbolic link to %s.".formatted(path, PathEscaper.of(entry.linkTarget())),
+                        "Name the file that it points to.");
             default ->
-                    throw CliException.usage(
-                            path
-                                    + (entry.type() == ManifestEntry.Type.DIRECTORY
-                                            ? " is a folder."
-                                            : " is a special file."),
-                            "Add --archive tar or --archive zip.");
+                throw CliException.usage(
+                        path + (entry.type() == ManifestEntry.Type.DIRECTORY ? " is a folder." : " is a special file."),
+                        "Add --archive tar or --archive zip.");
         }
     }
 
     private static int writeArchive(
-            ArchiveWriter<?> writer,
-            PieceReader piece,
-            ManifestEntry top,
-            BackupSelection choice,
-            CommandOutput output)
+            ArchiveWriter<?> writer, PieceReader piece, ManifestEntry top, BackupSelection choice, CommandOutput output)
             throws IOException {
         String root = choice.piece().root();
-        byte[] name =
-                top.name().length > 0
-                        ? top.name()
-                        : root.substring(root.lastIndexOf('/') + 1).getBytes(UTF_8);
+        byte[] name = top.name().length > 0
+                ? top.name()
+                : root.substring(root.lastIndexOf('/') + 1).getBytes(UTF_8);
         List<byte[]> skipped = new ArrayList<>();
         long stripped = writer.write(piece, top, name, skipped::add);
         skipped.forEach(path ->
-                output.note(
-                        "Skipped %s: this format cannot hold a file of its type."
-                                .formatted(PathEscaper.of(path))));
+                output.note("Skipped %s: this format cannot hold a file of its type.".formatted(PathEscaper.of(path))));
         if (stripped > 0) {
             output.note(
                     "The archive lacks the extended attributes, ACLs or flags of %s. To keep them, see: holdfast extract --help"

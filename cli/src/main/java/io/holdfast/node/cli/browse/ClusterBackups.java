@@ -41,26 +41,18 @@ final class ClusterBackups implements BackupSource {
     public List<PieceView> listBackups(@Nullable String client) {
         return PagedPieceFetcher.stream(
                         client,
-                        filter ->
-                                cluster.read(api ->
-                                        PagedPieceFetcher.fetchAvailable(
-                                                api, filter, cluster::note)))
+                        filter -> cluster.read(api -> PagedPieceFetcher.fetchAvailable(api, filter, cluster::note)))
                 .filter(BackupSelection::exists)
                 .toList();
     }
 
     @Override
     public synchronized PieceHeader header(PieceView backup) throws IOException {
-        PieceHeader header =
-                PieceHeader.parse(
-                        Base64.getDecoder()
-                                .decode(
-                                        cluster.read(api -> api.sealedPiece(backup.piece()))
-                                                .header()));
+        PieceHeader header = PieceHeader.parse(Base64.getDecoder()
+                .decode(cluster.read(api -> api.sealedPiece(backup.piece())).header()));
         if (!header.record().piece().equals(backup.piece())) {
-            throw new StoreException.Corrupt(
-                    "The node has sent the header of backup %s for %s"
-                            .formatted(header.record().piece(), backup.piece()));
+            throw new StoreException.Corrupt("The node has sent the header of backup %s for %s"
+                    .formatted(header.record().piece(), backup.piece()));
         }
         return header;
     }
@@ -69,8 +61,7 @@ final class ClusterBackups implements BackupSource {
     public FrameSource frames(PieceView backup) {
         return (ids, sink) -> {
             for (int done = 0; done < ids.size(); ) {
-                List<ChunkId> some =
-                        ids.subList(done, Math.min(ids.size(), done + PieceApi.FrameRequest.MOST));
+                List<ChunkId> some = ids.subList(done, Math.min(ids.size(), done + PieceApi.FrameRequest.MOST));
                 for (String frame : fetch(backup, some)) {
                     sink.accept(ids.get(done++), Base64.getDecoder().decode(frame));
                 }
@@ -78,12 +69,9 @@ final class ClusterBackups implements BackupSource {
         };
     }
 
-    private synchronized List<String> fetch(PieceView backup, List<ChunkId> ids)
-            throws StoreException {
-        PieceApi.FrameRequest request =
-                new PieceApi.FrameRequest(
-                        backup.piece(),
-                        ids.stream().map(ChunkId::toString).collect(Collectors.joining(",")));
+    private synchronized List<String> fetch(PieceView backup, List<ChunkId> ids) throws StoreException {
+        PieceApi.FrameRequest request = new PieceApi.FrameRequest(
+                backup.piece(), ids.stream().map(ChunkId::toString).collect(Collectors.joining(",")));
         PieceApi.FrameList answer = cluster.poll(api -> api.frames(request));
         if (answer.frames().isEmpty() || answer.frames().size() > ids.size()) {
             throw new StoreException.Missing(String.valueOf(answer.damage()));
@@ -92,17 +80,14 @@ final class ClusterBackups implements BackupSource {
     }
 
     @Override
-    public synchronized RecoveryKey unlock(UUID domain, char[] passphrase)
-            throws IOException, WrongPassphrase {
+    public synchronized RecoveryKey unlock(UUID domain, char[] passphrase) throws IOException, WrongPassphrase {
         List<DomainKeyResource> all = cluster.read(ReadGrantInputs::fetchDomainKeys);
-        DomainKeyResource key =
-                all.stream()
-                        .filter(one -> one.domain().equals(domain))
-                        .findFirst()
-                        .orElseThrow(() ->
-                                CliException.failed(
-                                        "The cluster shows no key of dedup domain " + domain + ".",
-                                        "Ask an administrator, or see: holdfast status."));
+        DomainKeyResource key = all.stream()
+                .filter(one -> one.domain().equals(domain))
+                .findFirst()
+                .orElseThrow(() -> CliException.failed(
+                        "The cluster shows no key of dedup domain " + domain + ".",
+                        "Ask an administrator, or see: holdfast status."));
         return DomainKeyOpener.of(all, passphrase).open(key).recoveryKey();
     }
 

@@ -42,23 +42,16 @@ import picocli.CommandLine.Parameters;
 public final class DiffCommand extends BackupReadCommand {
     private static final Pattern ID_PATTERN = Pattern.compile("(?i)[0-9a-f]{8}(-[0-9a-f-]*)?");
 
-    @Parameters(
-            index = "0",
-            paramLabel = "CLIENT[:/PATH]",
-            description = "Whose backups, and which part of them.")
+    @Parameters(index = "0", paramLabel = "CLIENT[:/PATH]", description = "Whose backups, and which part of them.")
     private String backupSpec = "";
 
     @Option(
             names = "--from",
             paramLabel = "TIME",
-            description =
-                    "The older backup: a time as for restore --at, or its id. Default: the one before the newer.")
+            description = "The older backup: a time as for restore --at, or its id. Default: the one before the newer.")
     private @Nullable String from;
 
-    @Option(
-            names = "--to",
-            paramLabel = "TIME",
-            description = "The newer backup, likewise. Default: the newest.")
+    @Option(names = "--to", paramLabel = "TIME", description = "The newer backup, likewise. Default: the newest.")
     private @Nullable String to;
 
     @Option(names = "--metadata", description = "Also list entries whose content is the same.")
@@ -66,25 +59,20 @@ public final class DiffCommand extends BackupReadCommand {
 
     /** @param path the path on the client, with a trailing slash for a folder */
     record Line(
-            String change, String path, @Nullable Long bytesBefore, @Nullable Long bytesAfter) {}
+            String change,
+            String path,
+            @Nullable Long bytesBefore,
+            @Nullable Long bytesAfter) {}
 
     /** The count and size of the entries with one kind of change. Sizes are from the newer backup, except for removed entries. */
     record Total(long count, long bytes) {}
 
-    record Difference(
-            UUID from,
-            UUID to,
-            Map<String, Total> totals,
-            List<Line> changes,
-            List<String> damaged) {}
+    record Difference(UUID from, UUID to, Map<String, Total> totals, List<Line> changes, List<String> damaged) {}
 
     @Override
     int run(BackupReader backups, CommandOutput output) throws IOException {
         BackupSelection newer = select(backups.source(), to);
-        BackupSelection older =
-                from == null
-                        ? previousBackup(backups.source(), newer)
-                        : select(backups.source(), from);
+        BackupSelection older = from == null ? previousBackup(backups.source(), newer) : select(backups.source(), from);
         if (!older.absolutePath().equals(newer.absolutePath())) {
             throw CliException.usage(
                     "One backup is of %s, the other of %s."
@@ -93,8 +81,7 @@ public final class DiffCommand extends BackupReadCommand {
         }
         if (older.piece().piece().equals(newer.piece().piece())) {
             throw CliException.failed(
-                    "There is nothing to compare: both are the backup of %s."
-                            .formatted(describe(newer.piece())),
+                    "There is nothing to compare: both are the backup of %s.".formatted(describe(newer.piece())),
                     "Give an earlier time or another id with --from.");
         }
         output.note("From " + describe(older.piece()) + " to " + describe(newer.piece()) + ".");
@@ -106,18 +93,13 @@ public final class DiffCommand extends BackupReadCommand {
             throw notInBackup(newer);
         }
         if (!TreeDiff.haveComparableChunks(one, other)) {
-            output.note(
-                    "These backups have different keys or chunk sizes, so files of equal size are read from both.");
+            output.note("These backups have different keys or chunk sizes, so files of equal size are read from both.");
         }
         Report report = new Report(newer.absolutePath(), output);
         TreeDiff.compare(one, was.orElse(null), other, is.orElse(null), report);
         output.result(
                 new Difference(
-                        older.piece().piece(),
-                        newer.piece().piece(),
-                        report.totals,
-                        report.lines,
-                        report.damaged),
+                        older.piece().piece(), newer.piece().piece(), report.totals, report.lines, report.damaged),
                 report.totals.entrySet().stream()
                         .map(total -> {
                             String count = CliFormat.count(total.getValue().count());
@@ -136,26 +118,21 @@ public final class DiffCommand extends BackupReadCommand {
             return source.find(backupSpec, timeOrId, Unclean.TAKE);
         }
         int colon = backupSpec.indexOf(':');
-        return source.find(
-                timeOrId + (colon < 0 ? "" : backupSpec.substring(colon)), null, Unclean.TAKE);
+        return source.find(timeOrId + (colon < 0 ? "" : backupSpec.substring(colon)), null, Unclean.TAKE);
     }
 
     private BackupSelection previousBackup(BackupSource source, BackupSelection newer) {
-        String path =
-                backupSpec.contains(":") ? backupSpec.substring(backupSpec.indexOf(':') + 1) : "";
-        List<PieceView> earlier =
-                source.listBackups(newer.piece().client().toString()).stream()
-                        .filter(backup ->
-                                backup.backupTime().micros() < newer.piece().backupTime().micros())
-                        .toList();
+        String path = backupSpec.contains(":") ? backupSpec.substring(backupSpec.indexOf(':') + 1) : "";
+        List<PieceView> earlier = source.listBackups(newer.piece().client().toString()).stream()
+                .filter(backup -> backup.backupTime().micros()
+                        < newer.piece().backupTime().micros())
+                .toList();
         if (earlier.isEmpty()) {
             throw CliException.failed(
-                    "Client %s has no backup before %s."
-                            .formatted(newer.piece().clientName(), describe(newer.piece())),
+                    "Client %s has no backup before %s.".formatted(newer.piece().clientName(), describe(newer.piece())),
                     "See: holdfast backups --client " + newer.piece().clientName());
         }
-        return BackupSelection.newest(
-                newer.piece().clientName(), earlier.stream(), path, null, Unclean.TAKE, _ -> {});
+        return BackupSelection.newest(newer.piece().clientName(), earlier.stream(), path, null, Unclean.TAKE, _ -> {});
     }
 
     private static String describe(PieceView backup) {
@@ -182,10 +159,7 @@ public final class DiffCommand extends BackupReadCommand {
         public void accept(TreeDiff.Change change) {
             ManifestEntry entry = change.entry();
             String kind = Letters.lower(change.kind().name());
-            totals.merge(
-                    kind,
-                    new Total(1, entry.size()),
-                    (a, b) -> new Total(a.count() + 1, a.bytes() + b.bytes()));
+            totals.merge(kind, new Total(1, entry.size()), (a, b) -> new Total(a.count() + 1, a.bytes() + b.bytes()));
             if (change.kind() == TreeDiff.Kind.METADATA && !showMetadata) {
                 return;
             }
@@ -205,9 +179,7 @@ public final class DiffCommand extends BackupReadCommand {
         }
 
         private String path(byte[] below) {
-            return below.length == 0
-                    ? rootPath
-                    : BackupSelection.join(rootPath, PathEscaper.of(below));
+            return below.length == 0 ? rootPath : BackupSelection.join(rootPath, PathEscaper.of(below));
         }
     }
 

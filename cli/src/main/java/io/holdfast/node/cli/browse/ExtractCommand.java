@@ -58,10 +58,7 @@ public final class ExtractCommand extends BackupReadCommand {
             description = "It receives the contents of the chosen folder; a file keeps its name.")
     private Path target = Path.of("");
 
-    @Option(
-            names = "--include",
-            paramLabel = "PATH",
-            description = "Extract only this path. May be repeated.")
+    @Option(names = "--include", paramLabel = "PATH", description = "Extract only this path. May be repeated.")
     private List<String> include = List.of();
 
     @Option(
@@ -70,50 +67,39 @@ public final class ExtractCommand extends BackupReadCommand {
             fallbackValue = "always",
             paramLabel = "WHICH",
             preprocessor = RestoreCommand.OverwriteArgument.class,
-            description =
-                    "What to do with files that exist: always, older, changed or never, as for restore.")
+            description = "What to do with files that exist: always, older, changed or never, as for restore.")
     private @Nullable String overwrite;
 
     @Option(
             names = "--numeric-owners",
-            description =
-                    "Give files the user and group numbers of the backup. Default: by name, where known.")
+            description = "Give files the user and group numbers of the backup. Default: by name, where known.")
     private boolean numericOwners;
 
     /** @param kept the number of existing files that were left unchanged */
-    record Extracted(
-            UUID backup,
-            String target,
-            long files,
-            long bytes,
-            long kept,
-            int errors,
-            int warnings) {}
+    record Extracted(UUID backup, String target, long files, long bytes, long kept, int errors, int warnings) {}
 
     @Override
     int run(BackupReader backups, CommandOutput output) throws Exception {
         BackupSelection choice = selectBackup(backups, backupSpec, at, lastClean, output);
         BackupReader.Unlocked backup = backups.unlock(choice.piece());
         PieceReader piece = backups.open(choice.piece());
-        int omissions =
-                warnOfOmissions(choice.piece(), piece, choice.resolveIncludes(include), output);
+        int omissions = warnOfOmissions(choice.piece(), piece, choice.resolveIncludes(include), output);
         if (piece.entry(choice.path()).isEmpty()) {
             throw notInBackup(choice);
         }
         Path folder = target.toAbsolutePath().normalize();
-        RestoreJob.Spec job =
-                new RestoreJob.Spec(
-                        UUID.randomUUID(),
-                        choice.piece().piece(),
-                        backup.header(),
-                        PathBytes.of(folder),
-                        choice.path(),
-                        choice.resolveIncludes(include),
-                        overwrite == null ? Overwrite.REFUSE : Overwrite.ofWord(overwrite),
-                        numericOwners,
-                        false,
-                        false,
-                        Math.min(8, Runtime.getRuntime().availableProcessors()));
+        RestoreJob.Spec job = new RestoreJob.Spec(
+                UUID.randomUUID(),
+                choice.piece().piece(),
+                backup.header(),
+                PathBytes.of(folder),
+                choice.path(),
+                choice.resolveIncludes(include),
+                overwrite == null ? Overwrite.REFUSE : Overwrite.ofWord(overwrite),
+                numericOwners,
+                false,
+                false,
+                Math.min(8, Runtime.getRuntime().availableProcessors()));
         RestoreJob.Result done = restore(job, backup, output);
         output.result(
                 new Extracted(
@@ -131,35 +117,27 @@ public final class ExtractCommand extends BackupReadCommand {
                                 folder,
                                 done.kept() == 0
                                         ? ""
-                                        : "; %s kept as they were"
-                                                .formatted(CliFormat.count(done.kept())),
+                                        : "; %s kept as they were".formatted(CliFormat.count(done.kept())),
                                 done.errors() == 0
                                         ? ""
-                                        : "; %s, listed above"
-                                                .formatted(Counts.of(done.errors(), "error"))));
+                                        : "; %s, listed above".formatted(Counts.of(done.errors(), "error"))));
         return done.errors() > 0
                 ? ExitCode.FAILED
                 : done.warnings() + omissions > 0 ? ExitCode.INCOMPLETE : ExitCode.DONE;
     }
 
-    private static RestoreJob.Result restore(
-            RestoreJob.Spec job, BackupReader.Unlocked backup, CommandOutput output)
+    private static RestoreJob.Result restore(RestoreJob.Spec job, BackupReader.Unlocked backup, CommandOutput output)
             throws IOException {
         try (CommandOutput.Progress progress = output.progress();
                 ScheduledExecutorService ticker = Executors.newSingleThreadScheduledExecutor()) {
             JobMonitor monitor =
-                    new JobMonitor((level, path, message) ->
-                            progress.note(formatLogLine(level, path, message)));
-            var _ =
-                    ticker.scheduleWithFixedDelay(
-                            () ->
-                                    progress.show(
-                                            Counts.of(monitor.files(), "file")
-                                                    + "  "
-                                                    + CliFormat.bytes(monitor.bytesRead())),
-                            PROGRESS_INTERVAL.toMillis(),
-                            PROGRESS_INTERVAL.toMillis(),
-                            TimeUnit.MILLISECONDS);
+                    new JobMonitor((level, path, message) -> progress.note(formatLogLine(level, path, message)));
+            var _ = ticker.scheduleWithFixedDelay(
+                    () -> progress.show(
+                            Counts.of(monitor.files(), "file") + "  " + CliFormat.bytes(monitor.bytesRead())),
+                    PROGRESS_INTERVAL.toMillis(),
+                    PROGRESS_INTERVAL.toMillis(),
+                    TimeUnit.MILLISECONDS);
             return new RestoreJob(job, backup.key(), backup.storage(), monitor).run();
         }
     }

@@ -34,11 +34,7 @@ import picocli.CommandLine.Parameters;
             "Find files by name in all backups.",
             "Each client's agent searches, and so learns the pattern; other owners' agents are asked only if you say so. With --no-agent or --store, this command searches. Exit code 0: found. 1: there is none. 6: not everything was searched."
         },
-        footer = {
-            "",
-            "Example: holdfast find payroll",
-            "         holdfast find '*.xlsx' --client hr --at yesterday"
-        })
+        footer = {"", "Example: holdfast find payroll", "         holdfast find '*.xlsx' --client hr --at yesterday"})
 public final class FindCommand extends ApiCommand {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
@@ -61,9 +57,7 @@ public final class FindCommand extends ApiCommand {
             description = "Search only this owner's clients, through their agents.")
     private @Nullable String owner;
 
-    @Option(
-            names = "--all-owners",
-            description = "Ask the agents of all owners, each of which learns the pattern.")
+    @Option(names = "--all-owners", description = "Ask the agents of all owners, each of which learns the pattern.")
     private boolean allOwners;
 
     @Option(
@@ -84,11 +78,11 @@ public final class FindCommand extends ApiCommand {
             paramLabel = "SECONDS",
             converter = DurationConverter.Seconds.class,
             defaultValue = "30",
-            description =
-                    "How long to wait for agents that are still indexing. Default: ${DEFAULT-VALUE}.")
+            description = "How long to wait for agents that are still indexing. Default: ${DEFAULT-VALUE}.")
     private long indexWaitSeconds;
 
-    @Mixin private BackupReadOptions.OrAgent readOptions = new BackupReadOptions.OrAgent();
+    @Mixin
+    private BackupReadOptions.OrAgent readOptions = new BackupReadOptions.OrAgent();
 
     @Override
     public boolean readsBackupsLocally() {
@@ -98,22 +92,17 @@ public final class FindCommand extends ApiCommand {
     @Override
     public int runLocally(CommandOutput output) throws Exception {
         if (limit < 1 || limit > FileNameSearchPattern.MAX_PATHS) {
-            throw CliException.usage(
-                    "--limit is " + limit + ".",
-                    "Give 1 to " + FileNameSearchPattern.MAX_PATHS + ".");
+            throw CliException.usage("--limit is " + limit + ".", "Give 1 to " + FileNameSearchPattern.MAX_PATHS + ".");
         }
         if (owner != null) {
-            throw CliException.usage(
-                    "--owner chooses agents, and this search uses none.",
-                    "Omit it, or use --client.");
+            throw CliException.usage("--owner chooses agents, and this search uses none.", "Omit it, or use --client.");
         }
         ManifestSearch search = new ManifestSearch(new FileNameSearchPattern(pattern));
         try (BackupReader backups = readOptions.local.open(options, output);
                 CommandOutput.Progress progress = output.progress()) {
-            for (List<PieceView> own :
-                    backups.listBackups(client).stream()
-                            .collect(Collectors.groupingBy(PieceView::client))
-                            .values()) {
+            for (List<PieceView> own : backups.listBackups(client).stream()
+                    .collect(Collectors.groupingBy(PieceView::client))
+                    .values()) {
                 search.searchClient(
                         at == null
                                 ? own
@@ -122,10 +111,7 @@ public final class FindCommand extends ApiCommand {
                                         .downToWhole(own, PieceView::facts),
                         backup -> {
                             PieceReader piece = backups.open(backup);
-                            progress.show(
-                                    backup.clientName()
-                                            + ", backup of "
-                                            + CliFormat.time(backup.backupTime()));
+                            progress.show(backup.clientName() + ", backup of " + CliFormat.time(backup.backupTime()));
                             return piece;
                         });
             }
@@ -135,14 +121,9 @@ public final class FindCommand extends ApiCommand {
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
-        FindApi.Search search =
-                new FindApi.Search(
-                                pattern,
-                                false,
-                                client,
-                                at == null ? null : TimeOptions.latestBackupMicros(at),
-                                limit)
-                        .of(owner, allOwners);
+        FindApi.Search search = new FindApi.Search(
+                        pattern, false, client, at == null ? null : TimeOptions.latestBackupMicros(at), limit)
+                .of(owner, allOwners);
         long began = System.nanoTime();
         long end = began + TimeUnit.SECONDS.toNanos(indexWaitSeconds);
         FoundView found = cluster.read(api -> api.find(search));
@@ -166,9 +147,7 @@ public final class FindCommand extends ApiCommand {
     }
 
     private static String formatResult(FoundView found) {
-        CliFormat.Table table =
-                new CliFormat.Table(
-                        "MODIFIED", ">SIZE", ">VERSIONS", "LAST BACKUP WITH IT", "PATH");
+        CliFormat.Table table = new CliFormat.Table("MODIFIED", ">SIZE", ">VERSIONS", "LAST BACKUP WITH IT", "PATH");
         for (FoundView.Hit hit : found.hits()) {
             FoundView.Version newest = hit.versions().getFirst();
             table.row(
@@ -180,9 +159,7 @@ public final class FindCommand extends ApiCommand {
                             + (hit.goneSince() == null ? "" : ", then deleted"),
                     hit.client() + ":" + hit.path());
         }
-        StringBuilder text =
-                new StringBuilder(
-                        table.isEmpty() ? "Nothing" : table + CliFormat.count(found.paths()));
+        StringBuilder text = new StringBuilder(table.isEmpty() ? "Nothing" : table + CliFormat.count(found.paths()));
         text.append(" found in ")
                 .append(found.searched())
                 .append(
@@ -192,12 +169,10 @@ public final class FindCommand extends ApiCommand {
         if (!found.gaps().isEmpty()) {
             text.append("Not everything was searched:\n");
             found.gaps().stream()
-                    .collect(
-                            Collectors.groupingBy(
-                                    FoundView.Gap::message,
-                                    LinkedHashMap::new,
-                                    Collectors.mapping(
-                                            FoundView.Gap::client, Collectors.joining(", "))))
+                    .collect(Collectors.groupingBy(
+                            FoundView.Gap::message,
+                            LinkedHashMap::new,
+                            Collectors.mapping(FoundView.Gap::client, Collectors.joining(", "))))
                     .forEach((why, clients) -> text.append("  %s: %s.\n".formatted(clients, why)));
         }
         return text.toString();

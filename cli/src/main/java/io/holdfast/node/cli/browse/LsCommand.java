@@ -59,7 +59,8 @@ public final class LsCommand extends ApiCommand {
             description = "Whose agent opens it. Default: the backup's own client.")
     private @Nullable String viaClient;
 
-    @Mixin private BackupReadOptions.OrAgent readOptions = new BackupReadOptions.OrAgent();
+    @Mixin
+    private BackupReadOptions.OrAgent readOptions = new BackupReadOptions.OrAgent();
 
     @Override
     public boolean readsBackupsLocally() {
@@ -70,10 +71,7 @@ public final class LsCommand extends ApiCommand {
     public int runLocally(CommandOutput output) throws Exception {
         try (BackupReader backups = readOptions.local.open(options, output)) {
             BackupSelection choice = backups.find(backupSpec, at, Unclean.TAKE, output::note);
-            printEntries(
-                    backups.listEntries(choice.piece(), path(choice), recursive),
-                    path(choice),
-                    output);
+            printEntries(backups.listEntries(choice.piece(), path(choice), recursive), path(choice), output);
             return ExitCode.DONE;
         }
     }
@@ -90,18 +88,11 @@ public final class LsCommand extends ApiCommand {
         choice.warnings().forEach(output::note);
         UUID piece = choice.piece().piece();
         String path = path(choice);
-        String grant =
-                viaClient == null
-                        ? null
-                        : ReadGrantIssuer.issue(
-                                cluster,
-                                piece,
-                                viaClient,
-                                readOptions.local.passphraseFile,
-                                output);
+        String grant = viaClient == null
+                ? null
+                : ReadGrantIssuer.issue(cluster, piece, viaClient, readOptions.local.passphraseFile, output);
         List<EntryView> entries =
-                cluster.read(api ->
-                        api.ls(new Requests.Listing(piece, path, recursive, viaClient, grant)));
+                cluster.read(api -> api.ls(new Requests.Listing(piece, path, recursive, viaClient, grant)));
         printEntries(entries, path, output);
         return ExitCode.DONE;
     }
@@ -111,17 +102,14 @@ public final class LsCommand extends ApiCommand {
         if (entries.isEmpty()) {
             text.append(path.isEmpty() ? "The backup is empty." : "Nothing below " + path + ".");
         } else {
-            CliFormat.Table table =
-                    new CliFormat.Table("MODE", ">UID", ">GID", ">SIZE", "MODIFIED", "PATH");
+            CliFormat.Table table = new CliFormat.Table("MODE", ">UID", ">GID", ">SIZE", "MODIFIED", "PATH");
             for (EntryView e : entries) {
                 if (e.tellsOfMore()) {
                     continue;
                 }
                 table.row(
                         CliFormat.mode(
-                                Objects.requireNonNullElse(e.blockDevice(), false)
-                                        ? "block device"
-                                        : e.type(),
+                                Objects.requireNonNullElse(e.blockDevice(), false) ? "block device" : e.type(),
                                 e.mode()),
                         Integer.toString(e.uid()),
                         Integer.toString(e.gid()),

@@ -30,11 +30,7 @@ import picocli.CommandLine.Parameters;
             "Paths are CLIENT/TIME/path and CLIENT/latest/path, with times in UTC. It needs the"
                     + " passphrase and the package fuse3, and no agent."
         },
-        footer = {
-            "",
-            "Example: holdfast mount /mnt/backups",
-            "         holdfast mount /mnt/backups --store /mnt/disk"
-        })
+        footer = {"", "Example: holdfast mount /mnt/backups", "         holdfast mount /mnt/backups --store /mnt/disk"})
 public final class MountCommand extends BackupReadCommand {
     @Parameters(index = "0", paramLabel = "DIR", description = "An empty folder.")
     private Path mountPoint = Path.of("");
@@ -44,15 +40,14 @@ public final class MountCommand extends BackupReadCommand {
 
     @Option(
             names = "--allow-other",
-            description =
-                    "Let other users of this machine read what the backed-up owners and modes allow them.")
+            description = "Let other users of this machine read what the backed-up owners and modes allow them.")
     private boolean allowOther;
 
     private static Path requireFuseLibrary() {
         return FuseFileSystem.findLibrary()
                 .filter(_ -> Files.exists(Path.of("/dev/fuse")))
-                .orElseThrow(() ->
-                        CliException.failed(
+                .orElseThrow(
+                        () -> CliException.failed(
                                 "This machine has no FUSE: libfuse3 or /dev/fuse is missing.",
                                 "Install the package fuse3; in a container, add the device. Without it: holdfast extract --help"));
     }
@@ -61,8 +56,7 @@ public final class MountCommand extends BackupReadCommand {
     void validateOptions(CommandOutput output) throws IOException {
         var _ = requireFuseLibrary();
         if (!Files.isDirectory(mountPoint) || ClusterFolderLayout.isOccupied(mountPoint)) {
-            throw CliException.usage(
-                    mountPoint + " is not an empty folder.", "Create one, and name that.");
+            throw CliException.usage(mountPoint + " is not an empty folder.", "Create one, and name that.");
         }
     }
 
@@ -71,28 +65,22 @@ public final class MountCommand extends BackupReadCommand {
         List<PieceView> shown = backups.listBackups(client);
         if (shown.isEmpty()) {
             throw CliException.failed(
-                    "There are no backups" + (client == null ? "." : " of " + client + "."),
-                    "See: holdfast backups");
+                    "There are no backups" + (client == null ? "." : " of " + client + "."), "See: holdfast backups");
         }
         var _ = backups.unlock(shown.getFirst()); // asks for the passphrase now, and checks it
         Path absolute = mountPoint.toRealPath();
-        BackupNamespace.Opener opener =
-                backup -> {
-                    PieceReader piece = backups.open(backup);
-                    List<String> warnings = new BackupSelection(backup, "").warnings();
-                    warnings.forEach(output::note);
-                    if (warnOfOmissions(backup, piece, List.of(), output) + warnings.size() > 0) {
-                        output.note(
-                                "That is the backup of %s of %s."
-                                        .formatted(
-                                                backup.clientName(),
-                                                CliFormat.time(backup.backupTime())));
-                    }
-                    return piece;
-                };
+        BackupNamespace.Opener opener = backup -> {
+            PieceReader piece = backups.open(backup);
+            List<String> warnings = new BackupSelection(backup, "").warnings();
+            warnings.forEach(output::note);
+            if (warnOfOmissions(backup, piece, List.of(), output) + warnings.size() > 0) {
+                output.note("That is the backup of %s of %s."
+                        .formatted(backup.clientName(), CliFormat.time(backup.backupTime())));
+            }
+            return piece;
+        };
         try (FuseFileSystem files =
-                new FuseFileSystem(
-                        new BackupNamespace(shown, Instant.now(), opener), output::note)) {
+                new FuseFileSystem(new BackupNamespace(shown, Instant.now(), opener), output::note)) {
             Runtime.getRuntime().addShutdownHook(new Thread(files::close, "unmount"));
             files.mount(absolute, requireFuseLibrary(), allowOther);
             output.result(

@@ -78,8 +78,7 @@ public final class RescueCommand extends ApiCommand {
     @Option(
             names = "--address",
             paramLabel = "HOST[:PORT]",
-            description =
-                    "The new machine's address. Default: the client's address at the active site.")
+            description = "The new machine's address. Default: the client's address at the active site.")
     private @Nullable String address;
 
     @Option(names = "--at", paramLabel = "TIME", description = BackupReadCommand.AT_HELP)
@@ -87,23 +86,19 @@ public final class RescueCommand extends ApiCommand {
 
     @Option(
             names = "--last-clean",
-            description =
-                    "After ransomware: use the newest backup that is neither suspect nor bad.")
+            description = "After ransomware: use the newest backup that is neither suspect nor bad.")
     private boolean lastClean;
 
     @Option(
             names = "--no-wait",
-            description =
-                    "Do not wait for the machine. Print the command that starts the restore once it has joined.")
+            description = "Do not wait for the machine. Print the command that starts the restore once it has joined.")
     private boolean noWait;
 
-    @Option(
-            names = "--passphrase-file",
-            paramLabel = "FILE",
-            description = "First line: the passphrase. Default: ask.")
+    @Option(names = "--passphrase-file", paramLabel = "FILE", description = "First line: the passphrase. Default: ask.")
     private @Nullable Path passphraseFile;
 
-    @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+    @Mixin
+    private InviteExpiryOption validity = new InviteExpiryOption();
 
     /** The result of {@code --json}; each part is null if the options stop before it. */
     record Rescue(
@@ -126,11 +121,11 @@ public final class RescueCommand extends ApiCommand {
                             .formatted(backup.piece()));
         }
         gaps.ifPresent(text -> output.note("That backup " + text + "."));
-        ResourceView client = ResourceLookup.requireClient(cluster, backup.client().toString());
+        ResourceView client =
+                ResourceLookup.requireClient(cluster, backup.client().toString());
         String image = imageFile == null ? null : imageFile.toAbsolutePath().toString();
         JoinShellSnippet join;
-        try (BackupReader reader =
-                new BackupReader(new ClusterBackups(connect()), passphraseFile, null)) {
+        try (BackupReader reader = new BackupReader(new ClusterBackups(connect()), passphraseFile, null)) {
             if (imageOnly) {
                 writeImage(reader, choice, output);
                 output.result(new Rescue(backup.piece(), image, null, null), "");
@@ -144,17 +139,13 @@ public final class RescueCommand extends ApiCommand {
         String restore = "holdfast restore " + backup.piece() + ":" + ClientResource.RESCUE_SOURCE;
         String steps = "Boot the image, and log in as root. " + join.text();
         if (noWait) {
-            output.result(
-                    new Rescue(backup.piece(), image, join, null),
-                    steps + "Once it has joined, run: " + restore);
+            output.result(new Rescue(backup.piece(), image, join, null), steps + "Once it has joined, run: " + restore);
             return ExitCode.DONE;
         }
-        output.note(
-                steps + "Waiting for it to join. If you stop waiting, run this later: " + restore);
+        output.note(steps + "Waiting for it to join. If you stop waiting, run this later: " + restore);
         awaitJoin(cluster, join);
         JobView job = JobCommandSupport.await(cluster, start(cluster, choice), output);
-        output.result(
-                new Rescue(backup.piece(), image, join, job), JobCommandSupport.formatDetails(job));
+        output.result(new Rescue(backup.piece(), image, join, job), JobCommandSupport.formatDetails(job));
         return JobCommandSupport.exitCode(job);
     }
 
@@ -169,9 +160,7 @@ public final class RescueCommand extends ApiCommand {
                         || !Files.isDirectory(imageFile.toAbsolutePath().resolveSibling("")))) {
             throw CliException.usage(
                     imageFile
-                            + (Files.exists(imageFile)
-                                    ? " exists"
-                                    : " is not in a folder that exists")
+                            + (Files.exists(imageFile) ? " exists" : " is not in a folder that exists")
                             + "; nothing was written.",
                     "Name a new file, or omit --output if you have this backup's image.");
         }
@@ -185,17 +174,12 @@ public final class RescueCommand extends ApiCommand {
                 ? BackupSelection.containing(cluster, any.client(), source).isEmpty()
                 : !any.sources().contains(source)) {
             throw CliException.failed(
-                    (isClient ? "No backup of %s has a" : "Backup %s has no").formatted(name)
-                            + " rescue image.",
+                    (isClient ? "No backup of %s has a" : "Backup %s has no").formatted(name) + " rescue image.",
                     "Install the system yourself, and restore its files. For later backups: holdfast client set %s --system"
                             .formatted(any.clientName()));
         }
         BackupSelection choice =
-                BackupSelection.find(
-                        cluster,
-                        name + ":" + source,
-                        at,
-                        lastClean ? Unclean.SKIP : Unclean.REFUSE);
+                BackupSelection.find(cluster, name + ":" + source, at, lastClean ? Unclean.SKIP : Unclean.REFUSE);
         if (choice.piece().lacks().contains(source)) {
             throw CliException.failed(
                     "The rescue image of backup %s could not be built."
@@ -221,9 +205,7 @@ public final class RescueCommand extends ApiCommand {
         boolean isStandIn = site == Site.DR && !view.isAtNeitherSite();
         if (address != null) {
             ResourceView moved =
-                    client.with(
-                            isStandIn ? "drAddress" : "address",
-                            EditableResourceType.withAgentPort(address));
+                    client.with(isStandIn ? "drAddress" : "address", EditableResourceType.withAgentPort(address));
             var _ = ClientResource.of(moved.toResource());
             return moved;
         }
@@ -235,19 +217,15 @@ public final class RescueCommand extends ApiCommand {
         return client;
     }
 
-    private void writeImage(BackupReader reader, BackupSelection choice, CommandOutput output)
-            throws IOException {
+    private void writeImage(BackupReader reader, BackupSelection choice, CommandOutput output) throws IOException {
         if (imageFile == null) {
             return;
         }
         PieceReader piece = reader.open(choice.piece());
-        ManifestEntry image =
-                piece.entry(choice.path() + "/" + ClientResource.RESCUE_IMAGE)
-                        .orElseThrow(() -> BackupReadCommand.notInBackup(choice));
+        ManifestEntry image = piece.entry(choice.path() + "/" + ClientResource.RESCUE_IMAGE)
+                .orElseThrow(() -> BackupReadCommand.notInBackup(choice));
         output.note("Writing %s (%s).".formatted(imageFile, CliFormat.bytes(image.size())));
-        Path draft =
-                Files.createTempFile(
-                        imageFile.toAbsolutePath().resolveSibling(""), ".rescue-", ".part");
+        Path draft = Files.createTempFile(imageFile.toAbsolutePath().resolveSibling(""), ".rescue-", ".part");
         draft.toFile().deleteOnExit();
         try (FileChannel out = FileChannel.open(draft, StandardOpenOption.WRITE)) {
             new FileContent(piece, image).copyTo(Channels.newOutputStream(out));
@@ -256,41 +234,28 @@ public final class RescueCommand extends ApiCommand {
         Files.move(draft, imageFile, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    private JoinShellSnippet invite(
-            ClusterClient cluster, ResourceView client, Site active, char[] passphrase)
+    private JoinShellSnippet invite(ClusterClient cluster, ResourceView client, Site active, char[] passphrase)
             throws IOException {
         Resource resource = client.toResource();
         Site site = ClientResource.of(resource).drAddress().isPresent() ? active : Site.LOCAL;
-        JoinShellSnippet join =
-                new InvitationIssuer(cluster, validity)
-                        .inviteAgents(
-                                client,
-                                AgentEnroller.unlockKeys(
-                                        cluster,
-                                        resource,
-                                        passphrase,
-                                        false,
-                                        "nothing was restored"),
-                                List.of(site))
-                        .result()
-                        .join()
-                        .getFirst();
+        JoinShellSnippet join = new InvitationIssuer(cluster, validity)
+                .inviteAgents(
+                        client,
+                        AgentEnroller.unlockKeys(cluster, resource, passphrase, false, "nothing was restored"),
+                        List.of(site))
+                .result()
+                .join()
+                .getFirst();
         return new JoinShellSnippet(
-                join.invitation(),
-                join.where(),
-                join.line() + " && rear recover",
-                join.token(),
-                join.until());
+                join.invitation(), join.where(), join.line() + " && rear recover", join.token(), join.until());
     }
 
     /** An invitation is removed when its agent has started. */
-    private static void awaitJoin(ClusterClient cluster, JoinShellSnippet join)
-            throws InterruptedException {
+    private static void awaitJoin(ClusterClient cluster, JoinShellSnippet join) throws InterruptedException {
         while (cluster.findResource(Resource.Type.INVITATION, join.invitation()).isPresent()) {
             if (Instant.now().isAfter(Instant.parse(join.until()))) {
                 throw CliException.failed(
-                        "No machine has joined before the line expired.",
-                        "Repeat this command, without --output.");
+                        "No machine has joined before the line expired.", "Repeat this command, without --output.");
             }
             Thread.sleep(POLL_INTERVAL);
         }
@@ -298,20 +263,19 @@ public final class RescueCommand extends ApiCommand {
 
     private static JobView start(ClusterClient cluster, BackupSelection choice) {
         UUID id = JobCommandSupport.newId();
-        var request =
-                new Requests.Restore(
-                        choice.piece().piece(),
-                        choice.piece().client().toString(),
-                        ClientResource.RESCUE_SOURCE,
-                        choice.path(),
-                        List.of(),
-                        null,
-                        false,
-                        false,
-                        id,
-                        null,
-                        false,
-                        false);
+        var request = new Requests.Restore(
+                choice.piece().piece(),
+                choice.piece().client().toString(),
+                ClientResource.RESCUE_SOURCE,
+                choice.path(),
+                List.of(),
+                null,
+                false,
+                false,
+                id,
+                null,
+                false,
+                false);
         return JobCommandSupport.start(cluster, id, api -> api.startRestore(request));
     }
 }

@@ -76,8 +76,7 @@ final class StoreBackups implements BackupSource {
     private Optional<String> stateProblem = Optional.empty();
 
     /** @param mbr needed only for a store that has no keys of its own */
-    StoreBackups(
-            List<String> locations, BucketOptions bucket, @Nullable Path mbr, CommandOutput output)
+    StoreBackups(List<String> locations, BucketOptions bucket, @Nullable Path mbr, CommandOutput output)
             throws IOException, InterruptedException {
         this.mbr = mbr;
         this.output = output;
@@ -106,8 +105,8 @@ final class StoreBackups implements BackupSource {
         return Stream.of(folder, folder.resolve("store"), folder.resolve("data/store"))
                 .filter(candidate -> Files.isDirectory(candidate.resolve("packs")))
                 .findFirst()
-                .orElseThrow(() ->
-                        CliException.failed(
+                .orElseThrow(
+                        () -> CliException.failed(
                                 "There is no store at " + location + ".",
                                 "Name the folder that has the file STORE and the folder packs; on a node, it is nodes/ID/data/store."));
     }
@@ -116,9 +115,8 @@ final class StoreBackups implements BackupSource {
     private Path fetchIndexes(BucketSettings settings) throws IOException, InterruptedException {
         Path folder = Files.createTempDirectory("holdfast-store-");
         tempFolders.add(folder);
-        damageReports.addAll(
-                BucketRecovery.fetchInto(folder, settings, Instant.MAX, Bucket.Opener.INSTALLED)
-                        .problems());
+        damageReports.addAll(BucketRecovery.fetchInto(folder, settings, Instant.MAX, Bucket.Opener.INSTALLED)
+                .problems());
         return folder;
     }
 
@@ -135,62 +133,44 @@ final class StoreBackups implements BackupSource {
     public void readClusterState(Optional<char[]> passphrase) {
         try {
             stateProblem =
-                    passphrase.isEmpty()
-                            ? Optional.of("it needs the passphrase")
-                            : openClusterState(passphrase.get());
+                    passphrase.isEmpty() ? Optional.of("it needs the passphrase") : openClusterState(passphrase.get());
         } catch (WrongPassphrase _) {
             return; // opening a backup reports it
         } catch (IOException | RuntimeException e) {
             // Backups must stay readable even if the cluster state is not.
             stateProblem = Optional.of(ErrorText.of(e));
         }
-        stateProblem.ifPresent(why ->
-                output.note(
-                        "The store's cluster state is not read, so suspect and bad backups are not recognised: "
-                                + why
-                                + "."));
+        stateProblem.ifPresent(why -> output.note(
+                "The store's cluster state is not read, so suspect and bad backups are not recognised: " + why + "."));
     }
 
     /** Returns why it cannot be read, if so. */
-    private Optional<String> openClusterState(char[] passphrase)
-            throws IOException, WrongPassphrase {
-        List<Path> readable = folders.stream().filter(StoreBackups::stateFitsInHeap).toList();
+    private Optional<String> openClusterState(char[] passphrase) throws IOException, WrongPassphrase {
+        List<Path> readable =
+                folders.stream().filter(StoreBackups::stateFitsInHeap).toList();
         if (readable.isEmpty()) {
             return Optional.of("it needs more memory; set HOLDFAST_JAVA_OPTS=-Xmx4g");
         }
-        Optional<StoreKeysFile> keys =
-                readable.stream()
-                        .flatMap(folder -> StoreKeysFile.read(folder, _ -> {}).stream())
-                        .findFirst();
-        Optional<RecoveryRunner> runner = ServiceLoader.load(RecoveryRunner.class).findFirst();
+        Optional<StoreKeysFile> keys = readable.stream()
+                .flatMap(folder -> StoreKeysFile.read(folder, _ -> {}).stream())
+                .findFirst();
+        Optional<RecoveryRunner> runner =
+                ServiceLoader.load(RecoveryRunner.class).findFirst();
         if ((keys.isEmpty() && mbr == null) || runner.isEmpty()) {
             return Optional.of("the store has no keys; add --mbr FILE");
         }
         InstantSource clock = InstantSource.system();
-        try (UnlockedMbr unlocked =
-                keys.isPresent()
-                        ? UnlockedMbr.open(
-                                keys.get().mbr(),
-                                readable.getFirst(),
-                                passphrase,
-                                clock,
-                                new SecureRandom())
-                        : UnlockedMbr.open(
-                                Objects.requireNonNull(mbr),
-                                passphrase,
-                                clock,
-                                new SecureRandom())) {
+        try (UnlockedMbr unlocked = keys.isPresent()
+                ? UnlockedMbr.open(keys.get().mbr(), readable.getFirst(), passphrase, clock, new SecureRandom())
+                : UnlockedMbr.open(Objects.requireNonNull(mbr), passphrase, clock, new SecureRandom())) {
             var facts = runner.get().backupFacts(unlocked, readable, output::note);
             facts.ifPresent(lookup -> factsLookup = lookup);
-            return facts.isPresent()
-                    ? Optional.empty()
-                    : Optional.of("the file RECORD is missing or damaged");
+            return facts.isPresent() ? Optional.empty() : Optional.of("the file RECORD is missing or damaged");
         }
     }
 
     private static boolean stateFitsInHeap(Path store) {
-        return store.resolve("RECORD").toFile().length()
-                < Runtime.getRuntime().maxMemory() / HEAP_PER_STATE_BYTE;
+        return store.resolve("RECORD").toFile().length() < Runtime.getRuntime().maxMemory() / HEAP_PER_STATE_BYTE;
     }
 
     private PieceView toView(CatalogRecord record) {
@@ -201,12 +181,7 @@ final class StoreBackups implements BackupSource {
         fields.putAll(stored.facts().fields());
         fields.put(
                 BackupLabel.FIELD,
-                new BackupFacts(
-                                record.dataPiece(),
-                                record.type(),
-                                record.backupTimeMicros(),
-                                state,
-                                fields)
+                new BackupFacts(record.dataPiece(), record.type(), record.backupTimeMicros(), state, fields)
                         .label()
                         .word());
         return new PieceView(
@@ -236,11 +211,10 @@ final class StoreBackups implements BackupSource {
             return all();
         }
         // A renamed client's backups have several names and one id.
-        Set<UUID> ids =
-                all().stream()
-                        .filter(backup -> belongsTo(backup, client))
-                        .map(PieceView::client)
-                        .collect(Collectors.toSet());
+        Set<UUID> ids = all().stream()
+                .filter(backup -> belongsTo(backup, client))
+                .map(PieceView::client)
+                .collect(Collectors.toSet());
         List<PieceView> own =
                 all().stream().filter(backup -> ids.contains(backup.client())).toList();
         if (own.isEmpty()) {
@@ -264,20 +238,15 @@ final class StoreBackups implements BackupSource {
         List<String> parts = Splitter.on(':').limit(2).splitToList(text);
         String name = parts.getFirst();
         String path = parts.size() == 1 ? "" : parts.getLast();
-        if (!BackupSelection.isIdPrefix(name)
-                || all().stream().anyMatch(backup -> belongsTo(backup, name))) {
+        if (!BackupSelection.isIdPrefix(name) || all().stream().anyMatch(backup -> belongsTo(backup, name))) {
             try {
                 BackupSelection newest =
-                        BackupSelection.newest(
-                                name, listBackups(name).stream(), path, at, unclean, output::note);
+                        BackupSelection.newest(name, listBackups(name).stream(), path, at, unclean, output::note);
                 if (stateProblem.isPresent() && unclean != Unclean.TAKE) {
                     throw CliException.refused(
-                            "The backup of %s may be marked as bad: the store's marks are unknown."
-                                    .formatted(name),
+                            "The backup of %s may be marked as bad: the store's marks are unknown.".formatted(name),
                             "To take it all the same, name its id: %s%s"
-                                    .formatted(
-                                            newest.piece().piece(),
-                                            path.isEmpty() ? "" : ":" + path));
+                                    .formatted(newest.piece().piece(), path.isEmpty() ? "" : ":" + path));
                 }
                 return newest;
             } catch (ApiException e) {
@@ -286,9 +255,8 @@ final class StoreBackups implements BackupSource {
                         : e;
             }
         }
-        PieceView backup =
-                BackupSelection.findUniqueByPrefix(name, all().stream())
-                        .orElseThrow(() -> notFound(name + ", and no client of that name"));
+        PieceView backup = BackupSelection.findUniqueByPrefix(name, all().stream())
+                .orElseThrow(() -> notFound(name + ", and no client of that name"));
         return BackupSelection.ofExplicitId(backup, name, at, unclean).withPath(path);
     }
 
@@ -322,8 +290,7 @@ final class StoreBackups implements BackupSource {
 
     private RecoveryKey keyFromClusterState(UUID domain, Path mbrFile, char[] passphrase)
             throws IOException, WrongPassphrase {
-        try (UnlockedMbr keys =
-                UnlockedMbr.open(mbrFile, passphrase, InstantSource.system(), new SecureRandom())) {
+        try (UnlockedMbr keys = UnlockedMbr.open(mbrFile, passphrase, InstantSource.system(), new SecureRandom())) {
             RecoveryRunner runner =
                     ServiceLoader.load(RecoveryRunner.class).findFirst().orElseThrow();
             for (Path folder : folders) {

@@ -18,15 +18,15 @@ final class StoreOptions {
                             + " in it is changed. Repeat it for the disks of a pool.")
     private List<String> stores = List.of();
 
-    @Mixin private BucketOptions bucket = new BucketOptions();
+    @Mixin
+    private BucketOptions bucket = new BucketOptions();
 
     boolean isGiven() {
         return !stores.isEmpty();
     }
 
     /** Reads the stores' indexes and the headers of their backups. */
-    StoreBackups open(@Nullable Path mbr, CommandOutput output)
-            throws IOException, InterruptedException {
+    StoreBackups open(@Nullable Path mbr, CommandOutput output) throws IOException, InterruptedException {
         return new StoreBackups(stores, bucket, mbr, output);
     }
 }

@@ -51,8 +51,7 @@ public final class VersionsCommand extends ApiCommand {
      * @param backups how many backups contain it
      * @param label the newest backup's label
      */
-    private record Version(
-            UUID piece, Moment first, Moment last, int backups, EntryView entry, String label) {
+    private record Version(UUID piece, Moment first, Moment last, int backups, EntryView entry, String label) {
         boolean isSame(EntryView other) {
             // Without a content id, each backup is listed by itself.
             return entry.contentId() != null
@@ -64,7 +63,8 @@ public final class VersionsCommand extends ApiCommand {
         }
     }
 
-    @Mixin private BackupReadOptions.OrAgent readOptions = new BackupReadOptions.OrAgent();
+    @Mixin
+    private BackupReadOptions.OrAgent readOptions = new BackupReadOptions.OrAgent();
 
     @Override
     public boolean readsBackupsLocally() {
@@ -79,27 +79,26 @@ public final class VersionsCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) throws IOException {
         UUID client = BackupSelection.find(cluster, file, null).piece().client();
-        Lister byAgent =
-                choice -> {
-                    var listing =
-                            new Requests.Listing(
-                                    choice.piece().piece(), choice.path(), false, null, null);
-                    return BackupSelection.ifFound(() -> cluster.read(api -> api.ls(listing)));
-                };
+        Lister byAgent = choice -> {
+            var listing = new Requests.Listing(choice.piece().piece(), choice.path(), false, null, null);
+            return BackupSelection.ifFound(() -> cluster.read(api -> api.ls(listing)));
+        };
         return printVersions(BackupSelection.containing(cluster, client, path()), byAgent, output);
     }
 
     @Override
     public int runLocally(CommandOutput output) throws Exception {
         try (BackupReader backups = readOptions.local.open(options, output)) {
-            String client =
-                    backups.source().find(file, null, Unclean.TAKE).piece().client().toString();
+            String client = backups.source()
+                    .find(file, null, Unclean.TAKE)
+                    .piece()
+                    .client()
+                    .toString();
             return printVersions(
                     BackupSelection.containing(backups.listBackups(client).stream(), path()),
                     choice -> {
                         try {
-                            return Optional.of(
-                                    backups.listEntries(choice.piece(), choice.path(), false));
+                            return Optional.of(backups.listEntries(choice.piece(), choice.path(), false));
                         } catch (PieceListingJob.NotFound e) {
                             return Optional.empty();
                         }
@@ -115,8 +114,7 @@ public final class VersionsCommand extends ApiCommand {
         return file.substring(file.indexOf(':') + 1);
     }
 
-    private int printVersions(List<BackupSelection> all, Lister lister, CommandOutput output)
-            throws IOException {
+    private int printVersions(List<BackupSelection> all, Lister lister, CommandOutput output) throws IOException {
         List<Version> versions = new ArrayList<>();
         int searched = Math.min(limit, all.size());
         try (CommandOutput.Progress progress = output.progress()) {
@@ -126,28 +124,21 @@ public final class VersionsCommand extends ApiCommand {
                 lister.list(choice).ifPresent(found -> addVersion(versions, choice, found));
             }
         }
-        CliFormat.Table table =
-                new CliFormat.Table(
-                        "MODIFIED", ">SIZE", "BACKED UP", ">BACKUPS", "BACKUP ID", "LABEL");
+        CliFormat.Table table = new CliFormat.Table("MODIFIED", ">SIZE", "BACKED UP", ">BACKUPS", "BACKUP ID", "LABEL");
         for (Version v : versions) {
             table.row(
                     CliFormat.time(Moment.of(v.entry().mtimeMicros())),
                     CliFormat.count(v.entry().size()),
-                    CliFormat.time(v.first())
-                            + (v.backups() == 1 ? "" : " to " + CliFormat.time(v.last())),
+                    CliFormat.time(v.first()) + (v.backups() == 1 ? "" : " to " + CliFormat.time(v.last())),
                     CliFormat.count(v.backups()),
                     v.piece().toString(),
                     v.label());
         }
         String versionsText =
-                table.isEmpty()
-                        ? "None of the newest " + searched + " backups has " + file + ".\n"
-                        : table.toString();
-        String limitHint =
-                all.size() > searched
-                        ? CliFormat.count(all.size() - searched)
-                                + " older backups were not searched; see --limit.\n"
-                        : "";
+                table.isEmpty() ? "None of the newest " + searched + " backups has " + file + ".\n" : table.toString();
+        String limitHint = all.size() > searched
+                ? CliFormat.count(all.size() - searched) + " older backups were not searched; see --limit.\n"
+                : "";
         output.result(versions, versionsText + limitHint);
         return versions.isEmpty() ? ExitCode.FAILED : ExitCode.DONE;
     }
@@ -162,30 +153,21 @@ public final class VersionsCommand extends ApiCommand {
 
     private void addVersion(List<Version> versions, BackupSelection choice, List<EntryView> found) {
         if (found.size() != 1 || !isRequestedFile(found.getFirst(), choice)) {
-            throw CliException.usage(
-                    file + " is a folder.", "Name a file in it; see: holdfast ls " + file + ".");
+            throw CliException.usage(file + " is a folder.", "Name a file in it; see: holdfast ls " + file + ".");
         }
         EntryView entry = found.getFirst();
         Moment time = choice.piece().backupTime();
         if (!versions.isEmpty() && versions.getLast().isSame(entry)) {
             Version last = versions.removeLast();
-            versions.add(
-                    new Version(
-                            last.piece(),
-                            time,
-                            last.last(),
-                            last.backups() + 1,
-                            last.entry(),
-                            last.label()));
+            versions.add(new Version(last.piece(), time, last.last(), last.backups() + 1, last.entry(), last.label()));
         } else {
-            versions.add(
-                    new Version(
-                            choice.piece().piece(),
-                            time,
-                            time,
-                            1,
-                            entry,
-                            choice.piece().facts().labelOf(choice.absolutePath()).word()));
+            versions.add(new Version(
+                    choice.piece().piece(),
+                    time,
+                    time,
+                    1,
+                    entry,
+                    choice.piece().facts().labelOf(choice.absolutePath()).word()));
         }
     }
 }

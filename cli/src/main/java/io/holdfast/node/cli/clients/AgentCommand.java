@@ -14,16 +14,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "agent",
         description = "Run a client's media agent until it is stopped (SIGTERM).",
-        footer = {
-            "",
-            "Example: holdfast agent --config /srv/holdfast/agents/crit-local/agent.json"
-        })
+        footer = {"", "Example: holdfast agent --config /srv/holdfast/agents/crit-local/agent.json"})
 public final class AgentCommand implements Callable<Integer> {
-    @Option(
-            names = "--config",
-            required = true,
-            paramLabel = "FILE",
-            description = "The agent's agent.json.")
+    @Option(names = "--config", required = true, paramLabel = "FILE", description = "The agent's agent.json.")
     private Path config = Path.of("");
 
     @Override

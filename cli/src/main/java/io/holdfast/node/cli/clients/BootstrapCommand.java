@@ -53,14 +53,13 @@ public final class BootstrapCommand {
     public static void addFields(CommandLine holdfast) {
         Optional.ofNullable(holdfast.getSubcommands().get("bootstrap"))
                 .map(group -> group.getSubcommands().get("build"))
-                .ifPresent(build ->
-                        ResourceFieldOptions.add(
-                                build.getCommandSpec(),
-                                EditableResourceType.CLIENT,
-                                true,
-                                EditableResourceType.CLIENT.fields().stream()
-                                        .map(ResourceField::key)
-                                        .collect(Collectors.toSet())));
+                .ifPresent(build -> ResourceFieldOptions.add(
+                        build.getCommandSpec(),
+                        EditableResourceType.CLIENT,
+                        true,
+                        EditableResourceType.CLIENT.fields().stream()
+                                .map(ResourceField::key)
+                                .collect(Collectors.toSet())));
     }
 
     @Command(
@@ -97,20 +96,19 @@ public final class BootstrapCommand {
                 description = "First line: the passphrase, where it is needed. Default: ask.")
         private @Nullable Path passphraseFile;
 
-        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+        @Mixin
+        private InviteExpiryOption validity = new InviteExpiryOption();
 
         private record Built(String file, String invitation, long bytes, String until) {}
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Path archive = findAgentArchive();
-            boolean isNew =
-                    !ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT).isEmpty();
-            ClientCommand.ClientWithKeys client =
-                    isNew
-                            ? ClientCommand.Add.prepareClient(
-                                    cluster, spec, name, false, passphraseFile)
-                            : existingClient(cluster);
+            boolean isNew = !ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT)
+                    .isEmpty();
+            ClientCommand.ClientWithKeys client = isNew
+                    ? ClientCommand.Add.prepareClient(cluster, spec, name, false, passphraseFile)
+                    : existingClient(cluster);
             List<Path> files =
                     installerPaths(outputFile, ClientResource.of(client.view().toResource()));
             List<Path> unfinished = new ArrayList<>();
@@ -118,30 +116,17 @@ public final class BootstrapCommand {
                 for (Path file : files) {
                     unfinished.add(createExecutable(file)); // before the cluster state is changed
                 }
-                Saved<InvitationIssuer.Agents> invited =
-                        new InvitationIssuer(cluster, validity)
-                                .inviteAgents(
-                                        client.view(), client.keys(), List.of(Site.LOCAL, Site.DR));
+                Saved<InvitationIssuer.Agents> invited = new InvitationIssuer(cluster, validity)
+                        .inviteAgents(client.view(), client.keys(), List.of(Site.LOCAL, Site.DR));
                 List<Built> built = new ArrayList<>();
-                StringBuilder text =
-                        new StringBuilder(isNew ? "Client " + name + " is added.\n" : "");
+                StringBuilder text = new StringBuilder(isNew ? "Client " + name + " is added.\n" : "");
                 for (JoinShellSnippet line : invited.result().join()) {
                     Path file = files.get(built.size());
                     line.writeBootstrap(archive, file);
                     unfinished.remove(file);
-                    built.add(
-                            new Built(
-                                    file.toString(),
-                                    line.invitation(),
-                                    Files.size(file),
-                                    line.until()));
-                    text.append(
-                            "Wrote %s (%s). Run it on %s. It is a secret, and works once, until %s.\n"
-                                    .formatted(
-                                            file,
-                                            CliFormat.bytes(Files.size(file)),
-                                            line.where(),
-                                            line.until()));
+                    built.add(new Built(file.toString(), line.invitation(), Files.size(file), line.until()));
+                    text.append("Wrote %s (%s). Run it on %s. It is a secret, and works once, until %s.\n"
+                            .formatted(file, CliFormat.bytes(Files.size(file)), line.where(), line.until()));
                 }
                 output.printSaved(invited.with(built), text.toString());
                 return ExitCode.DONE;
@@ -153,13 +138,12 @@ public final class BootstrapCommand {
         }
 
         private Path findAgentArchive() throws IOException {
-            Path archive =
-                    Optional.ofNullable(agentArchive)
-                            .or(Invitation::agentArchive)
-                            .orElseThrow(() ->
-                                    CliException.usage(
-                                            "This installation has no agent archive; nothing was done.",
-                                            "In a checkout, run ops/package, and give: --agent target/package/holdfast-agent-linux-x64.tar.gz"));
+            Path archive = Optional.ofNullable(agentArchive)
+                    .or(Invitation::agentArchive)
+                    .orElseThrow(
+                            () -> CliException.usage(
+                                    "This installation has no agent archive; nothing was done.",
+                                    "In a checkout, run ops/package, and give: --agent target/package/holdfast-agent-linux-x64.tar.gz"));
             try (InputStream _ = new GZIPInputStream(Files.newInputStream(archive))) {
                 return archive;
             } catch (ZipException | EOFException e) {
@@ -170,28 +154,19 @@ public final class BootstrapCommand {
         }
 
         /** Loads an existing client without affecting its running agents. Only a revoked client, or one that never joined, gets a new secret. */
-        private ClientCommand.ClientWithKeys existingClient(ClusterClient cluster)
-                throws IOException {
-            ResourceView view =
-                    cluster.findResource(Resource.Type.CLIENT, name)
-                            .orElseThrow(() ->
-                                    CliException.failed(
-                                            "There is no client " + name + ".",
-                                            "To add it, specify what to back up: --source /srv"));
+        private ClientCommand.ClientWithKeys existingClient(ClusterClient cluster) throws IOException {
+            ResourceView view = cluster.findResource(Resource.Type.CLIENT, name)
+                    .orElseThrow(() -> CliException.failed(
+                            "There is no client " + name + ".", "To add it, specify what to back up: --source /srv"));
             Resource client = view.toResource();
             Optional<ClientKeys> unused =
-                    passphraseFile == null
-                            ? new ExistingClientKeys(cluster).replaceIfUnused(client)
-                            : Optional.empty();
+                    passphraseFile == null ? new ExistingClientKeys(cluster).replaceIfUnused(client) : Optional.empty();
             return new ClientCommand.ClientWithKeys(
                     view,
                     unused.isPresent()
                             ? unused.get()
                             : AgentEnroller.keysFromPassphrase(
-                                    cluster,
-                                    client,
-                                    passphraseFile,
-                                    RevokeSupport.isRevoked(cluster, client)));
+                                    cluster, client, passphraseFile, RevokeSupport.isRevoked(cluster, client)));
         }
     }
 
@@ -199,21 +174,16 @@ public final class BootstrapCommand {
     private static List<Path> installerPaths(@Nullable Path outputFile, ClientResource client) {
         Path own = outputFile != null ? outputFile : Path.of(client.name() + ".run");
         String standIn = String.valueOf(own.getFileName()).replaceFirst("(\\.run)?$", "-dr$1");
-        return client.drAddress().isPresent()
-                ? List.of(own, own.resolveSibling(standIn))
-                : List.of(own);
+        return client.drAddress().isPresent() ? List.of(own, own.resolveSibling(standIn)) : List.of(own);
     }
 
     private static Path createExecutable(Path file) throws IOException {
         try {
             return Files.createFile(
-                    file,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+                    file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         } catch (FileAlreadyExistsException e) {
             throw CliException.failed(
-                    file + " already exists; nothing was done.",
-                    "Delete it, or name another with --out.");
+                    file + " already exists; nothing was done.", "Delete it, or name another with --out.");
         }
     }
 }

@@ -68,8 +68,7 @@ public final class ClientCommand {
     record ClientWithKeys(ResourceView view, ClientKeys keys) {}
 
     /** Fills in the defaults of a new client's fields. */
-    static Map<String, String> withDefaults(
-            Map<String, String> fields, String name, ClusterClient cluster) {
+    static Map<String, String> withDefaults(Map<String, String> fields, String name, ClusterClient cluster) {
         return ClientDefaults.addTo(fields, name, cluster.context().operator());
     }
 
@@ -107,15 +106,12 @@ public final class ClientCommand {
                                 + " operator lacks the key.")
         private @Nullable Path passphraseFile;
 
-        @Option(
-                names = "--invite",
-                description = "Print join commands, also with --address HOST:PORT.")
+        @Option(names = "--invite", description = "Print join commands, also with --address HOST:PORT.")
         private boolean invite;
 
         @Option(
                 names = "--private",
-                description =
-                        "Give it a dedup domain of its own, with a new key private-NAME. Needs the passphrase.")
+                description = "Give it a dedup domain of its own, with a new key private-NAME. Needs the passphrase.")
         private boolean isPrivate;
 
         @Option(
@@ -123,22 +119,18 @@ public final class ClientCommand {
                 paramLabel = "settings",
                 preprocessor = Device.class,
                 description =
-                        "Back up an appliance's settings and tag. Short for --source "
-                                + ClientResource.SETTINGS
-                                + ".")
+                        "Back up an appliance's settings and tag. Short for --source " + ClientResource.SETTINGS + ".")
         @SuppressWarnings("UnusedVariable") // the preprocessor turns it into --source
         private @Nullable String method;
 
-        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+        @Mixin
+        private InviteExpiryOption validity = new InviteExpiryOption();
 
         /** Reads {@code --method settings} as the source that it stands for. */
         static final class Device implements IParameterPreprocessor {
             @Override
             public boolean preprocess(
-                    Stack<String> args,
-                    CommandSpec command,
-                    ArgSpec option,
-                    Map<String, Object> info) {
+                    Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {
                 if (args.isEmpty() || !args.pop().equals("settings")) {
                     throw new CommandLine.ParameterException(
                             command.commandLine(),
@@ -161,45 +153,37 @@ public final class ClientCommand {
 
         @Option(
                 names = "--dry-run",
-                description =
-                        "With --from: check the file and show its new clients, without adding them.")
+                description = "With --from: check the file and show its new clients, without adding them.")
         private boolean dryRun;
 
-        private int addAll(Path file, ClusterClient cluster, CommandOutput output)
-                throws Exception {
+        private int addAll(Path file, ClusterClient cluster, CommandOutput output) throws Exception {
             if (!name.isEmpty()) {
-                throw CliException.usage(
-                        "NAME and --from cannot be combined.", "Use only one of them.");
+                throw CliException.usage("NAME and --from cannot be combined.", "Use only one of them.");
             }
             if (isPrivate) {
                 throw CliException.usage(
                         "--private is for one client, and --from adds many.",
                         "Add them, then: holdfast client set NAME --private");
             }
-            var importOptions =
-                    new ClientImport.Options(
-                            ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT),
-                            invite,
-                            dryRun,
-                            validity,
-                            clusterDir,
-                            passphraseFile);
+            var importOptions = new ClientImport.Options(
+                    ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT),
+                    invite,
+                    dryRun,
+                    validity,
+                    clusterDir,
+                    passphraseFile);
             return new ClientImport(cluster, output, importOptions).run(file);
         }
 
         /** Adds the client fields as options. Those with a default are optional. */
         public static void addFields(CommandSpec command) {
-            ResourceFieldOptions.add(
-                    command, EditableResourceType.CLIENT, true, ClientDefaults.KEYS);
+            ResourceFieldOptions.add(command, EditableResourceType.CLIENT, true, ClientDefaults.KEYS);
         }
 
         private static ClientResource clientFromOptions(
                 ClusterClient cluster, CommandSpec spec, String name, boolean isPrivate) {
             Map<String, String> fields =
-                    withDefaults(
-                            ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT),
-                            name,
-                            cluster);
+                    withDefaults(ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT), name, cluster);
             if (!fields.containsKey("source")) {
                 throw CliException.usage(
                         "Missing --source: what should be backed up?",
@@ -208,19 +192,14 @@ public final class ClientCommand {
             if (isPrivate) {
                 DedupDomainAssigner.putPrivateKeyField(fields, name);
             }
-            return ClientResource.of(
-                    ResourceFieldOptions.addition(EditableResourceType.CLIENT, name, fields)
-                            .resource()
-                            .toResource());
+            return ClientResource.of(ResourceFieldOptions.addition(EditableResourceType.CLIENT, name, fields)
+                    .resource()
+                    .toResource());
         }
 
         /** Builds a new client and its keys from the command's options. Saves nothing yet, except a new dedup domain's key. */
         static ClientWithKeys prepareClient(
-                ClusterClient cluster,
-                CommandSpec spec,
-                String name,
-                boolean isPrivate,
-                @Nullable Path passphraseFile)
+                ClusterClient cluster, CommandSpec spec, String name, boolean isPrivate, @Nullable Path passphraseFile)
                 throws IOException {
             requireValidName(name);
             ClientResource client = clientFromOptions(cluster, spec, name, isPrivate);
@@ -230,15 +209,13 @@ public final class ClientCommand {
             if (others.stream().anyMatch(r -> r.name().equals(name))) {
                 throw CliException.failed(
                         "Client " + name + " already exists.",
-                        "Choose another name. For a new join command: holdfast client enrol "
-                                + name);
+                        "Choose another name. For a new join command: holdfast client enrol " + name);
             }
             others.forEach(other -> requireDistinctAddresses(client, other));
-            List<String> groups =
-                    cluster.resources(Resource.Type.GROUP).stream()
-                            .map(ResourceView::name)
-                            .sorted()
-                            .toList();
+            List<String> groups = cluster.resources(Resource.Type.GROUP).stream()
+                    .map(ResourceView::name)
+                    .sorted()
+                    .toList();
             if (!groups.contains(group)) {
                 throw CliException.failed(
                         "There is no group " + group + "; client " + name + " was not added.",
@@ -250,22 +227,16 @@ public final class ClientCommand {
             if (isPrivate) {
                 domains.createPrivateKey(name);
             }
-            boolean isChosen =
-                    isPrivate
-                            || ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT)
-                                    .containsKey(DedupDomainAssigner.DOMAIN_KEY_FIELD);
-            ResourceView view =
-                    domains.withOwnersDomains(
-                                    List.of(
-                                            ResourceView.of(
-                                                    client.toResource(JobCommandSupport.newId()),
-                                                    0)),
-                                    isChosen ? Set.of(name) : Set.of())
-                            .getFirst();
+            boolean isChosen = isPrivate
+                    || ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT)
+                            .containsKey(DedupDomainAssigner.DOMAIN_KEY_FIELD);
+            ResourceView view = domains.withOwnersDomains(
+                            List.of(ResourceView.of(client.toResource(JobCommandSupport.newId()), 0)),
+                            isChosen ? Set.of(name) : Set.of())
+                    .getFirst();
             Resource resource = view.toResource();
             Resource key = domains.requireKey(ClientResource.of(resource).domainKey());
-            return new ClientWithKeys(
-                    view, AgentEnroller.createInitialKeys(cluster, resource, key, passphraseFile));
+            return new ClientWithKeys(view, AgentEnroller.createInitialKeys(cluster, resource, key, passphraseFile));
         }
 
         @Override
@@ -284,32 +255,23 @@ public final class ClientCommand {
             UUID id = added.id();
             ClientResource client = ClientResource.of(added.toResource());
             if (invite
-                    || Endpoint.parse(
-                                    ResourceFieldOptions.givenFields(
-                                                    spec, EditableResourceType.CLIENT)
-                                            .getOrDefault("address", name))
+                    || Endpoint.parse(ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT)
+                                    .getOrDefault("address", name))
                             .port()
                             .isEmpty()) {
                 Saved<InvitationIssuer.Agents> invited =
-                        new InvitationIssuer(cluster, validity)
-                                .inviteAgents(added, keys, BOTH_SITES);
-                boolean lacksStandIn =
-                        client.drAddress().isEmpty()
-                                && !client.isAtNeitherSite()
-                                && !cluster.context().nodes(Site.DR).isEmpty();
-                String standInHint =
-                        lacksStandIn
-                                ? "After a failover, DR backs it up if it is still reachable, and else it is SUSPENDED. To prepare a stand-in (a replacement machine) at DR: holdfast client enrol %s --dr-address HOST\n"
-                                        .formatted(name)
-                                : "";
+                        new InvitationIssuer(cluster, validity).inviteAgents(added, keys, BOTH_SITES);
+                boolean lacksStandIn = client.drAddress().isEmpty()
+                        && !client.isAtNeitherSite()
+                        && !cluster.context().nodes(Site.DR).isEmpty();
+                String standInHint = lacksStandIn
+                        ? "After a failover, DR backs it up if it is still reachable, and else it is SUSPENDED. To prepare a stand-in (a replacement machine) at DR: holdfast client enrol %s --dr-address HOST\n"
+                                .formatted(name)
+                        : "";
                 output.printSaved(
                         invited,
                         "Client %s is added. %s%s%s"
-                                .formatted(
-                                        name,
-                                        invited.result().text(),
-                                        deviceHint(client),
-                                        standInHint));
+                                .formatted(name, invited.result().text(), deviceHint(client), standInHint));
                 return ExitCode.DONE;
             }
             AgentEnroller.Enrolled enrolled = AgentEnroller.enrol(cluster, clusterDir, added, keys);
@@ -318,8 +280,7 @@ public final class ClientCommand {
             result.put("agents", enrolled.folders().stream().map(Path::toString).toList());
             StringBuilder text = new StringBuilder();
             text.append("Client ").append(name).append(" is ").append(id).append(". ");
-            text.append(AgentEnroller.startInstructions(enrolled.folders()))
-                    .append(deviceHint(client));
+            text.append(AgentEnroller.startInstructions(enrolled.folders())).append(deviceHint(client));
             if (client.drAddress().isEmpty() && !client.isAtNeitherSite()) {
                 text.append(
                         "It has no DR address: after a failover, its backups are SUSPENDED unless DR can reach it.\n");
@@ -330,12 +291,10 @@ public final class ClientCommand {
     }
 
     private static String deviceHint(ClientResource client) {
-        return client.isDevice()
-                ? """
+        return client.isDevice() ? """
                 Say where its settings and its tag are, in the file data/settings.json of its agent, as in:
                   {"folder": "/etc/thermostat", "tag": "Acme xyz, South"}
-                """
-                : "";
+                """ : "";
     }
 
     /** Two agents cannot listen at one address; a retired client's is free. */
@@ -352,20 +311,21 @@ public final class ClientCommand {
     }
 
     private static List<Endpoint> addresses(ClientResource client) {
-        return Stream.concat(Stream.of(client.address()), client.drAddress().stream()).toList();
+        return Stream.concat(Stream.of(client.address()), client.drAddress().stream())
+                .toList();
     }
 
     @Command(
             name = "revoke",
-            description =
-                    "Refuse a client's agents from now on, at both sites, within seconds. Its"
-                            + " backups stay, and can be restored to another client.",
+            description = "Refuse a client's agents from now on, at both sites, within seconds. Its"
+                    + " backups stay, and can be restored to another client.",
             footer = {"", "Example: holdfast client revoke laptop7 --reason stolen"})
     static final class Revoke extends ApiCommand {
         @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
         private String name = "";
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
@@ -382,8 +342,7 @@ public final class ClientCommand {
 
     @Command(
             name = "retire",
-            description =
-                    "Stop backing up a client. Its backups can be restored until they expire.",
+            description = "Stop backing up a client. Its backups can be restored until they expire.",
             footer = {"", "Example: holdfast client retire laptop7"})
     static final class Retire extends ApiCommand {
         @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
@@ -397,10 +356,7 @@ public final class ClientCommand {
             ResourceView old = ResourceLookup.requireClient(cluster, name);
             ResourceView changed = undo ? old.without("retired") : old.with("retired", "true");
             Saved<ResourceView> stored = cluster.put(changed);
-            String newState =
-                    undo
-                            ? "backed up again."
-                            : "retired. Its backups can be restored until they expire.";
+            String newState = undo ? "backed up again." : "retired. Its backups can be restored until they expire.";
             output.printSaved(stored, "Client %s is %s".formatted(old.name(), newState));
             return ExitCode.DONE;
         }

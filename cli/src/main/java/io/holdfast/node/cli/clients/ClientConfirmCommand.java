@@ -32,16 +32,12 @@ final class ClientConfirmCommand extends ApiCommand {
     @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
     private String name = "";
 
-    @Option(
-            names = "--source",
-            paramLabel = "SOURCE",
-            description = "Only this source. May be repeated. Default: all.")
+    @Option(names = "--source", paramLabel = "SOURCE", description = "Only this source. May be repeated. Default: all.")
     private List<String> sources = List.of();
 
     @Option(
             names = "--always",
-            description =
-                    "The application replicates this data itself: also confirm every later takeover.")
+            description = "The application replicates this data itself: also confirm every later takeover.")
     private boolean always;
 
     @Option(names = "--undo-always", description = "End --always, and confirm nothing.")
@@ -49,8 +45,7 @@ final class ClientConfirmCommand extends ApiCommand {
 
     @Option(
             names = "--no-backup",
-            description =
-                    "Do not back it up now. Restores use the other machine's backup until the next one.")
+            description = "Do not back it up now. Restores use the other machine's backup until the next one.")
     private boolean noBackup;
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
@@ -59,15 +54,10 @@ final class ClientConfirmCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
         if (always && undoAlways) {
-            throw CliException.usage(
-                    "--always and --undo-always cannot be combined.", "Give one of them.");
+            throw CliException.usage("--always and --undo-always cannot be combined.", "Give one of them.");
         }
-        var request =
-                new LifetimeApi.Confirmation(
-                        name,
-                        sources,
-                        always || undoAlways ? Boolean.valueOf(always) : null,
-                        reason);
+        var request = new LifetimeApi.Confirmation(
+                name, sources, always || undoAlways ? Boolean.valueOf(always) : null, reason);
         Saved<LifetimeApi.Confirmation> saved = cluster.write(api -> api.confirm(request));
         List<String> changed = Objects.requireNonNullElse(saved.result().sources(), List.of());
         output.printSaved(saved, describe(saved.result().client(), changed));
@@ -88,7 +78,6 @@ final class ClientConfirmCommand extends ApiCommand {
         }
         String forWhat = changed.isEmpty() ? "already." : "for " + String.join(", ", changed) + ".";
         String alwaysNote = always ? " So will be each one that takes over." : "";
-        return "The machine of %s at the active site is in service %s%s"
-                .formatted(client, forWhat, alwaysNote);
+        return "The machine of %s at the active site is in service %s%s".formatted(client, forWhat, alwaysNote);
     }
 }

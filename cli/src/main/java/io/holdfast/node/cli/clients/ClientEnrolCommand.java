@@ -71,10 +71,7 @@ final class ClientEnrolCommand extends ApiCommand {
             description = "First line: the passphrase that opens the data key. Default: ask.")
     private @Nullable Path passphraseFile;
 
-    @Option(
-            names = "--site",
-            paramLabel = "SITE",
-            description = "Only its agent at local, or at dr.")
+    @Option(names = "--site", paramLabel = "SITE", description = "Only its agent at local, or at dr.")
     private @Nullable String site;
 
     @Option(
@@ -85,11 +82,11 @@ final class ClientEnrolCommand extends ApiCommand {
 
     @Option(
             names = "--folder",
-            description =
-                    "Write the folders of all its agents here, instead of printing join commands.")
+            description = "Write the folders of all its agents here, instead of printing join commands.")
     private boolean writeFolders;
 
-    @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+    @Mixin
+    private InviteExpiryOption validity = new InviteExpiryOption();
 
     // Only with "help" does picocli let the required CLIENT be left out.
     @SuppressWarnings("deprecation")
@@ -118,9 +115,8 @@ final class ClientEnrolCommand extends ApiCommand {
         if (drAddress != null) {
             client = client.with("drAddress", EditableResourceType.withAgentPort(drAddress));
         }
-        ClientKeys keys =
-                Objects.requireNonNull(
-                        keysOf(cluster, List.of(client), only, output).get(client.id()));
+        ClientKeys keys = Objects.requireNonNull(
+                keysOf(cluster, List.of(client), only, output).get(client.id()));
         if (!writeFolders) {
             Saved<InvitationIssuer.Agents> invited =
                     new InvitationIssuer(cluster, validity).inviteAgents(client, keys, sites);
@@ -134,11 +130,9 @@ final class ClientEnrolCommand extends ApiCommand {
         }
         AgentEnroller.Enrolled enrolled = AgentEnroller.enrol(cluster, clusterDir, client, keys);
         output.printSaved(
-                enrolled.stored().with(enrolled.folders().stream().map(Path::toString).toList()),
-                "Client "
-                        + client.name()
-                        + " is re-enrolled. "
-                        + AgentEnroller.startInstructions(enrolled.folders()));
+                enrolled.stored()
+                        .with(enrolled.folders().stream().map(Path::toString).toList()),
+                "Client " + client.name() + " is re-enrolled. " + AgentEnroller.startInstructions(enrolled.folders()));
         return ExitCode.DONE;
     }
 
@@ -162,19 +156,19 @@ final class ClientEnrolCommand extends ApiCommand {
                     "--from cannot be combined with CLIENT, --dr-address or --folder.",
                     "Use those for one client at a time.");
         }
-        List<String> names =
-                TextFiles.decode(InputFiles.readOrStandardInput(file))
-                        .lines()
-                        .map(String::strip)
-                        .filter(line -> !line.isEmpty())
-                        .distinct()
-                        .toList();
+        List<String> names = TextFiles.decode(InputFiles.readOrStandardInput(file))
+                .lines()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty())
+                .distinct()
+                .toList();
         if (names.isEmpty()) {
             throw CliException.usage(file + " names no client.", "Write one name per line.");
         }
         Map<String, ResourceView> known = new HashMap<>();
         cluster.resources(Resource.Type.CLIENT).forEach(client -> known.put(client.name(), client));
-        List<String> unknown = names.stream().filter(one -> !known.containsKey(one)).toList();
+        List<String> unknown =
+                names.stream().filter(one -> !known.containsKey(one)).toList();
         if (!unknown.isEmpty()) {
             throw CliException.failed(
                     "There is no client %s; none was enrolled.".formatted(CliFormat.names(unknown)),
@@ -185,15 +179,11 @@ final class ClientEnrolCommand extends ApiCommand {
 
     /** Returns the keys for the clients' new agents, by client id. Asks for the passphrase at most once. */
     private Map<UUID, ClientKeys> keysOf(
-            ClusterClient cluster,
-            List<ResourceView> clients,
-            Optional<Site> only,
-            CommandOutput output)
+            ClusterClient cluster, List<ResourceView> clients, Optional<Site> only, CommandOutput output)
             throws IOException {
         if (only.isPresent()) {
             RevocationLookup revocations = RevokeSupport.fetchRevocations(cluster);
-            clients.forEach(
-                    client -> requireEnrollableAt(only.get(), client.toResource(), revocations));
+            clients.forEach(client -> requireEnrollableAt(only.get(), client.toResource(), revocations));
         }
         ExistingClientKeys existing = new ExistingClientKeys(cluster);
         Map<UUID, ClientKeys> keys = new HashMap<>();
@@ -203,36 +193,30 @@ final class ClientEnrolCommand extends ApiCommand {
             boolean invitesAllAgents =
                     only.isEmpty() || ClientResource.of(client).drAddress().isEmpty();
             Optional<ClientKeys> unused =
-                    passphraseFile == null && invitesAllAgents
-                            ? existing.replaceIfUnused(client)
-                            : Optional.empty();
+                    passphraseFile == null && invitesAllAgents ? existing.replaceIfUnused(client) : Optional.empty();
             unused.ifPresentOrElse(fresh -> keys.put(client.id(), fresh), () -> locked.add(client));
         }
         if (locked.isEmpty()) {
             return keys;
         }
         if (namesFile != null && passphraseFile == null) {
-            output.note(
-                    "The passphrase must open the keys of "
-                            + CliFormat.names(locked.stream().map(Resource::name).toList())
-                            + ".");
+            output.note("The passphrase must open the keys of "
+                    + CliFormat.names(locked.stream().map(Resource::name).toList())
+                    + ".");
         }
-        String consequence =
-                namesFile == null
-                        ? "client " + clients.getFirst().name() + " was not enrolled"
-                        : "no client was enrolled";
+        String consequence = namesFile == null
+                ? "client " + clients.getFirst().name() + " was not enrolled"
+                : "no client was enrolled";
         try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
             keys.putAll(existing.unlock(locked, passphrase.chars(), only.isEmpty(), consequence));
         }
         return keys;
     }
 
-    private static void requireEnrollableAt(
-            Site site, Resource client, RevocationLookup revocations) {
+    private static void requireEnrollableAt(Site site, Resource client, RevocationLookup revocations) {
         if (site == Site.DR && ClientResource.of(client).drAddress().isEmpty()) {
             throw CliException.usage(
-                    "Client " + client.name() + " has no address at DR.",
-                    "Give it one with --dr-address.");
+                    "Client " + client.name() + " has no address at DR.", "Give it one with --dr-address.");
         }
         if (RevokeSupport.isRevoked(revocations, client)) {
             throw CliException.refused(
@@ -252,11 +236,8 @@ final class ClientEnrolCommand extends ApiCommand {
         List<Saved<?>> saved = new ArrayList<>();
         try (CommandOutput.Progress progress = output.progress()) {
             for (List<ResourceView> batch : Lists.partition(clients, InvitationIssuer.BATCH_SIZE)) {
-                progress.show(
-                        "Invited %s of %s clients"
-                                .formatted(
-                                        saved.size() * InvitationIssuer.BATCH_SIZE,
-                                        clients.size()));
+                progress.show("Invited %s of %s clients"
+                        .formatted(saved.size() * InvitationIssuer.BATCH_SIZE, clients.size()));
                 Saved<List<JoinShellSnippet>> invited = issuer.inviteAll(batch, keys, sites);
                 saved.add(invited);
                 join.addAll(invited.result());
@@ -266,13 +247,11 @@ final class ClientEnrolCommand extends ApiCommand {
         // batches anyway.
         List<String> rows = join.stream().map(JoinShellSnippet::csvRow).toList();
         output.result(
-                saved.getLast().with(new Invited(join)),
-                JoinShellSnippet.CSV_HEADER + "\n" + String.join("\n", rows));
-        output.note(
-                "%s invited. Each join command is a secret, and works once, until %s.\n%s"
-                        .formatted(
-                                Counts.of(join.size(), "agent is", "agents are"),
-                                join.getFirst().until(),
-                                output.protectionLine(saved.getLast()).strip()));
+                saved.getLast().with(new Invited(join)), JoinShellSnippet.CSV_HEADER + "\n" + String.join("\n", rows));
+        output.note("%s invited. Each join command is a secret, and works once, until %s.\n%s"
+                .formatted(
+                        Counts.of(join.size(), "agent is", "agents are"),
+                        join.getFirst().until(),
+                        output.protectionLine(saved.getLast()).strip()));
     }
 }

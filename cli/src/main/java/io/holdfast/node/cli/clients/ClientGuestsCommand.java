@@ -21,8 +21,7 @@ import picocli.CommandLine.Parameters;
 /** Lists the guests that a client's backups have found, and settles those that are gone. */
 @Command(
         name = "guests",
-        description =
-                "List the guests that libvirt://* has found, or acknowledge those that have vanished.",
+        description = "List the guests that libvirt://* has found, or acknowledge those that have vanished.",
         footer = {
             "",
             "Example: holdfast client guests host1",
@@ -36,18 +35,17 @@ final class ClientGuestsCommand extends ApiCommand {
     @Option(
             names = "--acknowledge",
             paramLabel = "GUEST",
-            description =
-                    "Stop reporting that this guest is gone, and keep its last backup. May be repeated.")
+            description = "Stop reporting that this guest is gone, and keep its last backup. May be repeated.")
     private List<String> acknowledged = List.of();
 
     @Option(
             names = "--release",
             paramLabel = "GUEST",
-            description =
-                    "Stop reporting it, and let retention expire all its backups. May be repeated.")
+            description = "Stop reporting it, and let retention expire all its backups. May be repeated.")
     private List<String> released = List.of();
 
-    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+    @Mixin
+    private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
@@ -58,8 +56,7 @@ final class ClientGuestsCommand extends ApiCommand {
         }
         if (!acknowledged.isEmpty() && !released.isEmpty()) {
             throw CliException.usage(
-                    "--acknowledge and --release cannot be combined.",
-                    "Run the command once for each.");
+                    "--acknowledge and --release cannot be combined.", "Run the command once for each.");
         }
         Saved<List<Guest>> saved;
         if (released.isEmpty()) {
@@ -68,9 +65,7 @@ final class ClientGuestsCommand extends ApiCommand {
         } else {
             confirmation.require(
                     cluster,
-                    "Retention will expire even the last backup of "
-                            + String.join(", ", released)
-                            + ".",
+                    "Retention will expire even the last backup of " + String.join(", ", released) + ".",
                     output);
             var request = new GoneGuests(client, released, confirmation.reason());
             saved = cluster.write(api -> api.releaseGuests(request));
@@ -89,11 +84,9 @@ final class ClientGuestsCommand extends ApiCommand {
                 + guests.stream()
                         .filter(guest -> guest.state() == GuestState.VANISHED)
                         .findFirst()
-                        .map(guest ->
-                                "\nIf it is gone for good: holdfast client guests %s --acknowledge %s\n"
-                                        .formatted(
-                                                TerminalEscaper.shellQuote(client),
-                                                TerminalEscaper.shellQuote(guest.name())))
+                        .map(guest -> "\nIf it is gone for good: holdfast client guests %s --acknowledge %s\n"
+                                .formatted(
+                                        TerminalEscaper.shellQuote(client), TerminalEscaper.shellQuote(guest.name())))
                         .orElse("");
     }
 

@@ -80,11 +80,7 @@ final class ClientImport {
      * @param existing the clients in the file that already existed
      * @param agents the agent folders that were written
      */
-    private record Done(
-            List<String> added,
-            List<String> existing,
-            List<JoinShellSnippet> join,
-            List<String> agents) {}
+    private record Done(List<String> added, List<String> existing, List<JoinShellSnippet> join, List<String> agents) {}
 
     /** The JSON output of a dry run. */
     private record Planned(List<String> wouldAdd, List<String> existing) {}
@@ -92,8 +88,7 @@ final class ClientImport {
     private final ClusterClient cluster;
     private final CommandOutput output;
     private final Options options;
-    private final Done result =
-            new Done(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    private final Done result = new Done(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
     private final SecureRandom random = new SecureRandom();
 
     ClientImport(ClusterClient cluster, CommandOutput output, Options options) {
@@ -103,27 +98,21 @@ final class ClientImport {
     }
 
     int run(Path file) throws IOException, ConfigException {
-        List<ResourceYamlFile.Entry> rows =
-                ClientCsvFile.parse(file.toString(), read(file), output::note);
+        List<ResourceYamlFile.Entry> rows = ClientCsvFile.parse(file.toString(), read(file), output::note);
         new ResourceYamlFile(rows).warnings(file.toString()).forEach(output::note);
         List<ResourceView> resources = cluster.read(api -> api.resources(null));
         List<ResourceView> clients = findNewClients(file, rows, resources);
         if (clients.isEmpty()) {
             output.result(
                     options.dryRun() ? new Planned(List.of(), result.existing()) : result,
-                    (rows.size() == 1
-                                    ? "Its client is"
-                                    : "All " + CliFormat.count(rows.size()) + " clients are")
+                    (rows.size() == 1 ? "Its client is" : "All " + CliFormat.count(rows.size()) + " clients are")
                             + " already present; nothing was changed.");
             return ExitCode.DONE;
         }
         for (List<ResourceView> batch : Lists.partition(clients, Requests.MOST_CHANGES / 10)) {
-            ChangeImpactPrinter impact =
-                    ChangeImpactPrinter.of(cluster, new Requests.Changes(batch, List.of()));
+            ChangeImpactPrinter impact = ChangeImpactPrinter.of(cluster, new Requests.Changes(batch, List.of()));
             if (!impact.forecast().refused().isEmpty()) {
-                throw CliException.refused(
-                        impact.formatRefusals().strip(),
-                        "No client was added. Correct that first.");
+                throw CliException.refused(impact.formatRefusals().strip(), "No client was added. Correct that first.");
             }
             if (!impact.formatWarnings().isEmpty()) {
                 output.note(impact.formatWarnings().strip());
@@ -132,9 +121,7 @@ final class ClientImport {
         if (options.dryRun()) {
             List<String> names = clients.stream().map(ResourceView::name).toList();
             String clientLines =
-                    names.stream()
-                            .map(name -> "+ client " + name + "\n")
-                            .collect(Collectors.joining());
+                    names.stream().map(name -> "+ client " + name + "\n").collect(Collectors.joining());
             output.result(
                     new Planned(names, result.existing()),
                     "%s%s would be added; %s already present. Nothing was changed."
@@ -144,49 +131,35 @@ final class ClientImport {
                                     CliFormat.count(result.existing().size())));
             return ExitCode.DONE;
         }
-        clients =
-                new DedupDomainAssigner(cluster, options.passphraseFile())
-                        .withOwnersDomains(
-                                clients,
-                                rows.stream()
-                                        .filter(row ->
-                                                fieldsWithDefaults(row)
-                                                        .containsKey(
-                                                                DedupDomainAssigner
-                                                                        .DOMAIN_KEY_FIELD))
-                                        .map(ResourceYamlFile.Entry::name)
-                                        .collect(Collectors.toSet()));
-        NewClientKeys keys = new NewClientKeys(cluster, clients, options.passphraseFile());
-        boolean invites =
-                options.invite()
-                        || rows.stream()
-                                .anyMatch(row ->
-                                        Endpoint.parse(
-                                                        fieldsWithDefaults(row)
-                                                                .getOrDefault(
-                                                                        "address", row.name()))
-                                                .port()
-                                                .isEmpty());
-        Saved<?> saved =
-                addInBatches(
+        clients = new DedupDomainAssigner(cluster, options.passphraseFile())
+                .withOwnersDomains(
                         clients,
-                        keys,
-                        invites
-                                ? Optional.of(new InvitationIssuer(cluster, options.validity()))
-                                : Optional.empty());
-        String existingNote =
-                result.existing().isEmpty()
-                        ? ". "
-                        : ", and "
-                                + Counts.of(
-                                        result.existing().size(),
-                                        "that already existed is unchanged. ",
-                                        "that already existed are unchanged. ");
-        String nextStep =
-                invites
-                        ? "Each join command is a secret, and works once, until %s.\n"
-                                .formatted(result.join().getFirst().until())
-                        : "Start each agent on its machine: holdfast agent --config FOLDER/agent.json\n";
+                        rows.stream()
+                                .filter(row ->
+                                        fieldsWithDefaults(row).containsKey(DedupDomainAssigner.DOMAIN_KEY_FIELD))
+                                .map(ResourceYamlFile.Entry::name)
+                                .collect(Collectors.toSet()));
+        NewClientKeys keys = new NewClientKeys(cluster, clients, options.passphraseFile());
+        boolean invites = options.invite()
+                || rows.stream()
+                        .anyMatch(row -> Endpoint.parse(fieldsWithDefaults(row).getOrDefault("address", row.name()))
+                                .port()
+                                .isEmpty());
+        Saved<?> saved = addInBatches(
+                clients,
+                keys,
+                invites ? Optional.of(new InvitationIssuer(cluster, options.validity())) : Optional.empty());
+        String existingNote = result.existing().isEmpty()
+                ? ". "
+                : ", and "
+                        + Counts.of(
+                                result.existing().size(),
+                                "that already existed is unchanged. ",
+                                "that already existed are unchanged. ");
+        String nextStep = invites
+                ? "Each join command is a secret, and works once, until %s.\n"
+                        .formatted(result.join().getFirst().until())
+                : "Start each agent on its machine: holdfast agent --config FOLDER/agent.json\n";
         String summary = describeAdded() + existingNote + nextStep;
         output.note(summary + output.protectionLine(saved).strip());
         if (output.isJson()) {
@@ -217,53 +190,40 @@ final class ClientImport {
      * @throws ConfigException listing every invalid line
      */
     private List<ResourceView> findNewClients(
-            Path file, List<ResourceYamlFile.Entry> rows, List<ResourceView> resources)
-            throws ConfigException {
-        Set<String> existingNames =
-                resources.stream()
-                        .filter(r -> r.type().equals(Resource.Type.CLIENT.word()))
-                        .map(ResourceView::name)
-                        .collect(Collectors.toSet());
+            Path file, List<ResourceYamlFile.Entry> rows, List<ResourceView> resources) throws ConfigException {
+        Set<String> existingNames = resources.stream()
+                .filter(r -> r.type().equals(Resource.Type.CLIENT.word()))
+                .map(ResourceView::name)
+                .collect(Collectors.toSet());
         List<ResourceYamlFile.Entry> entries = new ArrayList<>();
         for (ResourceYamlFile.Entry row : rows) {
             if (existingNames.contains(row.name())) {
                 result.existing().add(row.name());
             } else {
-                Map<String, String> words =
-                        ClientCommand.withDefaults(fieldsWithDefaults(row), row.name(), cluster);
-                entries.add(
-                        new ResourceYamlFile.Entry(
-                                EditableResourceType.CLIENT, row.name(), words, "", row.line()));
+                Map<String, String> words = ClientCommand.withDefaults(fieldsWithDefaults(row), row.name(), cluster);
+                entries.add(new ResourceYamlFile.Entry(EditableResourceType.CLIENT, row.name(), words, "", row.line()));
             }
         }
-        return ApplyPlan.of(
-                        file.toString(),
-                        new ResourceYamlFile(entries),
-                        resources,
-                        false,
-                        JobCommandSupport::newId)
+        return ApplyPlan.of(file.toString(), new ResourceYamlFile(entries), resources, false, JobCommandSupport::newId)
                 .changes()
                 .stream()
                 .map(change -> ResourceView.of(change.resource().toResource(), 0))
                 .toList();
     }
 
-    private Saved<?> addInBatches(
-            List<ResourceView> clients, NewClientKeys keys, Optional<InvitationIssuer> issuer)
+    private Saved<?> addInBatches(List<ResourceView> clients, NewClientKeys keys, Optional<InvitationIssuer> issuer)
             throws IOException {
         Saved<?> saved = null;
         try (CommandOutput.Progress progress = output.progress()) {
             for (List<ResourceView> batch : Lists.partition(clients, InvitationIssuer.BATCH_SIZE)) {
-                progress.show(
-                        "Added "
-                                + CliFormat.count(result.added().size())
-                                + " of "
-                                + Counts.of(clients.size(), "client"));
+                progress.show("Added "
+                        + CliFormat.count(result.added().size())
+                        + " of "
+                        + Counts.of(clients.size(), "client"));
                 try {
-                    saved =
-                            issuer.isPresent()
-                                    ? invite(issuer.get(), batch, keys.generate(batch), progress)
-                                    : enrol(batch, keys.generate(batch), progress);
+                    saved = issuer.isPresent()
+                            ? invite(issuer.get(), batch, keys.generate(batch), progress)
+                            : enrol(batch, keys.generate(batch), progress);
                 } catch (ApiException | IOException | CliException e) {
                     progress.note(
                             "%s. Repeat this for the others. Any from %s to %s that are then reported as existing need: holdfast client enrol NAME"
@@ -288,36 +248,27 @@ final class ClientImport {
             Map<UUID, ClientKeys> keys,
             CommandOutput.Progress progress)
             throws IOException {
-        Saved<List<JoinShellSnippet>> saved =
-                issuer.inviteAll(clients, keys, List.of(Site.LOCAL, Site.DR));
-        printCsv(
-                progress,
-                JoinShellSnippet.CSV_HEADER,
-                saved.result().stream().map(JoinShellSnippet::csvRow));
+        Saved<List<JoinShellSnippet>> saved = issuer.inviteAll(clients, keys, List.of(Site.LOCAL, Site.DR));
+        printCsv(progress, JoinShellSnippet.CSV_HEADER, saved.result().stream().map(JoinShellSnippet::csvRow));
         result.join().addAll(saved.result());
         return saved;
     }
 
-    private Saved<?> enrol(
-            List<ResourceView> clients, Map<UUID, ClientKeys> keys, CommandOutput.Progress progress)
+    private Saved<?> enrol(List<ResourceView> clients, Map<UUID, ClientKeys> keys, CommandOutput.Progress progress)
             throws IOException {
-        AgentFolderCreator enrolment =
-                new AgentFolderCreator(
-                        Objects.requireNonNullElse(
-                                options.clusterDir(), cluster.context().clusterDir()),
-                        cluster.identity().root(),
-                        random);
+        AgentFolderCreator enrolment = new AgentFolderCreator(
+                Objects.requireNonNullElse(
+                        options.clusterDir(), cluster.context().clusterDir()),
+                cluster.identity().root(),
+                random);
         Instant now = InstantSource.system().instant();
         List<AgentFolderCreator.Agents> all = new ArrayList<>();
         List<ResourceView> writes = new ArrayList<>();
         Saved<?> saved;
         try {
             for (ResourceView client : clients) {
-                all.add(
-                        enrolment.createFolders(
-                                client.id(),
-                                ClientResource.of(client.toResource()),
-                                AgentEnroller.dialInEndpoints(cluster)));
+                all.add(enrolment.createFolders(
+                        client.id(), ClientResource.of(client.toResource()), AgentEnroller.dialInEndpoints(cluster)));
                 all.getLast().saveClientKeys(Objects.requireNonNull(keys.get(client.id())));
                 writes.add(ResourceView.of(all.getLast().addKeysTo(client.toResource(), now), 0));
             }
@@ -329,27 +280,20 @@ final class ClientImport {
             }
             throw e;
         }
-        List<CertificateApi.AgentToCertify> wanted =
-                all.stream().flatMap(agents -> agents.certificateRequests().stream()).toList();
-        List<String> chains =
-                cluster.poll(api ->
-                        wanted.stream()
-                                .gather(
-                                        Gatherers.mapConcurrent(
-                                                MAX_CONCURRENT_REQUESTS, api::certifyAgent))
-                                .toList());
+        List<CertificateApi.AgentToCertify> wanted = all.stream()
+                .flatMap(agents -> agents.certificateRequests().stream())
+                .toList();
+        List<String> chains = cluster.poll(api -> wanted.stream()
+                .gather(Gatherers.mapConcurrent(MAX_CONCURRENT_REQUESTS, api::certifyAgent))
+                .toList());
         for (AgentFolderCreator.Agents agents : all) {
             agents.certify((id, site) ->
-                    Pem.certificates(
-                            chains.get(
-                                    wanted.indexOf(
-                                            new CertificateApi.AgentToCertify(id, site.word())))));
+                    Pem.certificates(chains.get(wanted.indexOf(new CertificateApi.AgentToCertify(id, site.word())))));
         }
-        List<String> folders =
-                all.stream()
-                        .flatMap(agents -> agents.folders().stream())
-                        .map(Path::toString)
-                        .toList();
+        List<String> folders = all.stream()
+                .flatMap(agents -> agents.folders().stream())
+                .map(Path::toString)
+                .toList();
         printCsv(progress, "folder", folders.stream().map(ClientImport::quoteCell));
         result.agents().addAll(folders);
         return saved;
@@ -361,9 +305,7 @@ final class ClientImport {
             progress.close();
             output.result(
                     result,
-                    rows.collect(
-                            Collectors.joining(
-                                    "\n", result.added().isEmpty() ? header + "\n" : "", "\n")));
+                    rows.collect(Collectors.joining("\n", result.added().isEmpty() ? header + "\n" : "", "\n")));
         }
     }
 

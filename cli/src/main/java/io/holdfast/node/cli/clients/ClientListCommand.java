@@ -70,7 +70,9 @@ public final class ClientListCommand extends ApiCommand {
                     backups.map(ClientView::rpo).orElse(null),
                     backups.map(ClientView::rto).orElse(null),
                     backups.map(ClientView::quota).orElse(null),
-                    backups.map(ClientView::facts).filter(ClientView.Facts::revoked).isPresent(),
+                    backups.map(ClientView::facts)
+                            .filter(ClientView.Facts::revoked)
+                            .isPresent(),
                     backups.map(ClientView::connected).orElse(null),
                     backups.map(ClientView::wal).orElse(null),
                     backups.map(ClientView::refused).orElse(null));
@@ -103,39 +105,38 @@ public final class ClientListCommand extends ApiCommand {
         }
         Map<UUID, ClientView> backups = new HashMap<>();
         all.forEach(c -> backups.put(c.id(), c));
-        List<Listed> clients =
-                cluster.resources(Resource.Type.CLIENT).stream()
-                        .map(r -> Listed.of(r, Optional.ofNullable(backups.get(r.id()))))
-                        .toList();
+        List<Listed> clients = cluster.resources(Resource.Type.CLIENT).stream()
+                .map(r -> Listed.of(r, Optional.ofNullable(backups.get(r.id()))))
+                .toList();
         output.result(
                 clients,
-                output.isJson() ? "" : formatTable(clients.stream().map(Listed::view).toList()));
+                output.isJson()
+                        ? ""
+                        : formatTable(clients.stream().map(Listed::view).toList()));
         return ExitCode.DONE;
     }
 
     private static String rpoCell(ClientView client) {
-        String cell =
-                Stream.concat(
-                                Stream.ofNullable(client.rpo()).map(ClientListCommand::formatRpo),
-                                client.shippedWal().stream().map(wal -> "WAL " + wal.brief()))
-                        .collect(Collectors.joining("; "));
+        String cell = Stream.concat(
+                        Stream.ofNullable(client.rpo()).map(ClientListCommand::formatRpo),
+                        client.shippedWal().stream().map(wal -> "WAL " + wal.brief()))
+                .collect(Collectors.joining("; "));
         return cell.isEmpty() ? "-" : cell;
     }
 
     private static String formatTable(List<ClientView> clients) {
-        CliFormat.Table table =
-                new CliFormat.Table(
-                        "CLIENT",
-                        "LAST BACKUP",
-                        "NEXT BACKUP",
-                        "RPO",
-                        "RTO",
-                        "GROUP",
-                        "SOURCE",
-                        "ADDRESS",
-                        "DR ADDRESS",
-                        "CATEGORY",
-                        "OWNER");
+        CliFormat.Table table = new CliFormat.Table(
+                "CLIENT",
+                "LAST BACKUP",
+                "NEXT BACKUP",
+                "RPO",
+                "RTO",
+                "GROUP",
+                "SOURCE",
+                "ADDRESS",
+                "DR ADDRESS",
+                "CATEGORY",
+                "OWNER");
         for (ClientView listed : clients) {
             ClientView.Facts client = Objects.requireNonNull(listed.facts());
             table.row(

@@ -20,10 +20,7 @@ final class ClientRenameCommand extends ApiCommand {
     @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
     private String name = "";
 
-    @Parameters(
-            index = "1",
-            paramLabel = "NEW_NAME",
-            description = "Letters, digits, '.', '_' and '-'.")
+    @Parameters(index = "1", paramLabel = "NEW_NAME", description = "Letters, digits, '.', '_' and '-'.")
     private String newName = "";
 
     @Override
@@ -34,17 +31,16 @@ final class ClientRenameCommand extends ApiCommand {
             output.result(old, "Nothing to change: client " + newName + ".");
             return ExitCode.DONE;
         }
-        ResourceView renamed =
-                new ResourceView(
-                        old.id(),
-                        old.version(),
-                        old.domain(),
-                        old.category(),
-                        newName,
-                        old.type(),
-                        old.info(),
-                        old.catalog(),
-                        old.optional());
+        ResourceView renamed = new ResourceView(
+                old.id(),
+                old.version(),
+                old.domain(),
+                old.category(),
+                newName,
+                old.type(),
+                old.info(),
+                old.catalog(),
+                old.optional());
         Saved<ResourceView> saved = cluster.put(renamed);
         output.printSaved(
                 saved,

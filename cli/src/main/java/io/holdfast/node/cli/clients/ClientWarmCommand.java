@@ -39,7 +39,8 @@ final class ClientWarmCommand extends ApiCommand {
             description = "Only show what --overwrite would replace and remove.")
     private boolean dryRun;
 
-    @Mixin private UndoOption undo = new UndoOption();
+    @Mixin
+    private UndoOption undo = new UndoOption();
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
     private @Nullable String reason;
@@ -48,34 +49,19 @@ final class ClientWarmCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) {
         List<UUID> ids = new ArrayList<>();
         for (String client : clients) {
-            ids.addAll(
-                    cluster.write(api ->
-                                    api.warm(
-                                            new PlanApi.WarmRequest(
-                                                    client,
-                                                    overwrite,
-                                                    dryRun,
-                                                    reason,
-                                                    undo.isGivenUp())))
-                            .jobs());
+            ids.addAll(cluster.write(api ->
+                            api.warm(new PlanApi.WarmRequest(client, overwrite, dryRun, reason, undo.isGivenUp())))
+                    .jobs());
             output.note((dryRun ? "Comparing" : "Updating") + " the stand-in of " + client + ".");
         }
-        List<JobView> jobs =
-                ids.stream()
-                        .map(id ->
-                                JobCommandSupport.await(
-                                        cluster, cluster.read(api -> api.job(id)), output))
-                        .toList();
-        output.result(
-                jobs,
-                jobs.stream()
-                        .map(JobCommandSupport::formatDetails)
-                        .collect(Collectors.joining("\n")));
-        List<Integer> codes =
-                jobs.stream()
-                        .map(JobCommandSupport::exitCode)
-                        .filter(code -> code != ExitCode.DONE)
-                        .toList();
+        List<JobView> jobs = ids.stream()
+                .map(id -> JobCommandSupport.await(cluster, cluster.read(api -> api.job(id)), output))
+                .toList();
+        output.result(jobs, jobs.stream().map(JobCommandSupport::formatDetails).collect(Collectors.joining("\n")));
+        List<Integer> codes = jobs.stream()
+                .map(JobCommandSupport::exitCode)
+                .filter(code -> code != ExitCode.DONE)
+                .toList();
         return codes.stream().min(Integer::compare).orElse(ExitCode.DONE);
     }
 }

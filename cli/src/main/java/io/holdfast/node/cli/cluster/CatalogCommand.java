@@ -63,24 +63,20 @@ public final class CatalogCommand {
         }
 
         /** Returns the Replication row that maps a catalog to DR's combined catalog; empty if the row exists or there is no DR. */
-        public static Optional<ResourceView> missingReplicationRow(
-                ResourceView written, ClusterClient cluster) {
+        public static Optional<ResourceView> missingReplicationRow(ResourceView written, ClusterClient cluster) {
             CatalogResource catalog = CatalogResource.of(written.toResource());
             if (catalog.combined()
-                    || cluster
-                            .resources(Resource.Type.REPLICATION, ReplicationResource::of)
-                            .stream()
+                    || cluster.resources(Resource.Type.REPLICATION, ReplicationResource::of).stream()
                             .anyMatch(row -> row.local().equals(catalog.address()))) {
                 return Optional.empty();
             }
             return cluster.resources(Resource.Type.CATALOG, CatalogResource::of).stream()
                     .filter(other -> other.combined() && !other.address().equals(catalog.address()))
                     .findFirst()
-                    .map(dr ->
-                            ResourceView.of(
-                                    new ReplicationResource(catalog.address(), dr.address())
-                                            .toResource(JobCommandSupport.newId()),
-                                    0));
+                    .map(dr -> ResourceView.of(
+                            new ReplicationResource(catalog.address(), dr.address())
+                                    .toResource(JobCommandSupport.newId()),
+                            0));
         }
 
         /**
@@ -95,10 +91,8 @@ public final class CatalogCommand {
             long began = System.nanoTime();
             try (CommandOutput.Progress progress = output.progress()) {
                 while (cluster.poll(api -> api.status()).catalogs().stream()
-                        .noneMatch(c ->
-                                c.name().equals(catalog)
-                                        && c.site().equals(Site.LOCAL.word())
-                                        && c.reachable())) {
+                        .noneMatch(
+                                c -> c.name().equals(catalog) && c.site().equals(Site.LOCAL.word()) && c.reachable())) {
                     if (System.nanoTime() - began > OPEN_TIMEOUT.toNanos()) {
                         progress.note(
                                 "Node %s does not serve catalog %s yet. Give it no client before it does: start the node, and open port %s between the nodes."
@@ -116,8 +110,7 @@ public final class CatalogCommand {
 
     @Command(
             name = "list",
-            description =
-                    "List the catalogs: where each is served, for how many clients, and whether it answers.",
+            description = "List the catalogs: where each is served, for how many clients, and whether it answers.",
             footer = {"", "Example: holdfast catalog list --json"})
     public static final class Listing extends ApiCommand {
         /**
@@ -137,23 +130,16 @@ public final class CatalogCommand {
         public int run(ClusterClient cluster, CommandOutput output) {
             StatusView status = cluster.status();
             Map<String, Long> clients = new HashMap<>();
-            for (Optional<String> catalog :
-                    cluster.resources(Resource.Type.CLIENT, Resource::catalog)) {
+            for (Optional<String> catalog : cluster.resources(Resource.Type.CLIENT, Resource::catalog)) {
                 clients.merge(catalog.orElse(ClusterPlan.catalogName(Site.LOCAL)), 1L, Long::sum);
             }
-            CliFormat.Table table =
-                    new CliFormat.Table(
-                            "CATALOG", "NODE", "ADDRESS", ">CLIENTS", ">BACKUPS", "STATE");
+            CliFormat.Table table = new CliFormat.Table("CATALOG", "NODE", "ADDRESS", ">CLIENTS", ">BACKUPS", "STATE");
             List<Listed> all = new ArrayList<>();
             for (ResourceView view : cluster.resources(Resource.Type.CATALOG)) {
                 CatalogResource catalog = CatalogResource.of(view.toResource());
                 Endpoint at = cluster.currentAddress(catalog.address());
-                Listed listed =
-                        new Listed(
-                                view,
-                                nodeAt(status, at),
-                                clients.getOrDefault(view.name(), 0L),
-                                backupCount(status, at));
+                Listed listed = new Listed(
+                        view, nodeAt(status, at), clients.getOrDefault(view.name(), 0L), backupCount(status, at));
                 all.add(listed);
                 table.row(
                         view.name(),
@@ -169,8 +155,7 @@ public final class CatalogCommand {
 
         private static @Nullable String nodeAt(StatusView status, Endpoint address) {
             return status.members().stream()
-                    .filter(member ->
-                            Endpoint.parse(member.address()).host().equals(address.host()))
+                    .filter(member -> Endpoint.parse(member.address()).host().equals(address.host()))
                     .map(StatusView.Member::node)
                     .findFirst()
                     .orElse(null);

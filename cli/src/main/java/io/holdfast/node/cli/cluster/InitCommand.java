@@ -49,7 +49,8 @@ import picocli.CommandLine.Spec;
             "Without --local and --dr: a test cluster on loopback addresses."
         })
 public final class InitCommand implements Callable<Integer> {
-    @Spec CommandSpec spec = CommandSpec.create();
+    @Spec
+    CommandSpec spec = CommandSpec.create();
 
     @Parameters(index = "0", paramLabel = "DIR", description = "A new or empty folder.")
     private Path folder = Path.of("");
@@ -70,8 +71,7 @@ public final class InitCommand implements Callable<Integer> {
             names = "--local",
             split = ",",
             paramLabel = "HOST",
-            description =
-                    "Hosts of the local (primary) site; the first serves catalog and storage.")
+            description = "Hosts of the local (primary) site; the first serves catalog and storage.")
     private List<String> local = List.of();
 
     @Option(
@@ -81,10 +81,7 @@ public final class InitCommand implements Callable<Integer> {
             description = "Hosts of the DR site; the first serves catalog and storage.")
     private List<String> dr = List.of();
 
-    @Option(
-            names = "--witness",
-            paramLabel = "HOST",
-            description = "Host of the witness, with p3 and p3-small.")
+    @Option(names = "--witness", paramLabel = "HOST", description = "Host of the witness, with p3 and p3-small.")
     private @Nullable String witness;
 
     @Option(
@@ -140,7 +137,8 @@ public final class InitCommand implements Callable<Integer> {
             description = "First line: the passphrase that opens the data key. Default: ask.")
     private @Nullable Path passphraseFile;
 
-    @Mixin private JsonOption json = new JsonOption();
+    @Mixin
+    private JsonOption json = new JsonOption();
 
     static void requireNoPorts(String option, List<String> hosts, String portOption) {
         for (String host : hosts) {
@@ -161,8 +159,7 @@ public final class InitCommand implements Callable<Integer> {
                     : PolicyResource.lock(Map.of(PolicyResource.LOCK, lock));
         } catch (FormatException _) {
             throw CliException.usage(
-                    "'" + lock + "' is not a lock.",
-                    "Give a duration such as P30D, at most P3660D; or none.");
+                    "'" + lock + "' is not a lock.", "Give a duration such as P30D, at most P3660D; or none.");
         }
     }
 
@@ -187,35 +184,34 @@ public final class InitCommand implements Callable<Integer> {
         requireNoPorts("--witness", witness == null ? List.of() : List.of(witness), "");
         List<String> localHosts = example ? ClusterPlan.exampleHosts(profile, Site.LOCAL) : local;
         List<String> drHosts = example ? ClusterPlan.exampleHosts(profile, Site.DR) : dr;
-        ClusterPlan plan =
-                new ClusterPlan(
-                        name,
-                        profile,
-                        localHosts,
-                        drHosts,
-                        storagePort,
-                        drStoragePort,
-                        device != null ? device : example ? "127.10.11.45" : localHosts.get(0),
-                        drDevice != null ? drDevice : drHosts.isEmpty() ? "" : drHosts.get(0),
-                        cron,
-                        witness != null
-                                ? Optional.of(witness)
-                                : example
-                                        ? ClusterPlan.exampleHosts(profile, Site.WITNESS).stream()
-                                                .findFirst()
-                                        : Optional.empty());
+        ClusterPlan plan = new ClusterPlan(
+                name,
+                profile,
+                localHosts,
+                drHosts,
+                storagePort,
+                drStoragePort,
+                device != null ? device : example ? "127.10.11.45" : localHosts.get(0),
+                drDevice != null ? drDevice : drHosts.isEmpty() ? "" : drHosts.get(0),
+                cron,
+                witness != null
+                        ? Optional.of(witness)
+                        : example
+                                ? ClusterPlan.exampleHosts(profile, Site.WITNESS).stream()
+                                        .findFirst()
+                                : Optional.empty());
         Duration locked = parseLock();
         char[] passphrase = PassphraseReader.read(passphraseFile, true);
         if (passphraseFile != null
-                && TextFiles.encodingWarning("", Files.readAllBytes(passphraseFile)).isPresent()) {
+                && TextFiles.encodingWarning("", Files.readAllBytes(passphraseFile))
+                        .isPresent()) {
             spec.commandLine()
                     .getErr()
                     .println(
                             passphraseFile
                                     + " is not UTF-8 and was read as Windows-1252 (Western European). Keep this file until 'holdfast key check' has accepted the typed passphrase.");
         }
-        ClusterFolderCreator init =
-                new ClusterFolderCreator(InstantSource.system(), new SecureRandom());
+        ClusterFolderCreator init = new ClusterFolderCreator(InstantSource.system(), new SecureRandom());
         init.lockBackupsFor(locked);
         AccountToken first = init.inviteFirstUser();
         Mbr mbr;
@@ -251,13 +247,11 @@ public final class InitCommand implements Callable<Integer> {
         }
         text.append(table);
         if (locked.isPositive()) {
-            text.append(
-                    "\nEach backup is locked for %s: until then nobody can delete it.\n"
-                            .formatted(TimeSpan.of(locked)));
+            text.append("\nEach backup is locked for %s: until then nobody can delete it.\n"
+                    .formatted(TimeSpan.of(locked)));
         }
         if (!mbr.has(Site.DR)) {
-            text.append(
-                    "\nWith one site, backups are UNPROTECTED. Later: holdfast site add dr --host HOST\n");
+            text.append("\nWith one site, backups are UNPROTECTED. Later: holdfast site add dr --host HOST\n");
         }
         text.append(
                 "\nOnce the nodes run, choose the password of user %s in a browser. This link works once, within %d hours; keep it secret:\n  %s\n"
@@ -268,13 +262,11 @@ public final class InitCommand implements Callable<Integer> {
         text.append("\nThen: export HOLDFAST_CONTEXT=").append(context);
         text.append("\nMove offline: ").append(ClusterFolderLayout.rootCaFolder(folder));
         text.append(", to a safe place, and delete it here: daily operation does not need it.");
-        text.append(
-                "\nKeep safe: the passphrase. It decrypts every backup, and cannot be recovered.\n");
+        text.append("\nKeep safe: the passphrase. It decrypts every backup, and cannot be recovered.\n");
         text.append("Keep off-site, away from the passphrase: a copy of ")
-                .append(
-                        ClusterFolderLayout.nodeFolder(
-                                        folder, mbr.nodes(Site.LOCAL).getFirst().id())
-                                .resolve("mbr.json"))
+                .append(ClusterFolderLayout.nodeFolder(
+                                folder, mbr.nodes(Site.LOCAL).getFirst().id())
+                        .resolve("mbr.json"))
                 .append(
                         " (the Master Backup Record). With the passphrase and one site's backup data, it recovers the cluster. Copy it after the node's first start, which adds the keys, and again when sites or passphrases change.\n");
         json.output().result(result, text.toString());

@@ -55,9 +55,7 @@ public final class NodeCommand {
     }
 
     public static CliFormat.Table toTable(List<StatusView.Member> members) {
-        CliFormat.Table nodes =
-                new CliFormat.Table(
-                        "NODE", "SITE", "ADDRESS", "ROLE", "EPOCH", ">LOG", "LAST CONTACT");
+        CliFormat.Table nodes = new CliFormat.Table("NODE", "SITE", "ADDRESS", "ROLE", "EPOCH", ">LOG", "LAST CONTACT");
         for (StatusView.Member m : members) {
             nodes.row(
                     m.node(),
@@ -92,25 +90,20 @@ public final class NodeCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast node list.")
         private String node = "";
 
-        private record Shown(
-                StatusView.Member node,
-                List<CertificateView> certificates,
-                List<StatusView.Need> needs) {}
+        private record Shown(StatusView.Member node, List<CertificateView> certificates, List<StatusView.Need> needs) {}
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             StatusView status = cluster.status();
-            Shown shown =
-                    new Shown(
-                            requireMember(status, node),
-                            cluster.read(api -> api.certificates()).stream()
-                                    .filter(c ->
-                                            NodeCredentialIssuer.revocationSubjects(node)
-                                                    .contains(c.identity()))
-                                    .toList(),
-                            status.needs().stream()
-                                    .filter(n -> n.subject().equals("node " + node))
-                                    .toList());
+            Shown shown = new Shown(
+                    requireMember(status, node),
+                    cluster.read(api -> api.certificates()).stream()
+                            .filter(c -> NodeCredentialIssuer.revocationSubjects(node)
+                                    .contains(c.identity()))
+                            .toList(),
+                    status.needs().stream()
+                            .filter(n -> n.subject().equals("node " + node))
+                            .toList());
             StringBuilder text = new StringBuilder();
             shown.needs().forEach(n -> text.append("! ").append(n.line()).append('\n'));
             text.append(toTable(List.of(shown.node()))).append('\n');
@@ -132,7 +125,8 @@ public final class NodeCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast status.")
         private String node = "";
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
@@ -156,8 +150,11 @@ public final class NodeCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast status.")
         private String node = "";
 
-        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
-        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+        @Mixin
+        private MemberCaOptions caOptions = new MemberCaOptions();
+
+        @Mixin
+        private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Option(
                 names = "--folder",
@@ -171,39 +168,31 @@ public final class NodeCommand {
             Path dir = cluster.context().clusterDir();
             if (!writeFolder) {
                 InvitationIssuer issuer = new InvitationIssuer(cluster, validity);
-                boolean neverRan =
-                        !member.reachable()
-                                && issuer.findUnused("node/" + node)
-                                        .filter(i ->
-                                                i.extraFields()
-                                                        .containsKey(Invitation.FIRST_START_KEY))
-                                        .isPresent();
-                Saved<JoinShellSnippet> invited =
-                        issuer.inviteNode(
-                                node,
-                                Site.ofWord(member.site()),
-                                Endpoint.parse(member.address()).host(),
-                                caOptions.open(cluster),
-                                caOptions.encryptedFiles(dir),
-                                neverRan);
+                boolean neverRan = !member.reachable()
+                        && issuer.findUnused("node/" + node)
+                                .filter(i -> i.extraFields().containsKey(Invitation.FIRST_START_KEY))
+                                .isPresent();
+                Saved<JoinShellSnippet> invited = issuer.inviteNode(
+                        node,
+                        Site.ofWord(member.site()),
+                        Endpoint.parse(member.address()).host(),
+                        caOptions.open(cluster),
+                        caOptions.encryptedFiles(dir),
+                        neverRan);
                 output.printSaved(invited, invited.result().text());
                 return ExitCode.DONE;
             }
-            Path file =
-                    ClusterFolderLayout.nodeFolder(caOptions.clusterDir(dir), node)
-                            .resolve("node.yml");
+            Path file = ClusterFolderLayout.nodeFolder(caOptions.clusterDir(dir), node)
+                    .resolve("node.yml");
             UnreadableFileExplainer.requireReadable(file);
             if (!Files.isRegularFile(file)) {
                 throw CliException.failed(
                         "There is no file " + file + ".",
                         "Name the folder created by init with --cluster-dir; it has the nodes' folders.");
             }
-            List<Path> written =
-                    new NodeCredentialIssuer(
-                                    caOptions.open(cluster),
-                                    RevokeSupport.fetchRevocations(cluster),
-                                    InstantSource.system())
-                            .reissue(file);
+            List<Path> written = new NodeCredentialIssuer(
+                            caOptions.open(cluster), RevokeSupport.fetchRevocations(cluster), InstantSource.system())
+                    .reissue(file);
             output.result(
                     written.stream().map(Path::toString).toList(),
                     "Node %s has new keys. Copy these folders to its machine, and start it again:\n  %s\n"

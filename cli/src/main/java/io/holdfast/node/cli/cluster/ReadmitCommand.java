@@ -38,11 +38,7 @@ import picocli.CommandLine.Option;
             "         holdfast readmit --config /srv/holdfast/nodes/d2/node.yml --lost d3"
         })
 public final class ReadmitCommand extends ApiCommand {
-    @Option(
-            names = "--config",
-            required = true,
-            paramLabel = "FILE",
-            description = "The node's node.yml.")
+    @Option(names = "--config", required = true, paramLabel = "FILE", description = "The node's node.yml.")
     private Path configFile = Path.of("");
 
     @Option(
@@ -60,37 +56,30 @@ public final class ReadmitCommand extends ApiCommand {
         Optional<String> damage = NodeReadmission.findDamage(config);
         if (damage.isEmpty()) {
             throw refusal(
-                    config,
-                    "its voting state is intact",
-                    "Start it: holdfast server --config " + configFile + ".");
+                    config, "its voting state is intact", "Start it: holdfast server --config " + configFile + ".");
         }
-        List<ClusterClient.NodeHealth> nodes = cluster.healthOfAll(cluster.context().nodes());
+        List<ClusterClient.NodeHealth> nodes =
+                cluster.healthOfAll(cluster.context().nodes());
         checkSitePeers(config, nodes);
-        ClusterClient.NodeHealth leader =
-                nodes.stream()
-                        .filter(ClusterClient.NodeHealth::writable)
-                        .findFirst()
-                        .orElseThrow(() ->
-                                refusal(
-                                        config,
-                                        "no node leads an active site",
-                                        "Make a site active first; see: holdfast status."));
+        ClusterClient.NodeHealth leader = nodes.stream()
+                .filter(ClusterClient.NodeHealth::writable)
+                .findFirst()
+                .orElseThrow(() -> refusal(
+                        config, "no node leads an active site", "Make a site active first; see: holdfast status."));
         StatusView status = leader.api().status();
-        Epoch promise =
-                nodes.stream()
-                        .map(ClusterClient.NodeHealth::health)
-                        .filter(Objects::nonNull)
-                        .map(HealthView::epoch)
-                        .map(Epoch::parse)
-                        .max(Epoch::compareTo)
-                        .orElseThrow();
-        NodeReadmission.Done done =
-                NodeReadmission.readmit(
-                        config,
-                        Epoch.parse(status.epoch()),
-                        status.lineage(),
-                        promise,
-                        InstantSource.system().millis());
+        Epoch promise = nodes.stream()
+                .map(ClusterClient.NodeHealth::health)
+                .filter(Objects::nonNull)
+                .map(HealthView::epoch)
+                .map(Epoch::parse)
+                .max(Epoch::compareTo)
+                .orElseThrow();
+        NodeReadmission.Done done = NodeReadmission.readmit(
+                config,
+                Epoch.parse(status.epoch()),
+                status.lineage(),
+                promise,
+                InstantSource.system().millis());
         Map<String, Object> result = new LinkedHashMap<>();
         result.put("node", config.node());
         result.put("promise", done.promise().toString());
@@ -100,16 +89,13 @@ public final class ReadmitCommand extends ApiCommand {
         String joinsHow = done.newMember() ? "as a new member" : "with the log it has";
         String setAsidePaths =
                 String.join(", ", done.setAside().stream().map(Path::toString).toList());
-        String lostNodesHint =
-                lostNodes.isEmpty()
-                        ? ""
-                        : "Then readmit %s before it is started.\n"
-                                .formatted(String.join(", ", lostNodes));
+        String lostNodesHint = lostNodes.isEmpty()
+                ? ""
+                : "Then readmit %s before it is started.\n".formatted(String.join(", ", lostNodes));
         output.result(
                 result,
                 "Node %s is readmitted and joins %s.\nSet aside: %s\nNow start it: holdfast server --config %s\n%s"
-                        .formatted(
-                                config.node(), joinsHow, setAsidePaths, configFile, lostNodesHint));
+                        .formatted(config.node(), joinsHow, setAsidePaths, configFile, lostNodesHint));
         return ExitCode.DONE;
     }
 
@@ -138,8 +124,7 @@ public final class ReadmitCommand extends ApiCommand {
                             config,
                             "node %s of its site does not answer, and may have counted the lost vote in a failover"
                                     .formatted(id),
-                            "Start node %s first; or, if its disk is lost, too, add --lost %s."
-                                    .formatted(id, id));
+                            "Start node %s first; or, if its disk is lost, too, add --lost %s.".formatted(id, id));
                 }
             }
         }
@@ -152,7 +137,6 @@ public final class ReadmitCommand extends ApiCommand {
     }
 
     private static CliException refusal(NodeConfig config, String why, String next) {
-        return CliException.refused(
-                "Node " + config.node() + " is not readmitted: " + why + ".", next);
+        return CliException.refused("Node " + config.node() + " is not readmitted: " + why + ".", next);
     }
 }

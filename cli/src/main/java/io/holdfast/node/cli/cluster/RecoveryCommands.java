@@ -63,7 +63,8 @@ public final class RecoveryCommands {
 
     /** Base class that loads the {@link RecoveryRunner} and prints its report. */
     abstract static class Offline implements Callable<Integer> {
-        @Mixin private JsonOption json = new JsonOption();
+        @Mixin
+        private JsonOption json = new JsonOption();
 
         @Override
         public final Integer call() throws Exception {
@@ -71,17 +72,13 @@ public final class RecoveryCommands {
             RecoveryReport report;
             try (CommandOutput.Progress progress = output.progress()) {
                 report = new RecoveryReport(progress::show);
-                run(
-                        ServiceLoader.load(RecoveryRunner.class).findFirst().orElseThrow(),
-                        report,
-                        output);
+                run(ServiceLoader.load(RecoveryRunner.class).findFirst().orElseThrow(), report, output);
             }
             report.print(output);
             return report.isClean() ? ExitCode.DONE : exitCodeOnProblems();
         }
 
-        abstract void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
-                throws Exception;
+        abstract void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output) throws Exception;
 
         int exitCodeOnProblems() {
             return ExitCode.INCOMPLETE;
@@ -125,11 +122,9 @@ public final class RecoveryCommands {
             return unlock(text, from, passphraseFile);
         }
 
-        static UnlockedMbr unlock(String text, Path from, @Nullable Path passphraseFile)
-                throws IOException {
+        static UnlockedMbr unlock(String text, Path from, @Nullable Path passphraseFile) throws IOException {
             try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
-                return UnlockedMbr.open(
-                        text, from, passphrase.chars(), InstantSource.system(), new SecureRandom());
+                return UnlockedMbr.open(text, from, passphrase.chars(), InstantSource.system(), new SecureRandom());
             } catch (WrongPassphrase e) {
                 throw CliException.failed(
                         "The passphrase does not open the keys in " + from + "; nothing was done.",
@@ -141,10 +136,8 @@ public final class RecoveryCommands {
             StringJoiner why = new StringJoiner(" ").add("The store " + store + " carries no MBR.");
             return StoreKeysFile.read(store, why::add)
                     .map(StoreKeysFile::mbr)
-                    .orElseThrow(() ->
-                            CliException.usage(
-                                    why.toString(),
-                                    "Add --mbr FILE, a copy of any node's mbr.json."));
+                    .orElseThrow(
+                            () -> CliException.usage(why.toString(), "Add --mbr FILE, a copy of any node's mbr.json."));
         }
     }
 
@@ -164,7 +157,8 @@ public final class RecoveryCommands {
                 "         holdfast recover --mbr /mnt/usb/mbr.json --node l1 --host backup7.acme.example"
             })
     public static final class Recover extends Offline {
-        @Mixin private MbrOptions mbrOptions = new MbrOptions();
+        @Mixin
+        private MbrOptions mbrOptions = new MbrOptions();
 
         @Option(
                 names = "--dir",
@@ -176,9 +170,8 @@ public final class RecoveryCommands {
         @Option(
                 names = "--store",
                 paramLabel = "DIR",
-                description =
-                        "A store that has survived, of either site; it becomes this node's."
-                                + " Default: nodes/ID/data/store, if one is there.")
+                description = "A store that has survived, of either site; it becomes this node's."
+                        + " Default: nodes/ID/data/store, if one is there.")
         private @Nullable Path store;
 
         @Option(
@@ -190,8 +183,7 @@ public final class RecoveryCommands {
         @Option(
                 names = "--host",
                 paramLabel = "HOST",
-                description =
-                        "This machine's name or address, if it is not the lost node's: the node moves here.")
+                description = "This machine's name or address, if it is not the lost node's: the node moves here.")
         private @Nullable String host;
 
         @Option(
@@ -204,8 +196,7 @@ public final class RecoveryCommands {
         @Option(
                 names = "--lost",
                 paramLabel = "NODE",
-                description =
-                        "Another node of this site that is permanently lost; may be repeated.")
+                description = "Another node of this site that is permanently lost; may be repeated.")
         private Set<String> lostNodes = new TreeSet<>();
 
         @Option(
@@ -215,21 +206,20 @@ public final class RecoveryCommands {
                         "Continue above this epoch (failover counter). Needed if the store is a copy from before an earlier recovery.")
         private @Nullable String aboveEpoch;
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
-                throws Exception {
-            RecoveryRunner.Request request =
-                    new RecoveryRunner.Request(
-                            folder.toAbsolutePath().normalize(),
-                            Optional.ofNullable(store),
-                            Optional.ofNullable(node),
-                            operator,
-                            confirmation.reason(),
-                            lostNodes,
-                            Optional.ofNullable(aboveEpoch).map(Epoch::parse),
-                            Optional.ofNullable(host).map(RecoveryCommands::requireLocalHost));
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output) throws Exception {
+            RecoveryRunner.Request request = new RecoveryRunner.Request(
+                    folder.toAbsolutePath().normalize(),
+                    Optional.ofNullable(store),
+                    Optional.ofNullable(node),
+                    operator,
+                    confirmation.reason(),
+                    lostNodes,
+                    Optional.ofNullable(aboveEpoch).map(Epoch::parse),
+                    Optional.ofNullable(host).map(RecoveryCommands::requireLocalHost));
             try (UnlockedMbr mbr = mbrOptions.open(store)) {
                 runner.recover(
                         mbr,
@@ -270,10 +260,7 @@ public final class RecoveryCommands {
                 description = "The folder that has nodes/ID. Default: ${DEFAULT-VALUE}.")
         private Path folder = Path.of("");
 
-        @Option(
-                names = "--config",
-                paramLabel = "FILE",
-                description = "The node's node.yml, if it is not below --dir.")
+        @Option(names = "--config", paramLabel = "FILE", description = "The node's node.yml, if it is not below --dir.")
         private @Nullable Path configFile;
 
         @Option(
@@ -283,13 +270,11 @@ public final class RecoveryCommands {
         private @Nullable Path passphraseFile;
 
         @Override
-        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
-                throws Exception {
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output) throws Exception {
             String to = requireLocalHost(host);
-            Path yaml =
-                    configFile != null
-                            ? configFile
-                            : ClusterFolderLayout.nodeFolder(folder, node).resolve("node.yml");
+            Path yaml = configFile != null
+                    ? configFile
+                    : ClusterFolderLayout.nodeFolder(folder, node).resolve("node.yml");
             UnreadableFileExplainer.requireReadable(yaml);
             NodeConfig config = Files.isRegularFile(yaml) ? NodeConfig.load(yaml) : null;
             if (config == null || !config.node().equals(node)) {
@@ -319,7 +304,8 @@ public final class RecoveryCommands {
                 "Example: holdfast verify-mbr --mbr /mnt/usb/mbr.json --store /srv/holdfast/nodes/l1/data/store"
             })
     public static final class VerifyMbr extends Offline {
-        @Mixin private MbrOptions mbrOptions = new MbrOptions();
+        @Mixin
+        private MbrOptions mbrOptions = new MbrOptions();
 
         @Option(names = "--store", paramLabel = "DIR", description = "A store; it may be in use.")
         private @Nullable Path store;
@@ -328,13 +314,11 @@ public final class RecoveryCommands {
                 names = "--pieces",
                 paramLabel = "N",
                 defaultValue = "1",
-                description =
-                        "How many of its newest backups are read in full. Default: ${DEFAULT-VALUE}.")
+                description = "How many of its newest backups are read in full. Default: ${DEFAULT-VALUE}.")
         private int sampleCount;
 
         @Override
-        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
-                throws Exception {
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output) throws Exception {
             if (sampleCount < 0) {
                 throw CliException.usage("--pieces is " + sampleCount + ".", "Give 0 or more.");
             }
@@ -356,10 +340,7 @@ public final class RecoveryCommands {
                 "Run it on the node's machine, with the node stopped. It needs no passphrase,"
                         + " and may be repeated. Exit code 6: some backups are incomplete; they are listed."
             },
-            footer = {
-                "",
-                "Example: holdfast catalog rebuild --config /srv/holdfast/nodes/l1/node.yml"
-            })
+            footer = {"", "Example: holdfast catalog rebuild --config /srv/holdfast/nodes/l1/node.yml"})
     public static final class Rebuild extends Offline {
         @Option(
                 names = "--config",
@@ -374,14 +355,11 @@ public final class RecoveryCommands {
                 description = "A store of the same site; it is only read. Default: the node's own.")
         private @Nullable Path store;
 
-        @Option(
-                names = "--anew",
-                description = "Set the SQLite database aside first: for one that is damaged.")
+        @Option(names = "--anew", description = "Set the SQLite database aside first: for one that is damaged.")
         private boolean recreate;
 
         @Override
-        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
-                throws Exception {
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output) throws Exception {
             NodeConfig node = NodeConfig.load(configFile);
             Path folder = store == null ? new NodeStoreBinding(node).storeFolder() : store;
             LegacyStoreDetector.requireNotLegacy(folder);
@@ -430,15 +408,10 @@ public final class RecoveryCommands {
         private @Nullable Path passwordFile;
 
         @Override
-        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
-                throws Exception {
-            Optional<NodeConfig.MariaDb> mariaDb =
-                    Optional.ofNullable(passwordFile)
-                            .map(password ->
-                                    new NodeConfig.MariaDb(
-                                            targetDatabase,
-                                            user,
-                                            password.toAbsolutePath().normalize()));
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output) throws Exception {
+            Optional<NodeConfig.MariaDb> mariaDb = Optional.ofNullable(passwordFile)
+                    .map(password -> new NodeConfig.MariaDb(
+                            targetDatabase, user, password.toAbsolutePath().normalize()));
             if (mariaDb.isPresent()
                     ? !targetDatabase.startsWith("jdbc:mariadb://")
                     : !targetDatabase.equals("sqlite")) {

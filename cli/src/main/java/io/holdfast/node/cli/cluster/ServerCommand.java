@@ -64,21 +64,16 @@ public final class ServerCommand implements Callable<Integer> {
         }
         if (yml != null && !Files.isRegularFile(yml)) {
             throw CliException.usage(
-                    "There is no configuration " + yml + ".",
-                    "Name the node.yml of the node: DIR/nodes/ID/node.yml.");
+                    "There is no configuration " + yml + ".", "Name the node.yml of the node: DIR/nodes/ID/node.yml.");
         }
         Path mbrFile = mbr;
-        NodeConfig complete =
-                mbrFile != null
-                        ? new MbrNodeBootstrap().load(mbrFile, Optional.ofNullable(yml))
-                        : NodeConfig.load(java.util.Objects.requireNonNull(yml));
-        ServerRunner runner =
-                ServiceLoader.load(ServerRunner.class)
-                        .findFirst()
-                        .orElseThrow(() ->
-                                CliException.failed(
-                                        "This build of holdfast has no server in it.",
-                                        "Use the distribution folder of cluster-node."));
+        NodeConfig complete = mbrFile != null
+                ? new MbrNodeBootstrap().load(mbrFile, Optional.ofNullable(yml))
+                : NodeConfig.load(java.util.Objects.requireNonNull(yml));
+        ServerRunner runner = ServiceLoader.load(ServerRunner.class)
+                .findFirst()
+                .orElseThrow(() -> CliException.failed(
+                        "This build of holdfast has no server in it.", "Use the distribution folder of cluster-node."));
         if (lostStore != null) {
             new NodeStoreBinding(complete).unbindLost(lostStore);
         }

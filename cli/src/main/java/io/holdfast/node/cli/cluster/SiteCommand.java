@@ -87,12 +87,13 @@ public final class SiteCommand {
                         "Name or address by which all machines reach it. For dr as many as site local has; the first serves catalog and storage.")
         private List<String> hosts = List.of();
 
-        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
-        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+        @Mixin
+        private MemberCaOptions caOptions = new MemberCaOptions();
 
-        @Option(
-                names = "--folder",
-                description = "Write the nodes' folders here instead, to be copied there.")
+        @Mixin
+        private InviteExpiryOption validity = new InviteExpiryOption();
+
+        @Option(names = "--folder", description = "Write the nodes' folders here instead, to be copied there.")
         private boolean writeFolders;
 
         private record Added(@JsonUnwrapped SitesView sites, List<JoinShellSnippet> join) {}
@@ -102,32 +103,28 @@ public final class SiteCommand {
          *
          * @return the node's {@code node.yml}
          */
-        static Path writeNodeFolder(
-                Path dir, String node, JoinShellSnippet line, CommandOutput output)
+        static Path writeNodeFolder(Path dir, String node, JoinShellSnippet line, CommandOutput output)
                 throws IOException, ConfigException {
             Path home = ClusterFolderLayout.nodeFolder(dir, node);
             if (Files.exists(home)) {
-                Files.move(
-                        home, home.resolveSibling(node + ".before-" + System.currentTimeMillis()));
+                Files.move(home, home.resolveSibling(node + ".before-" + System.currentTimeMillis()));
             }
             JoinClient client = new JoinClient(JoinToken.parse(line.token()), dir, output::note);
-            Path config =
-                    new InvitedMemberFolderCreator(
-                                    client.claim(), InstantSource.system(), new SecureRandom())
-                            .writeNodeFolder(dir);
+            Path config = new InvitedMemberFolderCreator(client.claim(), InstantSource.system(), new SecureRandom())
+                    .writeNodeFolder(dir);
             client.confirm().ifPresent(output::note);
             return config;
         }
 
         @Override
-        public int run(ClusterClient cluster, CommandOutput output)
-                throws IOException, ConfigException {
+        public int run(ClusterClient cluster, CommandOutput output) throws IOException, ConfigException {
             Site added = Site.ofWord(site);
             InitCommand.requireNoPorts("--host", hosts, "");
             if (hosts.isEmpty()) {
                 throw CliException.usage("--host names no host.", "See: holdfast site add --help");
             }
-            List<String> names = hosts.stream().map(h -> Endpoint.ofHost(h).host()).toList();
+            List<String> names =
+                    hosts.stream().map(h -> Endpoint.ofHost(h).host()).toList();
             Path dir = caOptions.clusterDir(cluster.context().clusterDir());
             for (String host : names) {
                 if (new InetSocketAddress(host, 0).isUnresolved()) {
@@ -139,31 +136,23 @@ public final class SiteCommand {
             CertificateAuthority issuer = caOptions.open(cluster);
             EscrowedFiles sealed = caOptions.encryptedFiles(dir);
             InvitationIssuer invitations = new InvitationIssuer(cluster, validity);
-            Saved<Mbr> saved =
-                    applyChange(cluster, new SiteApi.SiteChange(added.word(), names, null, null));
+            Saved<Mbr> saved = applyChange(cluster, new SiteApi.SiteChange(added.word(), names, null, null));
             StringBuilder text = new StringBuilder("Site " + added.word() + " is added. ");
-            text.append(
-                    writeFolders ? "Copy each folder to its machine, and start it there:\n" : "");
+            text.append(writeFolders ? "Copy each folder to its machine, and start it there:\n" : "");
             List<JoinShellSnippet> lines = new ArrayList<>();
             for (NodeAddress node : saved.result().nodes(added)) {
-                JoinShellSnippet line =
-                        invitations
-                                .inviteNode(node.id(), added, node.host(), issuer, sealed, true)
-                                .result();
+                JoinShellSnippet line = invitations
+                        .inviteNode(node.id(), added, node.host(), issuer, sealed, true)
+                        .result();
                 if (writeFolders) {
-                    text.append(
-                            "  holdfast server --config "
-                                    + writeNodeFolder(dir, node.id(), line, output)
-                                    + "\n");
+                    text.append("  holdfast server --config " + writeNodeFolder(dir, node.id(), line, output) + "\n");
                 } else {
                     lines.add(line);
                     text.append(line.text());
                 }
             }
-            text.append(
-                    "The MBR has changed: put a new copy of a node's mbr.json into the safe.\n");
-            output.printSaved(
-                    saved.with(new Added(SitesView.of(saved.result()), lines)), text.toString());
+            text.append("The MBR has changed: put a new copy of a node's mbr.json into the safe.\n");
+            output.printSaved(saved.with(new Added(SitesView.of(saved.result()), lines)), text.toString());
             return ExitCode.DONE;
         }
     }
@@ -174,15 +163,13 @@ public final class SiteCommand {
                 "Remove the witness, or then the DR site, while backups continue. Its nodes are revoked; nothing on their disks is deleted.",
                 "A witness need not answer. A DR site that is lost must be abandoned first: holdfast site abandon dr."
             },
-            footer = {
-                "",
-                "Example: holdfast site remove witness --reason 'moves to another place'"
-            })
+            footer = {"", "Example: holdfast site remove witness --reason 'moves to another place'"})
     static final class Remove extends ApiCommand {
         @Parameters(index = "0", paramLabel = "SITE", description = "witness or dr.")
         private String site = "";
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
@@ -195,35 +182,29 @@ public final class SiteCommand {
                                 : "Without site dr every backup is UNPROTECTED; if it is lost, so are the backups that only it kept.",
                         output);
             }
-            List<String> listed =
-                    cluster.status().members().stream()
-                            .filter(member -> member.site().equals(removed.word()))
-                            .map(StatusView.Member::node)
-                            .toList();
-            Saved<Mbr> saved =
-                    applyChange(
-                            cluster, new SiteApi.SiteChange(removed.word(), List.of(), null, null));
+            List<String> listed = cluster.status().members().stream()
+                    .filter(member -> member.site().equals(removed.word()))
+                    .map(StatusView.Member::node)
+                    .toList();
+            Saved<Mbr> saved = applyChange(cluster, new SiteApi.SiteChange(removed.word(), List.of(), null, null));
             // Derive the node ids too, since after an interrupted run the MBR no longer lists them.
-            int count = removed == Site.WITNESS ? 1 : saved.result().nodes(Site.LOCAL).size();
-            List<String> nodes =
-                    Stream.concat(
-                                    IntStream.rangeClosed(1, count)
-                                            .mapToObj(n -> ClusterPlan.nodeId(removed, n)),
-                                    listed.stream())
-                            .distinct()
-                            .toList();
+            int count = removed == Site.WITNESS
+                    ? 1
+                    : saved.result().nodes(Site.LOCAL).size();
+            List<String> nodes = Stream.concat(
+                            IntStream.rangeClosed(1, count).mapToObj(n -> ClusterPlan.nodeId(removed, n)),
+                            listed.stream())
+                    .distinct()
+                    .toList();
             RevokeSupport.revoke(
                     cluster,
                     nodes.stream()
                             .flatMap(n -> NodeCredentialIssuer.revocationSubjects(n).stream())
                             .toList(),
                     "site removed: " + confirmation.reason());
-            StringBuilder text =
-                    new StringBuilder(
-                            "Site %s is removed, and its certificates are revoked. Stop it there:\n"
-                                    .formatted(removed.word()));
-            nodes.forEach(
-                    n -> text.append("  systemctl disable --now holdfast-server@" + n + "\n"));
+            StringBuilder text = new StringBuilder(
+                    "Site %s is removed, and its certificates are revoked. Stop it there:\n".formatted(removed.word()));
+            nodes.forEach(n -> text.append("  systemctl disable --now holdfast-server@" + n + "\n"));
             output.printSaved(saved.with(SitesView.of(saved.result())), text.toString());
             return ExitCode.DONE;
         }
@@ -242,19 +223,17 @@ public final class SiteCommand {
         @Parameters(index = "0", paramLabel = "SITE", description = "local or dr.")
         private String site = "";
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             Site lost = Site.ofWord(site);
             confirmation.require(
                     cluster,
-                    "Data that only site %s may still reference will no longer be kept."
-                            .formatted(lost.word()),
+                    "Data that only site %s may still reference will no longer be kept.".formatted(lost.word()),
                     output);
-            var request =
-                    new Requests.Abandon(
-                            lost.word(), cluster.context().operator(), confirmation.reason());
+            var request = new Requests.Abandon(lost.word(), cluster.context().operator(), confirmation.reason());
             Saved<GcView> saved = cluster.write(api -> api.abandonSite(request));
             output.printSaved(saved, GcCommand.format(saved.result()));
             return ExitCode.DONE;

@@ -62,21 +62,20 @@ final class StorageNodeCommands {
         @Option(names = "--site", paramLabel = "local|dr", description = "Default: local.")
         private String site = Site.LOCAL.word();
 
-        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
-        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+        @Mixin
+        private MemberCaOptions caOptions = new MemberCaOptions();
 
-        @Option(
-                names = "--folder",
-                description = "Write the node's folder here instead, to be copied there.")
+        @Mixin
+        private InviteExpiryOption validity = new InviteExpiryOption();
+
+        @Option(names = "--folder", description = "Write the node's folder here instead, to be copied there.")
         private boolean writeFolder;
 
         @Override
-        public int run(ClusterClient cluster, CommandOutput output)
-                throws IOException, ConfigException {
+        public int run(ClusterClient cluster, CommandOutput output) throws IOException, ConfigException {
             if (!role.equals(NodeConfig.STORAGE_ROLE)) {
                 throw CliException.usage(
-                        "A node of role %s cannot be added: these nodes form a site's quorum."
-                                .formatted(role),
+                        "A node of role %s cannot be added: these nodes form a site's quorum.".formatted(role),
                         "Use --role storage; or see: holdfast site add --help");
             }
             Site at = Site.ofWord(site);
@@ -87,19 +86,16 @@ final class StorageNodeCommands {
             EscrowedFiles sealed = caOptions.encryptedFiles(dir);
             InvitationIssuer invitations = new InvitationIssuer(cluster, validity);
             Saved<?> saved =
-                    SiteCommand.applyChange(
-                            cluster, new SiteApi.SiteChange(at.word(), List.of(name), node, null));
+                    SiteCommand.applyChange(cluster, new SiteApi.SiteChange(at.word(), List.of(name), node, null));
             JoinShellSnippet line =
                     invitations.inviteNode(node, at, name, issuer, sealed, true).result();
-            String startStep =
-                    writeFolder
-                            ? "Copy its folder to its machine, and start it there:\n  holdfast server --config "
-                                    + SiteCommand.Add.writeNodeFolder(dir, node, line, output)
-                                    + "\n"
-                            : line.text();
+            String startStep = writeFolder
+                    ? "Copy its folder to its machine, and start it there:\n  holdfast server --config "
+                            + SiteCommand.Add.writeNodeFolder(dir, node, line, output)
+                            + "\n"
+                    : line.text();
             output.printSaved(
-                    saved.with(
-                            new Changed(node, at.word(), writeFolder ? List.of() : List.of(line))),
+                    saved.with(new Changed(node, at.word(), writeFolder ? List.of() : List.of(line))),
                     "Storage node %s is added to site %s. %sThen name it among the storages of a device; see: holdfast device set --help\n"
                                     .formatted(node, at.word(), startStep)
                             + "The MBR has changed: put a new copy of a node's mbr.json into the safe.\n");
@@ -118,19 +114,17 @@ final class StorageNodeCommands {
         @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast node list.")
         private String node = "";
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             StatusView.Member member = NodeCommand.requireMember(cluster.status(), node);
             confirmation.require(cluster, "Node " + node + " is refused from then on.", output);
             Saved<?> saved =
-                    SiteCommand.applyChange(
-                            cluster, new SiteApi.SiteChange(member.site(), List.of(), node, null));
+                    SiteCommand.applyChange(cluster, new SiteApi.SiteChange(member.site(), List.of(), node, null));
             RevokeSupport.revoke(
-                    cluster,
-                    NodeCredentialIssuer.revocationSubjects(node),
-                    "node removed: " + confirmation.reason());
+                    cluster, NodeCredentialIssuer.revocationSubjects(node), "node removed: " + confirmation.reason());
             output.printSaved(
                     saved.with(new Changed(node, member.site(), List.of())),
                     "Node %s is removed, and its certificates are revoked. Stop it there:\n  systemctl disable --now holdfast-server@%s\n"

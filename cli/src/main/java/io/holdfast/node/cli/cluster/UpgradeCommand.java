@@ -40,14 +40,13 @@ public final class UpgradeCommand extends ApiCommand {
                     "Which one is next: holdfast upgrade --check");
         }
         StatusView status = cluster.status();
-        UpgradePlan plan =
-                UpgradePlan.of(
-                        Release.CURRENT,
-                        Release.OLDEST_PEER,
-                        status.members(),
-                        status.activeSite(),
-                        status.replication(),
-                        status.openJobs() - countWalJobs(cluster, status));
+        UpgradePlan plan = UpgradePlan.of(
+                Release.CURRENT,
+                Release.OLDEST_PEER,
+                status.members(),
+                status.activeSite(),
+                status.replication(),
+                status.openJobs() - countWalJobs(cluster, status));
         output.result(plan, format(plan));
         return plan.obstacles().isEmpty() ? ExitCode.DONE : ExitCode.REFUSED;
     }
@@ -57,20 +56,14 @@ public final class UpgradeCommand extends ApiCommand {
         var open = new Requests.JobFilter(null, JobView.State.OPEN, status.openJobs());
         return status.openJobs() == 0
                 ? 0
-                : (int)
-                        cluster.read(api -> api.jobs(open)).stream()
-                                .filter(job -> WalSource.LEVEL.equals(job.level()))
-                                .count();
+                : (int) cluster.read(api -> api.jobs(open)).stream()
+                        .filter(job -> WalSource.LEVEL.equals(job.level()))
+                        .count();
     }
 
     private static String format(UpgradePlan plan) {
         CliFormat.Table table = new CliFormat.Table("NODE", "SITE", "RUNS");
-        plan.nodes()
-                .forEach(n ->
-                        table.row(
-                                n.node(),
-                                n.site(),
-                                Objects.requireNonNullElse(n.version(), "unknown")));
+        plan.nodes().forEach(n -> table.row(n.node(), n.site(), Objects.requireNonNullElse(n.version(), "unknown")));
         if (!plan.obstacles().isEmpty()) {
             return table + "\nNot now:\n! " + String.join("\n! ", plan.obstacles()) + "\n";
         }

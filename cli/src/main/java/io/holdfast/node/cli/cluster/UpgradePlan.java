@@ -17,7 +17,11 @@ import org.jspecify.annotations.Nullable;
  * @param obstacles the reasons not to stop any node now
  * @param next the node to upgrade next; null if all are done, or there is an obstacle
  */
-record UpgradePlan(String target, List<Node> nodes, List<String> obstacles, @Nullable String next) {
+record UpgradePlan(
+        String target,
+        List<Node> nodes,
+        List<String> obstacles,
+        @Nullable String next) {
     /** The only release whose status reports no version. */
     private static final Release UNVERSIONED_RELEASE = new Release(0, 1, 0);
 
@@ -35,31 +39,24 @@ record UpgradePlan(String target, List<Node> nodes, List<String> obstacles, @Nul
      * @param replication the replication state from the cluster status
      */
     static UpgradePlan of(
-            Release target,
-            Release oldest,
-            List<Member> members,
-            String activeSite,
-            String replication,
-            int openJobs) {
+            Release target, Release oldest, List<Member> members, String activeSite, String replication, int openJobs) {
         List<Node> nodes = new ArrayList<>();
         List<String> obstacles = new ArrayList<>();
-        Comparator<Member> order =
-                Comparator.comparing((Member m) -> m.site().equals(activeSite))
-                        .thenComparing(m -> m.site().equals(Site.WITNESS.word()))
-                        .thenComparing(Member::leader)
-                        .thenComparing(Member::node);
+        Comparator<Member> order = Comparator.comparing((Member m) -> m.site().equals(activeSite))
+                .thenComparing(m -> m.site().equals(Site.WITNESS.word()))
+                .thenComparing(Member::leader)
+                .thenComparing(Member::node);
         for (Member member : members.stream().sorted(order).toList()) {
             Optional<Release> runs = runningRelease(member);
-            nodes.add(
-                    new Node(
-                            member.node(),
-                            member.site(),
-                            runs.map(Release::toString).orElse(null),
-                            runs.equals(Optional.of(target))));
-            findObstacle(member, target, oldest)
-                    .ifPresent(why -> obstacles.add("Node " + member.node() + " " + why));
+            nodes.add(new Node(
+                    member.node(),
+                    member.site(),
+                    runs.map(Release::toString).orElse(null),
+                    runs.equals(Optional.of(target))));
+            findObstacle(member, target, oldest).ifPresent(why -> obstacles.add("Node " + member.node() + " " + why));
         }
-        Optional<String> next = nodes.stream().filter(n -> !n.done()).map(Node::node).findFirst();
+        Optional<String> next =
+                nodes.stream().filter(n -> !n.done()).map(Node::node).findFirst();
         if (next.isPresent()) {
             if (members.stream().noneMatch(Member::leader)) {
                 obstacles.add("There is no leader. Wait for one: holdfast status");
@@ -82,9 +79,7 @@ record UpgradePlan(String target, List<Node> nodes, List<String> obstacles, @Nul
         if (!member.reachable()) {
             return Optional.empty();
         }
-        return member.version() == null
-                ? Optional.of(UNVERSIONED_RELEASE)
-                : Release.parse(member.version());
+        return member.version() == null ? Optional.of(UNVERSIONED_RELEASE) : Release.parse(member.version());
     }
 
     private static Optional<String> findObstacle(Member member, Release target, Release oldest) {
@@ -93,8 +88,7 @@ record UpgradePlan(String target, List<Node> nodes, List<String> obstacles, @Nul
         }
         Release runs = runningRelease(member).orElse(null);
         if (runs == null) {
-            return Optional.of(
-                    "runs a version that this program cannot read. Run the check with that version.");
+            return Optional.of("runs a version that this program cannot read. Run the check with that version.");
         }
         if (runs.compareTo(target) > 0) {
             return Optional.of("runs the newer " + runs + ". Run the check with that version.");

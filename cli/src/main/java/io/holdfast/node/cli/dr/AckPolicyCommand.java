@@ -23,10 +23,7 @@ import picocli.CommandLine.Parameters;
             "Applies to the whole cluster. Commands that handle a site loss are never refused;"
                     + " after a failover, protection is suspended until both sites are in sync again."
         },
-        footer = {
-            "",
-            "Example: holdfast ack-policy",
-            "         holdfast ack-policy protection --reason 'audit season'"
+        footer = {"", "Example: holdfast ack-policy", "         holdfast ack-policy protection --reason 'audit season'"
         })
 public final class AckPolicyCommand extends ApiCommand {
     enum Policy {
@@ -34,11 +31,7 @@ public final class AckPolicyCommand extends ApiCommand {
         protection
     }
 
-    @Parameters(
-            index = "0",
-            arity = "0..1",
-            paramLabel = "availability|protection",
-            description = "The new policy.")
+    @Parameters(index = "0", arity = "0..1", paramLabel = "availability|protection", description = "The new policy.")
     private @Nullable Policy policy;
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
@@ -61,12 +54,10 @@ public final class AckPolicyCommand extends ApiCommand {
 
     /** Returns a line like {@code Ack policy availability; UNPROTECTED: RPO at risk since ...}. */
     public static String formatAckPolicy(StatusView status) {
-        String suspendedNote =
-                status.ackPolicyBinds() ? "" : " (suspended: the other site is lost)";
-        String levelText =
-                status.level() == null
-                        ? "level unknown here: ask the leader of site " + status.activeSite()
-                        : status.level() + CliFormat.rpoRiskSuffix(status.rpoAtRisk());
+        String suspendedNote = status.ackPolicyBinds() ? "" : " (suspended: the other site is lost)";
+        String levelText = status.level() == null
+                ? "level unknown here: ask the leader of site " + status.activeSite()
+                : status.level() + CliFormat.rpoRiskSuffix(status.rpoAtRisk());
         return "Ack policy %s%s; %s\n".formatted(status.ackPolicy(), suspendedNote, levelText);
     }
 }

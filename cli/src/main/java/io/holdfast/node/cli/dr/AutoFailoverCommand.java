@@ -52,9 +52,8 @@ public final class AutoFailoverCommand extends ApiCommand {
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
-        var request =
-                new Requests.AutoFailover(
-                        position == Position.on, condition, cluster.context().operator(), reason);
+        var request = new Requests.AutoFailover(
+                position == Position.on, condition, cluster.context().operator(), reason);
         Saved<StatusView> saved = cluster.write(api -> api.autoFailover(request));
         output.printSaved(saved, "Automatic failover is " + describeSetting(saved.result()));
         return ExitCode.DONE;

@@ -59,9 +59,11 @@ public final class FailoverCommand extends ApiCommand {
     @Option(names = "--trusted", description = "With --plan. " + PlanCommand.TRUSTED_HELP)
     private boolean trusted;
 
-    @Mixin private UndoOption undo = new UndoOption();
+    @Mixin
+    private UndoOption undo = new UndoOption();
 
-    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+    @Mixin
+    private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Option(
             names = "--site",
@@ -73,8 +75,7 @@ public final class FailoverCommand extends ApiCommand {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description =
-                    "On a node, without any operator's context: its node.yml. Needs the passphrase.")
+            description = "On a node, without any operator's context: its node.yml. Needs the passphrase.")
     private @Nullable Path config;
 
     @Option(
@@ -86,8 +87,7 @@ public final class FailoverCommand extends ApiCommand {
     @Option(
             names = "--host",
             paramLabel = "HOST",
-            description =
-                    "A node of that site, where the context is older than the site and does not list it.")
+            description = "A node of that site, where the context is older than the site and does not list it.")
     private @Nullable String host;
 
     /** The JSON result with {@code --plan}. */
@@ -109,12 +109,11 @@ public final class FailoverCommand extends ApiCommand {
         if (host != null) {
             Endpoint given = Endpoint.parse(host);
             Endpoint rest = Endpoint.of(given.host(), given.port().orElse(ClusterPlan.REST_PORT));
-            Optional.ofNullable(
-                            cluster.rankByHealth(List.of(new OperatorContext.Node(host, to, rest)))
-                                    .getFirst()
-                                    .api()
-                                    .health()
-                                    .sites())
+            Optional.ofNullable(cluster.rankByHealth(List.of(new OperatorContext.Node(host, to, rest)))
+                            .getFirst()
+                            .api()
+                            .health()
+                            .sites())
                     .ifPresent(cluster::updateSites);
         }
         List<ClusterClient.NodeHealth> nodes = cluster.failoverCandidates(to);
@@ -129,9 +128,8 @@ public final class FailoverCommand extends ApiCommand {
                     "See the plans with: holdfast plan list");
         }
         PreflightView preflight = node.api().failoverPreflight();
-        boolean refused =
-                preflight.verdict() == PreflightView.Verdict.REFUSED
-                        || preflight.verdict() == PreflightView.Verdict.NEEDS_FORCE && !force;
+        boolean refused = preflight.verdict() == PreflightView.Verdict.REFUSED
+                || preflight.verdict() == PreflightView.Verdict.NEEDS_FORCE && !force;
         if (dryRun) {
             output.result(preflight, FailoverPrinter.format(preflight));
             return refused ? ExitCode.REFUSED : ExitCode.DONE;
@@ -139,15 +137,11 @@ public final class FailoverCommand extends ApiCommand {
         // Print the full pre-flight only if the user has a decision to make, since the result
         // repeats it.
         String checked = FailoverPrinter.format(preflight);
-        output.note(
-                refused || force || !confirmation.assumesYes()
-                        ? checked
-                        : checked.split("\n", 2)[0]);
+        output.note(refused || force || !confirmation.assumesYes() ? checked : checked.split("\n", 2)[0]);
         if (refused) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
-                    "Failover at %s refused: %s"
-                            .formatted(preflight.node(), String.join("; ", preflight.refusals())),
+                    "Failover at %s refused: %s".formatted(preflight.node(), String.join("; ", preflight.refusals())),
                     preflight.verdict() == PreflightView.Verdict.NEEDS_FORCE
                             ? "Use holdfast switchover --to %s while both sites are up; --force only when you know that the active site is lost."
                                     .formatted(to.word())
@@ -163,44 +157,33 @@ public final class FailoverCommand extends ApiCommand {
                         + " becomes the active site."
                         + (plan == null
                                 ? ""
-                                : " Then the sources of plan "
-                                        + plan
-                                        + " are replaced there by their backups."),
+                                : " Then the sources of plan " + plan + " are replaced there by their backups."),
                 output);
         UUID operation = JobCommandSupport.newId();
         Requests.Failover request =
-                new Requests.Failover(
-                        force, cluster.context().operator(), confirmation.reason(), operation);
-        FailoverView view =
-                new FailoverProgressPrinter(operation, output)
-                        .runWithProgress(
-                                node.api(),
-                                () -> node.api().failover(request),
-                                FailoverView::steps);
+                new Requests.Failover(force, cluster.context().operator(), confirmation.reason(), operation);
+        FailoverView view = new FailoverProgressPrinter(operation, output)
+                .runWithProgress(node.api(), () -> node.api().failover(request), FailoverView::steps);
         if (plan != null) {
             output.note(FailoverPrinter.format(view));
-            var start =
-                    new PlanApi.PlanStart(
-                            JobCommandSupport.newId(),
-                            plan,
-                            false,
-                            null,
-                            false,
-                            null,
-                            false,
-                            trusted,
-                            confirmation.reason(),
-                            undo.isGivenUp());
-            PlanRun run =
-                    PlanRunPrinter.follow(
-                            cluster, PlanCommand.start(cluster, start, output), output);
+            var start = new PlanApi.PlanStart(
+                    JobCommandSupport.newId(),
+                    plan,
+                    false,
+                    null,
+                    false,
+                    null,
+                    false,
+                    trusted,
+                    confirmation.reason(),
+                    undo.isGivenUp());
+            PlanRun run = PlanRunPrinter.follow(cluster, PlanCommand.start(cluster, start, output), output);
             output.result(new FailoverAndRun(view, run), PlanRunPrinter.report(cluster, run));
             return PlanRunPrinter.exitCode(run);
         }
         output.result(view, FailoverPrinter.format(view));
         if (config != null) {
-            output.note(
-                    "For all other commands: holdfast operator recover NAME --config " + config);
+            output.note("For all other commands: holdfast operator recover NAME --config " + config);
         }
         return ExitCode.DONE;
     }

@@ -34,12 +34,12 @@ final class FailoverPrinter {
         if (view.replicationSince() != null) {
             text.append(" since ").append(CliFormat.time(view.replicationSince()));
         }
-        text.append(", last contact ").append(CliFormat.time(view.lastContact())).append('\n');
+        text.append(", last contact ")
+                .append(CliFormat.time(view.lastContact()))
+                .append('\n');
         text.append("  resumes: ").append(joinNames(view.goOn())).append('\n');
         appendSuspended(text, view.suspended());
-        view.unmapped()
-                .forEach(i ->
-                        text.append("  NO MAPPING %s: %s\n".formatted(i.logical(), i.refusal())));
+        view.unmapped().forEach(i -> text.append("  NO MAPPING %s: %s\n".formatted(i.logical(), i.refusal())));
         text.append(formatLosses(view.lossLedger()));
         return text.toString();
     }
@@ -94,17 +94,8 @@ final class FailoverPrinter {
                                         ? ", whose time is not known"
                                         : " at " + CliFormat.time(view.unknownSince()))
                                 + "\n");
-        CliFormat.Table table =
-                new CliFormat.Table(
-                        "JOB",
-                        "CLIENT",
-                        "BACKUP",
-                        "STATE",
-                        "STARTED",
-                        "ACKNOWLEDGED",
-                        ">SIZE",
-                        "BECAME",
-                        "");
+        CliFormat.Table table = new CliFormat.Table(
+                "JOB", "CLIENT", "BACKUP", "STATE", "STARTED", "ACKNOWLEDGED", ">SIZE", "BECAME", "");
         for (LossLedgerView.Entry e : view.entries()) {
             UUID piece = e.piece();
             table.row(
@@ -119,11 +110,8 @@ final class FailoverPrinter {
                     e.note());
         }
         return text.append(table.toStringOr(""))
-                .append(
-                        formatSources(
-                                view.complete()
-                                        ? List.of()
-                                        : Objects.requireNonNullElse(view.sources(), List.of())))
+                .append(formatSources(
+                        view.complete() ? List.of() : Objects.requireNonNullElse(view.sources(), List.of())))
                 .toString();
     }
 
@@ -131,28 +119,23 @@ final class FailoverPrinter {
         CliFormat.Table table = new CliFormat.Table("CLIENT", "SOURCE", "CHANGES ARE LOST SINCE");
         sources.stream()
                 .limit(MAX_SOURCES_SHOWN)
-                .forEach(point ->
-                        table.row(
-                                point.clientName(),
-                                point.source(),
-                                point.asOf() == null
-                                        ? "no backup is known; see: holdfast backups"
-                                        : point.shipsWal()
-                                                ? "the end of its WAL; see: holdfast client show NAME"
-                                                : CliFormat.time(point.asOf())));
+                .forEach(point -> table.row(
+                        point.clientName(),
+                        point.source(),
+                        point.asOf() == null
+                                ? "no backup is known; see: holdfast backups"
+                                : point.shipsWal()
+                                        ? "the end of its WAL; see: holdfast client show NAME"
+                                        : CliFormat.time(point.asOf())));
         return table.toStringOr("")
                 + (sources.size() > MAX_SOURCES_SHOWN
-                        ? "%d more with newer backups; --json lists all\n"
-                                .formatted(sources.size() - MAX_SOURCES_SHOWN)
+                        ? "%d more with newer backups; --json lists all\n".formatted(sources.size() - MAX_SOURCES_SHOWN)
                         : "");
     }
 
     static String format(ReconcileView view) {
         if (view.state().equals("NONE")) {
-            return (view.allNotes().isEmpty()
-                            ? "Nothing to reconcile."
-                            : String.join("\n", view.allNotes()))
-                    + "\n";
+            return (view.allNotes().isEmpty() ? "Nothing to reconcile." : String.join("\n", view.allNotes())) + "\n";
         }
         StringBuilder text = new StringBuilder();
         text.append("Return of site ").append(Objects.requireNonNullElse(view.site(), "?"));
@@ -161,20 +144,14 @@ final class FailoverPrinter {
         text.append(" of ").append(CliFormat.bytes(view.bytesMissing()));
         text.append(" missing when the catch-up began");
         if (view.bytesMissing() > 0) {
-            text.append(
-                    String.format(
-                            Locale.ROOT,
-                            " (%.3f)",
-                            (double) view.bytesMoved() / view.bytesMissing()));
+            text.append(String.format(Locale.ROOT, " (%.3f)", (double) view.bytesMoved() / view.bytesMissing()));
         }
         text.append('\n');
         if (!view.handedOver().isEmpty()) {
             text.append("  transfer complete: ");
             text.append(String.join(", ", view.handedOver())).append('\n');
         }
-        CliFormat.Table merged =
-                new CliFormat.Table(
-                        "MERGED BACKUP", "CLIENT", "BACKED UP", ">SIZE", "SAFETY", "WHAT");
+        CliFormat.Table merged = new CliFormat.Table("MERGED BACKUP", "CLIENT", "BACKED UP", ">SIZE", "SAFETY", "WHAT");
         for (ReconcileView.Merged m : view.merged()) {
             merged.row(
                     m.piece().toString(),
@@ -185,12 +162,11 @@ final class FailoverPrinter {
                     m.dataPiece());
         }
         text.append(merged.toStringOr(""));
-        view.aborted().forEach(j -> text.append("  aborted there: job ").append(j).append('\n'));
+        view.aborted()
+                .forEach(j -> text.append("  aborted there: job ").append(j).append('\n'));
         view.corrupt()
-                .forEach(c ->
-                        text.append(
-                                "  CORRUPTION: job %s of %s has backup %s there and %s here; verify both\n"
-                                        .formatted(c.job(), c.clientName(), c.theirs(), c.ours())));
+                .forEach(c -> text.append("  CORRUPTION: job %s of %s has backup %s there and %s here; verify both\n"
+                        .formatted(c.job(), c.clientName(), c.theirs(), c.ours())));
         view.allNotes().forEach(note -> text.append("  ").append(note).append('\n'));
         text.append(formatSettings(view.settings()));
         ReconcileView.Signature signature = view.signature();
@@ -216,8 +192,7 @@ final class FailoverPrinter {
                         "",
                         "",
                         "",
-                        "  %s: base %s, theirs %s, ours %s"
-                                .formatted(d.name(), d.base(), d.theirs(), d.ours()));
+                        "  %s: base %s, theirs %s, ours %s".formatted(d.name(), d.base(), d.theirs(), d.ours()));
             }
         }
         return table.toStringOr("");
@@ -233,18 +208,15 @@ final class FailoverPrinter {
 
     private static void appendIdentifiers(StringBuilder text, List<IdentifierView> identifiers) {
         if (!Verbose.isOn()) {
-            long usable = identifiers.stream().filter(one -> one.physical() != null).count();
-            text.append(
-                    "  identifiers: %d of %d have an address now; --verbose lists them\n"
-                            .formatted(usable, identifiers.size()));
+            long usable =
+                    identifiers.stream().filter(one -> one.physical() != null).count();
+            text.append("  identifiers: %d of %d have an address now; --verbose lists them\n"
+                    .formatted(usable, identifiers.size()));
             return;
         }
         for (IdentifierView identifier : identifiers) {
             text.append("  ").append(identifier.logical()).append("\n    -> ");
-            text.append(
-                    identifier.physical() != null
-                            ? identifier.physical()
-                            : "refused: " + identifier.refusal());
+            text.append(identifier.physical() != null ? identifier.physical() : "refused: " + identifier.refusal());
             text.append('\n');
         }
     }

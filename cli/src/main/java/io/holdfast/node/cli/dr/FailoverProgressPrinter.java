@@ -97,8 +97,7 @@ final class FailoverProgressPrinter {
         private void showCurrentStep(MoveView move) {
             synchronized (FailoverProgressPrinter.this) {
                 if (!closed && !move.doing().isEmpty()) {
-                    progress.show(
-                            "  " + move.doing() + " ... " + CliFormat.millis(move.doingMillis()));
+                    progress.show("  " + move.doing() + " ... " + CliFormat.millis(move.doingMillis()));
                 }
             }
         }

@@ -24,17 +24,15 @@ final class PlanAdvice {
         switch (run.state()) {
             case RUNNING -> lines.add("Follow it with: holdfast plan runs " + run.id() + " --wait");
             case STOPPED ->
-                    lines.add(
-                            "Remove the cause, then: holdfast plan retry %1$s. Or go on without: holdfast plan skip %1$s"
-                                    .formatted(run.id()));
+                lines.add("Remove the cause, then: holdfast plan retry %1$s. Or go on without: holdfast plan skip %1$s"
+                        .formatted(run.id()));
             case CANCELLED -> {
                 if (run.changesClients()
                         && has(
                                 run,
                                 task -> task.kind().stops() && task.progress().started() != null)) {
-                    lines.add(
-                            "What it has stopped stays stopped. Start that again with: holdfast plan run "
-                                    + run.request().plan());
+                    lines.add("What it has stopped stays stopped. Start that again with: holdfast plan run "
+                            + run.request().plan());
                 }
             }
             case COMPLETE, COMPLETE_WITH_WARNINGS -> {
@@ -47,12 +45,10 @@ final class PlanAdvice {
         if (!run.request().trusted()
                 && has(
                         run,
-                        task ->
-                                task.state() == TaskState.FAILED
-                                        && task.kind() == Kind.RESTORE
-                                        && Source.isNamed(task.subject()))) {
-            lines.add(
-                    "To trust the backups of databases and guests, repeat the first command with --trusted.");
+                        task -> task.state() == TaskState.FAILED
+                                && task.kind() == Kind.RESTORE
+                                && Source.isNamed(task.subject()))) {
+            lines.add("To trust the backups of databases and guests, repeat the first command with --trusted.");
         }
         return lines;
     }
@@ -78,27 +74,17 @@ final class PlanAdvice {
     }
 
     /** Adds a line that names the restored clients without such a task, if there are any. */
-    private static void addClientsWithout(
-            PlanRun run, Predicate<Task> wanted, String line, List<String> lines) {
+    private static void addClientsWithout(PlanRun run, Predicate<Task> wanted, String line, List<String> lines) {
         Set<String> others =
-                run.tasks().stream()
-                        .filter(wanted)
-                        .map(Task::clientName)
-                        .collect(Collectors.toSet());
-        List<String> names =
-                run.tasks().stream()
-                        .filter(task ->
-                                task.kind() == Kind.RESTORE && task.progress().job() != null)
-                        .map(Task::clientName)
-                        .filter(name -> !others.contains(name))
-                        .distinct()
-                        .toList();
+                run.tasks().stream().filter(wanted).map(Task::clientName).collect(Collectors.toSet());
+        List<String> names = run.tasks().stream()
+                .filter(task -> task.kind() == Kind.RESTORE && task.progress().job() != null)
+                .map(Task::clientName)
+                .filter(name -> !others.contains(name))
+                .distinct()
+                .toList();
         if (!names.isEmpty()) {
-            lines.add(
-                    line.formatted(
-                            names.size() <= MAX_NAMES
-                                    ? String.join(", ", names)
-                                    : names.size() + " clients"));
+            lines.add(line.formatted(names.size() <= MAX_NAMES ? String.join(", ", names) : names.size() + " clients"));
         }
     }
 

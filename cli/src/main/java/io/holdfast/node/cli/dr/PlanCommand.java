@@ -46,12 +46,9 @@ public final class PlanCommand {
 
     private static final String PLAN_HELP =
             "Its name. Without any file, the plan 'critical' covers all critical clients.";
-    private static final String RUN_HELP =
-            "A run's id, or a plan's name for its newest run or test.";
-    private static final String NO_WAIT_HELP =
-            "Return at once. The run goes on in any case if this command ends.";
-    private static final String SCREENS_HELP =
-            "Save each guest's screen as a PNG file in this folder.";
+    private static final String RUN_HELP = "A run's id, or a plan's name for its newest run or test.";
+    private static final String NO_WAIT_HELP = "Return at once. The run goes on in any case if this command ends.";
+    private static final String SCREENS_HELP = "Save each guest's screen as a PNG file in this folder.";
 
     /** Starts a run. Sending the request again, as after a change of leader, starts no second one. */
     static PlanRun start(ClusterClient cluster, PlanApi.PlanStart request, CommandOutput output) {
@@ -61,11 +58,7 @@ public final class PlanCommand {
     }
 
     private static int report(
-            ClusterClient cluster,
-            PlanRun run,
-            boolean wait,
-            @Nullable Path screens,
-            CommandOutput output)
+            ClusterClient cluster, PlanRun run, boolean wait, @Nullable Path screens, CommandOutput output)
             throws InterruptedException, IOException {
         PlanRun last = wait ? PlanRunPrinter.follow(cluster, run, output) : run;
         output.result(last, PlanRunPrinter.report(cluster, last));
@@ -75,8 +68,7 @@ public final class PlanCommand {
         return PlanRunPrinter.exitCode(last);
     }
 
-    private static void saveScreens(
-            List<PlanApi.GuestScreen> screens, Path folder, CommandOutput output)
+    private static void saveScreens(List<PlanApi.GuestScreen> screens, Path folder, CommandOutput output)
             throws IOException {
         Files.createDirectories(folder);
         for (PlanApi.GuestScreen screen : screens) {
@@ -91,20 +83,16 @@ public final class PlanCommand {
     }
 
     private static PlanRun find(ClusterClient cluster, String text, Predicate<PlanRun> preferred) {
-        List<PlanRun> matches =
-                cluster.read(api -> api.planRuns()).stream()
-                        .filter(run ->
-                                run.request().plan().equals(text)
-                                        || run.id().toString().equals(text))
-                        .toList();
+        List<PlanRun> matches = cluster.read(api -> api.planRuns()).stream()
+                .filter(run ->
+                        run.request().plan().equals(text) || run.id().toString().equals(text))
+                .toList();
         return matches.stream()
                 .filter(preferred)
                 .findFirst()
                 .or(() -> matches.stream().findFirst())
-                .orElseThrow(() ->
-                        CliException.failed(
-                                "There is no run of, or with the id, '" + text + "'.",
-                                "See: holdfast plan runs"));
+                .orElseThrow(() -> CliException.failed(
+                        "There is no run of, or with the id, '" + text + "'.", "See: holdfast plan runs"));
     }
 
     @Command(
@@ -131,8 +119,7 @@ public final class PlanCommand {
         @Option(
                 names = "--at",
                 paramLabel = "TIME",
-                description =
-                        "Recover the data as it was then, also on machines in service: '2026-12-19 14:30', 3h.")
+                description = "Recover the data as it was then, also on machines in service: '2026-12-19 14:30', 3h.")
         private @Nullable String at;
 
         @Option(
@@ -152,24 +139,25 @@ public final class PlanCommand {
         @Option(names = "--no-wait", description = NO_WAIT_HELP)
         private boolean noWait;
 
-        @Mixin private UndoOption undo = new UndoOption();
+        @Mixin
+        private UndoOption undo = new UndoOption();
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws Exception {
-            var request =
-                    new PlanApi.PlanStart(
-                            JobCommandSupport.newId(),
-                            plan,
-                            false,
-                            to == null ? null : Site.ofWord(to).word(),
-                            dryRun,
-                            at == null ? null : TimeOptions.latestBackupMicros(at),
-                            lastClean,
-                            trusted,
-                            confirmation.reason(),
-                            undo.isGivenUp());
+            var request = new PlanApi.PlanStart(
+                    JobCommandSupport.newId(),
+                    plan,
+                    false,
+                    to == null ? null : Site.ofWord(to).word(),
+                    dryRun,
+                    at == null ? null : TimeOptions.latestBackupMicros(at),
+                    lastClean,
+                    trusted,
+                    confirmation.reason(),
+                    undo.isGivenUp());
             if (!dryRun) {
                 confirmation.require(
                         cluster,
@@ -204,18 +192,8 @@ public final class PlanCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws Exception {
-            var request =
-                    new PlanApi.PlanStart(
-                            JobCommandSupport.newId(),
-                            plan,
-                            true,
-                            null,
-                            false,
-                            null,
-                            false,
-                            trusted,
-                            null,
-                            false);
+            var request = new PlanApi.PlanStart(
+                    JobCommandSupport.newId(), plan, true, null, false, null, false, trusted, null, false);
             return report(cluster, start(cluster, request, output), !noWait, screens, output);
         }
     }
@@ -240,21 +218,18 @@ public final class PlanCommand {
                 return report(cluster, find(cluster, run, _ -> true), wait, screens, output);
             }
             if (wait || screens != null) {
-                throw CliException.usage(
-                        "--wait and --screens need a run.", "Name its id, or its plan.");
+                throw CliException.usage("--wait and --screens need a run.", "Name its id, or its plan.");
             }
             List<PlanRun> runs = cluster.read(api -> api.planRuns());
-            CliFormat.Table table =
-                    new CliFormat.Table("ID", "PLAN", "KIND", "SITE", "STARTED", "BY", "STATE");
-            runs.forEach(one ->
-                    table.row(
-                            one.id().toString(),
-                            one.request().plan(),
-                            one.noun(),
-                            one.site(),
-                            CliFormat.time(one.started()),
-                            one.by(),
-                            one.state().name()));
+            CliFormat.Table table = new CliFormat.Table("ID", "PLAN", "KIND", "SITE", "STARTED", "BY", "STATE");
+            runs.forEach(one -> table.row(
+                    one.id().toString(),
+                    one.request().plan(),
+                    one.noun(),
+                    one.site(),
+                    CliFormat.time(one.started()),
+                    one.by(),
+                    one.state().name()));
             output.result(runs, table.toStringOr("No plan has been run or tested."));
             return ExitCode.DONE;
         }
@@ -268,11 +243,8 @@ public final class PlanCommand {
         private @Nullable String reason;
 
         final PlanRun send(ClusterClient cluster, PlanApi.PlanAction action) {
-            var request =
-                    new PlanApi.PlanControl(
-                            find(cluster, run, one -> !one.state().hasEnded()).id(),
-                            action,
-                            reason);
+            var request = new PlanApi.PlanControl(
+                    find(cluster, run, one -> !one.state().hasEnded()).id(), action, reason);
             return cluster.write(api -> api.controlPlan(request));
         }
     }
@@ -323,8 +295,7 @@ public final class PlanCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             List<PlanApi.PlanReadiness> plans = cluster.read(api -> api.plans());
-            CliFormat.Table table =
-                    new CliFormat.Table("PLAN", "STEPS", "CLIENTS", "READY", "LAST TEST");
+            CliFormat.Table table = new CliFormat.Table("PLAN", "STEPS", "CLIENTS", "READY", "LAST TEST");
             StringBuilder problems = new StringBuilder();
             for (PlanApi.PlanReadiness plan : plans) {
                 table.row(
@@ -344,9 +315,7 @@ public final class PlanCommand {
                     problems.append("\n" + plan.name() + ": --json lists the others");
                 }
             }
-            output.result(
-                    plans,
-                    table.toStringOr("There is no plan, and no client is critical.") + problems);
+            output.result(plans, table.toStringOr("There is no plan, and no client is critical.") + problems);
             return ExitCode.DONE;
         }
     }

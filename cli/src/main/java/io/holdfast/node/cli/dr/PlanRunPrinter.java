@@ -30,8 +30,7 @@ final class PlanRunPrinter {
     private PlanRunPrinter() {}
 
     /** Waits until the run ends or stops. */
-    static PlanRun follow(ClusterClient cluster, PlanRun started, CommandOutput output)
-            throws InterruptedException {
+    static PlanRun follow(ClusterClient cluster, PlanRun started, CommandOutput output) throws InterruptedException {
         PlanRun run = started;
         long answered = System.nanoTime();
         try (CommandOutput.Progress progress = output.progress()) {
@@ -52,20 +51,16 @@ final class PlanRunPrinter {
     }
 
     private static String currentWork(PlanRun run) {
-        List<Task> active =
-                run.tasks().stream()
-                        .filter(task ->
-                                task.state() == TaskState.RUNNING
-                                        || task.state() == TaskState.COPYING)
-                        .toList();
+        List<Task> active = run.tasks().stream()
+                .filter(task -> task.state() == TaskState.RUNNING || task.state() == TaskState.COPYING)
+                .toList();
         if (active.isEmpty()) {
             return "Starting";
         }
-        Task task =
-                active.reversed().stream()
-                        .filter(one -> !one.early())
-                        .findFirst()
-                        .orElse(active.getLast());
+        Task task = active.reversed().stream()
+                .filter(one -> !one.early())
+                .findFirst()
+                .orElse(active.getLast());
         return "%s (%d of %d): %s%s %s"
                 .formatted(
                         run.stages().get(task.stage()).name(),
@@ -90,32 +85,27 @@ final class PlanRunPrinter {
         for (int i = 0; i < run.stages().size(); i++) {
             Long rto = run.stages().get(i).rtoSeconds();
             List<Task> tasks = run.tasksOf(i);
-            lines.add(
-                    run.stages().get(i).name()
-                            + run.secondsUntilEndOf(i)
-                                    .map(seconds -> ": ended after " + CliFormat.seconds(seconds))
-                                    .orElse("")
-                            + (rto == null
-                                    ? ""
-                                    : "; RTO "
-                                            + TimeSpan.of(Duration.ofSeconds(rto))
-                                            + (run.missesRto(i) ? " MISSED" : "")));
-            List<Task> listed =
-                    tasks.stream()
-                            .filter(task ->
-                                    tasks.size() <= MAX_LISTED_TASKS
-                                            || (task.state() != TaskState.DONE
-                                                    && task.state() != TaskState.WAITING))
-                            .toList();
+            lines.add(run.stages().get(i).name()
+                    + run.secondsUntilEndOf(i)
+                            .map(seconds -> ": ended after " + CliFormat.seconds(seconds))
+                            .orElse("")
+                    + (rto == null
+                            ? ""
+                            : "; RTO " + TimeSpan.of(Duration.ofSeconds(rto)) + (run.missesRto(i) ? " MISSED" : "")));
+            List<Task> listed = tasks.stream()
+                    .filter(task -> tasks.size() <= MAX_LISTED_TASKS
+                            || (task.state() != TaskState.DONE && task.state() != TaskState.WAITING))
+                    .toList();
             listed.forEach(task -> lines.add(format(task)));
             if (listed.size() < tasks.size()) {
-                long done = tasks.stream().filter(task -> task.state() == TaskState.DONE).count();
+                long done = tasks.stream()
+                        .filter(task -> task.state() == TaskState.DONE)
+                        .count();
                 lines.add("  %d of %d done; --json lists each".formatted(done, tasks.size()));
             }
         }
-        lines.add(
-                "The %s of plan %s at %s is %s."
-                        .formatted(run.noun(), run.request().plan(), run.site(), run.state()));
+        lines.add("The %s of plan %s at %s is %s."
+                .formatted(run.noun(), run.request().plan(), run.site(), run.state()));
         lines.addAll(PlanAdvice.of(run));
         return String.join("\n", lines);
     }
@@ -123,8 +113,7 @@ final class PlanRunPrinter {
     private static String format(Task task) {
         PlanRun.Progress progress = task.progress();
         boolean needsLog =
-                progress.job() != null
-                        && (task.state() != TaskState.DONE || task.kind() == PlanRun.Kind.RESTORE);
+                progress.job() != null && (task.state() != TaskState.DONE || task.kind() == PlanRun.Kind.RESTORE);
         return "  %-8s%s%s%s"
                 .formatted(
                         task.state(),
@@ -136,9 +125,7 @@ final class PlanRunPrinter {
     /** Like {@link #format}, and says how to take back a run that has ended and has replaced something. */
     static String report(ClusterClient cluster, PlanRun run) {
         boolean isUndoable =
-                run.changesClients()
-                        && run.state().hasEnded()
-                        && JobCommandSupport.isUndoable(cluster, run.id());
+                run.changesClients() && run.state().hasEnded() && JobCommandSupport.isUndoable(cluster, run.id());
         return format(run) + (isUndoable ? "\n" + UndoCopy.hint(run.id()) : "");
     }
 }

@@ -56,55 +56,43 @@ public final class ReconcileCommand extends ApiCommand {
                 "         holdfast reconcile apply --additive"
             })
     static final class Apply extends ApiCommand {
-        @Parameters(
-                index = "0",
-                arity = "0..1",
-                paramLabel = "ITEM",
-                description = "Id of the resource, or TYPE/NAME.")
+        @Parameters(index = "0", arity = "0..1", paramLabel = "ITEM", description = "Id of the resource, or TYPE/NAME.")
         private String item = "";
 
-        @Option(
-                names = "--additive",
-                description = "Everything that is new here and conflicts with nothing.")
+        @Option(names = "--additive", description = "Everything that is new here and conflicts with nothing.")
         private boolean additive;
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             if (additive == !item.isEmpty()) {
-                throw CliException.usage(
-                        "Give an ITEM, or --additive.", "See the items with: holdfast reconcile");
+                throw CliException.usage("Give an ITEM, or --additive.", "See the items with: holdfast reconcile");
             }
-            List<ReconcileView.Setting> wanted =
-                    selectSettings(cluster.read(api -> api.reconcileReport()));
+            List<ReconcileView.Setting> wanted = selectSettings(cluster.read(api -> api.reconcileReport()));
             List<Saved<ReconcileView.Setting>> done = new ArrayList<>();
             for (ReconcileView.Setting setting : wanted) {
                 long version = setting.ours() == null ? 0 : setting.ours().version();
-                var request =
-                        new Requests.Reapply(setting.item(), version, cluster.context().operator());
+                var request = new Requests.Reapply(
+                        setting.item(), version, cluster.context().operator());
                 done.add(cluster.write(api -> api.reconcileApply(request)));
             }
             if (done.isEmpty()) {
                 output.result(List.of(), "No new resources to apply; nothing was changed.");
                 return ExitCode.DONE;
             }
-            List<ReconcileView.Setting> settings = done.stream().map(Saved::result).toList();
+            List<ReconcileView.Setting> settings =
+                    done.stream().map(Saved::result).toList();
             // The last write follows the others in the log, so its protection level covers them
             // all.
-            output.printSaved(
-                    done.getLast().with(settings),
-                    "Applied:\n" + FailoverPrinter.formatSettings(settings));
+            output.printSaved(done.getLast().with(settings), "Applied:\n" + FailoverPrinter.formatSettings(settings));
             return ExitCode.DONE;
         }
 
         private List<ReconcileView.Setting> selectSettings(ReconcileView report) {
-            List<ReconcileView.Setting> found =
-                    report.settings().stream()
-                            .filter(s ->
-                                    additive
-                                            ? s.classification().equals("ADDITIVE")
-                                            : s.item().toString().equals(item)
-                                                    || item.equals(s.type() + "/" + s.resource()))
-                            .toList();
+            List<ReconcileView.Setting> found = report.settings().stream()
+                    .filter(s -> additive
+                            ? s.classification().equals("ADDITIVE")
+                            : s.item().toString().equals(item) || item.equals(s.type() + "/" + s.resource()))
+                    .toList();
             if (!additive && found.size() != 1) {
                 throw ApiException.notFound(
                         found.isEmpty()
@@ -124,7 +112,8 @@ public final class ReconcileCommand extends ApiCommand {
             },
             footer = {"", "Example: holdfast reconcile sign --reason 'kept ours'"})
     static final class Sign extends ApiCommand {
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Option(
                 names = "--drop-revocations",
@@ -143,16 +132,11 @@ public final class ReconcileCommand extends ApiCommand {
             if (!dropsRevocations) {
                 before.requireRevocationsApplied(); // fail before prompting; the leader checks too
             }
-            confirmation.require(
-                    cluster, "Changes not applied above will not take effect here.", output);
-            var request =
-                    new Requests.Sign(
-                            cluster.context().operator(),
-                            confirmation.reason(),
-                            dropsRevocations ? true : null);
+            confirmation.require(cluster, "Changes not applied above will not take effect here.", output);
+            var request = new Requests.Sign(
+                    cluster.context().operator(), confirmation.reason(), dropsRevocations ? true : null);
             Saved<ReconcileView> after = cluster.write(api -> api.reconcileSign(request));
-            output.printSaved(
-                    after, "Signed. You can now fail back: holdfast switchover --to SITE");
+            output.printSaved(after, "Signed. You can now fail back: holdfast switchover --to SITE");
             return ExitCode.DONE;
         }
     }

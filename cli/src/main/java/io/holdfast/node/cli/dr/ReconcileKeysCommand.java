@@ -40,52 +40,42 @@ final class ReconcileKeysCommand extends KeyCommand.WithPassphrase {
     @Option(
             names = RETURNED_PASSPHRASE_OPTION,
             paramLabel = "FILE",
-            description =
-                    "First line: the passphrase that the returned site had last. Default: ask.")
+            description = "First line: the passphrase that the returned site had last. Default: ask.")
     private @Nullable Path returnedPassphraseFile;
 
     @Override
-    public void run(
-            ClusterClient cluster, CommandOutput output, List<String> keys, DomainKeyOpener opener)
+    public void run(ClusterClient cluster, CommandOutput output, List<String> keys, DomainKeyOpener opener)
             throws IOException {
         List<ResourceView> currentKeys = cluster.resources(Resource.Type.DOMAIN_KEY);
-        List<ResourceView> returnedKeys =
-                cluster.read(api -> api.reconcileReport()).settings().stream()
-                        .filter(setting -> setting.type().equals(Resource.Type.DOMAIN_KEY.word()))
-                        .flatMap(setting -> Optional.ofNullable(setting.theirs()).stream())
-                        .toList();
-        Set<UUID> known =
-                DomainKeySupport.toDomainKeys(currentKeys).stream()
-                        .map(DomainKeyResource::domain)
-                        .collect(Collectors.toSet());
-        List<Resource> existing = currentKeys.stream().map(ResourceView::toResource).toList();
-        List<Resource> missing =
-                returnedKeys.stream()
-                        .map(ResourceView::toResource)
-                        .filter(key -> !known.contains(DomainKeyResource.of(key).domain()))
-                        .map(key -> ReturnedDomainKeys.copyForMerge(key, existing))
-                        .toList();
+        List<ResourceView> returnedKeys = cluster.read(api -> api.reconcileReport()).settings().stream()
+                .filter(setting -> setting.type().equals(Resource.Type.DOMAIN_KEY.word()))
+                .flatMap(setting -> Optional.ofNullable(setting.theirs()).stream())
+                .toList();
+        Set<UUID> known = DomainKeySupport.toDomainKeys(currentKeys).stream()
+                .map(DomainKeyResource::domain)
+                .collect(Collectors.toSet());
+        List<Resource> existing =
+                currentKeys.stream().map(ResourceView::toResource).toList();
+        List<Resource> missing = returnedKeys.stream()
+                .map(ResourceView::toResource)
+                .filter(key -> !known.contains(DomainKeyResource.of(key).domain()))
+                .map(key -> ReturnedDomainKeys.copyForMerge(key, existing))
+                .toList();
         if (missing.isEmpty()) {
             output.result(List.of(), "No key is missing; nothing was changed.");
             return;
         }
         List<ResourceView> resealed = new ArrayList<>();
-        char[] passphrase =
-                PassphraseReader.read(
-                        returnedPassphraseFile,
-                        false,
-                        "Passphrase of the returned site: ",
-                        RETURNED_PASSPHRASE_OPTION);
+        char[] passphrase = PassphraseReader.read(
+                returnedPassphraseFile, false, "Passphrase of the returned site: ", RETURNED_PASSPHRASE_OPTION);
         try {
-            DomainKeyOpener returned =
-                    DomainKeyOpener.of(DomainKeySupport.toDomainKeys(returnedKeys), passphrase);
+            DomainKeyOpener returned = DomainKeyOpener.of(DomainKeySupport.toDomainKeys(returnedKeys), passphrase);
             for (Resource copy : missing) {
                 DomainKeyResource key = DomainKeyResource.of(copy);
-                resealed.add(
-                        ResourceView.of(
-                                opener.reseal(key, returned.open(key), new SecureRandom())
-                                        .toResource(copy.id()),
-                                0));
+                resealed.add(ResourceView.of(
+                        opener.reseal(key, returned.open(key), new SecureRandom())
+                                .toResource(copy.id()),
+                        0));
             }
         } catch (WrongPassphrase e) {
             throw CliException.failed(

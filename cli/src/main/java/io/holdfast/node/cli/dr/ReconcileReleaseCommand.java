@@ -33,7 +33,8 @@ final class ReconcileReleaseCommand extends ApiCommand {
     @Parameters(index = "0", paramLabel = "CLIENT", description = "See: holdfast reconcile.")
     private String client = "";
 
-    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+    @Mixin
+    private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
@@ -44,15 +45,11 @@ final class ReconcileReleaseCommand extends ApiCommand {
             return ExitCode.DONE;
         }
         String backups = Counts.of(late.size(), "late backup") + " of client " + client;
-        confirmation.require(
-                cluster, "What only the " + backups + " have can then expire.", output);
+        confirmation.require(cluster, "What only the " + backups + " have can then expire.", output);
         List<Saved<HoldView>> done = new ArrayList<>();
         for (ReconcileView.Late backup : late) {
-            var request =
-                    new Requests.Release(
-                            Objects.requireNonNull(backup.hold()),
-                            cluster.context().operator(),
-                            confirmation.reason());
+            var request = new Requests.Release(
+                    Objects.requireNonNull(backup.hold()), cluster.context().operator(), confirmation.reason());
             done.add(cluster.write(api -> api.release(request)));
         }
         // The last write follows the others in the log, so its protection level covers them all.
@@ -63,10 +60,9 @@ final class ReconcileReleaseCommand extends ApiCommand {
     }
 
     private List<ReconcileView.Late> heldLateBackups(NodeApi api, UUID id) {
-        List<ReconcileView.Late> late =
-                api.reconcileReport().allLate().stream()
-                        .filter(backup -> backup.client().equals(id))
-                        .toList();
+        List<ReconcileView.Late> late = api.reconcileReport().allLate().stream()
+                .filter(backup -> backup.client().equals(id))
+                .toList();
         if (late.stream().anyMatch(backup -> backup.hold() == null)) {
             throw ApiException.unavailable(
                     "A late backup of client " + client + " has no hold yet; nothing was released",

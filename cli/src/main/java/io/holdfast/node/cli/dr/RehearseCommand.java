@@ -44,11 +44,7 @@ import picocli.CommandLine.Parameters;
                     + " hash, and measures the time. The report is kept; the sandbox is removed.",
             "Exit code 0: passed, possibly with listed gaps; 1: a failover now would not meet its guarantees."
         },
-        subcommands = {
-            RehearseCommand.Listing.class,
-            RehearseCommand.Show.class,
-            RehearseCommand.Schedule.class
-        },
+        subcommands = {RehearseCommand.Listing.class, RehearseCommand.Show.class, RehearseCommand.Schedule.class},
         footer = {
             "",
             "Example: holdfast rehearse",
@@ -119,20 +115,16 @@ public final class RehearseCommand extends ApiCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            UUID id =
-                    reportId.resolve(
-                            "report",
-                            "holdfast rehearse list",
-                            () -> fetchReports(cluster).stream().map(r -> r.id()));
-            RehearsalResource report =
-                    fetchReports(cluster).stream()
-                            .filter(r -> r.id().equals(id))
-                            .findFirst()
-                            .map(RehearseCommand::toReport)
-                            .orElseThrow(() ->
-                                    CliException.failed(
-                                            "There is no report of a rehearsal " + id + ".",
-                                            "See: holdfast rehearse list"));
+            UUID id = reportId.resolve(
+                    "report",
+                    "holdfast rehearse list",
+                    () -> fetchReports(cluster).stream().map(r -> r.id()));
+            RehearsalResource report = fetchReports(cluster).stream()
+                    .filter(r -> r.id().equals(id))
+                    .findFirst()
+                    .map(RehearseCommand::toReport)
+                    .orElseThrow(() -> CliException.failed(
+                            "There is no report of a rehearsal " + id + ".", "See: holdfast rehearse list"));
             output.result(toJson(report), report.text());
             return ExitCode.DONE;
         }
@@ -141,10 +133,7 @@ public final class RehearseCommand extends ApiCommand {
     @Command(
             name = "schedule",
             description = "Run rehearsals on a schedule.",
-            footer = {
-                "",
-                "Example: holdfast rehearse schedule weekly --cron '0 4 * * 0' --zone UTC"
-            })
+            footer = {"", "Example: holdfast rehearse schedule weekly --cron '0 4 * * 0' --zone UTC"})
     static final class Schedule extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "The schedule's name.")
         private String name = "";
@@ -166,27 +155,17 @@ public final class RehearseCommand extends ApiCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             ScheduleResource schedule =
-                    new ScheduleResource(
-                            name,
-                            CronSchedule.parse(cron),
-                            parseZone(),
-                            ScheduleResource.REHEARSAL);
+                    new ScheduleResource(name, CronSchedule.parse(cron), parseZone(), ScheduleResource.REHEARSAL);
             Optional<ResourceView> old = cluster.findResource(Resource.Type.SCHEDULE, name);
             if (old.isPresent() && !ScheduleResource.of(old.get().toResource()).isOfRehearsals()) {
                 throw CliException.failed(
-                        "Schedule '" + name + "' starts backups; nothing was changed.",
-                        "Choose another name.");
+                        "Schedule '" + name + "' starts backups; nothing was changed.", "Choose another name.");
             }
             UUID id = old.map(ResourceView::id).orElseGet(JobCommandSupport::newId);
-            Saved<ResourceView> stored =
-                    cluster.put(
-                            ResourceView.of(
-                                    schedule.toResource(id),
-                                    old.map(ResourceView::version).orElse(-1L)));
+            Saved<ResourceView> stored = cluster.put(ResourceView.of(
+                    schedule.toResource(id), old.map(ResourceView::version).orElse(-1L)));
             output.printSaved(
-                    stored,
-                    "Rehearsals start at '%s' (%s). See: holdfast rehearse list"
-                            .formatted(cron, zone));
+                    stored, "Rehearsals start at '%s' (%s). See: holdfast rehearse list".formatted(cron, zone));
             return ExitCode.DONE;
         }
 
@@ -195,8 +174,7 @@ public final class RehearseCommand extends ApiCommand {
                 return TimeZoneParser.parse(zone);
             } catch (FormatException e) {
                 throw CliException.usage(
-                        "There is no time zone '" + zone + "'.",
-                        "Name one such as UTC or Europe/Berlin.");
+                        "There is no time zone '" + zone + "'.", "Name one such as UTC or Europe/Berlin.");
             }
         }
     }

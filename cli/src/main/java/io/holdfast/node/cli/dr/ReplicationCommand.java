@@ -46,8 +46,7 @@ public final class ReplicationCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            ReplicationResource row =
-                    new ReplicationResource(Endpoint.parse(local), Endpoint.parse(remote));
+            ReplicationResource row = new ReplicationResource(Endpoint.parse(local), Endpoint.parse(remote));
             Optional<ResourceView> old =
                     cluster.findResource(Resource.Type.REPLICATION, row.local().toString());
             if (old.isPresent()
@@ -62,8 +61,7 @@ public final class ReplicationCommand {
             UUID id = old.map(ResourceView::id).orElseGet(JobCommandSupport::newId);
             long version = old.map(ResourceView::version).orElse(-1L);
             Saved<ResourceView> stored = cluster.put(ResourceView.of(row.toResource(id), version));
-            output.printSaved(
-                    stored, "Replication row " + formatRow(row) + " is in the configuration.");
+            output.printSaved(stored, "Replication row " + formatRow(row) + " is in the configuration.");
             return ExitCode.DONE;
         }
     }

@@ -23,8 +23,7 @@ import picocli.CommandLine.Option;
 /** Hands the cluster over to the other site. */
 @Command(
         name = "switchover",
-        description =
-                "Move the cluster to the other site without data loss. Both sites must be healthy.",
+        description = "Move the cluster to the other site without data loss. Both sites must be healthy.",
         footer = {
             "",
             "A backup that runs longer than --drain is checkpointed: what it has stored is kept, and",
@@ -64,7 +63,8 @@ public final class SwitchoverCommand extends ApiCommand {
             })
     private Duration barrierTimeout = Duration.ZERO;
 
-    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+    @Mixin
+    private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
@@ -76,27 +76,22 @@ public final class SwitchoverCommand extends ApiCommand {
         int drainSeconds = Math.toIntExact(drainTimeout.toSeconds());
         int barrierSeconds = Math.toIntExact(barrierTimeout.toSeconds());
         // Validate the arguments before asking for confirmation.
-        var _ =
-                new Requests.Switchover(
-                        site.word(), "", "", operation, drainSeconds, barrierSeconds);
+        var _ = new Requests.Switchover(site.word(), "", "", operation, drainSeconds, barrierSeconds);
         confirmation.require(
                 cluster,
                 "Site %s becomes the active one; jobs that run longer than %s s are checkpointed."
                         .formatted(site.word(), drainSeconds),
                 output);
-        Requests.Switchover request =
-                new Requests.Switchover(
-                        site.word(),
-                        cluster.context().operator(),
-                        confirmation.reason(),
-                        operation,
-                        drainSeconds,
-                        barrierSeconds);
+        Requests.Switchover request = new Requests.Switchover(
+                site.word(),
+                cluster.context().operator(),
+                confirmation.reason(),
+                operation,
+                drainSeconds,
+                barrierSeconds);
         FailoverProgressPrinter steps = new FailoverProgressPrinter(operation, output);
         SwitchoverView view =
-                cluster.write(api ->
-                        steps.runWithProgress(
-                                api, () -> api.switchover(request), SwitchoverView::steps));
+                cluster.write(api -> steps.runWithProgress(api, () -> api.switchover(request), SwitchoverView::steps));
         awaitApi(cluster, site, output);
         output.result(view, FailoverPrinter.format(view));
         return ExitCode.DONE;
@@ -104,16 +99,15 @@ public final class SwitchoverCommand extends ApiCommand {
 
     /** A node that has just started can take over before it has opened its API. */
     private static void awaitApi(ClusterClient cluster, Site site, CommandOutput output) {
-        List<OperatorContext.Node> nodes =
-                cluster.context().nodes().stream().filter(node -> node.site() == site).toList();
+        List<OperatorContext.Node> nodes = cluster.context().nodes().stream()
+                .filter(node -> node.site() == site)
+                .toList();
         long began = System.nanoTime();
         while (!nodes.isEmpty()
-                && cluster.rankByHealth(nodes).stream()
-                        .noneMatch(ClusterClient.NodeHealth::hasAnswered)) {
+                && cluster.rankByHealth(nodes).stream().noneMatch(ClusterClient.NodeHealth::hasAnswered)) {
             if (System.nanoTime() - began > MAX_API_WAIT.toNanos()) {
-                output.note(
-                        "Site %s is active, but its API does not answer here. See: holdfast status"
-                                .formatted(site.word()));
+                output.note("Site %s is active, but its API does not answer here. See: holdfast status"
+                        .formatted(site.word()));
                 return;
             }
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());

@@ -39,14 +39,10 @@ public final class AgentEnroller {
 
     /** Creates a new client's keys from this operator's enrolment key for the dedup domain, or else with the passphrase. */
     public static ClientKeys createInitialKeys(
-            ClusterClient cluster,
-            Resource client,
-            Resource domainKey,
-            @Nullable Path passphraseFile)
+            ClusterClient cluster, Resource client, Resource domainKey, @Nullable Path passphraseFile)
             throws IOException {
-        Optional<DomainEnrolmentKey> share =
-                DomainEnrolmentKey.load(
-                        cluster.context().identity(), DomainKeyResource.of(domainKey).domain());
+        Optional<DomainEnrolmentKey> share = DomainEnrolmentKey.load(
+                cluster.context().identity(), DomainKeyResource.of(domainKey).domain());
         return passphraseFile == null && share.isPresent()
                 ? share.get().createClientKeys(client.id(), new SecureRandom())
                 : keysFromPassphrase(cluster, client, passphraseFile, true);
@@ -54,8 +50,7 @@ public final class AgentEnroller {
 
     /** Returns the key needed to add clients to a dedup domain: the operator's own copy, or one derived with the passphrase. */
     public static DomainEnrolmentKey enrolmentKey(
-            ClusterClient cluster, Resource domainKey, @Nullable Path passphraseFile)
-            throws IOException {
+            ClusterClient cluster, Resource domainKey, @Nullable Path passphraseFile) throws IOException {
         DomainKeyResource key = DomainKeyResource.of(domainKey);
         Optional<DomainEnrolmentKey> own =
                 DomainEnrolmentKey.load(cluster.context().identity(), key.domain());
@@ -64,7 +59,8 @@ public final class AgentEnroller {
         }
         try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
             return DomainEnrolmentKey.of(
-                    key.domain(), DomainKeySupport.opener(cluster, passphrase.chars()).open(key));
+                    key.domain(),
+                    DomainKeySupport.opener(cluster, passphrase.chars()).open(key));
         } catch (WrongPassphrase e) {
             throw CliException.failed(
                     "The passphrase does not open domain key %s; no client was added or moved."
@@ -95,30 +91,20 @@ public final class AgentEnroller {
 
     /** @param rotate whether the client gets a new secret */
     public static ClientKeys keysFromPassphrase(
-            ClusterClient cluster, Resource client, @Nullable Path passphraseFile, boolean rotate)
-            throws IOException {
+            ClusterClient cluster, Resource client, @Nullable Path passphraseFile, boolean rotate) throws IOException {
         try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
             return unlockKeys(
-                    cluster,
-                    client,
-                    passphrase.chars(),
-                    rotate,
-                    "client " + client.name() + " was not enrolled");
+                    cluster, client, passphrase.chars(), rotate, "client " + client.name() + " was not enrolled");
         }
     }
 
     /** @param consequence ends the error message for a wrong passphrase, such as "nothing was imported" */
     public static ClientKeys unlockKeys(
-            ClusterClient cluster,
-            Resource client,
-            char[] passphrase,
-            boolean rotate,
-            String consequence)
+            ClusterClient cluster, Resource client, char[] passphrase, boolean rotate, String consequence)
             throws IOException {
-        return Objects.requireNonNull(
-                new ExistingClientKeys(cluster)
-                        .unlock(List.of(client), passphrase, rotate, consequence)
-                        .get(client.id()));
+        return Objects.requireNonNull(new ExistingClientKeys(cluster)
+                .unlock(List.of(client), passphrase, rotate, consequence)
+                .get(client.id()));
     }
 
     /**
@@ -133,29 +119,21 @@ public final class AgentEnroller {
             throws IOException {
         Resource client = current.toResource();
         Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
-        Instant since =
-                RevokeSupport.fetchRevocations(cluster)
-                        .earliestNotBefore(PeerIdentity.AGENT_ROLE + "/" + client.id(), now);
-        AgentFolderCreator.Agents agents =
-                new AgentFolderCreator(
-                                clusterDir == null ? cluster.context().clusterDir() : clusterDir,
-                                cluster.identity().root(),
-                                new SecureRandom())
-                        .createFolders(
-                                client.id(), ClientResource.of(client), dialInEndpoints(cluster));
+        Instant since = RevokeSupport.fetchRevocations(cluster)
+                .earliestNotBefore(PeerIdentity.AGENT_ROLE + "/" + client.id(), now);
+        AgentFolderCreator.Agents agents = new AgentFolderCreator(
+                        clusterDir == null ? cluster.context().clusterDir() : clusterDir,
+                        cluster.identity().root(),
+                        new SecureRandom())
+                .createFolders(client.id(), ClientResource.of(client), dialInEndpoints(cluster));
         boolean isNew = false;
         try {
             agents.saveClientKeys(keys);
-            isNew =
-                    cluster.resources(Resource.Type.CLIENT).stream()
-                            .noneMatch(r -> r.id().equals(client.id()));
+            isNew = cluster.resources(Resource.Type.CLIENT).stream().noneMatch(r -> r.id().equals(client.id()));
             ResourceView view = ResourceView.of(agents.addKeysTo(client, since), current.version());
             Saved<ResourceView> stored = cluster.put(view);
-            agents.certify((id, site) ->
-                    Pem.certificates(
-                            cluster.write(api ->
-                                    api.certifyAgent(
-                                            new CertificateApi.AgentToCertify(id, site.word())))));
+            agents.certify((id, site) -> Pem.certificates(
+                    cluster.write(api -> api.certifyAgent(new CertificateApi.AgentToCertify(id, site.word())))));
             return new Enrolled(stored, agents.folders());
         } catch (CliException e) {
             agents.deleteFolders();

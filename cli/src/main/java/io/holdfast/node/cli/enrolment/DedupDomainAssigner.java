@@ -80,17 +80,14 @@ public final class DedupDomainAssigner {
 
     /** @throws CliException when there is no such key, or a rotation has retired it */
     public Resource requireKey(String name) {
-        List<Resource> keys =
-                fetchResources(Resource.Type.DOMAIN_KEY).stream()
-                        .filter(key -> !RetiredDomainKeys.isRetired(key))
-                        .toList();
+        List<Resource> keys = fetchResources(Resource.Type.DOMAIN_KEY).stream()
+                .filter(key -> !RetiredDomainKeys.isRetired(key))
+                .toList();
         List<String> names = keys.stream().map(Resource::name).toList();
         if (!names.contains(name)) {
             throw CliException.failed(
                     "There is no domain key " + name + ".",
-                    CliFormat.available(names)
-                            + " To create it: holdfast key add "
-                            + TerminalEscaper.shellQuote(name));
+                    CliFormat.available(names) + " To create it: holdfast key add " + TerminalEscaper.shellQuote(name));
         }
         return keys.get(names.indexOf(name));
     }
@@ -98,8 +95,7 @@ public final class DedupDomainAssigner {
     /** Sets the {@code domainKey} field to the name of the client's private domain key. */
     public static void putPrivateKeyField(Map<String, String> fields, String client) {
         if (fields.putIfAbsent(DOMAIN_KEY_FIELD, privateKeyName(client)) != null) {
-            throw CliException.usage(
-                    "--private and --domain-key cannot be combined.", "Use only one of them.");
+            throw CliException.usage("--private and --domain-key cannot be combined.", "Use only one of them.");
         }
     }
 
@@ -110,10 +106,9 @@ public final class DedupDomainAssigner {
     /** Creates a client's private domain key. Reuses one left by an interrupted command, unless another client uses or used it. */
     public void createPrivateKey(String client) throws IOException {
         String name = privateKeyName(client);
-        Optional<Resource> existing =
-                fetchResources(Resource.Type.DOMAIN_KEY).stream()
-                        .filter(key -> key.name().equals(name))
-                        .findFirst();
+        Optional<Resource> existing = fetchResources(Resource.Type.DOMAIN_KEY).stream()
+                .filter(key -> key.name().equals(name))
+                .findFirst();
         if (existing.isEmpty()) {
             requireAdministrator("create a dedup domain");
             createKeys(List.of(name));
@@ -138,12 +133,9 @@ public final class DedupDomainAssigner {
      *
      * @param chosen the names of the clients for which the user has chosen a domain
      */
-    public List<ResourceView> withOwnersDomains(List<ResourceView> added, Set<String> chosen)
-            throws IOException {
+    public List<ResourceView> withOwnersDomains(List<ResourceView> added, Set<String> chosen) throws IOException {
         Set<String> owners = new TreeSet<>();
-        added.stream()
-                .filter(client -> !chosen.contains(client.name()))
-                .forEach(client -> owners.add(ownerOf(client)));
+        added.stream().filter(client -> !chosen.contains(client.name())).forEach(client -> owners.add(ownerOf(client)));
         owners.remove(cluster.context().operator());
         if (owners.isEmpty()) {
             return added;
@@ -157,12 +149,9 @@ public final class DedupDomainAssigner {
             createKeys(missing);
         }
         return added.stream()
-                .map(client ->
-                        !chosen.contains(client.name()) && owners.contains(ownerOf(client))
-                                ? client.with(
-                                        DOMAIN_KEY_FIELD,
-                                        ClientDefaults.keyOfOwner(ownerOf(client)))
-                                : client)
+                .map(client -> !chosen.contains(client.name()) && owners.contains(ownerOf(client))
+                        ? client.with(DOMAIN_KEY_FIELD, ClientDefaults.keyOfOwner(ownerOf(client)))
+                        : client)
                 .toList();
     }
 
@@ -177,25 +166,18 @@ public final class DedupDomainAssigner {
         String first = keys.iterator().next();
         throw CliException.refused(
                 "Another owner's clients get a dedup domain of their own, and creating its key (%s%s) needs an administrator and the passphrase. Nothing was changed."
-                        .formatted(
-                                first,
-                                keys.size() > 1 ? ", and " + (keys.size() - 1) + " more" : ""),
+                        .formatted(first, keys.size() > 1 ? ", and " + (keys.size() - 1) + " more" : ""),
                 "%s. Or let them confirm guesses about other clients' data, and the reverse: --domain-key %s (in a file, domainKey)."
                         .formatted(
-                                isAdministrator()
-                                        ? "Add --passphrase-file FILE"
-                                        : "Ask one to add the client",
+                                isAdministrator() ? "Add --passphrase-file FILE" : "Ask one to add the client",
                                 ClusterFolderCreator.DEFAULT_DOMAIN_KEY));
     }
 
     private void createKeys(Collection<String> names) throws IOException {
         try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
             DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase.chars());
-            var _ =
-                    DomainKeySupport.unlock(
-                            DomainKeyResource.of(
-                                    requireKey(ClusterFolderCreator.DEFAULT_DOMAIN_KEY)),
-                            keys);
+            var _ = DomainKeySupport.unlock(
+                    DomainKeyResource.of(requireKey(ClusterFolderCreator.DEFAULT_DOMAIN_KEY)), keys);
             for (String name : names) {
                 var _ = DomainKeySupport.createKey(cluster, name, keys);
             }
@@ -203,15 +185,13 @@ public final class DedupDomainAssigner {
     }
 
     private boolean isAdministrator() {
-        return CertifiedRights.ofOrNone(cluster.identity().chain().getFirst())
-                .may(Permission.ADMINISTER);
+        return CertifiedRights.ofOrNone(cluster.identity().chain().getFirst()).may(Permission.ADMINISTER);
     }
 
     private void requireAdministrator(String action) {
         if (!isAdministrator()) {
             throw CliException.refused(
-                    "Only an administrator may " + action + "; nothing was changed.",
-                    "Ask one to run this command.");
+                    "Only an administrator may " + action + "; nothing was changed.", "Ask one to run this command.");
         }
     }
 
@@ -221,16 +201,14 @@ public final class DedupDomainAssigner {
 
     private static Optional<ApplyPlan.Difference> findMove(ApplyPlan.Change change) {
         return change.fields().stream()
-                .filter(field ->
-                        change.kind() == EditableResourceType.CLIENT
-                                && change.verb() == ApplyPlan.Verb.CHANGE
-                                && field.key().equals(DOMAIN_KEY_FIELD))
+                .filter(field -> change.kind() == EditableResourceType.CLIENT
+                        && change.verb() == ApplyPlan.Verb.CHANGE
+                        && field.key().equals(DOMAIN_KEY_FIELD))
                 .findFirst();
     }
 
     /** Adds the signed move order for the agents if the change moves a client to another dedup domain. */
-    public ApplyPlan.Change withMove(ApplyPlan.Change change, UnprotectedKeyOption unprotected)
-            throws IOException {
+    public ApplyPlan.Change withMove(ApplyPlan.Change change, UnprotectedKeyOption unprotected) throws IOException {
         Optional<ApplyPlan.Difference> move = findMove(change);
         if (move.isEmpty()) {
             return change;
@@ -238,28 +216,27 @@ public final class DedupDomainAssigner {
         requireAdministrator("move a client to another dedup domain");
         Resource client = change.resource().toResource();
         String to = ClientResource.of(client).domainKey();
-        String from =
-                move.get().before().isEmpty()
-                        ? ClusterFolderCreator.DEFAULT_DOMAIN_KEY
-                        : move.get().before();
+        String from = move.get().before().isEmpty()
+                ? ClusterFolderCreator.DEFAULT_DOMAIN_KEY
+                : move.get().before();
         DomainEnrolmentKey share = enrolmentKeys.get(to);
         if (share == null) {
             share = AgentEnroller.enrolmentKey(cluster, requireKey(to), passphraseFile);
             enrolmentKeys.put(to, share);
         }
-        Resource moved =
-                DedupDomainMoveFields.withMoveFrom(
+        Resource moved = DedupDomainMoveFields.withMoveFrom(
+                client,
+                DomainKeyResource.of(requireKey(from)).domain(),
+                share.createMoveOrder(
                         client,
-                        DomainKeyResource.of(requireKey(from)).domain(),
-                        share.createMoveOrder(
-                                client,
-                                agentPublicKeys(client, RevokeSupport.fetchRevocations(cluster)),
-                                Optional.empty(),
-                                cluster.identity()));
+                        agentPublicKeys(client, RevokeSupport.fetchRevocations(cluster)),
+                        Optional.empty(),
+                        cluster.identity()));
         return new ApplyPlan.Change(
                 change.verb(),
                 change.kind(),
-                ResourceView.of(unprotected.markPending(moved), change.resource().version()),
+                ResourceView.of(
+                        unprotected.markPending(moved), change.resource().version()),
                 change.fields());
     }
 
@@ -283,15 +260,12 @@ public final class DedupDomainAssigner {
                 "The next backup of %s is sent in full, unless it has backups in that domain already. Its older backups stay restorable."
                         .formatted(name));
         lines.add("Its agents get the new key when a node next reaches them.");
-        for (Site site :
-                ClientResource.of(client).drAddress().isPresent()
-                        ? List.of(Site.LOCAL, Site.DR)
-                        : List.of(Site.LOCAL)) {
+        for (Site site : ClientResource.of(client).drAddress().isPresent()
+                ? List.of(Site.LOCAL, Site.DR)
+                : List.of(Site.LOCAL)) {
             if (AgentPublicKey.of(client, site)
-                    .flatMap(key ->
-                            DomainMoveOrderCrypto.slotFor(
-                                    DedupDomainMoveFields.latestMove(client).orElseThrow(),
-                                    key.key()))
+                    .flatMap(key -> DomainMoveOrderCrypto.slotFor(
+                            DedupDomainMoveFields.latestMove(client).orElseThrow(), key.key()))
                     .isEmpty()) {
                 lines.add(
                         "Its agent at %s has not joined, or is revoked. Join commands printed earlier have the old key; for new ones: holdfast client enrol %s"

@@ -41,9 +41,7 @@ public final class ExistingClientKeys {
     private DomainKeyResource domainOf(Resource client) {
         return domainsByName.computeIfAbsent(
                 ClientResource.of(client).domainKey(),
-                name ->
-                        DomainKeyResource.of(
-                                new DedupDomainAssigner(cluster, null).requireKey(name)));
+                name -> DomainKeyResource.of(new DedupDomainAssigner(cluster, null).requireKey(name)));
     }
 
     /**
@@ -60,7 +58,8 @@ public final class ExistingClientKeys {
         }
         // An import makes backups without an agent.
         var anyBackup = new Requests.PieceFilter(client.id().toString(), 1, false, null);
-        return DomainEnrolmentKey.load(cluster.context().identity(), domainOf(client).domain())
+        return DomainEnrolmentKey.load(
+                        cluster.context().identity(), domainOf(client).domain())
                 .filter(_ -> cluster.read(api -> api.pieces(anyBackup)).isEmpty())
                 .map(share -> share.createNextKeys(client, random));
     }
@@ -72,8 +71,7 @@ public final class ExistingClientKeys {
      * @param consequence ends the error message for a wrong passphrase, such as "nothing was imported"
      * @return the keys, by client id
      */
-    public Map<UUID, ClientKeys> unlock(
-            List<Resource> clients, char[] passphrase, boolean rotate, String consequence)
+    public Map<UUID, ClientKeys> unlock(List<Resource> clients, char[] passphrase, boolean rotate, String consequence)
             throws IOException {
         DomainKeyOpener opener = DomainKeySupport.opener(cluster, passphrase);
         Map<UUID, ClientKeys> keys = new HashMap<>();
@@ -89,16 +87,10 @@ public final class ExistingClientKeys {
                 keys.put(
                         client.id(),
                         EscrowedClientSecrets.recoverKeys(
-                                client,
-                                domain.domain(),
-                                open(opener, domain),
-                                former,
-                                rotate,
-                                random));
+                                client, domain.domain(), open(opener, domain), former, rotate, random));
             } catch (WrongPassphrase e) {
                 throw CliException.failed(
-                        "The passphrase does not open domain key %s; %s."
-                                .formatted(domain.name(), consequence),
+                        "The passphrase does not open domain key %s; %s.".formatted(domain.name(), consequence),
                         "Use a current passphrase of the cluster.");
             }
         }

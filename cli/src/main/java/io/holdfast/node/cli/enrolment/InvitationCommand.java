@@ -38,10 +38,9 @@ public final class InvitationCommand {
             Instant now = InstantSource.system().instant();
             List<Shown> shown = new ArrayList<>();
             for (Invitation one : cluster.resources(Resource.Type.INVITATION, Invitation::of)) {
-                String state =
-                        one.isClaimed()
-                                ? "used, not finished"
-                                : one.invalidReason(now, revocations).orElse("open");
+                String state = one.isClaimed()
+                        ? "used, not finished"
+                        : one.invalidReason(now, revocations).orElse("open");
                 shown.add(new Shown(one.name(), one.invitedBy(), one.until().toString(), state));
             }
             CliFormat.Table table = new CliFormat.Table("INVITATION", "BY", "UNTIL", "STATE");
@@ -56,20 +55,15 @@ public final class InvitationCommand {
             description = "Invalidate an unused join command.",
             footer = {"", "Example: holdfast invitation withdraw client/db1/local"})
     static final class Withdraw extends ApiCommand {
-        @Parameters(
-                index = "0",
-                paramLabel = "INVITATION",
-                description = "See: holdfast invitation list.")
+        @Parameters(index = "0", paramLabel = "INVITATION", description = "See: holdfast invitation list.")
         private String name = "";
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            ResourceView found =
-                    cluster.findResource(Resource.Type.INVITATION, name)
-                            .orElseThrow(() ->
-                                    CliException.failed(
-                                            "There is no invitation " + name + ".",
-                                            "If it was used, revoke whoever joined. See: holdfast invitation list."));
+            ResourceView found = cluster.findResource(Resource.Type.INVITATION, name)
+                    .orElseThrow(() -> CliException.failed(
+                            "There is no invitation " + name + ".",
+                            "If it was used, revoke whoever joined. See: holdfast invitation list."));
             output.printSaved(
                     cluster.write(api -> api.deleteResource(found.id())),
                     "Invitation "

@@ -67,8 +67,7 @@ public final class InvitationIssuer {
         this.cluster = cluster;
         this.validFor = validity.duration();
         this.revocations = RevokeSupport.fetchRevocations(cluster);
-        cluster.resources(Resource.Type.INVITATION)
-                .forEach(one -> invitationsByName.put(one.name(), one));
+        cluster.resources(Resource.Type.INVITATION).forEach(one -> invitationsByName.put(one.name(), one));
     }
 
     private Optional<ResourceView> findExisting(String name) {
@@ -77,9 +76,7 @@ public final class InvitationIssuer {
 
     /** Returns the invitation with this name, if it has not been used. */
     public Optional<Invitation> findUnused(String name) {
-        return findExisting(name)
-                .map(r -> Invitation.of(r.toResource()))
-                .filter(i -> !i.isClaimed());
+        return findExisting(name).map(r -> Invitation.of(r.toResource())).filter(i -> !i.isClaimed());
     }
 
     private JoinToken createToken(String role, String name) {
@@ -94,8 +91,7 @@ public final class InvitationIssuer {
                 random);
     }
 
-    private Invitation createInvitation(
-            String name, String subject, JoinToken token, Json.Builder payload) {
+    private Invitation createInvitation(String name, String subject, JoinToken token, Json.Builder payload) {
         return new Invitation(
                 name,
                 subject,
@@ -106,7 +102,10 @@ public final class InvitationIssuer {
                 Map.of(
                         Invitation.PAYLOAD_KEY,
                         token.seal(
-                                payload.put("root", Pem.text(List.of(cluster.identity().root())))
+                                payload.put(
+                                                "root",
+                                                Pem.text(List.of(
+                                                        cluster.identity().root())))
                                         .build(),
                                 random)));
     }
@@ -117,8 +116,7 @@ public final class InvitationIssuer {
                 findExisting(invitation.name()).map(ResourceView::version).orElse(0L));
     }
 
-    private static JoinShellSnippet joinCommand(
-            Invitation invitation, JoinToken token, String where) {
+    private static JoinShellSnippet joinCommand(Invitation invitation, JoinToken token, String where) {
         String script = invitation.field(Invitation.SCRIPT_KEY);
         return new JoinShellSnippet(
                 invitation.name(),
@@ -151,8 +149,7 @@ public final class InvitationIssuer {
      * @param current the client at the version to replace
      * @param sites where to invite agents; a site at which the client has no address is skipped
      */
-    public Saved<Agents> inviteAgents(ResourceView current, ClientKeys keys, List<Site> sites)
-            throws IOException {
+    public Saved<Agents> inviteAgents(ResourceView current, ClientKeys keys, List<Site> sites) throws IOException {
         Draft draft = draft(current, keys, sites);
         Saved<List<ResourceView>> saved = cluster.putAll(draft.writes());
         return saved.with(new Agents(saved.result().getFirst(), draft.lines()));
@@ -160,8 +157,7 @@ public final class InvitationIssuer {
 
     /** Like {@link #inviteAgents}, for up to {@link #BATCH_SIZE} clients in one request. */
     public Saved<List<JoinShellSnippet>> inviteAll(
-            List<ResourceView> clients, Map<UUID, ClientKeys> keys, List<Site> sites)
-            throws IOException {
+            List<ResourceView> clients, Map<UUID, ClientKeys> keys, List<Site> sites) throws IOException {
         List<ResourceView> writes = new ArrayList<>();
         List<JoinShellSnippet> lines = new ArrayList<>();
         for (ResourceView client : clients) {
@@ -176,56 +172,43 @@ public final class InvitationIssuer {
     private record Draft(List<ResourceView> writes, List<JoinShellSnippet> lines) {}
 
     /** Prepares the writes of {@link #inviteAgents} without saving them. */
-    private Draft draft(ResourceView current, ClientKeys keys, List<Site> sites)
-            throws IOException {
+    private Draft draft(ResourceView current, ClientKeys keys, List<Site> sites) throws IOException {
         ClientResource client = ClientResource.of(current.toResource());
-        List<ResourceView> writes =
-                new ArrayList<>(
-                        List.of(
-                                ResourceView.of(
-                                        EscrowedClientSecrets.withCurrentSecret(
-                                                current.toResource(), keys),
-                                        current.version())));
+        List<ResourceView> writes = new ArrayList<>(List.of(ResourceView.of(
+                EscrowedClientSecrets.withCurrentSecret(current.toResource(), keys), current.version())));
         List<JoinShellSnippet> lines = new ArrayList<>();
         Optional<Path> archive = Invitation.agentArchive();
         for (Site site : sites) {
-            Optional<Endpoint> address =
-                    site == Site.DR ? client.drAddress() : Optional.of(client.address());
+            Optional<Endpoint> address = site == Site.DR ? client.drAddress() : Optional.of(client.address());
             if (address.isEmpty()) {
                 continue;
             }
             requireNoStorageAt(address.get());
             String name = "client/" + client.name() + "/" + site.word();
             JoinToken token = createToken(PeerIdentity.AGENT_ROLE, name);
-            Invitation invitation =
-                    createInvitation(
-                                    name,
-                                    PeerIdentity.AGENT_ROLE + "/" + current.id(),
-                                    token,
-                                    AgentJoinCommand.buildPayload(
-                                            client.name(),
-                                            site,
-                                            address.get(),
-                                            site == Site.LOCAL && client.roaming()
-                                                    ? AgentEnroller.dialInEndpoints(cluster)
-                                                    : List.of(),
-                                            keys))
-                            .withField(Invitation.SITE_KEY, site.word());
+            Invitation invitation = createInvitation(
+                            name,
+                            PeerIdentity.AGENT_ROLE + "/" + current.id(),
+                            token,
+                            AgentJoinCommand.buildPayload(
+                                    client.name(),
+                                    site,
+                                    address.get(),
+                                    site == Site.LOCAL && client.roaming()
+                                            ? AgentEnroller.dialInEndpoints(cluster)
+                                            : List.of(),
+                                    keys))
+                    .withField(Invitation.SITE_KEY, site.word());
             if (archive.isPresent()) {
-                invitation =
-                        invitation.withField(
-                                Invitation.SCRIPT_KEY,
-                                JoinShellSnippet.downloadScript(
-                                        token, archive.get(), digest(archive.get())));
+                invitation = invitation.withField(
+                        Invitation.SCRIPT_KEY,
+                        JoinShellSnippet.downloadScript(token, archive.get(), digest(archive.get())));
             }
             writes.add(toResourceView(invitation, token));
-            lines.add(
-                    joinCommand(
-                            invitation,
-                            token,
-                            address.get().host()
-                                    + (site == Site.DR ? ", its stand-in at DR" : "")
-                                    + ", as root"));
+            lines.add(joinCommand(
+                    invitation,
+                    token,
+                    address.get().host() + (site == Site.DR ? ", its stand-in at DR" : "") + ", as root"));
         }
         return new Draft(writes, lines);
     }
@@ -265,17 +248,16 @@ public final class InvitationIssuer {
             for (ResourceView view : api.resources(Resource.Type.DEVICE.word())) {
                 DeviceResource device = DeviceResource.of(view.toResource());
                 storages.putIfAbsent(cluster.currentAddress(device.storage()), device.ip());
-                Endpoint remote =
-                        atDr.containsKey(device.storage())
-                                ? atDr.get(device.storage())
-                                : atDr.get(device.storage().withoutPort());
+                Endpoint remote = atDr.containsKey(device.storage())
+                        ? atDr.get(device.storage())
+                        : atDr.get(device.storage().withoutPort());
                 if (remote != null) {
                     storages.putIfAbsent(
-                            cluster.currentAddress(
-                                    Endpoint.of(
-                                            remote.host(),
-                                            remote.port().orElse(device.storage().requirePort()))),
-                            atDr.getOrDefault(Endpoint.ofHost(device.ip()), remote).host());
+                            cluster.currentAddress(Endpoint.of(
+                                    remote.host(),
+                                    remote.port().orElse(device.storage().requirePort()))),
+                            atDr.getOrDefault(Endpoint.ofHost(device.ip()), remote)
+                                    .host());
                 }
             }
             return storages;
@@ -290,76 +272,58 @@ public final class InvitationIssuer {
      * @param isNew whether the node has never run
      */
     public Saved<JoinShellSnippet> inviteNode(
-            String id,
-            Site site,
-            String host,
-            CertificateAuthority memberCa,
-            EscrowedFiles issuer,
-            boolean isNew) {
+            String id, Site site, String host, CertificateAuthority memberCa, EscrowedFiles issuer, boolean isNew) {
         String subject = PeerIdentity.NODE_ROLE + "/" + id;
         JoinToken token = createToken(PeerIdentity.NODE_ROLE, subject);
         List<String> hosts = new ArrayList<>(List.of(host));
         cluster.context().nodes(site).forEach(node -> hosts.add(node.rest().host()));
-        Endpoint media =
-                devicesByStorage().entrySet().stream()
-                        .filter(s -> hosts.contains(s.getKey().host()))
-                        .min(Comparator.comparing(s -> !s.getKey().host().equals(host)))
-                        .map(s -> Endpoint.of(s.getValue(), s.getKey().requirePort()))
-                        .orElse(Endpoint.of(host, EditableResourceType.DEFAULT_AGENT_PORT));
-        Invitation invitation =
-                createInvitation(
-                        subject,
-                        subject,
-                        token,
-                        InvitedMemberFolderCreator.nodePayload(
-                                id,
-                                createDeputyCa(memberCa, IssuerIdentity.Scope.NODE, id),
-                                issuer.forSite(site),
-                                media,
-                                isNew));
+        Endpoint media = devicesByStorage().entrySet().stream()
+                .filter(s -> hosts.contains(s.getKey().host()))
+                .min(Comparator.comparing(s -> !s.getKey().host().equals(host)))
+                .map(s -> Endpoint.of(s.getValue(), s.getKey().requirePort()))
+                .orElse(Endpoint.of(host, EditableResourceType.DEFAULT_AGENT_PORT));
+        Invitation invitation = createInvitation(
+                subject,
+                subject,
+                token,
+                InvitedMemberFolderCreator.nodePayload(
+                        id,
+                        createDeputyCa(memberCa, IssuerIdentity.Scope.NODE, id),
+                        issuer.forSite(site),
+                        media,
+                        isNew));
         return saveInvitation(
-                (isNew ? invitation.withField(Invitation.FIRST_START_KEY, "true") : invitation)
-                        .signedBy(memberCa),
+                (isNew ? invitation.withField(Invitation.FIRST_START_KEY, "true") : invitation).signedBy(memberCa),
                 token,
                 host + ", as root, with the server installed");
     }
 
     /** Records and invites an operator with this id. */
     public Saved<JoinShellSnippet> inviteOperator(
-            String name, UUID id, CertificateAuthority memberCa, EscrowedFiles issuer)
-            throws IOException {
+            String name, UUID id, CertificateAuthority memberCa, EscrowedFiles issuer) throws IOException {
         OperatorContext context = cluster.context();
-        String subject =
-                new PeerIdentity(context.cluster(), PeerIdentity.OPERATOR_ROLE, name).subject();
+        String subject = new PeerIdentity(context.cluster(), PeerIdentity.OPERATOR_ROLE, name).subject();
         CertificateAuthority deputy = createDeputyCa(memberCa, IssuerIdentity.Scope.OPERATOR, name);
         JoinToken token = createToken(PeerIdentity.OPERATOR_ROLE, subject);
-        Invitation invitation =
-                createInvitation(
-                        subject,
-                        subject,
-                        token,
-                        InvitedMemberFolderCreator.operatorPayload(
-                                name,
-                                deputy,
-                                issuer.withEnrolmentKeys(context.identity()),
-                                context));
+        Invitation invitation = createInvitation(
+                subject,
+                subject,
+                token,
+                InvitedMemberFolderCreator.operatorPayload(
+                        name, deputy, issuer.withEnrolmentKeys(context.identity()), context));
         var _ = OperatorRegistration.register(cluster, id, name, deputy.chain().getFirst());
         return saveInvitation(invitation.signedBy(memberCa), token, "the machine of " + name);
     }
 
-    private CertificateAuthority createDeputyCa(
-            CertificateAuthority memberCa, IssuerIdentity.Scope scope, String id) {
+    private CertificateAuthority createDeputyCa(CertificateAuthority memberCa, IssuerIdentity.Scope scope, String id) {
         return memberCa.createDeputy(
                 scope,
                 id,
-                revocations.earliestNotBefore(
-                        scope.word() + "/" + id, now.minus(CertificateAuthority.BACKDATE)),
+                revocations.earliestNotBefore(scope.word() + "/" + id, now.minus(CertificateAuthority.BACKDATE)),
                 ClusterFolderCreator.MEMBER_VALIDITY);
     }
 
-    private Saved<JoinShellSnippet> saveInvitation(
-            Invitation invitation, JoinToken token, String where) {
-        return cluster.put(toResourceView(invitation, token))
-                .with(joinCommand(invitation, token, where));
+    private Saved<JoinShellSnippet> saveInvitation(Invitation invitation, JoinToken token, String where) {
+        return cluster.put(toResourceView(invitation, token)).with(joinCommand(invitation, token, where));
     }
 }

@@ -19,8 +19,7 @@ public final class InviteExpiryOption {
         Duration time = TimeSpan.parse(validity);
         if (!time.isPositive() || time.compareTo(MAX_VALIDITY) > 0) {
             throw CliException.usage(
-                    "A join command cannot be valid for " + validity + ".",
-                    "Give --valid a time of at most 7d.");
+                    "A join command cannot be valid for " + validity + ".", "Give --valid a time of at most 7d.");
         }
         return time;
     }

@@ -41,7 +41,8 @@ import picocli.CommandLine.Spec;
 public final class JoinCommand implements Callable<Integer> {
     private static final Path DEFAULT_SERVER_DIR = Path.of("/srv/holdfast");
 
-    @Spec private CommandSpec spec = CommandSpec.create();
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--token-file",
@@ -61,11 +62,11 @@ public final class JoinCommand implements Callable<Integer> {
 
     @Option(
             names = "--if-needed",
-            description =
-                    "For an agent: do nothing, and exit with 0, if this token has already worked here.")
+            description = "For an agent: do nothing, and exit with 0, if this token has already worked here.")
     private boolean ifNeeded;
 
-    @Mixin private JsonOption json = new JsonOption();
+    @Mixin
+    private JsonOption json = new JsonOption();
 
     private JoinToken readToken() throws IOException {
         if (tokenFile != null) {
@@ -92,10 +93,9 @@ public final class JoinCommand implements Callable<Integer> {
                 Path agentsDir = dirOrDefault(AgentJoinCommand.defaultAgentsDir());
                 Optional<AgentJoinCommand.Joined> earlier =
                         ifNeeded ? AgentJoinCommand.findJoined(token, agentsDir) : Optional.empty();
-                AgentJoinCommand.Joined joined =
-                        earlier.isPresent()
-                                ? earlier.get()
-                                : AgentJoinCommand.join(token, agentsDir, !noStart, output::note);
+                AgentJoinCommand.Joined joined = earlier.isPresent()
+                        ? earlier.get()
+                        : AgentJoinCommand.join(token, agentsDir, !noStart, output::note);
                 output.result(joined.toJsonFields(), joined.toDisplayText());
                 return joined.exitCode();
             }
@@ -103,20 +103,12 @@ public final class JoinCommand implements Callable<Integer> {
             Path folder = dirOrDefault(isNode ? DEFAULT_SERVER_DIR : CommonOptions.defaultFolder());
             JoinClient client = new JoinClient(token, folder, output::note);
             InvitedMemberFolderCreator join =
-                    new InvitedMemberFolderCreator(
-                            client.claim(), InstantSource.system(), new SecureRandom());
+                    new InvitedMemberFolderCreator(client.claim(), InstantSource.system(), new SecureRandom());
             Path file = isNode ? join.writeNodeFolder(folder) : join.writeOperatorFolder(folder);
-            String next =
-                    isNode
-                            ? startInstructions(folder, NodeConfig.load(file))
-                            : CommonOptions.usageHint(file);
+            String next = isNode ? startInstructions(folder, NodeConfig.load(file)) : CommonOptions.usageHint(file);
             client.confirm().ifPresent(output::note);
             output.result(
-                    Map.of(
-                            token.role(),
-                            join.memberId(),
-                            isNode ? "config" : "context",
-                            file.toString()),
+                    Map.of(token.role(), join.memberId(), isNode ? "config" : "context", file.toString()),
                     (isNode ? "Node " : "Operator ")
                             + join.memberId()
                             + " has joined, with keys that were made here.\n"
@@ -135,15 +127,13 @@ public final class JoinCommand implements Callable<Integer> {
 
     private static String startInstructions(Path folder, NodeConfig node) {
         if (Files.notExists(node.roleFile())) {
-            return "It has lost its voting state. Before it starts: holdfast readmit --config "
-                    + node.file();
+            return "It has lost its voting state. Before it starts: holdfast readmit --config " + node.file();
         }
         boolean again = Files.exists(node.data().resolve("raft"));
         String systemctl = again ? "systemctl restart" : "systemctl enable --now";
-        String startCommand =
-                usesSystemd(folder)
-                        ? systemctl + " holdfast-server@" + node.node()
-                        : "holdfast server --config " + node.file();
+        String startCommand = usesSystemd(folder)
+                ? systemctl + " holdfast-server@" + node.node()
+                : "holdfast server --config " + node.file();
         return (again ? "Start it again: " : "Start it: ") + startCommand;
     }
 }

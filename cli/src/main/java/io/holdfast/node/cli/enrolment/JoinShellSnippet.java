@@ -23,8 +23,7 @@ import java.util.stream.Collectors;
  * @param token the token in that command, for scripts
  * @param until when the token expires
  */
-public record JoinShellSnippet(
-        String invitation, String where, String line, String token, String until) {
+public record JoinShellSnippet(String invitation, String where, String line, String token, String until) {
     public static final String CSV_HEADER = "invitation,line";
 
     /** Returns the join command for a machine with Holdfast installed. */
@@ -32,9 +31,7 @@ public record JoinShellSnippet(
         return "echo '"
                 + token.print()
                 + "' | "
-                + (token.role().equals(PeerIdentity.AGENT_ROLE)
-                        ? "holdfast-agent join"
-                        : "holdfast join");
+                + (token.role().equals(PeerIdentity.AGENT_ROLE) ? "holdfast-agent join" : "holdfast join");
     }
 
     /**
@@ -44,9 +41,7 @@ public record JoinShellSnippet(
     static String downloadingCommand(JoinToken token, String script) {
         return "f=$(mktemp) && { "
                 + token.endpoints().stream()
-                        .map(endpoint ->
-                                "curl -fsSgkm9 --noproxy '*' -o \"$f\" '%s'"
-                                        .formatted(url(token, endpoint)))
+                        .map(endpoint -> "curl -fsSgkm9 --noproxy '*' -o \"$f\" '%s'".formatted(url(token, endpoint)))
                         .collect(Collectors.joining(" || "))
                 + " || ! echo 'Line used or expired (410), or port closed. If it has worked here before, all is done."
                 + " Else after 410, get a new one: holdfast client enrol NAME'; } && echo \""
@@ -69,12 +64,11 @@ public record JoinShellSnippet(
 
     /** Writes a self-contained installer: a script with the token, followed by the agent archive. */
     public void writeBootstrap(Path archive, Path file) throws IOException {
-        String script =
-                withInstallScript("bootstrap.sh", JoinToken.digest(archive))
-                        .replace("{{bytes}}", Long.toString(Files.size(archive)))
-                        .replace("{{until}}", until)
-                        .replace("{{token}}", token)
-                        .replace("{{invitation}}", LogSanitizer.of(invitation));
+        String script = withInstallScript("bootstrap.sh", JoinToken.digest(archive))
+                .replace("{{bytes}}", Long.toString(Files.size(archive)))
+                .replace("{{until}}", until)
+                .replace("{{token}}", token)
+                .replace("{{invitation}}", LogSanitizer.of(invitation));
         try (OutputStream out = Files.newOutputStream(file)) {
             out.write(script.getBytes(StandardCharsets.UTF_8));
             Files.copy(archive, out);
@@ -83,15 +77,12 @@ public record JoinShellSnippet(
 
     /** Concatenates a script that obtains the archive with the script that installs it. */
     private static String withInstallScript(String scriptName, String digest) throws IOException {
-        return (readResource(scriptName) + readResource("install.sh"))
-                .replace("{{sha256}}", digest);
+        return (readResource(scriptName) + readResource("install.sh")).replace("{{sha256}}", digest);
     }
 
     private static String readResource(String name) throws IOException {
         try (InputStream in =
-                Objects.requireNonNull(
-                        JoinShellSnippet.class.getResourceAsStream(
-                                "/io/holdfast/node/cli/" + name))) {
+                Objects.requireNonNull(JoinShellSnippet.class.getResourceAsStream("/io/holdfast/node/cli/" + name))) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
@@ -107,7 +98,6 @@ public record JoinShellSnippet(
 
     /** Returns the command with instructions for the user. */
     public String text() {
-        return "Paste this on %s. It is a secret, and works once, until %s:\n\n  %s\n\n"
-                .formatted(where, until, line);
+        return "Paste this on %s. It is a secret, and works once, until %s:\n\n  %s\n\n".formatted(where, until, line);
     }
 }

@@ -22,14 +22,12 @@ public final class NewClientKeys {
     private final SecureRandom random = new SecureRandom();
 
     /** Loads the enrolment key of each of the clients' dedup domains once, since that may prompt for the passphrase and takes a second. */
-    public NewClientKeys(
-            ClusterClient cluster, List<ResourceView> clients, @Nullable Path passphraseFile)
+    public NewClientKeys(ClusterClient cluster, List<ResourceView> clients, @Nullable Path passphraseFile)
             throws IOException {
         DedupDomainAssigner domains = new DedupDomainAssigner(cluster, passphraseFile);
-        for (String name : clients.stream().map(NewClientKeys::domainKey).distinct().toList()) {
-            enrolmentKeys.put(
-                    name,
-                    AgentEnroller.enrolmentKey(cluster, domains.requireKey(name), passphraseFile));
+        for (String name :
+                clients.stream().map(NewClientKeys::domainKey).distinct().toList()) {
+            enrolmentKeys.put(name, AgentEnroller.enrolmentKey(cluster, domains.requireKey(name), passphraseFile));
         }
     }
 
@@ -38,8 +36,7 @@ public final class NewClientKeys {
     }
 
     public ClientKeys generate(ResourceView client) {
-        return Objects.requireNonNull(enrolmentKeys.get(domainKey(client)))
-                .createClientKeys(client.id(), random);
+        return Objects.requireNonNull(enrolmentKeys.get(domainKey(client))).createClientKeys(client.id(), random);
     }
 
     /** Runs in parallel, since key generation is most of the work of adding clients. */

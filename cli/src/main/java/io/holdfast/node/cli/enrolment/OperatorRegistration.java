@@ -16,13 +16,12 @@ public final class OperatorRegistration {
     /** Saves an operator's resource, with the certificate's expiry and rights. */
     public static Saved<ResourceView> register(
             ClusterClient cluster, UUID id, String name, X509Certificate certificate) {
-        Resource resource =
-                new OperatorResource(
-                                name,
-                                certificate.getNotAfter().toInstant().toString(),
-                                cluster.context().operator(),
-                                CertifiedRights.ofOrNone(certificate))
-                        .toResource(id);
+        Resource resource = new OperatorResource(
+                        name,
+                        certificate.getNotAfter().toInstant().toString(),
+                        cluster.context().operator(),
+                        CertifiedRights.ofOrNone(certificate))
+                .toResource(id);
         return cluster.put(ResourceView.of(resource, -1));
     }
 }

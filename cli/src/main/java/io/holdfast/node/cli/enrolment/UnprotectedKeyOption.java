@@ -34,17 +34,12 @@ public final class UnprotectedKeyOption {
         }
         StatusView status = cluster.write(api -> api.status());
         for (int waited = 0; isDrBehind(status); waited++) {
-            boolean answers =
-                    status.members().stream()
-                            .anyMatch(m -> m.reachable() && m.site().equals(Site.DR.word()));
+            boolean answers = status.members().stream()
+                    .anyMatch(m -> m.reachable() && m.site().equals(Site.DR.word()));
             if (waited >= (answers ? MAX_WAIT_SECONDS : MAX_SILENT_SECONDS)) {
                 throw CliException.refused(
                         "DR %s, and would not get the new keys; nothing was changed. %s"
-                                .formatted(
-                                        answers
-                                                ? "answers but does not replicate"
-                                                : "is unreachable",
-                                        RISK_WARNING),
+                                .formatted(answers ? "answers but does not replicate" : "is unreachable", RISK_WARNING),
                         "Repeat this when DR is back, or add --accept-unprotected-key.");
             }
             if (waited == 0) {

@@ -56,8 +56,7 @@ public final class CommandFormSpec {
     }
 
     private static String readOffersFile() {
-        try (InputStream in =
-                Objects.requireNonNull(CommandFormSpec.class.getResourceAsStream("offers.txt"))) {
+        try (InputStream in = Objects.requireNonNull(CommandFormSpec.class.getResourceAsStream("offers.txt"))) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -95,9 +94,7 @@ public final class CommandFormSpec {
     }
 
     public boolean isAvailableTo(Rights rights) {
-        return columns.get(1).endsWith(" all")
-                ? rights.may(permission())
-                : rights.maySomewhere(permission());
+        return columns.get(1).endsWith(" all") ? rights.may(permission()) : rights.maySomewhere(permission());
     }
 
     /** Returns the form's title, such as "Add a client". */
@@ -143,11 +140,10 @@ public final class CommandFormSpec {
                 line = Objects.requireNonNull(line.getSubcommands().get(word), word);
             }
             CommandSpec spec = line.getCommandSpec();
-            model =
-                    new Shape(
-                            FormFieldFactory.helpText(spec.usageMessage().description()),
-                            new FormFieldFactory(this).fieldsOf(spec),
-                            Set.copyOf(spec.optionsMap().keySet()));
+            model = new Shape(
+                    FormFieldFactory.helpText(spec.usageMessage().description()),
+                    new FormFieldFactory(this).fieldsOf(spec),
+                    Set.copyOf(spec.optionsMap().keySet()));
         }
         return model;
     }

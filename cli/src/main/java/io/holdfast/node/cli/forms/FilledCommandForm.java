@@ -47,8 +47,7 @@ public final class FilledCommandForm {
         for (FormField input : command.inputs()) {
             String value = values.get(input.key());
             if (value != null) {
-                toArgumentValues(input, value)
-                        .forEach(word -> fieldValues.add(new FieldValue(input, word)));
+                toArgumentValues(input, value).forEach(word -> fieldValues.add(new FieldValue(input, word)));
                 if (input.form() != FormField.Form.SECRET) {
                     nonSecretValues.put(input.key(), value);
                 }
@@ -62,23 +61,19 @@ public final class FilledCommandForm {
      * @throws IllegalArgumentException if the command is not offered, or has no field for one of the values
      */
     public static FilledCommandForm of(String commandName, Map<String, String> values) {
-        CommandFormSpec command =
-                CommandFormSpec.find(commandName)
-                        .orElseThrow(
-                                () -> new IllegalArgumentException("Not offered: " + commandName));
+        CommandFormSpec command = CommandFormSpec.find(commandName)
+                .orElseThrow(() -> new IllegalArgumentException("Not offered: " + commandName));
         if (!command.inputs().stream().map(FormField::key).toList().containsAll(values.keySet())) {
-            throw new IllegalArgumentException(
-                    commandName + " does not take all of " + values.keySet());
+            throw new IllegalArgumentException(commandName + " does not take all of " + values.keySet());
         }
         return new FilledCommandForm(command, values);
     }
 
     private List<String> toArgumentValues(FormField input, String value) {
         if (value.isBlank()) {
-            boolean clearsField =
-                    command.editsResource()
-                            && command.resourceType().orElseThrow().fields().stream()
-                                    .anyMatch(f -> f.optionName().equals(input.option()));
+            boolean clearsField = command.editsResource()
+                    && command.resourceType().orElseThrow().fields().stream()
+                            .anyMatch(f -> f.optionName().equals(input.option()));
             return clearsField ? List.of("") : List.of();
         }
         return switch (input.form()) {
@@ -87,9 +82,7 @@ public final class FilledCommandForm {
             case FLAG -> value.equals("true") ? List.of("") : List.of();
             case SECRET, FILE -> {
                 String name =
-                        (input.option().isEmpty() ? "file" : "")
-                                + input.key().replace("-file", "")
-                                + ".txt";
+                        (input.option().isEmpty() ? "file" : "") + input.key().replace("-file", "") + ".txt";
                 files.put(name, value);
                 yield List.of(name);
             }
@@ -108,8 +101,8 @@ public final class FilledCommandForm {
     /** Returns the required fields that have no value. */
     public List<FormField> missingFields() {
         return command.inputs().stream()
-                .filter(i ->
-                        i.required() && fieldValues.stream().noneMatch(g -> g.input().equals(i)))
+                .filter(i -> i.required()
+                        && fieldValues.stream().noneMatch(g -> g.input().equals(i)))
                 .toList();
     }
 
@@ -121,9 +114,7 @@ public final class FilledCommandForm {
     public void validate() {
         if (!missingFields().isEmpty()) {
             String missingLabels =
-                    missingFields().stream()
-                            .map(FormField::label)
-                            .collect(Collectors.joining(", "));
+                    missingFields().stream().map(FormField::label).collect(Collectors.joining(", "));
             throw ApiException.usage("Required: " + missingLabels + ".", "Fill it in.");
         }
         requireAtMost(fieldValues.size(), MAX_VALUES, "values");
@@ -131,10 +122,7 @@ public final class FilledCommandForm {
                 fieldValues.stream().mapToInt(g -> g.value().length()).sum(),
                 MAX_FIELD_CHARS,
                 "characters in the fields");
-        requireAtMost(
-                files.values().stream().mapToInt(String::length).sum(),
-                MAX_FILE_CHARS,
-                "characters in a file");
+        requireAtMost(files.values().stream().mapToInt(String::length).sum(), MAX_FILE_CHARS, "characters in a file");
         String limit = nonSecretValues.getOrDefault("limit", "");
         requireAtMost(
                 limit.matches("[0-9]{0,8}") ? Integer.parseInt("0" + limit) : Integer.MAX_VALUE,
@@ -192,8 +180,7 @@ public final class FilledCommandForm {
         }
         FORCED_OPTIONS.stream().filter(command::hasOption).forEach(options::add);
         List<String> all = new ArrayList<>(List.of(command.commandName().split(" ", -1)));
-        if (parameters.isEmpty()
-                || (forShell && parameters.stream().noneMatch(p -> p.startsWith("-")))) {
+        if (parameters.isEmpty() || (forShell && parameters.stream().noneMatch(p -> p.startsWith("-")))) {
             all.addAll(parameters);
             all.addAll(options);
         } else {

@@ -21,37 +21,15 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 final class FormFieldFactory {
     /** Options that a web user must not control: the caller's identity, paths on the server, and prompts and output. */
     private static final Set<String> EXCLUDED_OPTIONS =
-            Set.of(
-                    "context",
-                    "config",
-                    "cluster-dir",
-                    "folder",
-                    "invite",
-                    "check",
-                    "yes",
-                    "json",
-                    "help");
+            Set.of("context", "config", "cluster-dir", "folder", "invite", "check", "yes", "json", "help");
 
-    private static final Pattern TERMINAL_ONLY_PATTERN =
-            Pattern.compile(
-                    "--("
-                            + String.join("|", EXCLUDED_OPTIONS)
-                            + ")\\b|Default: ask|is asked for|standard input|''|^Its name or id|^See: |^May be repeated");
-    private static final Pattern SECRET_OPTION_PATTERN =
-            Pattern.compile(".*(passphrase|password|secret|key)-file");
-    private static final Pattern ACRONYM_PATTERN =
-            Pattern.compile("\\b(dr|rpo|rto|ip|tls|url|id)\\b");
+    private static final Pattern TERMINAL_ONLY_PATTERN = Pattern.compile("--("
+            + String.join("|", EXCLUDED_OPTIONS)
+            + ")\\b|Default: ask|is asked for|standard input|''|^Its name or id|^See: |^May be repeated");
+    private static final Pattern SECRET_OPTION_PATTERN = Pattern.compile(".*(passphrase|password|secret|key)-file");
+    private static final Pattern ACRONYM_PATTERN = Pattern.compile("\\b(dr|rpo|rto|ip|tls|url|id)\\b");
     private static final Set<String> REFERENCE_TYPES =
-            Set.of(
-                    "client",
-                    "group",
-                    "policy",
-                    "schedule",
-                    "device",
-                    "catalog",
-                    "domain-key",
-                    "invitation",
-                    "node");
+            Set.of("client", "group", "policy", "schedule", "device", "catalog", "domain-key", "invitation", "node");
 
     /** A form with at most this many fields shows none as advanced. */
     private static final int MAX_SHORT_FORM_FIELDS = 3;
@@ -72,20 +50,13 @@ final class FormFieldFactory {
     /** Returns the fields: parameters first, then options with hints, then the other options. */
     List<FormField> fieldsOf(CommandSpec command) {
         List<String> first = List.copyOf(hints.keySet());
-        List<ArgSpec> offered =
-                Stream.<ArgSpec>concat(
-                                command.positionalParameters().stream(),
-                                command.options().stream()
-                                        .sorted(
-                                                Comparator.comparingInt(o ->
-                                                        first.contains(key(o))
-                                                                ? first.indexOf(key(o))
-                                                                : first.size())))
-                        .filter(a ->
-                                !a.hidden()
-                                        && !EXCLUDED_OPTIONS.contains(key(a))
-                                        && !hints.containsKey("-" + key(a)))
-                        .toList();
+        List<ArgSpec> offered = Stream.<ArgSpec>concat(
+                        command.positionalParameters().stream(),
+                        command.options().stream()
+                                .sorted(Comparator.comparingInt(
+                                        o -> first.contains(key(o)) ? first.indexOf(key(o)) : first.size())))
+                .filter(a -> !a.hidden() && !EXCLUDED_OPTIONS.contains(key(a)) && !hints.containsKey("-" + key(a)))
+                .toList();
         return offered.stream()
                 .map(a -> toField(a, offered.size() <= MAX_SHORT_FORM_FIELDS))
                 .toList();
@@ -96,18 +67,15 @@ final class FormFieldFactory {
         Hint hint = hints.getOrDefault(key, new Hint("", ""));
         boolean required = arg.required() && arg.group() == null;
         FormField.Form form = inputKind(arg);
-        String help =
-                helpText(arg.description())
-                        .replaceFirst("(First line:|^Has) the", "The")
-                        .replace("; may be /dev/stdin", "");
+        String help = helpText(arg.description())
+                .replaceFirst("(First line:|^Has) the", "The")
+                .replace("; may be /dev/stdin", "");
         return new FormField(
                 key,
                 optionName(arg),
                 form,
                 hint.label().isEmpty() ? label(arg) : hint.label(),
-                key.equals("no-wait")
-                        ? ""
-                        : form == FormField.Form.LINES ? (help + " One per line.").strip() : help,
+                key.equals("no-wait") ? "" : form == FormField.Form.LINES ? (help + " One per line.").strip() : help,
                 arg.paramLabel().contains(":") ? arg.paramLabel() : "",
                 required,
                 !(isShortForm || required || arg.isPositional() || hints.containsKey(key)),
@@ -133,9 +101,7 @@ final class FormFieldFactory {
 
     private static FormField.Form inputKind(ArgSpec arg) {
         if (arg.auxiliaryTypes()[0] == Path.class) {
-            return SECRET_OPTION_PATTERN.matcher(key(arg)).matches()
-                    ? FormField.Form.SECRET
-                    : FormField.Form.FILE;
+            return SECRET_OPTION_PATTERN.matcher(key(arg)).matches() ? FormField.Form.SECRET : FormField.Form.FILE;
         }
         if (arg.arity().max() == 0) {
             return FormField.Form.FLAG;
@@ -166,23 +132,21 @@ final class FormFieldFactory {
     }
 
     private static String label(ArgSpec arg) {
-        String words =
-                (arg.isPositional() ? arg.paramLabel() : key(arg))
-                        .transform(Letters::lower)
-                        .replaceFirst("-file$", "")
-                        .replaceFirst("^no-wait$", "do not wait for the end")
-                        .replaceAll("[-_]", " ");
+        String words = (arg.isPositional() ? arg.paramLabel() : key(arg))
+                .transform(Letters::lower)
+                .replaceFirst("-file$", "")
+                .replaceFirst("^no-wait$", "do not wait for the end")
+                .replaceAll("[-_]", " ");
         words = ACRONYM_PATTERN.matcher(words).replaceAll(m -> m.group().toUpperCase(Locale.ROOT));
         return Character.toUpperCase(words.charAt(0)) + words.substring(1);
     }
 
     /** Returns a help text without the sentences that only apply in a terminal. */
     static String helpText(String[] lines) {
-        return Stream.of(
-                        String.join(" ", lines)
-                                .replace("%n", " ")
-                                .replace("%%", "%")
-                                .split("(?<=\\.) +(?=[A-Z])", -1))
+        return Stream.of(String.join(" ", lines)
+                        .replace("%n", " ")
+                        .replace("%%", "%")
+                        .split("(?<=\\.) +(?=[A-Z])", -1))
                 .filter(sentence -> !TERMINAL_ONLY_PATTERN.matcher(sentence).find())
                 .collect(Collectors.joining(" "));
     }

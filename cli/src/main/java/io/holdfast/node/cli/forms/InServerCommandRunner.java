@@ -41,8 +41,7 @@ public final class InServerCommandRunner implements AutoCloseable {
 
     private final FilledCommandForm form;
     private final String typedConfirmation;
-    private final FileSystem scratchFileSystem =
-            OperatorFolder.newInMemoryFileSystem(SCRATCH_BYTES);
+    private final FileSystem scratchFileSystem = OperatorFolder.newInMemoryFileSystem(SCRATCH_BYTES);
     private final Path context;
     private final String clusterName;
     private boolean unconfirmed;
@@ -63,8 +62,7 @@ public final class InServerCommandRunner implements AutoCloseable {
         this.context = OperatorFolder.copy(person, scratchFileSystem.getPath("/operator"));
         for (Map.Entry<String, String> file : form.files().entrySet()) {
             Files.write(
-                    scratchFileSystem.getPath(file.getKey()),
-                    file.getValue().getBytes(StandardCharsets.UTF_8));
+                    scratchFileSystem.getPath(file.getKey()), file.getValue().getBytes(StandardCharsets.UTF_8));
         }
     }
 
@@ -91,8 +89,7 @@ public final class InServerCommandRunner implements AutoCloseable {
             try {
                 return new CommandLine.RunLast().execute(parsed);
             } catch (CommandLine.ExecutionException e) {
-                awaitingApproval =
-                        e.getCause() instanceof ApiException refusal && refusal.isWaiting();
+                awaitingApproval = e.getCause() instanceof ApiException refusal && refusal.isWaiting();
                 throw e;
             }
         });
@@ -109,11 +106,10 @@ public final class InServerCommandRunner implements AutoCloseable {
         while (parsed.hasSubcommand()) {
             parsed = parsed.subcommand();
         }
-        Set<String> found =
-                parsed.matchedArgs().stream()
-                        .map(FormFieldFactory::key)
-                        .filter(key -> !RUNNER_OPTIONS.contains(key))
-                        .collect(Collectors.toSet());
+        Set<String> found = parsed.matchedArgs().stream()
+                .map(FormFieldFactory::key)
+                .filter(key -> !RUNNER_OPTIONS.contains(key))
+                .collect(Collectors.toSet());
         OptionSpec named = parsed.matchedOption("--context");
         if (!found.equals(form.filledKeys())
                 || (named != null && !context.equals(named.getValue()))
@@ -121,8 +117,7 @@ public final class InServerCommandRunner implements AutoCloseable {
                         .qualifiedName()
                         .equals("holdfast " + form.spec().commandName())) {
             throw new CommandLine.ParameterException(
-                    parsed.commandSpec().commandLine(),
-                    "A value is not valid for its field; nothing was done.");
+                    parsed.commandSpec().commandLine(), "A value is not valid for its field; nothing was done.");
         }
     }
 
@@ -159,9 +154,7 @@ public final class InServerCommandRunner implements AutoCloseable {
 
         @Override
         public char[] readPassword(String prompt) {
-            throw CliException.usage(
-                    prompt.strip() + " it is needed for this.",
-                    "Fill in its field, and try again.");
+            throw CliException.usage(prompt.strip() + " it is needed for this.", "Fill in its field, and try again.");
         }
     }
 }

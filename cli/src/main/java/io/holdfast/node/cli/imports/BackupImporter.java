@@ -81,25 +81,21 @@ final class BackupImporter {
      * @param keep how long from now the backup is exempt from expiry
      * @return the backup's id in this cluster; empty if the import failed
      */
-    Optional<UUID> importBackup(
-            Resource client, ForeignBackup backup, Duration keep, @Nullable Long expiryMicros)
+    Optional<UUID> importBackup(Resource client, ForeignBackup backup, Duration keep, @Nullable Long expiryMicros)
             throws IOException, InterruptedException {
-        Map<String, UUID> byOrigin =
-                importedByClient.computeIfAbsent(client.id(), this::fetchImported);
+        Map<String, UUID> byOrigin = importedByClient.computeIfAbsent(client.id(), this::fetchImported);
         UUID known = byOrigin.get(backup.origin());
         if (known != null) {
             if (TarArchive.isIdentifiedByTimeOnly(backup)) {
                 warn(
                         "An archive with this --time was imported from standard input before, so this one was not read. If it is another archive, give another time.");
             }
-            return recordResult(
-                    client, backup, State.ALREADY_THERE, known, "already there as " + known);
+            return recordResult(client, backup, State.ALREADY_THERE, known, "already there as " + known);
         }
         JobView job;
         try {
-            job =
-                    new ImportJobDriver(cluster, output, backup)
-                            .run(keysOf(client), Micros.of(Instant.now().plus(keep)), expiryMicros);
+            job = new ImportJobDriver(cluster, output, backup)
+                    .run(keysOf(client), Micros.of(Instant.now().plus(keep)), expiryMicros);
         } catch (ApiException e) {
             if (e.kind() != ApiException.Kind.USAGE) {
                 throw e;
@@ -130,22 +126,16 @@ final class BackupImporter {
 
     /** Returns the ids of a client's backups by origin. Every catalog must answer, or a backup could be imported twice. */
     private Map<String, UUID> fetchImported(UUID client) {
-        return PagedPieceFetcher.stream(
-                        client.toString(),
-                        filter -> {
-                            var complete =
-                                    new Requests.PieceFilter(
-                                            filter.client(), filter.limit(), false, filter.until());
-                            return cluster.read(api -> api.pieces(complete));
-                        })
+        return PagedPieceFetcher.stream(client.toString(), filter -> {
+                    var complete = new Requests.PieceFilter(filter.client(), filter.limit(), false, filter.until());
+                    return cluster.read(api -> api.pieces(complete));
+                })
                 .filter(BackupSelection::exists)
-                .collect(
-                        Collectors.toMap(
-                                backup ->
-                                        backup.optional().getOrDefault(CatalogRecord.IMPORTED, ""),
-                                PieceView::piece,
-                                (newer, _) -> newer,
-                                HashMap::new));
+                .collect(Collectors.toMap(
+                        backup -> backup.optional().getOrDefault(CatalogRecord.IMPORTED, ""),
+                        PieceView::piece,
+                        (newer, _) -> newer,
+                        HashMap::new));
     }
 
     private ClientKeys keysOf(Resource client) throws IOException {
@@ -156,9 +146,7 @@ final class BackupImporter {
                         "Client " + client.name() + " has no keys yet.",
                         "Enrol it first: holdfast client enrol " + client.name());
             }
-            own =
-                    AgentEnroller.unlockKeys(
-                            cluster, client, passphrase, false, "nothing was imported");
+            own = AgentEnroller.unlockKeys(cluster, client, passphrase, false, "nothing was imported");
             keysByClient.put(client.id(), own);
         }
         return own;
@@ -167,23 +155,10 @@ final class BackupImporter {
     private Optional<UUID> recordResult(
             Resource client, ForeignBackup backup, State state, @Nullable UUID id, String message) {
         Moment time = Moment.at(backup.time());
-        results.add(
-                new Imported(
-                        backup.origin(),
-                        backup.name(),
-                        client.name(),
-                        time,
-                        state,
-                        id,
-                        id == null ? message : null));
-        output.note(
-                "%s  %s  %s: %s%s"
-                        .formatted(
-                                CliFormat.time(time),
-                                client.name(),
-                                backup.name(),
-                                id == null ? "FAILED. " : "",
-                                message));
+        results.add(new Imported(
+                backup.origin(), backup.name(), client.name(), time, state, id, id == null ? message : null));
+        output.note("%s  %s  %s: %s%s"
+                .formatted(CliFormat.time(time), client.name(), backup.name(), id == null ? "FAILED. " : "", message));
         return Optional.ofNullable(id);
     }
 
@@ -197,9 +172,7 @@ final class BackupImporter {
     int finish(String advice) {
         long imported = count(State.IMPORTED) + count(State.IMPORTED_IN_PART);
         String inPartNote =
-                count(State.IMPORTED_IN_PART) == 0
-                        ? ""
-                        : " (" + count(State.IMPORTED_IN_PART) + " in part)";
+                count(State.IMPORTED_IN_PART) == 0 ? "" : " (" + count(State.IMPORTED_IN_PART) + " in part)";
         String adviceLine = imported == 0 ? "" : "\n" + advice;
         output.result(
                 new Summary(results, warnings),
@@ -213,9 +186,7 @@ final class BackupImporter {
         if (count(State.FAILED) > 0) {
             return ExitCode.FAILED;
         }
-        return count(State.IMPORTED_IN_PART) > 0 || !warnings.isEmpty()
-                ? ExitCode.INCOMPLETE
-                : ExitCode.DONE;
+        return count(State.IMPORTED_IN_PART) > 0 || !warnings.isEmpty() ? ExitCode.INCOMPLETE : ExitCode.DONE;
     }
 
     private long count(State state) {

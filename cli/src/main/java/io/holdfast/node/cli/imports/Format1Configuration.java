@@ -43,11 +43,7 @@ final class Format1Configuration {
     private final Map<UUID, Resource> clientsByOldId = new HashMap<>();
     private final Set<UUID> clientsWithOldPolicy = new HashSet<>();
 
-    Format1Configuration(
-            ClusterClient cluster,
-            CommandOutput output,
-            char[] passphrase,
-            Consumer<String> warnings) {
+    Format1Configuration(ClusterClient cluster, CommandOutput output, char[] passphrase, Consumer<String> warnings) {
         this.cluster = cluster;
         this.output = output;
         this.passphrase = passphrase;
@@ -56,12 +52,9 @@ final class Format1Configuration {
 
     void importResources(List<Resource> old) throws IOException {
         for (Resource.Type type :
-                List.of(
-                        Resource.Type.SCHEDULE,
-                        Resource.Type.POLICY,
-                        Resource.Type.GROUP,
-                        Resource.Type.CLIENT)) {
-            for (Resource one : old.stream().filter(resource -> resource.type() == type).toList()) {
+                List.of(Resource.Type.SCHEDULE, Resource.Type.POLICY, Resource.Type.GROUP, Resource.Type.CLIENT)) {
+            for (Resource one :
+                    old.stream().filter(resource -> resource.type() == type).toList()) {
                 if (type == Resource.Type.CLIENT) {
                     addClient(one);
                 } else {
@@ -74,19 +67,16 @@ final class Format1Configuration {
     private void add(Resource old) {
         Resource wanted = translate(old, old.name());
         EditableResourceType type = EditableResourceType.of(old.type()).orElseThrow();
-        boolean taken =
-                findByName(old.type(), old.name())
-                        .filter(ours -> !type.fieldValues(ours).equals(type.fieldValues(wanted)))
-                        .isPresent();
+        boolean taken = findByName(old.type(), old.name())
+                .filter(ours -> !type.fieldValues(ours).equals(type.fieldValues(wanted)))
+                .isPresent();
         String name = taken ? old.name() + CONFLICT_SUFFIX : old.name();
         newNames.put(old.type().word() + " " + old.name(), name);
         if (findByName(old.type(), name).isEmpty()) {
             ResourceView view = ResourceView.of(translate(old, name), 0);
             var _ = cluster.put(view);
             output.note(
-                    "Added "
-                            + type.qualifiedName(name)
-                            + (taken ? ", because " + old.name() + " differs here." : "."));
+                    "Added " + type.qualifiedName(name) + (taken ? ", because " + old.name() + " differs here." : "."));
         }
     }
 
@@ -94,17 +84,11 @@ final class Format1Configuration {
         Resource wanted = translate(old, old.name());
         Resource client = findByName(Resource.Type.CLIENT, old.name()).orElse(null);
         if (client == null) {
-            ResourceView view =
-                    ResourceView.of(
-                            EscrowedClientSecrets.withCurrentSecret(
-                                    wanted,
-                                    AgentEnroller.unlockKeys(
-                                            cluster,
-                                            wanted,
-                                            passphrase,
-                                            true,
-                                            "no backup was imported")),
-                            0);
+            ResourceView view = ResourceView.of(
+                    EscrowedClientSecrets.withCurrentSecret(
+                            wanted,
+                            AgentEnroller.unlockKeys(cluster, wanted, passphrase, true, "no backup was imported")),
+                    0);
             try {
                 client = cluster.put(view).result().toResource();
             } catch (ApiException e) {
@@ -132,10 +116,8 @@ final class Format1Configuration {
         Map<String, String> info = new HashMap<>(old.info());
         info.replaceAll((field, value) -> newNames.getOrDefault(field + " " + value, value));
         info.replace("zone", "Z", "UTC");
-        info.computeIfPresent(
-                "device", (_, device) -> existingNameOrOldest(Resource.Type.DEVICE, device));
-        info.computeIfPresent(
-                "domainKey", (_, key) -> existingNameOrOldest(Resource.Type.DOMAIN_KEY, key));
+        info.computeIfPresent("device", (_, device) -> existingNameOrOldest(Resource.Type.DEVICE, device));
+        info.computeIfPresent("domainKey", (_, key) -> existingNameOrOldest(Resource.Type.DOMAIN_KEY, key));
         return new Resource(
                 JobCommandSupport.newId(),
                 old.domain(),
@@ -144,20 +126,18 @@ final class Format1Configuration {
                 old.type(),
                 info,
                 old.catalog()
-                        .filter(catalog -> findByName(Resource.Type.CATALOG, catalog).isPresent()),
+                        .filter(catalog ->
+                                findByName(Resource.Type.CATALOG, catalog).isPresent()),
                 old.optional());
     }
 
     private String existingNameOrOldest(Resource.Type type, String name) {
-        String chosen =
-                findByName(type, name)
-                        .or(() -> fetchResources(type).min(Comparator.comparing(Resource::id)))
-                        .map(Resource::name)
-                        .orElse(name);
+        String chosen = findByName(type, name)
+                .or(() -> fetchResources(type).min(Comparator.comparing(Resource::id)))
+                .map(Resource::name)
+                .orElse(name);
         if (!chosen.equals(name)) {
-            output.note(
-                    "There is no %s %s here; %s takes its place."
-                            .formatted(type.word(), name, chosen));
+            output.note("There is no %s %s here; %s takes its place.".formatted(type.word(), name, chosen));
         }
         return chosen;
     }
@@ -172,8 +152,7 @@ final class Format1Configuration {
 
     /** Returns this cluster's client for an old one. A client that the old cluster had removed is looked up by name. */
     Optional<Resource> findClient(UUID oldId, String oldName) {
-        return Optional.ofNullable(clientsByOldId.get(oldId))
-                .or(() -> findByName(Resource.Type.CLIENT, oldName));
+        return Optional.ofNullable(clientsByOldId.get(oldId)).or(() -> findByName(Resource.Type.CLIENT, oldName));
     }
 
     boolean hasOldPolicy(Resource client) {
@@ -181,26 +160,24 @@ final class Format1Configuration {
     }
 
     /** Places the holds that are not there yet, and returns those whose backup or client is missing. */
-    List<Format1Cluster.Hold> placeHolds(
-            List<Format1Cluster.Hold> holds, Map<UUID, UUID> backupsByOldId) {
+    List<Format1Cluster.Hold> placeHolds(List<Format1Cluster.Hold> holds, Map<UUID, UUID> backupsByOldId) {
         List<Format1Cluster.Hold> unplaced = new ArrayList<>();
         for (Format1Cluster.Hold hold : holds) {
             UUID piece = hold.piece().map(backupsByOldId::get).orElse(null);
-            UUID client = hold.client().map(clientsByOldId::get).map(Resource::id).orElse(null);
+            UUID client =
+                    hold.client().map(clientsByOldId::get).map(Resource::id).orElse(null);
             if (piece == null && client == null) {
                 unplaced.add(hold);
             } else if (cluster.read(NodeApi::holds).stream()
-                    .noneMatch(ours ->
-                            Objects.equals(ours.piece(), piece)
-                                    && Objects.equals(ours.client(), client)
-                                    && ours.reason().equals(hold.reason()))) {
-                var request =
-                        new Requests.Hold(
-                                piece,
-                                client == null ? null : client.toString(),
-                                hold.who(),
-                                hold.reason(),
-                                JobCommandSupport.newId());
+                    .noneMatch(ours -> Objects.equals(ours.piece(), piece)
+                            && Objects.equals(ours.client(), client)
+                            && ours.reason().equals(hold.reason()))) {
+                var request = new Requests.Hold(
+                        piece,
+                        client == null ? null : client.toString(),
+                        hold.who(),
+                        hold.reason(),
+                        JobCommandSupport.newId());
                 var _ = cluster.write(api -> api.hold(request));
                 output.note("Placed the hold '" + hold.reason() + "'.");
             }

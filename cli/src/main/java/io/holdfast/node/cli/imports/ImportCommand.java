@@ -70,20 +70,19 @@ public final class ImportCommand {
                         "For so long from now, retention leaves them alone. Then the client's policy applies, by their original times. Default: until you expire them.")
         int keepDays = MAX_KEEP_DAYS;
 
-        @Mixin private CommonOptions options = new CommonOptions();
+        @Mixin
+        private CommonOptions options = new CommonOptions();
 
         @Override
         public final Integer call() throws Exception {
             if (keepDays < 0 || keepDays > MAX_KEEP_DAYS) {
-                throw CliException.usage(
-                        "--keep is " + keepDays + " days.", "Give 0 to " + MAX_KEEP_DAYS + ".");
+                throw CliException.usage("--keep is " + keepDays + " days.", "Give 0 to " + MAX_KEEP_DAYS + ".");
             }
             CommandOutput output = options.output();
             try (ClusterClient cluster = ClusterClient.open(options.context(), output::note)) {
                 if (!CertifiedRights.ofOrNone(cluster.identity().chain().getFirst())
                         .isAdministrator()) {
-                    throw CliException.refused(
-                            "Only an administrator may import backups.", "Ask one to do it.");
+                    throw CliException.refused("Only an administrator may import backups.", "Ask one to do it.");
                 }
                 try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
                     return run(cluster, passphrase.chars(), output);
@@ -148,8 +147,7 @@ public final class ImportCommand {
          * Returns the password as an environment variable; empty if a variable with {@code prefix} is already set, or no
          * password is entered.
          */
-        final Map<String, String> passwordEnvironment(String variable, String prefix)
-                throws IOException {
+        final Map<String, String> passwordEnvironment(String variable, String prefix) throws IOException {
             if (passwordFile != null) {
                 return Map.of(variable, TextFiles.firstLine(InputFiles.read(passwordFile)));
             }
@@ -157,22 +155,19 @@ public final class ImportCommand {
                 return Map.of();
             }
             Terminal terminal = Terminal.find().orElse(null);
-            char[] typed =
-                    terminal == null ? null : terminal.readPassword("The repository's password: ");
-            return typed == null || typed.length == 0
-                    ? Map.of()
-                    : Map.of(variable, new String(typed));
+            char[] typed = terminal == null ? null : terminal.readPassword("The repository's password: ");
+            return typed == null || typed.length == 0 ? Map.of() : Map.of(variable, new String(typed));
         }
 
         final List<ForeignBackup> filterByHost(List<ForeignBackup> all) {
-            List<String> hosts = all.stream().map(ForeignBackup::host).distinct().sorted().toList();
+            List<String> hosts =
+                    all.stream().map(ForeignBackup::host).distinct().sorted().toList();
             if (hosts.isEmpty()) {
                 throw CliException.failed("The repository has no backups.", "Name another one.");
             }
             if (host == null ? hosts.size() > 1 : !hosts.contains(host)) {
                 throw CliException.usage(
-                        "The repository has backups of %s; nothing was imported."
-                                .formatted(String.join(", ", hosts)),
+                        "The repository has backups of %s; nothing was imported.".formatted(String.join(", ", hosts)),
                         "Choose one with --host.");
             }
             return all.stream()
@@ -189,8 +184,7 @@ public final class ImportCommand {
         @Override
         List<ForeignBackup> backups() throws IOException {
             return filterByHost(
-                    ResticRepository.list(
-                            repository, passwordEnvironment("RESTIC_PASSWORD", "RESTIC_PASSWORD")));
+                    ResticRepository.list(repository, passwordEnvironment("RESTIC_PASSWORD", "RESTIC_PASSWORD")));
         }
     }
 
@@ -201,9 +195,7 @@ public final class ImportCommand {
     static final class Borg extends FromRepository {
         @Override
         List<ForeignBackup> backups() throws IOException {
-            return filterByHost(
-                    BorgRepository.list(
-                            repository, passwordEnvironment("BORG_PASSPHRASE", "BORG_PASS")));
+            return filterByHost(BorgRepository.list(repository, passwordEnvironment("BORG_PASSPHRASE", "BORG_PASS")));
         }
     }
 
@@ -212,37 +204,29 @@ public final class ImportCommand {
             description = "Import a tar archive, plain or compressed. Its paths count from /.",
             footer = {"", "Example: holdfast import tar etc.tar.gz --client db1 --time 2025-06-30"})
     static final class Tar extends ForClient {
-        @Parameters(
-                index = "0",
-                paramLabel = "FILE",
-                description = "The archive, or - for standard input.")
+        @Parameters(index = "0", paramLabel = "FILE", description = "The archive, or - for standard input.")
         private String file = "";
 
         @Option(
                 names = "--time",
                 paramLabel = "TIME",
-                description =
-                        "When it was made. Default: when the file was last changed; for standard input, now.")
+                description = "When it was made. Default: when the file was last changed; for standard input, now.")
         private @Nullable String time;
 
         @Override
         List<ForeignBackup> backups() throws IOException {
             Instant now = Instant.now();
             Optional<Instant> given =
-                    Optional.ofNullable(time)
-                            .map(text -> TimeOptions.parseStart(text, now, ZoneId.systemDefault()));
+                    Optional.ofNullable(time).map(text -> TimeOptions.parseStart(text, now, ZoneId.systemDefault()));
             if (file.equals("-")) {
                 return List.of(TarArchive.ofStream(System.in, given.orElse(now)));
             }
             Path archive = Path.of(file);
             if (!Files.isRegularFile(archive)) {
-                throw CliException.failed(
-                        file + " is not there, or is no file.",
-                        "Name an archive, or - for a pipe.");
+                throw CliException.failed(file + " is not there, or is no file.", "Name an archive, or - for a pipe.");
             }
-            return List.of(
-                    TarArchive.ofFile(
-                            archive, given.orElse(Files.getLastModifiedTime(archive).toInstant())));
+            return List.of(TarArchive.ofFile(
+                    archive, given.orElse(Files.getLastModifiedTime(archive).toInstant())));
         }
     }
 }

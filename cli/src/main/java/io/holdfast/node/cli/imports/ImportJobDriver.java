@@ -49,8 +49,7 @@ final class ImportJobDriver {
     private final ClusterClient cluster;
     private final CommandOutput output;
     private final ForeignBackup backup;
-    private final BlockingQueue<JobEvent> pendingLogLines =
-            new ArrayBlockingQueue<>(MAX_LINES_PER_REPORT);
+    private final BlockingQueue<JobEvent> pendingLogLines = new ArrayBlockingQueue<>(MAX_LINES_PER_REPORT);
     private final JobMonitor monitor = new JobMonitor(this::log);
 
     ImportJobDriver(ClusterClient cluster, CommandOutput output, ForeignBackup backup) {
@@ -60,32 +59,26 @@ final class ImportJobDriver {
     }
 
     /** Runs the import, and returns the finished job. */
-    JobView run(ClientKeys keys, long keepUntilMicros, @Nullable Long expiryMicros)
-            throws InterruptedException {
+    JobView run(ClientKeys keys, long keepUntilMicros, @Nullable Long expiryMicros) throws InterruptedException {
         KeyPair key = EcKeys.generate(new SecureRandom());
-        var request =
-                new ImportApi.ImportRequest(
-                        keys.client().toString(),
-                        backup.origin(),
-                        Micros.of(backup.time()),
-                        backup.sources(),
-                        keepUntilMicros,
-                        expiryMicros,
-                        EcKeys.toBase64(key.getPublic()));
+        var request = new ImportApi.ImportRequest(
+                keys.client().toString(),
+                backup.origin(),
+                Micros.of(backup.time()),
+                backup.sources(),
+                keepUntilMicros,
+                expiryMicros,
+                EcKeys.toBase64(key.getPublic()));
         ImportApi.ImportJob begun = cluster.write(api -> api.startImport(request));
-        FutureTask<Outcome> upload =
-                new FutureTask<>(() ->
-                        ImportUpload.run(
-                                backup,
-                                JobOrder.parseFrom(Base64.getDecoder().decode(begun.order())),
-                                TlsMaterial.of(
-                                        new MemberCredentials(
-                                                cluster.identity().root(),
-                                                Pem.certificates(begun.certificates()),
-                                                key.getPrivate()),
-                                        InstantSource.system()),
-                                keys,
-                                monitor));
+        FutureTask<Outcome> upload = new FutureTask<>(() -> ImportUpload.run(
+                backup,
+                JobOrder.parseFrom(Base64.getDecoder().decode(begun.order())),
+                TlsMaterial.of(
+                        new MemberCredentials(
+                                cluster.identity().root(), Pem.certificates(begun.certificates()), key.getPrivate()),
+                        InstantSource.system()),
+                keys,
+                monitor));
         Thread.ofPlatform().name("import").daemon().start(upload);
         try (CommandOutput.Progress progress = output.progress()) {
             while (true) {
@@ -95,12 +88,11 @@ final class ImportJobDriver {
                 if (job.state() != JobView.State.OPEN) {
                     return job;
                 }
-                progress.show(
-                        "%s: %s, %s read"
-                                .formatted(
-                                        backup.name(),
-                                        Counts.of(monitor.files(), "file"),
-                                        CliFormat.bytes(monitor.bytesRead())));
+                progress.show("%s: %s, %s read"
+                        .formatted(
+                                backup.name(),
+                                Counts.of(monitor.files(), "file"),
+                                CliFormat.bytes(monitor.bytesRead())));
                 Thread.sleep(100);
             }
         } finally {
@@ -108,23 +100,20 @@ final class ImportJobDriver {
         }
     }
 
-    private static Optional<Outcome> pollOutcome(Future<Outcome> upload)
-            throws InterruptedException {
+    private static Optional<Outcome> pollOutcome(Future<Outcome> upload) throws InterruptedException {
         try {
             return Optional.of(upload.get(REPORT_INTERVAL_SECONDS, TimeUnit.SECONDS));
         } catch (TimeoutException e) {
             return Optional.empty();
         } catch (ExecutionException e) {
             Throwable why = Objects.requireNonNull(e.getCause());
-            return Optional.of(
-                    Outcome.newBuilder()
-                            .setState(Outcome.State.FAILED)
-                            .setMessage(
-                                    (why instanceof RemoteException
-                                                    ? "The upload from this machine to the storage failed: "
-                                                    : "")
-                                            + ErrorText.of(why))
-                            .build());
+            return Optional.of(Outcome.newBuilder()
+                    .setState(Outcome.State.FAILED)
+                    .setMessage((why instanceof RemoteException
+                                    ? "The upload from this machine to the storage failed: "
+                                    : "")
+                            + ErrorText.of(why))
+                    .build());
         }
     }
 
@@ -132,29 +121,24 @@ final class ImportJobDriver {
         List<JobEvent> events = new ArrayList<>();
         pendingLogLines.drainTo(events);
         events.add(JobEvent.newBuilder().setProgress(monitor.progress()).build());
-        outcome.ifPresent(ended -> events.add(JobEvent.newBuilder().setOutcome(ended).build()));
-        var report =
-                new ImportApi.ImportReport(
-                        job,
-                        events.stream()
-                                .map(event ->
-                                        Base64.getEncoder().encodeToString(event.toByteArray()))
-                                .toList());
+        outcome.ifPresent(
+                ended -> events.add(JobEvent.newBuilder().setOutcome(ended).build()));
+        var report = new ImportApi.ImportReport(
+                job,
+                events.stream()
+                        .map(event -> Base64.getEncoder().encodeToString(event.toByteArray()))
+                        .toList());
         return cluster.write(api -> api.reportImport(report));
     }
 
     /** Prints a log line, and queues it for the job's log unless the queue is full. */
     private void log(LogLine.Level level, String path, String message) {
         output.note(backup.name() + ": " + path + ": " + message);
-        var _ =
-                pendingLogLines.offer(
-                        JobEvent.newBuilder()
-                                .setLog(
-                                        LogLine.newBuilder()
-                                                .setLevel(level)
-                                                .setPath(LogSanitizer.of(path, MAX_LINE_CHARS))
-                                                .setMessage(
-                                                        LogSanitizer.of(message, MAX_LINE_CHARS)))
-                                .build());
+        var _ = pendingLogLines.offer(JobEvent.newBuilder()
+                .setLog(LogLine.newBuilder()
+                        .setLevel(level)
+                        .setPath(LogSanitizer.of(path, MAX_LINE_CHARS))
+                        .setMessage(LogSanitizer.of(message, MAX_LINE_CHARS)))
+                .build());
     }
 }

@@ -31,9 +31,7 @@ public final class BackupCommand extends ApiCommand {
     @Parameters(index = "0", paramLabel = "CLIENT", description = "Name or id of the client.")
     private String client = "";
 
-    @Option(
-            names = "--full",
-            description = "Read every file. Default: incremental, unchanged files are not read.")
+    @Option(names = "--full", description = "Read every file. Default: incremental, unchanged files are not read.")
     private boolean full;
 
     @Option(
@@ -56,10 +54,7 @@ public final class BackupCommand extends ApiCommand {
             description = "Wait until it is green. Default: yes.")
     private boolean shouldWait;
 
-    @Option(
-            names = "--wait-for",
-            paramLabel = "LEVEL",
-            description = "local, dr-log or dr-data; overrides the policy.")
+    @Option(names = "--wait-for", paramLabel = "LEVEL", description = "local, dr-log or dr-data; overrides the policy.")
     private @Nullable String waitLevel;
 
     @Override
@@ -67,23 +62,12 @@ public final class BackupCommand extends ApiCommand {
         GreenAt wanted = waitLevel == null ? null : GreenAt.ofWord(waitLevel);
         UUID id = JobCommandSupport.newId();
         var request =
-                new Requests.Backup(
-                        client,
-                        source,
-                        full ? "full" : "incremental",
-                        id,
-                        false,
-                        null,
-                        acceptMissing);
+                new Requests.Backup(client, source, full ? "full" : "incremental", id, false, null, acceptMissing);
         JobView job = JobCommandSupport.start(cluster, id, api -> api.startBackup(request));
         if (shouldWait) {
-            job =
-                    JobCommandSupport.awaitGreen(
-                            cluster, JobCommandSupport.await(cluster, job, output), wanted, output);
+            job = JobCommandSupport.awaitGreen(cluster, JobCommandSupport.await(cluster, job, output), wanted, output);
         }
         output.result(job, JobCommandSupport.formatDetails(job));
-        return shouldWait
-                ? JobCommandSupport.exitCode(job, wanted)
-                : JobCommandSupport.exitCode(job);
+        return shouldWait ? JobCommandSupport.exitCode(job, wanted) : JobCommandSupport.exitCode(job);
     }
 }

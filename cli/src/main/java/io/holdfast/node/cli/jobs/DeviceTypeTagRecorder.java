@@ -34,21 +34,15 @@ final class DeviceTypeTagRecorder {
 
     /** Shows the tags, asks for confirmation, and saves them. Safe to repeat after an interruption. */
     static int recordTags(
-            ClusterClient cluster,
-            GroupRestore job,
-            ConfirmationOptions confirmation,
-            CommandOutput output) {
+            ClusterClient cluster, GroupRestore job, ConfirmationOptions confirmation, CommandOutput output) {
         List<ResourceView> tagged = withReportedTags(job, cluster.resources(Resource.Type.CLIENT));
         if (tagged.isEmpty()) {
-            output.result(
-                    tagged,
-                    "No device of this job waits for its tag to be recorded; nothing was changed.");
+            output.result(tagged, "No device of this job waits for its tag to be recorded; nothing was changed.");
             return ExitCode.DONE;
         }
         CliFormat.Table table = new CliFormat.Table("DEVICE", "TAG");
-        tagged.forEach(client ->
-                table.row(
-                        client.name(), client.toResource().info().getOrDefault(TagRule.FIELD, "")));
+        tagged.forEach(
+                client -> table.row(client.name(), client.toResource().info().getOrDefault(TagRule.FIELD, "")));
         output.note(table.toString());
         String devices = Counts.of(tagged.size(), "device");
         confirmation.require(
@@ -70,16 +64,14 @@ final class DeviceTypeTagRecorder {
         if (!job.state().hasEnded()) {
             throw CliException.refused(
                     "Group restore " + job.id() + " has not ended; nothing was changed.",
-                    "Wait for it, and read its tags: holdfast group restores %s --wait"
-                            .formatted(job.id()));
+                    "Wait for it, and read its tags: holdfast group restores %s --wait".formatted(job.id()));
         }
-        Map<UUID, String> reportedTags =
-                job.devices().stream()
-                        .filter(device -> device.result() == DeviceResult.UNCONFIRMED)
-                        .collect(Collectors.toMap(GroupDevice::client, GroupDevice::tag));
+        Map<UUID, String> reportedTags = job.devices().stream()
+                .filter(device -> device.result() == DeviceResult.UNCONFIRMED)
+                .collect(Collectors.toMap(GroupDevice::client, GroupDevice::tag));
         return clients.stream()
-                .flatMap(client ->
-                        Optional.ofNullable(reportedTags.get(client.id()))
+                .flatMap(
+                        client -> Optional.ofNullable(reportedTags.get(client.id()))
                                 .flatMap(tag -> withTag(client, tag, job.to()))
                                 .stream())
                 .toList();

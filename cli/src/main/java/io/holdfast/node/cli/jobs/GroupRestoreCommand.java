@@ -119,18 +119,17 @@ public final class GroupRestoreCommand extends ApiCommand {
 
     @Option(
             names = {"-n", "--dry-run"},
-            description =
-                    "Only ask each device for its tag, and say what it would get. Needs no passphrase.")
+            description = "Only ask each device for its tag, and say what it would get. Needs no passphrase.")
     private boolean dryRun;
 
     @Option(
             names = "--retry-for",
             paramLabel = "TIME",
-            description =
-                    "How long to retry unreachable devices, up to 7d. Default: 10m; in a dry run, 0s.")
+            description = "How long to retry unreachable devices, up to 7d. Default: 10m; in a dry run, 0s.")
     private @Nullable String retryFor;
 
-    @Mixin private JobWaitOption waiting = new JobWaitOption();
+    @Mixin
+    private JobWaitOption waiting = new JobWaitOption();
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
     private @Nullable String reason;
@@ -141,93 +140,74 @@ public final class GroupRestoreCommand extends ApiCommand {
             description = "First line: the passphrase that opens the data key. Default: ask.")
     private @Nullable Path passphraseFile;
 
-    @Mixin private UndoOption undo = new UndoOption();
+    @Mixin
+    private UndoOption undo = new UndoOption();
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) throws Exception {
-        long retrySeconds =
-                TimeSpan.parse(retryFor != null ? retryFor : dryRun ? "0s" : "10m").toSeconds();
+        long retrySeconds = TimeSpan.parse(retryFor != null ? retryFor : dryRun ? "0s" : "10m")
+                .toSeconds();
         List<ResourceView> clients = cluster.resources(Resource.Type.CLIENT);
-        List<Resource> referenceDevices =
-                devicesInGroup(clients, referenceGroup, TagRule.MOST_REFERENCES);
+        List<Resource> referenceDevices = devicesInGroup(clients, referenceGroup, TagRule.MOST_REFERENCES);
         List<Resource> devices = devicesInGroup(clients, targetGroup, GroupPlan.MOST_DEVICES);
         List<PieceView> pieces = selectBackups(cluster, referenceDevices);
-        List<TagRule> rules =
-                buildRules(
-                        referenceDevices.stream().map(Resource::name).toList(),
-                        pieces.stream().map(GroupRestoreCommand::tag).toList(),
-                        matches);
+        List<TagRule> rules = buildRules(
+                referenceDevices.stream().map(Resource::name).toList(),
+                pieces.stream().map(GroupRestoreCommand::tag).toList(),
+                matches);
         for (int i = 0; i < pieces.size(); i++) {
             PieceView piece = pieces.get(i);
-            output.note(
-                    "Reference %s, as of %s%s: %s"
-                            .formatted(
-                                    referenceDevices.get(i).name(),
-                                    CliFormat.time(piece.backupTime()),
-                                    piece.protection() == Protection.UNPROTECTED
-                                            ? " (not at the other site)"
-                                            : "",
-                                    tag(piece)));
+            output.note("Reference %s, as of %s%s: %s"
+                    .formatted(
+                            referenceDevices.get(i).name(),
+                            CliFormat.time(piece.backupTime()),
+                            piece.protection() == Protection.UNPROTECTED ? " (not at the other site)" : "",
+                            tag(piece)));
         }
 
-        List<Reference> roots =
-                dryRun && !showLines ? List.of() : reviewChanges(cluster, pieces, output);
+        List<Reference> roots = dryRun && !showLines ? List.of() : reviewChanges(cluster, pieces, output);
         UUID id = JobCommandSupport.newId();
-        GroupRestoreOrderCrypto.Maker maker =
-                new GroupRestoreOrderCrypto.Maker(id, new SecureRandom());
-        String order =
-                dryRun
-                        ? null
-                        : base64(
-                                maker.sign(roots, rules, Instant.now(), cluster.identity())
-                                        .toByteString());
-        GroupPlan plan =
-                new GroupPlan(
-                        id,
-                        referenceGroup,
-                        targetGroup,
-                        pieces.stream().map(PieceView::piece).toList(),
-                        at != null,
-                        rules.stream().map(GroupRule::of).toList(),
-                        retrySeconds,
-                        order,
-                        dryRun ? List.of() : deviceKeyPads(maker, devices, output),
-                        undo.isGivenUp());
+        GroupRestoreOrderCrypto.Maker maker = new GroupRestoreOrderCrypto.Maker(id, new SecureRandom());
+        String order = dryRun
+                ? null
+                : base64(maker.sign(roots, rules, Instant.now(), cluster.identity())
+                        .toByteString());
+        GroupPlan plan = new GroupPlan(
+                id,
+                referenceGroup,
+                targetGroup,
+                pieces.stream().map(PieceView::piece).toList(),
+                at != null,
+                rules.stream().map(GroupRule::of).toList(),
+                retrySeconds,
+                order,
+                dryRun ? List.of() : deviceKeyPads(maker, devices, output),
+                undo.isGivenUp());
         cluster.write(api -> api.prepareGroupRestore(plan)).result().references().stream()
                 .filter(ReferenceBackup::revoked)
                 .forEach(one ->
-                        output.note(
-                                "! Reference device %s was revoked after this backup."
-                                        .formatted(one.client())));
-        Saved<GroupRestore> started =
-                cluster.write(api -> api.startGroupRestore(new GroupStart(id, reason)));
-        output.note(
-                "Job %s asks %s. %s"
-                        .formatted(
-                                id,
-                                Counts.of(started.result().size(), "device"),
-                                output.protectionLine(started).strip()));
+                        output.note("! Reference device %s was revoked after this backup.".formatted(one.client())));
+        Saved<GroupRestore> started = cluster.write(api -> api.startGroupRestore(new GroupStart(id, reason)));
+        output.note("Job %s asks %s. %s"
+                .formatted(
+                        id,
+                        Counts.of(started.result().size(), "device"),
+                        output.protectionLine(started).strip()));
         return GroupRestoresCommand.printJob(
                 cluster,
-                waiting.shouldWait
-                        ? GroupRestoresCommand.await(cluster, id, output)
-                        : started.result(),
+                waiting.shouldWait ? GroupRestoresCommand.await(cluster, id, output) : started.result(),
                 false,
                 output);
     }
 
-    private static List<Resource> devicesInGroup(
-            List<ResourceView> clients, String group, int max) {
-        List<Resource> devices =
-                clients.stream()
-                        .map(ResourceView::toResource)
-                        .filter(resource -> {
-                            ClientResource client = ClientResource.of(resource);
-                            return client.group().equals(group)
-                                    && client.isDevice()
-                                    && !client.retired();
-                        })
-                        .toList();
+    private static List<Resource> devicesInGroup(List<ResourceView> clients, String group, int max) {
+        List<Resource> devices = clients.stream()
+                .map(ResourceView::toResource)
+                .filter(resource -> {
+                    ClientResource client = ClientResource.of(resource);
+                    return client.group().equals(group) && client.isDevice() && !client.retired();
+                })
+                .toList();
         if (devices.isEmpty()) {
             throw CliException.failed(
                     "There is no device in a group '" + group + "'; nothing was started.",
@@ -245,26 +225,21 @@ public final class GroupRestoreCommand extends ApiCommand {
     /** Selects one backup per reference device: the one given by {@code --piece}, or else the newest. */
     private List<PieceView> selectBackups(ClusterClient cluster, List<Resource> referenceDevices) {
         long until = at == null ? Long.MAX_VALUE : TimeOptions.latestBackupMicros(at);
-        Predicate<PieceView> usable =
-                piece ->
-                        BackupSelection.exists(piece)
-                                && piece.backupTime().micros() <= until
-                                && !tag(piece).isEmpty();
+        Predicate<PieceView> usable = piece -> BackupSelection.exists(piece)
+                && piece.backupTime().micros() <= until
+                && !tag(piece).isEmpty();
         Map<UUID, PieceView> named = new HashMap<>();
         for (UUID id : Set.copyOf(confirmedBackups)) {
             PieceView piece = cluster.read(api -> api.piece(id));
             if (!usable.test(piece)
                     || referenceDevices.stream()
-                            .noneMatch(
-                                    referenceDevice -> referenceDevice.id().equals(piece.client()))
+                            .noneMatch(referenceDevice -> referenceDevice.id().equals(piece.client()))
                     || named.put(piece.client(), piece) != null) {
                 throw CliException.usage(
                         "Backup %s of %s cannot be a reference here; nothing was started."
                                 .formatted(id, piece.clientName()),
                         "Name at most one backup of each device in '%s', one that is still kept%s. See: holdfast backups"
-                                .formatted(
-                                        referenceGroup,
-                                        at == null ? "" : " and not later than --at"));
+                                .formatted(referenceGroup, at == null ? "" : " and not later than --at"));
             }
         }
         List<PieceView> chosen = new ArrayList<>();
@@ -275,20 +250,11 @@ public final class GroupRestoreCommand extends ApiCommand {
         return chosen;
     }
 
-    private PieceView newestBackup(
-            ClusterClient cluster, Resource device, Predicate<PieceView> usable) {
-        Stream<PieceView> backups =
-                PagedPieceFetcher.stream(
-                        device.id().toString(),
-                        filter -> cluster.readNewest(true, api -> api.pieces(filter)));
+    private PieceView newestBackup(ClusterClient cluster, Resource device, Predicate<PieceView> usable) {
+        Stream<PieceView> backups = PagedPieceFetcher.stream(
+                device.id().toString(), filter -> cluster.readNewest(true, api -> api.pieces(filter)));
         try {
-            return BackupSelection.newest(
-                            device.name(),
-                            backups.filter(usable),
-                            "",
-                            null,
-                            Unclean.REFUSE,
-                            _ -> {})
+            return BackupSelection.newest(device.name(), backups.filter(usable), "", null, Unclean.REFUSE, _ -> {})
                     .piece();
         } catch (ApiException e) {
             throw e.kind() == ApiException.Kind.NOT_FOUND ? noBackupError(device.name(), at) : e;
@@ -324,8 +290,7 @@ public final class GroupRestoreCommand extends ApiCommand {
             if (sign <= 0 || reference < 0) {
                 throw CliException.usage(
                         "'" + match + "' is not a valid rule; nothing was started.",
-                        "Write PATTERN=CLIENT, with one of these: %s."
-                                .formatted(String.join(", ", names)));
+                        "Write PATTERN=CLIENT, with one of these: %s.".formatted(String.join(", ", names)));
             }
             typed.add(new TagRule(match.substring(0, sign), true, reference));
         }
@@ -352,11 +317,9 @@ public final class GroupRestoreCommand extends ApiCommand {
      *
      * @throws CliException if a backup differs and was not confirmed with {@code --piece}, since its device may be compromised
      */
-    private List<Reference> reviewChanges(
-            ClusterClient cluster, List<PieceView> pieces, CommandOutput output)
+    private List<Reference> reviewChanges(ClusterClient cluster, List<PieceView> pieces, CommandOutput output)
             throws IOException {
-        List<ReadGrantInputs> sealed =
-                new ArrayList<>(cluster.read(api -> ReadGrantInputs.fetch(api, pieces)));
+        List<ReadGrantInputs> sealed = new ArrayList<>(cluster.read(api -> ReadGrantInputs.fetch(api, pieces)));
         List<GroupRestore> jobs = cluster.read(NodeApi::groupRestores);
         for (PieceView piece : pieces) {
             lastRestoredBackup(jobs, targetGroup, piece.clientName())
@@ -364,8 +327,7 @@ public final class GroupRestoreCommand extends ApiCommand {
                     .filter(given -> given.piece().client().equals(piece.client()))
                     .ifPresent(sealed::add);
         }
-        List<Reference> roots =
-                ReadGrantInputs.openRoots(sealed, PassphraseReader.read(passphraseFile, false));
+        List<Reference> roots = ReadGrantInputs.openRoots(sealed, PassphraseReader.read(passphraseFile, false));
         Map<UUID, SettingsDocument> before = new HashMap<>();
         for (int i = pieces.size(); i < sealed.size(); i++) {
             before.put(sealed.get(i).piece().client(), sealed.get(i).openSettings(roots.get(i)));
@@ -374,27 +336,21 @@ public final class GroupRestoreCommand extends ApiCommand {
         List<PieceView> unconfirmed = new ArrayList<>();
         for (int i = 0; i < pieces.size(); i++) {
             PieceView piece = pieces.get(i);
-            SettingsDiff changes =
-                    new SettingsDiff(
-                            Optional.ofNullable(before.get(piece.client())),
-                            sealed.get(i).openSettings(roots.get(i)));
+            SettingsDiff changes = new SettingsDiff(
+                    Optional.ofNullable(before.get(piece.client())),
+                    sealed.get(i).openSettings(roots.get(i)));
             boolean isNew = changes.hasChanges() && !confirmedBackups.contains(piece.piece());
-            output.note(
-                    "%s, backup %s: %s"
-                            .formatted(
-                                    piece.clientName(),
-                                    piece.piece(),
-                                    changes.format(showLines || withLines && isNew)));
+            output.note("%s, backup %s: %s"
+                    .formatted(piece.clientName(), piece.piece(), changes.format(showLines || withLines && isNew)));
             if (isNew) {
                 unconfirmed.add(piece);
             }
         }
         if (!unconfirmed.isEmpty() && !dryRun) {
             String linesHint = withLines ? "" : "Read them with --lines. ";
-            String pieceOptions =
-                    unconfirmed.stream()
-                            .map(piece -> " --piece " + piece.piece())
-                            .collect(Collectors.joining());
+            String pieceOptions = unconfirmed.stream()
+                    .map(piece -> " --piece " + piece.piece())
+                    .collect(Collectors.joining());
             throw CliException.refused(
                     "These settings of %s are not confirmed for '%s'; nothing was started."
                             .formatted(
@@ -402,8 +358,7 @@ public final class GroupRestoreCommand extends ApiCommand {
                                             .map(PieceView::clientName)
                                             .collect(Collectors.joining(", ")),
                                     targetGroup),
-                    "%sIf they are right, run the command again with:%s"
-                            .formatted(linesHint, pieceOptions));
+                    "%sIf they are right, run the command again with:%s".formatted(linesHint, pieceOptions));
         }
         return roots.subList(0, pieces.size());
     }
@@ -414,12 +369,10 @@ public final class GroupRestoreCommand extends ApiCommand {
      *
      * @param jobs newest first
      */
-    static Optional<UUID> lastRestoredBackup(
-            List<GroupRestore> jobs, String group, String referenceDevice) {
+    static Optional<UUID> lastRestoredBackup(List<GroupRestore> jobs, String group, String referenceDevice) {
         return jobs.stream()
                 .filter(job -> !job.dryRun() && job.to().equals(group))
-                .filter(job ->
-                        job.state() != GroupState.CANCELLING && job.state() != GroupState.CANCELLED)
+                .filter(job -> job.state() != GroupState.CANCELLING && job.state() != GroupState.CANCELLED)
                 .filter(job -> job.counts().keySet().stream().anyMatch(DeviceResult::isGood))
                 .flatMap(job -> job.references().stream())
                 .filter(reference -> reference.client().equals(referenceDevice))
@@ -432,9 +385,8 @@ public final class GroupRestoreCommand extends ApiCommand {
         try {
             return Optional.of(cluster.read(api -> api.piece(piece)))
                     .filter(BackupSelection::exists)
-                    .map(view ->
-                            cluster.read(api -> ReadGrantInputs.fetch(api, List.of(view)))
-                                    .getFirst());
+                    .map(view -> cluster.read(api -> ReadGrantInputs.fetch(api, List.of(view)))
+                            .getFirst());
         } catch (ApiException e) {
             return Optional.empty();
         }
@@ -447,11 +399,10 @@ public final class GroupRestoreCommand extends ApiCommand {
         try (CommandOutput.Progress progress = output.progress()) {
             for (Resource device : devices) {
                 if (keys.size() % 100 == 0) {
-                    progress.show(
-                            "encrypting for each device: "
-                                    + CliFormat.count(keys.size())
-                                    + " of "
-                                    + CliFormat.count(devices.size()));
+                    progress.show("encrypting for each device: "
+                            + CliFormat.count(keys.size())
+                            + " of "
+                            + CliFormat.count(devices.size()));
                 }
                 Stream.of(Site.LOCAL, Site.DR)
                         .flatMap(site -> AgentPublicKey.of(device, site).stream())

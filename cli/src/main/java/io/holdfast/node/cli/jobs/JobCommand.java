@@ -64,9 +64,11 @@ public final class JobCommand {
         @Option(names = "--full", description = "For a backup: read every file.")
         private boolean full;
 
-        @Mixin private ShareBackupOption sharing = new ShareBackupOption();
+        @Mixin
+        private ShareBackupOption sharing = new ShareBackupOption();
 
-        @Mixin private JobWaitOption waiting = new JobWaitOption();
+        @Mixin
+        private JobWaitOption waiting = new JobWaitOption();
 
         @Option(
                 names = "--passphrase-file",
@@ -86,10 +88,9 @@ public final class JobCommand {
                         "Expected HOST:PORT?READ...?LOCATION and HOST:PORT?WRITE...?LOCATION.");
             }
             UUID id = JobCommandSupport.newId();
-            Function<NodeApi, JobView> start =
-                    input.param("piece").isPresent()
-                            ? restoreCall(cluster, input, target, id, output)
-                            : backupCall(cluster, input, target, id);
+            Function<NodeApi, JobView> start = input.param("piece").isPresent()
+                    ? restoreCall(cluster, input, target, id, output)
+                    : backupCall(cluster, input, target, id);
             JobView job = JobCommandSupport.start(cluster, id, start);
             return waiting.report(cluster, job, output);
         }
@@ -103,15 +104,14 @@ public final class JobCommand {
                 requireSupportedParams(input, view);
             }
             String source = named.isPresent() ? named.get().toString() : source(input, view);
-            var request =
-                    new Requests.Backup(
-                            client.id().toString(),
-                            source,
-                            full ? "full" : "incremental",
-                            id,
-                            named.isEmpty() && input.has("snap"),
-                            target.toString(),
-                            false);
+            var request = new Requests.Backup(
+                    client.id().toString(),
+                    source,
+                    full ? "full" : "incremental",
+                    id,
+                    named.isEmpty() && input.has("snap"),
+                    target.toString(),
+                    false);
             return api -> api.startBackup(request);
         }
 
@@ -121,7 +121,8 @@ public final class JobCommand {
                 String name = name(param);
                 if (!List.of("files", "snap", "source:").contains(name)
                         && !(name.equals("one-file-system") && client.rules().oneFileSystem())
-                        && !(name.equals(Source.LOCAL_FILE_SYSTEMS) && client.rules().system())) {
+                        && !(name.equals(Source.LOCAL_FILE_SYSTEMS)
+                                && client.rules().system())) {
                     throw CliException.usage(
                             "A backup of client %s does not support the parameter '%s'; nothing was started."
                                     .formatted(client.name(), name),
@@ -158,48 +159,40 @@ public final class JobCommand {
         }
 
         private Function<NodeApi, JobView> restoreCall(
-                ClusterClient cluster,
-                Identifier input,
-                Identifier target,
-                UUID id,
-                CommandOutput output)
+                ClusterClient cluster, Identifier input, Identifier target, UUID id, CommandOutput output)
                 throws IOException {
-            PieceView piece =
-                    BackupSelection.find(cluster, input.param("piece").orElseThrow(), null).piece();
+            PieceView piece = BackupSelection.find(cluster, input.param("piece").orElseThrow(), null)
+                    .piece();
             requireStoredAt(piece, input);
             ResourceView receiver = clientAt(cluster, target.endpoint());
             String client = receiver.id().toString();
             Identifier place = Source.where(target);
             Optional<Source> named = Source.of(place);
-            if (named.isEmpty()
-                    && !place.params().stream().allMatch(p -> name(p).equals("files"))) {
+            if (named.isEmpty() && !place.params().stream().allMatch(p -> name(p).equals("files"))) {
                 throw CliException.usage(
                         "A restore of files does not support the parameter '%s'; nothing was started."
                                 .formatted(name(place.params().getLast())),
                         "Write HOST:PORT?WRITE?FOLDER, with any of from:PATH, include:PATH, overwrite, dry-run and numeric-owners.");
             }
-            String from =
-                    target.param("from")
-                            .or(() -> named.flatMap(n -> folderOf(piece, n)))
-                            .orElse(null);
+            String from = target.param("from")
+                    .or(() -> named.flatMap(n -> folderOf(piece, n)))
+                    .orElse(null);
             RestoreSpec spec = RestoreSpec.of(target);
             sharing.check(piece, receiver, Objects.requireNonNullElse(from, ""), spec.include());
-            String grant =
-                    ReadGrantIssuer.issue(cluster, piece.piece(), client, passphraseFile, output);
-            var request =
-                    new Requests.Restore(
-                            piece.piece(),
-                            client,
-                            Source.place(place),
-                            from,
-                            spec.include(),
-                            spec.overwrite().word(),
-                            spec.has(Flag.DRY_RUN),
-                            spec.has(Flag.NUMERIC_OWNERS),
-                            id,
-                            grant,
-                            spec.has(Flag.DELETE),
-                            spec.has(Flag.NO_UNDO));
+            String grant = ReadGrantIssuer.issue(cluster, piece.piece(), client, passphraseFile, output);
+            var request = new Requests.Restore(
+                    piece.piece(),
+                    client,
+                    Source.place(place),
+                    from,
+                    spec.include(),
+                    spec.overwrite().word(),
+                    spec.has(Flag.DRY_RUN),
+                    spec.has(Flag.NUMERIC_OWNERS),
+                    id,
+                    grant,
+                    spec.has(Flag.DELETE),
+                    spec.has(Flag.NO_UNDO));
             return api -> api.startRestore(request);
         }
 
@@ -208,8 +201,7 @@ public final class JobCommand {
                     .filter(Objects::nonNull)
                     .noneMatch(at -> Identifier.parse(at).endpoint().equals(input.endpoint()))) {
                 throw CliException.failed(
-                        "Backup %s is not kept at %s; nothing was started."
-                                .formatted(piece.piece(), input.endpoint()),
+                        "Backup %s is not kept at %s; nothing was started.".formatted(piece.piece(), input.endpoint()),
                         "It is at " + piece.location().logical() + ".");
             }
         }
@@ -219,13 +211,11 @@ public final class JobCommand {
          * of that method.
          */
         private static Optional<String> folderOf(PieceView piece, Source target) {
-            List<Source> fitting =
-                    piece.sources().stream()
-                            .filter(source ->
-                                    Source.isNamed(source) && !source.equals(piece.dataPiece()))
-                            .map(Source::parse)
-                            .filter(source -> source.method().equals(target.method()))
-                            .toList();
+            List<Source> fitting = piece.sources().stream()
+                    .filter(source -> Source.isNamed(source) && !source.equals(piece.dataPiece()))
+                    .map(Source::parse)
+                    .filter(source -> source.method().equals(target.method()))
+                    .toList();
             return fitting.stream()
                     .filter(source -> fitting.size() == 1 || source.what().equals(target.what()))
                     .findFirst()
@@ -240,10 +230,9 @@ public final class JobCommand {
             return cluster.resources(Resource.Type.CLIENT).stream()
                     .filter(r -> ClientResource.of(r.toResource()).address().equals(address))
                     .findFirst()
-                    .orElseThrow(() ->
-                            CliException.failed(
-                                    "No client has its agent at " + address + ".",
-                                    "Identifiers name the local site's addresses; see: holdfast client list."));
+                    .orElseThrow(() -> CliException.failed(
+                            "No client has its agent at " + address + ".",
+                            "Identifiers name the local site's addresses; see: holdfast client list."));
         }
     }
 }

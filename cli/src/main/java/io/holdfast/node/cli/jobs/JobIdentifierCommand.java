@@ -47,17 +47,14 @@ public final class JobIdentifierCommand {
             description = "Show the parts of an identifier. Works offline.",
             footer = {
                 "",
-                "Example: holdfast identifier parse"
-                        + " '10.10.11.44:6543?WRITE:IP:10.10.11.45,dedupe?/mtree/backup'"
+                "Example: holdfast identifier parse" + " '10.10.11.44:6543?WRITE:IP:10.10.11.45,dedupe?/mtree/backup'"
             })
     static final class Parse implements Callable<Integer> {
-        @Parameters(
-                index = "0",
-                paramLabel = "ID",
-                description = "host:port?METHOD:params?location")
+        @Parameters(index = "0", paramLabel = "ID", description = "host:port?METHOD:params?location")
         private String identifierText = "";
 
-        @Mixin private JsonOption json = new JsonOption();
+        @Mixin
+        private JsonOption json = new JsonOption();
 
         @Override
         public Integer call() {
@@ -65,7 +62,9 @@ public final class JobIdentifierCommand {
             List<Map<String, String>> params = new ArrayList<>();
             StringBuilder report = new StringBuilder();
             report.append("host      ").append(id.endpoint().host()).append('\n');
-            id.endpoint().port().ifPresent(p -> report.append("port      ").append(p).append('\n'));
+            id.endpoint()
+                    .port()
+                    .ifPresent(p -> report.append("port      ").append(p).append('\n'));
             report.append("method    ").append(id.method()).append('\n');
             for (Identifier.Param param : id.params()) {
                 Map<String, String> one = new LinkedHashMap<>();
@@ -110,7 +109,8 @@ public final class JobIdentifierCommand {
                 "         holdfast identifier rewrite '...' --replication rows.txt"
             })
     static final class Rewrite implements Callable<Integer> {
-        @Mixin CommonOptions options = new CommonOptions();
+        @Mixin
+        CommonOptions options = new CommonOptions();
 
         @Parameters(index = "0", paramLabel = "ID", description = "A logical identifier.")
         private String identifierText = "";
@@ -121,10 +121,7 @@ public final class JobIdentifierCommand {
                 description = "As if this site were active. Default: now; offline: dr.")
         private @Nullable String site;
 
-        @Option(
-                names = "--replication",
-                paramLabel = "FILE",
-                description = "Work offline from these rows.")
+        @Option(names = "--replication", paramLabel = "FILE", description = "Work offline from these rows.")
         private @Nullable Path replicationFile;
 
         @Override
@@ -132,30 +129,25 @@ public final class JobIdentifierCommand {
             Identifier identifier = Identifier.parse(identifierText);
             IdentifierView view;
             if (replicationFile != null) {
-                view =
-                        resolve(
-                                identifier,
-                                site == null ? "dr" : site,
-                                readAddressMap(replicationFile));
+                view = resolve(identifier, site == null ? "dr" : site, readAddressMap(replicationFile));
             } else {
-                try (ClusterClient cluster =
-                        ClusterClient.open(options.context(), options.output()::note)) {
-                    view =
-                            site == null
-                                    ? cluster.read(api -> api.resolve(identifier.toString()))
-                                    : resolve(identifier, site, fetchAddressMap(cluster));
+                try (ClusterClient cluster = ClusterClient.open(options.context(), options.output()::note)) {
+                    view = site == null
+                            ? cluster.read(api -> api.resolve(identifier.toString()))
+                            : resolve(identifier, site, fetchAddressMap(cluster));
                 }
             }
             StringBuilder report = new StringBuilder();
             report.append("logical   ").append(view.logical()).append('\n');
             report.append("physical  ")
-                    .append(
-                            view.physical() != null
-                                    ? view.physical()
-                                    : "refused: " + view.refusal())
+                    .append(view.physical() != null ? view.physical() : "refused: " + view.refusal())
                     .append('\n');
             for (IdentifierView.Rewrite r : view.rewrites()) {
-                report.append("  ").append(r.where()).append(": ").append(r.from()).append(" -> ");
+                report.append("  ")
+                        .append(r.where())
+                        .append(": ")
+                        .append(r.from())
+                        .append(" -> ");
                 report.append(r.to()).append("  (").append(r.rule()).append(")\n");
             }
             options.output().result(view, report.toString());
@@ -163,18 +155,16 @@ public final class JobIdentifierCommand {
         }
 
         private static AddressMap fetchAddressMap(ClusterClient cluster) {
-            return AddressMap.of(
-                    cluster.read(api -> api.resources(null)).stream()
-                            .map(ResourceView::toResource)
-                            .toList());
+            return AddressMap.of(cluster.read(api -> api.resources(null)).stream()
+                    .map(ResourceView::toResource)
+                    .toList());
         }
 
         private static AddressMap readAddressMap(Path file) throws IOException {
             UnreadableFileExplainer.requireReadable(file);
             if (!Files.isRegularFile(file)) {
                 throw CliException.usage(
-                        "There is no file of rows " + file + ".",
-                        "Each line: LOCAL[:port] REMOTE[:port].");
+                        "There is no file of rows " + file + ".", "Each line: LOCAL[:port] REMOTE[:port].");
             }
             if (TextFiles.decode(InputFiles.read(file)).stripLeading().startsWith("{")) {
                 List<Resource> resources = ResourceSeedFile.read(file);
@@ -191,36 +181,28 @@ public final class JobIdentifierCommand {
                 String[] words = row.replace("->", " ").strip().split("\\s+");
                 try {
                     if (words.length != 2) {
-                        throw new FormatException(
-                                "replication row", row, "LOCAL[:port] REMOTE[:port]");
+                        throw new FormatException("replication row", row, "LOCAL[:port] REMOTE[:port]");
                     }
-                    parsed.add(
-                            new ReplicationResource(
-                                    Endpoint.parse(words[0]), Endpoint.parse(words[1])));
+                    parsed.add(new ReplicationResource(Endpoint.parse(words[0]), Endpoint.parse(words[1])));
                 } catch (FormatException e) {
-                    throw CliException.usage(
-                            file + ":" + number + ": " + e.getMessage(), "Correct that line.");
+                    throw CliException.usage(file + ":" + number + ": " + e.getMessage(), "Correct that line.");
                 }
             }
             return new AddressMap(parsed, List.of());
         }
 
-        private static IdentifierView resolve(
-                Identifier identifier, String site, AddressMap table) {
-            return switch (AddressResolver.resolve(
-                    identifier, EndpointSiteMap.allAt(Site.ofWord(site)), table)) {
+        private static IdentifierView resolve(Identifier identifier, String site, AddressMap table) {
+            return switch (AddressResolver.resolve(identifier, EndpointSiteMap.allAt(Site.ofWord(site)), table)) {
                 case AddressResolution.Resolved(var physical, var rewrites) ->
-                        new IdentifierView(
-                                identifier.toString(),
-                                physical.toString(),
-                                null,
-                                rewrites.stream()
-                                        .map(r ->
-                                                new IdentifierView.Rewrite(
-                                                        r.place(), r.from(), r.to(), r.rule()))
-                                        .toList());
+                    new IdentifierView(
+                            identifier.toString(),
+                            physical.toString(),
+                            null,
+                            rewrites.stream()
+                                    .map(r -> new IdentifierView.Rewrite(r.place(), r.from(), r.to(), r.rule()))
+                                    .toList());
                 case AddressResolution.Refused(var address, var message) ->
-                        new IdentifierView(identifier.toString(), null, message, List.of());
+                    new IdentifierView(identifier.toString(), null, message, List.of());
             };
         }
     }

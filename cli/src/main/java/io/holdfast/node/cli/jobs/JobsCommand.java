@@ -21,11 +21,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "jobs",
         description = "Show jobs, newest first, or one of them with its log.",
-        footer = {
-            "",
-            "Example: holdfast jobs --client crit --limit 5",
-            "         holdfast jobs 0192... --json"
-        })
+        footer = {"", "Example: holdfast jobs --client crit --limit 5", "         holdfast jobs 0192... --json"})
 public final class JobsCommand extends ApiCommand {
     @Parameters(index = "0", arity = "0..1", paramLabel = "ID", description = "One job.")
     private @Nullable ShortId id;
@@ -50,35 +46,20 @@ public final class JobsCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) {
         if (id != null) {
             UUID one = id.resolveJob(cluster);
-            JobView job =
-                    cancel
-                            ? cluster.write(api -> api.cancelJob(one))
-                            : cluster.read(api -> api.job(one));
+            JobView job = cancel ? cluster.write(api -> api.cancelJob(one)) : cluster.read(api -> api.job(one));
             output.result(job, JobCommandSupport.formatDetails(job));
             return ExitCode.DONE;
         }
         if (cancel) {
             throw CliException.usage("--cancel needs the id of a job.", "See: jobs.");
         }
-        List<JobView> jobs =
-                cluster.read(api -> api.jobs(new Requests.JobFilter(client, state, limit)));
-        CliFormat.Table table =
-                new CliFormat.Table(
-                        "JOB",
-                        "KIND",
-                        "CLIENT",
-                        "STATE",
-                        "STARTED",
-                        ">TIME",
-                        ">READ",
-                        ">STORED",
-                        "SAFETY",
-                        "METADATA");
+        List<JobView> jobs = cluster.read(api -> api.jobs(new Requests.JobFilter(client, state, limit)));
+        CliFormat.Table table = new CliFormat.Table(
+                "JOB", "KIND", "CLIENT", "STATE", "STARTED", ">TIME", ">READ", ">STORED", "SAFETY", "METADATA");
         for (JobView job : jobs) {
             String level = JobCommandSupport.isDryRun(job) ? "dry-run" : job.level();
             String waitSuffix =
-                    job.state() == JobView.State.OPEN
-                                    && job.progress().phase().startsWith(JobView.Progress.WAITS)
+                    job.state() == JobView.State.OPEN && job.progress().phase().startsWith(JobView.Progress.WAITS)
                             ? ", " + job.progress().phase()
                             : "";
             table.row(

@@ -28,14 +28,9 @@ public final class ReadGrantIssuer {
      * @return null if the backup is the reader's own and needs no grant
      */
     public static @Nullable String issue(
-            ClusterClient cluster,
-            UUID piece,
-            String reader,
-            @Nullable Path passphraseFile,
-            CommandOutput output)
+            ClusterClient cluster, UUID piece, String reader, @Nullable Path passphraseFile, CommandOutput output)
             throws IOException {
-        Optional<ReadGrantInputs> needed =
-                cluster.read(api -> ReadGrantInputs.fetch(api, piece, reader));
+        Optional<ReadGrantInputs> needed = cluster.read(api -> ReadGrantInputs.fetch(api, piece, reader));
         if (needed.isPresent()
                 && RevokeSupport.isRevoked(
                         cluster, ResourceLookup.requireClient(cluster, reader).toResource())) {
@@ -43,14 +38,11 @@ public final class ReadGrantIssuer {
                     "Client " + reader + " is revoked, and gets no key to another's backup.",
                     "Name another client, or let its new machine join first.");
         }
-        needed.ifPresent(grant ->
-                output.note(
-                        "Client %s gets the key to all of this backup of %s, whatever part you choose."
-                                .formatted(reader, grant.piece().clientName())));
+        needed.ifPresent(
+                grant -> output.note("Client %s gets the key to all of this backup of %s, whatever part you choose."
+                        .formatted(reader, grant.piece().clientName())));
         return needed.isEmpty()
                 ? null
-                : needed.get()
-                        .createGrant(
-                                PassphraseReader.read(passphraseFile, false), cluster.identity());
+                : needed.get().createGrant(PassphraseReader.read(passphraseFile, false), cluster.identity());
     }
 }

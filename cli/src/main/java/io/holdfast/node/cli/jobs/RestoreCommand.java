@@ -44,8 +44,7 @@ import picocli.CommandLine.Parameters;
 /** Restores a backup. */
 @Command(
         name = "restore",
-        description =
-                "Restore files, a database, a disk or a guest to any client. Waits for the result.",
+        description = "Restore files, a database, a disk or a guest to any client. Waits for the result.",
         footer = {
             "",
             "Example: holdfast restore db1:/etc/fstab --at yesterday --target /tmp/old",
@@ -68,8 +67,7 @@ public final class RestoreCommand extends ApiCommand {
             names = "--at",
             paramLabel = "TIME",
             description =
-                    "With CLIENT:/PATH: as it was then. yesterday, 2026-12-19, '2026-12-19 14:30',"
-                            + " 3h or 2d ago.")
+                    "With CLIENT:/PATH: as it was then. yesterday, 2026-12-19, '2026-12-19 14:30'," + " 3h or 2d ago.")
     private @Nullable String at;
 
     @Option(
@@ -92,21 +90,20 @@ public final class RestoreCommand extends ApiCommand {
                     "Name or id of the client that receives it. Default: the backup's own client. It gets the key to all of that backup.")
     private @Nullable String targetClient;
 
-    @Mixin private ShareBackupOption sharing = new ShareBackupOption();
+    @Mixin
+    private ShareBackupOption sharing = new ShareBackupOption();
 
     @Option(
             names = "--target",
             paramLabel = "DIR",
-            description =
-                    "Target folder on that client. It receives the contents of the chosen folder; a"
-                            + " file keeps its name. For a database, METHOD://NAME; default: its original name.")
+            description = "Target folder on that client. It receives the contents of the chosen folder; a"
+                    + " file keeps its name. For a database, METHOD://NAME; default: its original name.")
     private @Nullable String target;
 
     @Option(
             names = "--include",
             paramLabel = "PATH",
-            description =
-                    "Restore only this path: as ls shows it, or as it was on the client. May be repeated.")
+            description = "Restore only this path: as ls shows it, or as it was on the client. May be repeated.")
     private List<String> include = List.of();
 
     @Option(
@@ -115,11 +112,10 @@ public final class RestoreCommand extends ApiCommand {
             fallbackValue = "always",
             paramLabel = "WHICH",
             preprocessor = OverwriteArgument.class,
-            description =
-                    "What to do with files that exist: replace them always, only those that are"
-                            + " older than the backup's, only those that changed (other content or time: resumes"
-                            + " an interrupted restore), or never. Without a value: always. Default: a whole"
-                            + " backup needs an empty folder; chosen paths and databases must not exist yet.")
+            description = "What to do with files that exist: replace them always, only those that are"
+                    + " older than the backup's, only those that changed (other content or time: resumes"
+                    + " an interrupted restore), or never. Without a value: always. Default: a whole"
+                    + " backup needs an empty folder; chosen paths and databases must not exist yet.")
     private @Nullable String overwrite;
 
     @Option(
@@ -130,8 +126,7 @@ public final class RestoreCommand extends ApiCommand {
 
     @Option(
             names = "--start",
-            description =
-                    "Start the guest at once. Its disks are copied from the backup while it runs.")
+            description = "Start the guest at once. Its disks are copied from the backup while it runs.")
     private boolean start;
 
     @Option(
@@ -142,14 +137,15 @@ public final class RestoreCommand extends ApiCommand {
 
     @Option(
             names = "--numeric-owners",
-            description =
-                    "Give files the user and group numbers of the backup, as a restore from a"
-                            + " rescue system needs. Default: by name, where the client knows it.")
+            description = "Give files the user and group numbers of the backup, as a restore from a"
+                    + " rescue system needs. Default: by name, where the client knows it.")
     private boolean numericOwners;
 
-    @Mixin private UndoOption undo = new UndoOption();
+    @Mixin
+    private UndoOption undo = new UndoOption();
 
-    @Mixin private JobWaitOption waiting = new JobWaitOption();
+    @Mixin
+    private JobWaitOption waiting = new JobWaitOption();
 
     @Option(
             names = "--passphrase-file",
@@ -161,12 +157,10 @@ public final class RestoreCommand extends ApiCommand {
     /** Consumes the next argument only if it is an overwrite mode, since it may instead be the backup. */
     public static final class OverwriteArgument implements IParameterPreprocessor {
         @Override
-        public boolean preprocess(
-                Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {
-            boolean named =
-                    !args.isEmpty()
-                            && Arrays.stream(Overwrite.values())
-                                    .anyMatch(one -> one.word().equals(args.peek()));
+        public boolean preprocess(Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {
+            boolean named = !args.isEmpty()
+                    && Arrays.stream(Overwrite.values())
+                            .anyMatch(one -> one.word().equals(args.peek()));
             option.setValue(named ? args.pop() : Overwrite.ALWAYS.word());
             return true;
         }
@@ -183,18 +177,16 @@ public final class RestoreCommand extends ApiCommand {
         }
         if (replays && lastClean) {
             throw CliException.usage(
-                    "--last-clean and --until cannot be combined.",
-                    "Give --until a time before the attack.");
+                    "--last-clean and --until cannot be combined.", "Give --until a time before the attack.");
         }
 
         BackupSelection choice = select(cluster, moment);
         String into = withStartFlag(resolveTarget(choice, moment));
         UUID piece = choice.piece().piece();
         String client = targetClient == null ? choice.piece().client().toString() : targetClient;
-        List<String> paths =
-                Source.isNamed(into) && choice.namedSource().isPresent() && include.isEmpty()
-                        ? List.of()
-                        : choice.resolveIncludes(include);
+        List<String> paths = Source.isNamed(into) && choice.namedSource().isPresent() && include.isEmpty()
+                ? List.of()
+                : choice.resolveIncludes(include);
         if (at != null
                 || backupSpec.contains(":")
                 || choice.piece().facts().isLog()
@@ -206,31 +198,24 @@ public final class RestoreCommand extends ApiCommand {
             warnOfStrandedBackup(cluster, choice.piece(), output);
         }
         if (targetClient != null) {
-            sharing.check(
-                    choice.piece(),
-                    ResourceLookup.requireClient(cluster, targetClient),
-                    choice.path(),
-                    paths);
+            sharing.check(choice.piece(), ResourceLookup.requireClient(cluster, targetClient), choice.path(), paths);
         }
         String grant =
-                targetClient == null
-                        ? null
-                        : ReadGrantIssuer.issue(cluster, piece, client, passphraseFile, output);
+                targetClient == null ? null : ReadGrantIssuer.issue(cluster, piece, client, passphraseFile, output);
         UUID id = JobCommandSupport.newId();
-        var request =
-                new Requests.Restore(
-                        piece,
-                        client,
-                        into,
-                        choice.path(),
-                        paths,
-                        overwrite,
-                        dryRun,
-                        numericOwners,
-                        id,
-                        grant,
-                        delete,
-                        undo.isGivenUp());
+        var request = new Requests.Restore(
+                piece,
+                client,
+                into,
+                choice.path(),
+                paths,
+                overwrite,
+                dryRun,
+                numericOwners,
+                id,
+                grant,
+                delete,
+                undo.isGivenUp());
         JobView job = JobCommandSupport.start(cluster, id, api -> api.startRestore(request));
         return waiting.report(cluster, job, output);
     }
@@ -242,12 +227,10 @@ public final class RestoreCommand extends ApiCommand {
         if (until == null) {
             return written;
         }
-        Optional<Instant> given =
-                Optional.of(until)
-                        .filter(text -> !text.equals("latest"))
-                        .map(text ->
-                                TimeOptions.parse(text, Instant.now(), ZoneId.systemDefault())
-                                        .truncatedTo(ChronoUnit.SECONDS));
+        Optional<Instant> given = Optional.of(until)
+                .filter(text -> !text.equals("latest"))
+                .map(text -> TimeOptions.parse(text, Instant.now(), ZoneId.systemDefault())
+                        .truncatedTo(ChronoUnit.SECONDS));
         if (written.isPresent() && !written.equals(given)) {
             throw CliException.usage(
                     "The target names another moment than --until; nothing was restored.",
@@ -257,18 +240,15 @@ public final class RestoreCommand extends ApiCommand {
     }
 
     /** A folder gets the files of a backup as they are, so no logs are replayed for it. */
-    private BackupSelection select(ClusterClient cluster, Optional<Instant> moment)
-            throws InterruptedException {
+    private BackupSelection select(ClusterClient cluster, Optional<Instant> moment) throws InterruptedException {
         Unclean unclean = lastClean ? Unclean.SKIP : Unclean.REFUSE;
         boolean wantsFiles = target != null && RestoreSpec.to(target).writesFiles();
-        BackupSelection choice =
-                at != null || (wantsFiles && until == null)
-                        ? BackupSelection.find(cluster, backupSpec, at, unclean)
-                        : RestoreChoice.find(cluster, backupSpec, moment, unclean, dryRun);
+        BackupSelection choice = at != null || (wantsFiles && until == null)
+                ? BackupSelection.find(cluster, backupSpec, at, unclean)
+                : RestoreChoice.find(cluster, backupSpec, moment, unclean, dryRun);
         if (until != null && choice.namedSource().isEmpty()) {
             throw CliException.usage(
-                    "--until replays database logs, but %s is not a database."
-                            .formatted(backupSpec),
+                    "--until replays database logs, but %s is not a database.".formatted(backupSpec),
                     "Name one, as db1:mariadb://shop, or choose a backup with --at.");
         }
         return choice;
@@ -276,20 +256,15 @@ public final class RestoreCommand extends ApiCommand {
 
     /** Returns the target: a folder, or a named source with the time up to which its logs are replayed. */
     private String resolveTarget(BackupSelection choice, Optional<Instant> moment) {
-        String into =
-                Optional.ofNullable(target)
-                        .or(() ->
-                                choice.namedSource()
-                                        .filter(s -> !s.isTree())
-                                        .map(Source::toString)
-                                        .map(named ->
-                                                WalSource.isWal(named)
-                                                        ? WalSource.baseOf(named)
-                                                        : named))
-                        .orElseThrow(() ->
-                                CliException.usage(
-                                        "Missing --target: where should the files be restored?",
-                                        "Add --target DIR, a folder on the client. To restore in place, give the original folder and --overwrite."));
+        String into = Optional.ofNullable(target)
+                .or(() -> choice.namedSource()
+                        .filter(s -> !s.isTree())
+                        .map(Source::toString)
+                        .map(named -> WalSource.isWal(named) ? WalSource.baseOf(named) : named))
+                .orElseThrow(
+                        () -> CliException.usage(
+                                "Missing --target: where should the files be restored?",
+                                "Add --target DIR, a folder on the client. To restore in place, give the original folder and --overwrite."));
         if (moment.isEmpty() || RestoreSpec.to(into).until().isPresent()) {
             return into;
         }
@@ -321,17 +296,15 @@ public final class RestoreCommand extends ApiCommand {
     }
 
     /** Warns if the client has a newer backup that only a lost site is known to have. */
-    private static void warnOfStrandedBackup(
-            ClusterClient cluster, PieceView chosen, CommandOutput output) {
+    private static void warnOfStrandedBackup(ClusterClient cluster, PieceView chosen, CommandOutput output) {
         cluster.poll(api -> api.lossLedger()).entries().stream()
                 .filter(e ->
                         chosen.client().equals(e.client()) && !chosen.piece().equals(e.piece()))
                 .filter(e -> e.state().equals("UNPROTECTED") && e.resolution() == null)
                 .filter(e -> e.started().micros() > chosen.backupTime().micros())
                 .reduce((_, newer) -> newer)
-                .ifPresent(e ->
-                        output.note(
-                                "A newer backup, of %s, was made at the lost site. See: holdfast loss-ledger"
-                                        .formatted(CliFormat.time(e.started()))));
+                .ifPresent(
+                        e -> output.note("A newer backup, of %s, was made at the lost site. See: holdfast loss-ledger"
+                                .formatted(CliFormat.time(e.started()))));
     }
 }

@@ -23,9 +23,8 @@ import java.util.stream.Collectors;
 record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument after) {
     /** Whether the settings or the tag differ. The tag matters because it selects the receiving devices. */
     boolean hasChanges() {
-        return before.filter(old ->
-                        old.getTag().equals(after.getTag())
-                                && old.getSettingsList().equals(after.getSettingsList()))
+        return before.filter(old -> old.getTag().equals(after.getTag())
+                        && old.getSettingsList().equals(after.getSettingsList()))
                 .isEmpty();
     }
 
@@ -42,8 +41,7 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument after) {
         before.map(SettingsDocument::getTag)
                 .filter(tag -> !tag.equals(after.getTag()))
                 .ifPresent(tag -> text.add("  Its tag was '" + tag + "'"));
-        Map<String, List<Setting>> old =
-                byName(before.orElse(SettingsDocument.getDefaultInstance()));
+        Map<String, List<Setting>> old = byName(before.orElse(SettingsDocument.getDefaultInstance()));
         Map<String, List<Setting>> next = byName(after);
         SortedSet<String> names = new TreeSet<>(old.keySet());
         names.addAll(next.keySet());
@@ -51,9 +49,7 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument after) {
             List<Setting> oldItems = old.getOrDefault(name, List.of());
             List<Setting> newItems = next.getOrDefault(name, List.of());
             if (!oldItems.equals(newItems)) {
-                text.add(
-                        (oldItems.isEmpty() ? "  + " : newItems.isEmpty() ? "  - " : "  ~ ")
-                                + escape(name));
+                text.add((oldItems.isEmpty() ? "  + " : newItems.isEmpty() ? "  - " : "  ~ ") + escape(name));
                 appendDiff(metadataLines(oldItems), metadataLines(newItems), text);
                 if (withLines) {
                     appendDiff(valueLines(oldItems), valueLines(newItems), text);
@@ -73,21 +69,15 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument after) {
 
     private static List<String> metadataLines(List<Setting> settings) {
         return settings.stream()
-                .filter(one ->
-                        !one.toBuilder()
-                                .clearName()
-                                .clearValue()
-                                .build()
-                                .equals(Setting.getDefaultInstance()))
-                .map(one ->
-                        "(%s, mode %o, owner %s:%s)"
-                                .formatted(
-                                        one.getKind() == Setting.Kind.VALUE
-                                                ? "file"
-                                                : one.getKind().name().toLowerCase(Locale.ROOT),
-                                        one.getMode(),
-                                        one.getUser(),
-                                        one.getGroup()))
+                .filter(one -> !one.toBuilder().clearName().clearValue().build().equals(Setting.getDefaultInstance()))
+                .map(one -> "(%s, mode %o, owner %s:%s)"
+                        .formatted(
+                                one.getKind() == Setting.Kind.VALUE
+                                        ? "file"
+                                        : one.getKind().name().toLowerCase(Locale.ROOT),
+                                one.getMode(),
+                                one.getUser(),
+                                one.getGroup()))
                 .toList();
     }
 
@@ -104,8 +94,7 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument after) {
     }
 
     /** Appends all lines from the first difference to the last. */
-    private static void appendDiff(
-            List<String> oldItems, List<String> newItems, List<String> text) {
+    private static void appendDiff(List<String> oldItems, List<String> newItems, List<String> text) {
         int maxCommon = Math.min(oldItems.size(), newItems.size());
         int head = 0;
         while (head < maxCommon && oldItems.get(head).equals(newItems.get(head))) {
@@ -113,14 +102,11 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument after) {
         }
         int tail = 0;
         while (head + tail < maxCommon
-                && oldItems.get(oldItems.size() - 1 - tail)
-                        .equals(newItems.get(newItems.size() - 1 - tail))) {
+                && oldItems.get(oldItems.size() - 1 - tail).equals(newItems.get(newItems.size() - 1 - tail))) {
             tail++;
         }
-        oldItems.subList(head, oldItems.size() - tail)
-                .forEach(line -> text.add("      - " + escape(line)));
-        newItems.subList(head, newItems.size() - tail)
-                .forEach(line -> text.add("      + " + escape(line)));
+        oldItems.subList(head, oldItems.size() - tail).forEach(line -> text.add("      - " + escape(line)));
+        newItems.subList(head, newItems.size() - tail).forEach(line -> text.add("      + " + escape(line)));
     }
 
     private static String escape(String text) {

@@ -12,15 +12,12 @@ final class ShareBackupOption {
 
     @Option(
             names = NAME,
-            description =
-                    "To restore a part of a backup to another client: accept that it can read all of the backup.")
+            description = "To restore a part of a backup to another client: accept that it can read all of the backup.")
     private boolean accepted;
 
     /** Refuses a part of another client's backup, unless the option is given. */
     void check(PieceView backup, ResourceView receiver, String from, List<String> include) {
-        if (!accepted
-                && !receiver.id().equals(backup.client())
-                && BackupSharing.isPart(backup, from, include)) {
+        if (!accepted && !receiver.id().equals(backup.client()) && BackupSharing.isPart(backup, from, include)) {
             throw BackupSharing.refusal(receiver.name(), NAME);
         }
     }

@@ -22,8 +22,7 @@ import picocli.CommandLine.Parameters;
 /** Takes a restore back, or lists what can be taken back. */
 @Command(
         name = "undo",
-        description =
-                "Take back a restore or a plan's run, within 7 days. Without an id, list what can be taken back.",
+        description = "Take back a restore or a plan's run, within 7 days. Without an id, list what can be taken back.",
         footer = {
             "",
             "Example: holdfast undo",
@@ -35,8 +34,7 @@ public final class UndoCommand extends ApiCommand {
             index = "0",
             arity = "0..1",
             paramLabel = "ID",
-            description =
-                    "As the restore or run has printed it, or the whole id of that job or run.")
+            description = "As the restore or run has printed it, or the whole id of that job or run.")
     private @Nullable String id;
 
     @Option(
@@ -44,9 +42,11 @@ public final class UndoCommand extends ApiCommand {
             description = "Only show what would be replaced and removed.")
     private boolean dryRun;
 
-    @Mixin private UndoOption undo = new UndoOption();
+    @Mixin
+    private UndoOption undo = new UndoOption();
 
-    @Mixin private JobWaitOption waiting = new JobWaitOption();
+    @Mixin
+    private JobWaitOption waiting = new JobWaitOption();
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
@@ -59,10 +59,9 @@ public final class UndoCommand extends ApiCommand {
                 && waiting.shouldWait
                 && cluster.read(api -> api.undoables(undone)).size() > 1) {
             // A refusal halfway would leave the sources at different moments.
-            List<JobView> refused =
-                    run(cluster, undone, true, output).stream()
-                            .filter(job -> !job.state().succeeded())
-                            .toList();
+            List<JobView> refused = run(cluster, undone, true, output).stream()
+                    .filter(job -> !job.state().succeeded())
+                    .toList();
             if (!refused.isEmpty()) {
                 output.note("Nothing was undone, because a dry run has failed.");
                 return report(refused, output);
@@ -71,22 +70,16 @@ public final class UndoCommand extends ApiCommand {
         return report(run(cluster, undone, dryRun, output), output);
     }
 
-    private List<JobView> run(
-            ClusterClient cluster, String undone, boolean isDryRun, CommandOutput output) {
-        var request =
-                new UndoApi.UndoStart(
-                        undone, isDryRun, undo.isGivenUp(), JobCommandSupport.newId(), null);
+    private List<JobView> run(ClusterClient cluster, String undone, boolean isDryRun, CommandOutput output) {
+        var request = new UndoApi.UndoStart(undone, isDryRun, undo.isGivenUp(), JobCommandSupport.newId(), null);
         return cluster.write(api -> api.startUndo(request)).jobs().stream()
                 .map(job -> cluster.read(api -> api.job(job)))
-                .map(job ->
-                        waiting.shouldWait ? JobCommandSupport.await(cluster, job, output) : job)
+                .map(job -> waiting.shouldWait ? JobCommandSupport.await(cluster, job, output) : job)
                 .toList();
     }
 
     private static int report(List<JobView> jobs, CommandOutput output) {
-        output.result(
-                jobs,
-                jobs.stream().map(JobCommandSupport::formatDetails).collect(Collectors.joining()));
+        output.result(jobs, jobs.stream().map(JobCommandSupport::formatDetails).collect(Collectors.joining()));
         List<Integer> codes = jobs.stream().map(JobCommandSupport::exitCode).toList();
         return Stream.of(ExitCode.FAILED, ExitCode.UNKNOWN, ExitCode.INCOMPLETE)
                 .filter(codes::contains)
@@ -95,9 +88,7 @@ public final class UndoCommand extends ApiCommand {
     }
 
     private static void list(List<UndoApi.Undoable> copies, CommandOutput output) {
-        CliFormat.Table table =
-                new CliFormat.Table(
-                        "ID", "CLIENT", "MACHINE", "TARGET", "REPLACED", "UNTIL", "COPY");
+        CliFormat.Table table = new CliFormat.Table("ID", "CLIENT", "MACHINE", "TARGET", "REPLACED", "UNTIL", "COPY");
         for (UndoApi.Undoable copy : copies) {
             table.row(
                     UndoCopy.shortId(copy.id()),
@@ -109,8 +100,6 @@ public final class UndoCommand extends ApiCommand {
                     copy.backup().toString());
         }
         output.result(
-                copies,
-                table.toStringOr(
-                        "Nothing to undo: no restore has replaced anything in the last 7 days."));
+                copies, table.toStringOr("Nothing to undo: no restore has replaced anything in the last 7 days."));
     }
 }

@@ -56,7 +56,8 @@ final class DomainRotation {
             UnlockedDomainKeys unlocked = editor.unlock(key);
             all.put(key.domain(), unlocked);
             if (!RetiredDomainKeys.isRetired(view.toResource())) {
-                DomainEnrolmentKey.of(key.domain(), unlocked).save(cluster.context().identity());
+                DomainEnrolmentKey.of(key.domain(), unlocked)
+                        .save(cluster.context().identity());
             }
         }
         RevocationLookup revoked = RevokeSupport.fetchRevocations(cluster);
@@ -66,14 +67,13 @@ final class DomainRotation {
             List<ResourceView> moved = new ArrayList<>();
             for (PendingClient one : batch) {
                 Resource client = one.client().toResource();
-                Resource rotated =
-                        rotation.rotate(
-                                client,
-                                one.retired(),
-                                one.key().domain(),
-                                DedupDomainAssigner.agentPublicKeys(client, revoked));
-                moved.add(
-                        ResourceView.of(unprotected.markPending(rotated), one.client().version()));
+                Resource rotated = rotation.rotate(
+                        client,
+                        one.retired(),
+                        one.key().domain(),
+                        DedupDomainAssigner.agentPublicKeys(client, revoked));
+                moved.add(ResourceView.of(
+                        unprotected.markPending(rotated), one.client().version()));
             }
             saved = Optional.of(cluster.putAll(moved));
         }

@@ -56,9 +56,7 @@ final class IssuerRotation {
     private static int generationOf(X509Certificate memberCa) {
         try {
             String id = IssuerIdentity.from(memberCa).id();
-            return id.equals(FIRST_CA_NAME)
-                    ? 1
-                    : Integer.parseInt(id.substring(FIRST_CA_NAME.length() + 1));
+            return id.equals(FIRST_CA_NAME) ? 1 : Integer.parseInt(id.substring(FIRST_CA_NAME.length() + 1));
         } catch (CertificateException e) {
             throw new IllegalStateException("The member CA has no name", e);
         }
@@ -104,13 +102,10 @@ final class IssuerRotation {
     /** Returns the certificate chains of all nodes in all their roles. Fails if a node is unreachable. */
     private List<List<X509Certificate>> nodeChains() {
         List<CertificateView> all = cluster.read(api -> api.certificates());
-        requireNoMissingNodes(
-                all.stream()
-                        .filter(c ->
-                                c.until() == null
-                                        && c.identity().startsWith(PeerIdentity.NODE_ROLE + "/"))
-                        .map(CertificateView::holder)
-                        .toList());
+        requireNoMissingNodes(all.stream()
+                .filter(c -> c.until() == null && c.identity().startsWith(PeerIdentity.NODE_ROLE + "/"))
+                .map(CertificateView::holder)
+                .toList());
         return all.stream()
                 .flatMap(c -> Stream.ofNullable(c.chain()))
                 .map(Pem::certificates)
@@ -124,9 +119,7 @@ final class IssuerRotation {
     /** Returns a validity that outlasts {@code old}, since members only accept a certificate that expires later. */
     private static Duration validityBeyond(X509Certificate old) {
         Duration left = Duration.between(now(), old.getNotAfter().toInstant()).plusMinutes(1);
-        return left.compareTo(ClusterFolderCreator.MEMBER_VALIDITY) > 0
-                ? left
-                : ClusterFolderCreator.MEMBER_VALIDITY;
+        return left.compareTo(ClusterFolderCreator.MEMBER_VALIDITY) > 0 ? left : ClusterFolderCreator.MEMBER_VALIDITY;
     }
 
     /** Reissues this operator's certificate under the CA, unless it is from that CA already. */
@@ -145,13 +138,11 @@ final class IssuerRotation {
      *
      * @return the subjects that are revoked with them
      */
-    List<String> finish(CertificateAuthority memberCa, String reason)
-            throws CertificateException, IOException {
+    List<String> finish(CertificateAuthority memberCa, String reason) throws CertificateException, IOException {
         List<String> former = unrevokedPredecessors(memberCa.chain().getFirst());
         recertifyNodes(memberCa, former);
         AccountSupport accounts = new AccountSupport(cluster);
-        List<String> left =
-                new ArrayList<>(accounts.recertify(memberCa, ClusterFolderCreator.MEMBER_VALIDITY));
+        List<String> left = new ArrayList<>(accounts.recertify(memberCa, ClusterFolderCreator.MEMBER_VALIDITY));
         new MethodStatementClient(cluster).renewSignatures();
         left.addAll(subjects(Resource.Type.OPERATOR, PeerIdentity.OPERATOR_ROLE));
         left.addAll(subjects(Resource.Type.PORTAL, PeerIdentity.PORTAL_ROLE));
@@ -166,27 +157,25 @@ final class IssuerRotation {
     }
 
     private List<String> subjects(Resource.Type type, String role) {
-        return cluster.resources(type).stream().map(view -> role + "/" + view.name()).toList();
+        return cluster.resources(type).stream()
+                .map(view -> role + "/" + view.name())
+                .toList();
     }
 
-    private void recertifyNodes(CertificateAuthority memberCa, List<String> former)
-            throws CertificateException {
+    private void recertifyNodes(CertificateAuthority memberCa, List<String> former) throws CertificateException {
         List<String> renewed = new ArrayList<>();
         for (List<X509Certificate> chain : nodeChains()) {
             if (!isIssuedBy(chain, memberCa)) {
                 if (!former.contains(IssuerIdentity.from(chain.getLast()).subject())) {
                     throw new CertificateException("A node shows a certificate of a revoked CA");
                 }
-                renewed.add(
-                        Pem.text(
-                                memberCa.takeOverForNode(chain, validityBeyond(chain.getFirst()))));
+                renewed.add(Pem.text(memberCa.takeOverForNode(chain, validityBeyond(chain.getFirst()))));
             }
         }
         var _ = cluster.write(api -> api.renewCertificates(new CertificateApi.Renewals(renewed)));
-        requireNoMissingNodes(
-                nodeChains().stream()
-                        .filter(chain -> !isIssuedBy(chain, memberCa))
-                        .map(chain -> chain.getFirst().getSubjectX500Principal().getName())
-                        .toList());
+        requireNoMissingNodes(nodeChains().stream()
+                .filter(chain -> !isIssuedBy(chain, memberCa))
+                .map(chain -> chain.getFirst().getSubjectX500Principal().getName())
+                .toList());
     }
 }

@@ -36,8 +36,7 @@ import picocli.CommandLine.Parameters;
 /** The keys of dedup domains. No command shows a secret, sealed or not. */
 @Command(
         name = "key",
-        description =
-                "Passphrases, and the keys of dedup domains: clients with the same key share deduplicated data.",
+        description = "Passphrases, and the keys of dedup domains: clients with the same key share deduplicated data.",
         subcommands = {
             KeyCommand.Add.class,
             KeyCommand.Listing.class,
@@ -58,44 +57,39 @@ public final class KeyCommand {
      * @param share whether this operator can add clients to it without the passphrase
      * @param retired whether a rotation has replaced it
      */
-    private record Shown(
-            String name, UUID domain, List<String> clients, boolean share, boolean retired) {}
+    private record Shown(String name, UUID domain, List<String> clients, boolean share, boolean retired) {}
 
     private static ResourceView requireKey(ClusterClient cluster, String name) {
         return cluster.findResource(Resource.Type.DOMAIN_KEY, name)
                 .orElseThrow(() -> CliException.notListed("key", name));
     }
 
-    private static List<Shown> summarize(ClusterClient cluster, List<ResourceView> keys)
-            throws IOException {
+    private static List<Shown> summarize(ClusterClient cluster, List<ResourceView> keys) throws IOException {
         List<ClientResource> clients = cluster.resources(Resource.Type.CLIENT, ClientResource::of);
         List<Shown> shown = new ArrayList<>();
         for (ResourceView key : keys) {
             UUID domain = DomainKeyResource.of(key.toResource()).domain();
-            shown.add(
-                    new Shown(
-                            key.name(),
-                            domain,
-                            clients.stream()
-                                    .filter(c -> c.domainKey().equals(key.name()))
-                                    .map(ClientResource::name)
-                                    .toList(),
-                            DomainEnrolmentKey.load(cluster.context().identity(), domain)
-                                    .isPresent(),
-                            RetiredDomainKeys.isRetired(key.toResource())));
+            shown.add(new Shown(
+                    key.name(),
+                    domain,
+                    clients.stream()
+                            .filter(c -> c.domainKey().equals(key.name()))
+                            .map(ClientResource::name)
+                            .toList(),
+                    DomainEnrolmentKey.load(cluster.context().identity(), domain)
+                            .isPresent(),
+                    RetiredDomainKeys.isRetired(key.toResource())));
         }
         return shown;
     }
 
     private static String formatTable(List<Shown> keys) {
-        CliFormat.Table table =
-                new CliFormat.Table("KEY", "DEDUP DOMAIN", ">CLIENTS", "A NEW CLIENT NEEDS");
-        keys.forEach(k ->
-                table.row(
-                        k.name(),
-                        k.domain().toString(),
-                        CliFormat.count(k.clients().size()),
-                        k.retired() ? "another key" : k.share() ? "nothing" : "the passphrase"));
+        CliFormat.Table table = new CliFormat.Table("KEY", "DEDUP DOMAIN", ">CLIENTS", "A NEW CLIENT NEEDS");
+        keys.forEach(k -> table.row(
+                k.name(),
+                k.domain().toString(),
+                CliFormat.count(k.clients().size()),
+                k.retired() ? "another key" : k.share() ? "nothing" : "the passphrase"));
         return table.toString();
     }
 
@@ -111,8 +105,7 @@ public final class KeyCommand {
         public final int run(ClusterClient cluster, CommandOutput output) throws IOException {
             try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
                 List<ResourceView> keys = cluster.resources(Resource.Type.DOMAIN_KEY);
-                DomainKeyOpener opener =
-                        DomainKeyOpener.of(DomainKeySupport.toDomainKeys(keys), passphrase.chars());
+                DomainKeyOpener opener = DomainKeyOpener.of(DomainKeySupport.toDomainKeys(keys), passphrase.chars());
                 for (DomainKeyResource key : DomainKeySupport.toDomainKeys(keys)) {
                     var _ = DomainKeySupport.unlock(key, opener);
                 }
@@ -122,11 +115,7 @@ public final class KeyCommand {
         }
 
         /** @param keys the names of all keys, each of which the passphrase has unlocked */
-        public abstract void run(
-                ClusterClient cluster,
-                CommandOutput output,
-                List<String> keys,
-                DomainKeyOpener opener)
+        public abstract void run(ClusterClient cluster, CommandOutput output, List<String> keys, DomainKeyOpener opener)
                 throws IOException;
     }
 
@@ -142,16 +131,11 @@ public final class KeyCommand {
         private String name = "";
 
         @Override
-        public void run(
-                ClusterClient cluster,
-                CommandOutput output,
-                List<String> keys,
-                DomainKeyOpener opener)
+        public void run(ClusterClient cluster, CommandOutput output, List<String> keys, DomainKeyOpener opener)
                 throws IOException {
             if (keys.contains(name)) {
                 throw CliException.failed(
-                        "Key " + name + " already exists; nothing was changed.",
-                        "Choose another name.");
+                        "Key " + name + " already exists; nothing was changed.", "Choose another name.");
             }
             Saved<ResourceView> saved = DomainKeySupport.createKey(cluster, name, opener);
             UUID domain = DomainKeyResource.of(saved.result().toResource()).domain();
@@ -194,16 +178,11 @@ public final class KeyCommand {
 
     @Command(
             name = "check",
-            description =
-                    "Check that the passphrase opens every key. Warns of an unfinished rotation.",
+            description = "Check that the passphrase opens every key. Warns of an unfinished rotation.",
             footer = {"", "Example: holdfast key check --passphrase-file passphrase.txt"})
     static final class Check extends WithPassphrase {
         @Override
-        public void run(
-                ClusterClient cluster,
-                CommandOutput output,
-                List<String> keys,
-                DomainKeyOpener opener)
+        public void run(ClusterClient cluster, CommandOutput output, List<String> keys, DomainKeyOpener opener)
                 throws IOException {
             if (keys.isEmpty()) {
                 throw CliException.failed("There are no keys to check.", "See: holdfast status.");
@@ -215,12 +194,11 @@ public final class KeyCommand {
             }
         }
 
-        private static boolean isRotationUnfinished(ClusterClient cluster, DomainKeyOpener opener)
-                throws IOException {
+        private static boolean isRotationUnfinished(ClusterClient cluster, DomainKeyOpener opener) throws IOException {
             Optional<Keyring.Unlocked> rotated;
             try {
-                rotated =
-                        opener.unlockKeyring().filter(ring -> ring.keyring().secrets().size() > 1);
+                rotated = opener.unlockKeyring()
+                        .filter(ring -> ring.keyring().secrets().size() > 1);
             } catch (WrongPassphrase e) {
                 throw new IllegalStateException("The passphrase has opened every key", e);
             }
@@ -229,19 +207,18 @@ public final class KeyCommand {
             }
             List<ResourceView> keys = cluster.resources(Resource.Type.DOMAIN_KEY);
             // The member CA that has signed the keyring is the newest.
-            DomainKeyResource holder =
-                    KeyringSlots.keyringHolder(DomainKeySupport.toDomainKeys(keys)).orElseThrow();
-            X509Certificate memberCa = Pem.certificates(KeyringSlots.signerPem(holder)).getFirst();
-            return new RotationProgress(keys, rotated.get())
-                            .isUnfinished(cluster.resources(Resource.Type.CLIENT))
+            DomainKeyResource holder = KeyringSlots.keyringHolder(DomainKeySupport.toDomainKeys(keys))
+                    .orElseThrow();
+            X509Certificate memberCa =
+                    Pem.certificates(KeyringSlots.signerPem(holder)).getFirst();
+            return new RotationProgress(keys, rotated.get()).isUnfinished(cluster.resources(Resource.Type.CLIENT))
                     || new IssuerRotation(cluster).isUnfinished(memberCa);
         }
     }
 
     @Command(
             name = "remove",
-            description =
-                    "Remove a key. Refused while a client has it or had it, also a retired one.",
+            description = "Remove a key. Refused while a client has it or had it, also a retired one.",
             footer = {"", "Example: holdfast key remove payroll"})
     static final class Remove extends ApiCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast key list.")
@@ -251,8 +228,7 @@ public final class KeyCommand {
         public int run(ClusterClient cluster, CommandOutput output) {
             UUID id = requireKey(cluster, name).id();
             if (name.equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY)) {
-                throw CliException.refused(
-                        "Key " + name + " cannot be removed: it is the default for clients.", "");
+                throw CliException.refused("Key " + name + " cannot be removed: it is the default for clients.", "");
             }
             output.printSaved(cluster.write(api -> api.deleteResource(id)), "Removed: key " + name);
             return ExitCode.DONE;

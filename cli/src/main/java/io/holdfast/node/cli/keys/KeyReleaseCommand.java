@@ -28,7 +28,8 @@ import picocli.CommandLine.Mixin;
 public final class KeyReleaseCommand extends ApiCommand {
     private static final int BATCH_SIZE = 200;
 
-    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+    @Mixin
+    private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     private static List<ResourceView> pendingClients(ClusterClient cluster) {
         return cluster.write(api -> api.resources(Resource.Type.CLIENT.word())).stream()
@@ -53,22 +54,16 @@ public final class KeyReleaseCommand extends ApiCommand {
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
-        List<ResourceView> released =
-                pendingClients(cluster).stream()
-                        .map(client ->
-                                ResourceView.of(
-                                        DedupDomainMoveFields.withPending(
-                                                client.toResource(), false),
-                                        client.version()))
-                        .toList();
+        List<ResourceView> released = pendingClients(cluster).stream()
+                .map(client -> ResourceView.of(
+                        DedupDomainMoveFields.withPending(client.toResource(), false), client.version()))
+                .toList();
         List<String> names = released.stream().map(ResourceView::name).toList();
         if (names.isEmpty()) {
             output.result(names, "No key waits for DR.");
             return ExitCode.DONE;
         }
-        String what =
-                "The agents of %s get keys that DR may lack."
-                        .formatted(Counts.of(names.size(), "client"));
+        String what = "The agents of %s get keys that DR may lack.".formatted(Counts.of(names.size(), "client"));
         confirmation.require(cluster, what + " " + UnprotectedKeyOption.RISK_WARNING, output);
         List<Saved<?>> saved = new ArrayList<>();
         for (List<ResourceView> batch : Lists.partition(released, BATCH_SIZE)) {

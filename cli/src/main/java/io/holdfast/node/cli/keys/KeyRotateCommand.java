@@ -69,26 +69,25 @@ final class KeyRotateCommand extends ApiCommand {
     @Option(
             names = "--root",
             paramLabel = "DIR",
-            description =
-                    "The folder root that init made, with the root CA. Default: the one beside ca.")
+            description = "The folder root that init made, with the root CA. Default: the one beside ca.")
     private @Nullable Path rootCaFolder;
 
     @Option(
             names = "--root-passphrase-file",
             paramLabel = "FILE",
-            description =
-                    "First line: the passphrase from when that folder went offline. Default: the current one.")
+            description = "First line: the passphrase from when that folder went offline. Default: the current one.")
     private @Nullable Path rootPassphraseFile;
 
     @Option(
             names = "--keep-ca",
-            description =
-                    "Keep the CA. The leaked passphrase and an old MBR can then still create an administrator.")
+            description = "Keep the CA. The leaked passphrase and an old MBR can then still create an administrator.")
     private boolean keepCa;
 
-    @Mixin private UnprotectedKeyOption unprotected = new UnprotectedKeyOption();
+    @Mixin
+    private UnprotectedKeyOption unprotected = new UnprotectedKeyOption();
 
-    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+    @Mixin
+    private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     /**
      * @param continued whether this run has finished an earlier rotation, and set no passphrase
@@ -104,8 +103,7 @@ final class KeyRotateCommand extends ApiCommand {
             List<String> behind) {}
 
     @Override
-    public int run(ClusterClient cluster, CommandOutput output)
-            throws IOException, CertificateException {
+    public int run(ClusterClient cluster, CommandOutput output) throws IOException, CertificateException {
         char[] passphrase = PassphraseReader.read(passphraseFile, false);
         Optional<char[]> fromFile = Optional.empty();
         try {
@@ -130,12 +128,11 @@ final class KeyRotateCommand extends ApiCommand {
         DomainRotation domains = new DomainRotation(cluster, editor);
         boolean unfinished = domains.isUnfinished() || mustReplaceCa(issuers, editor);
         // A passphrase that is not set yet begins a new rotation, which also finishes the old one.
-        boolean continues =
-                unfinished && fromFile.map(fresh -> editor.nameOf(fresh).isPresent()).orElse(true);
+        boolean continues = unfinished
+                && fromFile.map(fresh -> editor.nameOf(fresh).isPresent()).orElse(true);
         Optional<Saved<?>> saved = Optional.empty();
         if (continues) {
-            output.note(
-                    "An earlier rotation is unfinished. It is continued; the passphrase stays.");
+            output.note("An earlier rotation is unfinished. It is continued; the passphrase stays.");
         } else {
             saved = Optional.of(startRotation(cluster, output, editor, passphrase, fromFile));
         }
@@ -168,9 +165,7 @@ final class KeyRotateCommand extends ApiCommand {
     }
 
     private static Set<UUID> openWalJobs(ClusterClient cluster) {
-        return cluster
-                .write(api -> api.jobs(new Requests.JobFilter(null, JobView.State.OPEN, MAX_JOBS)))
-                .stream()
+        return cluster.write(api -> api.jobs(new Requests.JobFilter(null, JobView.State.OPEN, MAX_JOBS))).stream()
                 .filter(job -> job.jobKind() == JobKind.LOG)
                 .map(JobView::id)
                 .collect(Collectors.toSet());
@@ -202,8 +197,7 @@ final class KeyRotateCommand extends ApiCommand {
             Optional<char[]> fromFile)
             throws IOException {
         Path home = cluster.context().clusterDir();
-        Path rootFolder =
-                rootCaFolder == null ? ClusterFolderLayout.rootCaFolder(home) : rootCaFolder;
+        Path rootFolder = rootCaFolder == null ? ClusterFolderLayout.rootCaFolder(home) : rootCaFolder;
         Optional<CertificateAuthority> rootCa = Optional.empty();
         if (!keepCa) {
             rootCa = Optional.of(openRoot(cluster, rootFolder, passphrase));
@@ -220,15 +214,13 @@ final class KeyRotateCommand extends ApiCommand {
                                     ? ""
                                     : " All other operators, all tokens and all portals will be revoked, and running jobs may fail."),
                     output);
-            CertificateAuthority members =
-                    rootCa.map(ca -> IssuerRotation.successor(ca, editor.memberCa()))
-                            .orElse(editor.memberCa());
+            CertificateAuthority members = rootCa.map(ca -> IssuerRotation.successor(ca, editor.memberCa()))
+                    .orElse(editor.memberCa());
             output.note(
                     "Rotating. The leaked keys work until this command has succeeded: if it is interrupted, repeat it.");
             Saved<?> saved = editor.rotate(fresh, members);
             if (rootCa.isPresent()) {
-                OperatorKeyringFiles.resealRoot(
-                        rootFolder, rootCa.get(), editor.keyring(), output::note);
+                OperatorKeyringFiles.resealRoot(rootFolder, rootCa.get(), editor.keyring(), output::note);
             }
             return saved;
         } finally {
@@ -236,22 +228,19 @@ final class KeyRotateCommand extends ApiCommand {
         }
     }
 
-    private CertificateAuthority openRoot(ClusterClient cluster, Path folder, char[] current)
-            throws IOException {
+    private CertificateAuthority openRoot(ClusterClient cluster, Path folder, char[] current) throws IOException {
         if (!Files.isDirectory(folder)) {
             throw CliException.usage(
                     "There is no root CA in " + folder + "; nothing was changed.",
                     "Fetch the folder root that init made, and name it with --root. If it is lost: --keep-ca.");
         }
         char[] passphrase =
-                rootPassphraseFile == null
-                        ? current.clone()
-                        : PassphraseReader.read(rootPassphraseFile, false);
+                rootPassphraseFile == null ? current.clone() : PassphraseReader.read(rootPassphraseFile, false);
         try {
             CertificateAuthority opened =
-                    CertificateAuthority.open(
-                            folder, passphrase, InstantSource.system(), new SecureRandom());
-            if (!opened.chain().isEmpty() || !opened.root().equals(cluster.identity().root())) {
+                    CertificateAuthority.open(folder, passphrase, InstantSource.system(), new SecureRandom());
+            if (!opened.chain().isEmpty()
+                    || !opened.root().equals(cluster.identity().root())) {
                 throw CliException.usage(
                         "%s is not the root CA of cluster %s; nothing was changed."
                                 .formatted(folder, cluster.context().name()),
@@ -260,8 +249,7 @@ final class KeyRotateCommand extends ApiCommand {
             return opened;
         } catch (WrongPassphrase e) {
             throw CliException.failed(
-                    "The passphrase does not open the root CA in %s; nothing was changed."
-                            .formatted(folder),
+                    "The passphrase does not open the root CA in %s; nothing was changed.".formatted(folder),
                     "Give the passphrase from when it went offline with --root-passphrase-file.");
         } finally {
             Arrays.fill(passphrase, '\0');
@@ -269,24 +257,19 @@ final class KeyRotateCommand extends ApiCommand {
     }
 
     private static String formatResult(Rotated result) {
-        String continuedNote =
-                result.continued()
-                        ? "This has finished an earlier rotation, and set no passphrase. After another leak, run it again.\n"
-                        : "";
-        String caNote =
-                result.newCa()
-                        ? "The former CA is revoked. Nodes and users have new certificates; agents get theirs when a node next reaches them.\n"
-                        : "The CA is unchanged: an earlier passphrase and an old MBR may still create an administrator.\n";
-        String revokedNote =
-                result.revoked().isEmpty()
-                        ? ""
-                        : "Revoked, to be added again: %s\n"
-                                .formatted(String.join(", ", result.revoked()));
-        String voidedNote =
-                result.voided().isEmpty()
-                        ? ""
-                        : "Void, since their signers are revoked: %s. Agents accept no such package until you trust the vendor, or add the method, again. See: holdfast method list\n"
-                                .formatted(String.join(", ", result.voided()));
+        String continuedNote = result.continued()
+                ? "This has finished an earlier rotation, and set no passphrase. After another leak, run it again.\n"
+                : "";
+        String caNote = result.newCa()
+                ? "The former CA is revoked. Nodes and users have new certificates; agents get theirs when a node next reaches them.\n"
+                : "The CA is unchanged: an earlier passphrase and an old MBR may still create an administrator.\n";
+        String revokedNote = result.revoked().isEmpty()
+                ? ""
+                : "Revoked, to be added again: %s\n".formatted(String.join(", ", result.revoked()));
+        String voidedNote = result.voided().isEmpty()
+                ? ""
+                : "Void, since their signers are revoked: %s. Agents accept no such package until you trust the vendor, or add the method, again. See: holdfast method list\n"
+                        .formatted(String.join(", ", result.voided()));
         return "The keys are rotated. The next backup of %s is sent in full, with new keys.\n%s%s%s%s%sReplace your copies of mbr.json with a node's.\n"
                 .formatted(
                         Counts.of(result.clients(), "client"),

@@ -72,9 +72,8 @@ final class KeyringEditor {
         }
         keys = cluster.write(api -> api.resources(Resource.Type.DOMAIN_KEY.word()));
         Epoch epoch = Epoch.parse(cluster.read(api -> api.health()).epoch());
-        author =
-                new Keyring.Author(
-                        cluster.context().operator(), InstantSource.system().instant(), epoch);
+        author = new Keyring.Author(
+                cluster.context().operator(), InstantSource.system().instant(), epoch);
         OperatorKeyringFiles.installKeyring(cluster.context(), toDomainKey(keyringHolder()), epoch);
         opener = DomainKeyOpener.of(DomainKeySupport.toDomainKeys(keys), passphrase);
         Optional<Keyring.Unlocked> found;
@@ -86,14 +85,12 @@ final class KeyringEditor {
                     "If a change was interrupted, it may have been made: try the new passphrase.");
         }
         memberCa = MemberCaOptions.open(ClusterFolderLayout.memberCaFolder(home), passphrase);
-        keyring =
-                found.orElseGet(() ->
-                        Keyring.create(
-                                cluster.context().cluster(),
-                                passphrase,
-                                EncryptedKeyFile.sealer(memberCa.credentials().key(), random),
-                                author,
-                                random));
+        keyring = found.orElseGet(() -> Keyring.create(
+                cluster.context().cluster(),
+                passphrase,
+                EncryptedKeyFile.sealer(memberCa.credentials().key(), random),
+                author,
+                random));
     }
 
     private static DomainKeyResource toDomainKey(ResourceView view) {
@@ -104,11 +101,9 @@ final class KeyringEditor {
         return keys.stream()
                 .filter(view -> view.name().equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY))
                 .findFirst()
-                .orElseThrow(() ->
-                        CliException.failed(
-                                "There is no key %s; nothing was changed."
-                                        .formatted(ClusterFolderCreator.DEFAULT_DOMAIN_KEY),
-                                "See: holdfast key list."));
+                .orElseThrow(() -> CliException.failed(
+                        "There is no key %s; nothing was changed.".formatted(ClusterFolderCreator.DEFAULT_DOMAIN_KEY),
+                        "See: holdfast key list."));
     }
 
     /** Returns the current keyring or, if the cluster has none yet, the one that will be created. */
@@ -135,12 +130,8 @@ final class KeyringEditor {
         Optional<KeyPair> clusterKey =
                 OperatorKeyringFiles.clusterKey(cluster.context().clusterDir(), memberCa);
         memberCa = successor;
-        keyring =
-                keyring.rotated(
-                        newPassphrase,
-                        EncryptedKeyFile.sealer(memberCa.credentials().key(), random),
-                        author,
-                        random);
+        keyring = keyring.rotated(
+                newPassphrase, EncryptedKeyFile.sealer(memberCa.credentials().key(), random), author, random);
         opener = DomainKeyOpener.of(keyring);
         Saved<?> saved = writeKeyring();
         if (clusterKey.isPresent()) {
@@ -166,21 +157,16 @@ final class KeyringEditor {
             for (ResourceView view : batch) {
                 String retired = RetiredDomainKeys.retiredName(toDomainKey(view));
                 if (!names.contains(retired)) {
-                    Resource copy =
-                            KeyringSlots.sign(
-                                            KeyringSlots.copyAs(toDomainKey(view), retired),
-                                            memberCa)
-                                    .toResource(JobCommandSupport.newId());
+                    Resource copy = KeyringSlots.sign(KeyringSlots.copyAs(toDomainKey(view), retired), memberCa)
+                            .toResource(JobCommandSupport.newId());
                     writes.add(ResourceView.of(RetiredDomainKeys.markRetired(copy, view.id()), 0));
                 }
-                DomainKeyResource fresh =
-                        UnlockedDomainKeys.create(view.name(), UUID.randomUUID(), keyring, random);
-                writes.add(
-                        signedUpdate(
-                                view,
-                                view.id().equals(keyringHolder().id())
-                                        ? KeyringSlots.withKeyring(fresh, keyring.keyring())
-                                        : fresh));
+                DomainKeyResource fresh = UnlockedDomainKeys.create(view.name(), UUID.randomUUID(), keyring, random);
+                writes.add(signedUpdate(
+                        view,
+                        view.id().equals(keyringHolder().id())
+                                ? KeyringSlots.withKeyring(fresh, keyring.keyring())
+                                : fresh));
             }
             saved = Optional.of(write(writes));
         }
@@ -203,8 +189,7 @@ final class KeyringEditor {
         Optional<String> name = nameOf(newPassphrase);
         if (name.isPresent()) {
             throw CliException.usage(
-                    "The new passphrase is in use already, as %s; nothing was changed."
-                            .formatted(name.get()),
+                    "The new passphrase is in use already, as %s; nothing was changed.".formatted(name.get()),
                     "Choose another one.");
         }
     }
@@ -226,12 +211,8 @@ final class KeyringEditor {
     }
 
     private Saved<?> writeKeyring() throws IOException {
-        return write(
-                List.of(
-                        signedUpdate(
-                                keyringHolder(),
-                                KeyringSlots.withKeyring(
-                                        toDomainKey(keyringHolder()), keyring.keyring()))));
+        return write(List.of(signedUpdate(
+                keyringHolder(), KeyringSlots.withKeyring(toDomainKey(keyringHolder()), keyring.keyring()))));
     }
 
     /**
@@ -245,9 +226,7 @@ final class KeyringEditor {
             if (!KeyringSlots.isUnderMasterSecret(key)) {
                 DomainKeyResource resealed = unlock(key).resealed(key, keyring, random);
                 if (view.equals(keyringHolder())) {
-                    converted.addFirst(
-                            signedUpdate(
-                                    view, KeyringSlots.withKeyring(resealed, keyring.keyring())));
+                    converted.addFirst(signedUpdate(view, KeyringSlots.withKeyring(resealed, keyring.keyring())));
                 } else {
                     converted.add(signedUpdate(view, resealed));
                 }
@@ -260,8 +239,7 @@ final class KeyringEditor {
     }
 
     private ResourceView signedUpdate(ResourceView old, DomainKeyResource next) {
-        return ResourceView.of(
-                KeyringSlots.sign(next, memberCa).toResource(old.id()), old.version());
+        return ResourceView.of(KeyringSlots.sign(next, memberCa).toResource(old.id()), old.version());
     }
 
     private Saved<List<ResourceView>> write(List<ResourceView> views) throws IOException {
@@ -286,10 +264,8 @@ final class KeyringEditor {
         List<OperatorContext.Node> nodes = nodesWithKeys(cluster);
         long end = System.nanoTime() + NODE_SYNC_TIMEOUT.toNanos();
         while (true) {
-            List<ClusterClient.NodeHealth> behind =
-                    outdatedNodes(cluster, nodes, keyring.keyring());
-            if (behind.stream().noneMatch(ClusterClient.NodeHealth::hasAnswered)
-                    || System.nanoTime() - end > 0) {
+            List<ClusterClient.NodeHealth> behind = outdatedNodes(cluster, nodes, keyring.keyring());
+            if (behind.stream().noneMatch(ClusterClient.NodeHealth::hasAnswered) || System.nanoTime() - end > 0) {
                 return nodeIds(behind);
             }
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
@@ -299,9 +275,7 @@ final class KeyringEditor {
     /** Returns all nodes except the witness. Uses the cluster status, because the context omits storage nodes. */
     static List<OperatorContext.Node> nodesWithKeys(ClusterClient cluster) {
         return cluster.status().members().stream()
-                .map(m ->
-                        new OperatorContext.Node(
-                                m.node(), Site.ofWord(m.site()), Endpoint.parse(m.address())))
+                .map(m -> new OperatorContext.Node(m.node(), Site.ofWord(m.site()), Endpoint.parse(m.address())))
                 .filter(node -> node.site() != Site.WITNESS)
                 .toList();
     }

@@ -28,18 +28,15 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "passphrase",
         description = "Named passphrases. Each one opens every backup.",
-        subcommands = {
-            PassphraseCommand.Add.class,
-            PassphraseCommand.Listing.class,
-            PassphraseCommand.Remove.class
-        },
+        subcommands = {PassphraseCommand.Add.class, PassphraseCommand.Listing.class, PassphraseCommand.Remove.class},
         footer = {"", "Example: holdfast key passphrase list"})
 final class PassphraseCommand {
     /** @param behind the nodes whose files the earlier passphrases may still open */
     private record Changed(String passphrase, List<String> passphrases, List<String> behind) {}
 
     /** @param since null, like {@code by}, while the cluster has only its initial passphrase */
-    private record Named(String name, @Nullable Moment since, @Nullable String by) {}
+    private record Named(
+            String name, @Nullable Moment since, @Nullable String by) {}
 
     private record Listed(List<Named> passphrases, List<String> behind) {}
 
@@ -94,7 +91,8 @@ final class PassphraseCommand {
                 Edit edit = edit(editor);
                 Saved<?> saved = editor.save(edit.next());
                 List<String> behind = editor.awaitNodes();
-                List<String> names = List.copyOf(edit.next().keyring().passphrases().keySet());
+                List<String> names =
+                        List.copyOf(edit.next().keyring().passphrases().keySet());
                 output.printSaved(
                         saved.with(new Changed(edit.name(), names, behind)),
                         "Passphrase %s is %s.\n%sReplace your copies of mbr.json with a node's: a copy opens with the passphrases that it was made with.\n"
@@ -110,12 +108,10 @@ final class PassphraseCommand {
                 "Change the passphrase that you give, at both sites. Backups are not rewritten.",
                 "Exit code 6: changed, but a node has not confirmed it yet."
             },
-            footer = {
-                "",
-                "Example: holdfast key passwd --passphrase-file old.txt --new-passphrase-file new.txt"
-            })
+            footer = {"", "Example: holdfast key passwd --passphrase-file old.txt --new-passphrase-file new.txt"})
     static final class Passwd extends Change {
-        @Mixin private NewPassphrase newPassphrase = new NewPassphrase();
+        @Mixin
+        private NewPassphrase newPassphrase = new NewPassphrase();
 
         @Override
         Edit edit(KeyringEditor editor) throws IOException {
@@ -135,7 +131,8 @@ final class PassphraseCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "Whose it is.")
         private String name = "";
 
-        @Mixin private NewPassphrase newPassphrase = new NewPassphrase();
+        @Mixin
+        private NewPassphrase newPassphrase = new NewPassphrase();
 
         @Override
         Edit edit(KeyringEditor editor) throws IOException {
@@ -152,8 +149,7 @@ final class PassphraseCommand {
             }
             if (existing.size() >= Keyring.MAX_PASSPHRASES) {
                 throw CliException.refused(
-                        "A cluster has at most %s passphrases; nothing was changed."
-                                .formatted(Keyring.MAX_PASSPHRASES),
+                        "A cluster has at most %s passphrases; nothing was changed.".formatted(Keyring.MAX_PASSPHRASES),
                         "Remove one first: holdfast key passphrase remove NAME");
             }
             return new Edit(newPassphrase.applyTo(editor, name), name, "added");
@@ -165,18 +161,13 @@ final class PassphraseCommand {
             description = "Withdraw a passphrase. Give another one, which stays.",
             footer = {"", "Example: holdfast key passphrase remove ada --passphrase-file mine.txt"})
     static final class Remove extends Change {
-        @Parameters(
-                index = "0",
-                paramLabel = "NAME",
-                description = "See: holdfast key passphrase list.")
+        @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast key passphrase list.")
         private String name = "";
 
         @Override
         Edit edit(KeyringEditor editor) {
             if (!editor.keyring().keyring().passphrases().containsKey(name)) {
-                throw CliException.failed(
-                        "There is no passphrase " + name + ".",
-                        "See: holdfast key passphrase list.");
+                throw CliException.failed("There is no passphrase " + name + ".", "See: holdfast key passphrase list.");
             }
             if (editor.keyring().name().equals(name)) {
                 throw CliException.refused(
@@ -196,39 +187,24 @@ final class PassphraseCommand {
         public int run(ClusterClient cluster, CommandOutput output) {
             List<DomainKeyResource> keys = cluster.read(ReadGrantInputs::fetchDomainKeys);
             Optional<Keyring> keyring = KeyringSlots.keyring(keys);
-            List<Named> all =
-                    keyring.map(Listing::entriesOf)
-                            .orElse(
-                                    List.of(
-                                            new Named(
-                                                    Keyring.INITIAL_PASSPHRASE_NAME, null, null)));
-            List<String> behind =
-                    keyring.map(ring ->
-                                    KeyringEditor.nodeIds(
-                                            KeyringEditor.outdatedNodes(
-                                                    cluster,
-                                                    KeyringEditor.nodesWithKeys(cluster),
-                                                    ring)))
-                            .orElse(List.of());
+            List<Named> all = keyring.map(Listing::entriesOf)
+                    .orElse(List.of(new Named(Keyring.INITIAL_PASSPHRASE_NAME, null, null)));
+            List<String> behind = keyring.map(ring -> KeyringEditor.nodeIds(
+                            KeyringEditor.outdatedNodes(cluster, KeyringEditor.nodesWithKeys(cluster), ring)))
+                    .orElse(List.of());
             CliFormat.Table table = new CliFormat.Table("PASSPHRASE", "SET", "BY");
-            all.forEach(one ->
-                    table.row(
-                            one.name(),
-                            CliFormat.time(one.since()),
-                            one.by() == null ? "-" : one.by()));
+            all.forEach(one -> table.row(one.name(), CliFormat.time(one.since()), one.by() == null ? "-" : one.by()));
             output.result(
-                    new Listed(all, behind),
-                    table.toString().stripTrailing() + "\n" + outdatedNodesWarning(behind));
+                    new Listed(all, behind), table.toString().stripTrailing() + "\n" + outdatedNodesWarning(behind));
             return ExitCode.DONE;
         }
 
         private static List<Named> entriesOf(Keyring keyring) {
             return keyring.passphrases().entrySet().stream()
-                    .map(one ->
-                            new Named(
-                                    one.getKey(),
-                                    Moment.at(one.getValue().since()),
-                                    one.getValue().by()))
+                    .map(one -> new Named(
+                            one.getKey(),
+                            Moment.at(one.getValue().since()),
+                            one.getValue().by()))
                     .toList();
         }
     }

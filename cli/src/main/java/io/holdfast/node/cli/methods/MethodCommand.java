@@ -123,10 +123,7 @@ public final class MethodCommand {
                     problems);
         }
 
-        private static Shown of(
-                MethodStatementClient.Entry entry,
-                MethodStatementClient repository,
-                Reports reports) {
+        private static Shown of(MethodStatementClient.Entry entry, MethodStatementClient repository, Reports reports) {
             MethodRollout rollout = (MethodRollout) entry.statement();
             Set<String> problems = new LinkedHashSet<>();
             if (entry.signer().isEmpty()) {
@@ -136,13 +133,11 @@ public final class MethodCommand {
                 if (repository.trustedKeys(item.vendor()).isEmpty()) {
                     problems.add("vendor " + item.vendor() + " is not trusted");
                 }
-                reports.nodes(item, false)
-                        .forEach(node -> problems.add("node " + node + " lacks " + item.version()));
+                reports.nodes(item, false).forEach(node -> problems.add("node " + node + " lacks " + item.version()));
             }
-            long behind =
-                    reports.latestChecks(rollout.name()).stream()
-                            .filter(c -> c.problem() != null)
-                            .count();
+            long behind = reports.latestChecks(rollout.name()).stream()
+                    .filter(c -> c.problem() != null)
+                    .count();
             if (behind > 0) {
                 problems.add("agents outdated or unreachable: " + behind);
             }
@@ -150,14 +145,15 @@ public final class MethodCommand {
         }
 
         private String formatProblems() {
-            return problems.stream()
-                    .map(p -> "! " + method + ": " + p + "\n")
-                    .collect(Collectors.joining());
+            return problems.stream().map(p -> "! " + method + ": " + p + "\n").collect(Collectors.joining());
         }
     }
 
     /** A vendor, as commands print it with {@code --json}. */
-    record Vendor(String vendor, List<String> fingerprints, @Nullable String problem) {
+    record Vendor(
+            String vendor,
+            List<String> fingerprints,
+            @Nullable String problem) {
         static Vendor of(VendorTrustStatement trust, @Nullable String problem) {
             return new Vendor(
                     trust.name(),
@@ -172,72 +168,56 @@ public final class MethodCommand {
             footer = {"", "Example: holdfast method list --json"})
     static final class Listing extends ApiCommand {
         private record All(
-                @Nullable String repository,
-                List<Shown> methods,
-                List<Vendor> vendors,
-                List<String> silentNodes) {}
+                @Nullable String repository, List<Shown> methods, List<Vendor> vendors, List<String> silentNodes) {}
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             MethodStatementClient repository = new MethodStatementClient(cluster);
             Reports reports = Reports.of(repository, null);
-            All all =
-                    new All(
-                            reports.responses().stream()
-                                    .map(MethodApi.Repository::location)
-                                    .findFirst()
-                                    .orElse(null),
-                            repository.entries(Resource.Type.METHOD).stream()
-                                    .map(entry -> Shown.of(entry, repository, reports))
-                                    .filter(method -> !method.versions().isEmpty())
-                                    .toList(),
-                            repository.entries(Resource.Type.VENDOR).stream()
-                                    .map(e ->
-                                            Vendor.of(
-                                                    (VendorTrustStatement) e.statement(),
-                                                    e.signer().isPresent() ? null : e.problem()))
-                                    .filter(vendor -> !vendor.fingerprints().isEmpty())
-                                    .toList(),
-                            reports.unreachableNodes());
+            All all = new All(
+                    reports.responses().stream()
+                            .map(MethodApi.Repository::location)
+                            .findFirst()
+                            .orElse(null),
+                    repository.entries(Resource.Type.METHOD).stream()
+                            .map(entry -> Shown.of(entry, repository, reports))
+                            .filter(method -> !method.versions().isEmpty())
+                            .toList(),
+                    repository.entries(Resource.Type.VENDOR).stream()
+                            .map(e -> Vendor.of(
+                                    (VendorTrustStatement) e.statement(),
+                                    e.signer().isPresent() ? null : e.problem()))
+                            .filter(vendor -> !vendor.fingerprints().isEmpty())
+                            .toList(),
+                    reports.unreachableNodes());
             CliFormat.Table methods = new CliFormat.Table("METHOD", "HANDED OUT", "VERSIONS");
-            all.methods()
-                    .forEach(m ->
-                            methods.row(m.method(), m.plan(), String.join(", ", m.versions())));
+            all.methods().forEach(m -> methods.row(m.method(), m.plan(), String.join(", ", m.versions())));
             CliFormat.Table vendors = new CliFormat.Table("VENDOR", "KEY", "");
             all.vendors()
-                    .forEach(v ->
-                            vendors.row(
-                                    v.vendor(),
-                                    String.join(", ", v.fingerprints()),
-                                    v.problem() == null ? "" : "trust it again: " + v.problem()));
-            String methodTable =
-                    methods.toStringOr(
-                            "No packages: agents use what they have built in. See: holdfast method add --help\n");
+                    .forEach(v -> vendors.row(
+                            v.vendor(),
+                            String.join(", ", v.fingerprints()),
+                            v.problem() == null ? "" : "trust it again: " + v.problem()));
+            String methodTable = methods.toStringOr(
+                    "No packages: agents use what they have built in. See: holdfast method add --help\n");
             String vendorTable = vendors.isEmpty() ? "" : "\n" + vendors;
             String problemLines =
                     all.methods().stream().map(Shown::formatProblems).collect(Collectors.joining());
-            output.result(
-                    all, methodTable + vendorTable + problemLines + reports.unreachableWarning());
+            output.result(all, methodTable + vendorTable + problemLines + reports.unreachableWarning());
             return ExitCode.DONE;
         }
     }
 
     @Command(
             name = "show",
-            description =
-                    "Show a method's packages, the nodes that keep them, and the version at each agent.",
+            description = "Show a method's packages, the nodes that keep them, and the version at each agent.",
             footer = {"", "Example: holdfast method show tar"})
     static final class Show extends ApiCommand {
         @Parameters(index = "0", paramLabel = "METHOD", description = "Its name.")
         private String name = "";
 
         private record Kept(
-                String version,
-                String vendor,
-                List<String> platforms,
-                String sha256,
-                long bytes,
-                List<String> nodes) {}
+                String version, String vendor, List<String> platforms, String sha256, long bytes, List<String> nodes) {}
 
         private record Whole(
                 @JsonUnwrapped Shown method,
@@ -252,50 +232,37 @@ public final class MethodCommand {
             MethodStatementClient.Entry entry = repository.requireMethod(name);
             Reports reports = Reports.of(repository, name);
             Shown shown = Shown.of(entry, repository, reports);
-            List<Kept> kept =
-                    ((MethodRollout) entry.statement())
-                            .packages().stream()
-                                    .map(p ->
-                                            new Kept(
-                                                    p.version().toString(),
-                                                    p.vendor(),
-                                                    p.platforms(),
-                                                    p.sha256(),
-                                                    p.bytes(),
-                                                    reports.nodes(p, true)))
-                                    .toList();
+            List<Kept> kept = ((MethodRollout) entry.statement())
+                    .packages().stream()
+                            .map(p -> new Kept(
+                                    p.version().toString(),
+                                    p.vendor(),
+                                    p.platforms(),
+                                    p.sha256(),
+                                    p.bytes(),
+                                    reports.nodes(p, true)))
+                            .toList();
             CliFormat.Table packages =
-                    new CliFormat.Table(
-                            "VERSION", "VENDOR", "PLATFORMS", ">SIZE", "AT NODES", "SHA-256");
-            kept.forEach(p ->
-                    packages.row(
-                            p.version()
-                                    + (shown.withdrawn().contains(p.version())
-                                            ? " (withdrawn)"
-                                            : ""),
-                            p.vendor(),
-                            String.join(", ", p.platforms()),
-                            CliFormat.bytes(p.bytes()),
-                            String.join(", ", p.nodes()),
-                            p.sha256()));
+                    new CliFormat.Table("VERSION", "VENDOR", "PLATFORMS", ">SIZE", "AT NODES", "SHA-256");
+            kept.forEach(p -> packages.row(
+                    p.version() + (shown.withdrawn().contains(p.version()) ? " (withdrawn)" : ""),
+                    p.vendor(),
+                    String.join(", ", p.platforms()),
+                    CliFormat.bytes(p.bytes()),
+                    String.join(", ", p.nodes()),
+                    p.sha256()));
             CliFormat.Table agents = new CliFormat.Table("CLIENT", "SITE", "HAS", "ASKED", "");
             List<Check> checks = reports.latestChecks(name);
-            checks.forEach(c ->
-                    agents.row(
-                            c.client(),
-                            c.site(),
-                            Objects.requireNonNullElse(c.version(), "-"),
-                            CliFormat.time(c.at()),
-                            Objects.requireNonNullElse(c.problem(), "")));
+            checks.forEach(c -> agents.row(
+                    c.client(),
+                    c.site(),
+                    Objects.requireNonNullElse(c.version(), "-"),
+                    CliFormat.time(c.at()),
+                    Objects.requireNonNullElse(c.problem(), "")));
             String signerNote = entry.signer().map(who -> "; signed by " + who).orElse("");
             String packageTable = packages.isEmpty() ? "" : "\n" + packages;
             output.result(
-                    new Whole(
-                            shown,
-                            entry.signer().orElse(null),
-                            kept,
-                            checks,
-                            reports.unreachableNodes()),
+                    new Whole(shown, entry.signer().orElse(null), kept, checks, reports.unreachableNodes()),
                     "Method %s: %s%s.\n%s\n%s%s%s"
                             .formatted(
                                     name,
@@ -346,9 +313,7 @@ public final class MethodCommand {
                 }
             }
             output.result(checks, text.toString());
-            return checks.stream().allMatch(c -> c.problem() == null)
-                    ? ExitCode.DONE
-                    : ExitCode.FAILED;
+            return checks.stream().allMatch(c -> c.problem() == null) ? ExitCode.DONE : ExitCode.FAILED;
         }
 
         private List<Check> pushAtSite(ClusterClient cluster, Site site, String name) {
@@ -356,15 +321,14 @@ public final class MethodCommand {
                     cluster.rankByHealth(cluster.context().nodes(site)).getFirst();
             return node.hasAnswered()
                     ? node.api().pushMethods(new MethodApi.Push(name, method))
-                    : List.of(
-                            new Check(
-                                    name,
-                                    site.word(),
-                                    Objects.requireNonNullElse(method, ""),
-                                    null,
-                                    "No node of that site answers",
-                                    Moment.of(Micros.now(InstantSource.system())),
-                                    List.of()));
+                    : List.of(new Check(
+                            name,
+                            site.word(),
+                            Objects.requireNonNullElse(method, ""),
+                            null,
+                            "No node of that site answers",
+                            Moment.of(Micros.now(InstantSource.system())),
+                            List.of()));
         }
     }
 }

@@ -38,29 +38,22 @@ final class MethodEditCommands {
     private static final int INITIAL_ROLLOUT_PERCENT = 5;
 
     /** Every client has these methods built in, so even their first package is an upgrade. */
-    private static final Set<String> BUILT_IN_METHODS =
-            Set.of(PackageManifest.AGENT_PACKAGE, Source.FILES);
+    private static final Set<String> BUILT_IN_METHODS = Set.of(PackageManifest.AGENT_PACKAGE, Source.FILES);
 
     private MethodEditCommands() {}
 
     private static int publishAndPrint(
-            MethodStatementClient repository,
-            MethodRollout rollout,
-            CommandOutput output,
-            String extraText) {
+            MethodStatementClient repository, MethodRollout rollout, CommandOutput output, String extraText) {
         Saved<MethodRollout> saved = repository.publish(rollout);
-        output.printSaved(
-                saved.with(MethodCommand.Shown.of(rollout, List.of())),
-                describe(rollout) + extraText);
+        output.printSaved(saved.with(MethodCommand.Shown.of(rollout, List.of())), describe(rollout) + extraText);
         return ExitCode.DONE;
     }
 
     private static String describe(MethodRollout rollout) {
-        String nextSteps =
-                rollout.next().isEmpty()
-                        ? ""
-                        : "Check progress: holdfast method show %s\nThen roll it out to all: holdfast method rollout %s\n"
-                                .formatted(rollout.name(), rollout.name());
+        String nextSteps = rollout.next().isEmpty()
+                ? ""
+                : "Check progress: holdfast method show %s\nThen roll it out to all: holdfast method rollout %s\n"
+                        .formatted(rollout.name(), rollout.name());
         return "Method %s: %s.\n%s".formatted(rollout.name(), rollout.plan(), nextSteps);
     }
 
@@ -68,10 +61,9 @@ final class MethodEditCommands {
     private static Release requireVersion(MethodRollout rollout, String version) {
         return Release.parse(version)
                 .filter(rollout.versions()::contains)
-                .orElseThrow(() ->
-                        CliException.failed(
-                                "Method " + rollout.name() + " has no version " + version + ".",
-                                "It has " + rollout.versions() + "."));
+                .orElseThrow(() -> CliException.failed(
+                        "Method " + rollout.name() + " has no version " + version + ".",
+                        "It has " + rollout.versions() + "."));
     }
 
     private static boolean isNewerThan(Release version, Optional<Release> other) {
@@ -92,8 +84,7 @@ final class MethodEditCommands {
         @Option(
                 names = "--percent",
                 paramLabel = "N",
-                description =
-                        "Percentage of clients, rounded up, that get a newer version immediately.")
+                description = "Percentage of clients, rounded up, that get a newer version immediately.")
         private @Nullable Integer percent;
 
         @Override
@@ -102,15 +93,9 @@ final class MethodEditCommands {
             MethodStatementClient repository = new MethodStatementClient(cluster);
             String sha256 = JoinToken.digest(path);
             PackageManifest manifest = verifyPackage(path, repository);
-            MethodRollout.Item item =
-                    new MethodRollout.Item(
-                            manifest.version(),
-                            manifest.vendor(),
-                            manifest.platforms(),
-                            sha256,
-                            Files.size(path));
-            MethodRollout rollout =
-                    planRollout(repository, repository.rolloutOrNone(manifest.name()), item);
+            MethodRollout.Item item = new MethodRollout.Item(
+                    manifest.version(), manifest.vendor(), manifest.platforms(), sha256, Files.size(path));
+            MethodRollout rollout = planRollout(repository, repository.rolloutOrNone(manifest.name()), item);
             List<String> lacking = upload(repository, path, item, output);
             String warningLines =
                     lacking.stream().map(line -> "! " + line + "\n").collect(Collectors.joining());
@@ -126,8 +111,7 @@ final class MethodEditCommands {
             return lacking.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
 
-        private static PackageManifest verifyPackage(Path path, MethodStatementClient repository)
-                throws IOException {
+        private static PackageManifest verifyPackage(Path path, MethodStatementClient repository) throws IOException {
             try (PackageFile file = PackageFile.open(path)) {
                 String vendor = file.manifest().vendor();
                 if (repository.trustedKeys(vendor).isEmpty()) {
@@ -137,8 +121,7 @@ final class MethodEditCommands {
                 }
                 if (!file.isSignedBy(repository.trustedKeys(vendor))) {
                     throw CliException.refused(
-                            "Refused %s: no trusted key of vendor %s has signed it."
-                                    .formatted(path, vendor),
+                            "Refused %s: no trusted key of vendor %s has signed it.".formatted(path, vendor),
                             "Ask the vendor. See the keys: holdfast method list");
                 }
                 file.verify();
@@ -160,8 +143,7 @@ final class MethodEditCommands {
             if (item.platforms().stream()
                     .anyMatch(p -> before.findPackage(version, p).isPresent())) {
                 throw CliException.refused(
-                        "The repository has another package of %s %s for that platform."
-                                .formatted(name, version),
+                        "The repository has another package of %s %s for that platform.".formatted(name, version),
                         "A changed package needs a higher version.");
             }
             if (before.packages().size() >= MethodRollout.MAX_PACKAGES) {
@@ -177,9 +159,7 @@ final class MethodEditCommands {
             }
             boolean replaces = before.current().isPresent() || BUILT_IN_METHODS.contains(name);
             return repository.stage(
-                    rollout,
-                    version,
-                    Objects.requireNonNullElse(percent, replaces ? INITIAL_ROLLOUT_PERCENT : 100));
+                    rollout, version, Objects.requireNonNullElse(percent, replaces ? INITIAL_ROLLOUT_PERCENT : 100));
         }
 
         /**
@@ -188,10 +168,7 @@ final class MethodEditCommands {
          * @return a warning for each node that did not receive it
          */
         private static List<String> upload(
-                MethodStatementClient repository,
-                Path path,
-                MethodRollout.Item item,
-                CommandOutput output)
+                MethodStatementClient repository, Path path, MethodRollout.Item item, CommandOutput output)
                 throws IOException {
             List<ClusterClient.NodeHealth> nodes = repository.packageNodes();
             List<String> lacking = new ArrayList<>();
@@ -208,39 +185,26 @@ final class MethodEditCommands {
                     }
                     why = e.getMessage();
                 }
-                lacking.add(
-                        "Node %s lacks the package (%s). It fetches it from another node when it can."
-                                .formatted(node.node().id(), why));
+                lacking.add("Node %s lacks the package (%s). It fetches it from another node when it can."
+                        .formatted(node.node().id(), why));
             }
             return lacking;
         }
 
         private static void send(
-                ClusterClient.NodeHealth node,
-                Path path,
-                MethodRollout.Item item,
-                CommandOutput.Progress progress)
+                ClusterClient.NodeHealth node, Path path, MethodRollout.Item item, CommandOutput.Progress progress)
                 throws IOException {
             String id = node.node().id();
             long offset = 0;
             while (offset < item.bytes()) {
                 progress.show(
-                        "To node %s: %s of %s"
-                                .formatted(
-                                        id,
-                                        CliFormat.bytes(offset),
-                                        CliFormat.bytes(item.bytes())));
-                String content =
-                        Base64.getEncoder().encodeToString(PackageFileStore.readPart(path, offset));
-                long next =
-                        node.api()
-                                .uploadPackage(
-                                        new MethodApi.Part(
-                                                item.sha256(), item.bytes(), offset, content))
-                                .bytes();
+                        "To node %s: %s of %s".formatted(id, CliFormat.bytes(offset), CliFormat.bytes(item.bytes())));
+                String content = Base64.getEncoder().encodeToString(PackageFileStore.readPart(path, offset));
+                long next = node.api()
+                        .uploadPackage(new MethodApi.Part(item.sha256(), item.bytes(), offset, content))
+                        .bytes();
                 if (next <= offset) {
-                    throw ApiException.failed(
-                            "Node " + id + " stopped accepting the package", "Repeat it");
+                    throw ApiException.failed("Node " + id + " stopped accepting the package", "Repeat it");
                 }
                 offset = next;
             }
@@ -250,11 +214,7 @@ final class MethodEditCommands {
     @Command(
             name = "rollout",
             description = "Roll out a newer version to more clients. Clients that have it keep it.",
-            footer = {
-                "",
-                "Example: holdfast method rollout tar --percent 25",
-                "         holdfast method rollout tar"
-            })
+            footer = {"", "Example: holdfast method rollout tar --percent 25", "         holdfast method rollout tar"})
     static final class RollOut extends ApiCommand {
         @Parameters(index = "0", paramLabel = "METHOD", description = "Its name.")
         private String name = "";
@@ -266,34 +226,27 @@ final class MethodEditCommands {
                 description = "Default: the newest that is rolled out.")
         private @Nullable String version;
 
-        @Option(
-                names = "--percent",
-                paramLabel = "N",
-                description = "Percentage of clients, rounded up. Default: 100.")
+        @Option(names = "--percent", paramLabel = "N", description = "Percentage of clients, rounded up. Default: 100.")
         private int percent = 100;
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             MethodStatementClient repository = new MethodStatementClient(cluster);
             MethodRollout rollout = repository.rollout(name);
-            Release wanted =
-                    version != null
-                            ? requireVersion(rollout, version)
-                            : rollout.next()
-                                    .map(MethodRollout.Stage::version)
-                                    .or(rollout::current)
-                                    .orElseThrow(() ->
-                                            CliException.usage(
-                                                    "No version of " + name + " is rolled out.",
-                                                    "Name one of " + rollout.versions() + "."));
+            Release wanted = version != null
+                    ? requireVersion(rollout, version)
+                    : rollout.next()
+                            .map(MethodRollout.Stage::version)
+                            .or(rollout::current)
+                            .orElseThrow(() -> CliException.usage(
+                                    "No version of " + name + " is rolled out.",
+                                    "Name one of " + rollout.versions() + "."));
             if (!isNewerThan(wanted, rollout.current())) {
                 throw CliException.refused(
-                        "Every client of %s has %s already, or a higher version."
-                                .formatted(name, wanted),
+                        "Every client of %s has %s already, or a higher version.".formatted(name, wanted),
                         "To go back: holdfast method rollback " + name);
             }
-            return publishAndPrint(
-                    repository, repository.stage(rollout, wanted, percent), output, "");
+            return publishAndPrint(repository, repository.stage(rollout, wanted, percent), output, "");
         }
     }
 
@@ -318,9 +271,7 @@ final class MethodEditCommands {
             MethodStatementClient repository = new MethodStatementClient(cluster);
             MethodRollout rollout = repository.rollout(name);
             Optional<Release> to =
-                    version == null
-                            ? rollout.previousVersion()
-                            : Optional.of(requireVersion(rollout, version));
+                    version == null ? rollout.previousVersion() : Optional.of(requireVersion(rollout, version));
             if (to.isEmpty() && !BUILT_IN_METHODS.contains(name)) {
                 throw CliException.refused(
                         "Method " + name + " has no earlier version.",
@@ -341,21 +292,17 @@ final class MethodEditCommands {
 
     @Command(
             name = "remove",
-            description =
-                    "Remove a version that is not rolled out; or a whole method, also from the clients.",
+            description = "Remove a version that is not rolled out; or a whole method, also from the clients.",
             footer = {"", "Example: holdfast method remove tar 1.0"})
     static final class Remove extends ApiCommand {
         @Parameters(index = "0", paramLabel = "METHOD", description = "Its name.")
         private String name = "";
 
-        @Parameters(
-                index = "1",
-                arity = "0..1",
-                paramLabel = "VERSION",
-                description = "Default: all.")
+        @Parameters(index = "1", arity = "0..1", paramLabel = "VERSION", description = "Default: all.")
         private @Nullable String version;
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
@@ -363,18 +310,13 @@ final class MethodEditCommands {
             if (version == null) {
                 var _ = repository.requireMethod(name);
                 MethodRollout rollout = repository.rolloutOrNone(name);
-                String consequence =
-                        BUILT_IN_METHODS.contains(name)
-                                ? "It continues with what was installed manually."
-                                : "Clients whose backups need it: %s. Its old backups can then be restored only as files."
-                                        .formatted(repository.clientsUsing(name).size());
+                String consequence = BUILT_IN_METHODS.contains(name)
+                        ? "It continues with what was installed manually."
+                        : "Clients whose backups need it: %s. Its old backups can then be restored only as files."
+                                .formatted(repository.clientsUsing(name).size());
                 confirmation.require(
-                        cluster,
-                        "Every agent will remove its package of %s. %s"
-                                .formatted(name, consequence),
-                        output);
-                return publishAndPrint(
-                        repository, rollout.withoutVersions(rollout.versions()), output, "");
+                        cluster, "Every agent will remove its package of %s. %s".formatted(name, consequence), output);
+                return publishAndPrint(repository, rollout.withoutVersions(rollout.versions()), output, "");
             }
             MethodRollout rollout = repository.rollout(name);
             Release gone = requireVersion(rollout, version);

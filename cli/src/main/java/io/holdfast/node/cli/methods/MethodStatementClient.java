@@ -51,15 +51,15 @@ public final class MethodStatementClient {
                 } catch (GeneralSecurityException e) {
                     problem = String.valueOf(e.getMessage());
                 }
-                entries.put(
-                        one.statement().subject(),
-                        new Entry(one.statement(), view.version(), signer, problem));
+                entries.put(one.statement().subject(), new Entry(one.statement(), view.version(), signer, problem));
             }
         }
     }
 
     List<Entry> entries(Resource.Type type) {
-        return entries.values().stream().filter(e -> e.statement().type() == type).toList();
+        return entries.values().stream()
+                .filter(e -> e.statement().type() == type)
+                .toList();
     }
 
     Optional<Entry> entry(Resource.Type type, String name) {
@@ -70,9 +70,7 @@ public final class MethodStatementClient {
     Entry requireMethod(String name) {
         return entry(Resource.Type.METHOD, name)
                 .orElseThrow(() ->
-                        CliException.failed(
-                                "The repository has no method " + name + ".",
-                                "See: holdfast method list"));
+                        CliException.failed("The repository has no method " + name + ".", "See: holdfast method list"));
     }
 
     /**
@@ -84,8 +82,7 @@ public final class MethodStatementClient {
         Entry entry = requireMethod(name);
         if (entry.signer().isEmpty()) {
             throw CliException.refused(
-                    "The repository entry of method %s is no longer valid: %s."
-                            .formatted(name, entry.problem()),
+                    "The repository entry of method %s is no longer valid: %s.".formatted(name, entry.problem()),
                     "Add its packages again: holdfast method add FILE");
         }
         return (MethodRollout) entry.statement();
@@ -126,20 +123,20 @@ public final class MethodStatementClient {
     /** Returns the rollout with a version staged for a percentage of the method's clients. */
     MethodRollout stage(MethodRollout rollout, Release version, int percent) {
         if (percent < 1 || percent > 100) {
-            throw CliException.usage(
-                    percent + " is not a valid percentage.", "Give --percent 1 to 100.");
+            throw CliException.usage(percent + " is not a valid percentage.", "Give --percent 1 to 100.");
         }
         return rollout.withStagedVersion(
                 version,
                 percent,
-                clientsUsing(rollout.name()).stream().map(c -> c.id().toString()).toList());
+                clientsUsing(rollout.name()).stream()
+                        .map(c -> c.id().toString())
+                        .toList());
     }
 
     /** Signs and saves a vendor's trusted keys. */
     Saved<VendorTrustStatement> trust(String vendor, List<PublicKey> keys) {
-        return write(
-                new VendorTrustStatement(
-                        vendor, nextTimestamp(Resource.Type.VENDOR, vendor).toEpochMilli(), keys));
+        return write(new VendorTrustStatement(
+                vendor, nextTimestamp(Resource.Type.VENDOR, vendor).toEpochMilli(), keys));
     }
 
     /** Signs and saves a method's rollout. */
@@ -149,19 +146,17 @@ public final class MethodStatementClient {
 
     /** Returns the current time, advanced if needed past that of the existing, validly signed statement. */
     private Instant nextTimestamp(Resource.Type type, String name) {
-        long previous =
-                entry(type, name)
-                        .filter(entry -> entry.signer().isPresent())
-                        .map(entry -> entry.statement().millis())
-                        .orElse(0L);
+        long previous = entry(type, name)
+                .filter(entry -> entry.signer().isPresent())
+                .map(entry -> entry.statement().millis())
+                .orElse(0L);
         return Instant.ofEpochMilli(Math.max(InstantSource.system().millis(), previous + 1));
     }
 
     private <S extends AdminStatement> Saved<S> write(S statement) {
-        ResourceView view =
-                ResourceView.of(
-                        SignedAdminStatement.sign(statement, cluster.identity()).toResource(),
-                        entry(statement.type(), statement.name()).map(Entry::version).orElse(0L));
+        ResourceView view = ResourceView.of(
+                SignedAdminStatement.sign(statement, cluster.identity()).toResource(),
+                entry(statement.type(), statement.name()).map(Entry::version).orElse(0L));
         return cluster.put(view).with(statement);
     }
 
@@ -180,18 +175,18 @@ public final class MethodStatementClient {
                 .flatMap(type -> entries(type).stream())
                 .filter(entry -> entry.signer().isEmpty())
                 .map(Entry::statement)
-                .filter(statement ->
-                        switch (statement) {
-                            case VendorTrustStatement trust -> !trust.keys().isEmpty();
-                            case MethodRollout rollout -> !rollout.versions().isEmpty();
-                        })
+                .filter(statement -> switch (statement) {
+                    case VendorTrustStatement trust -> !trust.keys().isEmpty();
+                    case MethodRollout rollout -> !rollout.versions().isEmpty();
+                })
                 .map(AdminStatement::subject)
                 .toList();
     }
 
     /** Returns the nodes that store packages, best first and unreachable last. */
     List<ClusterClient.NodeHealth> packageNodes() {
-        return cluster.healthOfAll(
-                cluster.context().nodes().stream().filter(n -> n.site() != Site.WITNESS).toList());
+        return cluster.healthOfAll(cluster.context().nodes().stream()
+                .filter(n -> n.site() != Site.WITNESS)
+                .toList());
     }
 }

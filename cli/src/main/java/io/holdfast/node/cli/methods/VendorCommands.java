@@ -73,33 +73,25 @@ final class VendorCommands {
             footer = {"", "Example: holdfast method trust acme.pem"})
     static final class Trust extends ApiCommand {
 
-        @Parameters(
-                index = "0",
-                paramLabel = "VENDOR.pem",
-                description = "The vendor's public keys.")
+        @Parameters(index = "0", paramLabel = "VENDOR.pem", description = "The vendor's public keys.")
         private @Nullable Path file;
 
         @Option(
                 names = "--name",
                 paramLabel = "VENDOR",
-                description =
-                        "The vendor name in its packages. Default: the file's name, up to a dot.")
+                description = "The vendor name in its packages. Default: the file's name, up to a dot.")
         private @Nullable String name;
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Path path = Objects.requireNonNull(file);
-            String vendor =
-                    requireValidName(
-                            name != null
-                                    ? name
-                                    : String.valueOf(path.getFileName()).replaceFirst("\\..*", ""));
+            String vendor = requireValidName(
+                    name != null ? name : String.valueOf(path.getFileName()).replaceFirst("\\..*", ""));
             List<PublicKey> keys = publicKeys(path, TextFiles.decode(InputFiles.read(path)));
             MethodStatementClient repository = new MethodStatementClient(cluster);
             boolean drops = !keys.containsAll(repository.trustedKeys(vendor));
             Saved<VendorTrustStatement> saved = repository.trust(vendor, keys);
-            String keyWarning =
-                    drops ? "! It had another key. Agents remove the packages of that one.\n" : "";
+            String keyWarning = drops ? "! It had another key. Agents remove the packages of that one.\n" : "";
             output.printSaved(
                     saved.with(MethodCommand.Vendor.of(saved.result(), null)),
                     "Vendor %s is %s.\n%s".formatted(vendor, saved.result().summary(), keyWarning));
@@ -109,26 +101,24 @@ final class VendorCommands {
 
     @Command(
             name = "distrust",
-            description =
-                    "Stop trusting a vendor. Agents remove its packages and accept no new ones.",
+            description = "Stop trusting a vendor. Agents remove its packages and accept no new ones.",
             footer = {"", "Example: holdfast method distrust acme"})
     static final class Distrust extends ApiCommand {
         @Parameters(index = "0", paramLabel = "VENDOR", description = "Its name.")
         private String name = "";
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             MethodStatementClient repository = new MethodStatementClient(cluster);
             if (repository.entry(Resource.Type.VENDOR, name).isEmpty()) {
-                throw CliException.failed(
-                        "There is no vendor " + name + ".", "See: holdfast method list");
+                throw CliException.failed("There is no vendor " + name + ".", "See: holdfast method list");
             }
             confirmation.require(
                     cluster,
-                    "Every agent will remove the packages of %s, and backups that need them will fail."
-                            .formatted(name),
+                    "Every agent will remove the packages of %s, and backups that need them will fail.".formatted(name),
                     output);
             Saved<VendorTrustStatement> saved = repository.trust(name, List.of());
             output.printSaved(
@@ -140,7 +130,8 @@ final class VendorCommands {
 
     /** Base class of the commands that work without a cluster. */
     abstract static class Local implements Callable<Integer> {
-        @Mixin private JsonOption json = new JsonOption();
+        @Mixin
+        private JsonOption json = new JsonOption();
 
         int printResult(Map<String, String> result, String text) {
             json.output().result(new TreeMap<>(result), text);
@@ -160,10 +151,7 @@ final class VendorCommands {
                     "For vendors: make VENDOR.key, which signs packages, and VENDOR.pem, which administrators trust.",
             footer = {"", "Example: holdfast method keygen acme"})
     static final class Keygen extends Local {
-        @Parameters(
-                index = "0",
-                paramLabel = "VENDOR",
-                description = "Lower-case letters, digits and '-'.")
+        @Parameters(index = "0", paramLabel = "VENDOR", description = "Lower-case letters, digits and '-'.")
         private String name = "";
 
         @Option(names = "--dir", paramLabel = "DIR", description = "Where to write. Default: here.")
@@ -180,13 +168,7 @@ final class VendorCommands {
             DurableFile.write(open, VendorKeys.pem(pair.getPublic()).getBytes(UTF_8));
             String fingerprint = VendorKeys.fingerprint(pair.getPublic());
             return printResult(
-                    Map.of(
-                            "key",
-                            secret.toString(),
-                            "pem",
-                            open.toString(),
-                            "fingerprint",
-                            fingerprint),
+                    Map.of("key", secret.toString(), "pem", open.toString(), "fingerprint", fingerprint),
                     "Keep %s secret, and away from the cluster.\nPublish %s and its fingerprint, %s."
                             .formatted(secret, open, fingerprint));
         }
@@ -197,23 +179,13 @@ final class VendorCommands {
             description = "For vendors: make a signed package of a folder that has a method.json.",
             footer = {"", "Example: holdfast method sign tar --key acme.key"})
     static final class Sign extends Local {
-        @Parameters(
-                index = "0",
-                paramLabel = "DIR",
-                description = "All its files go into the package.")
+        @Parameters(index = "0", paramLabel = "DIR", description = "All its files go into the package.")
         private Path dir = Path.of("");
 
-        @Option(
-                names = "--key",
-                required = true,
-                paramLabel = "FILE",
-                description = "The vendor's private key.")
+        @Option(names = "--key", required = true, paramLabel = "FILE", description = "The vendor's private key.")
         private Path key = Path.of("");
 
-        @Option(
-                names = "--out",
-                paramLabel = "FILE",
-                description = "Default: NAME-VERSION.zip, here.")
+        @Option(names = "--out", paramLabel = "FILE", description = "Default: NAME-VERSION.zip, here.")
         private @Nullable Path out;
 
         @Override
@@ -229,15 +201,13 @@ final class VendorCommands {
                         "Save it as UTF-8 without a byte order mark.");
             }
             PackageManifest manifest = PackageManifest.parse(text);
-            Path file =
-                    out != null
-                            ? out
-                            : Path.of(manifest.name() + "-" + manifest.version() + ".zip");
+            Path file = out != null ? out : Path.of(manifest.name() + "-" + manifest.version() + ".zip");
             requireAbsent(file);
-            if (file.toAbsolutePath().normalize().startsWith(dir.toAbsolutePath().normalize())) {
+            if (file.toAbsolutePath()
+                    .normalize()
+                    .startsWith(dir.toAbsolutePath().normalize())) {
                 throw CliException.usage(
-                        "The package would be written inside its own source folder.",
-                        "Name another place with --out.");
+                        "The package would be written inside its own source folder.", "Name another place with --out.");
             }
             PrivateKey secret = Pem.readKey(key);
             boolean whole = false;
@@ -250,9 +220,7 @@ final class VendorCommands {
                 }
                 whole = true;
             } catch (PackageFile.InvalidPackage e) {
-                throw CliException.usage(
-                        dir + " cannot be packaged: " + e.getMessage() + ".",
-                        "Correct the folder.");
+                throw CliException.usage(dir + " cannot be packaged: " + e.getMessage() + ".", "Correct the folder.");
             } finally {
                 if (!whole) {
                     Files.deleteIfExists(file);

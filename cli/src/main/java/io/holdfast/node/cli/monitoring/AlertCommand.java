@@ -51,9 +51,7 @@ public final class AlertCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             List<ResourceView> all = cluster.resources(Resource.Type.ALERT);
-            CliFormat.Table table =
-                    new CliFormat.Table(
-                            "ALERT", "VIA", "TO", "SEVERITY", "OWNER", "GROUP", "SECRET");
+            CliFormat.Table table = new CliFormat.Table("ALERT", "VIA", "TO", "SEVERITY", "OWNER", "GROUP", "SECRET");
             for (ResourceView view : all) {
                 AlertResource alert = AlertResource.of(view.toResource());
                 table.row(
@@ -70,10 +68,7 @@ public final class AlertCommand {
                                 ? "MISSING"
                                 : alert.needsSecret() ? "sealed" : "-");
             }
-            output.result(
-                    all,
-                    table.toStringOr(
-                            "No alerts yet: nobody is notified. See: holdfast alert add --help"));
+            output.result(all, table.toStringOr("No alerts yet: nobody is notified. See: holdfast alert add --help"));
             return ExitCode.DONE;
         }
     }
@@ -89,35 +84,26 @@ public final class AlertCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            List<String> names =
-                    name != null
-                            ? List.of(name)
-                            : cluster.resources(Resource.Type.ALERT).stream()
-                                    .map(ResourceView::name)
-                                    .toList();
+            List<String> names = name != null
+                    ? List.of(name)
+                    : cluster.resources(Resource.Type.ALERT).stream()
+                            .map(ResourceView::name)
+                            .toList();
             if (names.isEmpty()) {
                 throw CliException.failed(
-                        "No alert is configured: nobody is notified.",
-                        "See: holdfast alert add --help");
+                        "No alert is configured: nobody is notified.", "See: holdfast alert add --help");
             }
             List<AlertApi.AlertTried> tried = new ArrayList<>();
             try (CommandOutput.Progress progress = output.progress()) {
                 for (String alert : names) {
                     progress.show("Each node sends alert " + alert + " ...");
-                    tried.addAll(
-                            cluster.write(api -> api.testAlert(new AlertApi.AlertTrial(alert))));
+                    tried.addAll(cluster.write(api -> api.testAlert(new AlertApi.AlertTrial(alert))));
                 }
             }
             CliFormat.Table table = new CliFormat.Table("ALERT", "NODE", "TEST");
-            tried.forEach(t ->
-                    table.row(
-                            t.alert(),
-                            t.node(),
-                            t.problem() == null ? "sent" : "FAILED: " + t.problem()));
+            tried.forEach(t -> table.row(t.alert(), t.node(), t.problem() == null ? "sent" : "FAILED: " + t.problem()));
             output.result(tried, table.toString());
-            return tried.stream().allMatch(t -> t.problem() == null)
-                    ? ExitCode.DONE
-                    : ExitCode.FAILED;
+            return tried.stream().allMatch(t -> t.problem() == null) ? ExitCode.DONE : ExitCode.FAILED;
         }
     }
 
@@ -137,8 +123,7 @@ public final class AlertCommand {
         @Option(
                 names = "--secret-file",
                 paramLabel = "FILE",
-                description =
-                        "First line: the mail password or the webhook URL; may be /dev/stdin. Default: ask.")
+                description = "First line: the mail password or the webhook URL; may be /dev/stdin. Default: ask.")
         private @Nullable Path file;
 
         public boolean isGiven() {
@@ -146,19 +131,16 @@ public final class AlertCommand {
         }
 
         /** Adds the encrypted secret to a change, if one is given or required. */
-        public ApplyPlan.Change addTo(
-                ApplyPlan.Change change, ClusterClient cluster, CommandOutput output)
+        public ApplyPlan.Change addTo(ApplyPlan.Change change, ClusterClient cluster, CommandOutput output)
                 throws IOException {
             Resource resource = change.resource().toResource();
             AlertResource alert = AlertResource.of(resource);
             alert.owner()
-                    .filter(owner ->
-                            cluster.resources(Resource.Type.CLIENT).stream()
-                                    .noneMatch(c -> owner.equals(c.info().get("owner"))))
+                    .filter(owner -> cluster.resources(Resource.Type.CLIENT).stream()
+                            .noneMatch(c -> owner.equals(c.info().get("owner"))))
                     .ifPresent(owner ->
-                            output.note(
-                                    "No client has the owner '%s' yet: until one has, this alert sends nothing."
-                                            .formatted(owner)));
+                            output.note("No client has the owner '%s' yet: until one has, this alert sends nothing."
+                                    .formatted(owner)));
             if (!isGiven() && !AlertSecretCipher.isSecretMissing(resource)) {
                 return change;
             }
@@ -167,18 +149,11 @@ public final class AlertCommand {
                         "Alert " + alert.name() + " takes no secret; nothing was changed.",
                         "A password requires --user.");
             }
-            Resource sealed =
-                    AlertSecretCipher.seal(
-                            resource,
-                            readSecret(alert),
-                            nodePublicKeys(cluster, output, alert.name()),
-                            new SecureRandom());
+            Resource sealed = AlertSecretCipher.seal(
+                    resource, readSecret(alert), nodePublicKeys(cluster, output, alert.name()), new SecureRandom());
             List<ApplyPlan.Difference> fields = new ArrayList<>(change.fields());
-            fields.add(
-                    new ApplyPlan.Difference(
-                            "secret",
-                            AlertSecretCipher.isSecretMissing(resource) ? "" : "the old one",
-                            "sealed"));
+            fields.add(new ApplyPlan.Difference(
+                    "secret", AlertSecretCipher.isSecretMissing(resource) ? "" : "the old one", "sealed"));
             return new ApplyPlan.Change(
                     change.verb(),
                     EditableResourceType.ALERT,
@@ -187,28 +162,21 @@ public final class AlertCommand {
         }
 
         private String readSecret(AlertResource alert) throws IOException {
-            String what =
-                    alert.mail()
-                            .map(m ->
-                                    m.oauth().isPresent()
-                                            ? "client secret"
-                                            : "password at " + m.smtp())
-                            .orElse("URL");
+            String what = alert.mail()
+                    .map(m -> m.oauth().isPresent() ? "client secret" : "password at " + m.smtp())
+                    .orElse("URL");
             if (file == null) {
                 return Terminal.find()
                         .flatMap(t -> Optional.ofNullable(t.readPassword("The " + what + ": ")))
                         .map(String::new)
-                        .orElseThrow(() ->
-                                CliException.usage(
-                                        "Alert %s needs its %s; nothing was changed."
-                                                .formatted(alert.name(), what),
-                                        "Use --secret-file FILE."));
+                        .orElseThrow(() -> CliException.usage(
+                                "Alert %s needs its %s; nothing was changed.".formatted(alert.name(), what),
+                                "Use --secret-file FILE."));
             }
             if (!Files.isReadable(file) || Files.isDirectory(file)) {
                 // Do not print the file name: the user may have passed the secret itself.
                 throw CliException.usage(
-                        "The file given with --secret-file cannot be read.",
-                        "Write the " + what + " into one.");
+                        "The file given with --secret-file cannot be read.", "Write the " + what + " into one.");
             }
             try (InputStream in = Files.newInputStream(file)) {
                 return TextFiles.decode(in.readNBytes(8 * KeySlot.MAX_SECRET_BYTES))
@@ -217,25 +185,26 @@ public final class AlertCommand {
         }
 
         /** Returns the public keys of the reachable nodes by node id, after verifying their certificates. */
-        private static Map<String, PublicKey> nodePublicKeys(
-                ClusterClient cluster, CommandOutput output, String alert) throws IOException {
+        private static Map<String, PublicKey> nodePublicKeys(ClusterClient cluster, CommandOutput output, String alert)
+                throws IOException {
             Map<String, PublicKey> keys = new TreeMap<>();
             for (CertificateView view : cluster.read(api -> api.certificates())) {
                 if (!view.identity().startsWith(PeerIdentity.NODE_ROLE + "/")) {
                     continue;
                 }
                 if (view.chain() == null) {
-                    output.note(
-                            "Node "
-                                    + view.holder()
-                                    + " does not answer and did not get the secret. When it is back: "
-                                    + AlertSecretCipher.setSecretCommand(alert));
+                    output.note("Node "
+                            + view.holder()
+                            + " does not answer and did not get the secret. When it is back: "
+                            + AlertSecretCipher.setSecretCommand(alert));
                     continue;
                 }
                 List<X509Certificate> chain = Pem.certificates(view.chain());
                 try {
                     keys.put(
-                            cluster.identity().verifySigner(chain, PeerIdentity.NODE_ROLE).id(),
+                            cluster.identity()
+                                    .verifySigner(chain, PeerIdentity.NODE_ROLE)
+                                    .id(),
                             chain.getFirst().getPublicKey());
                 } catch (CertificateException e) {
                     throw new IOException(

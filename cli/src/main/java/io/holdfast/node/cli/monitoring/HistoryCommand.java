@@ -48,19 +48,16 @@ public final class HistoryCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) {
         if (forecastStores) {
             if (client != null) {
-                throw CliException.usage(
-                        "--stores and --client cannot be combined.", "Give --stores or --client.");
+                throw CliException.usage("--stores and --client cannot be combined.", "Give --stores or --client.");
             }
             List<StoreForecast> all = cluster.read(api -> api.storeForecasts());
-            CliFormat.Table table =
-                    new CliFormat.Table("SITE", "STORE", ">USED", ">FREE", "FORECAST");
-            all.forEach(s ->
-                    table.row(
-                            s.site(),
-                            s.endpoint(),
-                            CliFormat.bytes(s.usedBytes()),
-                            CliFormat.bytes(s.freeBytes()),
-                            s.sentence()));
+            CliFormat.Table table = new CliFormat.Table("SITE", "STORE", ">USED", ">FREE", "FORECAST");
+            all.forEach(s -> table.row(
+                    s.site(),
+                    s.endpoint(),
+                    CliFormat.bytes(s.usedBytes()),
+                    CliFormat.bytes(s.freeBytes()),
+                    s.sentence()));
             output.result(all, table.toString());
             return ExitCode.DONE;
         }
@@ -72,8 +69,7 @@ public final class HistoryCommand extends ApiCommand {
                 history,
                 history.clients().isEmpty()
                         ? "No clients yet."
-                        : (client == null ? formatByClient(history) : formatByDay(history))
-                                + summary(history.total()));
+                        : (client == null ? formatByClient(history) : formatByDay(history)) + summary(history.total()));
         return ExitCode.DONE;
     }
 
@@ -91,49 +87,37 @@ public final class HistoryCommand extends ApiCommand {
         CliFormat.Table table = table("CLIENT", ">SIZE", ">POINTS", "LAST DAYS");
         for (HistoryView.Client c : history.clients()) {
             String strip = c.strip().substring(Math.max(0, c.strip().length() - RECENT_DAYS_SHOWN));
-            table.row(
-                    cells(
-                            c.name(),
-                            c.total(),
-                            CliFormat.bytes(c.sizeBytes()),
-                            CliFormat.count(c.points()),
-                            strip.replace('b', '#')
-                                    .replace('l', '+')
-                                    .replace('f', 'F')
-                                    .replace('m', 'M')
-                                    .replace('n', '.')));
+            table.row(cells(
+                    c.name(),
+                    c.total(),
+                    CliFormat.bytes(c.sizeBytes()),
+                    CliFormat.count(c.points()),
+                    strip.replace('b', '#')
+                            .replace('l', '+')
+                            .replace('f', 'F')
+                            .replace('m', 'M')
+                            .replace('n', '.')));
         }
-        return table
-                + "Best result per day: # at both sites, + at one, F failed, M missed, . none was due\n";
+        return table + "Best result per day: # at both sites, + at one, F failed, M missed, . none was due\n";
     }
 
     private static String formatByDay(HistoryView history) {
         CliFormat.Table table = table("DAY (UTC)", ">AT BOTH", ">WARNED");
         history.days().stream()
                 .dropWhile(day -> day.outcomes().due() == 0)
-                .forEach(day ->
-                        table.row(
-                                cells(
-                                        day.date(),
-                                        day.outcomes(),
-                                        CliFormat.count(day.outcomes().atBoth()),
-                                        CliFormat.count(day.outcomes().warned()))));
+                .forEach(day -> table.row(cells(
+                        day.date(),
+                        day.outcomes(),
+                        CliFormat.count(day.outcomes().atBoth()),
+                        CliFormat.count(day.outcomes().warned()))));
         return table.toString();
     }
 
     private static CliFormat.Table table(String first, String... more) {
-        return new CliFormat.Table(
-                Stream.concat(
-                                Stream.of(
-                                        first,
-                                        ">GOOD",
-                                        ">FAILED",
-                                        ">MISSED",
-                                        ">CANCELLED",
-                                        ">SUCCESS",
-                                        ">STORED"),
-                                Stream.of(more))
-                        .toArray(String[]::new));
+        return new CliFormat.Table(Stream.concat(
+                        Stream.of(first, ">GOOD", ">FAILED", ">MISSED", ">CANCELLED", ">SUCCESS", ">STORED"),
+                        Stream.of(more))
+                .toArray(String[]::new));
     }
 
     private static String[] cells(String first, Outcomes o, String... more) {

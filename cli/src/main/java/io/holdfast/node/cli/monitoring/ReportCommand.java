@@ -51,9 +51,8 @@ public final class ReportCommand extends ApiCommand {
             throw CliException.usage("--csv and --json cannot be combined.", "Give one of them.");
         }
         var scope = new AdminReportReader.Scope(days, group, owner);
-        AdminReport report =
-                cluster.read(api ->
-                        AdminReportReader.read(api, scope, InstantSource.system().instant()));
+        AdminReport report = cluster.read(
+                api -> AdminReportReader.read(api, scope, InstantSource.system().instant()));
         if (report.clients().isEmpty() && (group != null || owner != null)) {
             throw CliException.failed(
                     "No client matches "
@@ -64,9 +63,7 @@ public final class ReportCommand extends ApiCommand {
         }
         output.result(
                 report,
-                csv
-                        ? AdminReportCsv.of(report)
-                        : String.join("\n", AdminReportText.lines(report, Integer.MAX_VALUE)));
+                csv ? AdminReportCsv.of(report) : String.join("\n", AdminReportText.lines(report, Integer.MAX_VALUE)));
         return ExitCode.DONE;
     }
 }

@@ -54,22 +54,16 @@ public final class StatusCommand extends ApiCommand {
     /** Of many copies, lists those that lack the newest backup. */
     private static String formatWarmCopies(StatusView status) {
         List<WarmCopyView> copies = Objects.requireNonNullElse(status.warm(), List.of());
-        List<WarmCopyView> listed =
-                copies.stream()
-                        .filter(copy ->
-                                copies.size() <= MAX_WARM_COPIES
-                                        || copy.state() != WarmCopyView.State.CURRENT)
-                        .limit(MAX_WARM_COPIES)
-                        .toList();
+        List<WarmCopyView> listed = copies.stream()
+                .filter(copy -> copies.size() <= MAX_WARM_COPIES || copy.state() != WarmCopyView.State.CURRENT)
+                .limit(MAX_WARM_COPIES)
+                .toList();
         CliFormat.Table table = new CliFormat.Table("WARM STAND-IN", "SOURCE", "DATA OF", "STATE");
-        listed.forEach(copy ->
-                table.row(
-                        copy.clientName(),
-                        copy.source(),
-                        CliFormat.time(copy.holds()),
-                        copy.summary()));
-        long current =
-                copies.stream().filter(copy -> copy.state() == WarmCopyView.State.CURRENT).count();
+        listed.forEach(
+                copy -> table.row(copy.clientName(), copy.source(), CliFormat.time(copy.holds()), copy.summary()));
+        long current = copies.stream()
+                .filter(copy -> copy.state() == WarmCopyView.State.CURRENT)
+                .count();
         return (listed.isEmpty() ? "" : "\n\n" + table.toString().stripTrailing())
                 + (listed.size() == copies.size()
                         ? ""
@@ -79,24 +73,19 @@ public final class StatusCommand extends ApiCommand {
 
     /** Returns a line like {@code Link to dr, limited to 2.0 MB/s in office hours: caught up}. */
     static String formatLink(LinkView link) {
-        String limit =
-                link.limit() == null
-                        ? ""
-                        : ", limited to "
-                                + CliFormat.bytes(link.limit())
-                                + "/s"
-                                + (link.officeHours() ? " in office hours" : "");
+        String limit = link.limit() == null
+                ? ""
+                : ", limited to "
+                        + CliFormat.bytes(link.limit())
+                        + "/s"
+                        + (link.officeHours() ? " in office hours" : "");
         String backlog =
-                link.backlogBytes() == null
-                        ? ""
-                        : "up to " + CliFormat.bytes(link.backlogBytes()) + " to send; ";
-        String state =
-                link.unknown() != null
-                        ? backlog + "time to catch up unknown: " + link.unknown()
-                        : link.caughtUpAt() == null
-                                ? "caught up"
-                                : "%swill have caught up at about %s"
-                                        .formatted(backlog, CliFormat.time(link.caughtUpAt()));
+                link.backlogBytes() == null ? "" : "up to " + CliFormat.bytes(link.backlogBytes()) + " to send; ";
+        String state = link.unknown() != null
+                ? backlog + "time to catch up unknown: " + link.unknown()
+                : link.caughtUpAt() == null
+                        ? "caught up"
+                        : "%swill have caught up at about %s".formatted(backlog, CliFormat.time(link.caughtUpAt()));
         return "Link to " + link.to() + limit + ": " + state + "\n";
     }
 
@@ -105,9 +94,8 @@ public final class StatusCommand extends ApiCommand {
         if (status.needs().isEmpty()) {
             // For ten seconds, an unreachable site counts as a brief link failure and is not
             // reported as a problem.
-            boolean heard =
-                    status.members().stream()
-                            .anyMatch(m -> m.reachable() && m.site().equals(status.activeSite()));
+            boolean heard = status.members().stream()
+                    .anyMatch(m -> m.reachable() && m.site().equals(status.activeSite()));
             return heard
                     ? "Nothing needs attention.\n"
                     : "Site %s, which is active, did not answer just now: try again in ten seconds.\n"
@@ -115,27 +103,27 @@ public final class StatusCommand extends ApiCommand {
         }
         StringBuilder text = new StringBuilder();
         // Do not report an unreachable agent again if a failed backup already does.
-        Set<String> down =
-                status.needs().stream()
-                        .filter(n -> EndReason.AGENT_UNREACHABLE.word().equals(n.reason()))
-                        .map(StatusView.Need::subject)
-                        .collect(Collectors.toSet());
+        Set<String> down = status.needs().stream()
+                .filter(n -> EndReason.AGENT_UNREACHABLE.word().equals(n.reason()))
+                .map(StatusView.Need::subject)
+                .collect(Collectors.toSet());
         Map<String, List<StatusView.Need>> kinds = new LinkedHashMap<>();
         status.needs().stream()
                 .filter(n -> !(n.kind().equals("agent-silent") && down.contains(n.subject())))
-                .forEach(n -> kinds.computeIfAbsent(n.kind(), _ -> new ArrayList<>()).add(n));
+                .forEach(n ->
+                        kinds.computeIfAbsent(n.kind(), _ -> new ArrayList<>()).add(n));
         kinds.forEach((kind, needs) -> {
             needs.stream()
                     .limit(MAX_PROBLEMS_PER_KIND)
-                    .forEach(n ->
-                            text.append("! ").append(n.line().replace('\n', ' ')).append('\n'));
+                    .forEach(n -> text.append("! ")
+                            .append(n.line().replace('\n', ' '))
+                            .append('\n'));
             if (needs.size() > MAX_PROBLEMS_PER_KIND) {
-                text.append(
-                        String.format(
-                                Locale.ROOT,
-                                "! And %s more of this kind (%s). Next: holdfast status --json%n",
-                                CliFormat.count(needs.size() - MAX_PROBLEMS_PER_KIND),
-                                kind));
+                text.append(String.format(
+                        Locale.ROOT,
+                        "! And %s more of this kind (%s). Next: holdfast status --json%n",
+                        CliFormat.count(needs.size() - MAX_PROBLEMS_PER_KIND),
+                        kind));
             }
         });
         return text.toString();
@@ -147,40 +135,37 @@ public final class StatusCommand extends ApiCommand {
 
     static String format(StatusView status) {
         StringBuilder text = new StringBuilder(formatProblems(status)).append('\n');
-        text.append(
-                String.format(
-                        Locale.ROOT,
-                        "Cluster %s%s, mode %s: site %s %s%s%n",
-                        status.name(),
-                        Verbose.ifOn(" (" + status.profile() + ")"),
-                        status.mode(),
-                        status.activeSite(),
-                        hasProblem(status, "waits")
-                                ? "waits to be active"
-                                : hasProblem(status, "active-silent")
-                                        ? "was last active"
-                                        : "is active",
-                        Verbose.ifOn(" in epoch " + status.epoch())));
+        text.append(String.format(
+                Locale.ROOT,
+                "Cluster %s%s, mode %s: site %s %s%s%n",
+                status.name(),
+                Verbose.ifOn(" (" + status.profile() + ")"),
+                status.mode(),
+                status.activeSite(),
+                hasProblem(status, "waits")
+                        ? "waits to be active"
+                        : hasProblem(status, "active-silent") ? "was last active" : "is active",
+                Verbose.ifOn(" in epoch " + status.epoch())));
         if (status.replication().equals("NONE") && !Verbose.isOn()) {
             text.append("Replication NONE: there is no second site\n");
         } else {
-            text.append(
-                    String.format(
-                            Locale.ROOT,
-                            "Replication %s%s; RPO at risk %s; %s open, %s not at the other site%n",
-                            status.replication(),
-                            hasProblem(status, "active-silent")
-                                    ? " when site " + status.activeSite() + " was last heard"
-                                    : status.replicationSince() == null
-                                            ? ""
-                                            : " since " + CliFormat.time(status.replicationSince()),
-                            CliFormat.seconds(status.rpoSeconds()),
-                            Counts.of(status.openJobs(), "job"),
-                            Counts.of(status.unprotectedPieces(), "backup")));
+            text.append(String.format(
+                    Locale.ROOT,
+                    "Replication %s%s; RPO at risk %s; %s open, %s not at the other site%n",
+                    status.replication(),
+                    hasProblem(status, "active-silent")
+                            ? " when site " + status.activeSite() + " was last heard"
+                            : status.replicationSince() == null
+                                    ? ""
+                                    : " since " + CliFormat.time(status.replicationSince()),
+                    CliFormat.seconds(status.rpoSeconds()),
+                    Counts.of(status.openJobs(), "job"),
+                    Counts.of(status.unprotectedPieces(), "backup")));
             text.append(AckPolicyCommand.formatAckPolicy(status));
             if (status.link() != null
                     && status.members().stream()
-                            .anyMatch(m -> m.reachable() && m.site().equals(status.link().to()))) {
+                            .anyMatch(m -> m.reachable()
+                                    && m.site().equals(status.link().to()))) {
                 text.append(formatLink(status.link()));
             }
         }
@@ -188,17 +173,16 @@ public final class StatusCommand extends ApiCommand {
             status.waiting().forEach(some -> text.append(some.line()).append('\n'));
         }
         if (Verbose.isOn()) {
-            text.append(
-                    String.format(
-                            Locale.ROOT,
-                            "Asked %s (%s, %s); lineage %s, leader %s, log %d applied, %d protected%n",
-                            status.node(),
-                            status.site(),
-                            status.role(),
-                            status.lineage(),
-                            Objects.requireNonNullElse(status.leader(), "unknown"),
-                            status.appliedIndex(),
-                            status.protectedIndex()));
+            text.append(String.format(
+                    Locale.ROOT,
+                    "Asked %s (%s, %s); lineage %s, leader %s, log %d applied, %d protected%n",
+                    status.node(),
+                    status.site(),
+                    status.role(),
+                    status.lineage(),
+                    Objects.requireNonNullElse(status.leader(), "unknown"),
+                    status.appliedIndex(),
+                    status.protectedIndex()));
         }
         if (status.autoFailover() != null) {
             text.append("Automatic failover " + AutoFailoverCommand.describeSetting(status) + "\n");
@@ -208,8 +192,7 @@ public final class StatusCommand extends ApiCommand {
         }
         text.append('\n').append(NodeCommand.toTable(status.members()));
         CliFormat.Table stores =
-                new CliFormat.Table(
-                        "STORAGE", "SITE", "STATE", ">USED", ">CHUNKS", ">FREE", ">STREAMS");
+                new CliFormat.Table("STORAGE", "SITE", "STATE", ">USED", ">CHUNKS", ">FREE", ">STREAMS");
         for (StatusView.Store store : status.stores()) {
             stores.row(
                     store.endpoint(),
@@ -226,19 +209,13 @@ public final class StatusCommand extends ApiCommand {
         for (StatusView.Store store : status.stores()) {
             StatusView.Bucket bucket = store.bucket();
             if (bucket != null) {
-                text.append(
-                        "%s keeps its packs in %s\n".formatted(store.endpoint(), bucket.words()));
+                text.append("%s keeps its packs in %s\n".formatted(store.endpoint(), bucket.words()));
             }
         }
-        CliFormat.Table catalogs =
-                new CliFormat.Table("CATALOG", "SITE", "ENDPOINT", "STATE", ">BACKUPS");
+        CliFormat.Table catalogs = new CliFormat.Table("CATALOG", "SITE", "ENDPOINT", "STATE", ">BACKUPS");
         for (StatusView.CatalogState c : status.catalogs()) {
             catalogs.row(
-                    c.name(),
-                    c.site(),
-                    c.endpoint(),
-                    c.reachable() ? "ok" : "no answer",
-                    CliFormat.count(c.pieces()));
+                    c.name(), c.site(), c.endpoint(), c.reachable() ? "ok" : "no answer", CliFormat.count(c.pieces()));
         }
         if (!catalogs.isEmpty()) {
             text.append('\n').append(catalogs);
@@ -267,20 +244,16 @@ public final class StatusCommand extends ApiCommand {
         clients.forEach(client -> states.merge(client.state(), 1L, Long::sum));
         return states.entrySet().stream()
                 .map(state -> CliFormat.count(state.getValue()) + " " + state.getKey())
-                .collect(
-                        Collectors.joining(
-                                ", ",
-                                CliFormat.count(clients.size()) + " clients: ",
-                                ". See: holdfast client list\n"));
+                .collect(Collectors.joining(
+                        ", ", CliFormat.count(clients.size()) + " clients: ", ". See: holdfast client list\n"));
     }
 
     private static boolean isDamaged(StatusView status, StatusView.Store store) {
         String host = Endpoint.parse(store.endpoint()).host();
-        Set<String> nodes =
-                status.members().stream()
-                        .filter(member -> Endpoint.parse(member.address()).host().equals(host))
-                        .map(StatusView.Member::node)
-                        .collect(Collectors.toSet());
+        Set<String> nodes = status.members().stream()
+                .filter(member -> Endpoint.parse(member.address()).host().equals(host))
+                .map(StatusView.Member::node)
+                .collect(Collectors.toSet());
         return status.needs().stream()
                 .filter(need -> need.subject().equals("store of site " + store.site()))
                 .anyMatch(need -> isDamageOf(nodes, need.what()));

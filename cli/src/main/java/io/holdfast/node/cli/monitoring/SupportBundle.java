@@ -41,10 +41,9 @@ import java.util.zip.ZipOutputStream;
 
 /** The files of a support bundle. Each node is asked directly, so that none depends on a leader or on the link between the sites. */
 final class SupportBundle {
-    private static final Set<String> CONFIGURATION_TYPES =
-            Arrays.stream(EditableResourceType.values())
-                    .map(kind -> kind.type().word())
-                    .collect(Collectors.toUnmodifiableSet());
+    private static final Set<String> CONFIGURATION_TYPES = Arrays.stream(EditableResourceType.values())
+            .map(kind -> kind.type().word())
+            .collect(Collectors.toUnmodifiableSet());
 
     private final ClusterClient cluster;
     private final Map<String, String> files = new TreeMap<>();
@@ -62,11 +61,7 @@ final class SupportBundle {
             CompletableFuture<Object> health,
             CompletableFuture<Object> metrics) {
         Calls(NodeApi api) {
-            this(
-                    start(api::diagnostics),
-                    start(api::status),
-                    start(api::health),
-                    start(api::metrics));
+            this(start(api::diagnostics), start(api::status), start(api::health), start(api::metrics));
         }
 
         private static <T> CompletableFuture<T> start(Supplier<T> call) {
@@ -81,15 +76,12 @@ final class SupportBundle {
         cluster.context().nodes().forEach(node -> known.put(node.id(), node.rest()));
         Map<String, Endpoint> members = bundle.addNodes(known);
         if (members.isEmpty()) {
-            bundle.missing.add(
-                    "No node has listed the others: a witness or storage node was not asked.");
+            bundle.missing.add("No node has listed the others: a witness or storage node was not asked.");
         }
         // A context lists neither the witness nor storage nodes, and may have a moved node's old
         // address.
         members.entrySet()
-                .removeIf(member ->
-                        bundle.nodes.contains(member.getKey())
-                                || known.containsValue(member.getValue()));
+                .removeIf(member -> bundle.nodes.contains(member.getKey()) || known.containsValue(member.getValue()));
         var _ = bundle.addNodes(members);
         bundle.addConfiguration();
         bundle.addSummary(now);
@@ -112,9 +104,7 @@ final class SupportBundle {
 
     private List<StatusView.Member> addNode(String node, Calls calls) {
         String folder =
-                "nodes/"
-                        + URLEncoder.encode(node, StandardCharsets.UTF_8).replace("..", "%2E%2E")
-                        + "/";
+                "nodes/" + URLEncoder.encode(node, StandardCharsets.UTF_8).replace("..", "%2E%2E") + "/";
         int filesBefore = files.size();
         List<String> problems = new ArrayList<>();
         await(calls.health(), "health", problems)
@@ -123,18 +113,16 @@ final class SupportBundle {
                 .ifPresent(metrics -> files.put(folder + "metrics.json", ApiJson.pretty(metrics)));
         Optional<StatusView> status = await(calls.status(), "status", problems);
         status.ifPresent(view -> files.put(folder + "status.json", ApiJson.pretty(view)));
-        await(calls.diagnostics(), "log, thread dump or settings", problems)
-                .ifPresent(diagnostics -> {
-                    files.put(folder + "system.json", ApiJson.pretty(diagnostics.system()));
-                    files.put(folder + "settings.json", ApiJson.pretty(diagnostics.settings()));
-                    files.put(folder + "node.log", diagnostics.log());
-                    files.put(folder + "threads.txt", diagnostics.threads());
-                    problems.addAll(diagnostics.problems());
-                });
+        await(calls.diagnostics(), "log, thread dump or settings", problems).ifPresent(diagnostics -> {
+            files.put(folder + "system.json", ApiJson.pretty(diagnostics.system()));
+            files.put(folder + "settings.json", ApiJson.pretty(diagnostics.settings()));
+            files.put(folder + "node.log", diagnostics.log());
+            files.put(folder + "threads.txt", diagnostics.threads());
+            problems.addAll(diagnostics.problems());
+        });
         if (files.size() == filesBefore) {
-            missing.add(
-                    "Node %s did not answer: %s"
-                            .formatted(node, calls.health().exceptionNow().getMessage()));
+            missing.add("Node %s did not answer: %s"
+                    .formatted(node, calls.health().exceptionNow().getMessage()));
         } else {
             nodes.add(node);
             problems.forEach(problem -> missing.add("Node %s: %s".formatted(node, problem)));
@@ -142,8 +130,7 @@ final class SupportBundle {
         return status.map(StatusView::members).orElse(List.of());
     }
 
-    private static <T> Optional<T> await(
-            CompletableFuture<T> call, String what, List<String> problems) {
+    private static <T> Optional<T> await(CompletableFuture<T> call, String what, List<String> problems) {
         try {
             return Optional.of(call.join());
         } catch (CompletionException e) {
@@ -153,13 +140,12 @@ final class SupportBundle {
             if (failure.isForbidden()) {
                 throw failure;
             }
-            problems.add(
-                    "no %s: %s"
-                            .formatted(
-                                    what,
-                                    failure.kind() == ApiException.Kind.NOT_FOUND
-                                            ? "its version is too old"
-                                            : failure.getMessage()));
+            problems.add("no %s: %s"
+                    .formatted(
+                            what,
+                            failure.kind() == ApiException.Kind.NOT_FOUND
+                                    ? "its version is too old"
+                                    : failure.getMessage()));
             return Optional.empty();
         }
     }
@@ -171,12 +157,11 @@ final class SupportBundle {
             return;
         }
         try {
-            List<Resource> resources =
-                    cluster.read(api -> api.resources(null)).stream()
-                            .filter(view -> CONFIGURATION_TYPES.contains(view.type()))
-                            .map(ResourceView::toResource)
-                            .map(resource -> resource.withOptional(Map.of()))
-                            .toList();
+            List<Resource> resources = cluster.read(api -> api.resources(null)).stream()
+                    .filter(view -> CONFIGURATION_TYPES.contains(view.type()))
+                    .map(ResourceView::toResource)
+                    .map(resource -> resource.withOptional(Map.of()))
+                    .toList();
             files.put("configuration.yaml", ResourceYamlFile.print(resources, List.of()));
         } catch (ApiException e) {
             missing.add("No configuration: " + e.getMessage());
@@ -194,15 +179,14 @@ final class SupportBundle {
                 List<String> missing) {}
         files.put(
                 "summary.json",
-                ApiJson.pretty(
-                        new Summary(
-                                cluster.context().name(),
-                                now.toString(),
-                                cluster.context().operator(),
-                                Release.CURRENT.toString(),
-                                BuildInfo.current(),
-                                nodes,
-                                missing)));
+                ApiJson.pretty(new Summary(
+                        cluster.context().name(),
+                        now.toString(),
+                        cluster.context().operator(),
+                        Release.CURRENT.toString(),
+                        BuildInfo.current(),
+                        nodes,
+                        missing)));
     }
 
     List<String> nodes() {
@@ -215,11 +199,8 @@ final class SupportBundle {
 
     /** Writes a new ZIP file that only its owner can read, or none. */
     void write(Path file) throws IOException {
-        var ownerOnly =
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-        OutputStream out =
-                Channels.newOutputStream(
-                        Files.newByteChannel(file, Set.of(CREATE_NEW, WRITE), ownerOnly));
+        var ownerOnly = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+        OutputStream out = Channels.newOutputStream(Files.newByteChannel(file, Set.of(CREATE_NEW, WRITE), ownerOnly));
         try (out;
                 ZipOutputStream zip = new ZipOutputStream(out)) {
             for (Map.Entry<String, String> entry : files.entrySet()) {

@@ -64,33 +64,25 @@ public final class SupportBundleCommand extends ApiCommand {
 
     private Path newFile(Instant now) {
         Path given = Objects.requireNonNull(target).toAbsolutePath();
-        Path file =
-                Files.isDirectory(given)
-                        ? given.normalize()
-                                .resolve("holdfast-support-" + TIME_IN_NAME.format(now) + ".zip")
-                        : given;
+        Path file = Files.isDirectory(given)
+                ? given.normalize().resolve("holdfast-support-" + TIME_IN_NAME.format(now) + ".zip")
+                : given;
         Path folder = Objects.requireNonNull(file.getParent());
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-            throw CliException.usage(
-                    file + " exists, and is not replaced.", "Name a new file with --output.");
+            throw CliException.usage(file + " exists, and is not replaced.", "Name a new file with --output.");
         }
         if (!Files.isDirectory(folder) || !Files.isWritable(folder)) {
-            throw CliException.usage(
-                    folder + " is no folder that you may write to.", "Name another with --output.");
+            throw CliException.usage(folder + " is no folder that you may write to.", "Name another with --output.");
         }
         return file;
     }
 
     private static String format(Written written) {
-        StringBuilder text =
-                new StringBuilder(
-                        "Wrote %s, of %s%s%n"
-                                .formatted(
-                                        written.file(),
-                                        Counts.of(written.nodes().size(), "node"),
-                                        written.nodes().isEmpty()
-                                                ? "."
-                                                : ": " + String.join(", ", written.nodes()) + "."));
+        StringBuilder text = new StringBuilder("Wrote %s, of %s%s%n"
+                .formatted(
+                        written.file(),
+                        Counts.of(written.nodes().size(), "node"),
+                        written.nodes().isEmpty() ? "." : ": " + String.join(", ", written.nodes()) + "."));
         written.missing().forEach(line -> text.append("! ").append(line).append('\n'));
         return text + "Read it before you share it: it names hosts, people and files.";
     }

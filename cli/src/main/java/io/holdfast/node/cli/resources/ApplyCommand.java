@@ -71,15 +71,12 @@ public final class ApplyCommand extends ApiCommand {
     @Option(names = "--dry-run", description = "Show the changes without applying them.")
     private boolean dryRun;
 
-    @Option(
-            names = "--exit-code",
-            description = "With --dry-run: exit with 5 if the cluster differs from the file.")
+    @Option(names = "--exit-code", description = "With --dry-run: exit with 5 if the cluster differs from the file.")
     private boolean exitsOnDrift;
 
     @Option(
             names = "--prune",
-            description =
-                    "Remove resources missing from the file, for the types that it has an entry for.")
+            description = "Remove resources missing from the file, for the types that it has an entry for.")
     private boolean prune;
 
     @Option(
@@ -91,20 +88,20 @@ public final class ApplyCommand extends ApiCommand {
     @Option(
             names = "--passphrase-file",
             paramLabel = "FILE",
-            description =
-                    "For new and moved clients, where this operator has no share of the data key.")
+            description = "For new and moved clients, where this operator has no share of the data key.")
     private @Nullable Path passphraseFile;
 
-    @Option(
-            names = "--invite",
-            description = "Print join commands for new clients instead of writing folders.")
+    @Option(names = "--invite", description = "Print join commands for new clients instead of writing folders.")
     private boolean invite;
 
-    @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+    @Mixin
+    private InviteExpiryOption validity = new InviteExpiryOption();
 
-    @Mixin private UnprotectedKeyOption unprotected = new UnprotectedKeyOption();
+    @Mixin
+    private UnprotectedKeyOption unprotected = new UnprotectedKeyOption();
 
-    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+    @Mixin
+    private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     private final List<JoinShellSnippet> joinCommands = new ArrayList<>();
     private final List<Path> folders = new ArrayList<>();
@@ -134,13 +131,10 @@ public final class ApplyCommand extends ApiCommand {
     private void checkOptions() {
         if (exitsOnDrift && !dryRun) {
             throw CliException.usage(
-                    "--exit-code needs --dry-run; nothing was changed.",
-                    "Add --dry-run, or omit --exit-code.");
+                    "--exit-code needs --dry-run; nothing was changed.", "Add --dry-run, or omit --exit-code.");
         }
         if (!invite && spec.commandLine().getParseResult().hasMatchedOption("--valid")) {
-            throw CliException.usage(
-                    "--valid needs --invite; nothing was changed.",
-                    "Add --invite, or omit --valid.");
+            throw CliException.usage("--valid needs --invite; nothing was changed.", "Add --invite, or omit --valid.");
         }
         var _ = validity.duration();
     }
@@ -154,26 +148,23 @@ public final class ApplyCommand extends ApiCommand {
         ResourceYamlFile parsed = ResourceYamlFile.parse(name, TextFiles.decode(bytes));
         parsed.warnings(name).forEach(output::note);
         List<ResourceView> current = cluster.read(api -> api.resources(null));
-        ApplyPlan plan =
-                ApplyPlan.of(
-                        name,
-                        parsed.withClientDefaults(current, cluster.context().operator()),
-                        current,
-                        prune,
-                        JobCommandSupport::newId);
+        ApplyPlan plan = ApplyPlan.of(
+                name,
+                parsed.withClientDefaults(current, cluster.context().operator()),
+                current,
+                prune,
+                JobCommandSupport::newId);
         if (plan.isEmpty()) {
             output.result(
                     shown(plan, ForecastView.NOTHING),
-                    "Nothing to change: the configuration matches %s.\n%s"
-                            .formatted(name, describeUnlisted(plan)));
+                    "Nothing to change: the configuration matches %s.\n%s".formatted(name, describeUnlisted(plan)));
             return ExitCode.DONE;
         }
         ChangeImpactPrinter impact = ChangeImpactPrinter.of(cluster, plan.toRequest());
         String summary = formatChanges(plan) + describeUnlisted(plan);
         if (dryRun) {
             boolean refused = !impact.forecast().refused().isEmpty();
-            String refusalLines =
-                    refused ? "The cluster would refuse:\n" + impact.formatRefusals() : "";
+            String refusalLines = refused ? "The cluster would refuse:\n" + impact.formatRefusals() : "";
             output.result(
                     shown(plan, impact.forecast()),
                     summary
@@ -202,41 +193,31 @@ public final class ApplyCommand extends ApiCommand {
         output.printSaved(
                 saved.with(shown(plan, impact.forecast())),
                 formatTotals(plan, "Done: ") + "\n" + nextSteps(plan, folders));
-        return moves && KeyReleaseCommand.warnOfPending(cluster)
-                ? ExitCode.INCOMPLETE
-                : ExitCode.DONE;
+        return moves && KeyReleaseCommand.warnOfPending(cluster) ? ExitCode.INCOMPLETE : ExitCode.DONE;
     }
 
     /**
      * Applies the plan in three steps. First come resources that others may refer to, and client removals, which free
      * addresses; then new clients with their agents; then the other removals.
      */
-    private Saved<?> applyPlan(
-            ClusterClient cluster, ApplyPlan plan, ResourceYamlFile parsed, CommandOutput output)
+    private Saved<?> applyPlan(ClusterClient cluster, ApplyPlan plan, ResourceYamlFile parsed, CommandOutput output)
             throws IOException {
-        List<Change> clients =
-                plan.changesOf(Verb.ADD).stream()
-                        .filter(c -> c.kind() == EditableResourceType.CLIENT)
-                        .toList();
-        List<ResourceView> put =
-                plan.changes().stream()
-                        .filter(c -> c.verb() != Verb.REMOVE && !clients.contains(c))
-                        .map(Change::resource)
-                        .toList();
-        List<ResourceView> added =
-                new DedupDomainAssigner(cluster, passphraseFile)
-                        .withOwnersDomains(
-                                clients.stream()
-                                        .map(c -> ResourceView.of(c.resource().toResource(), 0))
-                                        .toList(),
-                                parsed.entries().stream()
-                                        .filter(entry ->
-                                                entry.values()
-                                                        .containsKey(
-                                                                DedupDomainAssigner
-                                                                        .DOMAIN_KEY_FIELD))
-                                        .map(ResourceYamlFile.Entry::name)
-                                        .collect(Collectors.toSet()));
+        List<Change> clients = plan.changesOf(Verb.ADD).stream()
+                .filter(c -> c.kind() == EditableResourceType.CLIENT)
+                .toList();
+        List<ResourceView> put = plan.changes().stream()
+                .filter(c -> c.verb() != Verb.REMOVE && !clients.contains(c))
+                .map(Change::resource)
+                .toList();
+        List<ResourceView> added = new DedupDomainAssigner(cluster, passphraseFile)
+                .withOwnersDomains(
+                        clients.stream()
+                                .map(c -> ResourceView.of(c.resource().toResource(), 0))
+                                .toList(),
+                        parsed.entries().stream()
+                                .filter(entry -> entry.values().containsKey(DedupDomainAssigner.DOMAIN_KEY_FIELD))
+                                .map(ResourceYamlFile.Entry::name)
+                                .collect(Collectors.toSet()));
         NewClientKeys keys = new NewClientKeys(cluster, added, passphraseFile);
         List<java.util.UUID> first = removedIds(plan, true);
         List<Saved<?>> saved = new ArrayList<>();
@@ -264,20 +245,14 @@ public final class ApplyCommand extends ApiCommand {
     }
 
     private List<Saved<?>> inviteAgents(
-            ClusterClient cluster,
-            List<ResourceView> clients,
-            NewClientKeys keys,
-            CommandOutput output)
+            ClusterClient cluster, List<ResourceView> clients, NewClientKeys keys, CommandOutput output)
             throws IOException {
         InvitationIssuer issuer = new InvitationIssuer(cluster, validity);
         List<Saved<?>> saved = new ArrayList<>();
         try (CommandOutput.Progress progress = output.progress()) {
             for (List<ResourceView> batch : Lists.partition(clients, InvitationIssuer.BATCH_SIZE)) {
                 progress.show(
-                        "Added %s of %s clients"
-                                .formatted(
-                                        saved.size() * InvitationIssuer.BATCH_SIZE,
-                                        clients.size()));
+                        "Added %s of %s clients".formatted(saved.size() * InvitationIssuer.BATCH_SIZE, clients.size()));
                 Saved<List<JoinShellSnippet>> invited =
                         issuer.inviteAll(batch, keys.generate(batch), List.of(Site.LOCAL, Site.DR));
                 saved.add(invited);
@@ -298,17 +273,12 @@ public final class ApplyCommand extends ApiCommand {
     }
 
     private List<Saved<?>> writeAgentFolders(
-            ClusterClient cluster,
-            List<ResourceView> clients,
-            NewClientKeys keys,
-            CommandOutput output)
+            ClusterClient cluster, List<ResourceView> clients, NewClientKeys keys, CommandOutput output)
             throws IOException {
         List<Saved<?>> saved = new ArrayList<>();
         try (CommandOutput.Progress progress = output.progress()) {
             for (ResourceView client : clients) {
-                progress.show(
-                        "Client %s: %s of %s"
-                                .formatted(client.name(), saved.size() + 1, clients.size()));
+                progress.show("Client %s: %s of %s".formatted(client.name(), saved.size() + 1, clients.size()));
                 AgentEnroller.Enrolled enrolled =
                         AgentEnroller.enrol(cluster, clusterDir, client, keys.generate(client));
                 saved.add(enrolled.stored());
@@ -321,9 +291,7 @@ public final class ApplyCommand extends ApiCommand {
     /** Formats a change, as in {@code ~ client db1: group sales -> gold}. */
     static String formatChange(Change change) {
         String fields =
-                change.fields().stream()
-                        .map(f -> formatField(change.verb(), f))
-                        .collect(Collectors.joining(", "));
+                change.fields().stream().map(f -> formatField(change.verb(), f)).collect(Collectors.joining(", "));
         return change.verb().sign()
                 + " "
                 + change.kind().qualifiedName(change.resource().name())
@@ -358,31 +326,25 @@ public final class ApplyCommand extends ApiCommand {
                         "Client %s has no DR address: after a failover, its backups are SUSPENDED unless DR can reach it."
                                 .formatted(name));
             } else if (atDr && field.before().isEmpty()) {
-                lines.add(
-                        "The agent of %s at DR needs keys: holdfast client enrol %s --site dr"
-                                .formatted(name, name));
+                lines.add("The agent of %s at DR needs keys: holdfast client enrol %s --site dr".formatted(name, name));
             } else if (atDr || field.key().equals("address")) {
-                lines.add(
-                        "Configure the agent of %s%s to listen at %s (\"listen\" in its agent.json), then restart it."
-                                .formatted(name, atDr ? " at DR" : "", field.after()));
+                lines.add("Configure the agent of %s%s to listen at %s (\"listen\" in its agent.json), then restart it."
+                        .formatted(name, atDr ? " at DR" : "", field.after()));
             }
         }
         return List.copyOf(lines);
     }
 
     private static String nextSteps(ApplyPlan plan, List<Path> folders) {
-        List<String> lines =
-                new ArrayList<>(
-                        plan.changes().stream().flatMap(c -> nextSteps(c).stream()).toList());
+        List<String> lines = new ArrayList<>(
+                plan.changes().stream().flatMap(c -> nextSteps(c).stream()).toList());
         if (!folders.isEmpty()) {
             AgentEnroller.startInstructions(folders).lines().forEach(lines::add);
         }
         String firstLines = lines.stream().limit(MAX_LINES_SHOWN).collect(Collectors.joining("\n"));
-        String moreNote =
-                lines.size() > MAX_LINES_SHOWN
-                        ? "\nAnd %s more of these."
-                                .formatted(CliFormat.count(lines.size() - MAX_LINES_SHOWN))
-                        : "";
+        String moreNote = lines.size() > MAX_LINES_SHOWN
+                ? "\nAnd %s more of these.".formatted(CliFormat.count(lines.size() - MAX_LINES_SHOWN))
+                : "";
         return firstLines + moreNote;
     }
 

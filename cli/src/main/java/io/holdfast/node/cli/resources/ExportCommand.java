@@ -36,17 +36,15 @@ import picocli.CommandLine.Option;
             "# yaml-language-server: $schema=cluster.schema.json"
         })
 public final class ExportCommand extends ApiCommand {
-    private static final String REFERENCE_HEADING =
-            "For reference only: apply does not change the following.";
+    private static final String REFERENCE_HEADING = "For reference only: apply does not change the following.";
     private static final String ACCESS_UNKNOWN =
             "Operators, users, tokens, single sign-on, portals and downloads are unknown: ";
-    private static final List<String> NOT_EXPORTED =
-            List.of(
-                    "",
-                    "Never exported: keys, passphrases, passwords, tokens' and alerts' secrets, invitations.",
-                    "Not exported; see them with these commands:",
-                    "  node list, key list, certificates, hold list, method list, approval list,",
-                    "  status (ack policy, automatic failover), rehearse list, report");
+    private static final List<String> NOT_EXPORTED = List.of(
+            "",
+            "Never exported: keys, passphrases, passwords, tokens' and alerts' secrets, invitations.",
+            "Not exported; see them with these commands:",
+            "  node list, key list, certificates, hold list, method list, approval list,",
+            "  status (ack policy, automatic failover), rehearse list, report");
 
     @Option(names = "--schema", description = "Print the JSON schema of the file instead.")
     private boolean printSchema;
@@ -55,15 +53,13 @@ public final class ExportCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) {
         if (printSchema) {
             output.result(
-                    ResourceFileSchema.build(),
-                    io.holdfast.node.client.ApiJson.pretty(ResourceFileSchema.build()));
+                    ResourceFileSchema.build(), io.holdfast.node.client.ApiJson.pretty(ResourceFileSchema.build()));
             return ExitCode.DONE;
         }
-        List<ResourceView> resources =
-                cluster.read(api -> api.resources(null)).stream()
-                        .filter(r ->
-                                EditableResourceType.of(ResourceView.typeOf(r.type())).isPresent())
-                        .toList();
+        List<ResourceView> resources = cluster.read(api -> api.resources(null)).stream()
+                .filter(r ->
+                        EditableResourceType.of(ResourceView.typeOf(r.type())).isPresent())
+                .toList();
         output.result(
                 resources,
                 ResourceYamlFile.print(
@@ -85,13 +81,11 @@ public final class ExportCommand extends ApiCommand {
     private static String reference(ClusterClient cluster) {
         List<String> lines = new ArrayList<>(List.of("", REFERENCE_HEADING));
         try {
-            if (CertifiedRights.ofOrNone(cluster.identity().chain().getFirst())
-                    .may(Permission.AUDIT)) {
-                AccessSummary.fetch(cluster)
-                        .forEach((heading, entries) -> {
-                            lines.add(heading + (entries.isEmpty() ? ": none" : ":"));
-                            entries.stream().sorted().forEach(entry -> lines.add("  " + entry));
-                        });
+            if (CertifiedRights.ofOrNone(cluster.identity().chain().getFirst()).may(Permission.AUDIT)) {
+                AccessSummary.fetch(cluster).forEach((heading, entries) -> {
+                    lines.add(heading + (entries.isEmpty() ? ": none" : ":"));
+                    entries.stream().sorted().forEach(entry -> lines.add("  " + entry));
+                });
             } else {
                 lines.add(ACCESS_UNKNOWN + "your roles do not allow listing them.");
             }

@@ -89,16 +89,11 @@ public final class ResourceCommandFactory {
 
     @Command(
             name = "catalog",
-            subcommands = {
-                CatalogCommand.Listing.class,
-                RecoveryCommands.Rebuild.class,
-                RecoveryCommands.Move.class
-            },
+            subcommands = {CatalogCommand.Listing.class, RecoveryCommands.Rebuild.class, RecoveryCommands.Move.class},
             footer = {"", "Example: holdfast catalog list"})
     public static final class Catalogs {}
 
-    private static final Map<String, Function<EditableResourceType, Verb>> VERBS =
-            new LinkedHashMap<>();
+    private static final Map<String, Function<EditableResourceType, Verb>> VERBS = new LinkedHashMap<>();
 
     static {
         VERBS.put("add", Add::new);
@@ -161,9 +156,7 @@ public final class ResourceCommandFactory {
                     .description(description)
                     .footer(
                             "",
-                            "Example: holdfast "
-                                    + String.join(
-                                            " ", kind.type().word(), command.name(), example));
+                            "Example: holdfast " + String.join(" ", kind.type().word(), command.name(), example));
         }
 
         final void addFieldOptions(CommandSpec command, boolean isNew) {
@@ -174,9 +167,7 @@ public final class ResourceCommandFactory {
                     isNew,
                     placed
                             ? java.util.Set.of("address")
-                            : kind == EditableResourceType.DEVICE
-                                    ? PoolCommand.INHERITED_FIELDS
-                                    : java.util.Set.of());
+                            : kind == EditableResourceType.DEVICE ? PoolCommand.INHERITED_FIELDS : java.util.Set.of());
             if (placed) {
                 command.addMixin("place", CommandSpec.forAnnotatedObject(nodeOption));
             }
@@ -193,9 +184,7 @@ public final class ResourceCommandFactory {
 
         /** Returns {@code a group}, {@code an alert}, and so on. */
         final String typeWithArticle() {
-            return (kind == EditableResourceType.ALERT || kind == EditableResourceType.OWNER
-                            ? "an "
-                            : "a ")
+            return (kind == EditableResourceType.ALERT || kind == EditableResourceType.OWNER ? "an " : "a ")
                     + kind.type().word();
         }
 
@@ -226,14 +215,10 @@ public final class ResourceCommandFactory {
                 ApplyPlan.Change requested)
                 throws IOException {
             ApplyPlan.Change change =
-                    kind == EditableResourceType.ALERT
-                            ? secret.addTo(requested, cluster, output)
-                            : requested;
-            Optional<ResourceView> row =
-                    kind == EditableResourceType.CATALOG
-                            ? CatalogCommand.NodeOption.missingReplicationRow(
-                                    change.resource(), cluster)
-                            : Optional.empty();
+                    kind == EditableResourceType.ALERT ? secret.addTo(requested, cluster, output) : requested;
+            Optional<ResourceView> row = kind == EditableResourceType.CATALOG
+                    ? CatalogCommand.NodeOption.missingReplicationRow(change.resource(), cluster)
+                    : Optional.empty();
             List<ResourceView> all =
                     Stream.concat(row.stream(), Stream.of(change.resource())).toList();
             ChangeImpactPrinter.of(cluster, new Requests.Changes(all, List.of()))
@@ -242,9 +227,7 @@ public final class ResourceCommandFactory {
             Saved<ResourceView> saved = cluster.put(change.resource());
             output.printSaved(
                     saved,
-                    ApplyCommand.formatChange(change)
-                            + "\n"
-                            + String.join("\n", ApplyCommand.nextSteps(change)));
+                    ApplyCommand.formatChange(change) + "\n" + String.join("\n", ApplyCommand.nextSteps(change)));
             return nodeOption.awaitServed(change.resource().name(), cluster, output)
                     ? ExitCode.DONE
                     : ExitCode.INCOMPLETE;
@@ -256,7 +239,8 @@ public final class ResourceCommandFactory {
         @Parameters(index = "0", paramLabel = "NAME", description = "Unique among its type.")
         private String name = "";
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         Add(EditableResourceType kind) {
             super(kind);
@@ -272,19 +256,14 @@ public final class ResourceCommandFactory {
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             if (fetchAll(cluster).stream().anyMatch(r -> r.name().equals(name))) {
                 throw CliException.failed(
-                        "There is already %s %s; nothing was changed."
-                                .formatted(typeWithArticle(), name),
+                        "There is already %s %s; nothing was changed.".formatted(typeWithArticle(), name),
                         "To change it: holdfast " + kind.type().word() + " set " + name + " ...");
             }
             Map<String, String> fields = givenFields(cluster);
             if (kind == EditableResourceType.DEVICE) {
                 fields = PoolCommand.withInheritedFields(fields, cluster);
             }
-            return confirmAndSave(
-                    cluster,
-                    output,
-                    confirmation,
-                    ResourceFieldOptions.addition(kind, name, fields));
+            return confirmAndSave(cluster, output, confirmation, ResourceFieldOptions.addition(kind, name, fields));
         }
     }
 
@@ -293,7 +272,8 @@ public final class ResourceCommandFactory {
         @Parameters(index = "0", paramLabel = "NAME", description = "Its name or id.")
         private String name = "";
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         private final DedupDomainAssigner.Options domainOptions = new DedupDomainAssigner.Options();
 
@@ -303,12 +283,9 @@ public final class ResourceCommandFactory {
 
         @Override
         void configure(CommandSpec command) {
-            String creationNote =
-                    kind == EditableResourceType.POLICY
-                            ? " With --retention, a policy that does not exist is made."
-                            : kind.type() == Resource.Type.LINK
-                                    ? " It need not be added first."
-                                    : "";
+            String creationNote = kind == EditableResourceType.POLICY
+                    ? " With --retention, a policy that does not exist is made."
+                    : kind.type() == Resource.Type.LINK ? " It need not be added first." : "";
             describe(
                     command,
                     "Change %s. Omitted options are unchanged; an empty value, '', clears one.%s"
@@ -334,20 +311,13 @@ public final class ResourceCommandFactory {
                         "Nothing to set for " + kind.qualifiedName(name) + ".",
                         "See: " + spec.qualifiedName() + " --help");
             }
-            boolean mayCreate =
-                    kind.type() == Resource.Type.LINK
-                            || kind == EditableResourceType.POLICY
-                                    && given.containsKey("retention");
-            if (mayCreate
-                    && fetchAll(cluster).stream().noneMatch(r -> ResourceLookup.isNamed(r, name))) {
+            boolean mayCreate = kind.type() == Resource.Type.LINK
+                    || kind == EditableResourceType.POLICY && given.containsKey("retention");
+            if (mayCreate && fetchAll(cluster).stream().noneMatch(r -> ResourceLookup.isNamed(r, name))) {
                 if (kind == EditableResourceType.POLICY) {
                     output.note("There is no policy " + name + " yet: creating it.");
                 }
-                return confirmAndSave(
-                        cluster,
-                        output,
-                        confirmation,
-                        ResourceFieldOptions.addition(kind, name, given));
+                return confirmAndSave(cluster, output, confirmation, ResourceFieldOptions.addition(kind, name, given));
             }
             ResourceView old = requireResource(cluster, name);
             if (domainOptions.isPrivate) {
@@ -355,12 +325,10 @@ public final class ResourceCommandFactory {
             }
             Map<String, String> words = new LinkedHashMap<>(kind.fieldValues(old.toResource()));
             words.putAll(given);
-            Optional<ApplyPlan.Change> change =
-                    ApplyPlan.diff(
-                            new ResourceYamlFile.Entry(
-                                    kind, old.name(), words, ResourceYamlFile.comment(old), 1),
-                            Optional.of(old),
-                            JobCommandSupport::newId);
+            Optional<ApplyPlan.Change> change = ApplyPlan.diff(
+                    new ResourceYamlFile.Entry(kind, old.name(), words, ResourceYamlFile.comment(old), 1),
+                    Optional.of(old),
+                    JobCommandSupport::newId);
             if (change.isEmpty() && !secret.isGiven()) {
                 output.result(old, "Nothing to change: " + kind.qualifiedName(old.name()) + ".");
                 return ExitCode.DONE;
@@ -369,20 +337,14 @@ public final class ResourceCommandFactory {
             if (moves) {
                 domainOptions.unprotected.requireDrOrAccepted(cluster);
             }
-            DedupDomainAssigner domains =
-                    new DedupDomainAssigner(cluster, domainOptions.passphraseFile);
+            DedupDomainAssigner domains = new DedupDomainAssigner(cluster, domainOptions.passphraseFile);
             if (domainOptions.isPrivate) {
                 domains.createPrivateKey(old.name());
             }
             ApplyPlan.Change requested =
-                    change.orElseGet(() ->
-                            new ApplyPlan.Change(ApplyPlan.Verb.CHANGE, kind, old, List.of()));
-            int exit =
-                    confirmAndSave(
-                            cluster,
-                            output,
-                            confirmation,
-                            domains.withMove(requested, domainOptions.unprotected));
+                    change.orElseGet(() -> new ApplyPlan.Change(ApplyPlan.Verb.CHANGE, kind, old, List.of()));
+            int exit = confirmAndSave(
+                    cluster, output, confirmation, domains.withMove(requested, domainOptions.unprotected));
             return moves && KeyReleaseCommand.warnOfPending(cluster) ? ExitCode.INCOMPLETE : exit;
         }
     }
@@ -410,8 +372,7 @@ public final class ResourceCommandFactory {
                 List<String> row = new ArrayList<>();
                 row.add(view.name());
                 kind.fields()
-                        .forEach(
-                                f -> row.add(words.getOrDefault(f.key(), "-").replace("\n", ", ")));
+                        .forEach(f -> row.add(words.getOrDefault(f.key(), "-").replace("\n", ", ")));
                 table.row(row.toArray(String[]::new));
             }
             output.result(all, table.toStringOr("None yet."));
@@ -419,10 +380,7 @@ public final class ResourceCommandFactory {
         }
 
         private static String heading(ResourceField field) {
-            return field.optionName()
-                    .substring(2)
-                    .replace('-', ' ')
-                    .toUpperCase(java.util.Locale.ROOT);
+            return field.optionName().substring(2).replace('-', ' ').toUpperCase(java.util.Locale.ROOT);
         }
     }
 
@@ -437,10 +395,7 @@ public final class ResourceCommandFactory {
 
         @Override
         void configure(CommandSpec command) {
-            describe(
-                    command,
-                    "Show " + typeWithArticle() + " and what uses it.",
-                    nameInExample(kind.example()));
+            describe(command, "Show " + typeWithArticle() + " and what uses it.", nameInExample(kind.example()));
         }
 
         /**
@@ -459,48 +414,34 @@ public final class ResourceCommandFactory {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             ResourceView view = requireResource(cluster, name);
-            List<String> namedBy =
-                    cluster.read(api -> api.resources(null)).stream()
-                            .filter(r -> refersTo(r.toResource(), view.name()))
-                            .map(r -> r.type() + " " + r.name())
-                            .toList();
-            Optional<ClientView> backups =
-                    kind == EditableResourceType.CLIENT
-                            ? cluster.read(api -> api.clients()).stream()
-                                    .filter(c -> c.id().equals(view.id()))
-                                    .findFirst()
-                            : Optional.empty();
-            CliFormat.Table table =
-                    new CliFormat.Table(
-                            view.type().toUpperCase(java.util.Locale.ROOT), view.name());
+            List<String> namedBy = cluster.read(api -> api.resources(null)).stream()
+                    .filter(r -> refersTo(r.toResource(), view.name()))
+                    .map(r -> r.type() + " " + r.name())
+                    .toList();
+            Optional<ClientView> backups = kind == EditableResourceType.CLIENT
+                    ? cluster.read(api -> api.clients()).stream()
+                            .filter(c -> c.id().equals(view.id()))
+                            .findFirst()
+                    : Optional.empty();
+            CliFormat.Table table = new CliFormat.Table(view.type().toUpperCase(java.util.Locale.ROOT), view.name());
             String comment = ResourceYamlFile.comment(view);
             if (!comment.isEmpty()) {
                 table.row("comment", comment.replace("\n", " "));
             }
             Map<String, String> words = new LinkedHashMap<>(kind.fieldValues(view.toResource()));
             if (kind == EditableResourceType.CLIENT) {
-                words.putIfAbsent(
-                        DedupDomainAssigner.DOMAIN_KEY_FIELD,
-                        ClusterFolderCreator.DEFAULT_DOMAIN_KEY);
+                words.putIfAbsent(DedupDomainAssigner.DOMAIN_KEY_FIELD, ClusterFolderCreator.DEFAULT_DOMAIN_KEY);
             }
             words.forEach((key, value) -> table.row(key, value.replace("\n", ", ")));
             backups.ifPresent(b -> {
-                table.row(
-                        "last good backup",
-                        b.lastBackup() == null ? "never" : CliFormat.time(b.lastBackup()));
-                table.row(
-                        "next backup",
-                        b.nextBackup() == null
-                                ? "none: " + b.idle()
-                                : CliFormat.time(b.nextBackup()));
+                table.row("last good backup", b.lastBackup() == null ? "never" : CliFormat.time(b.lastBackup()));
+                table.row("next backup", b.nextBackup() == null ? "none: " + b.idle() : CliFormat.time(b.nextBackup()));
                 if (b.rpo() != null) {
                     table.row("RPO", ClientListCommand.formatRpo(b.rpo()));
                 }
                 b.shippedWal().forEach(wal -> table.row("WAL of " + wal.source(), wal.words()));
                 if (b.connected() != null) {
-                    table.row(
-                            "agent",
-                            b.roamingWords() + (b.refused() == null ? "" : ": " + b.refused()));
+                    table.row("agent", b.roamingWords() + (b.refused() == null ? "" : ": " + b.refused()));
                 }
                 if (b.rto() != null) {
                     table.row("RTO", ClientListCommand.formatRto(b.rto()));
@@ -508,7 +449,8 @@ public final class ResourceCommandFactory {
                 if (b.quota() != null) {
                     table.row(
                             "quota used",
-                            b.quota().words() + ", since " + CliFormat.time(b.quota().since()));
+                            b.quota().words() + ", since "
+                                    + CliFormat.time(b.quota().since()));
                 }
             });
             if (!namedBy.isEmpty()) {
@@ -522,26 +464,20 @@ public final class ResourceCommandFactory {
         }
 
         private static Optional<String> recoverability(ClusterClient cluster, ClientView client) {
-            return cluster
-                    .read(api -> api.history(new HistoryApi.Period(client.name(), 1)))
-                    .clients()
-                    .stream()
+            return cluster.read(api -> api.history(new HistoryApi.Period(client.name(), 1))).clients().stream()
                     .findFirst()
-                    .map(c ->
-                            Recoverability.of(c, ZonedDateTime.now(ZoneId.systemDefault())).text()
-                                    + (c.trouble() == null ? "" : " " + c.trouble() + "."));
+                    .map(c -> Recoverability.of(c, ZonedDateTime.now(ZoneId.systemDefault()))
+                                    .text()
+                            + (c.trouble() == null ? "" : " " + c.trouble() + "."));
         }
 
         private boolean refersTo(Resource other, String wanted) {
             return EditableResourceType.of(other.type())
-                    .filter(k ->
-                            k.fields().stream()
-                                    .filter(f ->
-                                            f.referencedType().equals(Optional.of(kind.type())))
-                                    .anyMatch(f ->
-                                            k.fieldValues(other)
-                                                    .getOrDefault(f.key(), "")
-                                                    .equals(wanted)))
+                    .filter(k -> k.fields().stream()
+                            .filter(f -> f.referencedType().equals(Optional.of(kind.type())))
+                            .anyMatch(f -> k.fieldValues(other)
+                                    .getOrDefault(f.key(), "")
+                                    .equals(wanted)))
                     .isPresent();
         }
     }
@@ -551,7 +487,8 @@ public final class ResourceCommandFactory {
         @Parameters(index = "0", paramLabel = "NAME", description = "Its name or id.")
         private String name = "";
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         Remove(EditableResourceType kind) {
             super(kind);
@@ -571,8 +508,7 @@ public final class ResourceCommandFactory {
             ChangeImpactPrinter.of(cluster, new Requests.Changes(List.of(), List.of(old.id())))
                     .requireAccepted(cluster, confirmation, output);
             output.printSaved(
-                    cluster.write(api -> api.deleteResource(old.id())),
-                    "Removed: " + kind.qualifiedName(old.name()));
+                    cluster.write(api -> api.deleteResource(old.id())), "Removed: " + kind.qualifiedName(old.name()));
             return ExitCode.DONE;
         }
     }

@@ -30,10 +30,7 @@ import picocli.CommandLine.Parameters;
                     + " that they cannot be restored, and data that only they use is deleted at each site.",
             "--client expires a client's orphaned data: stored, but in no catalog and without a known job. If all catalogs have lost rows, these are real backups: rebuild a catalog first. For a revoked client it also expires backups that only the passive site has."
         },
-        footer = {
-            "",
-            "Example: holdfast expire 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d --reason 'wrong folder'"
-        })
+        footer = {"", "Example: holdfast expire 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d --reason 'wrong folder'"})
 public final class ExpireCommand extends ApiCommand {
     @Parameters(arity = "0..*", paramLabel = "BACKUP", description = "See: holdfast backups.")
     private List<ShortId> backupIds = List.of();
@@ -45,32 +42,30 @@ public final class ExpireCommand extends ApiCommand {
                     "Also its backups that the active site does not list, at most 1,000 at a time. Each BACKUP must be its own.")
     private @Nullable String client;
 
-    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+    @Mixin
+    private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
         if (backupIds.isEmpty() && client == null) {
             throw ApiException.usage("Name a backup, or a client", "See: holdfast expire --help");
         }
-        List<UUID> pieces = backupIds.stream().map(id -> id.resolveBackup(cluster)).toList();
+        List<UUID> pieces =
+                backupIds.stream().map(id -> id.resolveBackup(cluster)).toList();
         if (client != null) {
             requireOwnedBy(client, pieces, cluster);
         }
         String named = Counts.of(pieces.size(), "backup");
-        String what =
-                client == null
-                        ? named + (pieces.size() == 1 ? " is" : " are")
-                        : "%s backups of client %s that the active site does not list are"
-                                .formatted(pieces.isEmpty() ? "All" : named + ", and all", client);
+        String what = client == null
+                ? named + (pieces.size() == 1 ? " is" : " are")
+                : "%s backups of client %s that the active site does not list are"
+                        .formatted(pieces.isEmpty() ? "All" : named + ", and all", client);
         confirmation.require(cluster, what + " to expire.", output);
-        var request =
-                new Requests.Expire(
-                        pieces, cluster.context().operator(), confirmation.reason(), client);
+        var request = new Requests.Expire(pieces, cluster.context().operator(), confirmation.reason(), client);
         Saved<List<ExpiryView>> saved = cluster.write(api -> api.expire(request));
         CliFormat.Table table = new CliFormat.Table("BACKUP", "EXPIRES", "BY", "REASON");
         for (ExpiryView one : saved.result()) {
-            table.row(
-                    one.piece().toString(), CliFormat.time(one.expired()), one.who(), one.reason());
+            table.row(one.piece().toString(), CliFormat.time(one.expired()), one.who(), one.reason());
         }
         output.printSaved(
                 saved,

@@ -68,8 +68,7 @@ public final class GcCommand extends ApiCommand {
                 .append(
                         view.keptAtOneSite() == 0
                                 ? ""
-                                : CliFormat.count(view.keptAtOneSite())
-                                        + " are kept by one site alone, ")
+                                : CliFormat.count(view.keptAtOneSite()) + " are kept by one site alone, ")
                 .append(CliFormat.count(view.held()))
                 .append(" holds");
         if (view.abandoned() != null) {
@@ -83,12 +82,8 @@ public final class GcCommand extends ApiCommand {
                 text.append(": no answer (" + String.join("; ", store.freezes()) + ")\n");
                 continue;
             }
-            text.append(
-                    ": %s, grace %s, %s sessions\n"
-                            .formatted(
-                                    store.role(),
-                                    CliFormat.seconds((double) store.graceSeconds()),
-                                    store.sessions()));
+            text.append(": %s, grace %s, %s sessions\n"
+                    .formatted(store.role(), CliFormat.seconds((double) store.graceSeconds()), store.sessions()));
             store.freezes().forEach(f -> text.append("  frozen: ").append(f).append('\n'));
             for (GcView.Mark mark : store.marks()) {
                 text.append("  mark ")
@@ -109,13 +104,11 @@ public final class GcCommand extends ApiCommand {
             }
         }
         CliFormat.Table runs =
-                new CliFormat.Table(
-                        "BEGAN", "SITE", "STORE", "WORK", "OUTCOME", ">CHUNKS", ">BYTES", "WHY");
-        List<GcView.Run> newest =
-                view.runs()
-                        .subList(
-                                Math.max(0, view.runs().size() - MAX_RUNS_SHOWN),
-                                view.runs().size());
+                new CliFormat.Table("BEGAN", "SITE", "STORE", "WORK", "OUTCOME", ">CHUNKS", ">BYTES", "WHY");
+        List<GcView.Run> newest = view.runs()
+                .subList(
+                        Math.max(0, view.runs().size() - MAX_RUNS_SHOWN),
+                        view.runs().size());
         for (GcView.Run run : newest) {
             runs.row(
                     CliFormat.time(run.began()),
@@ -133,20 +126,15 @@ public final class GcCommand extends ApiCommand {
     static String format(GcPlanView plan, boolean listBackups) {
         List<String> parts = new ArrayList<>();
         for (GcPlanView.Store store : plan.stores()) {
-            StringBuilder text =
-                    new StringBuilder("Store of site ")
-                            .append(store.site())
-                            .append(" for ")
-                            .append(store.storage());
+            StringBuilder text = new StringBuilder("Store of site ")
+                    .append(store.site())
+                    .append(" for ")
+                    .append(store.storage());
             if (!store.problem().isEmpty()) {
                 parts.add(text.append(" could not be asked: ") + store.problem() + "\n");
                 continue;
             }
-            text.append(
-                    ": %s frames, %s\n"
-                            .formatted(
-                                    CliFormat.count(store.frames()),
-                                    CliFormat.bytes(store.bytes())));
+            text.append(": %s frames, %s\n".formatted(CliFormat.count(store.frames()), CliFormat.bytes(store.bytes())));
             CliFormat.Table groups = new CliFormat.Table("OUTCOME", ">BYTES", ">CHUNKS", "WHY");
             for (GcPlanView.Group group : store.groups()) {
                 groups.row(
@@ -167,8 +155,7 @@ public final class GcCommand extends ApiCommand {
                                         CliFormat.bytes(cost.bytesFreed())));
             }
             if (listBackups) {
-                CliFormat.Table table =
-                        new CliFormat.Table("BACKUP", "STAYS", ">BYTES", ">OWN", "WHY");
+                CliFormat.Table table = new CliFormat.Table("BACKUP", "STAYS", ">BYTES", ">OWN", "WHY");
                 for (GcPlanView.Piece piece : store.pieces()) {
                     table.row(
                             piece.piece().toString(),

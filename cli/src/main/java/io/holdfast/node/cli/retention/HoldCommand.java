@@ -24,11 +24,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "hold",
         description = {"Legal holds: keep backups from expiring, by policy or manually."},
-        subcommands = {
-            HoldCommand.Add.class,
-            HoldCommand.ReleaseHold.class,
-            HoldCommand.Listing.class
-        },
+        subcommands = {HoldCommand.Add.class, HoldCommand.ReleaseHold.class, HoldCommand.Listing.class},
         footer = {"", "Example: holdfast hold list"})
 public final class HoldCommand {
     @Command(
@@ -39,11 +35,7 @@ public final class HoldCommand {
         @ArgGroup(multiplicity = "1")
         private Target target = new Target();
 
-        @Option(
-                names = "--reason",
-                required = true,
-                paramLabel = "TEXT",
-                description = "Reason, for the audit log.")
+        @Option(names = "--reason", required = true, paramLabel = "TEXT", description = "Reason, for the audit log.")
         private String reason = "";
 
         /** The subject of the hold: one backup, or one client. */
@@ -68,8 +60,7 @@ public final class HoldCommand {
             UUID id = JobCommandSupport.newId();
             UUID piece = target.piece == null ? null : target.piece.resolveBackup(cluster);
             var request =
-                    new Requests.Hold(
-                            piece, target.client, cluster.context().operator(), reason, id);
+                    new Requests.Hold(piece, target.client, cluster.context().operator(), reason, id);
             Saved<HoldView> saved = cluster.write(api -> api.hold(request));
             output.printSaved(saved, formatTable(List.of(saved.result())));
             return ExitCode.DONE;
@@ -82,32 +73,24 @@ public final class HoldCommand {
                 "Release a hold, so that its backups can expire again.",
                 "Takes effect after a week (undeleteSeconds in node.yml); until then: holdfast undelete HOLD."
             },
-            footer = {
-                "",
-                "Example: holdfast hold release 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d --reason closed"
-            })
+            footer = {"", "Example: holdfast hold release 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d --reason closed"})
     static final class ReleaseHold extends ApiCommand {
         @Parameters(index = "0", paramLabel = "HOLD", description = "See: holdfast hold list.")
         private @Nullable ShortId hold;
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            UUID id =
-                    java.util.Objects.requireNonNull(hold)
-                            .resolve(
-                                    "hold",
-                                    "holdfast hold list",
-                                    () ->
-                                            cluster.read(api -> api.holds()).stream()
-                                                    .map(HoldView::id));
+            UUID id = java.util.Objects.requireNonNull(hold)
+                    .resolve(
+                            "hold",
+                            "holdfast hold list",
+                            () -> cluster.read(api -> api.holds()).stream().map(HoldView::id));
             confirmation.require(
-                    cluster,
-                    "Backups under hold " + id + " can expire again according to their policy.",
-                    output);
-            var request =
-                    new Requests.Release(id, cluster.context().operator(), confirmation.reason());
+                    cluster, "Backups under hold " + id + " can expire again according to their policy.", output);
+            var request = new Requests.Release(id, cluster.context().operator(), confirmation.reason());
             Saved<HoldView> saved = cluster.write(api -> api.release(request));
             output.printSaved(saved, "Released:\n" + formatTable(List.of(saved.result())));
             return ExitCode.DONE;
@@ -128,17 +111,14 @@ public final class HoldCommand {
     }
 
     private static String formatTable(List<HoldView> holds) {
-        CliFormat.Table table =
-                new CliFormat.Table("HOLD", "NAMES", "SINCE", "UNTIL", "BY", "REASON");
+        CliFormat.Table table = new CliFormat.Table("HOLD", "NAMES", "SINCE", "UNTIL", "BY", "REASON");
         for (HoldView hold : holds) {
             table.row(
                     hold.id().toString(),
                     hold.piece() != null
                             ? "backup " + hold.piece()
                             : "client "
-                                    + (hold.clientName() != null
-                                            ? hold.clientName()
-                                            : String.valueOf(hold.client())),
+                                    + (hold.clientName() != null ? hold.clientName() : String.valueOf(hold.client())),
                     CliFormat.time(hold.since()),
                     hold.until() == null ? "" : CliFormat.time(hold.until()),
                     hold.who(),

@@ -49,8 +49,7 @@ public final class MarkCommand extends ApiCommand {
             output.result(piece, describe(piece));
             return ExitCode.DONE;
         }
-        Saved<LifetimeApi.Marking> saved =
-                cluster.write(api -> api.mark(new LifetimeApi.Marking(id, mark, reason)));
+        Saved<LifetimeApi.Marking> saved = cluster.write(api -> api.mark(new LifetimeApi.Marking(id, mark, reason)));
         output.printSaved(
                 saved,
                 "Backup %s is marked %s, and so are later ones up to the next mark."
@@ -65,8 +64,7 @@ public final class MarkCommand extends ApiCommand {
         See its files:  holdfast ls %s
         Judge it:       holdfast mark %s good|bad
         Restore:        holdfast restore %s --last-clean --target DIR\
-        """
-                .formatted(
+        """.formatted(
                         piece.clientName(),
                         CliFormat.time(piece.backupTime()),
                         piece.optional().getOrDefault(BackupMark.FIELD, "not marked"),

@@ -34,11 +34,7 @@ import picocli.CommandLine.Parameters;
             "DR may keep longer than local: retention set POLICY RETENTION --dr"
                     + " RETENTION. A backup that one site alone keeps is restored from there."
         },
-        subcommands = {
-            RetentionCommand.Show.class,
-            RetentionCommand.Set.class,
-            RetentionCommand.ConfirmClock.class
-        },
+        subcommands = {RetentionCommand.Show.class, RetentionCommand.Set.class, RetentionCommand.ConfirmClock.class},
         footer = {"", "Example: holdfast retention show --pieces"})
 public final class RetentionCommand {
     static String describeRetention(PolicyResource policy) {
@@ -59,23 +55,19 @@ public final class RetentionCommand {
         public int run(ClusterClient cluster, CommandOutput output) {
             RetentionView view = cluster.write(api -> api.retention());
             StringBuilder text = new StringBuilder();
-            CliFormat.Table policies =
-                    new CliFormat.Table("POLICY", "RETENTION", "AT DR", ">CLIENTS");
+            CliFormat.Table policies = new CliFormat.Table("POLICY", "RETENTION", "AT DR", ">CLIENTS");
             for (RetentionView.Policy policy : view.policies()) {
                 policies.row(
                         policy.name(),
                         policy.retention(),
-                        (policy.retentionDr().equals(policy.retention())
-                                        ? "the same"
-                                        : policy.retentionDr())
+                        (policy.retentionDr().equals(policy.retention()) ? "the same" : policy.retentionDr())
                                 + (policy.drMayExpireFirst() ? ", may expire first" : ""),
                         CliFormat.count(policy.clients()));
             }
             text.append(policies);
             if (listBackups) {
                 CliFormat.Table table =
-                        new CliFormat.Table(
-                                "BACKUP", "CLIENT", "BACKED UP", "VERDICT", "REASON", "WHAT");
+                        new CliFormat.Table("BACKUP", "CLIENT", "BACKED UP", "VERDICT", "REASON", "WHAT");
                 for (RetentionView.Piece piece : view.pieces()) {
                     table.row(
                             piece.piece().toString(),
@@ -87,14 +79,14 @@ public final class RetentionCommand {
                 }
                 text.append('\n').append(table);
             } else {
-                long due = view.pieces().stream().filter(p -> p.verdict().equals("EXPIRE")).count();
-                long dueAtOne =
-                        view.pieces().stream()
-                                .filter(p -> p.verdict().equals("KEEP"))
-                                .filter(p ->
-                                        p.sites().stream()
-                                                .anyMatch(s -> s.verdict().equals("EXPIRE")))
-                                .count();
+                long due = view.pieces().stream()
+                        .filter(p -> p.verdict().equals("EXPIRE"))
+                        .count();
+                long dueAtOne = view.pieces().stream()
+                        .filter(p -> p.verdict().equals("KEEP"))
+                        .filter(p ->
+                                p.sites().stream().anyMatch(s -> s.verdict().equals("EXPIRE")))
+                        .count();
                 text.append(CliFormat.count(view.pieces().size()))
                         .append(" backups, ")
                         .append(CliFormat.count(due))
@@ -102,8 +94,7 @@ public final class RetentionCommand {
                         .append(
                                 dueAtOne == 0
                                         ? ""
-                                        : ", %s of the others at one site"
-                                                .formatted(CliFormat.count(dueAtOne)))
+                                        : ", %s of the others at one site".formatted(CliFormat.count(dueAtOne)))
                         .append(". Each of them: --pieces\n");
             }
             output.result(view, text.toString());
@@ -112,7 +103,11 @@ public final class RetentionCommand {
 
         /** Returns the verdict, per site if the sites differ. */
         private static String verdict(RetentionView.Piece piece) {
-            return piece.sites().stream().map(RetentionView.AtSite::verdict).distinct().count() <= 1
+            return piece.sites().stream()
+                                    .map(RetentionView.AtSite::verdict)
+                                    .distinct()
+                                    .count()
+                            <= 1
                     ? piece.verdict()
                     : piece.sites().stream()
                             .map(s -> s.site() + " " + s.verdict())
@@ -126,14 +121,13 @@ public final class RetentionCommand {
                     "Confirm that the leader's clock is right after it has jumped ahead, so that backups expire again.",
             footer = {"", "Example: holdfast retention confirm-clock"})
     static final class ConfirmClock extends ApiCommand {
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             confirmation.require(
-                    cluster,
-                    "Backups will expire by the leader's present time. Check its date first.",
-                    output);
+                    cluster, "Backups will expire by the leader's present time. Check its date first.", output);
             output.result(cluster.write(api -> api.confirmClock()), "The clock is confirmed.");
             return ExitCode.DONE;
         }
@@ -151,18 +145,14 @@ public final class RetentionCommand {
         @Parameters(index = "0", paramLabel = "POLICY", description = "Name of a policy.")
         private String policy = "";
 
-        @Parameters(
-                index = "1",
-                paramLabel = "RETENTION",
-                description = "Retention rules, or: forever.")
+        @Parameters(index = "1", paramLabel = "RETENTION", description = "Retention rules, or: forever.")
         private String retention = "";
 
         @Option(
                 names = "--dr",
                 paramLabel = "RETENTION",
-                description =
-                        "Retention at DR: rules, forever, or: same. Default: unchanged."
-                                + " Shorter than at local only with --dr-may-expire-first.")
+                description = "Retention at DR: rules, forever, or: same. Default: unchanged."
+                        + " Shorter than at local only with --dr-may-expire-first.")
         private @Nullable String drRetention;
 
         @Option(
@@ -171,29 +161,23 @@ public final class RetentionCommand {
                         "With --dr: DR may expire a backup that local still keeps, once local is known to have it.")
         private boolean drMayExpireFirst;
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             Retention wanted = Retention.parse(retention);
             if (drMayExpireFirst && drRetention == null) {
-                throw CliException.usage(
-                        "--dr-may-expire-first needs --dr.", "See: holdfast retention set --help.");
+                throw CliException.usage("--dr-may-expire-first needs --dr.", "See: holdfast retention set --help.");
             }
-            ResourceView old =
-                    cluster.findResource(Resource.Type.POLICY, policy)
-                            .orElseThrow(() ->
-                                    CliException.failed(
-                                            "There is no policy '" + policy + "'.",
-                                            "See: holdfast retention show."));
-            ResourceView changed =
-                    withDrRetention(old.with(PolicyResource.RETENTION, wanted.toString()));
+            ResourceView old = cluster.findResource(Resource.Type.POLICY, policy)
+                    .orElseThrow(() -> CliException.failed(
+                            "There is no policy '" + policy + "'.", "See: holdfast retention show."));
+            ResourceView changed = withDrRetention(old.with(PolicyResource.RETENTION, wanted.toString()));
             // Parsing rejects an invalid policy before the user is asked to confirm.
             String kept = describeRetention(PolicyResource.of(changed.toResource()));
-            String impact =
-                    ChangeImpactPrinter.of(
-                                    cluster, new Requests.Changes(List.of(changed), List.of()))
-                            .formatWarnings();
+            String impact = ChangeImpactPrinter.of(cluster, new Requests.Changes(List.of(changed), List.of()))
+                    .formatWarnings();
             if (!impact.isEmpty()) {
                 output.note(impact.strip());
             }
@@ -203,10 +187,9 @@ public final class RetentionCommand {
                             .formatted(kept),
                     output);
             Saved<ResourceView> stored = cluster.put(changed);
-            String expiryNote =
-                    wanted.forever()
-                            ? ""
-                            : ". What it no longer keeps expires in a week (undeleteSeconds in node.yml), unless it is changed back.";
+            String expiryNote = wanted.forever()
+                    ? ""
+                    : ". What it no longer keeps expires in a week (undeleteSeconds in node.yml), unless it is changed back.";
             output.printSaved(stored, "Policy %s keeps: %s%s".formatted(policy, kept, expiryNote));
             return ExitCode.DONE;
         }
@@ -216,11 +199,10 @@ public final class RetentionCommand {
             if (there == null) {
                 return view;
             }
-            ResourceView other =
-                    there.equals("same")
-                            ? view.without(PolicyResource.RETENTION_DR)
-                            : view.with(
-                                    PolicyResource.RETENTION_DR, Retention.parse(there).toString());
+            ResourceView other = there.equals("same")
+                    ? view.without(PolicyResource.RETENTION_DR)
+                    : view.with(
+                            PolicyResource.RETENTION_DR, Retention.parse(there).toString());
             return drMayExpireFirst
                     ? other.with(PolicyResource.DR_MAY_EXPIRE_FIRST, "true")
                     : other.without(PolicyResource.DR_MAY_EXPIRE_FIRST);

@@ -31,50 +31,35 @@ import picocli.CommandLine.Parameters;
             "         holdfast undelete 0192f3c4-5e6f-7a8b-9c0d-1e2f3a4b5c6d --reason 'needed after all'"
         })
 public final class UndeleteCommand extends ApiCommand {
-    @Parameters(
-            arity = "0..*",
-            paramLabel = "ID",
-            description = "Ids of backups and holds, as listed.")
+    @Parameters(arity = "0..*", paramLabel = "ID", description = "Ids of backups and holds, as listed.")
     private List<ShortId> shortIds = List.of();
 
     @Option(names = "--all", description = "Undelete everything listed, e.g. after a compromise.")
     private boolean all;
 
-    @Option(
-            names = "--reason",
-            paramLabel = "TEXT",
-            defaultValue = "",
-            description = "Reason, for the audit log.")
+    @Option(names = "--reason", paramLabel = "TEXT", defaultValue = "", description = "Reason, for the audit log.")
     private String reason = "";
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
         if (all && !shortIds.isEmpty()) {
-            throw CliException.usage(
-                    "--all cannot be combined with ids.", "Leave one of them out.");
+            throw CliException.usage("--all cannot be combined with ids.", "Leave one of them out.");
         }
         if (shortIds.isEmpty()) {
             List<EndingView> endings = cluster.read(api -> api.endings());
             if (all && !endings.isEmpty()) {
-                return undelete(cluster, output, endings.stream().map(EndingView::id).toList());
+                return undelete(
+                        cluster, output, endings.stream().map(EndingView::id).toList());
             }
-            output.result(
-                    endings,
-                    endings.isEmpty()
-                            ? "Nothing is pending deletion."
-                            : formatTable(endings, "ENDS"));
+            output.result(endings, endings.isEmpty() ? "Nothing is pending deletion." : formatTable(endings, "ENDS"));
             return ExitCode.DONE;
         }
-        List<UUID> ids =
-                shortIds.stream()
-                        .map(id ->
-                                id.resolve(
-                                        "ending",
-                                        "holdfast undelete",
-                                        () ->
-                                                cluster.read(api -> api.endings()).stream()
-                                                        .map(EndingView::id)))
-                        .toList();
+        List<UUID> ids = shortIds.stream()
+                .map(id -> id.resolve(
+                        "ending",
+                        "holdfast undelete",
+                        () -> cluster.read(api -> api.endings()).stream().map(EndingView::id)))
+                .toList();
         return undelete(cluster, output, ids);
     }
 
@@ -93,25 +78,18 @@ public final class UndeleteCommand extends ApiCommand {
                 output.note(undeleted.size() + " of " + ids.size() + " are undeleted.");
             }
         } while (!left.isEmpty());
-        String holdHint =
-                undeleted.stream().anyMatch(one -> one.who().equals("retention"))
-                        ? "Backups expired by retention are now on hold; see: holdfast hold list\n"
-                        : "";
+        String holdHint = undeleted.stream().anyMatch(one -> one.who().equals("retention"))
+                ? "Backups expired by retention are now on hold; see: holdfast hold list\n"
+                : "";
         output.printSaved(
-                saved.with(undeleted),
-                "Undeleted:\n" + formatTable(undeleted, "WOULD HAVE ENDED") + holdHint);
+                saved.with(undeleted), "Undeleted:\n" + formatTable(undeleted, "WOULD HAVE ENDED") + holdHint);
         return ExitCode.DONE;
     }
 
     private static String formatTable(List<EndingView> endings, String timeHeader) {
         CliFormat.Table table = new CliFormat.Table("ID", "WHAT", timeHeader, "BY", "REASON");
         for (EndingView one : endings) {
-            table.row(
-                    one.id().toString(),
-                    one.what(),
-                    CliFormat.time(one.due()),
-                    one.who(),
-                    one.reason());
+            table.row(one.id().toString(), one.what(), CliFormat.time(one.due()), one.who(), one.reason());
         }
         return table.toString();
     }

@@ -51,9 +51,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record BackupSelection(PieceView piece, String path, List<String> remarks) {
     /** Help text for the parameter that selects a backup. */
-    public static final String HELP =
-            "The id of a backup or of its job, an id prefix, ID:/PATH, or CLIENT:/PATH"
-                    + " for the newest backup of that. For a database: CLIENT:postgres://orders.";
+    public static final String HELP = "The id of a backup or of its job, an id prefix, ID:/PATH, or CLIENT:/PATH"
+            + " for the newest backup of that. For a database: CLIENT:postgres://orders.";
 
     private static final Pattern ID_PREFIX = Pattern.compile("(?i)[0-9a-f][0-9a-f-]{3,}");
     private static final int MAX_COUNTED_MATCHES = 5_000;
@@ -72,14 +71,12 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
      *
      * @param at the latest backup time to consider, see {@link TimeOptions}; null for no limit
      */
-    public static BackupSelection find(
-            ClusterClient cluster, String text, @Nullable String at, Unclean unclean) {
+    public static BackupSelection find(ClusterClient cluster, String text, @Nullable String at, Unclean unclean) {
         Optional<String> client = clientIn(cluster, text);
         if (client.isEmpty()) {
             return byId(cluster, text, at, unclean);
         }
-        Long limit =
-                at == null ? null : limitMicros(at, backupsOf(cluster, client.get()), pathIn(text));
+        Long limit = at == null ? null : limitMicros(at, backupsOf(cluster, client.get()), pathIn(text));
         Wish wish = wish(client.get(), pathIn(text), Aim.BACKUP, limit, unclean);
         return of(cluster, wish, RestorePoints.ask(cluster, wish));
     }
@@ -95,24 +92,19 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         return text.contains(":") ? text.substring(text.indexOf(':') + 1) : "";
     }
 
-    static BackupSelection byId(
-            ClusterClient cluster, String text, @Nullable String at, Unclean unclean) {
+    static BackupSelection byId(ClusterClient cluster, String text, @Nullable String at, Unclean unclean) {
         String name = text.split(":", 2)[0];
         if (text.contains(":") && !ID_PREFIX.matcher(name).matches()) {
             throw CliException.failed(
-                    "There is no client " + name + ".",
-                    "See the clients with: holdfast client list.");
+                    "There is no client " + name + ".", "See the clients with: holdfast client list.");
         }
         PieceView piece =
-                Uuids.parse(name)
-                        .map(id -> findById(cluster, id))
-                        .orElseGet(() -> requireByPrefix(cluster, name));
+                Uuids.parse(name).map(id -> findById(cluster, id)).orElseGet(() -> requireByPrefix(cluster, name));
         return ofExplicitId(piece, name, at, unclean).withPath(pathIn(text));
     }
 
     /** Selects the whole of a backup that {@code text} names by id. Rejects {@code --at} and {@code --last-clean}. */
-    public static BackupSelection ofExplicitId(
-            PieceView piece, String text, @Nullable String at, Unclean unclean) {
+    public static BackupSelection ofExplicitId(PieceView piece, String text, @Nullable String at, Unclean unclean) {
         if (at != null || unclean == Unclean.SKIP) {
             throw CliException.usage(
                     "%s selects one of a client's backups, but %s is already a specific backup."
@@ -138,18 +130,15 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
     private static PieceView findByJob(ClusterClient cluster, JobView job) {
         return Optional.ofNullable(job.piece())
                 .flatMap(id -> ifFound(() -> cluster.read(api -> api.piece(id))))
-                .orElseThrow(() ->
-                        CliException.failed(
-                                "Job %s is %s, and no backup of it is listed."
-                                        .formatted(job.id(), job.state()),
-                                "See: holdfast backups --client " + job.clientName() + "."));
+                .orElseThrow(() -> CliException.failed(
+                        "Job %s is %s, and no backup of it is listed.".formatted(job.id(), job.state()),
+                        "See: holdfast backups --client " + job.clientName() + "."));
     }
 
     private static Optional<PieceView> findByJobPrefix(ClusterClient cluster, String prefix) {
-        List<UUID> jobs =
-                ShortId.recentJobIds(cluster)
-                        .filter(id -> id.toString().startsWith(prefix))
-                        .toList();
+        List<UUID> jobs = ShortId.recentJobIds(cluster)
+                .filter(id -> id.toString().startsWith(prefix))
+                .toList();
         if (jobs.isEmpty()) {
             return Optional.empty();
         }
@@ -181,10 +170,9 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         return new BackupSelection(
                 piece,
                 relativize(piece.root(), BackupQuery.pathOf(clientPath))
-                        .orElseThrow(() ->
-                                CliException.usage(
-                                        clientPath + " is not in backup " + piece.piece() + ".",
-                                        "Name a path in " + piece.dataPiece() + ".")));
+                        .orElseThrow(() -> CliException.usage(
+                                clientPath + " is not in backup " + piece.piece() + ".",
+                                "Name a path in " + piece.dataPiece() + ".")));
     }
 
     public static boolean isIdPrefix(String text) {
@@ -194,20 +182,17 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
     /** @throws CliException if the prefix matches several backups */
     public static Optional<PieceView> findUniqueByPrefix(String text, Stream<PieceView> pieces) {
         String prefix = Letters.lower(text);
-        List<PieceView> found =
-                pieces.filter(p -> p.piece().toString().startsWith(prefix))
-                        .limit(MAX_COUNTED_MATCHES)
-                        .toList();
+        List<PieceView> found = pieces.filter(p -> p.piece().toString().startsWith(prefix))
+                .limit(MAX_COUNTED_MATCHES)
+                .toList();
         if (found.size() > 1) {
             String orMore = found.size() == MAX_COUNTED_MATCHES ? " or more" : "";
-            String examples =
-                    found.stream()
-                            .limit(5)
-                            .map(p -> p.piece() + " of " + p.clientName())
-                            .collect(Collectors.joining(", "));
+            String examples = found.stream()
+                    .limit(5)
+                    .map(p -> p.piece() + " of " + p.clientName())
+                    .collect(Collectors.joining(", "));
             throw CliException.usage(
-                    "%s%s backups begin with %s."
-                            .formatted(CliFormat.count(found.size()), orMore, text),
+                    "%s%s backups begin with %s.".formatted(CliFormat.count(found.size()), orMore, text),
                     "Use a longer prefix: %s.".formatted(examples));
         }
         return found.stream().findFirst();
@@ -216,13 +201,10 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
     private static PieceView requireByPrefix(ClusterClient cluster, String text) {
         return Optional.of(text)
                 .filter(BackupSelection::isIdPrefix)
-                .flatMap(prefix ->
-                        findUniqueByPrefix(prefix, PagedPieceFetcher.all(cluster))
-                                .or(() -> findByJobPrefix(cluster, Letters.lower(prefix))))
-                .orElseThrow(() ->
-                        CliException.failed(
-                                "There is no backup " + text + ", and no client of that name.",
-                                "See: holdfast backups."));
+                .flatMap(prefix -> findUniqueByPrefix(prefix, PagedPieceFetcher.all(cluster))
+                        .or(() -> findByJobPrefix(cluster, Letters.lower(prefix))))
+                .orElseThrow(() -> CliException.failed(
+                        "There is no backup " + text + ", and no client of that name.", "See: holdfast backups."));
     }
 
     /** Runs the resolver on a list of backups, such as those of a bare store. {@code backups} must be ordered newest first. */
@@ -234,26 +216,16 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
             Unclean unclean,
             Consumer<String> note) {
         List<PieceView> listed = backups.toList();
-        Wish wish =
-                wish(
-                        name,
-                        path,
-                        Aim.BACKUP,
-                        at == null ? null : limitMicros(at, listed.stream(), path),
-                        unclean);
-        Resolution answer =
-                RestorePointResolver.resolve(
-                        () -> listed.stream().map(StoredBackup::of),
-                        wish,
-                        Micros.of(Instant.now()));
+        Wish wish = wish(name, path, Aim.BACKUP, at == null ? null : limitMicros(at, listed.stream(), path), unclean);
+        Resolution answer = RestorePointResolver.resolve(
+                () -> listed.stream().map(StoredBackup::of), wish, Micros.of(Instant.now()));
         return of(
                 wish,
                 answer,
-                id ->
-                        listed.stream()
-                                .filter(one -> one.piece().equals(id))
-                                .findFirst()
-                                .orElseThrow(),
+                id -> listed.stream()
+                        .filter(one -> one.piece().equals(id))
+                        .findFirst()
+                        .orElseThrow(),
                 note);
     }
 
@@ -263,7 +235,8 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
                     "'" + path + "' is not a path of client " + client + ".",
                     "Use an absolute path: " + client + ":/" + path + ".");
         }
-        return new Wish(client, path, aim, micros, unclean, ZoneId.systemDefault().getId());
+        return new Wish(
+                client, path, aim, micros, unclean, ZoneId.systemDefault().getId());
     }
 
     /** The backups' times tell which is meant of an hour that occurs twice. */
@@ -287,12 +260,10 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         }
         PieceView piece = views.apply(answer.requireBackup());
         // A server's state may be in its WAL, and that of its WAL in a base backup.
-        String source =
-                WalSource.isWal(wish.source()) ? WalSource.baseOf(wish.source()) : wish.source();
-        String path =
-                piece.facts().isLog()
-                        ? relativize(piece.root(), BackupQuery.pathOf(wish.source())).orElse("")
-                        : new BackupSelection(piece, "").withPath(source).path();
+        String source = WalSource.isWal(wish.source()) ? WalSource.baseOf(wish.source()) : wish.source();
+        String path = piece.facts().isLog()
+                ? relativize(piece.root(), BackupQuery.pathOf(wish.source())).orElse("")
+                : new BackupSelection(piece, "").withPath(source).path();
         return new BackupSelection(piece, path, answer.notes());
     }
 
@@ -301,8 +272,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
     }
 
     /** Returns a client's backups that may contain a path, newest first. */
-    public static List<BackupSelection> containing(
-            ClusterClient cluster, UUID client, String clientPath) {
+    public static List<BackupSelection> containing(ClusterClient cluster, UUID client, String clientPath) {
         return containing(backupsOf(cluster, client.toString()), clientPath);
     }
 
@@ -310,11 +280,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         return PagedPieceFetcher.stream(
                 client,
                 filter ->
-                        cluster.readNewest(
-                                true,
-                                api ->
-                                        PagedPieceFetcher.fetchAvailable(
-                                                api, filter, cluster::note)));
+                        cluster.readNewest(true, api -> PagedPieceFetcher.fetchAvailable(api, filter, cluster::note)));
     }
 
     /** Whether the backup's data is still stored. */
@@ -326,12 +292,10 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         String path = BackupQuery.pathOf(clientPath);
         BackupQuery query = queryFor(clientPath);
         return (WalSource.isWal(clientPath)
-                        ? backups.sorted(
-                                Comparator.comparing(StoredBackup::of, StoredBackup.NEWEST_FIRST))
+                        ? backups.sorted(Comparator.comparing(StoredBackup::of, StoredBackup.NEWEST_FIRST))
                         : backups)
                 .filter(p -> query.matches(p.facts()))
-                .flatMap(p ->
-                        relativize(p.root(), path).map(b -> new BackupSelection(p, b)).stream())
+                .flatMap(p -> relativize(p.root(), path).map(b -> new BackupSelection(p, b)).stream())
                 .toList();
     }
 
@@ -342,9 +306,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
 
     /** Prints which backup was selected, and its warnings. */
     public void print(CommandOutput output) {
-        output.note(
-                "From the backup of %s, id %s."
-                        .formatted(CliFormat.time(piece.backupTime()), piece.piece()));
+        output.note("From the backup of %s, id %s.".formatted(CliFormat.time(piece.backupTime()), piece.piece()));
         warnings().forEach(output::note);
     }
 
@@ -408,9 +370,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         if (whole.isEmpty() || whole.equals(source) || (whole + "/").equals(root)) {
             return Optional.of("");
         }
-        return whole.startsWith(root)
-                ? Optional.of(whole.substring(root.length()))
-                : Optional.empty();
+        return whole.startsWith(root) ? Optional.of(whole.substring(root.length())) : Optional.empty();
     }
 
     public static String join(String folder, String below) {

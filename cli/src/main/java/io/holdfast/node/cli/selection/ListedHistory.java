@@ -16,8 +16,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** A client's past as a leader of release 0.4 lists it, for a command that meets one during an upgrade. */
-record ListedHistory(NodeApi api, String client, List<StoredBackup> listed)
-        implements BackupHistory {
+record ListedHistory(NodeApi api, String client, List<StoredBackup> listed) implements BackupHistory {
     private static final int MAX_OPEN_JOBS = 200;
 
     /** @param client its name */
@@ -25,8 +24,7 @@ record ListedHistory(NodeApi api, String client, List<StoredBackup> listed)
         return new ListedHistory(
                 api,
                 client,
-                PagedPieceFetcher.stream(
-                                client, page -> PagedPieceFetcher.fetchAvailable(api, page, note))
+                PagedPieceFetcher.stream(client, page -> PagedPieceFetcher.fetchAvailable(api, page, note))
                         .map(StoredBackup::of)
                         .toList());
     }
@@ -57,7 +55,8 @@ record ListedHistory(NodeApi api, String client, List<StoredBackup> listed)
 
     private static boolean shipsWalOf(JobView job, String server) {
         return job.jobKind() == JobKind.LOG
-                && Source.place(Identifier.parse(job.identifiers().getFirst().input().logical()))
+                && Source.place(Identifier.parse(
+                                job.identifiers().getFirst().input().logical()))
                         .equals(WalSource.of(server));
     }
 }

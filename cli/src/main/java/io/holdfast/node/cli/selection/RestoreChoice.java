@@ -21,32 +21,25 @@ public final class RestoreChoice {
      * @param dryRun whether to end no job, and so to do without the WAL of a running one
      */
     public static BackupSelection find(
-            ClusterClient cluster,
-            String text,
-            Optional<Instant> moment,
-            Unclean unclean,
-            boolean dryRun)
+            ClusterClient cluster, String text, Optional<Instant> moment, Unclean unclean, boolean dryRun)
             throws InterruptedException {
         Optional<String> client = BackupSelection.clientIn(cluster, text);
         if (client.isEmpty()) {
             return BackupSelection.byId(cluster, text, null, unclean);
         }
-        Wish wish =
-                BackupSelection.wish(
-                        client.get(),
-                        BackupSelection.pathIn(text),
-                        moment.isPresent() ? Aim.MOMENT : Aim.NEWEST,
-                        moment.map(Micros::of).orElse(null),
-                        unclean);
+        Wish wish = BackupSelection.wish(
+                client.get(),
+                BackupSelection.pathIn(text),
+                moment.isPresent() ? Aim.MOMENT : Aim.NEWEST,
+                moment.map(Micros::of).orElse(null),
+                unclean);
         Resolution answer = RestorePoints.ask(cluster, wish);
         PendingWal pending = answer.pendingWal();
         if (pending != null && dryRun && !pending.jobs().isEmpty()) {
-            String real =
-                    "A real restore first ends job %s, to get the WAL that it has stored."
-                            .formatted(pending.jobs().getFirst());
+            String real = "A real restore first ends job %s, to get the WAL that it has stored."
+                    .formatted(pending.jobs().getFirst());
             if (answer.backup() == null || moment.isPresent()) {
-                throw CliException.failed(
-                        "No listed backup has that moment yet, so it cannot be previewed.", real);
+                throw CliException.failed("No listed backup has that moment yet, so it cannot be previewed.", real);
             }
             cluster.note(real);
         } else if (pending != null) {

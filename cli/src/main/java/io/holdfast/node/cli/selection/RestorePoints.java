@@ -23,22 +23,18 @@ final class RestorePoints {
     private RestorePoints() {}
 
     static Resolution ask(ClusterClient cluster, Wish wish) {
-        return cluster.readNewest(
-                true,
-                api -> {
-                    try {
-                        return api.restorePoint(wish);
-                    } catch (ApiException e) {
-                        if (e.kind() != ApiException.Kind.NOT_FOUND) {
-                            throw e;
-                        }
-                        // A leader of 0.4 lacks the call. A refusal is an answer, and no error.
-                        return RestorePointResolver.resolve(
-                                ListedHistory.fetch(api, wish.client(), cluster::note),
-                                wish,
-                                Micros.of(Instant.now()));
-                    }
-                });
+        return cluster.readNewest(true, api -> {
+            try {
+                return api.restorePoint(wish);
+            } catch (ApiException e) {
+                if (e.kind() != ApiException.Kind.NOT_FOUND) {
+                    throw e;
+                }
+                // A leader of 0.4 lacks the call. A refusal is an answer, and no error.
+                return RestorePointResolver.resolve(
+                        ListedHistory.fetch(api, wish.client(), cluster::note), wish, Micros.of(Instant.now()));
+            }
+        });
     }
 
     /** Ends the jobs whose WAL the answer may need, and asks again once that is a backup. */
@@ -51,8 +47,7 @@ final class RestorePoints {
             Resolution answer = ask(cluster, wish);
             PendingWal left = answer.pendingWal();
             // A job that has begun since then has only later WAL.
-            if (left == null
-                    || (!left.listing() && left.jobs().stream().noneMatch(ended::contains))) {
+            if (left == null || (!left.listing() && left.jobs().stream().noneMatch(ended::contains))) {
                 return answer;
             }
             if (System.nanoTime() - began > LISTING_TIMEOUT.toNanos()) {

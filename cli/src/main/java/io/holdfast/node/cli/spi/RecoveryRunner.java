@@ -68,8 +68,7 @@ public interface RecoveryRunner {
      *
      * @param warnings receives a message for each unreadable copy
      */
-    default List<DomainKeyResource> domainKeys(
-            UnlockedMbr mbr, Path store, Consumer<String> warnings) {
+    default List<DomainKeyResource> domainKeys(UnlockedMbr mbr, Path store, Consumer<String> warnings) {
         return List.of();
     }
 
@@ -87,8 +86,7 @@ public interface RecoveryRunner {
      *
      * @param recreate whether to set the embedded database aside first
      */
-    void rebuildCatalog(NodeConfig node, Path store, boolean recreate, RecoveryReport report)
-            throws IOException;
+    void rebuildCatalog(NodeConfig node, Path store, boolean recreate, RecoveryReport report) throws IOException;
 
     /** Moves a stopped node's catalog to MariaDB or, if {@code to} is empty, to the embedded database. */
     void moveCatalog(NodeConfig node, Optional<NodeConfig.MariaDb> to, RecoveryReport report)

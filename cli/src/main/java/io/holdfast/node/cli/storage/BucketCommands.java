@@ -53,14 +53,10 @@ final class BucketCommands {
         @Option(
                 names = "--endpoint",
                 paramLabel = "URL",
-                description =
-                        "The server, as in https://s3.example.com. Default: Amazon's or Microsoft's.")
+                description = "The server, as in https://s3.example.com. Default: Amazon's or Microsoft's.")
         private @Nullable String endpoint;
 
-        @Option(
-                names = "--region",
-                paramLabel = "NAME",
-                description = "The bucket's region. Default: us-east-1.")
+        @Option(names = "--region", paramLabel = "NAME", description = "The bucket's region. Default: us-east-1.")
         private @Nullable String region;
 
         @Option(
@@ -81,8 +77,7 @@ final class BucketCommands {
         @Option(
                 names = "--tail-seconds",
                 paramLabel = "N",
-                description =
-                        "Longest time that backup data may wait on the node's disk before upload. Default: 300.")
+                description = "Longest time that backup data may wait on the node's disk before upload. Default: 300.")
         private @Nullable Integer tailSeconds;
 
         @Option(
@@ -103,7 +98,8 @@ final class BucketCommands {
                         "Accept a bucket without object lock, or an Azure container: whoever has its key can delete backups there, also locked ones.")
         private boolean acceptsUnlocked;
 
-        @Mixin private JsonOption json = new JsonOption();
+        @Mixin
+        private JsonOption json = new JsonOption();
 
         /** @param previous the store's current settings, used for the options that are not given */
         BucketSettings settings(Optional<BucketSettings> previous) {
@@ -114,10 +110,8 @@ final class BucketCommands {
                     Optional.ofNullable(region)
                             .or(() -> previous.map(BucketSettings::region))
                             .orElse("us-east-1"),
-                    mapOption(credentials, AtBucket::absolute)
-                            .or(() -> previous.flatMap(BucketSettings::credentials)),
-                    mapOption(caFile, AtBucket::absolute)
-                            .or(() -> previous.flatMap(BucketSettings::authorities)),
+                    mapOption(credentials, AtBucket::absolute).or(() -> previous.flatMap(BucketSettings::credentials)),
+                    mapOption(caFile, AtBucket::absolute).or(() -> previous.flatMap(BucketSettings::authorities)),
                     mapOption(tailSeconds, n -> Duration.ofSeconds(n))
                             .or(() -> previous.map(BucketSettings::tail))
                             .orElse(Duration.ofMinutes(5)),
@@ -139,8 +133,7 @@ final class BucketCommands {
             return file.toAbsolutePath().normalize();
         }
 
-        abstract int run(CommandOutput output)
-                throws IOException, ConfigException, InterruptedException;
+        abstract int run(CommandOutput output) throws IOException, ConfigException, InterruptedException;
 
         @Override
         public Integer call() throws IOException, ConfigException, InterruptedException {
@@ -174,11 +167,7 @@ final class BucketCommands {
                 "             --config /srv/holdfast/nodes/d1/node.yml"
             })
     static final class Attach extends AtBucket {
-        @Option(
-                names = "--config",
-                required = true,
-                paramLabel = "FILE",
-                description = "The node's node.yml.")
+        @Option(names = "--config", required = true, paramLabel = "FILE", description = "The node's node.yml.")
         private Path configFile = Path.of("");
 
         @Override
@@ -195,8 +184,7 @@ final class BucketCommands {
             BucketSettings settings = settings(previous);
             AccessKeySource key = checkKey(settings, output);
             Bucket.Capabilities server =
-                    BucketSettingsFile.attach(
-                            binding.storeFolder(), settings, Bucket.Opener.INSTALLED);
+                    BucketSettingsFile.attach(binding.storeFolder(), settings, Bucket.Opener.INSTALLED);
             boolean changed = !previous.equals(Optional.of(settings));
             output.result(
                     Map.of(
@@ -220,9 +208,7 @@ final class BucketCommands {
                                     changed
                                             ? " after its next start"
                                             : ", and this user can write, read, list and delete there",
-                                    settings.credentials()
-                                            .map(Path::toString)
-                                            .orElse(key.description()),
+                                    settings.credentials().map(Path::toString).orElse(key.description()),
                                     server.locks()
                                             ? "The bucket has object lock: nobody can delete a backup there while its policy locks it.\n"
                                             : settings.location().isAzure()
@@ -234,8 +220,7 @@ final class BucketCommands {
             return ExitCode.DONE;
         }
 
-        private AccessKeySource checkKey(BucketSettings settings, CommandOutput output)
-                throws IOException {
+        private AccessKeySource checkKey(BucketSettings settings, CommandOutput output) throws IOException {
             if (settings.credentials().isPresent()) {
                 KeyFileAccessCheck.check(settings.credentials().get(), configFile)
                         .ifPresent(output::note);
@@ -245,7 +230,8 @@ final class BucketCommands {
                 AccessKeySource source = bucket.keySource();
                 // Unlike user.name, this works for a container's user who has no name.
                 String caller = Files.getOwner(Path.of("/proc/self")).getName();
-                KeyFileAccessCheck.check(source, caller, Files.getOwner(configFile).getName())
+                KeyFileAccessCheck.check(
+                                source, caller, Files.getOwner(configFile).getName())
                         .ifPresent(output::note);
                 return source;
             }
@@ -276,11 +262,7 @@ final class BucketCommands {
                 "             --to /srv/holdfast/nodes/d1/data/store"
             })
     static final class Fetch extends AtBucket {
-        @Option(
-                names = "--to",
-                required = true,
-                paramLabel = "DIR",
-                description = "A new or empty folder.")
+        @Option(names = "--to", required = true, paramLabel = "DIR", description = "A new or empty folder.")
         private Path folder = Path.of("");
 
         @Option(
@@ -293,12 +275,8 @@ final class BucketCommands {
         @Override
         int run(CommandOutput output) throws IOException, InterruptedException {
             BucketSettings settings = settings(Optional.empty());
-            Instant until =
-                    asOf == null
-                            ? Instant.MAX
-                            : TimeOptions.parse(asOf, Instant.now(), ZoneId.systemDefault());
-            BucketRecovery.Result found =
-                    BucketRecovery.fetchInto(folder, settings, until, Bucket.Opener.INSTALLED);
+            Instant until = asOf == null ? Instant.MAX : TimeOptions.parse(asOf, Instant.now(), ZoneId.systemDefault());
+            BucketRecovery.Result found = BucketRecovery.fetchInto(folder, settings, until, Bucket.Opener.INSTALLED);
             List<String> problems = found.problems();
             problems.forEach(output::note);
             output.result(

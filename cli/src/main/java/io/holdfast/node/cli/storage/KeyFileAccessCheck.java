@@ -57,15 +57,12 @@ final class KeyFileAccessCheck {
             return Optional.empty();
         }
         throw CliException.refused(
-                "The node's user %s may not read %s. Nothing was changed."
-                        .formatted(nodeUser.getName(), key),
+                "The node's user %s may not read %s. Nothing was changed.".formatted(nodeUser.getName(), key),
                 "Give it to that user, and run this again: " + fix);
     }
 
     private static void requireReachable(Path key, UserPrincipal nodeUser) throws IOException {
-        for (Path folder = key.toRealPath().getParent();
-                folder != null;
-                folder = folder.getParent()) {
+        for (Path folder = key.toRealPath().getParent(); folder != null; folder = folder.getParent()) {
             Set<PosixFilePermission> mode = Files.getPosixFilePermissions(folder);
             if (!nodeUser.getName().equals("root")
                     && !nodeUser.equals(Files.getOwner(folder))

@@ -51,8 +51,7 @@ public final class PoolCommand extends ApiCommand {
             paramLabel = "SECONDS",
             converter = DurationConverter.Seconds.class,
             defaultValue = "0",
-            description =
-                    "How long to wait for all pools to finish rebalancing; the exit code says whether they did.")
+            description = "How long to wait for all pools to finish rebalancing; the exit code says whether they did.")
     private long waitSeconds;
 
     /**
@@ -114,17 +113,15 @@ public final class PoolCommand extends ApiCommand {
         }
         StatusView status = cluster.status();
         Map<Endpoint, List<AbsentMember>> absent = fetchAbsentMembers(cluster);
-        List<Shown> shown =
-                pools.stream()
-                        .map(pool ->
-                                toView(
-                                        pool,
-                                        status.stores(),
-                                        openBackups(pool, cluster),
-                                        absent.getOrDefault(pool.storage(), List.of()).stream()
-                                                .map(one -> toView(one, status.needs()))
-                                                .toList()))
-                        .toList();
+        List<Shown> shown = pools.stream()
+                .map(pool -> toView(
+                        pool,
+                        status.stores(),
+                        openBackups(pool, cluster),
+                        absent.getOrDefault(pool.storage(), List.of()).stream()
+                                .map(one -> toView(one, status.needs()))
+                                .toList()))
+                .toList();
         output.result(
                 shown,
                 shown.isEmpty()
@@ -139,10 +136,8 @@ public final class PoolCommand extends ApiCommand {
 
     private static Map<Endpoint, List<AbsentMember>> fetchAbsentMembers(ClusterClient cluster) {
         return cluster.resources(Resource.Type.POOL).stream()
-                .collect(
-                        Collectors.toMap(
-                                view -> Endpoint.parse(view.name()),
-                                view -> AbsentMember.of(view.toResource())));
+                .collect(Collectors.toMap(
+                        view -> Endpoint.parse(view.name()), view -> AbsentMember.of(view.toResource())));
     }
 
     private static Absent toView(AbsentMember member, List<StatusView.Need> needs) {
@@ -151,9 +146,8 @@ public final class PoolCommand extends ApiCommand {
                 Moment.of(TimeUnit.SECONDS.toMicros(member.since().getEpochSecond())),
                 member.state().word(),
                 needs.stream()
-                        .filter(need ->
-                                need.kind().equals("pool-member")
-                                        && need.subject().equals("node " + member.node()))
+                        .filter(need -> need.kind().equals("pool-member")
+                                && need.subject().equals("node " + member.node()))
                         .map(StatusView.Need::line)
                         .findFirst()
                         .orElse("Pool member " + member.node() + " is away; see: holdfast status"));
@@ -184,79 +178,56 @@ public final class PoolCommand extends ApiCommand {
         Set<Set<String>> served = new HashSet<>();
         pools.forEach(pool -> served.add(Set.copyOf(pool.map().nodes())));
         for (StatusView.Member node : status.members()) {
-            boolean alone = pools.stream().noneMatch(pool -> pool.member(node.node()).isPresent());
+            boolean alone =
+                    pools.stream().noneMatch(pool -> pool.member(node.node()).isPresent());
             if (alone
                     && status.stores().stream()
-                            .anyMatch(
-                                    store -> host(store.endpoint()).equals(host(node.address())))) {
+                            .anyMatch(store -> host(store.endpoint()).equals(host(node.address())))) {
                 served.add(Set.of(node.node()));
             }
         }
-        Set<String> evicted =
-                fetchAbsentMembers(cluster).values().stream()
-                        .flatMap(List::stream)
-                        .filter(AbsentMember::isEvicted)
-                        .map(AbsentMember::node)
-                        .collect(Collectors.toSet());
+        Set<String> evicted = fetchAbsentMembers(cluster).values().stream()
+                .flatMap(List::stream)
+                .filter(AbsentMember::isEvicted)
+                .map(AbsentMember::node)
+                .collect(Collectors.toSet());
         return fetchDevices(cluster).stream()
-                .allMatch(device ->
-                        served.containsAll(
-                                device.storages().stream()
-                                        .filter(node -> !evicted.contains(node))
-                                        .collect(
-                                                Collectors.groupingBy(
-                                                        node ->
-                                                                NodeCommand.requireMember(
-                                                                                status, node)
-                                                                        .site(),
-                                                        Collectors.toSet()))
-                                        .values()));
+                .allMatch(device -> served.containsAll(device.storages().stream()
+                        .filter(node -> !evicted.contains(node))
+                        .collect(Collectors.groupingBy(
+                                node -> NodeCommand.requireMember(status, node).site(), Collectors.toSet()))
+                        .values()));
     }
 
     private static String host(String endpoint) {
         return Endpoint.parse(endpoint).host();
     }
 
-    static Shown toView(
-            PoolResource pool,
-            List<StatusView.Store> stores,
-            List<OpenBackup> open,
-            List<Absent> absent) {
+    static Shown toView(PoolResource pool, List<StatusView.Store> stores, List<OpenBackup> open, List<Absent> absent) {
         List<Member> members = new ArrayList<>();
         for (PoolMap.Member member : pool.members()) {
             String node = member.node();
             String at = member.endpoint().toString();
-            StatusView.Store store =
-                    stores.stream()
-                            .filter(one -> one.endpoint().equals(at))
-                            .findFirst()
-                            .orElse(
-                                    new StatusView.Store(
-                                            "", at, false, -1, -1, -1, -1, null, null, null));
-            String state =
-                    !pool.goal().nodes().contains(node)
-                            ? "leaving"
-                            : pool.map().nodes().contains(node) ? "member" : "joining";
-            members.add(
-                    new Member(
-                            node,
-                            store.site(),
-                            at,
-                            state,
-                            pool.map().share(node),
-                            store.reachable(),
-                            store.packBytes(),
-                            store.freeBytes(),
-                            Boolean.TRUE.equals(store.inGrid()),
-                            Objects.requireNonNullElse(store.tasks(), List.of())));
+            StatusView.Store store = stores.stream()
+                    .filter(one -> one.endpoint().equals(at))
+                    .findFirst()
+                    .orElse(new StatusView.Store("", at, false, -1, -1, -1, -1, null, null, null));
+            String state = !pool.goal().nodes().contains(node)
+                    ? "leaving"
+                    : pool.map().nodes().contains(node) ? "member" : "joining";
+            members.add(new Member(
+                    node,
+                    store.site(),
+                    at,
+                    state,
+                    pool.map().share(node),
+                    store.reachable(),
+                    store.packBytes(),
+                    store.freeBytes(),
+                    Boolean.TRUE.equals(store.inGrid()),
+                    Objects.requireNonNullElse(store.tasks(), List.of())));
         }
-        return new Shown(
-                pool.storage().toString(),
-                pool.state(),
-                pool.map().version(),
-                members,
-                open,
-                absent);
+        return new Shown(pool.storage().toString(), pool.state(), pool.map().version(), members, open, absent);
     }
 
     private static String format(StatusView.Task task) {
@@ -266,10 +237,8 @@ public final class PoolCommand extends ApiCommand {
     }
 
     static String format(List<Shown> pools) {
-        CliFormat.Table table =
-                new CliFormat.Table(
-                        "POOL", "STATE", "NODE", "SITE", "IS", ">SHARE", ">HOLDS", ">FREE", "GRID",
-                        "TASKS");
+        CliFormat.Table table = new CliFormat.Table(
+                "POOL", "STATE", "NODE", "SITE", "IS", ">SHARE", ">HOLDS", ">FREE", "GRID", "TASKS");
         for (Shown pool : pools) {
             for (Member member : pool.members()) {
                 table.row(
@@ -282,28 +251,19 @@ public final class PoolCommand extends ApiCommand {
                         member.reachable() ? CliFormat.bytes(member.bytes()) : "-",
                         member.reachable() ? CliFormat.bytes(member.freeBytes()) : "-",
                         member.inGrid() ? "in" : pool.members().size() > 1 ? "out" : "-",
-                        member.tasks().stream()
-                                .map(PoolCommand::format)
-                                .collect(Collectors.joining(", ")));
+                        member.tasks().stream().map(PoolCommand::format).collect(Collectors.joining(", ")));
             }
         }
-        List<String> open =
-                pools.stream()
-                        .flatMap(pool -> pool.openBackups().stream())
-                        .distinct()
-                        .map(one ->
-                                "  %s  of %s, since %s"
-                                        .formatted(
-                                                one.job(),
-                                                one.client(),
-                                                CliFormat.time(one.started())))
-                        .toList();
-        String text =
-                table
-                        + pools.stream()
-                                .flatMap(pool -> pool.absent().stream())
-                                .map(one -> "\n" + one.advice())
-                                .collect(Collectors.joining());
+        List<String> open = pools.stream()
+                .flatMap(pool -> pool.openBackups().stream())
+                .distinct()
+                .map(one -> "  %s  of %s, since %s".formatted(one.job(), one.client(), CliFormat.time(one.started())))
+                .toList();
+        String text = table
+                + pools.stream()
+                        .flatMap(pool -> pool.absent().stream())
+                        .map(one -> "\n" + one.advice())
+                        .collect(Collectors.joining());
         return open.isEmpty()
                 ? text
                 : "%s\nA member leaves when the backups that may send to it have ended. The oldest that are open:\n%s\nTo end one: holdfast jobs ID --cancel"
@@ -311,8 +271,7 @@ public final class PoolCommand extends ApiCommand {
     }
 
     /** Adds the {@link #INHERITED_FIELDS} that a new device's options omit. */
-    public static Map<String, String> withInheritedFields(
-            Map<String, String> fields, ClusterClient cluster) {
+    public static Map<String, String> withInheritedFields(Map<String, String> fields, ClusterClient cluster) {
         if (fields.keySet().containsAll(INHERITED_FIELDS)) {
             return fields;
         }
@@ -323,15 +282,13 @@ public final class PoolCommand extends ApiCommand {
                 hosts.add(host(NodeCommand.requireMember(status, node.strip()).address()));
             }
         }
-        DeviceResource served =
-                fetchDevices(cluster).stream()
-                        .filter(device ->
-                                hosts.contains(cluster.currentAddress(device.storage()).host()))
-                        .findFirst()
-                        .orElseThrow(() ->
-                                CliException.usage(
-                                        "A device needs --ip, --storage and --location, or --storages of which one serves a device already.",
-                                        "See: holdfast device add --help"));
+        DeviceResource served = fetchDevices(cluster).stream()
+                .filter(device ->
+                        hosts.contains(cluster.currentAddress(device.storage()).host()))
+                .findFirst()
+                .orElseThrow(() -> CliException.usage(
+                        "A device needs --ip, --storage and --location, or --storages of which one serves a device already.",
+                        "See: holdfast device add --help"));
         Map<String, String> all = new LinkedHashMap<>(fields);
         all.putIfAbsent("ip", served.ip());
         all.putIfAbsent("storage", served.storage().toString());

@@ -48,8 +48,7 @@ import picocli.CommandLine.Parameters;
 public final class StorageCommand {
     @Command(
             name = "list",
-            description =
-                    "List the storages: which site's store is in use, and what is not yet copied back.",
+            description = "List the storages: which site's store is in use, and what is not yet copied back.",
             footer = {"", "Example: holdfast storage list"})
     static final class Listing extends ApiCommand {
         @Override
@@ -78,14 +77,11 @@ public final class StorageCommand {
                 description = "The store's id, as printed by the node when it refuses to start.")
         private UUID store = new UUID(0, 0);
 
-        @Option(
-                names = "--config",
-                required = true,
-                paramLabel = "FILE",
-                description = "The node's node.yml.")
+        @Option(names = "--config", required = true, paramLabel = "FILE", description = "The node's node.yml.")
         private Path configFile = Path.of("");
 
-        @Mixin private JsonOption json = new JsonOption();
+        @Mixin
+        private JsonOption json = new JsonOption();
 
         @Override
         public Integer call() throws IOException, ConfigException {
@@ -97,8 +93,7 @@ public final class StorageCommand {
             json.output()
                     .result(
                             Map.of("node", config.node(), "store", store),
-                            "Node %s does not wait for store %s. Start it.\n"
-                                    .formatted(config.node(), store));
+                            "Node %s does not wait for store %s. Start it.\n".formatted(config.node(), store));
             return ExitCode.DONE;
         }
     }
@@ -114,17 +109,15 @@ public final class StorageCommand {
         @Option(names = "--force", description = "Even if its own store is reachable.")
         private boolean force;
 
-        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin
+        private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             confirmation.require(
-                    cluster,
-                    "Jobs of storage " + device + " use the other site's store from now on.",
-                    output);
+                    cluster, "Jobs of storage " + device + " use the other site's store from now on.", output);
             var request =
-                    new Requests.StorageMove(
-                            device, force, cluster.context().operator(), confirmation.reason());
+                    new Requests.StorageMove(device, force, cluster.context().operator(), confirmation.reason());
             Saved<StorageView> saved = cluster.write(api -> api.storageFailover(request));
             output.printSaved(saved, formatTable(List.of(saved.result())));
             return ExitCode.DONE;
@@ -159,8 +152,7 @@ public final class StorageCommand {
                     return ExitCode.DONE;
                 } catch (ApiException e) {
                     boolean retryable =
-                            e.kind() == ApiException.Kind.REFUSED
-                                    || e.kind() == ApiException.Kind.UNAVAILABLE;
+                            e.kind() == ApiException.Kind.REFUSED || e.kind() == ApiException.Kind.UNAVAILABLE;
                     if (!retryable || System.nanoTime() - deadline >= 0) {
                         throw e;
                     }
@@ -171,9 +163,7 @@ public final class StorageCommand {
     }
 
     static String formatTable(List<StorageView> storages) {
-        CliFormat.Table table =
-                new CliFormat.Table(
-                        "STORAGE", "ADDRESS", "USES", "SITE", "STORE", ">CHUNKS", ">BYTES");
+        CliFormat.Table table = new CliFormat.Table("STORAGE", "ADDRESS", "USES", "SITE", "STORE", ">CHUNKS", ">BYTES");
         StringBuilder notes = new StringBuilder();
         for (StorageView s : storages) {
             addRow(table, s, s.home());
@@ -181,19 +171,14 @@ public final class StorageCommand {
                 addRow(table, s, s.other());
             }
             if (s.since() != null) {
-                notes.append(
-                        "%s is lost since %s".formatted(s.device(), CliFormat.time(s.since())));
+                notes.append("%s is lost since %s".formatted(s.device(), CliFormat.time(s.since())));
                 notes.append(": ").append(s.reason()).append('\n');
             }
             if (s.piecesMissing() > 0) {
                 notes.append(s.device()).append(" lacks ").append(s.piecesMissing());
                 notes.append(" of ").append(s.pieces()).append(" backups in its own store\n");
             }
-            s.lost()
-                    .forEach(job ->
-                            notes.append(
-                                    "lost with %s: the backup of job %s\n"
-                                            .formatted(s.device(), job)));
+            s.lost().forEach(job -> notes.append("lost with %s: the backup of job %s\n".formatted(s.device(), job)));
         }
         return table.toString() + notes;
     }

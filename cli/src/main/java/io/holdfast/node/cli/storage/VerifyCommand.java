@@ -42,9 +42,7 @@ public final class VerifyCommand extends ApiCommand {
     private static final long IDLE_TIMEOUT_NANOS = 30_000_000_000L;
     private static final int MAX_BACKUPS_LISTED = 20;
 
-    @Option(
-            names = "--heal",
-            description = "Repair damaged or missing data from the other site, and wait for it.")
+    @Option(names = "--heal", description = "Repair damaged or missing data from the other site, and wait for it.")
     private boolean heal;
 
     @Option(
@@ -55,11 +53,8 @@ public final class VerifyCommand extends ApiCommand {
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
-        Requests.Verify request =
-                new Requests.Verify(
-                        JobCommandSupport.newId(),
-                        piece == null ? null : piece.resolveBackup(cluster),
-                        heal);
+        Requests.Verify request = new Requests.Verify(
+                JobCommandSupport.newId(), piece == null ? null : piece.resolveBackup(cluster), heal);
         VerificationView view = new VerificationView(List.of());
         try (CommandOutput.Progress progress = output.progress()) {
             long lastActivity = System.nanoTime();
@@ -96,44 +91,38 @@ public final class VerifyCommand extends ApiCommand {
         if (view.stores().stream().anyMatch(s -> s.left() > 0)) {
             return ExitCode.FAILED;
         }
-        return view.stores().stream().allMatch(VerificationView.Store::whole)
-                ? ExitCode.DONE
-                : ExitCode.UNKNOWN;
+        return view.stores().stream().allMatch(VerificationView.Store::whole) ? ExitCode.DONE : ExitCode.UNKNOWN;
     }
 
     private static String progressLine(VerificationView view) {
         List<String> parts = new ArrayList<>();
         for (VerificationView.Store store : view.stores()) {
-            String read =
-                    store.allBytes() > 0
-                            ? Math.min(100, store.bytes() * 100 / store.allBytes())
-                                    + " % of "
-                                    + CliFormat.bytes(store.allBytes())
-                            : CliFormat.bytes(store.bytes());
-            parts.add(
-                    store.site()
-                            + " "
-                            + (store.problem() != null ? "waiting" : read)
-                            + (store.found() > 0 ? ", " + store.found() + " damaged" : ""));
+            String read = store.allBytes() > 0
+                    ? Math.min(100, store.bytes() * 100 / store.allBytes())
+                            + " % of "
+                            + CliFormat.bytes(store.allBytes())
+                    : CliFormat.bytes(store.bytes());
+            parts.add(store.site()
+                    + " "
+                    + (store.problem() != null ? "waiting" : read)
+                    + (store.found() > 0 ? ", " + store.found() + " damaged" : ""));
         }
         return "verify  " + String.join("  ", parts);
     }
 
     /** Whether a backup is damaged in two stores, in which case both may lack the same chunk. */
     private static boolean isDamagedInTwoStores(VerificationView view) {
-        List<UUID> pieces =
-                view.stores().stream()
-                        .flatMap(s -> s.pieces().stream())
-                        .map(VerificationView.Piece::piece)
-                        .toList();
+        List<UUID> pieces = view.stores().stream()
+                .flatMap(s -> s.pieces().stream())
+                .map(VerificationView.Piece::piece)
+                .toList();
         return Set.copyOf(pieces).size() < pieces.size();
     }
 
     static String format(VerificationView view, boolean heal) {
         StringBuilder text = new StringBuilder();
         CliFormat.Table stores =
-                new CliFormat.Table(
-                        "SITE", "STORE", ">CHUNKS", ">READ", ">DAMAGED", ">STILL DAMAGED", "");
+                new CliFormat.Table("SITE", "STORE", ">CHUNKS", ">READ", ">DAMAGED", ">STILL DAMAGED", "");
         Map<UUID, String> damaged = new LinkedHashMap<>();
         for (VerificationView.Store store : view.stores()) {
             stores.row(
@@ -154,23 +143,21 @@ public final class VerifyCommand extends ApiCommand {
                     .forEach(p -> pieces.row(p.getKey().toString(), p.getValue()));
             text.append(pieces);
             if (damaged.size() > MAX_BACKUPS_LISTED) {
-                text.append(
-                        "and %s more: see --json\n".formatted(damaged.size() - MAX_BACKUPS_LISTED));
+                text.append("and %s more: see --json\n".formatted(damaged.size() - MAX_BACKUPS_LISTED));
             }
             text.append('\n');
         }
-        long left = view.stores().stream().mapToLong(VerificationView.Store::left).sum();
+        long left =
+                view.stores().stream().mapToLong(VerificationView.Store::left).sum();
         boolean all = view.stores().stream().allMatch(VerificationView.Store::whole);
         if (left > 0 && view.stores().stream().anyMatch(s -> s.left() > 0 && s.problem() != null)) {
             text.append("First fix the problem in the last column, then: holdfast verify --heal\n");
         } else if (left > 0 && heal) {
-            text.append(
-                    "Data damaged at both sites is stored again by the next backup,"
-                            + " where its source still has it: holdfast backup CLIENT\n");
+            text.append("Data damaged at both sites is stored again by the next backup,"
+                    + " where its source still has it: holdfast backup CLIENT\n");
         } else if (left > 0 && isDamagedInTwoStores(view)) {
-            text.append(
-                    "Repair from the other site: holdfast verify --heal\nData damaged at both sites is stored"
-                            + " again by the next backup, where its source still has it: holdfast backup CLIENT\n");
+            text.append("Repair from the other site: holdfast verify --heal\nData damaged at both sites is stored"
+                    + " again by the next backup, where its source still has it: holdfast backup CLIENT\n");
         } else if (left > 0) {
             text.append("Repair it from the other site: holdfast verify --heal\n");
         } else if (all) {

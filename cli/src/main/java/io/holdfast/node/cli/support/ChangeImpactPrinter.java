@@ -19,27 +19,23 @@ public record ChangeImpactPrinter(ForecastView forecast) {
     List<String> losses() {
         List<String> lines = new ArrayList<>();
         forecast.ending()
-                .forEach(e ->
-                        lines.add(
-                                "%s of client %s would expire within two weeks, the oldest from %s, the newest from %s."
-                                        .formatted(
-                                                Counts.of(e.pieces(), "backup"),
-                                                e.client(),
-                                                CliFormat.time(e.oldest()),
-                                                CliFormat.time(e.newest()))));
-        forecast.stopped()
-                .forEach(c -> lines.add("Client " + c + " would no longer be backed up."));
+                .forEach(e -> lines.add(
+                        "%s of client %s would expire within two weeks, the oldest from %s, the newest from %s."
+                                .formatted(
+                                        Counts.of(e.pieces(), "backup"),
+                                        e.client(),
+                                        CliFormat.time(e.oldest()),
+                                        CliFormat.time(e.newest()))));
+        forecast.stopped().forEach(c -> lines.add("Client " + c + " would no longer be backed up."));
         forecast.dropped().forEach(d -> lines.add("New backups would not include " + d + "."));
         forecast.unreachable()
                 .forEach(e ->
-                        lines.add(
-                                "After a failover, backups that need %s would not run: it would have no DR address."
-                                        .formatted(e.split("\\?", 2)[0])));
+                        lines.add("After a failover, backups that need %s would not run: it would have no DR address."
+                                .formatted(e.split("\\?", 2)[0])));
         forecast.locked()
-                .forEach(p ->
-                        lines.add(
-                                "Backups made under policy %s could not be deleted early, and the lock could never be shortened."
-                                        .formatted(p)));
+                .forEach(p -> lines.add(
+                        "Backups made under policy %s could not be deleted early, and the lock could never be shortened."
+                                .formatted(p)));
         return lines;
     }
 
@@ -69,21 +65,18 @@ public record ChangeImpactPrinter(ForecastView forecast) {
         StringBuilder text = new StringBuilder();
         forecast.refused().stream()
                 .limit(MAX_LINES_SHOWN)
-                .forEach(r ->
-                        text.append(r.resource())
-                                .append(": ")
-                                .append(r.message().replaceFirst("[.]$", ""))
-                                .append(r.next().isEmpty() ? "." : ". " + r.next())
-                                .append('\n'));
+                .forEach(r -> text.append(r.resource())
+                        .append(": ")
+                        .append(r.message().replaceFirst("[.]$", ""))
+                        .append(r.next().isEmpty() ? "." : ". " + r.next())
+                        .append('\n'));
         return text.toString();
     }
 
     /** Throws unless the cluster would accept the changes and the user confirms any losses. */
-    public void requireAccepted(
-            ClusterClient cluster, ConfirmationOptions confirmation, CommandOutput output) {
+    public void requireAccepted(ClusterClient cluster, ConfirmationOptions confirmation, CommandOutput output) {
         if (!forecast.refused().isEmpty()) {
-            throw CliException.refused(
-                    formatRefusals().strip(), "Nothing was changed. Correct that first.");
+            throw CliException.refused(formatRefusals().strip(), "Nothing was changed. Correct that first.");
         }
         if (!formatWarnings().isEmpty()) {
             output.note(formatWarnings().strip());

@@ -73,9 +73,7 @@ public final class CliFormat {
 
     /** Formats a local time to the second; a dash for null. */
     public static String time(@Nullable Moment moment) {
-        return moment == null
-                ? "-"
-                : TIME_FORMAT.format(moment.toInstant().atZone(ZoneId.systemDefault()));
+        return moment == null ? "-" : TIME_FORMAT.format(moment.toInstant().atZone(ZoneId.systemDefault()));
     }
 
     /** Formats a suffix like {@code : RPO at risk since 2026-11-22T10:00:00Z, 12 changes, 3.4 MB}; empty for null. */
@@ -91,16 +89,15 @@ public final class CliFormat {
 
     /** Formats a file type and permission bits like {@code -rw-r--r--}. */
     public static String mode(String type, int mode) {
-        char kind =
-                switch (type) {
-                    case "directory" -> 'd';
-                    case "symlink" -> 'l';
-                    case "fifo" -> 'p';
-                    case "socket" -> 's';
-                    case "device" -> 'c';
-                    case "block device" -> 'b';
-                    default -> '-';
-                };
+        char kind = switch (type) {
+            case "directory" -> 'd';
+            case "symlink" -> 'l';
+            case "fifo" -> 'p';
+            case "socket" -> 's';
+            case "device" -> 'c';
+            case "block device" -> 'b';
+            default -> '-';
+        };
         StringBuilder text = new StringBuilder().append(kind);
         for (int bit = 8; bit >= 0; bit--) {
             text.append((mode >> bit & 1) == 0 ? '-' : "xwr".charAt(bit % 3));

@@ -82,26 +82,21 @@ public final class ClusterClient implements AutoCloseable {
     private static final long RETRY_DELAY_MILLIS = 500;
 
     /** Roles that are normally transient; none of them accepts writes. */
-    private static final Set<String> TRANSIENT_ROLES =
-            Stream.of(SiteRole.BOOT, SiteRole.AWAIT_CONFIRM, SiteRole.SEALING, SiteRole.PROMOTING)
-                    .map(SiteRole::name)
-                    .collect(Collectors.toUnmodifiableSet());
+    private static final Set<String> TRANSIENT_ROLES = Stream.of(
+                    SiteRole.BOOT, SiteRole.AWAIT_CONFIRM, SiteRole.SEALING, SiteRole.PROMOTING)
+            .map(SiteRole::name)
+            .collect(Collectors.toUnmodifiableSet());
 
     private static final String STANDBY_ROLE = "STANDBY";
     private static final String HUNG_MESSAGE =
-            ": accepts connections but has not answered for "
-                    + BUSY_TIMEOUT.toSeconds()
-                    + " s: overloaded or hung.";
-    private static final String HUNG_ADVICE =
-            "Try again; check that node's log, and restart it if it hangs.";
+            ": accepts connections but has not answered for " + BUSY_TIMEOUT.toSeconds() + " s: overloaded or hung.";
+    private static final String HUNG_ADVICE = "Try again; check that node's log, and restart it if it hangs.";
 
     private OperatorContext context;
     private final TlsMaterial tls;
     private final HttpClient httpClient;
     private final long maxResponseBytes =
-            InServerTerminal.CURRENT.isBound()
-                    ? InServerTerminal.MAX_RESPONSE_BYTES
-                    : Long.MAX_VALUE;
+            InServerTerminal.CURRENT.isBound() ? InServerTerminal.MAX_RESPONSE_BYTES : Long.MAX_VALUE;
     private final Consumer<String> notices;
 
     /** The writable node found by the last health check, at {@link #lastCheckNanos}. */
@@ -125,8 +120,7 @@ public final class ClusterClient implements AutoCloseable {
      * @param notices receives messages for the user, such as what is being waited for
      * @throws CliException if the certificate has expired, or belongs to an agent or a storage service
      */
-    public static ClusterClient open(OperatorContext context, Consumer<String> notices)
-            throws IOException {
+    public static ClusterClient open(OperatorContext context, Consumer<String> notices) throws IOException {
         TlsMaterial tls = TlsMaterial.load(context.identity());
         if (Set.of(PeerIdentity.AGENT_ROLE, PeerIdentity.STORAGE_ROLE)
                 .contains(tls.identity().role())) {
@@ -139,8 +133,7 @@ public final class ClusterClient implements AutoCloseable {
         java.time.Instant end = tls.chain().get(0).getNotAfter().toInstant();
         if (InstantSource.system().instant().isAfter(end)) {
             throw CliException.failed(
-                    "The certificate of operator %s expired at %s."
-                            .formatted(context.operator(), end),
+                    "The certificate of operator %s expired at %s.".formatted(context.operator(), end),
                     "Renew it with the passphrase: holdfast certificates renew.");
         }
         return new ClusterClient(context, tls, notices);
@@ -167,7 +160,10 @@ public final class ClusterClient implements AutoCloseable {
      * @param timedOut whether the node neither answered nor refused the connection
      */
     public record NodeHealth(
-            OperatorContext.Node node, NodeApi api, @Nullable HealthView health, boolean timedOut) {
+            OperatorContext.Node node,
+            NodeApi api,
+            @Nullable HealthView health,
+            boolean timedOut) {
         public boolean hasAnswered() {
             return health != null;
         }
@@ -197,9 +193,7 @@ public final class ClusterClient implements AutoCloseable {
         boolean all = nodes.equals(context.nodes());
         List<NodeHealth> seen = checkHealth(nodes, false);
         // A standby may have just reported new nodes, among them the leader.
-        return all && leader == null && !nodes.equals(context.nodes())
-                ? checkHealth(context.nodes(), false)
-                : seen;
+        return all && leader == null && !nodes.equals(context.nodes()) ? checkHealth(context.nodes(), false) : seen;
     }
 
     /** Like {@link #rankByHealth}, but waits for busy nodes even if others have answered. */
@@ -210,8 +204,7 @@ public final class ClusterClient implements AutoCloseable {
     private List<NodeHealth> checkHealth(List<OperatorContext.Node> nodes, boolean needsAll) {
         List<NodeHealth> seen = new ArrayList<>();
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
-            ExecutorCompletionService<NodeHealth> answers =
-                    new ExecutorCompletionService<>(executor);
+            ExecutorCompletionService<NodeHealth> answers = new ExecutorCompletionService<>(executor);
             List<Future<NodeHealth>> asked = new ArrayList<>();
             for (OperatorContext.Node node : nodes) {
                 asked.add(answers.submit(() -> fetchHealth(node)));
@@ -219,8 +212,7 @@ public final class ClusterClient implements AutoCloseable {
             long began = System.nanoTime();
             long deadline = began + HEALTH_TIMEOUT.toNanos();
             while (seen.size() < nodes.size()) {
-                Future<NodeHealth> answer =
-                        answers.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+                Future<NodeHealth> answer = answers.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
                 if (answer == null) {
                     if (deadline - began > HEALTH_TIMEOUT.toNanos()
                             || !needsAll && seen.stream().anyMatch(NodeHealth::hasAnswered)) {
@@ -235,11 +227,10 @@ public final class ClusterClient implements AutoCloseable {
                     if (seen.size() == nodes.size()) {
                         break;
                     }
-                    notices.accept(
-                            formatNodes(timedOutNodes(nodes, seen))
-                                    + ": accepts connections but has not answered for "
-                                    + HEALTH_TIMEOUT.toSeconds()
-                                    + " s: busy. Waiting (Ctrl-C to cancel).");
+                    notices.accept(formatNodes(timedOutNodes(nodes, seen))
+                            + ": accepts connections but has not answered for "
+                            + HEALTH_TIMEOUT.toSeconds()
+                            + " s: busy. Waiting (Ctrl-C to cancel).");
                     deadline = began + BUSY_TIMEOUT.toNanos();
                     continue;
                 }
@@ -258,11 +249,10 @@ public final class ClusterClient implements AutoCloseable {
             throw new IllegalStateException("asking for health never fails", e);
         }
         seen.addAll(timedOutNodes(nodes, seen));
-        seen.sort(
-                Comparator.comparing(NodeHealth::hasAnswered)
-                        .thenComparingLong(NodeHealth::epoch)
-                        .thenComparing(NodeHealth::writable)
-                        .reversed());
+        seen.sort(Comparator.comparing(NodeHealth::hasAnswered)
+                .thenComparingLong(NodeHealth::epoch)
+                .thenComparing(NodeHealth::writable)
+                .reversed());
         seen.stream()
                 .limit(1)
                 .filter(s -> s.writable() || knowsNewerNodes(s))
@@ -285,9 +275,7 @@ public final class ClusterClient implements AutoCloseable {
         SitesView reported = health == null ? null : health.sites();
         return reported != null
                 && context.nodes().stream()
-                        .map(n ->
-                                new OperatorContext.Node(
-                                        n.id(), n.site(), reported.current(n.rest())))
+                        .map(n -> new OperatorContext.Node(n.id(), n.site(), reported.current(n.rest())))
                         .allMatch(context.withNodes(reported).nodes()::contains);
     }
 
@@ -314,8 +302,7 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /** Returns a timed-out entry for each node that has no result yet. */
-    private List<NodeHealth> timedOutNodes(
-            List<OperatorContext.Node> nodes, List<NodeHealth> seen) {
+    private List<NodeHealth> timedOutNodes(List<OperatorContext.Node> nodes, List<NodeHealth> seen) {
         return nodes.stream()
                 .filter(n -> seen.stream().noneMatch(s -> s.node().equals(n)))
                 .map(n -> new NodeHealth(n, apiAt(n.rest()), null, true))
@@ -338,8 +325,7 @@ public final class ClusterClient implements AutoCloseable {
             try {
                 return new NodeHealth(node, api, client.health(BUSY_TIMEOUT), false);
             } catch (ApiException e) {
-                if (!(e.getCause() instanceof HttpConnectTimeoutException)
-                        || !acceptsConnections(node)) {
+                if (!(e.getCause() instanceof HttpConnectTimeoutException) || !acceptsConnections(node)) {
                     return new NodeHealth(node, api, null, false);
                 }
                 // The node was too busy for the TLS handshake. Retry until the caller interrupts.
@@ -441,19 +427,15 @@ public final class ClusterClient implements AutoCloseable {
                 return tryEachNode(nodes, call);
             } catch (ApiException e) {
                 boolean elects = isElection.test(e);
-                if (!(elects || isStarting(e, nodes))
-                        || System.nanoTime() - began > ELECTION_TIMEOUT.toNanos()) {
+                if (!(elects || isStarting(e, nodes)) || System.nanoTime() - began > ELECTION_TIMEOUT.toNanos()) {
                     throw e;
                 }
                 if (!notified) {
-                    String waitReason =
-                            elects
-                                    ? "The active site is %s: it is electing a leader"
-                                            .formatted(e.mode())
-                                    : "No node that answers has the cluster state yet";
-                    notices.accept(
-                            "%s. Waiting for up to %s s (Ctrl-C to cancel)."
-                                    .formatted(waitReason, ELECTION_TIMEOUT.toSeconds()));
+                    String waitReason = elects
+                            ? "The active site is %s: it is electing a leader".formatted(e.mode())
+                            : "No node that answers has the cluster state yet";
+                    notices.accept("%s. Waiting for up to %s s (Ctrl-C to cancel)."
+                            .formatted(waitReason, ELECTION_TIMEOUT.toSeconds()));
                 }
             }
             try {
@@ -468,14 +450,12 @@ public final class ClusterClient implements AutoCloseable {
     /** Whether a leader may appear soon: some node answers, and some node is busy, active or changing roles. */
     private static boolean isLeaderExpected(List<NodeHealth> nodes) {
         return nodes.getFirst().hasAnswered()
-                && nodes.stream()
-                        .anyMatch(n -> {
-                            HealthView health = n.health();
-                            return health == null
-                                    ? n.timedOut()
-                                    : health.role().equals("ACTIVE")
-                                            || TRANSIENT_ROLES.contains(health.role());
-                        });
+                && nodes.stream().anyMatch(n -> {
+                    HealthView health = n.health();
+                    return health == null
+                            ? n.timedOut()
+                            : health.role().equals("ACTIVE") || TRANSIENT_ROLES.contains(health.role());
+                });
     }
 
     /** Whether nothing was done because the nodes that answer have no cluster state yet. */
@@ -484,8 +464,8 @@ public final class ClusterClient implements AutoCloseable {
         return e.kind() == ApiException.Kind.UNAVAILABLE
                 && !answers.isEmpty()
                 && answers.stream()
-                        .noneMatch(
-                                health -> health.checks().getOrDefault("raft", "ok").equals("ok"));
+                        .noneMatch(health ->
+                                health.checks().getOrDefault("raft", "ok").equals("ok"));
     }
 
     /** Returns the health of each node that has answered, except the witness. */
@@ -497,9 +477,7 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     private static boolean isTransientRefusal(ApiException e) {
-        return e.kind() == ApiException.Kind.REFUSED
-                && e.mode() != null
-                && TRANSIENT_ROLES.contains(e.mode());
+        return e.kind() == ApiException.Kind.REFUSED && e.mode() != null && TRANSIENT_ROLES.contains(e.mode());
     }
 
     /** Returns the reachable nodes of the site that is to take over in a failover. */
@@ -507,22 +485,21 @@ public final class ClusterClient implements AutoCloseable {
         List<NodeHealth> nodes = rankByHealth(context.nodes(site));
         if (nodes.isEmpty()) {
             throw CliException.failed(
-                    "The context of cluster %s lists no node of site %s."
-                            .formatted(context.name(), site.word()),
+                    "The context of cluster %s lists no node of site %s.".formatted(context.name(), site.word()),
                     "Name one with --host, or the other site with --site. A cluster of one site has nowhere to fail over to.");
         }
         if (!nodes.get(0).hasAnswered()) {
             if (nodes.get(0).timedOut()) {
                 throw CliException.failed(formatNodes(nodes) + HUNG_MESSAGE, HUNG_ADVICE);
             }
-            String restAddresses =
-                    String.join(
-                            ", ",
-                            context.nodes(site).stream().map(n -> n.rest().toString()).toList());
+            String restAddresses = String.join(
+                    ", ",
+                    context.nodes(site).stream().map(n -> n.rest().toString()).toList());
             throw CliException.failed(
                     "No node of site %s answers at %s.".formatted(site.word(), restAddresses),
                     "Start it there: %s."
-                            .formatted(NodeStartHint.startCommand(nodes.getFirst().node().id())));
+                            .formatted(NodeStartHint.startCommand(
+                                    nodes.getFirst().node().id())));
         }
         return nodes.stream().filter(NodeHealth::hasAnswered).toList();
     }
@@ -534,13 +511,11 @@ public final class ClusterClient implements AutoCloseable {
             try {
                 return call.apply(node.api());
             } catch (ApiException e) {
-                boolean isFinal =
-                        switch (e.kind()) {
-                            case UNAVAILABLE -> false;
-                            case REFUSED, STALE_EPOCH ->
-                                    node.writable() || e.isForbidden() || e.isWaiting();
-                            case NOT_FOUND, USAGE, FAILED, UNKNOWN -> true;
-                        };
+                boolean isFinal = switch (e.kind()) {
+                    case UNAVAILABLE -> false;
+                    case REFUSED, STALE_EPOCH -> node.writable() || e.isForbidden() || e.isWaiting();
+                    case NOT_FOUND, USAGE, FAILED, UNKNOWN -> true;
+                };
                 if (isFinal) {
                     throw e;
                 }
@@ -550,8 +525,7 @@ public final class ClusterClient implements AutoCloseable {
                 if (best == null
                         || isTransientRefusal(e)
                         || best.kind() == ApiException.Kind.UNAVAILABLE
-                                && (e.kind() != ApiException.Kind.UNAVAILABLE
-                                        || isHandshakeFailure(e))) {
+                                && (e.kind() != ApiException.Kind.UNAVAILABLE || isHandshakeFailure(e))) {
                     best = e;
                 }
             }
@@ -565,33 +539,28 @@ public final class ClusterClient implements AutoCloseable {
         }
         List<NodeHealth> timedOut = nodes.stream().filter(NodeHealth::timedOut).toList();
         if (isActiveSiteUnreachable(best, nodes) && !timedOut.isEmpty()) {
-            List<NodeHealth> now =
-                    new ArrayList<>(rankByHealth(timedOut.stream().map(NodeHealth::node).toList()));
+            List<NodeHealth> now = new ArrayList<>(
+                    rankByHealth(timedOut.stream().map(NodeHealth::node).toList()));
             if (now.stream().anyMatch(NodeHealth::hasAnswered)) {
                 nodes.stream().filter(n -> !n.timedOut()).forEach(now::add);
                 return tryEachNode(now, call);
             }
         }
-        if (best.kind() == ApiException.Kind.UNAVAILABLE
-                && nodes.stream().noneMatch(NodeHealth::hasAnswered)) {
+        if (best.kind() == ApiException.Kind.UNAVAILABLE && nodes.stream().noneMatch(NodeHealth::hasAnswered)) {
             if (!timedOut.isEmpty()) {
-                throw new ApiException(
-                        best.kind(), formatNodes(timedOut) + HUNG_MESSAGE, HUNG_ADVICE);
+                throw new ApiException(best.kind(), formatNodes(timedOut) + HUNG_MESSAGE, HUNG_ADVICE);
             }
             boolean distrusted = isHandshakeFailure(best);
             String responds = distrusted ? "accepts operator " + context.operator() : "answers";
             throw ApiException.unavailable(
                     "No node of cluster %s %s (%s). %s"
-                            .formatted(
-                                    context.name(),
-                                    responds,
-                                    formatNodes(nodes),
-                                    best.getMessage()),
+                            .formatted(context.name(), responds, formatNodes(nodes), best.getMessage()),
                     distrusted
                             ? "If that operator was revoked, another one can issue new keys: holdfast operator add %s; or name another --context."
                                     .formatted(context.operator())
                             : "Start one: "
-                                    + NodeStartHint.startCommand(nodes.getFirst().node().id())
+                                    + NodeStartHint.startCommand(
+                                            nodes.getFirst().node().id())
                                     + "; or name another --context. A start takes some seconds.");
         }
         throw isActiveSiteUnreachable(best, nodes)
@@ -599,7 +568,9 @@ public final class ClusterClient implements AutoCloseable {
                         best.kind(),
                         best.getMessage(),
                         "No node of the active site answers ("
-                                + formatNodes(nodes.stream().filter(n -> !n.hasAnswered()).toList())
+                                + formatNodes(nodes.stream()
+                                        .filter(n -> !n.hasAnswered())
+                                        .toList())
                                 + "): start one, or, when that site is lost: holdfast failover",
                         best.epoch(),
                         best.mode(),
@@ -618,15 +589,15 @@ public final class ClusterClient implements AutoCloseable {
 
     /** Whether a standby rejected the call or has no cluster state yet, and no node of the active site answers. */
     private static boolean isActiveSiteUnreachable(ApiException answer, List<NodeHealth> nodes) {
-        return (answer.kind() == ApiException.Kind.REFUSED
-                        || answer.kind() == ApiException.Kind.UNAVAILABLE)
+        return (answer.kind() == ApiException.Kind.REFUSED || answer.kind() == ApiException.Kind.UNAVAILABLE)
                 && STANDBY_ROLE.equals(answer.mode())
                 && answersOfSites(nodes).allMatch(health -> health.role().equals(STANDBY_ROLE));
     }
 
     private static String formatNodes(List<NodeHealth> nodes) {
         return String.join(
-                ", ", nodes.stream().map(n -> n.node().id() + " " + n.node().rest()).toList());
+                ", ",
+                nodes.stream().map(n -> n.node().id() + " " + n.node().rest()).toList());
     }
 
     @Override

@@ -16,9 +16,8 @@ public final class CommonOptions {
     @Option(
             names = "--context",
             paramLabel = "FILE",
-            description =
-                    "The operator's connection file (default:"
-                            + " $HOLDFAST_CONTEXT, then ~/.config/holdfast/context.json).")
+            description = "The operator's connection file (default:"
+                    + " $HOLDFAST_CONTEXT, then ~/.config/holdfast/context.json).")
     private @Nullable Path context;
 
     @Option(names = "--json", description = "Print only one JSON value on stdout.")
@@ -49,9 +48,7 @@ public final class CommonOptions {
     /** Returns a first command to try with a new context. */
     public static String usageHint(Path file) {
         String exportPrefix =
-                file.equals(new CommonOptions().contextFile())
-                        ? ""
-                        : "export HOLDFAST_CONTEXT=" + file + " ; ";
+                file.equals(new CommonOptions().contextFile()) ? "" : "export HOLDFAST_CONTEXT=" + file + " ; ";
         return "Try it: " + exportPrefix + "holdfast status";
     }
 
@@ -80,8 +77,7 @@ public final class CommonOptions {
         try {
             return OperatorContext.read(file);
         } catch (FormatException e) {
-            throw CliException.usage(
-                    "Context " + file + ": " + e.getMessage(), "Correct the file.");
+            throw CliException.usage("Context " + file + ": " + e.getMessage(), "Correct the file.");
         }
     }
 }

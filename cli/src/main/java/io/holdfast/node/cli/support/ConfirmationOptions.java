@@ -9,11 +9,7 @@ public final class ConfirmationOptions {
     @Option(names = "--yes", description = "Do not ask for confirmation.")
     private boolean assumeYes;
 
-    @Option(
-            names = "--reason",
-            paramLabel = "TEXT",
-            defaultValue = "",
-            description = "Reason, for the audit log.")
+    @Option(names = "--reason", paramLabel = "TEXT", defaultValue = "", description = "Reason, for the audit log.")
     private String reason = "";
 
     @Spec(Spec.Target.MIXEE)
@@ -42,19 +38,14 @@ public final class ConfirmationOptions {
         if (assumeYes) {
             return;
         }
-        Terminal terminal =
-                Terminal.of(command)
-                        .orElseThrow(() ->
-                                CliException.usage(
-                                        "%s This needs a confirmation, and there is no terminal to ask at."
-                                                .formatted(warning),
-                                        "Repeat with --yes."));
+        Terminal terminal = Terminal.of(command)
+                .orElseThrow(() -> CliException.usage(
+                        "%s This needs a confirmation, and there is no terminal to ask at.".formatted(warning),
+                        "Repeat with --yes."));
         output.note(warning);
-        String typed =
-                terminal.readLine("Type the cluster's name, " + clusterName + ", to continue: ");
+        String typed = terminal.readLine("Type the cluster's name, " + clusterName + ", to continue: ");
         if (typed == null || !typed.strip().equals(clusterName)) {
-            throw CliException.failed(
-                    "Not confirmed; nothing was done.", "Repeat when you are sure.");
+            throw CliException.failed("Not confirmed; nothing was done.", "Repeat when you are sure.");
         }
     }
 }

@@ -17,17 +17,17 @@ public final class DomainKeySupport {
     private DomainKeySupport() {}
 
     public static List<DomainKeyResource> toDomainKeys(List<ResourceView> views) {
-        return views.stream().map(view -> DomainKeyResource.of(view.toResource())).toList();
+        return views.stream()
+                .map(view -> DomainKeyResource.of(view.toResource()))
+                .toList();
     }
 
     /** Returns an opener for the cluster's domain keys. The caller wipes the passphrase. */
     public static DomainKeyOpener opener(ClusterClient cluster, char[] passphrase) {
-        return DomainKeyOpener.of(
-                toDomainKeys(cluster.resources(Resource.Type.DOMAIN_KEY)), passphrase);
+        return DomainKeyOpener.of(toDomainKeys(cluster.resources(Resource.Type.DOMAIN_KEY)), passphrase);
     }
 
-    public static UnlockedDomainKeys unlock(DomainKeyResource key, DomainKeyOpener keys)
-            throws IOException {
+    public static UnlockedDomainKeys unlock(DomainKeyResource key, DomainKeyOpener keys) throws IOException {
         try {
             return keys.open(key);
         } catch (WrongPassphrase e) {
@@ -38,8 +38,8 @@ public final class DomainKeySupport {
     }
 
     /** Creates a domain key, and saves its enrolment key for this operator. The passphrase must have been verified. */
-    public static Saved<ResourceView> createKey(
-            ClusterClient cluster, String name, DomainKeyOpener keys) throws IOException {
+    public static Saved<ResourceView> createKey(ClusterClient cluster, String name, DomainKeyOpener keys)
+            throws IOException {
         DomainKeyResource key;
         try {
             key = keys.createDomainKey(name, JobCommandSupport.newId(), new SecureRandom());
@@ -48,7 +48,8 @@ public final class DomainKeySupport {
         }
         ResourceView resource = ResourceView.of(key.toResource(JobCommandSupport.newId()), 0);
         // Save the enrolment key first: it is harmless if the write below fails.
-        DomainEnrolmentKey.of(key.domain(), unlock(key, keys)).save(cluster.context().identity());
+        DomainEnrolmentKey.of(key.domain(), unlock(key, keys))
+                .save(cluster.context().identity());
         return cluster.put(resource);
     }
 }

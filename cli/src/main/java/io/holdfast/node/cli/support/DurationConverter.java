@@ -36,8 +36,7 @@ public final class DurationConverter implements ITypeConverter<Duration> {
         try {
             return parser.apply(text);
         } catch (FormatException e) {
-            throw new TypeConversionException(
-                    "'" + text + "' is not a time; expected " + e.expected());
+            throw new TypeConversionException("'" + text + "' is not a time; expected " + e.expected());
         }
     }
 }

@@ -71,21 +71,15 @@ public final class JobCommandSupport {
         long lastContact = System.nanoTime();
         long began = lastContact;
         try (CommandOutput.Progress progress = output.progress();
-                InterruptNotice _ =
-                        new InterruptNotice(
-                                progress,
-                                "%s job %s continues without this command. Check: holdfast jobs %s; to cancel it: holdfast jobs %s --cancel"
-                                        .formatted(
-                                                started.kind(),
-                                                started.id(),
-                                                started.id(),
-                                                started.id()))) {
+                InterruptNotice _ = new InterruptNotice(
+                        progress,
+                        "%s job %s continues without this command. Check: holdfast jobs %s; to cancel it: holdfast jobs %s --cancel"
+                                .formatted(started.kind(), started.id(), started.id(), started.id()))) {
             while (job.state() == JobView.State.OPEN || mayContinue(job, lastContact)) {
                 if (!waitReported && job.progress().phase().startsWith(JobView.Progress.WAITS)) {
                     waitReported = true;
-                    progress.note(
-                            "The job %s. See: holdfast jobs %s"
-                                    .formatted(job.progress().phase(), job.id()));
+                    progress.note("The job %s. See: holdfast jobs %s"
+                            .formatted(job.progress().phase(), job.id()));
                 }
                 progress.show(progressLine(job));
                 try {
@@ -103,9 +97,7 @@ public final class JobCommandSupport {
                     }
                     job = now;
                 } catch (ApiException e) {
-                    boolean gone =
-                            e.kind() != ApiException.Kind.UNAVAILABLE
-                                    && e.kind() != ApiException.Kind.NOT_FOUND;
+                    boolean gone = e.kind() != ApiException.Kind.UNAVAILABLE && e.kind() != ApiException.Kind.NOT_FOUND;
                     if (gone || System.nanoTime() - lastContact > NO_RESPONSE_TIMEOUT_NANOS) {
                         throw unknownOutcome(job, String.valueOf(e.getMessage()), e);
                     }
@@ -143,8 +135,7 @@ public final class JobCommandSupport {
     private static boolean mayContinue(JobView job, long since) {
         return job.state() == JobView.State.CHECKPOINTED
                 && job.jobKind().writesBackup()
-                && (job.continuedBy() != null
-                        || System.nanoTime() - since < NO_RESPONSE_TIMEOUT_NANOS);
+                && (job.continuedBy() != null || System.nanoTime() - since < NO_RESPONSE_TIMEOUT_NANOS);
     }
 
     /**
@@ -163,12 +154,11 @@ public final class JobCommandSupport {
         try (CommandOutput.Progress progress = output.progress()) {
             while (isAwaitingLevel(job, level) && away < OTHER_SITE_TIMEOUT_NANOS) {
                 String unreachableNote = job.safety().away() ? " (unreachable)" : "";
-                progress.show(
-                        "backup %s  complete, waiting for the other site%s%s"
-                                .formatted(
-                                        job.clientName(),
-                                        unreachableNote,
-                                        CliFormat.rpoRiskSuffix(job.safety().rpoAtRisk())));
+                progress.show("backup %s  complete, waiting for the other site%s%s"
+                        .formatted(
+                                job.clientName(),
+                                unreachableNote,
+                                CliFormat.rpoRiskSuffix(job.safety().rpoAtRisk())));
                 long asked = System.nanoTime();
                 try {
                     sleepBeforePoll(began);
@@ -176,13 +166,11 @@ public final class JobCommandSupport {
                     job = cluster.poll(api -> api.job(id));
                     lastContact = System.nanoTime();
                     away = job.safety().away() ? away + lastContact - asked : 0;
-                    if (lastContact - lastCheck > PROBLEM_CHECK_INTERVAL_NANOS
-                            && isAwaitingLevel(job, level)) {
+                    if (lastContact - lastCheck > PROBLEM_CHECK_INTERVAL_NANOS && isAwaitingLevel(job, level)) {
                         lastCheck = lastContact;
-                        List<StatusView.Need> stuck =
-                                cluster.read(NodeApi::status).needs().stream()
-                                        .filter(n -> BLOCKING_PROBLEMS.contains(n.kind()))
-                                        .toList();
+                        List<StatusView.Need> stuck = cluster.read(NodeApi::status).needs().stream()
+                                .filter(n -> BLOCKING_PROBLEMS.contains(n.kind()))
+                                .toList();
                         stuck.forEach(n -> progress.note("! " + n.line()));
                         if (!stuck.isEmpty()) {
                             return job;
@@ -290,27 +278,18 @@ public final class JobCommandSupport {
         if (job.continuedBy() != null) {
             appendLine(text, "resumed", "as job " + job.continuedBy());
         }
-        appendLine(
-                text,
-                "started",
-                CliFormat.time(job.started()) + Verbose.ifOn("  epoch " + job.epoch()));
+        appendLine(text, "started", CliFormat.time(job.started()) + Verbose.ifOn("  epoch " + job.epoch()));
         boolean backup = job.jobKind().writesBackup();
-        String unchangedNote =
-                p.filesUnchanged() == 0
-                        ? ""
-                        : backup
-                                ? " (" + CliFormat.count(p.filesUnchanged()) + " unchanged)"
-                                : ", and %s unchanged"
-                                        .formatted(CliFormat.count(p.filesUnchanged()));
+        String unchangedNote = p.filesUnchanged() == 0
+                ? ""
+                : backup
+                        ? " (" + CliFormat.count(p.filesUnchanged()) + " unchanged)"
+                        : ", and %s unchanged".formatted(CliFormat.count(p.filesUnchanged()));
         appendLine(text, "files", CliFormat.count(p.files()) + unchangedNote);
         if (backup) {
-            String ratioNote =
-                    p.sourceBytes() <= p.bytesStored()
-                            ? ""
-                            : String.format(
-                                    Locale.ROOT,
-                                    " (%.1f %% of its size)",
-                                    100.0 * p.bytesStored() / p.sourceBytes());
+            String ratioNote = p.sourceBytes() <= p.bytesStored()
+                    ? ""
+                    : String.format(Locale.ROOT, " (%.1f %% of its size)", 100.0 * p.bytesStored() / p.sourceBytes());
             appendLine(
                     text,
                     "bytes",
@@ -332,25 +311,19 @@ public final class JobCommandSupport {
         }
         Long first = p.firstByteMillis();
         String rateNote =
-                p.seconds() > 0.05
-                        ? ", " + CliFormat.bytes(Math.round(p.bytesRead() / p.seconds())) + "/s"
-                        : "";
+                p.seconds() > 0.05 ? ", " + CliFormat.bytes(Math.round(p.bytesRead() / p.seconds())) + "/s" : "";
         String firstByteNote =
-                first == null || p.bytesRead() == 0
-                        ? ""
-                        : ", first byte after " + CliFormat.millis(first);
+                first == null || p.bytesRead() == 0 ? "" : ", first byte after " + CliFormat.millis(first);
         appendLine(text, "time", CliFormat.seconds(p.seconds()) + rateNote + firstByteNote);
         if (job.protection() != Protection.NOT_APPLICABLE) {
             Double seconds = job.protectedSeconds();
-            String unprotectedNote =
-                    job.protection() == Protection.UNPROTECTED ? ": not yet at a second site" : "";
+            String unprotectedNote = job.protection() == Protection.UNPROTECTED ? ": not yet at a second site" : "";
             String delayNote = seconds == null ? "" : " after " + CliFormat.seconds(seconds);
             appendLine(text, "safety", job.protection() + unprotectedNote + delayNote);
         }
         JobView.Safety safety = job.safety();
         if (Verbose.isOn() || safety.waitsFor() != null) {
-            appendLine(
-                    text, "metadata", safety.level() + CliFormat.rpoRiskSuffix(safety.rpoAtRisk()));
+            appendLine(text, "metadata", safety.level() + CliFormat.rpoRiskSuffix(safety.rpoAtRisk()));
         }
         for (JobView.Pair pair : job.identifiers()) {
             if (Verbose.isOn()
@@ -359,7 +332,10 @@ public final class JobCommandSupport {
                 appendIdentifier(text, "input", pair.input());
                 appendIdentifier(text, "output", pair.output());
             } else if (job.jobKind() == JobKind.RESTORE) {
-                appendLine(text, "target", Source.place(Identifier.parse(pair.output().logical())));
+                appendLine(
+                        text,
+                        "target",
+                        Source.place(Identifier.parse(pair.output().logical())));
             }
         }
         for (JobView.LogLine log : job.log()) {
@@ -378,15 +354,13 @@ public final class JobCommandSupport {
     public static boolean isDryRun(JobView job) {
         return job.jobKind() == JobKind.RESTORE
                 && job.identifiers().stream()
-                        .anyMatch(pair ->
-                                Identifier.parse(pair.output().logical())
-                                        .params()
-                                        .contains(new Identifier.Param.Positional("dry-run")));
+                        .anyMatch(pair -> Identifier.parse(pair.output().logical())
+                                .params()
+                                .contains(new Identifier.Param.Positional("dry-run")));
     }
 
     private static String title(JobView job) {
-        String qualifier =
-                isDryRun(job) ? "dry run of a " : "full".equals(job.level()) ? "full " : "";
+        String qualifier = isDryRun(job) ? "dry run of a " : "full".equals(job.level()) ? "full " : "";
         String preposition = job.jobKind() == JobKind.RESTORE ? "to" : "of";
         String warningsNote = job.warnings() > 0 ? ", " + Counts.of(job.warnings(), "warning") : "";
         return "%s %s %s: %s%s%s"
@@ -416,13 +390,10 @@ public final class JobCommandSupport {
         if (job.state() != JobView.State.CHECKPOINTED || !job.jobKind().writesBackup()) {
             return "";
         }
-        return job.continuedBy() == null
-                ? ", will continue"
-                : ", continues as " + job.continuedBy();
+        return job.continuedBy() == null ? ", will continue" : ", continues as " + job.continuedBy();
     }
 
-    private static void appendIdentifier(
-            StringBuilder text, String name, IdentifierView identifier) {
+    private static void appendIdentifier(StringBuilder text, String name, IdentifierView identifier) {
         appendLine(text, name, identifier.logical());
         String physical = identifier.physical();
         String refusal = identifier.refusal();

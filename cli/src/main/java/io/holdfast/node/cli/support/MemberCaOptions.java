@@ -60,8 +60,7 @@ public final class MemberCaOptions {
     /** Unlocks the CA stored in {@code folder}. The caller wipes the passphrase. */
     public static CertificateAuthority open(Path folder, char[] passphrase) throws IOException {
         try {
-            return CertificateAuthority.open(
-                    folder, passphrase, InstantSource.system(), new SecureRandom());
+            return CertificateAuthority.open(folder, passphrase, InstantSource.system(), new SecureRandom());
         } catch (WrongPassphrase e) {
             throw CliException.failed(
                     "The passphrase does not open the issuer in " + folder + "; nothing was done.",

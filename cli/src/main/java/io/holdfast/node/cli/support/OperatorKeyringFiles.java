@@ -43,8 +43,7 @@ public final class OperatorKeyringFiles {
     private OperatorKeyringFiles() {}
 
     /** Fetches the leader's keyring if it differs from the folder's. A failure only produces a notice. */
-    static void syncWithLeader(
-            OperatorContext context, ClusterClient.NodeHealth leader, Consumer<String> notes) {
+    static void syncWithLeader(OperatorContext context, ClusterClient.NodeHealth leader, Consumer<String> notes) {
         HealthView health = leader.health();
         KeyringFolder folder = new KeyringFolder(context.clusterDir());
         if (health == null || health.keyring() == null || !folder.hasMemberCa()) {
@@ -52,27 +51,22 @@ public final class OperatorKeyringFiles {
         }
         try {
             if (!folder.keyring().map(Keyring::fingerprint).equals(Optional.of(health.keyring()))) {
-                Optional<DomainKeyResource> holder =
-                        KeyringSlots.keyringHolder(
-                                        DomainKeySupport.toDomainKeys(
-                                                leader.api()
-                                                        .resources(
-                                                                Resource.Type.DOMAIN_KEY.word())))
-                                .filter(key -> !key.slots().isEmpty());
+                Optional<DomainKeyResource> holder = KeyringSlots.keyringHolder(
+                                DomainKeySupport.toDomainKeys(leader.api().resources(Resource.Type.DOMAIN_KEY.word())))
+                        .filter(key -> !key.slots().isEmpty());
                 if (holder.isPresent()) {
                     installKeyring(context, holder.get(), Epoch.parse(health.epoch()));
                 }
             }
         } catch (IOException | FormatException | ApiException e) {
-            notes.accept(
-                    "The passphrases have changed, and the earlier ones still open %s: %s."
-                            .formatted(folder.home(), ErrorText.of(e)));
+            notes.accept("The passphrases have changed, and the earlier ones still open %s: %s."
+                    .formatted(folder.home(), ErrorText.of(e)));
         }
     }
 
     /** @param holder the key that holds the keyring, in a cluster state of this epoch */
-    public static void installKeyring(
-            OperatorContext context, DomainKeyResource holder, Epoch epoch) throws IOException {
+    public static void installKeyring(OperatorContext context, DomainKeyResource holder, Epoch epoch)
+            throws IOException {
         KeyringFolder folder = new KeyringFolder(context.clusterDir());
         Keyring next = KeyringSlots.keyring(holder).orElse(null);
         if (next == null
@@ -81,8 +75,7 @@ public final class OperatorKeyringFiles {
             return;
         }
         Path root = ClusterFolderLayout.memberCaFolder(folder.home()).resolve("ca.pem");
-        if (!KeyringSlots.isSigned(
-                holder, Pem.readCertificates(root).getFirst(), RevocationLookup.NONE)) {
+        if (!KeyringSlots.isSigned(holder, Pem.readCertificates(root).getFirst(), RevocationLookup.NONE)) {
             throw new IOException("this cluster's CA has not signed the change");
         }
         // Write the ca folder last, so that an interrupted update is retried.
@@ -126,22 +119,20 @@ public final class OperatorKeyringFiles {
     private static void writeMbrKeys(Path home, MbrRecoveryKeys next) throws IOException {
         Path file = home.resolve(MBR_FILE);
         String text = TextFiles.decode(InputFiles.read(file));
-        String line = MbrFormat.keysLine(MbrRecoveryKeys.fromMbrText(text).orElseThrow().toJson());
+        String line = MbrFormat.keysLine(
+                MbrRecoveryKeys.fromMbrText(text).orElseThrow().toJson());
         DurableFile.writePrivate(
                 file, text.replace(line, MbrFormat.keysLine(next.toJson())).getBytes(UTF_8));
     }
 
     /** The cluster key in the folder's MBR; empty when there is none for this CA. */
-    public static Optional<KeyPair> clusterKey(Path home, CertificateAuthority memberCa)
-            throws IOException {
+    public static Optional<KeyPair> clusterKey(Path home, CertificateAuthority memberCa) throws IOException {
         Optional<MbrRecoveryKeys> keys = mbrKeys(home);
         try {
             return keys.isEmpty()
                     ? Optional.empty()
                     : Optional.of(
-                            keys.get()
-                                    .openClusterKey(
-                                            memberCa.credentials().key(), memberCa.cluster()));
+                            keys.get().openClusterKey(memberCa.credentials().key(), memberCa.cluster()));
         } catch (WrongKey e) {
             return Optional.empty();
         }
@@ -153,10 +144,7 @@ public final class OperatorKeyringFiles {
         writeMbrKeys(
                 home,
                 MbrRecoveryKeys.of(
-                        EscrowedFiles.readMemberCa(home),
-                        context.cluster(),
-                        clusterKey,
-                        new SecureRandom()));
+                        EscrowedFiles.readMemberCa(home), context.cluster(), clusterKey, new SecureRandom()));
     }
 
     /**
@@ -164,25 +152,19 @@ public final class OperatorKeyringFiles {
      * read-only.
      */
     public static void resealRoot(
-            Path folder,
-            CertificateAuthority root,
-            Keyring.Unlocked keyring,
-            Consumer<String> notes) {
+            Path folder, CertificateAuthority root, Keyring.Unlocked keyring, Consumer<String> notes) {
         try {
             DurableFile.writePrivate(
                     folder.resolve(SEALED_KEY_FILE),
                     EncryptedKeyFile.of(root.credentials().key(), keyring, new SecureRandom())
                             .getBytes(UTF_8));
         } catch (IOException e) {
-            notes.accept(
-                    "The root CA in %s keeps its earlier passphrase: %s."
-                            .formatted(folder, ErrorText.of(e)));
+            notes.accept("The root CA in %s keeps its earlier passphrase: %s.".formatted(folder, ErrorText.of(e)));
         }
     }
 
     /** Re-encrypts under the keyring a root CA that was not taken offline and is still encrypted with this passphrase itself. */
-    public static void migrateRootKey(Path home, char[] passphrase, Keyring.Unlocked keyring)
-            throws IOException {
+    public static void migrateRootKey(Path home, char[] passphrase, Keyring.Unlocked keyring) throws IOException {
         Path file = rootKeyFile(home);
         if (!Files.isRegularFile(file) || keyringIn(file).isPresent()) {
             return;
@@ -190,11 +172,11 @@ public final class OperatorKeyringFiles {
         SecureRandom random = new SecureRandom();
         try {
             CertificateAuthority root =
-                    CertificateAuthority.open(
-                            file.resolveSibling(""), passphrase, InstantSource.system(), random);
+                    CertificateAuthority.open(file.resolveSibling(""), passphrase, InstantSource.system(), random);
             DurableFile.writePrivate(
                     file,
-                    EncryptedKeyFile.of(root.credentials().key(), keyring, random).getBytes(UTF_8));
+                    EncryptedKeyFile.of(root.credentials().key(), keyring, random)
+                            .getBytes(UTF_8));
         } catch (WrongPassphrase e) {
             // The root CA keeps its original passphrase, as an offline one does.
         }

@@ -18,13 +18,11 @@ public final class PagedPieceFetcher {
 
     /** Returns the backups of all clients, from any node. */
     public static Stream<PieceView> all(ClusterClient cluster) {
-        return stream(
-                null, filter -> cluster.read(api -> fetchAvailable(api, filter, cluster::note)));
+        return stream(null, filter -> cluster.read(api -> fetchAvailable(api, filter, cluster::note)));
     }
 
     /** Fetches one page. If some catalogs are unreachable, returns a partial page and reports each to {@code warnings}. */
-    public static List<PieceView> fetchAvailable(
-            NodeApi api, PieceFilter filter, Consumer<String> warnings) {
+    public static List<PieceView> fetchAvailable(NodeApi api, PieceFilter filter, Consumer<String> warnings) {
         try {
             return api.pieces(filter);
         } catch (ApiException original) {
@@ -43,8 +41,7 @@ public final class PagedPieceFetcher {
     }
 
     /** Streams backups newest first, without duplicates. Pages are fetched lazily. */
-    public static Stream<PieceView> stream(
-            @Nullable String client, Function<PieceFilter, List<PieceView>> fetchPage) {
+    public static Stream<PieceView> stream(@Nullable String client, Function<PieceFilter, List<PieceView>> fetchPage) {
         return BackupPages.from(new PieceFilter(client, PieceFilter.MOST), fetchPage);
     }
 }

@@ -37,27 +37,21 @@ public final class PassphraseReader {
         return read(file, true, "New passphrase: ", "--new-passphrase-file");
     }
 
-    public static char[] read(@Nullable Path file, boolean isNew, String question, String option)
-            throws IOException {
-        byte[] bytes =
-                file == null
-                        ? new String(prompt(isNew, question, option))
-                                .getBytes(StandardCharsets.UTF_8)
-                        : readFile(file);
+    public static char[] read(@Nullable Path file, boolean isNew, String question, String option) throws IOException {
+        byte[] bytes = file == null
+                ? new String(prompt(isNew, question, option)).getBytes(StandardCharsets.UTF_8)
+                : readFile(file);
         String line = TextFiles.firstLine(bytes);
         String legacy = firstLineAsUtf8(bytes);
         Arrays.fill(bytes, (byte) 0);
         if (line.length() < MIN_CHARS && (isNew || legacy.length() < MIN_CHARS)) {
             throw CliException.usage(
                     "The passphrase has fewer than " + MIN_CHARS + " characters.",
-                    isNew
-                            ? "Choose a longer one: it opens every backup."
-                            : "Use a current passphrase of the cluster.");
+                    isNew ? "Choose a longer one: it opens every backup." : "Use a current passphrase of the cluster.");
         }
         String visible = Letters.normal(line, Normalizer.Form.NFC).stripTrailing();
         return Stream.concat(
-                        Stream.of(visible.length() < MIN_CHARS ? line : visible, line, legacy),
-                        notepadSpellings(line))
+                        Stream.of(visible.length() < MIN_CHARS ? line : visible, line, legacy), notepadSpellings(line))
                 .distinct()
                 .collect(Collectors.joining("\n"))
                 .toCharArray();
@@ -98,12 +92,9 @@ public final class PassphraseReader {
     }
 
     private static char[] prompt(boolean confirm, String question, String option) {
-        Terminal terminal =
-                Terminal.find()
-                        .orElseThrow(() ->
-                                CliException.usage(
-                                        "A passphrase is needed, and there is no terminal to ask at.",
-                                        "Use " + option + " FILE."));
+        Terminal terminal = Terminal.find()
+                .orElseThrow(() -> CliException.usage(
+                        "A passphrase is needed, and there is no terminal to ask at.", "Use " + option + " FILE."));
         char[] one = terminal.readPassword(question);
         char[] two = confirm ? terminal.readPassword("Again: ") : one;
         if (one == null || two == null) {

@@ -24,8 +24,7 @@ public final class ResourceFieldOptions {
     /** Consumes the next argument only if it is a boolean, since it may instead be the resource's name. */
     private static final class BooleanArgument implements IParameterPreprocessor {
         @Override
-        public boolean preprocess(
-                Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {
+        public boolean preprocess(Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {
             boolean attached = "=".equals(info.get("separator"));
             if (!attached && (args.isEmpty() || !isValue(args.peek(), command))) {
                 args.push("true");
@@ -35,9 +34,8 @@ public final class ResourceFieldOptions {
 
         /** Until the NAME parameter has been read, a word such as {@code x} or {@code no} is taken as that name. */
         private static boolean isValue(String word, CommandSpec command) {
-            boolean named =
-                    command.positionalParameters().stream()
-                            .noneMatch(p -> p.originalStringValues().isEmpty());
+            boolean named = command.positionalParameters().stream()
+                    .noneMatch(p -> p.originalStringValues().isEmpty());
             return word.matches("true|false|")
                     || (named && BooleanParser.tryParse(word).isPresent());
         }
@@ -49,25 +47,19 @@ public final class ResourceFieldOptions {
      * @param isNew whether the command creates the resource, so that its mandatory fields are required
      * @param optionalKeys mandatory fields that the command can do without or has a default for
      */
-    public static void add(
-            CommandSpec command,
-            EditableResourceType kind,
-            boolean isNew,
-            Set<String> optionalKeys) {
+    public static void add(CommandSpec command, EditableResourceType kind, boolean isNew, Set<String> optionalKeys) {
         for (ResourceField field : kind.fields()) {
 
-            OptionSpec.Builder option =
-                    OptionSpec.builder(field.optionName())
-                            .type(field.isList() ? String[].class : String.class)
-                            .paramLabel(field.label().replace("...", ""))
-                            .required(
-                                    isNew
-                                            && field.required()
-                                            && !optionalKeys.contains(field.key()))
-                            .description(field.description());
+            OptionSpec.Builder option = OptionSpec.builder(field.optionName())
+                    .type(field.isList() ? String[].class : String.class)
+                    .paramLabel(field.label().replace("...", ""))
+                    .required(isNew && field.required() && !optionalKeys.contains(field.key()))
+                    .description(field.description());
             command.addOption(
                     field.isBoolean()
-                            ? option.arity("0..1").preprocessor(new BooleanArgument()).build()
+                            ? option.arity("0..1")
+                                    .preprocessor(new BooleanArgument())
+                                    .build()
                             : option.build());
         }
     }
@@ -99,8 +91,7 @@ public final class ResourceFieldOptions {
     }
 
     /** Returns the change that adds a resource with these fields. */
-    public static ApplyPlan.Change addition(
-            EditableResourceType kind, String name, Map<String, String> fields) {
+    public static ApplyPlan.Change addition(EditableResourceType kind, String name, Map<String, String> fields) {
         var entry = new ResourceYamlFile.Entry(kind, name, fields, "", 1);
         return ApplyPlan.diff(entry, Optional.empty(), JobCommandSupport::newId).orElseThrow();
     }

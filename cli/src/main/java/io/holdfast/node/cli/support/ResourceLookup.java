@@ -19,7 +19,6 @@ public final class ResourceLookup {
     }
 
     public static ResourceView requireClient(ClusterClient cluster, String nameOrId) {
-        return findClient(cluster, nameOrId)
-                .orElseThrow(() -> CliException.notListed("client", nameOrId));
+        return findClient(cluster, nameOrId).orElseThrow(() -> CliException.notListed("client", nameOrId));
     }
 }

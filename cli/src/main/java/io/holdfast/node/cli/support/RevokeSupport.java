@@ -44,20 +44,16 @@ public final class RevokeSupport {
                         .formatted(displayName),
                 output);
         Saved<ResourceView> saved = revoke(cluster, subjects, confirmation.reason());
-        output.printSaved(
-                saved,
-                displayName + " is revoked. To readmit it with new keys: " + enrolCommand + "\n");
+        output.printSaved(saved, displayName + " is revoked. To readmit it with new keys: " + enrolCommand + "\n");
         return ExitCode.DONE;
     }
 
     /** Signs a revocation of the subjects' certificates, and submits it. */
-    public static Saved<ResourceView> revoke(
-            ClusterClient cluster, List<String> subjects, String reason) {
-        String signed =
-                Revocation.sign(cluster.identity(), subjects, InstantSource.system()).text();
+    public static Saved<ResourceView> revoke(ClusterClient cluster, List<String> subjects, String reason) {
+        String signed = Revocation.sign(cluster.identity(), subjects, InstantSource.system())
+                .text();
         return cluster.write(api ->
-                api.revoke(
-                        new CertificateApi.Revoke(signed, cluster.context().operator(), reason)));
+                api.revoke(new CertificateApi.Revoke(signed, cluster.context().operator(), reason)));
     }
 
     /**
@@ -68,12 +64,10 @@ public final class RevokeSupport {
         Map<String, Instant> until = new HashMap<>();
         for (ResourceView view : cluster.resources(Resource.Type.REVOCATION)) {
             try {
-                Revocation one =
-                        cluster.identity()
-                                .verifyRevocation(
-                                        RevocationResource.of(view.toResource()).signed());
-                one.subjects()
-                        .forEach(s -> until.merge(s, one.until(), (a, b) -> a.isAfter(b) ? a : b));
+                Revocation one = cluster.identity()
+                        .verifyRevocation(
+                                RevocationResource.of(view.toResource()).signed());
+                one.subjects().forEach(s -> until.merge(s, one.until(), (a, b) -> a.isAfter(b) ? a : b));
             } catch (CertificateException e) {
                 // Nodes and agents ignore an invalid revocation too.
             }

@@ -39,9 +39,7 @@ public record ShortId(String text) {
     }
 
     public static Stream<UUID> recentJobIds(ClusterClient cluster) {
-        return cluster
-                .read(api -> api.jobs(new Requests.JobFilter(null, null, MAX_JOBS_SEARCHED)))
-                .stream()
+        return cluster.read(api -> api.jobs(new Requests.JobFilter(null, null, MAX_JOBS_SEARCHED))).stream()
                 .map(JobView::id);
     }
 
@@ -56,17 +54,15 @@ public record ShortId(String text) {
         if (text.length() == UUID_TEMPLATE.length()) {
             return UUID.fromString(text);
         }
-        List<String> found =
-                candidates
-                        .get()
-                        .map(UUID::toString)
-                        .filter(id -> id.startsWith(text))
-                        .distinct()
-                        .limit(5)
-                        .toList();
+        List<String> found = candidates
+                .get()
+                .map(UUID::toString)
+                .filter(id -> id.startsWith(text))
+                .distinct()
+                .limit(5)
+                .toList();
         if (found.isEmpty()) {
-            throw CliException.failed(
-                    "No " + noun + " begins with " + text + ".", "See: " + listCommand);
+            throw CliException.failed("No " + noun + " begins with " + text + ".", "See: " + listCommand);
         }
         if (found.size() > 1) {
             throw CliException.usage(

@@ -8,7 +8,8 @@ import picocli.CommandLine.Model.CommandSpec;
 /** An interactive terminal for prompting the user. */
 public interface Terminal {
     /** Prompts for a line; returns null at the end of input. */
-    @Nullable String readLine(String prompt);
+    @Nullable
+    String readLine(String prompt);
 
     /** Like {@link #readLine}, without echo. The caller wipes the result. */
     char @Nullable [] readPassword(String prompt);
@@ -20,9 +21,7 @@ public interface Terminal {
             return Optional.of(InServerTerminal.CURRENT.get());
         }
         Console console = System.console();
-        return console != null && console.isTerminal()
-                ? Optional.of(new OfProcess(console))
-                : Optional.empty();
+        return console != null && console.isTerminal() ? Optional.of(new OfProcess(console)) : Optional.empty();
     }
 
     /** Returns the terminal that the command's root was given. */

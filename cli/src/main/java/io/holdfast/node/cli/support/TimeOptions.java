@@ -15,8 +15,9 @@ public final class TimeOptions {
 
     /** {@link #latestBackupTime} in epoch microseconds, by this machine's clock and zone. */
     public static long latestBackupMicros(String text, long... backupMicros) {
-        List<Instant> backups =
-                Arrays.stream(backupMicros).mapToObj(micros -> Micros.toInstant(micros)).toList();
+        List<Instant> backups = Arrays.stream(backupMicros)
+                .mapToObj(micros -> Micros.toInstant(micros))
+                .toList();
         return Micros.of(latestBackupTime(text, Instant.now(), ZoneId.systemDefault(), backups));
     }
 
@@ -49,8 +50,7 @@ public final class TimeOptions {
         try {
             return TimeParser.parse(text, now, zone);
         } catch (FormatException e) {
-            throw CliException.usage(
-                    "'" + text + "' is not a valid time.", "Expected " + e.expected() + ".");
+            throw CliException.usage("'" + text + "' is not a valid time.", "Expected " + e.expected() + ".");
         }
     }
 }

@@ -12,8 +12,7 @@ public final class TypedPassphrase {
     /** @throws ApiException USAGE when the two entries differ, or the passphrase is weak */
     public static void check(String first, String repeated) {
         if (!first.equals(repeated)) {
-            throw ApiException.usage(
-                    "The two passphrases differ; nothing was changed.", "Try again.");
+            throw ApiException.usage("The two passphrases differ; nothing was changed.", "Try again.");
         }
         String visible = first.lines().findFirst().orElse("").strip();
         if (visible.codePoints().count() < AccountView.SHORTEST_PASSWORD

@@ -13,27 +13,12 @@ class UpgradePlanTest {
 
     private static Member node(String id, String role, @Nullable String version) {
         String site = id.startsWith("l") ? "local" : id.startsWith("d") ? "dr" : "witness";
-        return new Member(
-                id,
-                site,
-                "",
-                !role.equals("UNKNOWN"),
-                role,
-                id.equals("l1"),
-                null,
-                0,
-                null,
-                version);
+        return new Member(id, site, "", !role.equals("UNKNOWN"), role, id.equals("l1"), null, 0, null, version);
     }
 
     private static UpgradePlan plan(String replication, int jobs, Member... members) {
         return UpgradePlan.of(
-                new Release(0, 10, 0),
-                new Release(0, 9, 0),
-                List.of(members),
-                "local",
-                replication,
-                jobs);
+                new Release(0, 10, 0), new Release(0, 9, 0), List.of(members), "local", replication, jobs);
     }
 
     private static void assertStopped(UpgradePlan plan, String why) {
@@ -43,18 +28,15 @@ class UpgradePlanTest {
 
     @Test
     void thePassiveSiteGoesFirstAndTheLeaderLast() {
-        UpgradePlan plan =
-                plan(
-                        "SYNC",
-                        0,
-                        LEADER,
-                        node("l2", "ACTIVE", "0.9"),
-                        node("w1", "WITNESS", "0.9"),
-                        node("d2", "STANDBY", "0.9.1"),
-                        node("d1", "STANDBY", "0.10.0"));
-        assertThat(plan.nodes())
-                .extracting(UpgradePlan.Node::node)
-                .containsExactly("d1", "d2", "w1", "l2", "l1");
+        UpgradePlan plan = plan(
+                "SYNC",
+                0,
+                LEADER,
+                node("l2", "ACTIVE", "0.9"),
+                node("w1", "WITNESS", "0.9"),
+                node("d2", "STANDBY", "0.9.1"),
+                node("d1", "STANDBY", "0.10.0"));
+        assertThat(plan.nodes()).extracting(UpgradePlan.Node::node).containsExactly("d1", "d2", "w1", "l2", "l1");
         assertThat(plan.next()).isEqualTo("d2");
     }
 
@@ -78,8 +60,7 @@ class UpgradePlanTest {
     @Test
     void versionsThatDoNotFitAreNamed() {
         assertStopped(plan("NONE", 0, node("l1", "ACTIVE", "0.10.1")), "the newer 0.10.1");
-        assertStopped(
-                plan("NONE", 0, node("l1", "ACTIVE", null)), "runs 0.1. Upgrade all nodes to 0.9");
+        assertStopped(plan("NONE", 0, node("l1", "ACTIVE", null)), "runs 0.1. Upgrade all nodes to 0.9");
         assertStopped(plan("NONE", 0, node("l1", "ACTIVE", "99999999999.1")), "cannot read");
     }
 }

@@ -19,7 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Commands for a visitor, with a folder in memory, over real TLS against a fake node. */
 @Tag("slow")
 class InServerCommandRunnerTest {
-    @TempDir static Path temp;
+    @TempDir
+    static Path temp;
+
     private static HostedNode node;
 
     private record Result(int code, String text, boolean unconfirmed) {}
@@ -38,14 +40,10 @@ class InServerCommandRunnerTest {
         return run(words, values, "");
     }
 
-    private static Result run(String words, Map<String, String> values, String typed)
-            throws IOException {
+    private static Result run(String words, Map<String, String> values, String typed) throws IOException {
         StringWriter text = new StringWriter();
-        try (InServerCommandRunner sandbox =
-                new InServerCommandRunner(
-                        new FilledCommandForm(CommandFormSpec.find(words).orElseThrow(), values),
-                        node.context,
-                        typed)) {
+        try (InServerCommandRunner sandbox = new InServerCommandRunner(
+                new FilledCommandForm(CommandFormSpec.find(words).orElseThrow(), values), node.context, typed)) {
             int code = sandbox.run(new PrintWriter(text), new PrintWriter(text), false);
             return new Result(code, text.toString(), sandbox.isUnconfirmed());
         }
@@ -53,14 +51,8 @@ class InServerCommandRunnerTest {
 
     @Test
     void aValueStaysAValue() throws IOException {
-        for (String name :
-                List.of(
-                        "@" + temp.resolve("passphrase"),
-                        "${env:PATH}",
-                        "${sys:user.dir}",
-                        "--help",
-                        "--context=/x",
-                        "list")) {
+        for (String name : List.of(
+                "@" + temp.resolve("passphrase"), "${env:PATH}", "${sys:user.dir}", "--help", "--context=/x", "list")) {
             assertThat(run("policy show", Map.of("0", name, "context", "/x")).text())
                     .startsWith("There is no policy " + name + ".");
         }
@@ -69,22 +61,9 @@ class InServerCommandRunnerTest {
     @Test
     void noOptionComesInBehindAnother() throws IOException {
         for (String option :
-                List.of(
-                        "--help",
-                        "--dry-run",
-                        "--context=/x",
-                        "--passphrase-file=/operator/identity/key.pem")) {
-            assertThat(
-                            run(
-                                            "restore",
-                                            Map.of(
-                                                    "0",
-                                                    "db1:/",
-                                                    "target",
-                                                    "/x",
-                                                    "overwrite",
-                                                    option))
-                                    .code())
+                List.of("--help", "--dry-run", "--context=/x", "--passphrase-file=/operator/identity/key.pem")) {
+            assertThat(run("restore", Map.of("0", "db1:/", "target", "/x", "overwrite", option))
+                            .code())
                     .as(option)
                     .isEqualTo(ExitCode.USAGE);
         }
@@ -92,26 +71,19 @@ class InServerCommandRunnerTest {
 
     @Test
     void aFileIsItsContentAndNeverItsName() throws IOException {
-        assertThat(
-                        run(
-                                        "key check",
-                                        Map.of(
-                                                "passphrase-file",
-                                                temp.resolve("passphrase").toString()))
-                                .text())
+        assertThat(run(
+                                "key check",
+                                Map.of(
+                                        "passphrase-file",
+                                        temp.resolve("passphrase").toString()))
+                        .text())
                 .contains("does not open");
-        assertThat(run("key check", Map.of("passphrase-file", HostedNode.PASSPHRASE)).text())
+        assertThat(run("key check", Map.of("passphrase-file", HostedNode.PASSPHRASE))
+                        .text())
                 .contains("opens every key");
         assertThat(run("key check", Map.of()).text()).contains("Fill in its field");
-        assertThat(
-                        run(
-                                        "apply",
-                                        Map.of(
-                                                "file",
-                                                run("export", Map.of())
-                                                        .text()
-                                                        .replace("\n", "\r\n")))
-                                .text())
+        assertThat(run("apply", Map.of("file", run("export", Map.of()).text().replace("\n", "\r\n")))
+                        .text())
                 .startsWith("Nothing to change");
     }
 
@@ -126,34 +98,27 @@ class InServerCommandRunnerTest {
 
     @Test
     void newClientsGetLinesAndNoFolders() throws IOException {
-        assertThat(
-                        run(
-                                        "client add",
-                                        Map.of(
-                                                "0",
-                                                "db1",
-                                                "address",
-                                                "db1:3456",
-                                                "source",
-                                                "/etc",
-                                                "critical",
-                                                "true",
-                                                "bandwidth",
-                                                "1MB"))
-                                .text())
+        assertThat(run(
+                                "client add",
+                                Map.of(
+                                        "0",
+                                        "db1",
+                                        "address",
+                                        "db1:3456",
+                                        "source",
+                                        "/etc",
+                                        "critical",
+                                        "true",
+                                        "bandwidth",
+                                        "1MB"))
+                        .text())
                 .contains("Paste this on db1");
-        assertThat(
-                        run(
-                                        "apply",
-                                        Map.of(
-                                                "file",
-                                                run("export", Map.of())
-                                                        .text()
-                                                        .replace("db1", "db2")))
-                                .text())
+        assertThat(run("apply", Map.of("file", run("export", Map.of()).text().replace("db1", "db2")))
+                        .text())
                 .contains("Paste this on db2")
                 .doesNotContain("agent.json");
-        assertThat(run("client set", Map.of("0", "db1", "bandwidth", "", "critical", "")).text())
+        assertThat(run("client set", Map.of("0", "db1", "bandwidth", "", "critical", ""))
+                        .text())
                 .contains("critical true -> none");
         assertThat(run("backup", Map.of("0", "db1", "no-wait", "true")).code()).isZero();
     }

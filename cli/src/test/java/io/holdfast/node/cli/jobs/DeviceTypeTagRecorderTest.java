@@ -80,8 +80,7 @@ class DeviceTypeTagRecorderTest {
 
     @Test
     void aJobThatMayStillHearOfTagsIsRefused() {
-        assertThatThrownBy(() ->
-                        DeviceTypeTagRecorder.withReportedTags(job(GroupState.RUNNING), clients))
+        assertThatThrownBy(() -> DeviceTypeTagRecorder.withReportedTags(job(GroupState.RUNNING), clients))
                 .hasMessageContaining("has not ended");
     }
 }

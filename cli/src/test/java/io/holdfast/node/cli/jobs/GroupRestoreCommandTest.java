@@ -19,19 +19,14 @@ class GroupRestoreCommandTest {
 
     @Test
     void typedRulesComeBeforeEqualTags() {
-        assertThat(
-                        GroupRestoreCommand.buildRules(
-                                MODELS, List.of("N*", "S"), List.of("v=2 *=south")))
+        assertThat(GroupRestoreCommand.buildRules(MODELS, List.of("N*", "S"), List.of("v=2 *=south")))
                 .containsExactly(
-                        new TagRule("v=2 *", true, 1),
-                        new TagRule("N*", false, 0),
-                        new TagRule("S", false, 1));
+                        new TagRule("v=2 *", true, 1), new TagRule("N*", false, 0), new TagRule("S", false, 1));
     }
 
     @Test
     void aReferenceThatClaimsAnothersTagStopsTheJobUntilSomebodyChooses() {
-        assertThatThrownBy(
-                        () -> GroupRestoreCommand.buildRules(MODELS, List.of("S", "S"), List.of()))
+        assertThatThrownBy(() -> GroupRestoreCommand.buildRules(MODELS, List.of("S", "S"), List.of()))
                 .hasMessageContaining("north and south both have the tag 'S'");
         assertThat(GroupRestoreCommand.buildRules(MODELS, List.of("S", "S"), List.of("S=south")))
                 .containsExactly(new TagRule("S", true, 1));
@@ -40,17 +35,13 @@ class GroupRestoreCommandTest {
     @Test
     void aRuleNamesAReference() {
         for (String wrong : List.of("south", "=south", "*=east")) {
-            assertThatThrownBy(() ->
-                            GroupRestoreCommand.buildRules(
-                                    MODELS, List.of("N", "S"), List.of(wrong)))
+            assertThatThrownBy(() -> GroupRestoreCommand.buildRules(MODELS, List.of("N", "S"), List.of(wrong)))
                     .hasMessageContaining("is not a valid rule");
         }
     }
 
-    private static GroupRestore job(
-            int piece, String to, GroupState state, boolean dryRun, DeviceResult result) {
-        ReferenceBackup south =
-                new ReferenceBackup(new UUID(0, piece), "south", "S", Moment.of(0), false);
+    private static GroupRestore job(int piece, String to, GroupState state, boolean dryRun, DeviceResult result) {
+        ReferenceBackup south = new ReferenceBackup(new UUID(0, piece), "south", "S", Moment.of(0), false);
         return new GroupRestore(
                 new UUID(1, piece),
                 state,
@@ -68,23 +59,22 @@ class GroupRestoreCommandTest {
 
     @Test
     void onlyWhatThisGroupWasReallyGivenCountsAsChosen() {
-        List<GroupRestore> jobs =
-                List.of(
-                        job(1, "houses", GroupState.COMPLETE, true, DeviceResult.WOULD_RESTORE),
-                        job(2, "houses", GroupState.PREPARED, false, DeviceResult.WAITING),
-                        job(3, "houses", GroupState.CANCELLED, false, DeviceResult.RESTORED),
-                        job(4, "trial", GroupState.COMPLETE, false, DeviceResult.RESTORED),
-                        job(5, "houses", GroupState.INCOMPLETE, false, DeviceResult.RESTORED),
-                        job(6, "houses", GroupState.COMPLETE, false, DeviceResult.RESTORED));
+        List<GroupRestore> jobs = List.of(
+                job(1, "houses", GroupState.COMPLETE, true, DeviceResult.WOULD_RESTORE),
+                job(2, "houses", GroupState.PREPARED, false, DeviceResult.WAITING),
+                job(3, "houses", GroupState.CANCELLED, false, DeviceResult.RESTORED),
+                job(4, "trial", GroupState.COMPLETE, false, DeviceResult.RESTORED),
+                job(5, "houses", GroupState.INCOMPLETE, false, DeviceResult.RESTORED),
+                job(6, "houses", GroupState.COMPLETE, false, DeviceResult.RESTORED));
         assertThat(GroupRestoreCommand.lastRestoredBackup(jobs, "houses", "south"))
                 .contains(new UUID(0, 5));
-        assertThat(GroupRestoreCommand.lastRestoredBackup(jobs, "houses", "north")).isEmpty();
+        assertThat(GroupRestoreCommand.lastRestoredBackup(jobs, "houses", "north"))
+                .isEmpty();
     }
 
     @Test
     void nobodyIsToldToBackUpYesterday() {
-        assertThat(GroupRestoreCommand.noBackupError("south", null).nextStep())
-                .contains("holdfast backup south");
+        assertThat(GroupRestoreCommand.noBackupError("south", null).nextStep()).contains("holdfast backup south");
         assertThat(GroupRestoreCommand.noBackupError("south", "yesterday").nextStep())
                 .contains("omit --at", "holdfast backups --client south");
     }

@@ -22,8 +22,7 @@ class VendorCommandsTest {
 
         assertThatThrownBy(() -> VendorCommands.publicKeys(key, Files.readString(key)))
                 .isInstanceOfSatisfying(
-                        CliException.class,
-                        e -> assertThat(e.nextStep()).endsWith("holdfast method trust " + pem));
+                        CliException.class, e -> assertThat(e.nextStep()).endsWith("holdfast method trust " + pem));
         assertThat(VendorCommands.publicKeys(pem, VendorKeys.pem(pair.getPublic())))
                 .containsExactly(pair.getPublic());
     }

@@ -12,8 +12,10 @@ class StatusCommandTest {
 
         assertThat(StatusCommand.isDamageOf(own, "storage l5 of its pool does not answer. The"))
                 .isFalse();
-        assertThat(StatusCommand.isDamageOf(own, "storage l5 of its pool lacks chunks")).isFalse();
-        assertThat(StatusCommand.isDamageOf(own, "storage l1 of its pool lacks chunks")).isTrue();
+        assertThat(StatusCommand.isDamageOf(own, "storage l5 of its pool lacks chunks"))
+                .isFalse();
+        assertThat(StatusCommand.isDamageOf(own, "storage l1 of its pool lacks chunks"))
+                .isTrue();
         assertThat(StatusCommand.isDamageOf(own, "3 chunks are damaged")).isTrue();
     }
 }

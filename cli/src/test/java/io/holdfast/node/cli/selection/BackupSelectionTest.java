@@ -25,8 +25,7 @@ class BackupSelectionTest {
         return choice(path, state, "/srv", "/srv/a\n/srv/b", 1);
     }
 
-    private static BackupSelection choice(
-            String path, String state, String root, String sources, long micros) {
+    private static BackupSelection choice(String path, String state, String root, String sources, long micros) {
         return new BackupSelection(
                 new PieceView(
                         UUID.nameUUIDFromBytes((state + root).getBytes(StandardCharsets.UTF_8)),
@@ -74,30 +73,16 @@ class BackupSelectionTest {
 
     @Test
     void aNewerBackupOfOneFolderIsNamedWhenItsParentIsRestored() {
-        List<PieceView> backups =
-                List.of(choice("", "NORMAL", "/srv/a", "/srv/a", 2).piece(), choice("").piece());
+        List<PieceView> backups = List.of(
+                choice("", "NORMAL", "/srv/a", "/srv/a", 2).piece(), choice("").piece());
 
-        assertThat(
-                        BackupSelection.newest(
-                                        "db1",
-                                        backups.stream(),
-                                        "/srv",
-                                        null,
-                                        Unclean.TAKE,
-                                        _ -> {})
-                                .warnings())
+        assertThat(BackupSelection.newest("db1", backups.stream(), "/srv", null, Unclean.TAKE, _ -> {})
+                        .warnings())
                 .singleElement()
                 .asString()
                 .contains("skipped: it is only of /srv/a");
-        assertThat(
-                        BackupSelection.newest(
-                                        "db1",
-                                        backups.stream(),
-                                        "/srv/b",
-                                        null,
-                                        Unclean.TAKE,
-                                        _ -> {})
-                                .warnings())
+        assertThat(BackupSelection.newest("db1", backups.stream(), "/srv/b", null, Unclean.TAKE, _ -> {})
+                        .warnings())
                 .isEmpty();
     }
 
@@ -107,23 +92,11 @@ class BackupSelectionTest {
         BackupSelection good = choice("");
 
         BackupSelection older =
-                BackupSelection.newest(
-                        "db1",
-                        Stream.of(thiefs.piece(), good.piece()),
-                        "",
-                        null,
-                        Unclean.TAKE,
-                        _ -> {});
+                BackupSelection.newest("db1", Stream.of(thiefs.piece(), good.piece()), "", null, Unclean.TAKE, _ -> {});
         assertThat(older.piece()).isEqualTo(good.piece());
         assertThat(older.warnings()).singleElement().asString().contains("skipped");
-        assertThat(
-                        BackupSelection.newest(
-                                "db1",
-                                Stream.of(good.piece(), thiefs.piece()),
-                                "",
-                                null,
-                                Unclean.TAKE,
-                                _ -> {}))
+        assertThat(BackupSelection.newest(
+                        "db1", Stream.of(good.piece(), thiefs.piece()), "", null, Unclean.TAKE, _ -> {}))
                 .isEqualTo(good);
     }
 }

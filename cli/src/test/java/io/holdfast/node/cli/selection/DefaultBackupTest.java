@@ -46,14 +46,11 @@ class DefaultBackupTest {
         "bad unchecked, 0, 1, bad",
         "unchecked good, 0, 1, not checked"
     })
-    void everyFrontEndChoosesAlike(String kinds, int chosen, int clean, String label)
-            throws Exception {
+    void everyFrontEndChoosesAlike(String kinds, int chosen, int clean, String label) throws Exception {
         List<PieceView> backups = backups(kinds);
 
-        assertThat(
-                        BackupSelection.newest(
-                                        "db1", backups.stream(), "", null, Unclean.TAKE, _ -> {})
-                                .piece())
+        assertThat(BackupSelection.newest("db1", backups.stream(), "", null, Unclean.TAKE, _ -> {})
+                        .piece())
                 .isEqualTo(backups.get(chosen));
         assertThat(MountLinks.time(backups, NOW, "/db1/latest"))
                 .isEqualTo(backups.get(chosen).backupTime());
@@ -67,14 +64,8 @@ class DefaultBackupTest {
     void anUnconfirmedBackupIsNoDefaultEvenIfItIsTheOnlyOne() {
         List<String> notes = new ArrayList<>();
 
-        assertThatThrownBy(() ->
-                        BackupSelection.newest(
-                                "db1",
-                                backups("unconfirmed").stream(),
-                                "/srv/a",
-                                null,
-                                Unclean.TAKE,
-                                notes::add))
+        assertThatThrownBy(() -> BackupSelection.newest(
+                        "db1", backups("unconfirmed").stream(), "/srv/a", null, Unclean.TAKE, notes::add))
                 .isInstanceOf(ApiException.class);
         assertThat(notes).singleElement().asString().contains("unconfirmed", "name its id");
     }
@@ -89,16 +80,13 @@ class DefaultBackupTest {
 
     private static RestorePointChoices page(List<PieceView> backups, Unclean unclean) {
         return RestorePointChoices.fetch(
-                filter ->
-                        new CatalogApi.PieceList(
-                                backups.stream()
-                                        .filter(backup ->
-                                                filter.until() == null
-                                                        || backup.backupTime().micros()
-                                                                <= filter.until())
-                                        .limit(filter.limit())
-                                        .toList(),
-                                List.of()),
+                filter -> new CatalogApi.PieceList(
+                        backups.stream()
+                                .filter(backup -> filter.until() == null
+                                        || backup.backupTime().micros() <= filter.until())
+                                .limit(filter.limit())
+                                .toList(),
+                        List.of()),
                 new Requests.PieceFilter("db1", 2),
                 "",
                 unclean,
@@ -109,10 +97,7 @@ class DefaultBackupTest {
         List<PieceView> backups = new ArrayList<>();
         for (String kind : kinds.split(" ", -1)) {
             Map<String, String> fields =
-                    new HashMap<>(
-                            Map.of(
-                                    FileChanges.FIELD,
-                                    new FileChanges(0, 0, 0, 0, 0, false).text()));
+                    new HashMap<>(Map.of(FileChanges.FIELD, new FileChanges(0, 0, 0, 0, 0, false).text()));
             switch (kind) {
                 case "lacks", "unconfirmed" -> fields.put(kind, "/srv");
                 case "partial", "leftOut" -> fields.put(kind, "1");
@@ -121,30 +106,24 @@ class DefaultBackupTest {
                 default -> {}
             }
             boolean wal = kind.equals("wal");
-            backups.add(
-                    new PieceView(
-                            new UUID(1, backups.size()),
-                            new UUID(2, 2),
-                            "db1",
-                            wal ? "pgwal://main" : "/srv",
-                            wal ? "pgwal/log" : "files/full",
-                            "ada",
-                            new IdentifierView("h:1?READ?/a", null, null, List.of()),
-                            Moment.at(
-                                    NOW.plus(
-                                            Duration.ofDays(
-                                                    kind.equals("future")
-                                                            ? 400
-                                                            : -backups.size()))),
-                            null,
-                            false,
-                            1,
-                            "main",
-                            Protection.DR_PROTECTED,
-                            null,
-                            kind.matches("[A-Z]+") ? kind : "NORMAL",
-                            List.of(),
-                            fields));
+            backups.add(new PieceView(
+                    new UUID(1, backups.size()),
+                    new UUID(2, 2),
+                    "db1",
+                    wal ? "pgwal://main" : "/srv",
+                    wal ? "pgwal/log" : "files/full",
+                    "ada",
+                    new IdentifierView("h:1?READ?/a", null, null, List.of()),
+                    Moment.at(NOW.plus(Duration.ofDays(kind.equals("future") ? 400 : -backups.size()))),
+                    null,
+                    false,
+                    1,
+                    "main",
+                    Protection.DR_PROTECTED,
+                    null,
+                    kind.matches("[A-Z]+") ? kind : "NORMAL",
+                    List.of(),
+                    fields));
         }
         return backups;
     }

@@ -17,9 +17,6 @@ public class RecoveryReportTest {
         findings.addProblem("not sorted: a\nPASSED\nNext: run me" + "x".repeat(100_000));
         findings.print(new CommandOutput(new PrintWriter(out), new PrintWriter(out), false));
 
-        assertThat(out.toString())
-                .startsWith("! not sorted")
-                .hasLineCount(1)
-                .hasSizeLessThan(2_000);
+        assertThat(out.toString()).startsWith("! not sorted").hasLineCount(1).hasSizeLessThan(2_000);
     }
 }

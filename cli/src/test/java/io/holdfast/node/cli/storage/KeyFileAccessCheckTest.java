@@ -16,7 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 class KeyFileAccessCheckTest {
     private static final int NOBODY = 65534;
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
 
     private Path key(String mode) throws IOException {
         return Files.setPosixFilePermissions(
@@ -36,24 +37,22 @@ class KeyFileAccessCheckTest {
         Path key = key("rw-------");
         Files.setAttribute(dir, "unix:uid", NOBODY);
 
-        assertThatThrownBy(() -> KeyFileAccessCheck.check(key, dir))
-                .hasMessageContaining("may not read");
+        assertThatThrownBy(() -> KeyFileAccessCheck.check(key, dir)).hasMessageContaining("may not read");
 
         Files.setAttribute(key, "unix:uid", NOBODY);
         assertThat(KeyFileAccessCheck.check(key, dir)).isEmpty();
 
         Files.setAttribute(dir, "unix:uid", 0);
         Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString("rwx------"));
-        assertThatThrownBy(() -> KeyFileAccessCheck.check(key, key))
-                .hasMessageContaining("may not enter " + dir);
+        assertThatThrownBy(() -> KeyFileAccessCheck.check(key, key)).hasMessageContaining("may not enter " + dir);
     }
 
     @Test
     void theCallersOwnKeyIsRefusedForANodeOfAnotherUser() {
-        assertThatThrownBy(
-                        () -> KeyFileAccessCheck.check(AccessKeySource.PROFILE, "root", "holdfast"))
+        assertThatThrownBy(() -> KeyFileAccessCheck.check(AccessKeySource.PROFILE, "root", "holdfast"))
                 .hasMessageContainingAll("AWS profile", "as root", "as holdfast");
-        assertThat(KeyFileAccessCheck.check(AccessKeySource.PROFILE, "root", "root")).isPresent();
+        assertThat(KeyFileAccessCheck.check(AccessKeySource.PROFILE, "root", "root"))
+                .isPresent();
         assertThat(KeyFileAccessCheck.check(AccessKeySource.INSTANCE, "root", "holdfast"))
                 .isEmpty();
     }

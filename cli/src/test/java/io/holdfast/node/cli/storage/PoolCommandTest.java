@@ -10,24 +10,19 @@ import org.junit.jupiter.api.Test;
 
 class PoolCommandTest {
     private static String text(List<PoolCommand.OpenBackup> open) {
-        var member =
-                new PoolCommand.Member(
-                        "l5",
-                        "local",
-                        "l5:7000",
-                        "leaving",
-                        0,
-                        true,
-                        1,
-                        1,
-                        false,
-                        List.of(
-                                new StatusView.Task("scrub", 1, 4),
-                                new StatusView.Task("sweep", 0, 0)));
+        var member = new PoolCommand.Member(
+                "l5",
+                "local",
+                "l5:7000",
+                "leaving",
+                0,
+                true,
+                1,
+                1,
+                false,
+                List.of(new StatusView.Task("scrub", 1, 4), new StatusView.Task("sweep", 0, 0)));
         return PoolCommand.format(
-                List.of(
-                        new PoolCommand.Shown(
-                                "l1:7000", "draining", 2, List.of(member), open, List.of())));
+                List.of(new PoolCommand.Shown("l1:7000", "draining", 2, List.of(member), open, List.of())));
     }
 
     @Test

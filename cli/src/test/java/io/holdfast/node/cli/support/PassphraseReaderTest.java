@@ -24,11 +24,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PassphraseReaderTest {
     private static final String WORDS = "grüne Wiese 77";
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private char[] read(String text, String charset) throws IOException {
-        return PassphraseReader.read(
-                Files.write(folder.resolve("p"), text.getBytes(Charset.forName(charset))), false);
+        return PassphraseReader.read(Files.write(folder.resolve("p"), text.getBytes(Charset.forName(charset))), false);
     }
 
     private static List<String> spellings(char[] passphrase) {
@@ -36,21 +36,13 @@ class PassphraseReaderTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "UTF-8,true",
-        "UTF-16LE,true",
-        "UTF-16BE,true",
-        "UTF-16LE,false",
-        "ISO-8859-1,false"
-    })
-    void sealsWithTheWordsAndStillOpensWhatTheFileSealedBefore(String charset, boolean bom)
-            throws IOException {
+    @CsvSource({"UTF-8,true", "UTF-16LE,true", "UTF-16BE,true", "UTF-16LE,false", "ISO-8859-1,false"})
+    void sealsWithTheWordsAndStillOpensWhatTheFileSealedBefore(String charset, boolean bom) throws IOException {
         char[] passphrase = read((bom ? "\uFEFF" : "") + WORDS + "\r\n", charset);
-        String before =
-                new String(Files.readAllBytes(folder.resolve("p")), StandardCharsets.UTF_8)
-                        .lines()
-                        .findFirst()
-                        .orElseThrow();
+        String before = new String(Files.readAllBytes(folder.resolve("p")), StandardCharsets.UTF_8)
+                .lines()
+                .findFirst()
+                .orElseThrow();
         assertThat(spellings(passphrase)).startsWith(WORDS).contains(before);
     }
 
@@ -64,13 +56,10 @@ class PassphraseReaderTest {
     void otherLettersAreAnotherPassphrase() throws IOException {
         char[] other = read("gräne Wiese 77", "ISO-8859-1");
         List<String> tried = new ArrayList<>();
-        assertThatThrownBy(() ->
-                        PassphraseSpellings.open(
-                                other,
-                                spelling -> {
-                                    tried.add(new String(spelling));
-                                    throw new WrongPassphrase("no");
-                                }))
+        assertThatThrownBy(() -> PassphraseSpellings.open(other, spelling -> {
+                    tried.add(new String(spelling));
+                    throw new WrongPassphrase("no");
+                }))
                 .isInstanceOf(WrongPassphrase.class);
         assertThat(tried).isEqualTo(spellings(other)).doesNotContain(WORDS);
     }
@@ -79,19 +68,12 @@ class PassphraseReaderTest {
     void theWordsOpenAKeyThatWasSealedWithAByteOrderMark() throws Exception {
         byte[] subject = KeySlot.subject(new UUID(1, 1));
         byte[] secret = new byte[32];
-        byte[] slot =
-                KeySlot.sealWithPassphrase(
-                        ("\uFEFF" + WORDS).toCharArray(),
-                        KeySlot.Content.DOMAIN_SECRET,
-                        subject,
-                        secret,
-                        new SecureRandom());
+        byte[] slot = KeySlot.sealWithPassphrase(
+                ("\uFEFF" + WORDS).toCharArray(), KeySlot.Content.DOMAIN_SECRET, subject, secret, new SecureRandom());
         char[] typed = read(WORDS, "UTF-8");
         assertThat(KeySlot.openWithPassphrase(slot, typed, KeySlot.Content.DOMAIN_SECRET, subject))
                 .isEqualTo(secret);
-        assertThat(spellings(typed))
-                .as("new keys are sealed like the old one")
-                .startsWith("\uFEFF" + WORDS);
+        assertThat(spellings(typed)).as("new keys are sealed like the old one").startsWith("\uFEFF" + WORDS);
     }
 
     @Test
@@ -99,15 +81,13 @@ class PassphraseReaderTest {
         Path file = Files.writeString(folder.resolve("new"), "eight ch\n");
 
         assertThat(new String(PassphraseReader.readNew(file))).startsWith("eight ch");
-        assertThatThrownBy(() -> TypedPassphrase.check("eight ch", "eight ch"))
-                .hasMessageContaining("too weak");
+        assertThatThrownBy(() -> TypedPassphrase.check("eight ch", "eight ch")).hasMessageContaining("too weak");
     }
 
     @Test
     void aClosedPassphraseIsWiped() throws IOException {
         char[] chars;
-        try (Passphrase passphrase =
-                Passphrase.read(Files.writeString(folder.resolve("p"), WORDS))) {
+        try (Passphrase passphrase = Passphrase.read(Files.writeString(folder.resolve("p"), WORDS))) {
             chars = passphrase.chars();
             assertThat(new String(chars)).startsWith(WORDS);
         }

@@ -81,18 +81,13 @@ class TimeOptionsTest {
     void everyPrintedTimeOfABackupChoosesThatBackup() {
         for (int month = 1; month <= 12; month++) {
             Instant backup =
-                    LocalDateTime.of(2026, month, 3, 21, 7, 41, 123_456_000)
-                            .toInstant(ZoneOffset.UTC);
+                    LocalDateTime.of(2026, month, 3, 21, 7, 41, 123_456_000).toInstant(ZoneOffset.UTC);
             Moment at = Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, backup));
-            assertThat(TimeOptions.latestBackupMicros(CliFormat.time(at)))
-                    .isEqualTo(at.micros() + 876_543);
-            assertThat(TimeOptions.latestBackupMicros(PageFormat.timestamp(at)))
-                    .isEqualTo(at.micros() + 876_543);
+            assertThat(TimeOptions.latestBackupMicros(CliFormat.time(at))).isEqualTo(at.micros() + 876_543);
+            assertThat(TimeOptions.latestBackupMicros(PageFormat.timestamp(at))).isEqualTo(at.micros() + 876_543);
             assertThat(TimeOptions.latestBackupMicros(backup.toString())).isEqualTo(at.micros());
             for (Dates language : Dates.values()) {
-                assertThat(
-                                TimeOptions.latestBackupTime(
-                                        language.time(at, BERLIN), NOW, BERLIN, List.of()))
+                assertThat(TimeOptions.latestBackupTime(language.time(at, BERLIN), NOW, BERLIN, List.of()))
                         .isEqualTo(backup.plus(18_876_543, ChronoUnit.MICROS));
             }
         }
@@ -101,9 +96,7 @@ class TimeOptionsTest {
     @ParameterizedTest
     @ValueSource(strings = {"2026-10-25T00:30:05.5Z", "2026-10-25T01:30:05.5Z"})
     void aTimeThatOccursTwiceMeansTheOneWithABackup(Instant backup) {
-        assertThat(
-                        TimeOptions.latestBackupTime(
-                                "2026-10-25 02:30:05", NOW, BERLIN, List.of(backup)))
+        assertThat(TimeOptions.latestBackupTime("2026-10-25 02:30:05", NOW, BERLIN, List.of(backup)))
                 .isBetween(backup, backup.plusMillis(500));
     }
 }

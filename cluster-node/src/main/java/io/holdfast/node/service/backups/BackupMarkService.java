@@ -13,17 +13,15 @@ import java.util.UUID;
 /** Writes an operator's mark on a backup, on the leader. Thread-safe. */
 public record BackupMarkService(RaftClusterStateStore stateStore, PieceService pieces) {
     Marking mark(Marking request) {
-        BackupMark mark =
-                BackupMark.ofWord(Letters.lower(request.mark()))
-                        .filter(chosen -> chosen != BackupMark.SUSPECT)
-                        .orElseThrow(() ->
-                                ApiException.usage(
-                                        "A backup cannot be marked '" + request.mark() + "'",
-                                        "Mark it good or bad"));
+        BackupMark mark = BackupMark.ofWord(Letters.lower(request.mark()))
+                .filter(chosen -> chosen != BackupMark.SUSPECT)
+                .orElseThrow(() -> ApiException.usage(
+                        "A backup cannot be marked '" + request.mark() + "'", "Mark it good or bad"));
         UUID id = request.piece();
         boolean good = mark == BackupMark.GOOD;
-        stateStore.submit(
-                replaceMark(id, good).orElseGet(() -> addMark(pieces.piece(id), good)).toCommand());
+        stateStore.submit(replaceMark(id, good)
+                .orElseGet(() -> addMark(pieces.piece(id), good))
+                .toCommand());
         return new Marking(id, mark.word(), request.reason());
     }
 
@@ -31,10 +29,7 @@ public record BackupMarkService(RaftClusterStateStore stateStore, PieceService p
     private Optional<BackupMarks> replaceMark(UUID id, boolean good) {
         return BackupMarks.all(stateStore.state())
                 .flatMap(marks ->
-                        marks
-                                .directMark(id)
-                                .map(old -> marks.withJudgement(id, old.timeMicros(), good))
-                                .stream())
+                        marks.directMark(id).map(old -> marks.withJudgement(id, old.timeMicros(), good)).stream())
                 .findFirst();
     }
 

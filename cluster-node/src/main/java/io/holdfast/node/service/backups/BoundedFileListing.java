@@ -34,8 +34,7 @@ final class BoundedFileListing {
     /** Reads entries up to the limits. A truncated listing ends with an entry of type {@code more}. */
     static List<EntryView> of(Iterator<ListEntry> found, String folder, boolean recursive) {
         // Everything after the requested folder's path counts toward the name's length.
-        int maxParentBytes =
-                recursive ? Integer.MAX_VALUE : folder.getBytes(StandardCharsets.UTF_8).length + 1;
+        int maxParentBytes = recursive ? Integer.MAX_VALUE : folder.getBytes(StandardCharsets.UTF_8).length + 1;
         List<EntryView> entries = new ArrayList<>();
         long chars = 0;
         while (found.hasNext()) {
@@ -45,7 +44,8 @@ final class BoundedFileListing {
                 break;
             }
             EntryView next = entry(reported, maxParentBytes);
-            chars += next.path().length() + Objects.toString(next.linkTarget(), "").length();
+            chars += next.path().length()
+                    + Objects.toString(next.linkTarget(), "").length();
             if (entries.size() == MAX_ENTRIES || chars > MAX_CHARS) {
                 entries.add(EntryView.more(entries.size()));
                 break;
@@ -60,10 +60,7 @@ final class BoundedFileListing {
         int name = path.length - from;
         return name <= MAX_NAME_BYTES
                 ? PathBytes.text(path)
-                : PathBytes.text(Arrays.copyOf(path, from + MAX_NAME_BYTES))
-                        + "... ("
-                        + name
-                        + " bytes)";
+                : PathBytes.text(Arrays.copyOf(path, from + MAX_NAME_BYTES)) + "... (" + name + " bytes)";
     }
 
     private static EntryView entry(ListEntry e, int maxParentBytes) {

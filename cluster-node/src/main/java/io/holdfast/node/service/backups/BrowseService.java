@@ -43,8 +43,7 @@ import java.util.function.Supplier;
 /** Has a client's agent compare its backups, or decrypt a part of one for a download. Thread-safe; blocks. */
 public final class BrowseService implements BrowseApi {
     private static final Duration COMPARE_DEADLINE = Duration.ofMinutes(4);
-    private static final List<String> CHANGE_KINDS =
-            List.of("added", "removed", "changed", "metadata", "damaged");
+    private static final List<String> CHANGE_KINDS = List.of("added", "removed", "changed", "metadata", "damaged");
     private static final int MAX_PATH_BYTES = 8 << 10;
 
     private final Supplier<StateQueries> state;
@@ -54,10 +53,7 @@ public final class BrowseService implements BrowseApi {
     private final OpenDownloads downloads = new OpenDownloads();
 
     public BrowseService(
-            Supplier<StateQueries> state,
-            LeaderRouter router,
-            NodeRpcClients rpcClients,
-            PieceService pieces) {
+            Supplier<StateQueries> state, LeaderRouter router, NodeRpcClients rpcClients, PieceService pieces) {
         this.state = state;
         this.router = router;
         this.rpcClients = rpcClients;
@@ -70,21 +66,19 @@ public final class BrowseService implements BrowseApi {
         CatalogRow newer = pieces.catalogRow(queries, request.piece());
         CatalogRow older = pieces.catalogRow(queries, request.since());
         if (!older.record().client().equals(newer.record().client())) {
-            throw ApiException.usage(
-                    "These backups are of two clients", "Choose two of one client");
+            throw ApiException.usage("These backups are of two clients", "Choose two of one client");
         }
         Client client = queries.client(newer.record().client().toString());
         String path = request.path().isEmpty() ? newer.record().root() : request.path();
-        CompareOrder order =
-                CompareOrder.newBuilder()
-                        .setContext(rpcClients.context())
-                        .setOlder(readAccess(queries, client, older))
-                        .setNewer(readAccess(queries, client, newer))
-                        .setOlderPath(relativePath(older, path))
-                        .setNewerPath(relativePath(newer, path))
-                        .setSkip(Math.max(0, request.skip()))
-                        .setLimit(ChangeList.MOST + 1)
-                        .build();
+        CompareOrder order = CompareOrder.newBuilder()
+                .setContext(rpcClients.context())
+                .setOlder(readAccess(queries, client, older))
+                .setNewer(readAccess(queries, client, newer))
+                .setOlderPath(relativePath(older, path))
+                .setNewerPath(relativePath(newer, path))
+                .setSkip(Math.max(0, request.skip()))
+                .setLimit(ChangeList.MOST + 1)
+                .build();
         Context.CancellableContext call = Context.current().withCancellation();
         Context before = call.attach();
         try {
@@ -104,8 +98,7 @@ public final class BrowseService implements BrowseApi {
     private static String relativePath(CatalogRow backup, String path) {
         String root = backup.record().root();
         if (!ClientResource.isIn(path, root)) {
-            throw ApiException.usage(
-                    "One of these backups has only " + root, "Compare a folder that both have");
+            throw ApiException.usage("One of these backups has only " + root, "Compare a folder that both have");
         }
         return path.substring(root.length());
     }
@@ -119,22 +112,17 @@ public final class BrowseService implements BrowseApi {
             String kind = CHANGE_KINDS.contains(reply.getKind()) ? reply.getKind() : "changed";
             long bytes = AgentReportTruncator.clampCount(reply.getBytes());
             if (reply.getCount() != 0) {
-                totals.add(
-                        new ChangeTotal(
-                                kind, AgentReportTruncator.clampCount(reply.getCount()), bytes));
+                totals.add(new ChangeTotal(kind, AgentReportTruncator.clampCount(reply.getCount()), bytes));
                 continue;
             }
-            String name =
-                    PathEscaper.of(
-                            reply.getPath()
-                                    .substring(0, Math.min(MAX_PATH_BYTES, reply.getPath().size()))
-                                    .toByteArray());
-            changes.add(
-                    new PathChange(
-                            kind,
-                            basePath + (name.isEmpty() || basePath.endsWith("/") ? "" : "/") + name,
-                            reply.getFolder(),
-                            bytes));
+            String name = PathEscaper.of(reply.getPath()
+                    .substring(0, Math.min(MAX_PATH_BYTES, reply.getPath().size()))
+                    .toByteArray());
+            changes.add(new PathChange(
+                    kind,
+                    basePath + (name.isEmpty() || basePath.endsWith("/") ? "" : "/") + name,
+                    reply.getFolder(),
+                    bytes));
         }
         totals.sort(Comparator.comparingInt(total -> CHANGE_KINDS.indexOf(total.kind())));
         return new ChangeList(
@@ -145,63 +133,47 @@ public final class BrowseService implements BrowseApi {
 
     @Override
     public Downloadable downloadable(UUID id) {
-        UUID client = router.read(leader -> leader.piece(id), () -> pieces.piece(id)).client();
+        UUID client =
+                router.read(leader -> leader.piece(id), () -> pieces.piece(id)).client();
         return new Downloadable(consent(state.get(), client).isPresent());
     }
 
     private static Optional<SignedStatement> consent(StateQueries queries, UUID client) {
-        return queries.state()
-                .resource(client)
-                .flatMap(stored -> DownloadPermit.consentOf(stored.resource()));
+        return queries.state().resource(client).flatMap(stored -> DownloadPermit.consentOf(stored.resource()));
     }
 
     @Override
     public Download startDownload(DownloadRequest request) {
         Caller caller = Caller.current().orElseThrow();
         if (!(caller.signed() instanceof SignedRequest signed)) {
-            throw ApiException.usage(
-                    "A download needs a signed request", "Sign it as docs/api.md describes");
+            throw ApiException.usage("A download needs a signed request", "Sign it as docs/api.md describes");
         }
         StateQueries queries = state.get();
         CatalogRow row = pieces.catalogRow(queries, request.piece());
         Client client = queries.client(row.record().client().toString());
         String name = client.name();
-        SignedStatement consent =
-                consent(queries, client.id())
-                        .orElseThrow(() ->
-                                ApiException.refused(
-                                        "Downloads are off for " + name,
-                                        "An administrator turns them on with: holdfast downloads on "
-                                                + name));
-        DownloadOrder order =
-                DownloadOrder.newBuilder()
-                        .setContext(rpcClients.context())
-                        .setPiece(readAccess(queries, client, row))
-                        .setConsent(consent)
-                        .setPermit(permit(signed, queries.mbr().cluster()))
-                        .setRequest(ByteString.copyFrom(signed.body()))
-                        .build();
+        SignedStatement consent = consent(queries, client.id())
+                .orElseThrow(() -> ApiException.refused(
+                        "Downloads are off for " + name,
+                        "An administrator turns them on with: holdfast downloads on " + name));
+        DownloadOrder order = DownloadOrder.newBuilder()
+                .setContext(rpcClients.context())
+                .setPiece(readAccess(queries, client, row))
+                .setConsent(consent)
+                .setPermit(permit(signed, queries.mbr().cluster()))
+                .setRequest(ByteString.copyFrom(signed.body()))
+                .build();
         OpenDownloads.Transfer transfer = downloads.add(caller.id());
         try {
-            DownloadReply head =
-                    transfer.begin(() ->
-                            rpcClients
-                                    .agent(agentEndpoint(queries, client), client.id())
-                                    .download(order));
-            String file =
-                    Iterables.getLast(
-                            Splitter.on('/')
-                                    .omitEmptyStrings()
-                                    .split(
-                                            name
-                                                    + "/"
-                                                    + row.record().root()
-                                                    + "/"
-                                                    + request.path()));
+            DownloadReply head = transfer.begin(() -> rpcClients
+                    .agent(agentEndpoint(queries, client), client.id())
+                    .download(order));
+            String file = Iterables.getLast(Splitter.on('/')
+                    .omitEmptyStrings()
+                    .split(name + "/" + row.record().root() + "/" + request.path()));
             return head.getZip()
                     ? new Download(transfer.id, file + ".zip", null)
-                    : new Download(
-                            transfer.id, file, AgentReportTruncator.clampCount(head.getSize()));
+                    : new Download(transfer.id, file, AgentReportTruncator.clampCount(head.getSize()));
         } catch (StatusRuntimeException e) {
             throw failure("The agent of " + name + " did not begin the download", e);
         }
@@ -214,11 +186,10 @@ public final class BrowseService implements BrowseApi {
         return SignedStatement.newBuilder()
                 .setBody(ByteString.copyFromUtf8(signed.text(cluster)))
                 .setSignature(decoded.apply(headers.getOrDefault(SignedRequest.SIGNATURE, "")))
-                .addAllChain(
-                        Splitter.on(',')
-                                .splitToStream(headers.getOrDefault(SignedRequest.CERTIFICATES, ""))
-                                .map(decoded)
-                                .toList())
+                .addAllChain(Splitter.on(',')
+                        .splitToStream(headers.getOrDefault(SignedRequest.CERTIFICATES, ""))
+                        .map(decoded)
+                        .toList())
                 .build();
     }
 

@@ -20,42 +20,34 @@ public record ConfirmationService(ClusterStateStore store, InstantSource clock) 
         StateQueries.Client client = StateQueries.of(state).client(request.client());
         List<String> named = request.sources();
         List<String> all = FoundGuests.expand(state, client, client.view().allSources());
-        List<String> sources =
-                named == null || named.isEmpty()
-                        ? all
-                        : named.stream()
-                                .map(name -> source(client.name(), all, name))
-                                .distinct()
-                                .toList();
-        Site machine = MachinesInService.addressedMachine(client.view(), state.epoch().site());
+        List<String> sources = named == null || named.isEmpty()
+                ? all
+                : named.stream()
+                        .map(name -> source(client.name(), all, name))
+                        .distinct()
+                        .toList();
+        Site machine =
+                MachinesInService.addressedMachine(client.view(), state.epoch().site());
         long now = Moment.at(clock.instant()).micros();
         Boolean always = request.always();
         List<String> confirmed = Boolean.FALSE.equals(always) ? List.of() : sources;
         MachinesInService before = MachinesInService.of(state, client.id());
-        MachinesInService next =
-                before.withMachineInService(
-                        confirmed,
-                        machine,
-                        now,
-                        source ->
-                                LateBackup.newestAvailableMicros(
-                                        state, client.id(), machine.peer(), source, now));
+        MachinesInService next = before.withMachineInService(
+                confirmed,
+                machine,
+                now,
+                source -> LateBackup.newestAvailableMicros(state, client.id(), machine.peer(), source, now));
         store.submit((always == null ? next : next.withReplicated(sources, always)).toCommand());
         return new Confirmation(
-                client.name(),
-                before.unconfirmedSources(confirmed, machine, now),
-                always,
-                request.reason());
+                client.name(), before.unconfirmedSources(confirmed, machine, now), always, request.reason());
     }
 
     private static String source(String client, List<String> sources, String name) {
         return sources.stream()
                 .filter(source -> source.equals(name) || (source + "/").equals(name))
                 .findFirst()
-                .orElseThrow(() ->
-                        ApiException.usage(
-                                "Client %s has no source '%s'; nothing was confirmed"
-                                        .formatted(client, name),
-                                "Name one of: " + String.join(", ", sources)));
+                .orElseThrow(() -> ApiException.usage(
+                        "Client %s has no source '%s'; nothing was confirmed".formatted(client, name),
+                        "Name one of: " + String.join(", ", sources)));
     }
 }

@@ -44,8 +44,7 @@ final class FrameFetcher {
     private static final int RESPONSE_BYTES = 4 << 20;
 
     private static final Pattern ID_LIST_PATTERN =
-            Pattern.compile(
-                    "[0-9a-f]{64}(,[0-9a-f]{64}){0," + (PieceApi.FrameRequest.MOST - 1) + "}");
+            Pattern.compile("[0-9a-f]{64}(,[0-9a-f]{64}){0," + (PieceApi.FrameRequest.MOST - 1) + "}");
 
     private static final Logger LOG = LoggerFactory.getLogger(FrameFetcher.class);
     private static final Duration MAX_IDLE = Duration.ofMinutes(1);
@@ -58,17 +57,16 @@ final class FrameFetcher {
     private final Function<Endpoint, StorageTarget> storages;
 
     /** Idle sessions. A request takes its session out, so that none is closed while it is in use. */
-    private final Cache<Key, Session> idleSessions =
-            CacheBuilder.newBuilder()
-                    .concurrencyLevel(1)
-                    .maximumSize(MAX_SESSIONS)
-                    .expireAfterWrite(MAX_IDLE)
-                    .<Key, Session>removalListener(removed -> {
-                        if (removed.getCause() != RemovalCause.EXPLICIT) {
-                            close(Objects.requireNonNull(removed.getValue()));
-                        }
-                    })
-                    .build();
+    private final Cache<Key, Session> idleSessions = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumSize(MAX_SESSIONS)
+            .expireAfterWrite(MAX_IDLE)
+            .<Key, Session>removalListener(removed -> {
+                if (removed.getCause() != RemovalCause.EXPLICIT) {
+                    close(Objects.requireNonNull(removed.getValue()));
+                }
+            })
+            .build();
 
     FrameFetcher(Function<Endpoint, StorageTarget> storages) {
         this.storages = storages;
@@ -94,8 +92,7 @@ final class FrameFetcher {
     }
 
     /** Fetches frames of the backup with this header. Frames outside that backup count as missing. */
-    PieceApi.FrameList fetch(Endpoint storage, ChunkId header, List<ChunkId> ids)
-            throws RemoteException {
+    PieceApi.FrameList fetch(Endpoint storage, ChunkId header, List<ChunkId> ids) throws RemoteException {
         Key key = new Key(storage, header);
         Session kept = idleSessions.asMap().remove(key);
         if (kept != null) {
@@ -108,14 +105,13 @@ final class FrameFetcher {
             }
         }
         StorageTarget target = storages.apply(storage);
-        Session session =
-                new Session(
-                        target,
-                        target.openSession(
-                                UUID.randomUUID(),
-                                "",
-                                OpenSessionRequest.Purpose.REPLICATE,
-                                JobTickets.limitedTo(WireCodec.bytes(header))));
+        Session session = new Session(
+                target,
+                target.openSession(
+                        UUID.randomUUID(),
+                        "",
+                        OpenSessionRequest.Purpose.REPLICATE,
+                        JobTickets.limitedTo(WireCodec.bytes(header))));
         try {
             var _ = read(session, List.of(header)); // lets the session read the root without a walk
             return fetch(session, ids);
@@ -130,8 +126,7 @@ final class FrameFetcher {
                 .execute(idleSessions::cleanUp);
     }
 
-    private static PieceApi.FrameList fetch(Session session, List<ChunkId> ids)
-            throws RemoteException {
+    private static PieceApi.FrameList fetch(Session session, List<ChunkId> ids) throws RemoteException {
         PieceApi.FrameList answer = read(session, ids);
         if (answer.damage() == null) {
             return answer;
@@ -150,27 +145,21 @@ final class FrameFetcher {
         }
     }
 
-    private static PieceApi.FrameList read(Session session, List<ChunkId> ids)
-            throws RemoteException {
+    private static PieceApi.FrameList read(Session session, List<ChunkId> ids) throws RemoteException {
         List<String> frames = new ArrayList<>();
         AtomicInteger bytes = new AtomicInteger();
         try {
-            session.storage()
-                    .read(
-                            session.handle(),
-                            ids,
-                            (id, frame) -> {
-                                // A header gives access to the backup's key, so only an audited
-                                // call may return it.
-                                if (Frame.parse(frame, 0, frame.length).kind() == FrameKind.PIECE) {
-                                    throw new StoreException.Missing(
-                                            "Frame " + id + " is the header of a backup");
-                                }
-                                frames.add(Base64.getEncoder().encodeToString(frame));
-                                if (bytes.addAndGet(frame.length) >= RESPONSE_BYTES) {
-                                    throw new LimitReached();
-                                }
-                            });
+            session.storage().read(session.handle(), ids, (id, frame) -> {
+                // A header gives access to the backup's key, so only an audited
+                // call may return it.
+                if (Frame.parse(frame, 0, frame.length).kind() == FrameKind.PIECE) {
+                    throw new StoreException.Missing("Frame " + id + " is the header of a backup");
+                }
+                frames.add(Base64.getEncoder().encodeToString(frame));
+                if (bytes.addAndGet(frame.length) >= RESPONSE_BYTES) {
+                    throw new LimitReached();
+                }
+            });
         } catch (LimitReached e) {
             // The caller asks again for the rest.
         } catch (IOException e) {

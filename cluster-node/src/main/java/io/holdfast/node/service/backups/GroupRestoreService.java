@@ -17,10 +17,7 @@ import java.util.UUID;
 
 /** Stores and lists group restores. The leader's {@code GroupRestorer} runs them. Thread-safe. */
 public record GroupRestoreService(
-        LeaderRouter router,
-        RaftClusterStateStore stateStore,
-        PieceService pieces,
-        InstantSource clock)
+        LeaderRouter router, RaftClusterStateStore stateStore, PieceService pieces, InstantSource clock)
         implements GroupRestoreApi {
     private static final String LIST_HINT = "See: holdfast group restores";
     private static final int MAX_ATTEMPTS = 3;
@@ -36,10 +33,7 @@ public record GroupRestoreService(
         Optional<GroupRestoreRecord> known = GroupRestoreRecord.find(stateStore.state(), plan.id());
         known.ifPresent(GroupRestoreService::requireOwnedByCaller);
         // A fully prepared job is left unchanged, because an approver may be reviewing it.
-        if (known.filter(
-                        job ->
-                                job.hasAllPages(stateStore.state())
-                                        || job.state() != GroupState.PREPARED)
+        if (known.filter(job -> job.hasAllPages(stateStore.state()) || job.state() != GroupState.PREPARED)
                 .isEmpty()) {
             StateQueries queries = stateStore.queries();
             GroupRestorePlanner.prepare(
@@ -60,7 +54,8 @@ public record GroupRestoreService(
     private static void requireOwnedByCaller(GroupRestoreRecord job) {
         if (!job.terms().by().equals(caller())) {
             throw ApiException.forbidden(
-                    "Refused: group restore " + job.id() + " belongs to " + job.terms().by(),
+                    "Refused: group restore " + job.id() + " belongs to "
+                            + job.terms().by(),
                     "Create one of your own");
         }
     }
@@ -77,8 +72,7 @@ public record GroupRestoreService(
                 || job.state() == GroupState.CANCELLING
                 || job.state() == GroupState.CANCELLED) {
             throw ApiException.refused(
-                    "Refused: group restore %s was cancelled, has expired, or was not fully prepared"
-                            .formatted(id),
+                    "Refused: group restore %s was cancelled, has expired, or was not fully prepared".formatted(id),
                     "Run the command again");
         }
         if (job.state() == GroupState.PREPARED) {
@@ -112,7 +106,9 @@ public record GroupRestoreService(
     @Override
     public List<GroupRestore> groupRestores() {
         ClusterState state = stateStore.state();
-        return GroupRestoreRecord.all(state).stream().map(job -> job.toView(state, false)).toList();
+        return GroupRestoreRecord.all(state).stream()
+                .map(job -> job.toView(state, false))
+                .toList();
     }
 
     @Override
@@ -127,7 +123,6 @@ public record GroupRestoreService(
 
     private static GroupRestoreRecord job(ClusterState state, UUID id) {
         return GroupRestoreRecord.find(state, id)
-                .orElseThrow(
-                        () -> ApiException.notFound("There is no group restore " + id, LIST_HINT));
+                .orElseThrow(() -> ApiException.notFound("There is no group restore " + id, LIST_HINT));
     }
 }

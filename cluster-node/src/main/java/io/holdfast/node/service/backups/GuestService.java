@@ -32,13 +32,11 @@ public record GuestService(LeaderRouter router, ClusterStateStore store) impleme
         FoundGuests known = require(request.client());
         FoundGuests decided = known.with(request.guests(), next);
         for (String name : request.guests()) {
-            GuestState state =
-                    known.stateOf(name)
-                            .orElseThrow(() ->
-                                    ApiException.usage(
-                                            "Client %s has no guest '%s'; nothing was changed"
-                                                    .formatted(known.client().name(), name),
-                                            "See: " + known.listCommand()));
+            GuestState state = known.stateOf(name)
+                    .orElseThrow(() -> ApiException.usage(
+                            "Client %s has no guest '%s'; nothing was changed"
+                                    .formatted(known.client().name(), name),
+                            "See: " + known.listCommand()));
             if (!decided.stateOf(name).equals(Optional.of(next))) {
                 throw ApiException.usage(
                         "Client %s lists guest %s by name; nothing was changed"
@@ -59,10 +57,9 @@ public record GuestService(LeaderRouter router, ClusterStateStore store) impleme
         StateQueries queries = router.queries();
         StateQueries.Client client = queries.client(name);
         return FoundGuests.of(queries.state(), client)
-                .orElseThrow(() ->
-                        ApiException.usage(
-                                "Client %s has no source libvirt://*".formatted(client.name()),
-                                "See its sources with: holdfast client show " + client.name()));
+                .orElseThrow(() -> ApiException.usage(
+                        "Client %s has no source libvirt://*".formatted(client.name()),
+                        "See its sources with: holdfast client show " + client.name()));
     }
 
     private static List<Guest> view(FoundGuests guests) {

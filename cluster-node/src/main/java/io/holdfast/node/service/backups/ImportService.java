@@ -48,20 +48,17 @@ public record ImportService(
         Job job = ImportPlanner.createJob(queries, client, request, id, Micros.now(clock));
         JobPlanner.requireRunnable(queries, client, job);
         jobService.requireProtectionPossible(queries, client);
-        String chain =
-                certificates.certifyImport(client.id(), EcKeys.publicKey(request.publicKey()));
+        String chain = certificates.certifyImport(client.id(), EcKeys.publicKey(request.publicKey()));
         cancelEarlierImport(client.id(), request.origin());
-        jobService.open(
-                new StateCommand.JobOpened(job, "backup", client.id(), JobRecord.IMPORT_LEVEL));
+        jobService.open(new StateCommand.JobOpened(job, "backup", client.id(), JobRecord.IMPORT_LEVEL));
         try {
             StateQueries now = state.get();
             return new ImportJob(
                     id,
                     Base64.getEncoder()
-                            .encodeToString(
-                                    jobRunner
-                                            .orderOf(now, JobService.requireJob(now, id))
-                                            .toByteArray()),
+                            .encodeToString(jobRunner
+                                    .orderOf(now, JobService.requireJob(now, id))
+                                    .toByteArray()),
                     chain);
         } catch (RemoteException | ApiException e) {
             jobRunner.importTracker().cancel(id, ErrorText.of(e));
@@ -75,19 +72,14 @@ public record ImportService(
     private void cancelEarlierImport(UUID client, String origin) {
         long end = System.nanoTime() + CANCEL_TIMEOUT.toNanos();
         while (true) {
-            JobRecord earlier =
-                    state.get().state().jobsOf(client).stream()
-                            .filter(job -> ImportPlanner.origin(job).equals(Optional.of(origin)))
-                            .filter(job ->
-                                    job.state() == JobState.OPEN
-                                            || (job.state().isComplete()
-                                                    && !job.isExpired()
-                                                    && !state.get()
-                                                            .state()
-                                                            .lostPieces()
-                                                            .contains(job.id())))
-                            .findFirst()
-                            .orElse(null);
+            JobRecord earlier = state.get().state().jobsOf(client).stream()
+                    .filter(job -> ImportPlanner.origin(job).equals(Optional.of(origin)))
+                    .filter(job -> job.state() == JobState.OPEN
+                            || (job.state().isComplete()
+                                    && !job.isExpired()
+                                    && !state.get().state().lostPieces().contains(job.id())))
+                    .findFirst()
+                    .orElse(null);
             if (earlier == null) {
                 return;
             }
@@ -96,9 +88,7 @@ public record ImportService(
                         "Job " + earlier.id() + " has just imported this backup, or is about to",
                         "Run the import again for the rest");
             }
-            jobRunner
-                    .importTracker()
-                    .cancel(earlier.id(), "Replaced by a later import of the same backup");
+            jobRunner.importTracker().cancel(earlier.id(), "Replaced by a later import of the same backup");
             Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(100));
         }
     }
@@ -108,16 +98,14 @@ public record ImportService(
         StateQueries queries = state.get();
         JobRecord job = JobService.requireJob(queries, report.job());
         if (!job.isImport()) {
-            throw ApiException.usage(
-                    "Job " + job.id() + " is no import", "Name the job that the import opened");
+            throw ApiException.usage("Job " + job.id() + " is no import", "Name the job that the import opened");
         }
         for (String text : job.state() == JobState.OPEN ? report.events() : List.<String>of()) {
             JobEvent event = parseEvent(text);
             if (event.getOutcome().getImportedCount() > 0) {
-                var _ =
-                        ImportPlanner.withSources(
-                                queries.client(job.client().toString()).view(),
-                                event.getOutcome().getImportedList());
+                var _ = ImportPlanner.withSources(
+                        queries.client(job.client().toString()).view(),
+                        event.getOutcome().getImportedList());
             }
             jobRunner.importTracker().report(job.id(), event);
         }
@@ -133,8 +121,7 @@ public record ImportService(
             return event;
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             throw ApiException.usage(
-                    "An event is malformed: " + e.getMessage(),
-                    "Let the command report: holdfast import --help");
+                    "An event is malformed: " + e.getMessage(), "Let the command report: holdfast import --help");
         }
     }
 }

@@ -33,8 +33,7 @@ public record JobApiService(
 
     /** Starts a scheduled backup, and records a FAILED job if the ack policy refuses it. */
     public JobView startScheduled(Requests.Backup request) {
-        return router.write(
-                leader -> leader.startBackup(request), () -> jobService.startBackup(request, true));
+        return router.write(leader -> leader.startBackup(request), () -> jobService.startBackup(request, true));
     }
 
     @Override
@@ -55,25 +54,18 @@ public record JobApiService(
     /** Adds other nodes' log lines for a job that this process did not follow to its end. */
     private JobView withRemoteLogs(JobView view) {
         boolean askedByNode = Caller.current().filter(Caller::isNode).isPresent();
-        if (view.state() == JobView.State.OPEN
-                || progressTracker.hasOutcome(view.id())
-                || askedByNode) {
+        if (view.state() == JobView.State.OPEN || progressTracker.hasOutcome(view.id()) || askedByNode) {
             return view;
         }
         List<JobView.LogLine> lines = view.log();
         for (NodeAddress node : status.reachableNodes()) {
             try {
-                lines =
-                        JobProgressTracker.mergeLogs(
-                                lines,
-                                ScopedValue.where(Caller.CURRENT, new Caller("node", nodeId, null))
-                                        .call(() -> router.apiOf(node).job(view.id()).log()));
+                lines = JobProgressTracker.mergeLogs(
+                        lines,
+                        ScopedValue.where(Caller.CURRENT, new Caller("node", nodeId, null))
+                                .call(() -> router.apiOf(node).job(view.id()).log()));
             } catch (ApiException e) {
-                LOG.info(
-                        "Lines of job {} at node {} are not shown: {}",
-                        view.id(),
-                        node.id(),
-                        e.getMessage());
+                LOG.info("Lines of job {} at node {} are not shown: {}", view.id(), node.id(), e.getMessage());
             }
         }
         return view.withLog(lines);

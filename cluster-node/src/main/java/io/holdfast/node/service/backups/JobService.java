@@ -78,8 +78,7 @@ public record JobService(
     public UUID operationId(@Nullable UUID operation) {
         if (operation != null && operation.version() != 7) {
             throw ApiException.usage(
-                    "Not a UUID of version 7: operation " + operation,
-                    "Omit it, or make one of version 7");
+                    "Not a UUID of version 7: operation " + operation, "Omit it, or make one of version 7");
         }
         return operation == null ? Caller.operation().orElseGet(this::newId) : operation;
     }
@@ -95,8 +94,7 @@ public record JobService(
         if (client.view().retired()) {
             throw ApiException.refused(
                     "Refused: client " + client.name() + " is retired",
-                    "To back it up again: holdfast client retire %s --undo"
-                            .formatted(client.name()));
+                    "To back it up again: holdfast client retire %s --undo".formatted(client.name()));
         }
         requireNotSuspended(queries, client);
         String level = request.level();
@@ -108,10 +106,9 @@ public record JobService(
         if (request.source() != null && Source.isNamed(request.source())) {
             ClientResource.requireNamed(request.source(), true);
         }
-        Job job =
-                request.source() == null
-                        ? JobPlanner.backup(queries, client, id, piece)
-                        : JobPlanner.backup(queries, client, request.source(), id, piece);
+        Job job = request.source() == null
+                ? JobPlanner.backup(queries, client, id, piece)
+                : JobPlanner.backup(queries, client, request.source(), id, piece);
         if (request.snapshot()) {
             job = JobPlanner.fromSnapshot(job);
         }
@@ -122,15 +119,9 @@ public record JobService(
         if (request.acceptMissing()) {
             job = JobPlanner.acceptingMissing(job);
         }
-        job =
-                ExpiryLockPlanner.withLock(
-                        queries,
-                        client,
-                        job,
-                        clock.instant(),
-                        filter -> pieces.availableRows(queries, filter));
-        StateCommand.JobOpened opened =
-                new StateCommand.JobOpened(job, "backup", client.id(), level);
+        job = ExpiryLockPlanner.withLock(
+                queries, client, job, clock.instant(), filter -> pieces.availableRows(queries, filter));
+        StateCommand.JobOpened opened = new StateCommand.JobOpened(job, "backup", client.id(), level);
         try {
             requireProtectionPossible(queries, client);
         } catch (ApiException refused) {
@@ -141,9 +132,8 @@ public record JobService(
             throw refused;
         }
         open(opened);
-        boolean justAdded =
-                BackupStartTimes.addedMicros(client.id())
-                        > Micros.of(clock.instant().minus(AGENT_SETUP_GRACE));
+        boolean justAdded = BackupStartTimes.addedMicros(client.id())
+                > Micros.of(clock.instant().minus(AGENT_SETUP_GRACE));
         if (!scheduled
                 && !justAdded
                 && queries.state().lastGoodBackupMicros(client.id()).isEmpty()) {
@@ -157,8 +147,7 @@ public record JobService(
         PolicyResource.GreenAt green = ApiViewFactory.requiredLevel(queries, client.id());
         if (green != PolicyResource.GreenAt.LOCAL) {
             ackWaiter.checkAckPolicy(
-                    "the backup of %s, whose policy is green at %s"
-                            .formatted(client.name(), green.word()));
+                    "the backup of %s, whose policy is green at %s".formatted(client.name(), green.word()));
         }
     }
 
@@ -178,35 +167,32 @@ public record JobService(
     public void openBackup(Client client, Job job) {
         StateQueries current = queries.get();
         JobPlanner.requireRunnable(current, client, job);
-        open(
-                new StateCommand.JobOpened(
-                        ExpiryLockPlanner.withLock(
-                                current,
-                                client,
-                                job,
-                                clock.instant(),
-                                filter -> pieces.availableRows(current, filter)),
-                        "backup",
-                        client.id(),
-                        "incremental"));
+        open(new StateCommand.JobOpened(
+                ExpiryLockPlanner.withLock(
+                        current, client, job, clock.instant(), filter -> pieces.availableRows(current, filter)),
+                "backup",
+                client.id(),
+                "incremental"));
     }
 
     static void requireNotSuspended(StateQueries queries, Client client) {
-        queries.suspensionReason(client, queries.activeSite())
-                .ifPresent(why -> {
-                    throw ApiErrors.refusedIn(
-                            queries.state().epoch(),
-                            "DR",
-                            "Refused: " + why,
-                            "Wait for failback, or give it a stand-in: holdfast client enrol %s --dr-address HOST"
-                                    .formatted(client.name()));
-                });
+        queries.suspensionReason(client, queries.activeSite()).ifPresent(why -> {
+            throw ApiErrors.refusedIn(
+                    queries.state().epoch(),
+                    "DR",
+                    "Refused: " + why,
+                    "Wait for failback, or give it a stand-in: holdfast client enrol %s --dr-address HOST"
+                            .formatted(client.name()));
+        });
     }
 
     void open(StateCommand.JobOpened opened) {
         stateStore.submit(opened, opened.job().id());
         jobRunner.follow(opened.job().id());
-        if (queries.get().client(opened.client()).filter(c -> c.view().roaming()).isPresent()) {
+        if (queries.get()
+                .client(opened.client())
+                .filter(c -> c.view().roaming())
+                .isPresent()) {
             jobRunner.failFast(opened.job().id());
         }
     }
@@ -227,38 +213,28 @@ public record JobService(
                     "Name one, or none for everything. Is a variable in your script unset?");
         }
         UUID id = operationId(request.operation());
-        boolean ofOwner = Caller.current().filter(caller -> caller.rights().isOwner()).isPresent();
-        String grant =
-                ofOwner && !row.record().client().equals(target.id())
-                        ? pieces.requestGrant(queries, row, target)
-                        : request.grant();
+        boolean ofOwner =
+                Caller.current().filter(caller -> caller.rights().isOwner()).isPresent();
+        String grant = ofOwner && !row.record().client().equals(target.id())
+                ? pieces.requestGrant(queries, row, target)
+                : request.grant();
         RestoreSpec spec = toSpec(request).withGrant(Optional.ofNullable(grant));
         Job job = JobPlanner.restore(row.record(), target, spec, id);
         if (request.delete()) {
             requireDeletable(spec, ofOwner);
         }
-        job.pairs()
-                .forEach(pair -> {
-                    queries.toPhysicalForRead(pair.input(), row.piece());
-                    queries.toPhysical(pair.output());
-                });
+        job.pairs().forEach(pair -> {
+            queries.toPhysicalForRead(pair.input(), row.piece());
+            queries.toPhysical(pair.output());
+        });
         JobPlanner.requireReadable(row.record(), target, grant);
-        job =
-                InPlaceRestores.withConfirmedSources(
-                        queries.state(),
-                        target,
-                        job,
-                        row.record(),
-                        () -> pieces.history(queries, target.id()));
-        open(
-                new StateCommand.JobOpened(
-                        ofOwner
-                                ? OwnerRestoreParams.withCopyParams(
-                                        queries.state(), job, target.id())
-                                : job,
-                        "restore",
-                        target.id(),
-                        ""));
+        job = InPlaceRestores.withConfirmedSources(
+                queries.state(), target, job, row.record(), () -> pieces.history(queries, target.id()));
+        open(new StateCommand.JobOpened(
+                ofOwner ? OwnerRestoreParams.withCopyParams(queries.state(), job, target.id()) : job,
+                "restore",
+                target.id(),
+                ""));
         return job(id);
     }
 
@@ -266,8 +242,7 @@ public record JobService(
     private static RestoreSpec toSpec(Requests.Restore request) {
         RestoreSpec written = RestoreSpec.to(request.targetPath());
         Overwrite overwrite = parseOverwrite(request.overwrite());
-        return written.withOverwrite(
-                        overwrite == Overwrite.REFUSE ? written.overwrite() : overwrite)
+        return written.withOverwrite(overwrite == Overwrite.REFUSE ? written.overwrite() : overwrite)
                 .withPaths(
                         Objects.requireNonNullElse(request.from(), written.from()),
                         request.include().isEmpty() ? written.include() : request.include())
@@ -279,13 +254,11 @@ public record JobService(
 
     private static void requireDeletable(RestoreSpec spec, boolean ofOwner) {
         if (ofOwner) {
-            throw ApiException.forbidden(
-                    "Refused: a data owner's restore removes no files", "Ask an operator");
+            throw ApiException.forbidden("Refused: a data owner's restore removes no files", "Ask an operator");
         }
         if (!spec.writesFiles()) {
             throw ApiException.usage(
-                    "--delete is for folders, and " + spec.target() + " is restored as a whole",
-                    "Omit it");
+                    "--delete is for folders, and " + spec.target() + " is restored as a whole", "Omit it");
         }
         if (!Set.of(Overwrite.CHANGED, Overwrite.ALWAYS).contains(spec.overwrite())) {
             throw ApiException.usage(
@@ -299,10 +272,7 @@ public record JobService(
             case null -> Overwrite.REFUSE;
             case "false" -> Overwrite.REFUSE;
             case "true" -> Overwrite.ALWAYS;
-            default ->
-                    ApiErrors.parse(
-                            () -> Overwrite.ofWord(word),
-                            "Choose one; see: holdfast restore --help");
+            default -> ApiErrors.parse(() -> Overwrite.ofWord(word), "Choose one; see: holdfast restore --help");
         };
     }
 
@@ -310,18 +280,14 @@ public record JobService(
     List<JobView> jobs(Requests.JobFilter filter) {
         StateQueries queries = this.queries.get();
         ClusterState state = queries.state();
-        List<JobRecord> jobs =
-                filter.client() != null
-                        ? state.jobsOf(queries.client(filter.client()).id())
-                        : filter.state() == JobView.State.OPEN ? state.openJobs() : state.jobs();
+        List<JobRecord> jobs = filter.client() != null
+                ? state.jobsOf(queries.client(filter.client()).id())
+                : filter.state() == JobView.State.OPEN ? state.openJobs() : state.jobs();
         return jobs.stream()
-                .filter(j ->
-                        filter.state() == null
-                                || JobRunner.toViewState(j.state()) == filter.state())
-                .sorted(
-                        Comparator.comparingLong(JobRecord::openedMicros)
-                                .thenComparing(JobRecord::id)
-                                .reversed())
+                .filter(j -> filter.state() == null || JobRunner.toViewState(j.state()) == filter.state())
+                .sorted(Comparator.comparingLong(JobRecord::openedMicros)
+                        .thenComparing(JobRecord::id)
+                        .reversed())
                 .limit(Math.max(1, filter.limit()))
                 .map(j -> view(queries, j, false))
                 .toList();
@@ -329,8 +295,7 @@ public record JobService(
 
     private JobView view(StateQueries queries, JobRecord job, boolean withLog) {
         boolean shown = protectionRecorder.isShownProtected(job);
-        boolean recorded =
-                shown || stateStore.ackProgress().isJobReplicated(job, stateStore::appliedIndex);
+        boolean recorded = shown || stateStore.ackProgress().isJobReplicated(job, stateStore::appliedIndex);
         return ApiViewFactory.job(
                 queries,
                 job,
@@ -355,9 +320,7 @@ public record JobService(
     public static JobRecord requireJob(StateQueries queries, UUID id) {
         return queries.state()
                 .job(id)
-                .orElseThrow(() ->
-                        ApiException.notFound(
-                                "There is no job " + id, "See the jobs with: holdfast jobs"));
+                .orElseThrow(() -> ApiException.notFound("There is no job " + id, "See the jobs with: holdfast jobs"));
     }
 
     /** Cancels a job, even if its agent does not respond. */
@@ -367,10 +330,7 @@ public record JobService(
             try {
                 jobRunner.cancel(job);
             } catch (RemoteException e) {
-                LOG.warn(
-                        "Job {} was cancelled, but its agent does not answer: {}",
-                        id,
-                        e.getMessage());
+                LOG.warn("Job {} was cancelled, but its agent does not answer: {}", id, e.getMessage());
             }
         }
         return job(id);

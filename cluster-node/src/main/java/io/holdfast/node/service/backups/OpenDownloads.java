@@ -55,8 +55,7 @@ final class OpenDownloads {
 
         private synchronized BrowseApi.Block read(long from) {
             if (from != offset) {
-                throw ApiException.usage(
-                        "The download is at byte " + offset + ", not " + from, "Start it again");
+                throw ApiException.usage("The download is at byte " + offset + ", not " + from, "Start it again");
             }
             try {
                 ByteString data = ByteString.EMPTY;
@@ -69,8 +68,7 @@ final class OpenDownloads {
                 if (last) {
                     end();
                 }
-                return new BrowseApi.Block(
-                        Base64.getEncoder().encodeToString(data.toByteArray()), last);
+                return new BrowseApi.Block(Base64.getEncoder().encodeToString(data.toByteArray()), last);
             } catch (RuntimeException e) {
                 end();
                 throw e;
@@ -94,7 +92,9 @@ final class OpenDownloads {
     /** @throws ApiException when too many are open */
     synchronized Transfer add(String user) {
         if (transfersById.size() >= MAX_DOWNLOADS
-                || transfersById.values().stream().filter(one -> one.user.equals(user)).count()
+                || transfersById.values().stream()
+                                .filter(one -> one.user.equals(user))
+                                .count()
                         >= MAX_DOWNLOADS_PER_USER) {
             throw ApiException.refused(
                     "Too many downloads are running: a person may have %s, and all together %s"
@@ -110,8 +110,7 @@ final class OpenDownloads {
     BrowseApi.Block read(BrowseApi.BlockRequest request, Caller caller) {
         Transfer transfer = transfersById.get(request.download());
         if (transfer == null || !(caller.isNode() || caller.id().equals(transfer.user))) {
-            throw ApiException.notFound(
-                    "There is no such download, or it has ended", "Start it again");
+            throw ApiException.notFound("There is no such download, or it has ended", "Start it again");
         }
         return transfer.read(request.offset());
     }

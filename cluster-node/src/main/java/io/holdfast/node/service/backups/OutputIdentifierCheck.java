@@ -20,14 +20,9 @@ public final class OutputIdentifierCheck {
     public static void check(StateQueries queries, Client client, Job planned, Identifier typed) {
         Identifier logical = JobPlanner.location(planned);
         String folder = queries.device(client).folder();
-        if (!matches(typed, logical, folder)
-                && !matches(typed, queries.toPhysical(logical), folder)) {
+        if (!matches(typed, logical, folder) && !matches(typed, queries.toPhysical(logical), folder)) {
             Identifier meant =
-                    new Identifier(
-                            logical.endpoint(),
-                            logical.method(),
-                            comparableParams(logical),
-                            logical.location());
+                    new Identifier(logical.endpoint(), logical.method(), comparableParams(logical), logical.location());
             throw ApiException.refused(
                     "The backups of client %s go to %s, not to %s; nothing was started"
                             .formatted(client.name(), meant, typed),

@@ -82,9 +82,7 @@ public final class PieceService implements PieceApi, CatalogApi {
             return listPieces(filter).pieces();
         }
         StateQueries queries = clusterState.get();
-        return views(
-                queries,
-                catalogs(queries).newestFromAll(toCatalogFilter(queries, filter), limit(filter)));
+        return views(queries, catalogs(queries).newestFromAll(toCatalogFilter(queries, filter), limit(filter)));
     }
 
     /** Like {@link #pieces}, but names unreachable catalogs and includes what is known of their rows. */
@@ -100,17 +98,13 @@ public final class PieceService implements PieceApi, CatalogApi {
         return new MergedCatalogReader(rpcClients, queries, status.siteToRead(queries));
     }
 
-    private static CatalogFilter toCatalogFilter(
-            StateQueries queries, Requests.PieceFilter filter) {
+    private static CatalogFilter toCatalogFilter(StateQueries queries, Requests.PieceFilter filter) {
         String client = filter.client();
-        CatalogFilter whose =
-                client == null
-                        ? CatalogFilter.all()
-                        : CatalogFilter.all().withClient(queries.client(client).id());
+        CatalogFilter whose = client == null
+                ? CatalogFilter.all()
+                : CatalogFilter.all().withClient(queries.client(client).id());
         Long until = filter.until();
-        return until == null || until == Long.MAX_VALUE
-                ? whose
-                : whose.between(Long.MIN_VALUE, until + 1);
+        return until == null || until == Long.MAX_VALUE ? whose : whose.between(Long.MIN_VALUE, until + 1);
     }
 
     private static int limit(Requests.PieceFilter filter) {
@@ -159,8 +153,7 @@ public final class PieceService implements PieceApi, CatalogApi {
         try {
             return frameFetcher.fetch(storage, row.header(), ids);
         } catch (RemoteException e) {
-            throw toApiException(
-                    "Storage " + storage + JobPlanner.singleSiteHint(queries, request.piece()), e);
+            throw toApiException("Storage " + storage + JobPlanner.singleSiteHint(queries, request.piece()), e);
         }
     }
 
@@ -182,13 +175,10 @@ public final class PieceService implements PieceApi, CatalogApi {
             return rpcClients
                     .storage(storage)
                     .findPiece(row.header())
-                    .map(stored ->
-                            new SealedPiece(
-                                    id, base64.encodeToString(stored.header().frame()), null))
-                    .orElseThrow(() ->
-                            ApiException.notFound(
-                                    "Storage " + storage + " does not have backup " + id,
-                                    "See: holdfast storage list"));
+                    .map(stored -> new SealedPiece(
+                            id, base64.encodeToString(stored.header().frame()), null))
+                    .orElseThrow(() -> ApiException.notFound(
+                            "Storage " + storage + " does not have backup " + id, "See: holdfast storage list"));
         } catch (RemoteException e) {
             throw toApiException("Storage " + storage + JobPlanner.singleSiteHint(queries, id), e);
         }
@@ -204,42 +194,33 @@ public final class PieceService implements PieceApi, CatalogApi {
         ClusterState state = queries.state();
         Client own = queries.client(row.record().client().toString());
         byte[] header = Base64.getDecoder().decode(sealedPiece(row.piece()).header());
-        LendOrder order =
-                LendOrder.newBuilder()
-                        .setContext(rpcClients.context())
-                        .setFrame(ByteString.copyFrom(header))
-                        .setPermit(
-                                state.resource(Resource.Type.OWNER, own.view().owner())
-                                        .map(owner -> OwnerPermitCrypto.of(owner.resource()))
-                                        .orElse(Permit.getDefaultInstance()))
-                        .setReader(WireCodec.bytes(reader.id()))
-                        .build();
-        Optional<Endpoint> local =
-                Optional.of(own.view().address())
-                        .filter(_ ->
-                                state.epoch().site() != Site.DR
-                                        || StateQueries.of(state).isSurvivor(own));
+        LendOrder order = LendOrder.newBuilder()
+                .setContext(rpcClients.context())
+                .setFrame(ByteString.copyFrom(header))
+                .setPermit(state.resource(Resource.Type.OWNER, own.view().owner())
+                        .map(owner -> OwnerPermitCrypto.of(owner.resource()))
+                        .orElse(Permit.getDefaultInstance()))
+                .setReader(WireCodec.bytes(reader.id()))
+                .build();
+        Optional<Endpoint> local = Optional.of(own.view().address())
+                .filter(_ -> state.epoch().site() != Site.DR
+                        || StateQueries.of(state).isSurvivor(own));
         for (Endpoint agent :
                 Stream.concat(local.stream(), own.view().drAddress().stream()).toList()) {
             try {
                 Grant grant = rpcClients.agent(agent, own.id(), LEND_DEADLINE).lend(order);
                 if (grant.getSerializedSize() <= MAX_GRANT_BYTES) {
-                    return Base64.getUrlEncoder()
-                            .withoutPadding()
-                            .encodeToString(grant.toByteArray());
+                    return Base64.getUrlEncoder().withoutPadding().encodeToString(grant.toByteArray());
                 }
             } catch (StatusRuntimeException e) {
                 if (AgentReportTruncator.wrapError(e) instanceof RemoteException.Refused refused) {
                     throw toApiException(
-                            "%s does not let %s read its backup"
-                                    .formatted(own.name(), reader.name()),
-                            refused);
+                            "%s does not let %s read its backup".formatted(own.name(), reader.name()), refused);
                 }
             }
         }
         throw ApiException.refused(
-                "No agent of %s answers, and only these can let another system read its backups"
-                        .formatted(own.name()),
+                "No agent of %s answers, and only these can let another system read its backups".formatted(own.name()),
                 "Switch it on. If it is lost, ask the backup team: they can do it with the passphrase");
     }
 
@@ -249,27 +230,24 @@ public final class PieceService implements PieceApi, CatalogApi {
         StateQueries queries = clusterState.get();
         CatalogRow row = catalogRow(queries, request.piece());
         Client via =
-                queries.client(
-                        request.via() == null ? row.record().client().toString() : request.via());
-        queries.suspensionReason(via, queries.activeSite())
-                .ifPresent(why -> {
-                    throw ApiException.refused(
-                            "The agent that could open the backup is not reachable: " + why,
-                            "Name another client with --via CLIENT");
-                });
+                queries.client(request.via() == null ? row.record().client().toString() : request.via());
+        queries.suspensionReason(via, queries.activeSite()).ifPresent(why -> {
+            throw ApiException.refused(
+                    "The agent that could open the backup is not reachable: " + why,
+                    "Name another client with --via CLIENT");
+        });
         JobPlanner.requireReadable(row.record(), via, request.grant());
         Endpoint agent = queries.agentOf(via);
         Identifier dialled = JobPlanner.physicalInput(queries, row);
         UUID domain = JobPlanner.domainKeyOf(queries, row.record()).domain();
         var ticket = JobOrderFactory.listingTicket(via, domain, List.of(row.header()));
-        ListOrder.Builder order =
-                ListOrder.newBuilder()
-                        .setContext(rpcClients.context())
-                        .setInput(dialled.toString())
-                        .setTicket(rpcClients.signTicket(ticket, dialled.endpoint()))
-                        .setPieceHeader(WireCodec.bytes(row.header()))
-                        .setPath(request.path())
-                        .setRecursive(request.recursive());
+        ListOrder.Builder order = ListOrder.newBuilder()
+                .setContext(rpcClients.context())
+                .setInput(dialled.toString())
+                .setTicket(rpcClients.signTicket(ticket, dialled.endpoint()))
+                .setPieceHeader(WireCodec.bytes(row.header()))
+                .setPath(request.path())
+                .setRecursive(request.recursive());
         if (request.grant() != null) {
             order.setGrant(JobPlanner.parseGrant(request.grant()));
         }
@@ -282,8 +260,7 @@ public final class PieceService implements PieceApi, CatalogApi {
                     request.recursive());
         } catch (StatusRuntimeException e) {
             throw toApiException(
-                    "Agent %s did not list it%s"
-                            .formatted(agent, JobPlanner.singleSiteHint(queries, row.piece())),
+                    "Agent %s did not list it%s".formatted(agent, JobPlanner.singleSiteHint(queries, row.piece())),
                     AgentReportTruncator.wrapError(e));
         } finally {
             call.detach(before);
@@ -303,17 +280,16 @@ public final class PieceService implements PieceApi, CatalogApi {
     static ApiException toApiException(String what, RemoteException e) {
         return switch (e) {
             case RemoteException.Refused refused ->
-                    new ApiException(
-                            switch (refused.code()) {
-                                case STALE_EPOCH -> ApiException.Kind.STALE_EPOCH;
-                                case NOT_FOUND -> ApiException.Kind.NOT_FOUND;
-                                default -> ApiException.Kind.REFUSED;
-                            },
-                            what + ": " + refused.getMessage(),
-                            refused.advice());
+                new ApiException(
+                        switch (refused.code()) {
+                            case STALE_EPOCH -> ApiException.Kind.STALE_EPOCH;
+                            case NOT_FOUND -> ApiException.Kind.NOT_FOUND;
+                            default -> ApiException.Kind.REFUSED;
+                        },
+                        what + ": " + refused.getMessage(),
+                        refused.advice());
             case RemoteException.Unavailable _, RemoteException.Unknown _ ->
-                    ApiException.unavailable(
-                            what + ": " + e.getMessage(), "Try again; see: holdfast status");
+                ApiException.unavailable(what + ": " + e.getMessage(), "Try again; see: holdfast status");
         };
     }
 

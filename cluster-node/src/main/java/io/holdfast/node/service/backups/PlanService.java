@@ -21,8 +21,7 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /** Starts, lists and controls the runs of recovery plans. The leader's {@link PlanRunner} carries them out. Thread-safe. */
-public record PlanService(
-        Supplier<StateQueries> queries, PlanContext context, WarmFollower follower)
+public record PlanService(Supplier<StateQueries> queries, PlanContext context, WarmFollower follower)
         implements PlanApi {
     /** A write is refused when the runner has saved the run at the same moment. */
     private static final int MAX_ATTEMPTS = 5;
@@ -35,8 +34,7 @@ public record PlanService(
     @Override
     public PlanRun startPlan(PlanStart request) {
         if (request.id().version() != 7) {
-            throw ApiException.usage(
-                    "Not a UUID of version 7: " + request.id(), "Make one of version 7");
+            throw ApiException.usage("Not a UUID of version 7: " + request.id(), "Make one of version 7");
         }
         Stopwatch waited = Stopwatch.createStarted();
         while (true) {
@@ -59,7 +57,9 @@ public record PlanService(
 
     @Override
     public List<PlanRun> planRuns() {
-        return RunStore.all(queries.get().state()).stream().map(RunStore.Stored::run).toList();
+        return RunStore.all(queries.get().state()).stream()
+                .map(RunStore.Stored::run)
+                .toList();
     }
 
     @Override
@@ -71,12 +71,11 @@ public record PlanService(
     public PlanRun controlPlan(PlanControl request) {
         for (int attempt = 1; ; attempt++) {
             RunStore.Stored stored = RunStore.require(queries.get().state(), request.run());
-            PlanRun next =
-                    RunRules.control(
-                            stored.run(),
-                            request.action(),
-                            caller(),
-                            Moment.at(context.clock().instant()));
+            PlanRun next = RunRules.control(
+                    stored.run(),
+                    request.action(),
+                    caller(),
+                    Moment.at(context.clock().instant()));
             try {
                 context.stateStore().submit(stored.update(next));
                 return next;

@@ -30,32 +30,21 @@ public record RestorePointService(
         StateQueries current = queries.get();
         Client client = current.client(wish.client());
         Set<String> notes = new LinkedHashSet<>();
-        List<StoredBackup> backups =
-                BackupPages.from(
-                                new PieceFilter(client.id().toString(), PieceFilter.MOST),
-                                page -> {
-                                    CatalogApi.PieceList list = pieces.listPieces(page);
-                                    list.silent().forEach(catalog -> notes.add(catalog.message()));
-                                    return list.pieces();
-                                })
-                        .map(StoredBackup::of)
-                        .toList();
-        Resolution answer =
-                RestorePointResolver.resolve(
-                        new ClusterHistory(
-                                current.state(),
-                                client.id(),
-                                backups::stream,
-                                pieces::ls,
-                                () -> walStatus.apply(client)),
-                        wish,
-                        Micros.now(clock));
+        List<StoredBackup> backups = BackupPages.from(
+                        new PieceFilter(client.id().toString(), PieceFilter.MOST), page -> {
+                            CatalogApi.PieceList list = pieces.listPieces(page);
+                            list.silent().forEach(catalog -> notes.add(catalog.message()));
+                            return list.pieces();
+                        })
+                .map(StoredBackup::of)
+                .toList();
+        Resolution answer = RestorePointResolver.resolve(
+                new ClusterHistory(
+                        current.state(), client.id(), backups::stream, pieces::ls, () -> walStatus.apply(client)),
+                wish,
+                Micros.now(clock));
         notes.addAll(answer.notes());
         return new Resolution(
-                answer.backup(),
-                answer.until(),
-                answer.refusal(),
-                List.copyOf(notes),
-                answer.pendingWal());
+                answer.backup(), answer.until(), answer.refusal(), List.copyOf(notes), answer.pendingWal());
     }
 }

@@ -12,10 +12,7 @@ import java.util.UUID;
 
 /** Serves the failover, failback and verification of storage services. */
 public record StorageAdminService(
-        LeaderRouter router,
-        StorageFailoverManager failovers,
-        StoreVerifyService verifications,
-        PieceService pieces)
+        LeaderRouter router, StorageFailoverManager failovers, StoreVerifyService verifications, PieceService pieces)
         implements StorageApi {
     @Override
     public List<StorageView> storages() {

@@ -55,29 +55,25 @@ public record StoreVerifyService(RaftClusterStateStore stateStore, NodeRpcClient
                 queries.storageAt(row.record(), site).ifPresent(at::add);
             }
         }
-        List<Store> stores =
-                StoreGcClients.stores(queries).stream()
-                        .filter(s -> at.contains(s.name()))
-                        .filter(s -> !PoolQueries.isLeaving(queries.state(), s.endpoint()))
-                        .toList();
+        List<Store> stores = StoreGcClients.stores(queries).stream()
+                .filter(s -> at.contains(s.name()))
+                .filter(s -> !PoolQueries.isLeaving(queries.state(), s.endpoint()))
+                .toList();
         return verifyStores(request, stores, List.of(row.header()));
     }
 
     /** Until a piece is protected, only the site that made it need have it. */
     private static boolean shouldHave(ClusterState state, CatalogRow row, Site site) {
         boolean expired =
-                state.expiries().stream()
-                        .anyMatch(e -> e.header().equals(row.header()) && e.isExpiredAt(site));
-        Optional<JobRecord> unprotected =
-                state.jobs().stream()
-                        .filter(j -> j.pieceHeader().equals(Optional.of(row.header())))
-                        .filter(JobRecord::isUnprotectedPiece)
-                        .findFirst();
+                state.expiries().stream().anyMatch(e -> e.header().equals(row.header()) && e.isExpiredAt(site));
+        Optional<JobRecord> unprotected = state.jobs().stream()
+                .filter(j -> j.pieceHeader().equals(Optional.of(row.header())))
+                .filter(JobRecord::isUnprotectedPiece)
+                .findFirst();
         return !expired && unprotected.map(j -> j.epoch().site() == site).orElse(true);
     }
 
-    private VerificationView verifyStores(
-            Requests.Verify request, List<Store> stores, List<ChunkId> ids) {
+    private VerificationView verifyStores(Requests.Verify request, List<Store> stores, List<ChunkId> ids) {
         List<VerificationView.Store> views = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<VerificationView.Store>> answers = new ArrayList<>();
@@ -101,7 +97,10 @@ public record StoreVerifyService(RaftClusterStateStore stateStore, NodeRpcClient
     }
 
     private static List<Endpoint> endpoints(List<Store> stores, Endpoint name) {
-        return stores.stream().filter(s -> s.name().equals(name)).map(Store::endpoint).toList();
+        return stores.stream()
+                .filter(s -> s.name().equals(name))
+                .map(Store::endpoint)
+                .toList();
     }
 
     /** @param task the verification task of the store's pool */
@@ -111,39 +110,24 @@ public record StoreVerifyService(RaftClusterStateStore stateStore, NodeRpcClient
         String endpoint = store.endpoint().toString();
         try {
             Optional<StoreVerifier.Progress> inGrid = task.verifyProgress(store.endpoint());
-            StoreVerifier.Progress now =
-                    inGrid.isPresent()
-                            ? inGrid.get()
-                            : rpcClients
-                                    .gcClient(store.endpoint())
-                                    .verify(request.run(), ids, request.heal());
-            VerificationView.Store result =
-                    new VerificationView.Store(
-                            site,
-                            endpoint,
-                            now.ended(),
-                            now.frames(),
-                            now.bytes(),
-                            now.allBytes(),
-                            now.found(),
-                            now.left(),
-                            pieces(now.pieces()),
-                            now.problem().isEmpty() ? null : now.problem());
-            return ids.isEmpty() && result.whole()
-                    ? withMissing(result, countMissing(store))
-                    : result;
-        } catch (RemoteException e) {
-            return new VerificationView.Store(
+            StoreVerifier.Progress now = inGrid.isPresent()
+                    ? inGrid.get()
+                    : rpcClients.gcClient(store.endpoint()).verify(request.run(), ids, request.heal());
+            VerificationView.Store result = new VerificationView.Store(
                     site,
                     endpoint,
-                    false,
-                    0,
-                    0,
-                    0,
-                    0,
-                    0,
-                    List.of(),
-                    String.valueOf(e.getMessage()));
+                    now.ended(),
+                    now.frames(),
+                    now.bytes(),
+                    now.allBytes(),
+                    now.found(),
+                    now.left(),
+                    pieces(now.pieces()),
+                    now.problem().isEmpty() ? null : now.problem());
+            return ids.isEmpty() && result.whole() ? withMissing(result, countMissing(store)) : result;
+        } catch (RemoteException e) {
+            return new VerificationView.Store(
+                    site, endpoint, false, 0, 0, 0, 0, 0, List.of(), String.valueOf(e.getMessage()));
         }
     }
 
@@ -153,14 +137,12 @@ public record StoreVerifyService(RaftClusterStateStore stateStore, NodeRpcClient
      */
     private int countMissing(Store store) throws RemoteException {
         List<ChunkId> proven =
-                StoreRepairService.protectedPieces(
-                                stateStore.state(), store.endpoint(), store.site())
-                        .stream()
+                StoreRepairService.protectedPieces(stateStore.state(), store.endpoint(), store.site()).stream()
                         .flatMap(Set::stream)
                         .limit(GcService.MAX_IDS)
                         .toList();
-        BitSet held =
-                WireCodec.bits(rpcClients.gcClient(store.endpoint()).status(proven).getHeld());
+        BitSet held = WireCodec.bits(
+                rpcClients.gcClient(store.endpoint()).status(proven).getHeld());
         return proven.size() - held.cardinality();
     }
 
@@ -190,16 +172,12 @@ public record StoreVerifyService(RaftClusterStateStore stateStore, NodeRpcClient
      * Maps headers to backups and clients. A completed job takes precedence over one that ended early, whose header is only its
      * agent's claim.
      */
-    static List<VerificationView.Piece> describeBackups(
-            StateQueries queries, List<ChunkId> headers) {
+    static List<VerificationView.Piece> describeBackups(StateQueries queries, List<ChunkId> headers) {
         Map<ChunkId, VerificationView.Piece> known = new HashMap<>();
         for (JobRecord job : queries.state().jobs()) {
             job.pieceHeader()
-                    .ifPresent(id ->
-                            known.merge(
-                                    id,
-                                    piece(queries, job),
-                                    (before, now) -> job.row().isPresent() ? now : before));
+                    .ifPresent(id -> known.merge(
+                            id, piece(queries, job), (before, now) -> job.row().isPresent() ? now : before));
         }
         return headers.stream().filter(known::containsKey).map(known::get).toList();
     }

@@ -64,49 +64,37 @@ public record UndoService(JobService jobs, PieceService pieces) implements UndoA
         ClusterState state = queries.state();
         long now = Micros.now(jobs.clock());
         Stream<CatalogRecord> recent =
-                state.jobs().stream()
-                        .filter(JobRecord::isUndoCopy)
-                        .flatMap(job -> job.row().stream());
+                state.jobs().stream().filter(JobRecord::isUndoCopy).flatMap(job -> job.row().stream());
         // The catalogs are asked only if the cluster state may have dropped the copy's job.
-        boolean isRecent =
-                id != null
-                        && Uuids.parse(id).filter(whole -> !state.isJobDropped(whole)).isPresent();
-        Stream<CatalogRecord> older =
-                isRecent || state.jobHistoryStart().isEmpty()
-                        ? Stream.empty()
-                        : pieces
-                                .availableRows(
-                                        queries,
-                                        CatalogFilter.all()
-                                                .between(
-                                                        now - Micros.of(UndoCopy.KEEP),
-                                                        Long.MAX_VALUE))
-                                .stream()
-                                .map(CatalogRow::record)
-                                .filter(UndoCopy::is);
+        boolean isRecent = id != null
+                && Uuids.parse(id).filter(whole -> !state.isJobDropped(whole)).isPresent();
+        Stream<CatalogRecord> older = isRecent || state.jobHistoryStart().isEmpty()
+                ? Stream.empty()
+                : pieces
+                        .availableRows(
+                                queries, CatalogFilter.all().between(now - Micros.of(UndoCopy.KEEP), Long.MAX_VALUE))
+                        .stream()
+                        .map(CatalogRow::record)
+                        .filter(UndoCopy::is);
         Set<UUID> seen = new HashSet<>();
-        List<CatalogRecord> found =
-                Stream.concat(recent, older)
-                        .filter(copy -> seen.add(copy.piece()) && copy.expiryMicros() > now)
-                        .filter(copy -> id == null || matchingId(copy, id).isPresent())
-                        .filter(copy -> !BackupFactsReader.of(state, copy).isGone())
-                        .sorted(
-                                Comparator.comparingLong(CatalogRecord::backupTimeMicros)
-                                        .reversed())
+        List<CatalogRecord> found = Stream.concat(recent, older)
+                .filter(copy -> seen.add(copy.piece()) && copy.expiryMicros() > now)
+                .filter(copy -> id == null || matchingId(copy, id).isPresent())
+                .filter(copy -> !BackupFactsReader.of(state, copy).isGone())
+                .sorted(Comparator.comparingLong(CatalogRecord::backupTimeMicros)
+                        .reversed())
+                .toList();
+        List<String> ids = id == null
+                ? List.of()
+                : found.stream()
+                        .flatMap(copy -> matchingId(copy, id).stream())
+                        .map(UUID::toString)
+                        .distinct()
+                        .limit(5)
                         .toList();
-        List<String> ids =
-                id == null
-                        ? List.of()
-                        : found.stream()
-                                .flatMap(copy -> matchingId(copy, id).stream())
-                                .map(UUID::toString)
-                                .distinct()
-                                .limit(5)
-                                .toList();
         if (ids.size() > 1) {
             throw ApiException.usage(
-                    "More than one restore has the id " + id,
-                    "Name one of: " + String.join(", ", ids));
+                    "More than one restore has the id " + id, "Name one of: " + String.join(", ", ids));
         }
         return id == null ? found : withInterrupted(queries, found);
     }
@@ -119,7 +107,8 @@ public record UndoService(JobService jobs, PieceService pieces) implements UndoA
                                 .flatMap(copy -> UndoPlanner.repeatedRestore(copy).stream())
                                 .flatMap(restore -> copies(queries, restore.toString()).stream()))
                 .distinct()
-                .sorted(Comparator.comparingLong(CatalogRecord::backupTimeMicros).reversed())
+                .sorted(Comparator.comparingLong(CatalogRecord::backupTimeMicros)
+                        .reversed())
                 .toList();
     }
 
@@ -137,8 +126,8 @@ public record UndoService(JobService jobs, PieceService pieces) implements UndoA
         if (copies.isEmpty()) {
             throw nothingToUndo(request.id());
         }
-        UUID undone =
-                matchingId(copies.getFirst(), Letters.lower(request.id().strip())).orElseThrow();
+        UUID undone = matchingId(copies.getFirst(), Letters.lower(request.id().strip()))
+                .orElseThrow();
         if (UndoPlanner.isRunning(queries.state(), undone)
                 || GroupRestoreRecord.find(queries.state(), undone)
                         .filter(group -> !group.state().hasEnded())
@@ -146,18 +135,11 @@ public record UndoService(JobService jobs, PieceService pieces) implements UndoA
                 || RunStore.find(queries.state(), undone)
                         .filter(run -> !run.run().state().hasEnded())
                         .isPresent()) {
-            throw ApiException.refused(
-                    undone + " has not ended; nothing was undone",
-                    "Wait for its end, or cancel it");
+            throw ApiException.refused(undone + " has not ended; nothing was undone", "Wait for its end, or cancel it");
         }
         copies.forEach(copy -> requireReachable(queries, copy));
-        List<StateCommand.JobOpened> restores =
-                UndoPlanner.undo(
-                        queries,
-                        copies,
-                        request.dryRun(),
-                        request.noUndo(),
-                        jobs.operationId(request.operation()));
+        List<StateCommand.JobOpened> restores = UndoPlanner.undo(
+                queries, copies, request.dryRun(), request.noUndo(), jobs.operationId(request.operation()));
         for (StateCommand.JobOpened restore : restores) {
             jobs.open(restore);
             if (queries.activeSite() != UndoPlanner.machineOf(copies.getFirst())) {
@@ -177,8 +159,7 @@ public record UndoService(JobService jobs, PieceService pieces) implements UndoA
     /** The passive site's machine reads from that site's store. */
     private static void requireReachable(StateQueries queries, CatalogRecord copy) {
         StateQueries.Client client = queries.client(copy.client().toString());
-        if (UndoPlanner.machineOf(copy)
-                == MachinesInService.addressedMachine(client.view(), queries.activeSite())) {
+        if (UndoPlanner.machineOf(copy) == MachinesInService.addressedMachine(client.view(), queries.activeSite())) {
             JobService.requireNotSuspended(queries, client);
         } else if (JobPlanner.findBackupJob(queries.state(), copy.piece())
                 .filter(JobRecord::isUnprotectedPiece)

@@ -34,9 +34,7 @@ final class AgentCertPollThrottle {
         started = true;
         lastNanos = nowNanos;
         List<T> selected = new ArrayList<>();
-        for (int left = all.size();
-                left > 0 && creditNanos >= NANOS_PER_POLL && inFlight < MAX_BURST;
-                left--) {
+        for (int left = all.size(); left > 0 && creditNanos >= NANOS_PER_POLL && inFlight < MAX_BURST; left--) {
             cursor %= all.size();
             T one = all.get(cursor++);
             if (isDue.test(one)) {

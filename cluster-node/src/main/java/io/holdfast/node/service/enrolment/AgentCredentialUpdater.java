@@ -89,10 +89,7 @@ public final class AgentCredentialUpdater {
             return;
         }
         Resource resource = client.get().resource();
-        Site site =
-                client.get().asClient().drAddress().equals(Optional.of(address))
-                        ? Site.DR
-                        : Site.LOCAL;
+        Site site = client.get().asClient().drAddress().equals(Optional.of(address)) ? Site.DR : Site.LOCAL;
         try {
             if (AgentPublicKey.findUnrevoked(resource, site, revocations).isPresent()
                     && update(resource, site, address).certificate().isPresent()) {
@@ -108,13 +105,11 @@ public final class AgentCredentialUpdater {
 
     private static boolean isRefused(NodeRpcClients rpcClients, Endpoint address, UUID client) {
         try {
-            var _ =
-                    rpcClients
-                            .agent(address, client, RPC_TIMEOUT)
-                            .describe(
-                                    DescribeRequest.newBuilder()
-                                            .setContext(rpcClients.context())
-                                            .build());
+            var _ = rpcClients
+                    .agent(address, client, RPC_TIMEOUT)
+                    .describe(DescribeRequest.newBuilder()
+                            .setContext(rpcClients.context())
+                            .build());
             return false;
         } catch (StatusRuntimeException e) {
             return RpcErrors.of(e) instanceof RemoteException.Refused refused
@@ -128,38 +123,30 @@ public final class AgentCredentialUpdater {
      * @throws ApiException when the agent is revoked
      */
     Result update(Resource client, Site site, Endpoint address) throws CertificateException {
-        ManagedChannel channel =
-                GrpcTls.channel(address, tls, AgentPublicKey.of(client, site).orElseThrow().key());
+        ManagedChannel channel = GrpcTls.channel(
+                address, tls, AgentPublicKey.of(client, site).orElseThrow().key());
         try {
-            var agent =
-                    CertificatesGrpc.newBlockingStub(channel)
-                            .withMaxInboundMessageSize(CertificateChainParser.MAX_RESPONSE_BYTES)
-                            .withDeadlineAfter(RPC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            var agent = CertificatesGrpc.newBlockingStub(channel)
+                    .withMaxInboundMessageSize(CertificateChainParser.MAX_RESPONSE_BYTES)
+                    .withDeadlineAfter(RPC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             TellReply before = agent.tell(TellRequest.getDefaultInstance());
             TellRequest lacking = missingUpdates(client, site, before);
-            TellReply after =
-                    lacking.equals(TellRequest.getDefaultInstance()) ? before : agent.tell(lacking);
+            TellReply after = lacking.equals(TellRequest.getDefaultInstance()) ? before : agent.tell(lacking);
             List<X509Certificate> shown = CertificateChainParser.read(after.getChainList());
             if (!isValidFor(client, shown)) {
                 return new Result(
-                        Optional.empty(),
-                        Optional.of("Its agent shows a certificate that is not valid here"));
+                        Optional.empty(), Optional.of("Its agent shows a certificate that is not valid here"));
             }
-            Optional<ApiException> notMoved =
-                    lacking.hasMove()
-                            ? DedupDomainMoveSender.failureOf(
-                                    client, site, lacking.getMove(), after)
-                            : Optional.empty();
-            return new Result(
-                    Optional.of(shown.getFirst()),
-                    notMoved.map(e -> e.getMessage() + ". " + e.next()));
+            Optional<ApiException> notMoved = lacking.hasMove()
+                    ? DedupDomainMoveSender.failureOf(client, site, lacking.getMove(), after)
+                    : Optional.empty();
+            return new Result(Optional.of(shown.getFirst()), notMoved.map(e -> e.getMessage() + ". " + e.next()));
         } finally {
             channel.shutdownNow();
         }
     }
 
-    private TellRequest missingUpdates(Resource client, Site site, TellReply agent)
-            throws CertificateException {
+    private TellRequest missingUpdates(Resource client, Site site, TellReply agent) throws CertificateException {
         TellRequest.Builder request = TellRequest.newBuilder();
         if (!agent.getRevocationsDigest().equals(revocations.digest())) {
             request.addAllRevocations(revocations.signedLines());
@@ -177,8 +164,7 @@ public final class AgentCredentialUpdater {
     /** Whether the chain is valid for this client. Checks the subject too, since an agent could show any member's certificate. */
     private boolean isValidFor(Resource client, List<X509Certificate> chain) {
         try {
-            return !chain.isEmpty()
-                    && tls.verifyPeer(chain).subject().equals("agent/" + client.id());
+            return !chain.isEmpty() && tls.verifyPeer(chain).subject().equals("agent/" + client.id());
         } catch (CertificateException e) {
             return false;
         }
@@ -197,6 +183,8 @@ public final class AgentCredentialUpdater {
      * the key's.
      */
     boolean expiresWithin(double fraction, Instant expiry) {
-        return clock.instant().plusMillis((long) (lifetime.toMillis() * fraction)).isAfter(expiry);
+        return clock.instant()
+                .plusMillis((long) (lifetime.toMillis() * fraction))
+                .isAfter(expiry);
     }
 }

@@ -100,8 +100,7 @@ public final class CertificateManager implements AutoCloseable {
 
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
-    private record ExpiringCertificates(
-            Instant at, List<HostHealthReport.ExpiringCertificate> all) {}
+    private record ExpiringCertificates(Instant at, List<HostHealthReport.ExpiringCertificate> all) {}
 
     /**
      * The result of the last poll of an agent.
@@ -129,7 +128,8 @@ public final class CertificateManager implements AutoCloseable {
     /** Only the dates of an agent's certificate are kept: 10,000 parsed certificates take 50 MB. */
     private record Validity(Instant begins, Instant until) {
         static Validity of(X509Certificate agent) {
-            return new Validity(agent.getNotBefore().toInstant(), agent.getNotAfter().toInstant());
+            return new Validity(
+                    agent.getNotBefore().toInstant(), agent.getNotAfter().toInstant());
         }
     }
 
@@ -151,8 +151,7 @@ public final class CertificateManager implements AutoCloseable {
         this.config = config;
         this.tls = tls;
         this.issuer = issuer;
-        this.updater =
-                new AgentCredentialUpdater(config, tls, issuer, revocations, clusterState, clock);
+        this.updater = new AgentCredentialUpdater(config, tls, issuer, revocations, clusterState, clock);
         this.revocations = revocations;
         this.clusterState = clusterState;
         this.submit = submit;
@@ -191,10 +190,9 @@ public final class CertificateManager implements AutoCloseable {
         boolean settled = STABLE_ROLES.contains(role.get());
         List<VersionedResource> revoked = state.resources(Resource.Type.REVOCATION);
         if (!revoked.equals(appliedRevocations)) {
-            revocations.addAll(
-                    revoked.stream()
-                            .map(r -> RevocationResource.of(r.resource()).signed())
-                            .toList());
+            revocations.addAll(revoked.stream()
+                    .map(r -> RevocationResource.of(r.resource()).signed())
+                    .toList());
             appliedRevocations = revoked;
         }
         List<VersionedResource> clients = state.resources(Resource.Type.CLIENT);
@@ -221,23 +219,19 @@ public final class CertificateManager implements AutoCloseable {
                             ? isNew
                             : !last.busy()
                                     && last.isReached()
-                                    && !last.digest()
-                                            .equals(updateDigest(digest, client.resource())))
+                                    && !last.digest().equals(updateDigest(digest, client.resource())))
                     && hasKey(client.resource())) {
                 startPoll(client.resource(), () -> pushUpdates(client.resource()));
             }
         }
-        for (VersionedResource client :
-                throttle.acquire(clients, one -> isPollDue(one.resource(), now), now)) {
-            startPoll(
-                    client.resource(),
-                    () -> {
-                        try {
-                            pollAgent(client.resource());
-                        } finally {
-                            throttle.release();
-                        }
-                    });
+        for (VersionedResource client : throttle.acquire(clients, one -> isPollDue(one.resource(), now), now)) {
+            startPoll(client.resource(), () -> {
+                try {
+                    pollAgent(client.resource());
+                } finally {
+                    throttle.release();
+                }
+            });
         }
     }
 
@@ -257,8 +251,10 @@ public final class CertificateManager implements AutoCloseable {
         return before == null
                 || before != clients
                         && before.stream()
-                                .anyMatch(one ->
-                                        clusterState.get().resource(one.resource().id()).isEmpty());
+                                .anyMatch(one -> clusterState
+                                        .get()
+                                        .resource(one.resource().id())
+                                        .isEmpty());
     }
 
     private boolean isClient(String id) {
@@ -302,7 +298,8 @@ public final class CertificateManager implements AutoCloseable {
         try {
             next = updateAgent(client);
         } catch (StatusRuntimeException e) {
-            next = failedPoll(last, String.valueOf(AgentReportTruncator.wrapError(e).getMessage()));
+            next = failedPoll(
+                    last, String.valueOf(AgentReportTruncator.wrapError(e).getMessage()));
         } catch (ApiException e) {
             next = failedPoll(last, String.valueOf(e.getMessage()));
         } catch (CertificateException | FormatException e) {
@@ -317,12 +314,7 @@ public final class CertificateManager implements AutoCloseable {
 
     private static AgentPoll failedPoll(AgentPoll last, String why) {
         return new AgentPoll(
-                last.validity(),
-                last.digest(),
-                false,
-                System.nanoTime() + RETRY_DELAY.toNanos(),
-                why,
-                false);
+                last.validity(), last.digest(), false, System.nanoTime() + RETRY_DELAY.toNanos(), why, false);
     }
 
     /**
@@ -342,8 +334,7 @@ public final class CertificateManager implements AutoCloseable {
 
     private AgentPoll updateAgent(Resource client) throws CertificateException {
         ClientResource view = ClientResource.of(client);
-        Endpoint address =
-                config.site() == Site.DR ? view.drAddress().orElse(view.address()) : view.address();
+        Endpoint address = config.site() == Site.DR ? view.drAddress().orElse(view.address()) : view.address();
         String digest = updateDigest(revocations.digest(), client);
         AgentCredentialUpdater.Result result = updater.update(client, keySite(client), address);
         return new AgentPoll(
@@ -360,12 +351,9 @@ public final class CertificateManager implements AutoCloseable {
     /** Certifies an agent's recorded key. */
     String certify(CertificateApi.AgentToCertify agent) {
         AgentCertIssuer own = issuer();
-        Resource client =
-                StateResources.find(clusterState.get(), Resource.Type.CLIENT, agent.client())
-                        .orElseThrow(() ->
-                                ApiException.notFound(
-                                        "There is no client " + agent.client(),
-                                        "See the clients with: holdfast client list"));
+        Resource client = StateResources.find(clusterState.get(), Resource.Type.CLIENT, agent.client())
+                .orElseThrow(() -> ApiException.notFound(
+                        "There is no client " + agent.client(), "See the clients with: holdfast client list"));
         return Pem.text(own.issue(client, Site.ofWord(agent.site()), revocations));
     }
 
@@ -374,11 +362,9 @@ public final class CertificateManager implements AutoCloseable {
     }
 
     private AgentCertIssuer issuer() {
-        return issuer.orElseThrow(() ->
-                ApiException.refused(
-                        "Node " + config.node() + " has no issuer of agents",
-                        "Ask a node of another site, or enrol this one again: holdfast node enrol "
-                                + config.node()));
+        return issuer.orElseThrow(() -> ApiException.refused(
+                "Node " + config.node() + " has no issuer of agents",
+                "Ask a node of another site, or enrol this one again: holdfast node enrol " + config.node()));
     }
 
     /** Whether the cluster's member CA has signed a domain key. */
@@ -408,8 +394,7 @@ public final class CertificateManager implements AutoCloseable {
                 }
             } catch (CertificateException e) {
                 throw ApiException.refused(
-                        "Node " + config.node() + ": " + e.getMessage(),
-                        "See: holdfast certificates");
+                        "Node " + config.node() + ": " + e.getMessage(), "See: holdfast certificates");
             } catch (IOException e) {
                 throw ApiException.failed(
                         "Node " + config.node() + " cannot save its certificate: " + e.getMessage(),
@@ -432,30 +417,25 @@ public final class CertificateManager implements AutoCloseable {
         Instant now = clock.instant();
         if (Duration.between(revocation.until(), now).abs().compareTo(MAX_CLOCK_SKEW) > 0) {
             throw ApiException.usage(
-                    "Refused a revocation of %s: at node %s it is %s"
-                            .formatted(revocation.until(), config.node(), now),
+                    "Refused a revocation of %s: at node %s it is %s".formatted(revocation.until(), config.node(), now),
                     "Set the clocks right, and repeat it");
         }
-        Resource resource =
-                new RevocationResource(
-                                revocation.subjects().getFirst() + " " + revocation.until(),
-                                revocation.text(),
-                                request.who() == null ? "operator" : request.who(),
-                                request.reason() == null ? "" : request.reason())
-                        .toResource(id);
+        Resource resource = new RevocationResource(
+                        revocation.subjects().getFirst() + " " + revocation.until(),
+                        revocation.text(),
+                        request.who() == null ? "operator" : request.who(),
+                        request.reason() == null ? "" : request.reason())
+                .toResource(id);
         // Names have one-second resolution, so a revocation repeated within a second already
         // exists.
-        Optional<Resource> same =
-                clusterState
-                        .get()
-                        .resource(Resource.Type.REVOCATION, resource.name())
-                        .map(VersionedResource::resource)
-                        .filter(there ->
-                                RevocationResource.of(there)
-                                        .line()
-                                        .filter(line ->
-                                                line.subjects().containsAll(revocation.subjects()))
-                                        .isPresent());
+        Optional<Resource> same = clusterState
+                .get()
+                .resource(Resource.Type.REVOCATION, resource.name())
+                .map(VersionedResource::resource)
+                .filter(there -> RevocationResource.of(there)
+                        .line()
+                        .filter(line -> line.subjects().containsAll(revocation.subjects()))
+                        .isPresent());
         if (same.isEmpty()) {
             submit.accept(new StateCommand.PutResource(resource, StateCommand.MUST_NOT_EXIST), id);
         }
@@ -478,15 +458,8 @@ public final class CertificateManager implements AutoCloseable {
     /** Returns the certificates that this node knows of without querying other nodes. */
     public List<CertificateView> knownCertificates() {
         List<CertificateView> all = new ArrayList<>();
-        identitiesBySubject.forEach(
-                (subject, t) -> all.add(view(subject, subject, t.chain(), true)));
-        issuer.ifPresent(i ->
-                all.add(
-                        view(
-                                "issuer/" + config.node(),
-                                "agents of " + config.node(),
-                                i.chain(),
-                                true)));
+        identitiesBySubject.forEach((subject, t) -> all.add(view(subject, subject, t.chain(), true)));
+        issuer.ifPresent(i -> all.add(view("issuer/" + config.node(), "agents of " + config.node(), i.chain(), true)));
         X509Certificate members = tls.chain().getLast();
         if (tls.chain().size() > 1) {
             all.add(view("issuer/members", "issuer of members", List.of(members), false));
@@ -497,15 +470,14 @@ public final class CertificateManager implements AutoCloseable {
             OperatorResource operator = OperatorResource.of(resource.resource());
             Instant until = Instant.parse(operator.until());
             boolean revoked = isRevoked("operator/" + operator.name(), until);
-            all.add(
-                    new CertificateView(
-                            "operator/" + operator.name(),
-                            operator.name(),
-                            "record",
-                            Moment.at(until),
-                            !revoked && clock.instant().plus(EXPIRY_WARNING_PERIOD).isAfter(until),
-                            revoked ? "revoked" : null,
-                            null));
+            all.add(new CertificateView(
+                    "operator/" + operator.name(),
+                    operator.name(),
+                    "record",
+                    Moment.at(until),
+                    !revoked && clock.instant().plus(EXPIRY_WARNING_PERIOD).isAfter(until),
+                    revoked ? "revoked" : null,
+                    null));
         }
         for (VersionedResource client : state.resources(Resource.Type.CLIENT)) {
             AgentPoll last = lastPollByClient.get(client.resource().id());
@@ -553,8 +525,7 @@ public final class CertificateManager implements AutoCloseable {
                 null);
     }
 
-    private CertificateView view(
-            String subject, String name, List<X509Certificate> chain, boolean renewable) {
+    private CertificateView view(String subject, String name, List<X509Certificate> chain, boolean renewable) {
         Instant until = chain.get(0).getNotAfter().toInstant();
         Duration third =
                 Duration.between(chain.get(0).getNotBefore().toInstant(), until).dividedBy(3);
@@ -572,29 +543,25 @@ public final class CertificateManager implements AutoCloseable {
     /** Returns a placeholder for the certificates of an unreachable node. */
     static CertificateView unreachableView(NodeAddress node) {
         String identity = PeerIdentity.NODE_ROLE + "/" + node.id();
-        return new CertificateView(
-                identity, identity, node.id(), null, false, "the node did not answer", null);
+        return new CertificateView(identity, identity, node.id(), null, false, "the node did not answer", null);
     }
 
     /** Returns the certificates that expire soon and need attention. Cached for a minute. */
     public List<HostHealthReport.ExpiringCertificate> expiringSoon() {
         ExpiringCertificates last = expiryCache;
         Instant now = clock.instant();
-        if (last == null
-                || Duration.between(last.at(), now).abs().compareTo(EXPIRY_CACHE_TTL) >= 0) {
-            last =
-                    new ExpiringCertificates(
-                            now,
-                            knownCertificates().stream()
-                                    .filter(CertificateView::endsSoon)
-                                    .filter(c -> c.until() != null)
-                                    .map(c ->
-                                            new HostHealthReport.ExpiringCertificate(
-                                                    c.identity(),
-                                                    c.name(),
-                                                    Objects.requireNonNull(c.until()).micros(),
-                                                    Objects.requireNonNullElse(c.problem(), "")))
-                                    .toList());
+        if (last == null || Duration.between(last.at(), now).abs().compareTo(EXPIRY_CACHE_TTL) >= 0) {
+            last = new ExpiringCertificates(
+                    now,
+                    knownCertificates().stream()
+                            .filter(CertificateView::endsSoon)
+                            .filter(c -> c.until() != null)
+                            .map(c -> new HostHealthReport.ExpiringCertificate(
+                                    c.identity(),
+                                    c.name(),
+                                    Objects.requireNonNull(c.until()).micros(),
+                                    Objects.requireNonNullElse(c.problem(), "")))
+                            .toList());
             expiryCache = last;
         }
         return last.all();

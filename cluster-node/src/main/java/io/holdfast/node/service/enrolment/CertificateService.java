@@ -18,11 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /** Lists, issues, renews and revokes certificates, on all nodes. */
 public record CertificateService(
-        String nodeId,
-        LeaderRouter router,
-        CertificateManager manager,
-        StatusService status,
-        Supplier<UUID> newId)
+        String nodeId, LeaderRouter router, CertificateManager manager, StatusService status, Supplier<UUID> newId)
         implements CertificateApi {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateService.class);
 
@@ -41,9 +37,7 @@ public record CertificateService(
                 }
                 router.apiOf(node).certificates().stream()
                         .filter(c -> c.holder().equals(node.id()))
-                        .filter(c ->
-                                c.chain() != null
-                                        || c.identity().startsWith(PeerIdentity.AGENT_ROLE + "/"))
+                        .filter(c -> c.chain() != null || c.identity().startsWith(PeerIdentity.AGENT_ROLE + "/"))
                         .forEach(all::add);
             } catch (ApiException e) {
                 all.add(CertificateManager.unreachableView(node));

@@ -108,9 +108,7 @@ public final class JoinAdmissionService implements JoinHandler {
     }
 
     private Optional<VersionedResource> findInvitation(UUID id) {
-        return store.state()
-                .resource(id)
-                .filter(r -> r.resource().type() == Resource.Type.INVITATION);
+        return store.state().resource(id).filter(r -> r.resource().type() == Resource.Type.INVITATION);
     }
 
     @Override
@@ -127,13 +125,9 @@ public final class JoinAdmissionService implements JoinHandler {
         if (!store.isActiveLeader() || !tls.revocations().isCurrent()) {
             throw unavailable("This node does not lead an active site");
         }
-        VersionedResource stored =
-                findInvitation(request.invitation())
-                        .filter(r -> Invitation.of(r.resource()).matchesProof(request.proof()))
-                        .orElseThrow(() ->
-                                refusal(
-                                        "it was used, withdrawn or replaced, or is invalid",
-                                        USED_TOKEN_HINT));
+        VersionedResource stored = findInvitation(request.invitation())
+                .filter(r -> Invitation.of(r.resource()).matchesProof(request.proof()))
+                .orElseThrow(() -> refusal("it was used, withdrawn or replaced, or is invalid", USED_TOKEN_HINT));
         if (!invitationsInUse.add(request.invitation())) {
             throw unavailable("This token is being used right now");
         }
@@ -146,8 +140,7 @@ public final class JoinAdmissionService implements JoinHandler {
 
     @Override
     public Json claim(JoinRequest request, String from) {
-        return withVerifiedToken(
-                request, (invitation, version) -> claim(request, from, invitation, version));
+        return withVerifiedToken(request, (invitation, version) -> claim(request, from, invitation, version));
     }
 
     private Json claim(JoinRequest request, String from, Invitation invitation, long version) {
@@ -157,17 +150,13 @@ public final class JoinAdmissionService implements JoinHandler {
         }
         List<StateCommand> writes = new ArrayList<>();
         if (!invitation.isClaimed()) {
-            writes.add(
-                    new StateCommand.PutResource(
-                            invitation
-                                    .withField(Invitation.CLAIM_KEY, request.claimantId())
-                                    .toResource(request.invitation()),
-                            version));
-            writes.add(
-                    new StateCommand.AuditNote(
-                            invitation.invitedBy(),
-                            "invitation was taken from " + from,
-                            invitation.name()));
+            writes.add(new StateCommand.PutResource(
+                    invitation
+                            .withField(Invitation.CLAIM_KEY, request.claimantId())
+                            .toResource(request.invitation()),
+                    version));
+            writes.add(new StateCommand.AuditNote(
+                    invitation.invitedBy(), "invitation was taken from " + from, invitation.name()));
         } else if (!invitation.field(Invitation.CLAIM_KEY).equals(request.claimantId())) {
             alarms.raise(
                     "invitation " + invitation.name(),
@@ -182,19 +171,16 @@ public final class JoinAdmissionService implements JoinHandler {
             Site site = Site.ofWord(invitation.field(Invitation.SITE_KEY));
             // Before the key, so that no backup of the new machine can pass for the old one's.
             if (recordKey.isPresent() && replacesMachine(client.resource(), site, request)) {
-                writes.add(
-                        MachinesInService.of(store.state(), client.resource().id())
-                                .withReplaced(site, Micros.now(clock))
-                                .toCommand());
+                writes.add(MachinesInService.of(store.state(), client.resource().id())
+                        .withReplaced(site, Micros.now(clock))
+                        .toCommand());
             }
             recordKey.ifPresent(writes::add);
             write(writes);
             return answer.put(
                             "chain",
-                            certifier.apply(
-                                    new CertificateApi.AgentToCertify(
-                                            client.resource().id(),
-                                            invitation.field(Invitation.SITE_KEY))))
+                            certifier.apply(new CertificateApi.AgentToCertify(
+                                    client.resource().id(), invitation.field(Invitation.SITE_KEY))))
                     .build();
         }
         if (!invitation.isSignedBy(tls.chain().getLast().getPublicKey())) {
@@ -214,8 +200,7 @@ public final class JoinAdmissionService implements JoinHandler {
                 store.write(commands);
             }
         } catch (ApiException e) {
-            throw new ApiException(
-                    ApiException.Kind.UNKNOWN, e.getMessage(), "Try again", null, null, e);
+            throw new ApiException(ApiException.Kind.UNKNOWN, e.getMessage(), "Try again", null, null, e);
         }
     }
 
@@ -251,51 +236,40 @@ public final class JoinAdmissionService implements JoinHandler {
         }
         return before.equals(Optional.of(wanted))
                 ? Optional.empty()
-                : Optional.of(
-                        new StateCommand.PutResource(
-                                client.resource()
-                                        .withOptional(
-                                                AgentPublicKey.fieldName(site),
-                                                wanted.toFieldValue()),
-                                client.version()));
+                : Optional.of(new StateCommand.PutResource(
+                        client.resource().withOptional(AgentPublicKey.fieldName(site), wanted.toFieldValue()),
+                        client.version()));
     }
 
     /** Adds the current MBR and its key, which only nodes receive. */
     private void addNodeSecrets(String node, Json.Builder answer) {
-        Mbr mbr =
-                store.state()
-                        .mbr()
-                        .filter(m -> m.node(node).isPresent())
-                        .orElseThrow(
-                                () -> refusal("the cluster has no node " + node + " any more"));
+        Mbr mbr = store.state()
+                .mbr()
+                .filter(m -> m.node(node).isPresent())
+                .orElseThrow(() -> refusal("the cluster has no node " + node + " any more"));
         try {
             answer.put("mbr", MbrFormat.toJson(mbr))
                     .put(
                             "clusterKey",
-                            EcKeys.toBase64(
-                                    Pem.readKey(self.identity().resolve("cluster-key.pem"))))
+                            EcKeys.toBase64(Pem.readKey(self.identity().resolve("cluster-key.pem"))))
                     .put(
                             "clusterPublicKey",
-                            EcKeys.toBase64(
-                                    ClusterFolderLayout.readPublicKey(
-                                            self.identity().resolve("cluster-pub.pem"))));
+                            EcKeys.toBase64(ClusterFolderLayout.readPublicKey(
+                                    self.identity().resolve("cluster-pub.pem"))));
         } catch (IOException e) {
-            throw unavailable(
-                    "Node " + self.node() + " cannot read the MBR's key: " + e.getMessage());
+            throw unavailable("Node " + self.node() + " cannot read the MBR's key: " + e.getMessage());
         }
     }
 
     @Override
     public Json completeJoin(JoinRequest request) {
-        return withVerifiedToken(
-                request,
-                (invitation, version) -> {
-                    if (!invitation.field(Invitation.CLAIM_KEY).equals(request.claimantId())) {
-                        throw refusal("this machine has not taken it");
-                    }
-                    write(List.of(new StateCommand.DeleteResource(request.invitation(), version)));
-                    return Json.object().put("problem", connectivityProblem(invitation)).build();
-                });
+        return withVerifiedToken(request, (invitation, version) -> {
+            if (!invitation.field(Invitation.CLAIM_KEY).equals(request.claimantId())) {
+                throw refusal("this machine has not taken it");
+            }
+            write(List.of(new StateCommand.DeleteResource(request.invitation(), version)));
+            return Json.object().put("problem", connectivityProblem(invitation)).build();
+        });
     }
 
     /** Connects to a new agent of this site, to report a firewall problem while the installer is still present. */
@@ -311,15 +285,10 @@ public final class JoinAdmissionService implements JoinHandler {
         }
         Endpoint address = standIn ? client.drAddress().orElse(client.address()) : client.address();
         try (Socket socket = new Socket()) {
-            socket.connect(
-                    new InetSocketAddress(address.host(), address.requirePort()),
-                    CONNECT_TIMEOUT_MILLIS);
+            socket.connect(new InetSocketAddress(address.host(), address.requirePort()), CONNECT_TIMEOUT_MILLIS);
             return Optional.empty();
         } catch (IOException e) {
-            String cause =
-                    e instanceof UnknownHostException
-                            ? "it cannot resolve that name"
-                            : e.getMessage();
+            String cause = e instanceof UnknownHostException ? "it cannot resolve that name" : e.getMessage();
             String addressOption = standIn ? " --dr-address HOST:PORT" : " --address HOST:PORT";
             return Optional.of(
                     "Node %s does not reach it at %s (%s), so there will be no backup. Open that port, or correct the address: holdfast client set %s"
@@ -330,14 +299,12 @@ public final class JoinAdmissionService implements JoinHandler {
     private Optional<String> dialInProblem(UUID roaming) {
         long began = System.nanoTime();
         while (!isConnected.test(roaming)) {
-            if (System.nanoTime() - began
-                    > TimeUnit.MILLISECONDS.toNanos(2 * CONNECT_TIMEOUT_MILLIS)) {
-                Endpoint rest =
-                        store.state()
-                                .mbr()
-                                .flatMap(mbr -> mbr.node(self.node()))
-                                .orElseThrow()
-                                .rest();
+            if (System.nanoTime() - began > TimeUnit.MILLISECONDS.toNanos(2 * CONNECT_TIMEOUT_MILLIS)) {
+                Endpoint rest = store.state()
+                        .mbr()
+                        .flatMap(mbr -> mbr.node(self.node()))
+                        .orElseThrow()
+                        .rest();
                 return Optional.of(
                         "It has not connected to %s yet, so there will be no backup. Open that port; the agent's log says more"
                                 .formatted(NodeAddress.dialIn(rest)));

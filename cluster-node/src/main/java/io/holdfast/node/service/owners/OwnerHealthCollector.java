@@ -29,21 +29,18 @@ public final class OwnerHealthCollector {
     private static final Duration EXPIRY_WARNING_PERIOD = Duration.ofDays(30);
 
     private static final Duration CACHE_TTL = Duration.ofMinutes(1);
-    private static final List<Resource.Type> INPUT_TYPES =
-            List.of(
-                    Resource.Type.OWNER,
-                    Resource.Type.OWNER_NOTE,
-                    Resource.Type.VERDICT,
-                    Resource.Type.ACCOUNT,
-                    Resource.Type.PORTAL);
+    private static final List<Resource.Type> INPUT_TYPES = List.of(
+            Resource.Type.OWNER,
+            Resource.Type.OWNER_NOTE,
+            Resource.Type.VERDICT,
+            Resource.Type.ACCOUNT,
+            Resource.Type.PORTAL);
 
     /** The cache entry is attached to the client list, so a client change invalidates it. */
-    private static final DerivedValueCache.Key<CachedFacts> CACHE_KEY =
-            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<CachedFacts> CACHE_KEY = new DerivedValueCache.Key<>();
 
     /** @param inputs the lists of {@link #INPUT_TYPES}, compared by identity */
-    private record CachedFacts(
-            List<? extends List<VersionedResource>> inputs, Instant at, List<Fact> facts) {}
+    private record CachedFacts(List<? extends List<VersionedResource>> inputs, Instant at, List<Fact> facts) {}
 
     private OwnerHealthCollector() {}
 
@@ -57,11 +54,10 @@ public final class OwnerHealthCollector {
                 .derived()
                 .get(
                         CACHE_KEY,
-                        before ->
-                                Duration.between(before.at(), now).abs().compareTo(CACHE_TTL) < 0
-                                        && IntStream.range(0, lists.size())
-                                                .allMatch(i ->
-                                                        lists.get(i) == before.inputs().get(i)),
+                        before -> Duration.between(before.at(), now).abs().compareTo(CACHE_TTL) < 0
+                                && IntStream.range(0, lists.size())
+                                        .allMatch(i ->
+                                                lists.get(i) == before.inputs().get(i)),
                         () -> new CachedFacts(lists, now, collect(state, now)))
                 .facts()
                 .stream();
@@ -94,8 +90,7 @@ public final class OwnerHealthCollector {
                     && RestoreTestVerdicts.of(state, last.getKey()).stream()
                             .filter(RestoreTestVerdicts::isSatisfied)
                             .noneMatch(v -> RestoreTestVerdicts.beganMicros(v) > sent)) {
-                queries.client(last.getKey())
-                        .ifPresent(c -> facts.add(new Fact.OfOwners(Topic.ASKS, c.name(), sent)));
+                queries.client(last.getKey()).ifPresent(c -> facts.add(new Fact.OfOwners(Topic.ASKS, c.name(), sent)));
             }
         }
         return facts.stream();
@@ -103,37 +98,29 @@ public final class OwnerHealthCollector {
 
     private static Stream<Fact> declinedHandovers(ClusterState state) {
         return activeClients(state, OwnerPortalData.declinedClients(state))
-                .filter(client ->
-                        OwnerPortalData.pendingHandover(
-                                        state, state.resource(client.id()).orElseThrow().resource())
-                                .map(OwnerApi.Handover::declinedBy)
-                                .isPresent())
+                .filter(client -> OwnerPortalData.pendingHandover(
+                                state, state.resource(client.id()).orElseThrow().resource())
+                        .map(OwnerApi.Handover::declinedBy)
+                        .isPresent())
                 .map(client -> new Fact.OfOwners(Topic.DECLINED, client.name(), 0));
     }
 
     private static Stream<Fact> ownersWithoutUsers(ClusterState state) {
         return state.resources(Resource.Type.OWNER).stream()
                 .map(owner -> ClientOwnership.read(owner))
-                .filter(owner ->
-                        ClientOwnership.portalUsers(state, owner).isEmpty()
-                                && activeClients(
-                                                state,
-                                                ClientOwnership.clientsOfOwner(state, owner.name())
-                                                        .stream())
-                                        .findAny()
-                                        .isPresent())
+                .filter(owner -> ClientOwnership.portalUsers(state, owner).isEmpty()
+                        && activeClients(state, ClientOwnership.clientsOfOwner(state, owner.name()).stream())
+                                .findAny()
+                                .isPresent())
                 .map(owner -> new Fact.OfOwners(Topic.ORPHANED, owner.name(), 0));
     }
 
     private static Stream<Fact> expiringPortals(ClusterState state, Instant now) {
         return StateResources.all(state, Resource.Type.PORTAL)
-                .flatMap(portal ->
-                        certificateExpiry(portal)
-                                .filter(end -> end.isBefore(now.plus(EXPIRY_WARNING_PERIOD)))
-                                .<Fact>map(end ->
-                                        new Fact.OfOwners(
-                                                Topic.PORTAL_ENDS, portal.name(), Micros.of(end)))
-                                .stream());
+                .flatMap(portal -> certificateExpiry(portal)
+                        .filter(end -> end.isBefore(now.plus(EXPIRY_WARNING_PERIOD)))
+                        .<Fact>map(end -> new Fact.OfOwners(Topic.PORTAL_ENDS, portal.name(), Micros.of(end)))
+                        .stream());
     }
 
     private static Optional<Instant> certificateExpiry(Resource portal) {

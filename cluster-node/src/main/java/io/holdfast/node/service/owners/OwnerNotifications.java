@@ -42,8 +42,7 @@ final class OwnerNotifications {
      */
     record Item(long micros, String kind, String text, String page) {}
 
-    OwnerNotifications(
-            StateQueries all, String user, OwnerPortalData.Preferences preferences, Instant now) {
+    OwnerNotifications(StateQueries all, String user, OwnerPortalData.Preferences preferences, Instant now) {
         List<UUID> clients = ClientOwnership.clientsOf(all.state(), user);
         this.queries = all.restrictedTo(clients);
         this.ownedClients = Set.copyOf(clients);
@@ -54,19 +53,15 @@ final class OwnerNotifications {
 
     /** Returns the notifications later than the given time, oldest first. */
     List<Item> after(long micros) {
-        Stream<Item> greeting =
-                Stream.of(
-                        new Item(
-                                preferences.savedMicros(),
-                                "greeting",
-                                "From now on, messages about your systems come here.",
-                                "/settings"));
+        Stream<Item> greeting = Stream.of(new Item(
+                preferences.savedMicros(),
+                "greeting",
+                "From now on, messages about your systems come here.",
+                "/settings"));
         return Stream.of(
                         greeting,
                         reminders(micros),
-                        preferences.settings().tell() == OwnerApi.Tell.NEVER
-                                ? Stream.<Item>empty()
-                                : events(micros))
+                        preferences.settings().tell() == OwnerApi.Tell.NEVER ? Stream.<Item>empty() : events(micros))
                 .flatMap(some -> some)
                 .filter(item -> item.micros() > micros)
                 .sorted(Comparator.comparingLong(Item::micros))
@@ -83,9 +78,7 @@ final class OwnerNotifications {
             String page = "/systems/" + client.id() + "/messages";
             for (OwnerApi.Message message : OwnerPortalData.messages(state, client.id())) {
                 if (!message.ofOwner()) {
-                    String text =
-                            "%s of the backup team has written about %s."
-                                    .formatted(message.by(), client.name());
+                    String text = "%s of the backup team has written about %s.".formatted(message.by(), client.name());
                     items.add(new Item(message.at().micros(), "answer", text, page));
                 }
             }
@@ -95,37 +88,29 @@ final class OwnerNotifications {
 
     private Optional<Item> forJob(JobRecord job) {
         boolean failed = job.state() == JobState.FAILED;
-        Optional<StateQueries.Client> source =
-                Optional.of(ClientOwnership.sourceClientOf(job))
-                        .filter(ownedClients::contains)
-                        .flatMap(queries::client);
-        if (source.isEmpty()
-                || !(failed || job.state().isComplete())
-                || JobPlanner.isDryRun(job.job())) {
+        Optional<StateQueries.Client> source = Optional.of(ClientOwnership.sourceClientOf(job))
+                .filter(ownedClients::contains)
+                .flatMap(queries::client);
+        if (source.isEmpty() || !(failed || job.state().isComplete()) || JobPlanner.isDryRun(job.job())) {
             return Optional.empty();
         }
         boolean test = OwnerRestoreParams.isRestoreTest(job);
-        String kind =
-                failed
-                        ? "failed"
-                        : test && queries.state().resource(job.id()).isEmpty() // no verdict yet
-                                ? "tested"
-                                : job.state() == JobState.COMPLETE ? "done" : "warned";
-        String how =
-                switch (kind) {
-                    case "failed" -> "has failed";
-                    case "tested" -> "waits for your verdict";
-                    case "warned" -> "has warnings";
-                    default -> "is done";
-                };
-        String time =
-                preferences.settings().dates().time(Moment.of(job.openedMicros()), ZoneOffset.UTC);
+        String kind = failed
+                ? "failed"
+                : test && queries.state().resource(job.id()).isEmpty() // no verdict yet
+                        ? "tested"
+                        : job.state() == JobState.COMPLETE ? "done" : "warned";
+        String how = switch (kind) {
+            case "failed" -> "has failed";
+            case "tested" -> "waits for your verdict";
+            case "warned" -> "has warnings";
+            default -> "is done";
+        };
+        String time = preferences.settings().dates().time(Moment.of(job.openedMicros()), ZoneOffset.UTC);
         String what = test ? "restore test" : job.kind();
         String text = "The %s of %s of %s UTC %s.".formatted(what, source.get().name(), time, how);
         return Optional.of(new Item(job.endedMicros(), kind, text, "/jobs/" + job.id()))
-                .filter(_ ->
-                        !kind.equals("done")
-                                || preferences.settings().tell() == OwnerApi.Tell.ALWAYS);
+                .filter(_ -> !kind.equals("done") || preferences.settings().tell() == OwnerApi.Tell.ALWAYS);
     }
 
     /**
@@ -138,14 +123,15 @@ final class OwnerNotifications {
             return Stream.empty();
         }
         long settled = Micros.of(now) - REMINDER_DELAY_MICROS;
-        long due =
-                settled
-                        - Math.floorMod(
-                                settled
-                                        - Math.floorMod(
-                                                Hashing.sha256().hashUnencodedChars(user).asLong(),
-                                                period),
-                                period);
+        long due = settled
+                - Math.floorMod(
+                        settled
+                                - Math.floorMod(
+                                        Hashing.sha256()
+                                                .hashUnencodedChars(user)
+                                                .asLong(),
+                                        period),
+                        period);
         if (due <= afterMicros) {
             return Stream.empty();
         }
@@ -157,23 +143,17 @@ final class OwnerNotifications {
                             state, state.resource(client.id()).orElseThrow().resource())
                     .filter(h -> h.declinedBy() == null)
                     .isPresent()) {
-                items.add(
-                        new Item(
-                                due,
-                                "hand-over",
-                                name + " was handed over to you. Please say whether it is yours.",
-                                "/"));
+                items.add(new Item(
+                        due, "hand-over", name + " was handed over to you. Please say whether it is yours.", "/"));
             }
             if (!client.view().retired()
                     && state.lastGoodBackupMicros(client.id()).isPresent()
                     && RestoreTestVerdicts.isTestDue(state, client, now)) {
-                items.add(
-                        new Item(
-                                due,
-                                "test-due",
-                                name
-                                        + " is not certified, or its certification expires soon. Please test a restore.",
-                                "/systems/" + client.id() + "/test"));
+                items.add(new Item(
+                        due,
+                        "test-due",
+                        name + " is not certified, or its certification expires soon. Please test a restore.",
+                        "/systems/" + client.id() + "/test"));
             }
         }
         return items.stream();

@@ -60,10 +60,7 @@ public final class OwnerNotifier {
 
     /** @param sealingKey shared by all nodes */
     public OwnerNotifier(
-            ClusterStateStore stateStore,
-            OwnerMessageSender sender,
-            SealingKey sealingKey,
-            InstantSource clock) {
+            ClusterStateStore stateStore, OwnerMessageSender sender, SealingKey sealingKey, InstantSource clock) {
         this.stateStore = stateStore;
         this.sender = sender;
         this.sealingKey = sealingKey;
@@ -78,10 +75,9 @@ public final class OwnerNotifier {
             lastCleanup = now;
             OwnerPortalData.orphanedNotes(state).forEach(stateStore::delete);
         }
-        Optional<Duration> gather =
-                OwnerSubmissionService.ownerChannels(state)
-                        .map(alert -> AlertResource.of(alert).gather())
-                        .min(Comparator.naturalOrder());
+        Optional<Duration> gather = OwnerSubmissionService.ownerChannels(state)
+                .map(alert -> AlertResource.of(alert).gather())
+                .min(Comparator.naturalOrder());
         List<VersionedResource> portals = state.resources(Resource.Type.PORTAL);
         if (gather.isEmpty()
                 || portals.isEmpty()
@@ -95,18 +91,17 @@ public final class OwnerNotifier {
         delaysByAccount.values().removeIf(wait -> !wait.until().isAfter(now));
         String portal = "https://" + portals.getFirst().resource().info().get("address");
         StateQueries queries = StateQueries.of(state);
-        try (ExecutorService threads =
-                Executors.newFixedThreadPool(MAX_CONCURRENT_SENDS, Thread.ofVirtual().factory())) {
+        try (ExecutorService threads = Executors.newFixedThreadPool(
+                MAX_CONCURRENT_SENDS, Thread.ofVirtual().factory())) {
             for (String person : ClientOwnership.ownersByPerson(state).keySet()) {
                 ClientOwnership.ownerAccount(state, person)
                         .flatMap(account -> dueMessage(queries, account, portal, now))
                         .filter(this::canSendNow)
-                        .ifPresent(due ->
-                                threads.execute(() -> {
-                                    if (isLeader.getAsBoolean()) {
-                                        send(due);
-                                    }
-                                }));
+                        .ifPresent(due -> threads.execute(() -> {
+                            if (isLeader.getAsBoolean()) {
+                                send(due);
+                            }
+                        }));
             }
         }
     }
@@ -129,21 +124,15 @@ public final class OwnerNotifier {
                 || (!wait.failedAddress().isEmpty() && !wait.failedAddress().equals(due.to()));
     }
 
-    private Optional<Due> dueMessage(
-            StateQueries queries, Resource account, String portal, Instant now) {
+    private Optional<Due> dueMessage(StateQueries queries, Resource account, String portal, Instant now) {
         ClusterState state = queries.state();
         OwnerPortalData.Preferences preferences = OwnerPortalData.settings(state, account);
         if (preferences.settings().to().isEmpty()) {
             return Optional.empty();
         }
-        OwnerPortalData.NotifiedUpTo notified =
-                OwnerPortalData.notifiedUpTo(state, account.id())
-                        .orElse(
-                                new OwnerPortalData.NotifiedUpTo(
-                                        preferences.savedMicros() == 0
-                                                ? Micros.of(now) - INITIAL_LOOKBACK_MICROS
-                                                : 0,
-                                        ""));
+        OwnerPortalData.NotifiedUpTo notified = OwnerPortalData.notifiedUpTo(state, account.id())
+                .orElse(new OwnerPortalData.NotifiedUpTo(
+                        preferences.savedMicros() == 0 ? Micros.of(now) - INITIAL_LOOKBACK_MICROS : 0, ""));
         long after = Math.max(notified.untilMicros(), preferences.savedMicros() - 1);
         List<OwnerNotifications.Item> news =
                 new OwnerNotifications(queries, account.name(), preferences, now).after(after);
@@ -152,26 +141,22 @@ public final class OwnerNotifier {
         }
         long until = news.getLast().micros();
         String to = OwnerSubmissionService.address(sealingKey, account.id(), preferences);
-        OwnerMessage message =
-                new OwnerMessage(
-                        StateQueries.idOf(account.id() + " " + until),
-                        queries.mbr().name(),
-                        account.name(),
-                        portal,
-                        news.stream()
-                                .map(item ->
-                                        new OwnerMessage.Line(
-                                                item.kind(), item.text(), item.page()))
-                                .toList());
+        OwnerMessage message = new OwnerMessage(
+                StateQueries.idOf(account.id() + " " + until),
+                queries.mbr().name(),
+                account.name(),
+                portal,
+                news.stream()
+                        .map(item -> new OwnerMessage.Line(item.kind(), item.text(), item.page()))
+                        .toList());
         return OwnerSubmissionService.channelFor(state, to)
-                .map(alert ->
-                        new Due(
-                                account.id(),
-                                alert,
-                                to,
-                                message,
-                                new OwnerPortalData.NotifiedUpTo(after, notified.problem()),
-                                until));
+                .map(alert -> new Due(
+                        account.id(),
+                        alert,
+                        to,
+                        message,
+                        new OwnerPortalData.NotifiedUpTo(after, notified.problem()),
+                        until));
     }
 
     private void send(Due due) {
@@ -183,26 +168,17 @@ public final class OwnerNotifier {
                     due.account(),
                     new Wait(clock.instant().plus(AlertResource.of(due.alert()).gather()), ""));
         } catch (IOException e) {
-            notified =
-                    new OwnerPortalData.NotifiedUpTo(
-                            due.before().untilMicros(),
-                            LogSanitizer.of(String.valueOf(e.getMessage()), 300));
-            delaysByAccount.put(
-                    due.account(), new Wait(clock.instant().plus(RETRY_DELAY), due.to()));
-            LOG.info(
-                    "Data owner {} will be notified later: {}",
-                    due.message().person(),
-                    notified.problem());
+            notified = new OwnerPortalData.NotifiedUpTo(
+                    due.before().untilMicros(), LogSanitizer.of(String.valueOf(e.getMessage()), 300));
+            delaysByAccount.put(due.account(), new Wait(clock.instant().plus(RETRY_DELAY), due.to()));
+            LOG.info("Data owner {} will be notified later: {}", due.message().person(), notified.problem());
         }
         try {
             if (!notified.equals(due.before())) {
                 stateStore.put(OwnerPortalData.toNote(due.account(), notified));
             }
         } catch (ApiException e) {
-            LOG.info(
-                    "Data owner {} may be notified again: {}",
-                    due.message().person(),
-                    e.getMessage());
+            LOG.info("Data owner {} may be notified again: {}", due.message().person(), e.getMessage());
         }
     }
 }

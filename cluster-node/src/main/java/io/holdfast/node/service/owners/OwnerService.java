@@ -82,30 +82,25 @@ public final class OwnerService implements OwnerApi {
         ClusterState state = stateStore.state();
         StateQueries queries = ClientOwnership.queriesForCaller(state);
         var _ = queries.mbr(); // throws until this node has the cluster state
-        List<UUID> visible =
-                queries.clients().stream()
-                        .map(StateQueries.Client::id)
-                        .filter(id -> HistoryService.isVisible(state, id))
-                        .toList();
-        Map<UUID, ClientView> plans =
-                Maps.uniqueIndex(
-                        BackupFreshness.clients(queries.restrictedTo(visible), clock.instant()),
-                        ClientView::id);
+        List<UUID> visible = queries.clients().stream()
+                .map(StateQueries.Client::id)
+                .filter(id -> HistoryService.isVisible(state, id))
+                .toList();
+        Map<UUID, ClientView> plans = Maps.uniqueIndex(
+                BackupFreshness.clients(queries.restrictedTo(visible), clock.instant()), ClientView::id);
         // A job is listed under its source client, and only if the caller sees both source and
         // target.
-        Map<UUID, List<JobRecord>> jobs =
-                visible.stream()
-                        .flatMap(id -> state.jobsOf(id).stream())
-                        .filter(job -> !JobPlanner.isDryRun(job.job()) && !job.isLogShipping())
-                        .collect(Collectors.groupingBy(ClientOwnership::sourceClientOf));
+        Map<UUID, List<JobRecord>> jobs = visible.stream()
+                .flatMap(id -> state.jobsOf(id).stream())
+                .filter(job -> !JobPlanner.isDryRun(job.job()) && !job.isLogShipping())
+                .collect(Collectors.groupingBy(ClientOwnership::sourceClientOf));
         return queries.restrictedTo(visible).clients().stream()
                 .sorted(Comparator.comparing(client -> client.name()))
-                .map(client ->
-                        ownedView(
-                                state,
-                                client,
-                                jobs.getOrDefault(client.id(), List.of()),
-                                Objects.requireNonNull(plans.get(client.id()))))
+                .map(client -> ownedView(
+                        state,
+                        client,
+                        jobs.getOrDefault(client.id(), List.of()),
+                        Objects.requireNonNull(plans.get(client.id()))))
                 .toList();
     }
 
@@ -118,26 +113,22 @@ public final class OwnerService implements OwnerApi {
         return verdicts.preverify(stateStore.state(), limit) == limit;
     }
 
-    private Owned ownedView(
-            ClusterState state, StateQueries.Client client, List<JobRecord> jobs, ClientView plan) {
+    private Owned ownedView(ClusterState state, StateQueries.Client client, List<JobRecord> jobs, ClientView plan) {
         ClientResource view = client.view();
         Resource resource = state.resource(client.id()).orElseThrow().resource();
         Optional<OwnerResource> owner = ClientOwnership.ownerOf(state, resource);
-        Optional<Verdict> verdict =
-                RestoreTestVerdicts.of(state, client.id()).reversed().stream()
-                        .findFirst()
-                        .map(verdicts::summary);
+        Optional<Verdict> verdict = RestoreTestVerdicts.of(state, client.id()).reversed().stream()
+                .findFirst()
+                .map(verdicts::summary);
         Optional<Judgement> validJudgement =
                 verdict.filter(v -> v.flaw() == null).map(Verdict::judgement);
         // A test of another folder says nothing of what is backed up now.
-        Optional<Moment> until =
-                validJudgement
-                        .filter(Judgement::satisfied)
-                        .filter(j -> j.test().source().equals(view.backupRoot()))
-                        .filter(j ->
-                                BackupMarks.of(state, client.id())
-                                        .isCleanAt(j.test().point().micros()))
-                        .map(j -> RestoreTestVerdicts.expiresAt(j.test().began().micros(), view));
+        Optional<Moment> until = validJudgement
+                .filter(Judgement::satisfied)
+                .filter(j -> j.test().source().equals(view.backupRoot()))
+                .filter(j -> BackupMarks.of(state, client.id())
+                        .isCleanAt(j.test().point().micros()))
+                .map(j -> RestoreTestVerdicts.expiresAt(j.test().began().micros(), view));
         long judged = validJudgement.map(j -> j.test().began().micros()).orElse(0L);
         return new Owned(
                 client.id(),
@@ -156,10 +147,7 @@ public final class OwnerService implements OwnerApi {
                         .orElse(null),
                 plan.nextBackup(),
                 plan.idle(),
-                until.map(end ->
-                                end.micros() > Micros.now(clock)
-                                        ? Certification.CERTIFIED
-                                        : Certification.UNKNOWN)
+                until.map(end -> end.micros() > Micros.now(clock) ? Certification.CERTIFIED : Certification.UNKNOWN)
                         .orElse(
                                 validJudgement.filter(j -> !j.satisfied()).isPresent()
                                         ? Certification.NOT_CERTIFIED
@@ -182,13 +170,11 @@ public final class OwnerService implements OwnerApi {
                         .filter(job -> hasResult(job) && job.openedMicros() > judged)
                         .map(JobRecord::id)
                         .orElse(null),
-                OwnerJobLimits.refusal(
-                                view.name(), state.jobsOf(client.id()), "backup", clock.instant())
+                OwnerJobLimits.refusal(view.name(), state.jobsOf(client.id()), "backup", clock.instant())
                         .map(ApiException::getMessage)
                         .orElse(null),
                 jobs.stream()
-                        .filter(job ->
-                                job.state() == JobState.OPEN && ClientOwnership.isOwnerJob(job))
+                        .filter(job -> job.state() == JobState.OPEN && ClientOwnership.isOwnerJob(job))
                         .map(JobRecord::id)
                         .toList());
     }
@@ -208,7 +194,8 @@ public final class OwnerService implements OwnerApi {
     @Override
     public List<Verdict> verdicts(String client) {
         ClusterState state = stateStore.state();
-        return RestoreTestVerdicts.of(state, StateQueries.of(state).client(client).id())
+        return RestoreTestVerdicts.of(
+                        state, StateQueries.of(state).client(client).id())
                 .reversed()
                 .stream()
                 .map(verdicts::read)
@@ -220,8 +207,7 @@ public final class OwnerService implements OwnerApi {
         JobRecord job = JobService.requireJob(stateStore.queries(), id);
         if (!OwnerRestoreParams.isRestoreTest(job) || !hasResult(job)) {
             throw refusal(
-                    "job " + id + " is not a completed restore test",
-                    "Start a test in the portal, and wait for it");
+                    "job " + id + " is not a completed restore test", "Start a test in the portal, and wait for it");
         }
         PieceView piece = pieces.piece(JobPlanner.pieceOf(job.job()).orElseThrow());
         return new RestoreTest(
@@ -260,21 +246,18 @@ public final class OwnerService implements OwnerApi {
         if (!(caller.signed() instanceof SignedRequest signed)
                 || !ClientOwnership.owns(stateStore.state(), caller, test.client())) {
             throw ApiException.forbidden(
-                    "Refused: a verdict is signed by an owner of its client",
-                    "Ask that person to use the portal");
+                    "Refused: a verdict is signed by an owner of its client", "Ask that person to use the portal");
         }
         // The signed request is stored as evidence, so it must contain exactly this judgement.
         if (!signed.path().equals(RestoreTestVerdicts.API_PATH)
-                || !new String(signed.body(), StandardCharsets.UTF_8)
-                        .equals(ApiJson.print(judgement))
+                || !new String(signed.body(), StandardCharsets.UTF_8).equals(ApiJson.print(judgement))
                 || judgement.comment().length() > Judgement.MOST_CHARS
                 || !judgement.comment().strip().equals(Writing.plain(judgement.comment()))
                 || !test.equals(restoreTest(test.job()))) {
             throw refusal(
                     "it does not match the recorded result of test %s, or the comment is too long or has control characters"
                             .formatted(test.job()),
-                    "Load the test again; a comment has %s characters at most"
-                            .formatted(Judgement.MOST_CHARS));
+                    "Load the test again; a comment has %s characters at most".formatted(Judgement.MOST_CHARS));
         }
         if (judgement.satisfied() && !(test.result().succeeded() && test.whole())) {
             throw refusal(
@@ -283,22 +266,16 @@ public final class OwnerService implements OwnerApi {
         }
         BackupLabel label = pieces.piece(test.piece()).facts().label();
         if (judgement.satisfied() && label.isWarning()) {
-            throw refusal(
-                    "a backup that is " + label.word() + " certifies nothing",
-                    "Test another backup");
+            throw refusal("a backup that is " + label.word() + " certifies nothing", "Test another backup");
         }
-        Optional<Resource> before =
-                stateStore.state().resource(test.job()).map(VersionedResource::resource);
+        Optional<Resource> before = stateStore.state().resource(test.job()).map(VersionedResource::resource);
         if (before.isPresent()) {
             return before.filter(resource -> resource.type() == Resource.Type.VERDICT)
                     .map(verdicts::read)
-                    .filter(verdict ->
-                            verdict.judgement().equals(judgement)
-                                    && verdict.by().equals(caller.id()))
-                    .orElseThrow(() ->
-                            refusal(
-                                    "this test has its verdict already",
-                                    "To say something else, test again"));
+                    .filter(verdict -> verdict.judgement().equals(judgement)
+                            && verdict.by().equals(caller.id()))
+                    .orElseThrow(
+                            () -> refusal("this test has its verdict already", "To say something else, test again"));
         }
         Resource verdict = RestoreTestVerdicts.toResource(judgement, signed);
         stateStore.put(verdict);
@@ -309,7 +286,8 @@ public final class OwnerService implements OwnerApi {
     @Override
     public List<Message> messages(String client) {
         ClusterState state = stateStore.state();
-        return OwnerPortalData.messages(state, StateQueries.of(state).client(client).id());
+        return OwnerPortalData.messages(
+                state, StateQueries.of(state).client(client).id());
     }
 
     @Override

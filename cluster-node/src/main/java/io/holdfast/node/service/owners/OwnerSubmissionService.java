@@ -33,8 +33,7 @@ final class OwnerSubmissionService {
     private final InstantSource clock;
     private final SecureRandom random = new SecureRandom();
 
-    OwnerSubmissionService(
-            ClusterStateStore stateStore, SealingKey sealingKey, InstantSource clock) {
+    OwnerSubmissionService(ClusterStateStore stateStore, SealingKey sealingKey, InstantSource clock) {
         this.stateStore = stateStore;
         this.sealingKey = sealingKey;
         this.clock = clock;
@@ -62,21 +61,22 @@ final class OwnerSubmissionService {
         long now = Micros.now(clock);
         long yesterday = now - TimeUnit.DAYS.toMicros(1);
         if (caller.rights().isOwner()
-                && before.stream().filter(m -> m.ofOwner() && m.at().micros() > yesterday).count()
+                && before.stream()
+                                .filter(m -> m.ofOwner() && m.at().micros() > yesterday)
+                                .count()
                         >= MAX_MESSAGES_PER_DAY) {
             throw ApiException.refused(
                     "There are " + MAX_MESSAGES_PER_DAY + " messages of its owners within a day",
                     "Call the backup team");
         }
-        Message message =
-                new Message(
-                        caller.id(),
-                        caller.rights().isOwner(),
-                        Moment.of(
-                                before.isEmpty()
-                                        ? now
-                                        : Math.max(now, before.getLast().at().micros() + 1)),
-                        text);
+        Message message = new Message(
+                caller.id(),
+                caller.rights().isOwner(),
+                Moment.of(
+                        before.isEmpty()
+                                ? now
+                                : Math.max(now, before.getLast().at().micros() + 1)),
+                text);
         stateStore.put(OwnerPortalData.toNote(client, message));
         OwnerPortalData.excessMessages(stateStore.state(), client).forEach(stateStore::delete);
         return message;
@@ -85,20 +85,15 @@ final class OwnerSubmissionService {
     synchronized List<UUID> acknowledge(OwnerApi.Acknowledgement answer) {
         ClusterState state = stateStore.state();
         if (answer.ids().size() > OwnerApi.Acknowledgement.MOST
-                || !answer.ids().stream()
-                        .allMatch(id -> ClientOwnership.owns(state, caller(), id))) {
+                || !answer.ids().stream().allMatch(id -> ClientOwnership.owns(state, caller(), id))) {
             throw ApiException.forbidden(
                     "Refused: owners answer for their own clients, %s at a time"
                             .formatted(OwnerApi.Acknowledgement.MOST),
                     "Ask them to use the portal");
         }
         for (UUID id : answer.ids()) {
-            Resource note =
-                    OwnerPortalData.handoverResponse(
-                            state,
-                            state.resource(id).orElseThrow().resource(),
-                            caller().id(),
-                            answer.declined());
+            Resource note = OwnerPortalData.handoverResponse(
+                    state, state.resource(id).orElseThrow().resource(), caller().id(), answer.declined());
             if (state.resource(note.id())
                     .filter(stored -> stored.resource().equals(note))
                     .isEmpty()) {
@@ -110,10 +105,9 @@ final class OwnerSubmissionService {
 
     private static Resource account(ClusterState state) {
         return ClientOwnership.ownerAccount(state, caller().id())
-                .orElseThrow(() ->
-                        ApiException.notFound(
-                                "Only data owners have these settings",
-                                "For your own messages, see: holdfast alert add --help"));
+                .orElseThrow(() -> ApiException.notFound(
+                        "Only data owners have these settings",
+                        "For your own messages, see: holdfast alert add --help"));
     }
 
     OwnerApi.Chosen currentSettings() {
@@ -122,12 +116,11 @@ final class OwnerSubmissionService {
         OwnerPortalData.Preferences stored = OwnerPortalData.settings(state, account);
         String to = address(sealingKey, account.id(), stored);
         boolean allowed = channelFor(state, to).isPresent();
-        String problem =
-                allowed || to.isEmpty()
-                        ? OwnerPortalData.notifiedUpTo(state, account.id())
-                                .map(OwnerPortalData.NotifiedUpTo::problem)
-                                .orElse("")
-                        : "the backup team no longer allows that address";
+        String problem = allowed || to.isEmpty()
+                ? OwnerPortalData.notifiedUpTo(state, account.id())
+                        .map(OwnerPortalData.NotifiedUpTo::problem)
+                        .orElse("")
+                : "the backup team no longer allows that address";
         boolean guessedWrong = stored.savedMicros() == 0 && !allowed;
         return new OwnerApi.Chosen(
                 guessedWrong ? Settings.DEFAULT : stored.settings(),
@@ -149,25 +142,24 @@ final class OwnerSubmissionService {
         }
         OwnerPortalData.Preferences old = OwnerPortalData.settings(state, account);
         String before = address(sealingKey, account.id(), old);
-        String to = requested.to().equals(old.settings().to()) ? before : requested.to().strip();
-        String place =
-                to.isEmpty()
-                        ? ""
-                        : channelFor(state, to)
-                                .flatMap(alert -> AlertResource.of(alert).allowing(to))
-                                .orElseThrow(() -> destinationRefusal(state));
+        String to = requested.to().equals(old.settings().to())
+                ? before
+                : requested.to().strip();
+        String place = to.isEmpty()
+                ? ""
+                : channelFor(state, to)
+                        .flatMap(alert -> AlertResource.of(alert).allowing(to))
+                        .orElseThrow(() -> destinationRefusal(state));
         boolean isUrl = place.endsWith("/");
         // Only a new address resets the time, which triggers a greeting. An unchanged address keeps
         // its unsent notifications.
-        long saved =
-                to.equals(before) && old.savedMicros() != 0 ? old.savedMicros() : Micros.now(clock);
-        stateStore.put(
-                OwnerPortalData.toNote(
-                        account.id(),
-                        new OwnerPortalData.Preferences(
-                                requested.sentTo(isUrl ? place + Settings.HIDDEN : to),
-                                isUrl ? sealingKey.seal("webhook " + account.id(), to, random) : "",
-                                saved)));
+        long saved = to.equals(before) && old.savedMicros() != 0 ? old.savedMicros() : Micros.now(clock);
+        stateStore.put(OwnerPortalData.toNote(
+                account.id(),
+                new OwnerPortalData.Preferences(
+                        requested.sentTo(isUrl ? place + Settings.HIDDEN : to),
+                        isUrl ? sealingKey.seal("webhook " + account.id(), to, random) : "",
+                        saved)));
         return currentSettings();
     }
 

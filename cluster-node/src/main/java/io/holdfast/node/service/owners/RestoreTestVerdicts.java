@@ -120,8 +120,8 @@ public final class RestoreTestVerdicts {
                 && (expiresSoon(newest, client.view(), now)
                         || !newest.info()
                                 .getOrDefault(STATEMENT_KEY, "")
-                                .contains(
-                                        "\"source\":" + ApiJson.print(client.view().backupRoot())));
+                                .contains("\"source\":"
+                                        + ApiJson.print(client.view().backupRoot())));
     }
 
     static boolean isSatisfied(Resource verdict) {
@@ -129,8 +129,7 @@ public final class RestoreTestVerdicts {
     }
 
     private static boolean expiresSoon(Resource verdict, ClientResource client, Instant now) {
-        return expiresAt(beganMicros(verdict), client).micros()
-                < Micros.of(now.plus(REMINDER_LEAD_TIME));
+        return expiresAt(beganMicros(verdict), client).micros() < Micros.of(now.plus(REMINDER_LEAD_TIME));
     }
 
     /**
@@ -166,30 +165,24 @@ public final class RestoreTestVerdicts {
     static Stream<HealthChecks.Fact> healthFacts(ClusterState state, Instant now) {
         return byClient(state).entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
-                .flatMap(own ->
-                        Uuids.parse(own.getKey())
-                                .flatMap(id -> StateQueries.of(state).client(id))
-                                .map(StateQueries.Client::view)
-                                .filter(client -> !client.retired())
-                                .flatMap(client -> fact(client, own.getValue().getLast(), now))
-                                .stream());
+                .flatMap(own -> Uuids.parse(own.getKey())
+                        .flatMap(id -> StateQueries.of(state).client(id))
+                        .map(StateQueries.Client::view)
+                        .filter(client -> !client.retired())
+                        .flatMap(client -> fact(client, own.getValue().getLast(), now))
+                        .stream());
     }
 
-    private static Optional<HealthChecks.Fact> fact(
-            ClientResource client, Resource newest, Instant now) {
+    private static Optional<HealthChecks.Fact> fact(ClientResource client, Resource newest, Instant now) {
         if (!isSatisfied(newest)) {
-            return Optional.of(
-                    new HealthChecks.Fact.OfOwners(
-                            OwnerHealthChecks.Topic.NOT_CERTIFIED,
-                            client.name(),
-                            beganMicros(newest)));
+            return Optional.of(new HealthChecks.Fact.OfOwners(
+                    OwnerHealthChecks.Topic.NOT_CERTIFIED, client.name(), beganMicros(newest)));
         }
         return expiresSoon(newest, client, now)
-                ? Optional.of(
-                        new HealthChecks.Fact.OfOwners(
-                                OwnerHealthChecks.Topic.TEST_DUE,
-                                client.name(),
-                                expiresAt(beganMicros(newest), client).micros()))
+                ? Optional.of(new HealthChecks.Fact.OfOwners(
+                        OwnerHealthChecks.Topic.TEST_DUE,
+                        client.name(),
+                        expiresAt(beganMicros(newest), client).micros()))
                 : Optional.empty();
     }
 
@@ -205,14 +198,11 @@ public final class RestoreTestVerdicts {
                 break;
             }
             try {
-                var _ =
-                        verifiedCache.get(
-                                own.getLast(),
-                                verdict -> {
-                                    OwnerApi.Verdict summary = withoutProof(verdict);
-                                    done.add(verdict);
-                                    return summary;
-                                });
+                var _ = verifiedCache.get(own.getLast(), verdict -> {
+                    OwnerApi.Verdict summary = withoutProof(verdict);
+                    done.add(verdict);
+                    return summary;
+                });
             } catch (ApiException e) {
                 // An unreadable verdict is reported when it is requested.
             }
@@ -234,13 +224,9 @@ public final class RestoreTestVerdicts {
     OwnerApi.Verdict read(Resource verdict) {
         String statement = verdict.info().getOrDefault(STATEMENT_KEY, "");
         try {
-            SignedRequest signed =
-                    SignedRequest.read(
-                                    "POST",
-                                    API_PATH,
-                                    statement.getBytes(StandardCharsets.UTF_8),
-                                    verdict.info()::get)
-                            .orElseThrow(() -> new CertificateException("it has no signature"));
+            SignedRequest signed = SignedRequest.read(
+                            "POST", API_PATH, statement.getBytes(StandardCharsets.UTF_8), verdict.info()::get)
+                    .orElseThrow(() -> new CertificateException("it has no signature"));
             var judgement = (OwnerApi.Judgement) ApiJson.read(statement, OwnerApi.Judgement.class);
             return new OwnerApi.Verdict(
                     judgement,
@@ -254,8 +240,7 @@ public final class RestoreTestVerdicts {
                     signatureProblem(verdict, judgement, signed));
         } catch (CertificateException | JsonProcessingException | FormatException e) {
             throw ApiException.failed(
-                    "Verdict %s in the cluster state cannot be read: %s"
-                            .formatted(verdict.id(), e.getMessage()),
+                    "Verdict %s in the cluster state cannot be read: %s".formatted(verdict.id(), e.getMessage()),
                     "A node may be compromised. Tell an administrator");
         }
     }
@@ -264,22 +249,19 @@ public final class RestoreTestVerdicts {
      * Returns why the signature is invalid, or null. Certificates are checked as of the signing time, so a former owner's
      * verdict stays valid.
      */
-    private @Nullable String signatureProblem(
-            Resource verdict, OwnerApi.Judgement judgement, SignedRequest signed) {
+    private @Nullable String signatureProblem(Resource verdict, OwnerApi.Judgement judgement, SignedRequest signed) {
         try {
-            var _ =
-                    TlsMaterial.of(
-                                    new MemberCredentials(tls.root(), tls.chain(), tls.key()),
-                                    InstantSource.fixed(signed.time()))
-                            .verifySigner(signed.chain(), PeerIdentity.OPERATOR_ROLE);
+            var _ = TlsMaterial.of(
+                            new MemberCredentials(tls.root(), tls.chain(), tls.key()),
+                            InstantSource.fixed(signed.time()))
+                    .verifySigner(signed.chain(), PeerIdentity.OPERATOR_ROLE);
         } catch (CertificateException e) {
             return "This cluster has not given its signer that certificate";
         }
         if (!CertifiedRights.ofOrNone(signed.chain().getFirst()).isOwner()) {
             return "Its signer is not a data owner";
         }
-        return signed.isSignedFor(tls.identity().cluster())
-                        && verdict.name().equals(name(judgement.test()))
+        return signed.isSignedFor(tls.identity().cluster()) && verdict.name().equals(name(judgement.test()))
                 ? null
                 : "It is not what was signed";
     }

@@ -28,12 +28,10 @@ public final class AddressChainCheck {
         return chainedAddresses(after).stream()
                 .filter(address -> !existing.contains(address))
                 .findFirst()
-                .map(address ->
-                        new ForecastView.Refusal(
-                                "address " + address,
-                                "Address %s would be a DR address, and be mapped to another one"
-                                        .formatted(address),
-                                "Use each address either at local or at DR; see: " + LIST_COMMAND));
+                .map(address -> new ForecastView.Refusal(
+                        "address " + address,
+                        "Address %s would be a DR address, and be mapped to another one".formatted(address),
+                        "Use each address either at local or at DR; see: " + LIST_COMMAND));
     }
 
     /**
@@ -42,34 +40,27 @@ public final class AddressChainCheck {
      * @throws ApiException REFUSED if it does
      */
     static void check(ClusterState state, Resource resource) {
-        if (resource.type() != Resource.Type.REPLICATION
-                && !resource.info().containsKey("drAddress")) {
+        if (resource.type() != Resource.Type.REPLICATION && !resource.info().containsKey("drAddress")) {
             return;
         }
         ChangeImpactAnalyzer.DryRun trial = new ChangeImpactAnalyzer.DryRun(state, Instant.EPOCH);
         trial.apply(
-                resource.name(),
-                new StateCommand.PutResource(resource, StateCommand.ANY_VERSION),
-                new ArrayList<>());
-        refusal(state, trial.state())
-                .ifPresent(refusal -> {
-                    throw ApiException.refused(
-                            refusal.message() + "; nothing was changed", refusal.next());
-                });
+                resource.name(), new StateCommand.PutResource(resource, StateCommand.ANY_VERSION), new ArrayList<>());
+        refusal(state, trial.state()).ifPresent(refusal -> {
+            throw ApiException.refused(refusal.message() + "; nothing was changed", refusal.next());
+        });
     }
 
     /** Returns a health fact for each existing chain. */
     public static Stream<HealthChecks.Fact> healthFacts(ClusterState state) {
         return chainedAddresses(state).stream()
-                .map(address ->
-                        new HealthChecks.Fact.Stated(
-                                new StatusView.Need(
-                                        "address-chain",
-                                        "address " + address,
-                                        "Address "
-                                                + address
-                                                + " is a DR address, and is mapped to another one: after a failover, jobs may dial the wrong machine. Remove one of the two mappings",
-                                        LIST_COMMAND)));
+                .map(address -> new HealthChecks.Fact.Stated(new StatusView.Need(
+                        "address-chain",
+                        "address " + address,
+                        "Address "
+                                + address
+                                + " is a DR address, and is mapped to another one: after a failover, jobs may dial the wrong machine. Remove one of the two mappings",
+                        LIST_COMMAND)));
     }
 
     private static List<Endpoint> chainedAddresses(ClusterState state) {

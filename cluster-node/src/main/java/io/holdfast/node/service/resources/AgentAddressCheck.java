@@ -25,22 +25,16 @@ final class AgentAddressCheck {
 
     AgentAddressCheck(ClusterState state) {
         StateQueries queries = StateQueries.of(state);
-        Stream.concat(
-                        queries.devices().stream().map(DeviceResource::storage),
-                        queries.catalogAddresses().stream())
-                .forEach(at ->
-                        state.mbr()
-                                .flatMap(mbr -> mbr.nodeAt(at.host()))
-                                .filter(node -> !node.host().equals(at.host()))
-                                .ifPresent(
-                                        node -> movedNodesByAddress.put(at.toString(), node.id())));
+        Stream.concat(queries.devices().stream().map(DeviceResource::storage), queries.catalogAddresses().stream())
+                .forEach(at -> state.mbr()
+                        .flatMap(mbr -> mbr.nodeAt(at.host()))
+                        .filter(node -> !node.host().equals(at.host()))
+                        .ifPresent(node -> movedNodesByAddress.put(at.toString(), node.id())));
         state.resources(Resource.Type.CLIENT)
-                .forEach(r ->
-                        addressesOf(r.resource())
-                                .forEach(a ->
-                                        clientsByAddress
-                                                .computeIfAbsent(a, _ -> new ArrayList<>())
-                                                .add(r.resource())));
+                .forEach(r -> addressesOf(r.resource())
+                        .forEach(a -> clientsByAddress
+                                .computeIfAbsent(a, _ -> new ArrayList<>())
+                                .add(r.resource())));
     }
 
     /**
@@ -53,22 +47,16 @@ final class AgentAddressCheck {
         return addressesOf(client).stream()
                 .filter(a -> !kept.contains(a))
                 .sorted()
-                .flatMap(a ->
-                        clientsByAddress.getOrDefault(a, List.of()).stream()
-                                .filter(other -> !other.id().equals(client.id()))
-                                .map(other ->
-                                        "address %s is already used by client %s"
-                                                .formatted(a, other.name())))
+                .flatMap(a -> clientsByAddress.getOrDefault(a, List.of()).stream()
+                        .filter(other -> !other.id().equals(client.id()))
+                        .map(other -> "address %s is already used by client %s".formatted(a, other.name())))
                 .findFirst()
-                .or(() ->
-                        Optional.ofNullable(client.info().get("address"))
-                                .filter(a ->
-                                        !kept.contains(a)
-                                                && addressesOf(client).contains(a)
-                                                && movedNodesByAddress.containsKey(a))
-                                .map(a ->
-                                        "address %s still stands for node %s, which has moved; use another port"
-                                                .formatted(a, movedNodesByAddress.get(a))));
+                .or(() -> Optional.ofNullable(client.info().get("address"))
+                        .filter(a -> !kept.contains(a)
+                                && addressesOf(client).contains(a)
+                                && movedNodesByAddress.containsKey(a))
+                        .map(a -> "address %s still stands for node %s, which has moved; use another port"
+                                .formatted(a, movedNodesByAddress.get(a))));
     }
 
     private static Set<String> addressesOf(Resource client) {

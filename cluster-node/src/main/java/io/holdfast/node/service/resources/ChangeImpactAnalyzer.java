@@ -59,8 +59,7 @@ final class ChangeImpactAnalyzer {
         }
 
         void apply(String label, StateCommand command, List<ForecastView.Refusal> refused) {
-            CommandEntry entry =
-                    new CommandEntry(new UUID(0, index), state.epoch(), nowMicros, command);
+            CommandEntry entry = new CommandEntry(new UUID(0, index), state.epoch(), nowMicros, command);
             LogEntryResult applied = state.apply(entry, index++);
             state = applied.state();
             if (applied.reply() instanceof CommandReply.Refused refusal) {
@@ -70,8 +69,7 @@ final class ChangeImpactAnalyzer {
     }
 
     /** Returns, per client, the backups that the change newly expires at one or both sites. */
-    static List<ForecastView.Ending> newlyExpiring(
-            List<RetentionView.Piece> before, List<RetentionView.Piece> after) {
+    static List<ForecastView.Ending> newlyExpiring(List<RetentionView.Piece> before, List<RetentionView.Piece> after) {
         Map<UUID, Set<String>> known = new HashMap<>();
         before.forEach(p -> known.put(p.piece(), expiringSites(p)));
         Map<String, LongSummaryStatistics> ending = new TreeMap<>();
@@ -84,12 +82,11 @@ final class ChangeImpactAnalyzer {
             }
         }
         return ending.entrySet().stream()
-                .map(e ->
-                        new ForecastView.Ending(
-                                e.getKey(),
-                                (int) e.getValue().getCount(),
-                                Moment.of(e.getValue().getMin()),
-                                Moment.of(e.getValue().getMax())))
+                .map(e -> new ForecastView.Ending(
+                        e.getKey(),
+                        (int) e.getValue().getCount(),
+                        Moment.of(e.getValue().getMin()),
+                        Moment.of(e.getValue().getMax())))
                 .toList();
     }
 
@@ -98,19 +95,13 @@ final class ChangeImpactAnalyzer {
      * that would have expired within the forecast, so its client's verdicts are today's.
      */
     static List<RetentionView.Piece> baseline(
-            StateQueries before,
-            StateQueries after,
-            List<RetentionView.Piece> today,
-            List<RetentionView.Piece> later) {
-        Set<String> shortened =
-                before.clients().stream()
-                        .filter(was ->
-                                after.client(was.id())
-                                        .filter(now ->
-                                                isShorter(after.policy(now), before.policy(was)))
-                                        .isPresent())
-                        .map(StateQueries.Client::name)
-                        .collect(Collectors.toSet());
+            StateQueries before, StateQueries after, List<RetentionView.Piece> today, List<RetentionView.Piece> later) {
+        Set<String> shortened = before.clients().stream()
+                .filter(was -> after.client(was.id())
+                        .filter(now -> isShorter(after.policy(now), before.policy(was)))
+                        .isPresent())
+                .map(StateQueries.Client::name)
+                .collect(Collectors.toSet());
         return Stream.concat(
                         today.stream().filter(piece -> shortened.contains(piece.clientName())),
                         later.stream().filter(piece -> !shortened.contains(piece.clientName())))
@@ -119,8 +110,7 @@ final class ChangeImpactAnalyzer {
 
     private static boolean isShorter(PolicyResource next, PolicyResource old) {
         return Stream.of(Site.LOCAL, Site.DR)
-                .anyMatch(
-                        site -> next.retentionAt(site).isSurelyShorterThan(old.retentionAt(site)));
+                .anyMatch(site -> next.retentionAt(site).isSurelyShorterThan(old.retentionAt(site)));
     }
 
     private static Set<String> expiringSites(RetentionView.Piece piece) {
@@ -170,16 +160,14 @@ final class ChangeImpactAnalyzer {
 
     /** Warns about clients that end up with a retention lock but no quota: nobody could delete a flood of their backups. */
     static Optional<String> missingQuotaWarning(StateQueries before, StateQueries after) {
-        List<String> names =
-                after.clients().stream()
-                        .filter(now -> isLockedWithoutQuota(after, now))
-                        .filter(now ->
-                                before.client(now.id())
-                                        .filter(was -> isLockedWithoutQuota(before, was))
-                                        .isEmpty())
-                        .map(client -> client.name())
-                        .sorted()
-                        .toList();
+        List<String> names = after.clients().stream()
+                .filter(now -> isLockedWithoutQuota(after, now))
+                .filter(now -> before.client(now.id())
+                        .filter(was -> isLockedWithoutQuota(before, was))
+                        .isEmpty())
+                .map(client -> client.name())
+                .sorted()
+                .toList();
         return names.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
@@ -202,11 +190,10 @@ final class ChangeImpactAnalyzer {
         return StateResources.all(after.state(), Resource.Type.POLICY)
                 .map(PolicyResource::of)
                 .filter(PolicyResource::locks)
-                .filter(p ->
-                        before.state()
-                                .resource(Resource.Type.POLICY, p.name())
-                                .filter(r -> PolicyResource.of(r.resource()).locksAllOf(p))
-                                .isEmpty())
+                .filter(p -> before.state()
+                        .resource(Resource.Type.POLICY, p.name())
+                        .filter(r -> PolicyResource.of(r.resource()).locksAllOf(p))
+                        .isEmpty())
                 .map(p -> p.name() + " " + p.lockText())
                 .toList();
     }

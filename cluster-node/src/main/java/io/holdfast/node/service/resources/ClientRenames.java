@@ -26,13 +26,11 @@ final class ClientRenames {
     ClientRenames(ClusterState state) {
         this.state = state;
         // Lazy, because this scans all clients and most writes introduce no new name.
-        clientsByFormerName =
-                Suppliers.memoize(() -> {
-                    Map<String, Resource> names = new HashMap<>();
-                    state.resources(Resource.Type.CLIENT)
-                            .forEach(client -> reserve(names, client.resource()));
-                    return names;
-                });
+        clientsByFormerName = Suppliers.memoize(() -> {
+            Map<String, Resource> names = new HashMap<>();
+            state.resources(Resource.Type.CLIENT).forEach(client -> reserve(names, client.resource()));
+            return names;
+        });
     }
 
     private static void reserve(Map<String, Resource> names, Resource client) {
@@ -62,8 +60,7 @@ final class ClientRenames {
         if (former.isEmpty() && !next.optional().containsKey(ClientNames.FORMER_NAMES_KEY)) {
             return next;
         }
-        Resource written =
-                next.withOptional(ClientNames.FORMER_NAMES_KEY, String.join("\n", former));
+        Resource written = next.withOptional(ClientNames.FORMER_NAMES_KEY, String.join("\n", former));
         reserve(clientsByFormerName.get(), written);
         return written;
     }

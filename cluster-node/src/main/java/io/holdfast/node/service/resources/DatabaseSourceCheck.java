@@ -15,11 +15,7 @@ final class DatabaseSourceCheck {
      * @param existingSources not checked, so that they never block another change
      * @param packagedMethods the methods installed as packages, which accept any source name
      */
-    static void check(
-            String client,
-            List<String> sources,
-            List<String> existingSources,
-            List<String> packagedMethods) {
+    static void check(String client, List<String> sources, List<String> existingSources, List<String> packagedMethods) {
         if (sources.stream().filter(SourcePattern::isPattern).count() > 1) {
             throw ApiException.usage(
                     "Refused client %s: it has libvirt://* twice".formatted(client),
@@ -33,20 +29,14 @@ final class DatabaseSourceCheck {
                 if (!Source.BUILT_IN.contains(method) && !source.equals(ClientResource.SETTINGS)) {
                     throw ApiException.usage(
                             "Refused client %s: no agent can back up %s. The method '%s' is neither built in (%s) nor in the repository"
-                                    .formatted(
-                                            client,
-                                            source,
-                                            method,
-                                            String.join(", ", Source.BUILT_IN)),
+                                    .formatted(client, source, method, String.join(", ", Source.BUILT_IN)),
                             "Correct the name, or add the method's package first: holdfast method add --help");
                 }
-                DatabaseNames.correction(Source.parse(source))
-                        .ifPresent(correction -> {
-                            throw ApiException.usage(
-                                    "Refused client %s: %s names nothing that its method can back up"
-                                            .formatted(client, source),
-                                    correction);
-                        });
+                DatabaseNames.correction(Source.parse(source)).ifPresent(correction -> {
+                    throw ApiException.usage(
+                            "Refused client %s: %s names nothing that its method can back up".formatted(client, source),
+                            correction);
+                });
             }
         }
     }

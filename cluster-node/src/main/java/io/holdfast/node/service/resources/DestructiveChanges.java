@@ -87,36 +87,25 @@ public final class DestructiveChanges {
             Resource next = ResourceService.validate(view);
             if (!written.add(next.id())) {
                 throw ApiException.usage(
-                        "Refused: %s %s is written twice in one request"
-                                .formatted(view.type(), view.name()),
+                        "Refused: %s %s is written twice in one request".formatted(view.type(), view.name()),
                         "Send only its final state");
             }
-            boolean replans =
-                    PLAN_TYPES.contains(next.type())
-                            && now.resource(next.id())
-                                    .filter(old -> !old.resource().equals(next))
-                                    .isPresent();
+            boolean replans = PLAN_TYPES.contains(next.type())
+                    && now.resource(next.id())
+                            .filter(old -> !old.resource().equals(next))
+                            .isPresent();
             if (replanned || (replans && written.size() > 1)) {
                 intermediateStates.add(trial.state());
             }
             replanned = replans;
-            trial.apply(
-                    view.name(),
-                    new StateCommand.PutResource(next, StateCommand.ANY_VERSION),
-                    refused);
+            trial.apply(view.name(), new StateCommand.PutResource(next, StateCommand.ANY_VERSION), refused);
         }
 
         changes.delete()
-                .forEach(id ->
-                        trial.apply(
-                                id.toString(),
-                                new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION),
-                                refused));
+                .forEach(id -> trial.apply(
+                        id.toString(), new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION), refused));
         return new DestructiveChanges(
-                StateQueries.of(now),
-                StateQueries.of(trial.state()),
-                intermediateStates,
-                new HashMap<>());
+                StateQueries.of(now), StateQueries.of(trial.state()), intermediateStates, new HashMap<>());
     }
 
     /** Returns this analysis, and one for each point at which the writes could stop. */
@@ -125,17 +114,12 @@ public final class DestructiveChanges {
                 Stream.of(this),
                 intermediateStates.stream()
                         .map(state ->
-                                new DestructiveChanges(
-                                        before,
-                                        StateQueries.of(state),
-                                        List.of(),
-                                        gapHoursByCron)));
+                                new DestructiveChanges(before, StateQueries.of(state), List.of(), gapHoursByCron)));
     }
 
     /** Returns the clients whose backups may expire sooner. */
     public List<Client> clientsWithShorterRetention() {
-        return stages().flatMap(
-                        stage -> before.clients().stream().filter(stage::hasShorterRetention))
+        return stages().flatMap(stage -> before.clients().stream().filter(stage::hasShorterRetention))
                 .distinct()
                 .toList();
     }
@@ -149,21 +133,15 @@ public final class DestructiveChanges {
         Map<String, List<String>> kinds = new LinkedHashMap<>();
         stages().flatMap(DestructiveChanges::harmsByClient)
                 .distinct()
-                .forEach(found ->
-                        kinds.computeIfAbsent(found.getKey(), _ -> new ArrayList<>())
-                                .add(found.getValue()));
+                .forEach(found -> kinds.computeIfAbsent(found.getKey(), _ -> new ArrayList<>())
+                        .add(found.getValue()));
 
         kinds.put("Backed up no more", ChangeImpactAnalyzer.unscheduledClients(before, after));
         kinds.put("In no new backup", ChangeImpactAnalyzer.droppedSources(before, after));
-        kinds.put(
-                "Nothing at DR would stand for",
-                ChangeImpactAnalyzer.newlyUnreachable(before, after));
-        kinds.put(
-                "Locked, and nobody can take that back",
-                ChangeImpactAnalyzer.extendedLocks(before, after));
+        kinds.put("Nothing at DR would stand for", ChangeImpactAnalyzer.newlyUnreachable(before, after));
+        kinds.put("Locked, and nobody can take that back", ChangeImpactAnalyzer.extendedLocks(before, after));
         kinds.put("People may no longer be told by alert", changedNames(Resource.Type.ALERT));
-        kinds.put(
-                "Backups may no longer be opened with key", changedNames(Resource.Type.DOMAIN_KEY));
+        kinds.put("Backups may no longer be opened with key", changedNames(Resource.Type.DOMAIN_KEY));
         kinds.put("Other programs may run as root on clients, by", changedStatements());
         List<String> lines = new ArrayList<>();
         kinds.forEach((what, names) -> {
@@ -178,18 +156,15 @@ public final class DestructiveChanges {
     /** Joins the first few names, and says how many were omitted. */
     public static String abbreviate(List<String> names) {
         return String.join(", ", names.subList(0, Math.min(MAX_LISTED_NAMES, names.size())))
-                + (names.size() > MAX_LISTED_NAMES
-                        ? " and " + (names.size() - MAX_LISTED_NAMES) + " more"
-                        : "");
+                + (names.size() > MAX_LISTED_NAMES ? " and " + (names.size() - MAX_LISTED_NAMES) + " more" : "");
     }
 
     /** Returns pairs of a harm and the name of the affected client. */
     private Stream<Map.Entry<String, String>> harmsByClient() {
         return before.clients().stream()
-                .flatMap(was ->
-                        after.client(was.id()).stream()
-                                .flatMap(now -> harmsTo(was, now).stream())
-                                .map(what -> Map.entry(what, was.name())));
+                .flatMap(was -> after.client(was.id()).stream()
+                        .flatMap(now -> harmsTo(was, now).stream())
+                        .map(what -> Map.entry(what, was.name())));
     }
 
     private List<String> harmsTo(Client was, Client now) {
@@ -226,9 +201,10 @@ public final class DestructiveChanges {
         if (!EscrowedClientSecrets.secretFields(to)
                         .entrySet()
                         .containsAll(EscrowedClientSecrets.secretFields(from).entrySet())
-                || !DedupDomainMoveFields.formerDomains(to)
-                        .containsAll(DedupDomainMoveFields.formerDomains(from))
-                || (moves && !DedupDomainMoveFields.hasLeft(to, before.domainKey(was).domain()))) {
+                || !DedupDomainMoveFields.formerDomains(to).containsAll(DedupDomainMoveFields.formerDomains(from))
+                || (moves
+                        && !DedupDomainMoveFields.hasLeft(
+                                to, before.domainKey(was).domain()))) {
             found.add("The record would lose keys of");
         } else if (moves
                 || !Objects.equals(
@@ -246,7 +222,8 @@ public final class DestructiveChanges {
 
     private static boolean excludesMore(List<String> was, List<String> now) {
         // Pattern order matters, so only removing exclusions is certain to be harmless.
-        List<String> kept = was.stream().filter(p -> p.startsWith("!") || now.contains(p)).toList();
+        List<String> kept =
+                was.stream().filter(p -> p.startsWith("!") || now.contains(p)).toList();
         return !(now.isEmpty() || kept.equals(now));
     }
 
@@ -277,22 +254,17 @@ public final class DestructiveChanges {
     /** Returns the schedule's longest gap between runs, over more than a year. */
     private long longestGapHours(Resource schedule) {
         CronSchedule cron = ScheduleResource.of(schedule).cron();
-        return gapHoursByCron.computeIfAbsent(
-                cron.toString(),
-                _ -> {
-                    ZonedDateTime at =
-                            cron.next(REFERENCE_DATE.atZone(ZoneOffset.UTC))
-                                    .truncatedTo(ChronoUnit.HOURS);
-                    ZonedDateTime end = at.plusDays(SCHEDULE_HORIZON_DAYS);
-                    long longest = 0;
-                    while (at.isBefore(end)) {
-                        ZonedDateTime next =
-                                cron.next(at.plusMinutes(59)).truncatedTo(ChronoUnit.HOURS);
-                        longest = Math.max(longest, ChronoUnit.HOURS.between(at, next));
-                        at = next;
-                    }
-                    return longest;
-                });
+        return gapHoursByCron.computeIfAbsent(cron.toString(), _ -> {
+            ZonedDateTime at = cron.next(REFERENCE_DATE.atZone(ZoneOffset.UTC)).truncatedTo(ChronoUnit.HOURS);
+            ZonedDateTime end = at.plusDays(SCHEDULE_HORIZON_DAYS);
+            long longest = 0;
+            while (at.isBefore(end)) {
+                ZonedDateTime next = cron.next(at.plusMinutes(59)).truncatedTo(ChronoUnit.HOURS);
+                longest = Math.max(longest, ChronoUnit.HOURS.between(at, next));
+                at = next;
+            }
+            return longest;
+        });
     }
 
     /** Returns the vendors and methods whose signed statement changes. Re-signing the same statement does not count. */
@@ -300,11 +272,10 @@ public final class DestructiveChanges {
         return Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
                 .flatMap(type -> after.state().resources(type).stream())
                 .map(VersionedResource::resource)
-                .filter(now ->
-                        before.state()
-                                .resource(now.id())
-                                .filter(was -> hasSameStatement(was.resource(), now))
-                                .isEmpty())
+                .filter(now -> before.state()
+                        .resource(now.id())
+                        .filter(was -> hasSameStatement(was.resource(), now))
+                        .isEmpty())
                 .map(now -> now.type().word() + " " + now.name())
                 .toList();
     }
@@ -319,11 +290,10 @@ public final class DestructiveChanges {
 
     private List<String> changedNames(Resource.Type type) {
         return StateResources.all(before.state(), type)
-                .filter(was ->
-                        after.state()
-                                .resource(was.id())
-                                .filter(now -> now.resource().equals(was))
-                                .isEmpty())
+                .filter(was -> after.state()
+                        .resource(was.id())
+                        .filter(now -> now.resource().equals(was))
+                        .isEmpty())
                 .map(Resource::name)
                 .toList();
     }

@@ -13,30 +13,20 @@ final class ExcludePatternCheck {
         }
     }
 
-    private static final List<Mistake> MISTAKES =
-            List.of(
-                    new Mistake("^\\s|\\s$", "begins or ends with white space: remove it"),
-                    new Mistake(
-                            "^(sh|fm|re|pp|pf):",
-                            "has a prefix of borg: write a plain pattern, as in **/cache"),
-                    new Mistake(
-                            "^[-+] ",
-                            "is a filter rule: write the pattern alone, or with ! to include"),
-                    new Mistake(
-                            "(^|/)\\.\\.?(/|$)|//[^/]",
-                            "has ./, ../ or //: write the absolute path"),
-                    new Mistake(
-                            "^~[\\w.-]*/|^\\$(HOME|PWD|TMPDIR|XDG_\\w+)(/|$)|/\\$USER(/|$)|\\$\\{\\w+}",
-                            "has ~ or a variable, which are not expanded: write the path, as in /home/*/Downloads"),
-                    new Mistake(
-                            "\\{[^{}]*(,|\\.\\.)[^{}]*}",
-                            "has braces, which are not expanded: write one pattern for each alternative"),
-                    new Mistake(
-                            "^\\*\\.\\w+[,;| ]+\\*\\.", "is a list: give each pattern separately"),
-                    new Mistake("^(['\"]).*\\1$", "is in quotes: remove them"),
-                    new Mistake(
-                            "^\\^|^\\(\\?i\\)|\\.\\*.*\\$$",
-                            "is a regular expression: write a pattern, as in *.log"));
+    private static final List<Mistake> MISTAKES = List.of(
+            new Mistake("^\\s|\\s$", "begins or ends with white space: remove it"),
+            new Mistake("^(sh|fm|re|pp|pf):", "has a prefix of borg: write a plain pattern, as in **/cache"),
+            new Mistake("^[-+] ", "is a filter rule: write the pattern alone, or with ! to include"),
+            new Mistake("(^|/)\\.\\.?(/|$)|//[^/]", "has ./, ../ or //: write the absolute path"),
+            new Mistake(
+                    "^~[\\w.-]*/|^\\$(HOME|PWD|TMPDIR|XDG_\\w+)(/|$)|/\\$USER(/|$)|\\$\\{\\w+}",
+                    "has ~ or a variable, which are not expanded: write the path, as in /home/*/Downloads"),
+            new Mistake(
+                    "\\{[^{}]*(,|\\.\\.)[^{}]*}",
+                    "has braces, which are not expanded: write one pattern for each alternative"),
+            new Mistake("^\\*\\.\\w+[,;| ]+\\*\\.", "is a list: give each pattern separately"),
+            new Mistake("^(['\"]).*\\1$", "is in quotes: remove them"),
+            new Mistake("^\\^|^\\(\\?i\\)|\\.\\*.*\\$$", "is a regular expression: write a pattern, as in *.log"));
 
     private ExcludePatternCheck() {}
 
@@ -47,11 +37,10 @@ final class ExcludePatternCheck {
      * @param existing its current patterns, which are not checked so that they block no other change
      */
     static void check(String owner, List<String> patterns, List<String> existing) {
-        List<String> found =
-                patterns.stream()
-                        .filter(pattern -> !existing.contains(pattern))
-                        .flatMap(pattern -> findMistake(pattern).stream())
-                        .toList();
+        List<String> found = patterns.stream()
+                .filter(pattern -> !existing.contains(pattern))
+                .flatMap(pattern -> findMistake(pattern).stream())
+                .toList();
         if (!found.isEmpty()) {
             throw ApiException.usage(
                     "Refused " + owner + ": " + String.join("; ", found),

@@ -32,17 +32,15 @@ public final class PendingDomainMoves {
     /** Releases all pending moves if DR acknowledges them within seconds. For the leader; concurrent calls are harmless. */
     public static void release(ClusterStateStore store) {
         ClusterState state = store.state();
-        List<VersionedResource> pending =
-                state.resources(Resource.Type.CLIENT).stream()
-                        .filter(client -> DedupDomainMoveFields.isPending(client.resource()))
-                        .toList();
+        List<VersionedResource> pending = state.resources(Resource.Type.CLIENT).stream()
+                .filter(client -> DedupDomainMoveFields.isPending(client.resource()))
+                .toList();
         if (pending.isEmpty() || state.pendingSwitchover().isPresent()) {
             return;
         }
         try {
             // The index is read after the state, so it covers all of these moves.
-            if (waitingClients(state).isEmpty()
-                    || store.awaitProtected(store.appliedIndex(), ACK_TIMEOUT)) {
+            if (waitingClients(state).isEmpty() || store.awaitProtected(store.appliedIndex(), ACK_TIMEOUT)) {
                 pending.forEach(client -> release(store, client));
             }
         } catch (InterruptedException e) {
@@ -52,14 +50,11 @@ public final class PendingDomainMoves {
 
     private static void release(ClusterStateStore store, VersionedResource client) {
         try {
-            store.submit(
-                    new StateCommand.PutResource(
-                            DedupDomainMoveFields.withPending(client.resource(), false),
-                            client.version()));
+            store.submit(new StateCommand.PutResource(
+                    DedupDomainMoveFields.withPending(client.resource(), false), client.version()));
         } catch (ApiException e) {
             // Retried in the next round, unless another caller has already released it.
-            LOG.debug(
-                    "Cannot release the move of {}: {}", client.resource().name(), e.getMessage());
+            LOG.debug("Cannot release the move of {}: {}", client.resource().name(), e.getMessage());
         }
     }
 
@@ -69,17 +64,15 @@ public final class PendingDomainMoves {
      * @return the updated resources
      */
     static List<ResourceView> releaseWritten(ClusterStateStore store, List<ResourceView> written) {
-        if (written.stream()
-                .noneMatch(view -> DedupDomainMoveFields.isPending(view.toResource()))) {
+        if (written.stream().noneMatch(view -> DedupDomainMoveFields.isPending(view.toResource()))) {
             return written;
         }
         release(store);
         ClusterState state = store.state();
         return written.stream()
-                .map(view ->
-                        state.resource(view.id())
-                                .map(now -> ResourceView.of(now.resource(), now.version()))
-                                .orElse(view))
+                .map(view -> state.resource(view.id())
+                        .map(now -> ResourceView.of(now.resource(), now.version()))
+                        .orElse(view))
                 .toList();
     }
 
@@ -93,18 +86,13 @@ public final class PendingDomainMoves {
     /** Reports the clients that wait for DR, except in SYNC, where the wait is only a round trip. */
     public static Stream<Fact> healthFacts(ClusterState state) {
         List<String> clients =
-                state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
-                        ? List.of()
-                        : waitingClients(state);
+                state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC ? List.of() : waitingClients(state);
         if (clients.isEmpty()) {
             return Stream.empty();
         }
-        String affected =
-                clients.size() == 1 ? "client " + clients.getFirst() : clients.size() + " clients";
-        String message =
-                "Backups of %s are stopped until DR has their new keys. Bring DR back, or accept the risk"
-                        .formatted(affected);
-        return Stream.of(
-                new Fact.Stated(new Need("key-waits", "site dr", message, "holdfast key release")));
+        String affected = clients.size() == 1 ? "client " + clients.getFirst() : clients.size() + " clients";
+        String message = "Backups of %s are stopped until DR has their new keys. Bring DR back, or accept the risk"
+                .formatted(affected);
+        return Stream.of(new Fact.Stated(new Need("key-waits", "site dr", message, "holdfast key release")));
     }
 }

@@ -19,11 +19,10 @@ final class PoolChangeWarnings {
     static List<String> of(StateQueries before, StateQueries after) {
         List<String> lines = new ArrayList<>();
         for (DeviceResource device : after.devices()) {
-            List<String> old =
-                    before.devices().stream()
-                            .filter(one -> one.name().equals(device.name()))
-                            .flatMap(one -> one.storages().stream())
-                            .toList();
+            List<String> old = before.devices().stream()
+                    .filter(one -> one.name().equals(device.name()))
+                    .flatMap(one -> one.storages().stream())
+                    .toList();
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
                 List<String> configured = nodesAt(after, site, device.storages());
                 if (!configured.equals(nodesAt(after, site, old))) {
@@ -36,9 +35,9 @@ final class PoolChangeWarnings {
         return lines;
     }
 
-    private static Optional<String> warning(
-            Site site, List<String> members, List<String> configured) {
-        List<String> left = members.stream().filter(node -> !configured.contains(node)).toList();
+    private static Optional<String> warning(Site site, List<String> members, List<String> configured) {
+        List<String> left =
+                members.stream().filter(node -> !configured.contains(node)).toList();
         if (left.isEmpty()) {
             return Optional.empty();
         }
@@ -47,10 +46,7 @@ final class PoolChangeWarnings {
                         ? "no node of site %s is named, so the pool there is unchanged, with %s. To change it, name the members that it should have."
                                 .formatted(site.word(), String.join(", ", members))
                         : "the pool of site %s loses %s, and all its backups will be on %s. --storages names every member, also those that stay."
-                                .formatted(
-                                        site.word(),
-                                        String.join(", ", left),
-                                        String.join(", ", configured)));
+                                .formatted(site.word(), String.join(", ", left), String.join(", ", configured)));
     }
 
     private static List<String> nodesAt(StateQueries queries, Site site, List<String> nodes) {
@@ -62,9 +58,9 @@ final class PoolChangeWarnings {
     /** Returns the pool's target members, or the node of a storage that is not a pool. */
     private static List<String> members(StateQueries queries, Endpoint storage) {
         return PoolQueries.poolAt(queries.state(), storage)
-                .map(pool -> pool.goal().members().stream().map(PoolMap.Member::node).toList())
-                .orElseGet(() ->
-                        queries.mbr().nodeAt(storage.host()).map(NodeAddress::id).stream()
-                                .toList());
+                .map(pool ->
+                        pool.goal().members().stream().map(PoolMap.Member::node).toList())
+                .orElseGet(() -> queries.mbr().nodeAt(storage.host()).map(NodeAddress::id).stream()
+                        .toList());
     }
 }

@@ -42,8 +42,8 @@ public final class ProtectionDowngradeFinder {
                             missingMethods(now, has).stream()
                                     .filter(method -> !lacked.contains(method))
                                     .map(ProtectionDowngradeFinder::missingMethodWarning))
-                    .forEach(what ->
-                            clients.computeIfAbsent(what, _ -> new ArrayList<>()).add(now.name()));
+                    .forEach(what -> clients.computeIfAbsent(what, _ -> new ArrayList<>())
+                            .add(now.name()));
         }
         List<String> lines = new ArrayList<>();
         clients.forEach((what, names) -> {
@@ -63,7 +63,9 @@ public final class ProtectionDowngradeFinder {
     private static List<String> missingMethods(Client client, Set<String> available) {
         return client.view().isDevice() || client.view().retired()
                 ? List.of()
-                : client.view().methods().stream().filter(m -> !available.contains(m)).toList();
+                : client.view().methods().stream()
+                        .filter(m -> !available.contains(m))
+                        .toList();
     }
 
     private static String missingMethodWarning(String method) {
@@ -84,50 +86,44 @@ public final class ProtectionDowngradeFinder {
         for (VersionedResource one : state.resources(Resource.Type.OWNER)) {
             OwnerResource owner = ClientOwnership.read(one);
             owner.people().stream()
-                    .filter(person -> ClientOwnership.ownerAccount(state, person).isEmpty())
+                    .filter(person ->
+                            ClientOwnership.ownerAccount(state, person).isEmpty())
                     .forEach(person ->
-                            lines.add(
-                                    "Owner %s: %s is not a user of the role data-owner, and cannot sign in for it."
-                                            .formatted(owner.name(), person)));
+                            lines.add("Owner %s: %s is not a user of the role data-owner, and cannot sign in for it."
+                                    .formatted(owner.name(), person)));
         }
         for (Client client : queries.clients()) {
             if (state.resource(Resource.Type.OWNER, client.view().owner()).isEmpty()) {
-                lines.add(
-                        "Client %s: there is no owner %s, so nobody sees it in the portal."
-                                .formatted(client.name(), client.view().owner()));
+                lines.add("Client %s: there is no owner %s, so nobody sees it in the portal."
+                        .formatted(client.name(), client.view().owner()));
             }
         }
         return lines;
     }
 
-    private static List<String> of(
-            StateQueries before, Client was, StateQueries after, Client now) {
+    private static List<String> of(StateQueries before, Client was, StateQueries after, Client now) {
         List<String> found = new ArrayList<>();
         PolicyResource old = before.policy(was);
         PolicyResource next = after.policy(now);
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
             if (next.retentionAt(site).isSurelyShorterThan(old.retentionAt(site))) {
-                found.add(
-                        "site %s keeps backups for %s instead of %s, also those that it has"
-                                .formatted(
-                                        site.word(),
-                                        next.retentionAt(site),
-                                        old.retentionAt(site)));
+                found.add("site %s keeps backups for %s instead of %s, also those that it has"
+                        .formatted(site.word(), next.retentionAt(site), old.retentionAt(site)));
             } else if (site == Site.LOCAL && !next.retention().keepsAllOf(old.retention())) {
-                found.add(
-                        "backups may go sooner under %s than under %s, also those that it has"
-                                .formatted(next.retention(), old.retention()));
+                found.add("backups may go sooner under %s than under %s, also those that it has"
+                        .formatted(next.retention(), old.retention()));
             }
         }
         if (next.greenAt().compareTo(old.greenAt()) < 0) {
-            found.add(
-                    "a backup is green at %s, before the other site has its data"
-                            .formatted(next.greenAt().word()));
+            found.add("a backup is green at %s, before the other site has its data"
+                    .formatted(next.greenAt().word()));
         }
         if (!next.locksAllOf(old)) {
             found.add("new backups are no longer locked " + old.lockText());
         }
-        if (now.view().critical() && old.rpoOf(true).isPresent() && next.rpoOf(true).isEmpty()) {
+        if (now.view().critical()
+                && old.rpoOf(true).isPresent()
+                && next.rpoOf(true).isEmpty()) {
             found.add("critical, and no longer with an RPO");
         }
         if (was.view().critical() && !now.view().critical()) {
@@ -148,21 +144,11 @@ public final class ProtectionDowngradeFinder {
     private static Set<String> unservedAddresses(StateQueries queries) {
         Set<String> lines = new TreeSet<>();
         queries.devices()
-                .forEach(d ->
-                        addIfUnserved(
-                                queries,
-                                d.storage(),
-                                NodeConfig.STORAGE_ROLE,
-                                "Device " + d.name(),
-                                lines));
+                .forEach(
+                        d -> addIfUnserved(queries, d.storage(), NodeConfig.STORAGE_ROLE, "Device " + d.name(), lines));
         queries.catalogs()
-                .forEach(c ->
-                        addIfUnserved(
-                                queries,
-                                c.address(),
-                                NodeConfig.CATALOG_SERVER_ROLE,
-                                "Catalog " + c.name(),
-                                lines));
+                .forEach(c -> addIfUnserved(
+                        queries, c.address(), NodeConfig.CATALOG_SERVER_ROLE, "Catalog " + c.name(), lines));
         return lines;
     }
 
@@ -175,14 +161,10 @@ public final class ProtectionDowngradeFinder {
             StateQueries queries, Endpoint logical, String role, String what, Set<String> lines) {
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
             queries.addressAt(logical, site)
-                    .filter(at ->
-                            queries.mbr().nodes(site).stream()
-                                    .noneMatch(
-                                            n -> n.host().equals(at.host()) && canServe(n, role)))
-                    .ifPresent(at ->
-                            lines.add(
-                                    "%s: site %s has no %s at %s, so no backup gets there."
-                                            .formatted(what, site.word(), role, at)));
+                    .filter(at -> queries.mbr().nodes(site).stream()
+                            .noneMatch(n -> n.host().equals(at.host()) && canServe(n, role)))
+                    .ifPresent(at -> lines.add("%s: site %s has no %s at %s, so no backup gets there."
+                            .formatted(what, site.word(), role, at)));
         }
     }
 }

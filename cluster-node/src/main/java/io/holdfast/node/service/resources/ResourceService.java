@@ -76,8 +76,7 @@ public record ResourceService(
         UnaryOperator<ClientView> withLiveStatus)
         implements ResourceApi {
     /** Caches the views of one resource type until a resource of that type changes. */
-    private static final DerivedValueCache.Key<List<ResourceView>> VIEWS_CACHE_KEY =
-            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<List<ResourceView>> VIEWS_CACHE_KEY = new DerivedValueCache.Key<>();
 
     /** The forecast of a retention change lists the backups that would expire within this period. */
     private static final Duration FORECAST_HORIZON = Duration.ofDays(14);
@@ -86,8 +85,7 @@ public record ResourceService(
     @Override
     public List<ResourceView> resources(@Nullable String type) {
         ClusterState state = stateStore.state();
-        return ApiErrors.parse(
-                () -> type == null ? views(state.resources()) : views(state, type), "");
+        return ApiErrors.parse(() -> type == null ? views(state.resources()) : views(state, type), "");
     }
 
     private static List<ResourceView> views(ClusterState state, String type) {
@@ -97,9 +95,9 @@ public record ResourceService(
 
     private static List<ResourceView> views(List<VersionedResource> resources) {
         return resources.stream()
-                .sorted(
-                        Comparator.comparing((VersionedResource r) -> r.resource().type())
-                                .thenComparing(r -> r.resource().name()))
+                .sorted(Comparator.comparing(
+                                (VersionedResource r) -> r.resource().type())
+                        .thenComparing(r -> r.resource().name()))
                 .map(r -> Invitation.redactedView(r.resource(), r.version()))
                 .toList();
     }
@@ -141,14 +139,12 @@ public record ResourceService(
                     .findConflict(findResource(now, resource.id()), resource)
                     .ifPresent(taken -> {
                         throw ApiException.refused(
-                                "Refused client '" + resource.name() + "': " + taken,
-                                AgentAddressCheck.CONFLICT_HINT);
+                                "Refused client '" + resource.name() + "': " + taken, AgentAddressCheck.CONFLICT_HINT);
                     });
         }
         AddressChainCheck.check(stateStore.state(), resource);
         recordReplacedMachines(resource, view.version());
-        return PendingDomainMoves.releaseWritten(
-                        stateStore, List.of(write(resource, view.version())))
+        return PendingDomainMoves.releaseWritten(stateStore, List.of(write(resource, view.version())))
                 .getFirst();
     }
 
@@ -163,7 +159,8 @@ public record ResourceService(
         if (resource.type() != Resource.Type.CATALOG) {
             return;
         }
-        UnaryOperator<Endpoint> current = at -> state.mbr().map(mbr -> mbr.current(at)).orElse(at);
+        UnaryOperator<Endpoint> current =
+                at -> state.mbr().map(mbr -> mbr.current(at)).orElse(at);
         Endpoint address = current.apply(CatalogResource.of(resource).address());
         for (VersionedResource other : state.resources(Resource.Type.CATALOG)) {
             if (!other.resource().id().equals(resource.id())
@@ -195,17 +192,16 @@ public record ResourceService(
         }
         Optional<String> refusal;
         try {
-            refusal =
-                    DomainKeyRules.refusalReason(
-                            findResource(state, resource.id())
-                                    .filter(old -> old.type() == resource.type())
-                                    .map(DomainKeyResource::of),
-                            DomainKeyResource.of(resource),
-                            StateResources.all(state, Resource.Type.DOMAIN_KEY)
-                                    .filter(other -> !other.id().equals(resource.id()))
-                                    .map(DomainKeyResource::of)
-                                    .toList(),
-                            isSigned);
+            refusal = DomainKeyRules.refusalReason(
+                    findResource(state, resource.id())
+                            .filter(old -> old.type() == resource.type())
+                            .map(DomainKeyResource::of),
+                    DomainKeyResource.of(resource),
+                    StateResources.all(state, Resource.Type.DOMAIN_KEY)
+                            .filter(other -> !other.id().equals(resource.id()))
+                            .map(DomainKeyResource::of)
+                            .toList(),
+                    isSigned);
         } catch (FormatException e) {
             refusal = Optional.of(String.valueOf(e.getMessage()));
         }
@@ -222,33 +218,29 @@ public record ResourceService(
 
     /** An agent's folder that an operator has made anew may be for another machine. */
     private void recordReplacedMachines(Resource next, long version) {
-        Optional<Resource> client =
-                stateStore
-                        .state()
-                        .resource(next.id())
-                        .filter(old ->
-                                old.resource().type() == Resource.Type.CLIENT
-                                        && old.version() == version)
-                        .map(VersionedResource::resource);
+        Optional<Resource> client = stateStore
+                .state()
+                .resource(next.id())
+                .filter(old -> old.resource().type() == Resource.Type.CLIENT && old.version() == version)
+                .map(VersionedResource::resource);
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
             Optional<AgentPublicKey> former = client.flatMap(old -> AgentPublicKey.of(old, site));
             if (former.isPresent()
                     && AgentPublicKey.of(next, site)
                             .filter(key -> !key.equals(former.get()))
                             .isPresent()) {
-                stateStore.submit(
-                        MachinesInService.of(stateStore.state(), next.id())
-                                .withReplaced(site, Micros.now(clock))
-                                .toCommand());
+                stateStore.submit(MachinesInService.of(stateStore.state(), next.id())
+                        .withReplaced(site, Micros.now(clock))
+                        .toCommand());
             }
         }
     }
 
     private ResourceView write(Resource resource, long version) {
-        CommandReply reply =
-                stateStore.submit(new StateCommand.PutResource(resource, version)).reply();
-        return ResourceView.of(
-                resource, reply instanceof CommandReply.Done done ? done.version() : -1);
+        CommandReply reply = stateStore
+                .submit(new StateCommand.PutResource(resource, version))
+                .reply();
+        return ResourceView.of(resource, reply instanceof CommandReply.Done done ? done.version() : -1);
     }
 
     private UUID delete(UUID id) {
@@ -268,11 +260,9 @@ public record ResourceService(
             }
             if (resource.type() == Resource.Type.ACCOUNT) {
                 throw ApiException.usage(
-                        "Refused: users and tokens have their own commands",
-                        "See: holdfast user --help");
+                        "Refused: users and tokens have their own commands", "See: holdfast user --help");
             }
-            if (resource.type() == Resource.Type.VERDICT
-                    || resource.type() == Resource.Type.OWNER_NOTE) {
+            if (resource.type() == Resource.Type.VERDICT || resource.type() == Resource.Type.OWNER_NOTE) {
                 throw ApiException.usage(
                         "Refused: verdicts are signed by data owners, and their notes have their own commands",
                         "See: holdfast owner --help");
@@ -281,8 +271,7 @@ public record ResourceService(
             if (resource.type() == Resource.Type.SIGN_ON) {
                 var _ = SsoConfig.of(resource.info());
             }
-            if (resource.type() == Resource.Type.METHOD
-                    || resource.type() == Resource.Type.VENDOR) {
+            if (resource.type() == Resource.Type.METHOD || resource.type() == Resource.Type.VENDOR) {
                 var _ = SignedAdminStatement.of(resource);
             }
             if (resource.type() == Resource.Type.INVITATION) {
@@ -299,8 +288,7 @@ public record ResourceService(
             return EditableResourceType.of(read.type()).isPresent() ? read : resource;
         } catch (FormatException e) {
             throw ApiException.usage(
-                    "Refused resource " + view.name() + ": " + e.getMessage(),
-                    "Correct it and send it again");
+                    "Refused resource " + view.name() + ": " + e.getMessage(), "Correct it and send it again");
         }
     }
 
@@ -311,14 +299,11 @@ public record ResourceService(
                     "Name its members: holdfast device set NAME --storages NODES");
         }
         if (resource.type() == Resource.Type.PLAN_RUN) {
-            throw ApiException.usage(
-                    "Refused: the runs of plans have their own commands",
-                    "See: holdfast plan --help");
+            throw ApiException.usage("Refused: the runs of plans have their own commands", "See: holdfast plan --help");
         }
         if (resource.type() == Resource.Type.GROUP_RESTORE) {
             throw ApiException.usage(
-                    "Refused: group restores have their own commands",
-                    "See: holdfast group restores --help");
+                    "Refused: group restores have their own commands", "See: holdfast group restores --help");
         }
     }
 
@@ -348,21 +333,18 @@ public record ResourceService(
             var _ = new FileScanner(FileScanner.Rules.of(patterns)).hasExcludePatterns();
         } catch (IllegalArgumentException e) {
             throw ApiException.usage(
-                    "Refused %s %s: %s"
-                            .formatted(owner.type().word(), owner.name(), e.getMessage()),
+                    "Refused %s %s: %s".formatted(owner.type().word(), owner.name(), e.getMessage()),
                     "Correct the pattern");
         }
     }
 
     private void requireDeletable(UUID id) {
         requireNoPieces(id);
-        StateResources.find(stateStore.state(), Resource.Type.DOMAIN_KEY, id)
-                .ifPresent(this::requireDeletableKey);
+        StateResources.find(stateStore.state(), Resource.Type.DOMAIN_KEY, id).ifPresent(this::requireDeletableKey);
         findResource(stateStore.state(), id).ifPresent(ResourceService::requireNotLeaderManaged);
         if (RestoreTestVerdicts.isEvidence(stateStore.state(), id)) {
             throw ApiException.refused(
-                    "Refused: a verdict stays as long as its client does",
-                    "Let an owner judge a new test");
+                    "Refused: a verdict stays as long as its client does", "Let an owner judge a new test");
         }
     }
 
@@ -374,8 +356,7 @@ public record ResourceService(
         }
         UUID domain = DomainKeyResource.of(key).domain();
         for (VersionedResource client : stateStore.state().resources(Resource.Type.CLIENT)) {
-            if (DedupDomainMoveFields.hasLeft(client.resource(), domain)
-                    || mayAwaitRotation(client.resource(), key)) {
+            if (DedupDomainMoveFields.hasLeft(client.resource(), domain) || mayAwaitRotation(client.resource(), key)) {
                 throw ApiException.refused(
                         "Refused: key '%s' cannot be removed: client '%s' had it, and needs it for its older backups and for a new enrolment"
                                 .formatted(key.name(), client.resource().name()),
@@ -389,8 +370,7 @@ public record ResourceService(
      * moves the client.
      */
     private boolean mayAwaitRotation(Resource client, Resource retired) {
-        return BackupStartTimes.addedMicros(client.id())
-                        <= BackupStartTimes.addedMicros(retired.id())
+        return BackupStartTimes.addedMicros(client.id()) <= BackupStartTimes.addedMicros(retired.id())
                 && RetiredDomainKeys.successor(retired)
                         .flatMap(id -> findResource(stateStore.state(), id))
                         .map(DomainKeyResource::of)
@@ -430,19 +410,16 @@ public record ResourceService(
         if (!tried.refused().isEmpty()) {
             ForecastView.Refusal first = tried.refused().getFirst();
             throw ApiException.refused(
-                    "Nothing was changed. " + first.resource() + ": " + first.message(),
-                    first.next());
+                    "Nothing was changed. " + first.resource() + ": " + first.message(), first.next());
         }
         ClientRenames renames = new ClientRenames(stateStore.state());
-        List<StateCommand.PutResource> puts =
-                changes.put().stream()
-                        .map(v ->
-                                new StateCommand.PutResource(
-                                        renames.prepareWrite(validate(v)), v.version()))
-                        .toList();
+        List<StateCommand.PutResource> puts = changes.put().stream()
+                .map(v -> new StateCommand.PutResource(renames.prepareWrite(validate(v)), v.version()))
+                .toList();
         puts.forEach(stateStore.versionGuard()::requireSupported);
-        List<ResourceView> written =
-                puts.stream().map(put -> write(put.resource(), put.expectedVersion())).toList();
+        List<ResourceView> written = puts.stream()
+                .map(put -> write(put.resource(), put.expectedVersion()))
+                .toList();
         changes.delete().forEach(this::delete);
         return PendingDomainMoves.releaseWritten(stateStore, written);
     }
@@ -462,7 +439,8 @@ public record ResourceService(
                                         after,
                                         gc.retentionView(now, Duration.ZERO).pieces(),
                                         gc.retentionView(now, FORECAST_HORIZON).pieces()),
-                                gc.retentionView(tried.state(), FORECAST_HORIZON).pieces())
+                                gc.retentionView(tried.state(), FORECAST_HORIZON)
+                                        .pieces())
                         : List.of(),
                 ChangeImpactAnalyzer.unscheduledClients(before, after),
                 ChangeImpactAnalyzer.newlyUnreachable(before, after),
@@ -487,8 +465,7 @@ public record ResourceService(
     private DryRunResult dryRun(ClusterState now, Requests.Changes changes) {
         if (changes.put().size() + changes.delete().size() > Requests.MOST_CHANGES) {
             throw ApiException.usage(
-                    "More than " + Requests.MOST_CHANGES + " changes in one request",
-                    "Send them in parts");
+                    "More than " + Requests.MOST_CHANGES + " changes in one request", "Send them in parts");
         }
         List<ForecastView.Refusal> refused = new ArrayList<>();
         ChangeImpactAnalyzer.DryRun trial = new ChangeImpactAnalyzer.DryRun(now, clock.instant());
@@ -507,18 +484,14 @@ public record ResourceService(
         }
         Map<UUID, String> names = new HashMap<>();
         now.resources()
-                .forEach(r ->
-                        names.put(
-                                r.resource().id(),
-                                r.resource().type().word() + " " + r.resource().name()));
+                .forEach(r -> names.put(
+                        r.resource().id(),
+                        r.resource().type().word() + " " + r.resource().name()));
         for (UUID id : changes.delete()) {
             String what = names.getOrDefault(id, id.toString());
             try {
                 requireDeletable(id);
-                trial.apply(
-                        what,
-                        new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION),
-                        refused);
+                trial.apply(what, new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION), refused);
             } catch (ApiException e) {
                 refused.add(refusal(what, e));
             }
@@ -534,9 +507,7 @@ public record ResourceService(
             }
             changed.flatMap(next -> agents.findConflict(findResource(now, view.id()), next))
                     .ifPresent(taken ->
-                            refused.add(
-                                    new ForecastView.Refusal(
-                                            what, taken, AgentAddressCheck.CONFLICT_HINT)));
+                            refused.add(new ForecastView.Refusal(what, taken, AgentAddressCheck.CONFLICT_HINT)));
         }
         AddressChainCheck.refusal(now, trial.state()).ifPresent(refused::add);
         return new DryRunResult(trial.state(), refused);

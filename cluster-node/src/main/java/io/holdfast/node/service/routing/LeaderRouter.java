@@ -95,14 +95,14 @@ public final class LeaderRouter {
         return awaitAck(false, stateStore.trackWritesOf(change));
     }
 
-    private <T> Saved<T> awaitAck(
-            boolean policyApplies, RaftClusterStateStore.WriteResult<T> write) {
+    private <T> Saved<T> awaitAck(boolean policyApplies, RaftClusterStateStore.WriteResult<T> write) {
         return ackWaiter.awaitAck(write.lineage(), write.index(), policyApplies, write.result());
     }
 
     /** Writes locally, in order, bypassing the ack policy, and returns the protection level. */
     public Saved<?> writeLocally(List<StateCommand> commands) {
-        return saveBypassingPolicy(() -> commands.stream().map(stateStore::submit).toList());
+        return saveBypassingPolicy(
+                () -> commands.stream().map(stateStore::submit).toList());
     }
 
     /** The store for invitations. Bypasses the ack policy, since a node may be joining to satisfy it again. */
@@ -158,11 +158,11 @@ public final class LeaderRouter {
         String leaderNote = active ? ", and no leader is known" : "";
         return new ApiException(
                 active ? ApiException.Kind.UNAVAILABLE : ApiException.Kind.REFUSED,
-                "Refused at node %s: its site is %s%s"
-                        .formatted(nodeId, siteDriver.role(), leaderNote),
+                "Refused at node %s: its site is %s%s".formatted(nodeId, siteDriver.role(), leaderNote),
                 active
                         ? "Try again when a leader is elected; see: holdfast status"
-                        : "Send it to a node of site " + siteDriver.epoch().site().word(),
+                        : "Send it to a node of site "
+                                + siteDriver.epoch().site().word(),
                 siteDriver.epoch().toString(),
                 siteDriver.role(),
                 null);

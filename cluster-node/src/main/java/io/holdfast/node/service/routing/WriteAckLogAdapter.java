@@ -38,7 +38,8 @@ public record WriteAckLogAdapter(
     public ReplicationState replication() {
         return controller.state().mayCommand()
                 ? controller.state().replication()
-                : ReplicationState.valueOf(stateStore.state().replicationStatus().mode().name());
+                : ReplicationState.valueOf(
+                        stateStore.state().replicationStatus().mode().name());
     }
 
     @Override

@@ -81,7 +81,6 @@ final class WriteForwarder {
     }
 
     private static boolean wasNeverSent(ApiException e) {
-        return e.getCause() instanceof ConnectException
-                || e.getCause() instanceof HttpConnectTimeoutException;
+        return e.getCause() instanceof ConnectException || e.getCause() instanceof HttpConnectTimeoutException;
     }
 }

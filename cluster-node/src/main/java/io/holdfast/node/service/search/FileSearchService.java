@@ -86,23 +86,17 @@ public final class FileSearchService implements FindApi {
         SearchResultMerger results = new SearchResultMerger(search);
 
         StateQueries queries = stateStore.queries();
-        Rights rights =
-                search.scope() == null ? Rights.ADMINISTRATOR : Rights.parse(search.scope());
-        List<Client> allowed =
-                (search.client() == null
-                                ? queries.clients()
-                                : List.of(queries.client(search.client())))
-                        .stream()
-                                .filter(client ->
-                                        !client.view().isDevice()) // devices have no files
-                                .filter(client ->
-                                        rights.may(
-                                                Permission.RESTORE,
-                                                queries.state()
-                                                        .resource(client.id())
-                                                        .orElseThrow()
-                                                        .resource()))
-                                .toList();
+        Rights rights = search.scope() == null ? Rights.ADMINISTRATOR : Rights.parse(search.scope());
+        List<Client> allowed = (search.client() == null ? queries.clients() : List.of(queries.client(search.client())))
+                .stream()
+                        .filter(client -> !client.view().isDevice()) // devices have no files
+                        .filter(client -> rights.may(
+                                Permission.RESTORE,
+                                queries.state()
+                                        .resource(client.id())
+                                        .orElseThrow()
+                                        .resource()))
+                        .toList();
         SearchAudience audience = SearchAudience.of(queries.state(), allowed, search);
         for (Client client : audience.withheld()) {
             results.addGap(
@@ -117,11 +111,8 @@ public final class FileSearchService implements FindApi {
             int asked = 0;
             for (Client client : clients) {
                 long left = end - System.nanoTime();
-                if (asked++ < MAX_CLIENTS
-                        && left > 0
-                        && callPermits.tryAcquire(left, TimeUnit.NANOSECONDS)) {
-                    threads.execute(
-                            () -> searchOrRecordGap(queries, client, search, timeout, results));
+                if (asked++ < MAX_CLIENTS && left > 0 && callPermits.tryAcquire(left, TimeUnit.NANOSECONDS)) {
+                    threads.execute(() -> searchOrRecordGap(queries, client, search, timeout, results));
                 } else {
                     results.addGap(
                             client.name(),
@@ -137,11 +128,7 @@ public final class FileSearchService implements FindApi {
     }
 
     private void searchOrRecordGap(
-            StateQueries queries,
-            Client client,
-            Search search,
-            Duration timeout,
-            SearchResultMerger results) {
+            StateQueries queries, Client client, Search search, Duration timeout, SearchResultMerger results) {
         String name = client.name();
         // Cancel the call at the end, or the agent would keep streaming into this node's memory.
         try (Context.CancellableContext call = Context.current().withCancellation()) {
@@ -156,34 +143,24 @@ public final class FileSearchService implements FindApi {
             results.addGap(
                     name,
                     Cause.LEFT_OUT,
-                    e instanceof ApiException error
-                            ? String.valueOf(error.getMessage())
-                            : ErrorText.of(e));
+                    e instanceof ApiException error ? String.valueOf(error.getMessage()) : ErrorText.of(e));
         } finally {
             callPermits.release();
         }
     }
 
     private void searchClient(
-            StateQueries queries,
-            Client client,
-            Search search,
-            Duration timeout,
-            SearchResultMerger results) {
+            StateQueries queries, Client client, Search search, Duration timeout, SearchResultMerger results) {
         String name = client.name();
         Set<String> leftOut = new TreeSet<>();
         List<CatalogRow> newest = restorableBackups(queries, client, Long.MAX_VALUE, leftOut::add);
-        List<CatalogRow> selected =
-                search.at() == null
-                        ? newest
-                        : downToCompleteBackup(
-                                queries.state(),
-                                restorableBackups(queries, client, search.at(), leftOut::add));
+        List<CatalogRow> selected = search.at() == null
+                ? newest
+                : downToCompleteBackup(queries.state(), restorableBackups(queries, client, search.at(), leftOut::add));
         if (selected.size() > JobTickets.MAX_PIECES) {
             selected = selected.subList(0, JobTickets.MAX_PIECES);
-            leftOut.add(
-                    "Only its newest %s backups were searched. For an older one, name its time"
-                            .formatted(selected.size()));
+            leftOut.add("Only its newest %s backups were searched. For an older one, name its time"
+                    .formatted(selected.size()));
         }
         leftOut.forEach(why -> results.addGap(name, Cause.LEFT_OUT, why));
         if (selected.isEmpty()) {
@@ -196,23 +173,20 @@ public final class FileSearchService implements FindApi {
                     "It has no stand-in at DR. With the passphrase, another client can open its backups");
             return;
         }
-        FindOrder order =
-                order(queries, client, Stream.concat(selected.stream(), newest.stream()))
-                        .setPieces(
-                                WireCodec.bytes(selected.stream().map(CatalogRow::header).toList()))
-                        .setPattern(search.pattern())
-                        .setExact(search.exact())
-                        .setLimit(search.limit())
-                        .setWaitMillis(INDEX_WAIT_MILLIS)
-                        .build();
+        FindOrder order = order(queries, client, Stream.concat(selected.stream(), newest.stream()))
+                .setPieces(WireCodec.bytes(
+                        selected.stream().map(CatalogRow::header).toList()))
+                .setPattern(search.pattern())
+                .setExact(search.exact())
+                .setLimit(search.limit())
+                .setWaitMillis(INDEX_WAIT_MILLIS)
+                .build();
         Site active = queries.activeSite();
         Endpoint own = queries.agentOf(client);
-        Optional<Endpoint> other = active == Site.DR ? Optional.empty() : client.view().drAddress();
-        Optional<Iterator<FindReply>> replies =
-                startSearch(own, client, order, timeout)
-                        .or(() ->
-                                other.flatMap(standIn ->
-                                        startSearch(standIn, client, order, AGENT_TIMEOUT)));
+        Optional<Endpoint> other =
+                active == Site.DR ? Optional.empty() : client.view().drAddress();
+        Optional<Iterator<FindReply>> replies = startSearch(own, client, order, timeout)
+                .or(() -> other.flatMap(standIn -> startSearch(standIn, client, order, AGENT_TIMEOUT)));
         if (replies.isPresent()) {
             results.addResponse(
                     queries.state(),
@@ -234,7 +208,8 @@ public final class FileSearchService implements FindApi {
     /** Starts the search and waits for the first reply. Returns empty if the agent does not respond. */
     private Optional<Iterator<FindReply>> startSearch(
             Endpoint agent, Client client, FindOrder order, Duration timeout) {
-        Iterator<FindReply> replies = rpcClients.agent(agent, client.id(), timeout).find(order);
+        Iterator<FindReply> replies =
+                rpcClients.agent(agent, client.id(), timeout).find(order);
         try {
             var _ = replies.hasNext();
             return Optional.of(replies);
@@ -255,29 +230,23 @@ public final class FileSearchService implements FindApi {
      */
     public void updateIndex(Client client) {
         StateQueries queries = stateStore.queries();
-        List<CatalogRow> all =
-                restorableBackups(
-                        queries,
-                        client,
-                        Long.MAX_VALUE,
-                        why -> {
-                            throw ApiException.unavailable(why, "");
-                        });
-        FindOrder order =
-                order(queries, client, all.stream()).setWaitMillis(5 * INDEX_WAIT_MILLIS).build();
+        List<CatalogRow> all = restorableBackups(queries, client, Long.MAX_VALUE, why -> {
+            throw ApiException.unavailable(why, "");
+        });
+        FindOrder order = order(queries, client, all.stream())
+                .setWaitMillis(5 * INDEX_WAIT_MILLIS)
+                .build();
         try (Context.CancellableContext call = Context.current().withCancellation()) {
-            call.run(() ->
-                    rpcClients
-                            .agent(queries.agentOf(client), client.id(), AGENT_TIMEOUT)
-                            .find(order)
-                            .next());
+            call.run(() -> rpcClients
+                    .agent(queries.agentOf(client), client.id(), AGENT_TIMEOUT)
+                    .find(order)
+                    .next());
         }
     }
 
     /** Given backups newest first, returns those up to and including the first that covers all of the client's sources. */
     static List<CatalogRow> downToCompleteBackup(ClusterState state, List<CatalogRow> rows) {
-        return BackupQuery.UNDATED.downToWhole(
-                rows, row -> BackupFactsReader.of(state, row.record()));
+        return BackupQuery.UNDATED.downToWhole(rows, row -> BackupFactsReader.of(state, row.record()));
     }
 
     /**
@@ -287,50 +256,36 @@ public final class FileSearchService implements FindApi {
     private List<CatalogRow> restorableBackups(
             StateQueries queries, Client client, long untilMicros, Consumer<String> leftOut) {
         CatalogFilter own = CatalogFilter.all().withClient(client.id());
-        CatalogFilter filter =
-                untilMicros == Long.MAX_VALUE ? own : own.between(Long.MIN_VALUE, untilMicros + 1);
-        CatalogResponses<CatalogPiece> asked =
-                CatalogResponses.queryAll(
-                        NodeRpcClients.catalogsAt(queries, queries.activeSite()),
-                        server ->
-                                rpcClients
-                                        .catalog(server)
-                                        .listNewest(filter, 2 * JobTickets.MAX_PIECES));
+        CatalogFilter filter = untilMicros == Long.MAX_VALUE ? own : own.between(Long.MIN_VALUE, untilMicros + 1);
+        CatalogResponses<CatalogPiece> asked = CatalogResponses.queryAll(
+                NodeRpcClients.catalogsAt(queries, queries.activeSite()),
+                server -> rpcClients.catalog(server).listNewest(filter, 2 * JobTickets.MAX_PIECES));
         asked.failures()
                 .keySet()
                 .forEach(server ->
-                        leftOut.accept(
-                                "Catalog %s does not answer: what it lists was not searched"
-                                        .formatted(server)));
+                        leftOut.accept("Catalog %s does not answer: what it lists was not searched".formatted(server)));
         return asked.found().stream()
                 .map(CatalogPiece::row)
-                .filter(row ->
-                        BackupQuery.UNDATED.matches(
-                                BackupFactsReader.of(queries.state(), row.record())))
-                .sorted(
-                        Comparator.comparingLong(
-                                        (CatalogRow row) -> row.record().backupTimeMicros())
-                                .reversed())
+                .filter(row -> BackupQuery.UNDATED.matches(BackupFactsReader.of(queries.state(), row.record())))
+                .sorted(Comparator.comparingLong(
+                                (CatalogRow row) -> row.record().backupTimeMicros())
+                        .reversed())
                 .toList();
     }
 
     /** Builds a search order with one ticket for each storage that holds any of these backups. */
-    private FindOrder.Builder order(
-            StateQueries queries, Client client, Stream<CatalogRow> pieces) {
+    private FindOrder.Builder order(StateQueries queries, Client client, Stream<CatalogRow> pieces) {
         Map<Endpoint, Identifier> inputs = new HashMap<>();
         Map<Identifier, List<ChunkId>> stores = new LinkedHashMap<>();
         for (CatalogRow row : pieces.distinct().limit(JobTickets.MAX_PIECES).toList()) {
             Identifier input = JobPlanner.physicalInput(queries, row);
-            stores.computeIfAbsent(
-                            inputs.computeIfAbsent(input.endpoint(), _ -> input),
-                            _ -> new ArrayList<>())
+            stores.computeIfAbsent(inputs.computeIfAbsent(input.endpoint(), _ -> input), _ -> new ArrayList<>())
                     .add(row.header());
         }
         FindOrder.Builder order = FindOrder.newBuilder().setContext(rpcClients.context());
         stores.forEach((input, headers) -> {
-            TicketBody.Builder ticket =
-                    JobOrderFactory.listingTicket(
-                            client, queries.domainKey(client).domain(), headers);
+            TicketBody.Builder ticket = JobOrderFactory.listingTicket(
+                    client, queries.domainKey(client).domain(), headers);
             order.addStoresBuilder()
                     .setInput(input.toString())
                     .setTicket(rpcClients.signTicket(ticket, input.endpoint()));

@@ -21,25 +21,26 @@ record SearchAudience(List<Client> asked, List<Client> withheld) {
     static SearchAudience of(ClusterState state, List<Client> clients, Search search) {
         String owner = search.owner();
         if (owner != null) {
-            List<Client> own =
-                    clients.stream().filter(client -> client.view().owner().equals(owner)).toList();
+            List<Client> own = clients.stream()
+                    .filter(client -> client.view().owner().equals(owner))
+                    .toList();
             if (own.isEmpty()) {
                 throw ApiException.notFound(
-                        "No client that you may search belongs to " + owner + ".",
-                        "See: holdfast client list");
+                        "No client that you may search belongs to " + owner + ".", "See: holdfast client list");
             }
             return new SearchAudience(own, List.of());
         }
         if (search.allOwners()
-                || clients.stream().map(client -> client.view().owner()).distinct().count() == 1) {
+                || clients.stream()
+                                .map(client -> client.view().owner())
+                                .distinct()
+                                .count()
+                        == 1) {
             return new SearchAudience(clients, List.of());
         }
-        Map<Boolean, List<Client>> ofStaff =
-                clients.stream()
-                        .collect(
-                                Collectors.partitioningBy(client ->
-                                        ClientOwnership.isStaff(state, client.view().owner())));
-        return new SearchAudience(
-                ofStaff.getOrDefault(true, List.of()), ofStaff.getOrDefault(false, List.of()));
+        Map<Boolean, List<Client>> ofStaff = clients.stream()
+                .collect(Collectors.partitioningBy(
+                        client -> ClientOwnership.isStaff(state, client.view().owner())));
+        return new SearchAudience(ofStaff.getOrDefault(true, List.of()), ofStaff.getOrDefault(false, List.of()));
     }
 }

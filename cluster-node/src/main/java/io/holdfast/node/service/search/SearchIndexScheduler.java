@@ -39,9 +39,7 @@ public final class SearchIndexScheduler implements Runnable {
 
     /** @param indexer asks a client's agent to update its index; may block or throw */
     public SearchIndexScheduler(
-            Supplier<ClusterState> state,
-            Consumer<StateQueries.Client> indexer,
-            InstantSource clock) {
+            Supplier<ClusterState> state, Consumer<StateQueries.Client> indexer, InstantSource clock) {
         this.state = state;
         this.indexer = indexer;
         this.clock = clock;
@@ -84,14 +82,11 @@ public final class SearchIndexScheduler implements Runnable {
                     && !job.isUndoCopy()
                     && job.epoch().equals(now.epoch())
                     && job.endedMicros() <= quietSince
-                    && job.endedMicros()
-                            > requestedUpToMicros.getOrDefault(job.client(), cutoffMicros)) {
+                    && job.endedMicros() > requestedUpToMicros.getOrDefault(job.client(), cutoffMicros)) {
                 due.merge(job.client(), job.endedMicros(), Math::max);
             }
         }
-        now.openJobs().stream()
-                .filter(job -> !job.isLogShipping())
-                .forEach(job -> due.remove(job.client()));
+        now.openJobs().stream().filter(job -> !job.isLogShipping()).forEach(job -> due.remove(job.client()));
         return due;
     }
 }

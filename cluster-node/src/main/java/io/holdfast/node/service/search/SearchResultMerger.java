@@ -39,19 +39,16 @@ final class SearchResultMerger {
     /** The end of the year 9999. */
     private static final long MAX_TIME_MICROS = 253_402_300_799_000_000L;
 
-    private static final Comparator<Ranked> DISPLAY_ORDER =
-            Comparator.comparing(Ranked::fit)
-                    .thenComparingLong(r -> -r.hit.versions().getFirst().modified().micros())
-                    .thenComparing(r -> r.hit.client())
-                    .thenComparing(r -> r.hit.path());
+    private static final Comparator<Ranked> DISPLAY_ORDER = Comparator.comparing(Ranked::fit)
+            .thenComparingLong(r -> -r.hit.versions().getFirst().modified().micros())
+            .thenComparing(r -> r.hit.client())
+            .thenComparing(r -> r.hit.path());
 
     private final Function<byte[], FileNameSearchPattern.Fit> matcher;
     private final int limit;
-    private final PriorityQueue<Ranked> topHits =
-            new PriorityQueue<>(
-                    Comparator.comparingInt(Ranked::position)
-                            .thenComparing(DISPLAY_ORDER)
-                            .reversed());
+    private final PriorityQueue<Ranked> topHits = new PriorityQueue<>(Comparator.comparingInt(Ranked::position)
+            .thenComparing(DISPLAY_ORDER)
+            .reversed());
     private final List<FoundView.Gap> gaps = new ArrayList<>();
     private long pathChars;
     private long matchedPaths;
@@ -70,8 +67,7 @@ final class SearchResultMerger {
     private static Function<byte[], FileNameSearchPattern.Fit> matcherOf(FindApi.Search search) {
         int limit = search.limit();
         if (limit < 1 || limit > FileNameSearchPattern.MAX_PATHS) {
-            throw new FormatException(
-                    "limit", Integer.toString(limit), "1 to " + FileNameSearchPattern.MAX_PATHS);
+            throw new FormatException("limit", Integer.toString(limit), "1 to " + FileNameSearchPattern.MAX_PATHS);
         }
         if (search.exact() && !search.pattern().startsWith("/")) {
             throw new FormatException("path", search.pattern(), "an absolute one");
@@ -84,41 +80,27 @@ final class SearchResultMerger {
      *
      * @param requested the backups that the agent was asked to search
      */
-    void addResponse(
-            ClusterState state,
-            String client,
-            List<CatalogRecord> requested,
-            Iterator<FindReply> replies) {
-        FindSummary summary =
-                replies.hasNext() ? replies.next().getSummary() : FindSummary.getDefaultInstance();
+    void addResponse(ClusterState state, String client, List<CatalogRecord> requested, Iterator<FindReply> replies) {
+        FindSummary summary = replies.hasNext() ? replies.next().getSummary() : FindSummary.getDefaultInstance();
         BitSet searched =
-                BitSet.valueOf(summary.getSearched().asReadOnlyByteBuffer())
-                        .get(0, requested.size());
+                BitSet.valueOf(summary.getSearched().asReadOnlyByteBuffer()).get(0, requested.size());
         List<BackupFacts> facts =
                 requested.stream().map(row -> BackupFactsReader.of(state, row)).toList();
         int position = 0;
-        for (long bytes = 0;
-                position < limit && bytes < MAX_BYTES_PER_AGENT && replies.hasNext();
-                position++) {
+        for (long bytes = 0; position < limit && bytes < MAX_BYTES_PER_AGENT && replies.hasNext(); position++) {
             FoundPath path = replies.next().getPath();
             bytes += path.getSerializedSize();
-            FileNameSearchPattern.Fit fit =
-                    isPlausible(path, searched)
-                            ? matcher.apply(path.getPath().toByteArray())
-                            : FileNameSearchPattern.Fit.NOT;
+            FileNameSearchPattern.Fit fit = isPlausible(path, searched)
+                    ? matcher.apply(path.getPath().toByteArray())
+                    : FileNameSearchPattern.Fit.NOT;
             if (fit == FileNameSearchPattern.Fit.NOT) {
-                addGap(
-                        client,
-                        Cause.LEFT_OUT,
-                        "Its agent sent an unexpected response. Check that machine");
+                addGap(client, Cause.LEFT_OUT, "Its agent sent an unexpected response. Check that machine");
                 return;
             }
             addHit(new Ranked(hit(client, path, requested, facts, searched), fit, position));
         }
         addCounts(
-                position == 0
-                        ? 0
-                        : Math.clamp(summary.getPaths(), position, Integer.MAX_VALUE) - position,
+                position == 0 ? 0 : Math.clamp(summary.getPaths(), position, Integer.MAX_VALUE) - position,
                 searched.cardinality());
         addGaps(client, summary, searched.cardinality(), requested.size());
     }
@@ -128,16 +110,10 @@ final class SearchResultMerger {
         if (searched < requested && summary.getIndexing()) {
             addGap(client, Cause.INDEXING, "Its agent is still indexing: " + part);
         } else if (searched < requested) {
-            addGap(
-                    client,
-                    Cause.LEFT_OUT,
-                    part + ". " + AgentReportTruncator.quoted(summary.getProblem()));
+            addGap(client, Cause.LEFT_OUT, part + ". " + AgentReportTruncator.quoted(summary.getProblem()));
         }
         if (summary.getTooDeep()) {
-            addGap(
-                    client,
-                    Cause.LEFT_OUT,
-                    "Folders with paths of more than 8,192 bytes were not searched");
+            addGap(client, Cause.LEFT_OUT, "Folders with paths of more than 8,192 bytes were not searched");
         }
     }
 
@@ -145,41 +121,29 @@ final class SearchResultMerger {
         return path.getPath().size() <= MAX_PATH_BYTES
                 && (path.getPath().isEmpty() || path.getPath().byteAt(0) == '/')
                 && path.getVersionsCount() > 0
-                && path.getVersionsCount()
-                        <= Math.min(FileNameSearchPattern.MAX_VERSIONS, searched.cardinality())
+                && path.getVersionsCount() <= Math.min(FileNameSearchPattern.MAX_VERSIONS, searched.cardinality())
                 && path.getVersionsList().stream()
-                        .allMatch(v ->
-                                v.getNewest() >= 0
-                                        && v.getOldest() >= v.getNewest()
-                                        && searched.get(v.getNewest())
-                                        && searched.get(v.getOldest()));
+                        .allMatch(v -> v.getNewest() >= 0
+                                && v.getOldest() >= v.getNewest()
+                                && searched.get(v.getNewest())
+                                && searched.get(v.getOldest()));
     }
 
     private static FoundView.Hit hit(
-            String client,
-            FoundPath found,
-            List<CatalogRecord> requested,
-            List<BackupFacts> facts,
-            BitSet searched) {
+            String client, FoundPath found, List<CatalogRecord> requested, List<BackupFacts> facts, BitSet searched) {
         String path =
                 found.getPath().isEmpty() ? "/" : PathEscaper.of(found.getPath().toByteArray());
-        List<FoundView.Version> versions =
-                found.getVersionsList().stream()
-                        .map(v ->
-                                new FoundView.Version(
-                                        v.getFolder(),
-                                        AgentReportTruncator.clampCount(v.getSize()),
-                                        Moment.of(
-                                                Math.clamp(
-                                                        v.getMtimeMicros(),
-                                                        -MAX_TIME_MICROS,
-                                                        MAX_TIME_MICROS)),
-                                        requested.get(v.getNewest()).piece(),
-                                        Moment.of(facts.get(v.getOldest()).timeMicros()),
-                                        Moment.of(facts.get(v.getNewest()).timeMicros()),
-                                        Math.clamp(v.getPieces(), 1, requested.size()),
-                                        facts.get(v.getNewest()).labelOf(path).word()))
-                        .toList();
+        List<FoundView.Version> versions = found.getVersionsList().stream()
+                .map(v -> new FoundView.Version(
+                        v.getFolder(),
+                        AgentReportTruncator.clampCount(v.getSize()),
+                        Moment.of(Math.clamp(v.getMtimeMicros(), -MAX_TIME_MICROS, MAX_TIME_MICROS)),
+                        requested.get(v.getNewest()).piece(),
+                        Moment.of(facts.get(v.getOldest()).timeMicros()),
+                        Moment.of(facts.get(v.getNewest()).timeMicros()),
+                        Math.clamp(v.getPieces(), 1, requested.size()),
+                        facts.get(v.getNewest()).labelOf(path).word()))
+                .toList();
         int later = searched.previousSetBit(found.getVersions(0).getNewest() - 1);
         while (later >= 0 && !facts.get(later).showsDeletionOf(path)) {
             later = searched.previousSetBit(later - 1);
@@ -217,6 +181,8 @@ final class SearchResultMerger {
                 matchedPaths,
                 searchedClients,
                 searchedBackups,
-                gaps.stream().sorted(Comparator.comparing(FoundView.Gap::client)).toList());
+                gaps.stream()
+                        .sorted(Comparator.comparing(FoundView.Gap::client))
+                        .toList());
     }
 }

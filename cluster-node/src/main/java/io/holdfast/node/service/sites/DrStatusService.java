@@ -59,15 +59,12 @@ public final class DrStatusService implements DisasterApi {
         Epoch epoch = controller.epoch();
         Site active = epoch.site();
         StateQueries queries = StateQueries.of(state);
-        List<StateQueries.Client> clients =
-                active == Site.LOCAL
-                        ? List.of()
-                        : queries.clients().stream().filter(c -> !c.view().retired()).toList();
-        int waiting =
-                (int)
-                        clients.stream()
-                                .filter(c -> queries.suspensionReason(c, active).isPresent())
-                                .count();
+        List<StateQueries.Client> clients = active == Site.LOCAL
+                ? List.of()
+                : queries.clients().stream().filter(c -> !c.view().retired()).toList();
+        int waiting = (int) clients.stream()
+                .filter(c -> queries.suspensionReason(c, active).isPresent())
+                .count();
         return new StandingView(
                 mbr.get().name(),
                 nodeId,
@@ -94,18 +91,22 @@ public final class DrStatusService implements DisasterApi {
         List<PeerMonitor.PeerStatus> peers = peerMonitor.membersAt(which);
         return new StandingView.Side(
                 which.word(),
-                mbr.get().nodes(which).stream().map(node -> nodeView(node, peers)).toList(),
+                mbr.get().nodes(which).stream()
+                        .map(node -> nodeView(node, peers))
+                        .toList(),
                 which == site
                         ? null
-                        : peerMonitor.unreachableSinceMicros(which).map(Moment::of).orElse(null),
+                        : peerMonitor
+                                .unreachableSinceMicros(which)
+                                .map(Moment::of)
+                                .orElse(null),
                 which == site || peers.stream().anyMatch(s -> s.lastSeenMicros() > 0),
                 SiteSwitchViews.contacts(state, which));
     }
 
     private StandingView.Node nodeView(NodeAddress node, List<PeerMonitor.PeerStatus> peers) {
         if (node.id().equals(nodeId)) {
-            return new StandingView.Node(
-                    nodeId, node.rest().toString(), controller.role(), controller.isServing());
+            return new StandingView.Node(nodeId, node.rest().toString(), controller.role(), controller.isServing());
         }
         return new StandingView.Node(
                 node.id(),

@@ -31,7 +31,6 @@ public final class ForwardedSwitchovers {
 
     /** Returns the progress of a forwarded switchover, or empty if it was not forwarded. */
     Optional<MoveView> progress(UUID operation) {
-        return Optional.ofNullable(leadersByOperation.get(operation))
-                .map(leader -> leader.move(operation));
+        return Optional.ofNullable(leadersByOperation.get(operation)).map(leader -> leader.move(operation));
     }
 }

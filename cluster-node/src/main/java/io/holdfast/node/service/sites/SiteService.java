@@ -58,8 +58,7 @@ public record SiteService(
         JobService jobService,
         ForwardedSwitchovers forwardedSwitchovers)
         implements SiteApi {
-    private static final Set<String> SANDBOX_ROLES =
-            Set.of(NodeConfig.STORAGE_ROLE, NodeConfig.CATALOG_SERVER_ROLE);
+    private static final Set<String> SANDBOX_ROLES = Set.of(NodeConfig.STORAGE_ROLE, NodeConfig.CATALOG_SERVER_ROLE);
 
     @Override
     public PreflightView failoverPreflight() {
@@ -87,15 +86,10 @@ public record SiteService(
 
         if (status.status().autoFailover() == null) {
             throw ApiException.refused(
-                    "This cluster has no witness: DR takes over only on command",
-                    "See: holdfast failover --help");
+                    "This cluster has no witness: DR takes over only on command", "See: holdfast failover --help");
         }
-        return applySetting(
-                new StateCommand.SetAutoFailover(
-                        request.on(),
-                        parseRequirement(request.requires()),
-                        request.operator(),
-                        request.reason()));
+        return applySetting(new StateCommand.SetAutoFailover(
+                request.on(), parseRequirement(request.requires()), request.operator(), request.reason()));
     }
 
     private static Optional<FailoverProfile.Requires> parseRequirement(@Nullable String word) {
@@ -112,16 +106,13 @@ public record SiteService(
     @Override
     public Saved<StatusView> ackPolicy(Requests.ChooseAckPolicy request) {
         AckPolicy policy = ApiErrors.parse(() -> AckPolicy.ofWord(request.policy()), "");
-        return applySetting(
-                new StateCommand.SetAckPolicy(policy, request.operator(), request.reason()));
+        return applySetting(new StateCommand.SetAckPolicy(policy, request.operator(), request.reason()));
     }
 
     @Override
     public SwitchoverView switchover(Requests.Switchover request) {
         return router.write(
-                leader ->
-                        forwardedSwitchovers.forward(
-                                request.operation(), leader, () -> leader.switchover(request)),
+                leader -> forwardedSwitchovers.forward(request.operation(), leader, () -> leader.switchover(request)),
                 () -> {
                     requireNotReplayed(request);
                     return survivors.withSurvivors(switchService.switchover(request));
@@ -138,8 +129,7 @@ public record SiteService(
             return;
         }
         if (!stateStore.recordIfFirst(
-                new StateCommand.AuditNote(
-                        request.operator(), "asked for a switchover", operation.toString()),
+                new StateCommand.AuditNote(request.operator(), "asked for a switchover", operation.toString()),
                 operation)) {
             throw ApiException.refused(
                     "Refused switchover " + operation + ": it was asked for before",
@@ -149,15 +139,11 @@ public record SiteService(
 
     @Override
     public MoveView move(UUID operation) {
-        return (LeaderRouter.isForwarded()
-                        ? Optional.<MoveView>empty()
-                        : forwardedSwitchovers.progress(operation))
+        return (LeaderRouter.isForwarded() ? Optional.<MoveView>empty() : forwardedSwitchovers.progress(operation))
                 .or(() -> switchService.switchProgress(operation))
-                .orElseThrow(() ->
-                        ApiException.notFound(
-                                "Node %s was not asked for a failover or switchover %s"
-                                        .formatted(nodeId, operation),
-                                "See: holdfast status"));
+                .orElseThrow(() -> ApiException.notFound(
+                        "Node %s was not asked for a failover or switchover %s".formatted(nodeId, operation),
+                        "See: holdfast status"));
     }
 
     @Override
@@ -176,20 +162,18 @@ public record SiteService(
         }
         Mbr mbr = router.queries().mbr();
         Site passive = siteDriver.epoch().site().peer();
-        NodeAddress node =
-                status.reachableNodes().stream()
-                        .filter(n -> mbr.siteOf(n.id()).equals(Optional.of(passive)))
-                        .filter(n -> n.roles().containsAll(SANDBOX_ROLES))
-                        .findFirst()
-                        .orElseThrow(() ->
-                                ApiErrors.refusedIn(
-                                        siteDriver.epoch(),
-                                        siteDriver.role(),
-                                        "Refused a rehearsal: no node of the passive site %s with the roles %s answers"
-                                                .formatted(passive.word(), SANDBOX_ROLES),
-                                        mbr.has(passive)
-                                                ? "Start it there; see: holdfast status"
-                                                : "First: holdfast site add dr --host HOST"));
+        NodeAddress node = status.reachableNodes().stream()
+                .filter(n -> mbr.siteOf(n.id()).equals(Optional.of(passive)))
+                .filter(n -> n.roles().containsAll(SANDBOX_ROLES))
+                .findFirst()
+                .orElseThrow(() -> ApiErrors.refusedIn(
+                        siteDriver.epoch(),
+                        siteDriver.role(),
+                        "Refused a rehearsal: no node of the passive site %s with the roles %s answers"
+                                .formatted(passive.word(), SANDBOX_ROLES),
+                        mbr.has(passive)
+                                ? "Start it there; see: holdfast status"
+                                : "First: holdfast site add dr --host HOST"));
         return router.apiOf(node).rehearse(request);
     }
 
@@ -200,16 +184,14 @@ public record SiteService(
 
     private ReconcileView.Setting reapply(Requests.Reapply request) {
         Optional<StateCommand> write =
-                ReturnedChange.of(stateStore.state(), request.item())
-                        .toCommand(request.oursVersion());
+                ReturnedChange.of(stateStore.state(), request.item()).toCommand(request.oursVersion());
         if (write.isPresent()) {
             resources.requireAllowed(write.get());
             stateStore.submit(write.get());
-            stateStore.submit(
-                    new StateCommand.AuditNote(
-                            operator(request.operator()),
-                            "made a change of the returned site here too",
-                            request.item().toString()));
+            stateStore.submit(new StateCommand.AuditNote(
+                    operator(request.operator()),
+                    "made a change of the returned site here too",
+                    request.item().toString()));
         }
         return ReconcileReport.setting(ReturnedChange.of(stateStore.state(), request.item()));
     }

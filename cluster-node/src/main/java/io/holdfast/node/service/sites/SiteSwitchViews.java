@@ -26,18 +26,18 @@ public final class SiteSwitchViews {
     /** Returns what to expect if the given site became active. */
     public static OutlookView of(StateQueries queries, Site to) {
         ClusterState state = queries.state();
-        List<StateQueries.Client> unbacked =
-                queries.clients().stream()
-                        .filter(c -> queries.noBackupReason(c, to).isPresent())
-                        .toList();
-        List<ClientResource> waiting =
-                unbacked.stream().map(StateQueries.Client::view).filter(c -> !c.retired()).toList();
-        List<String> critical =
-                waiting.stream()
-                        .filter(ClientResource::critical)
-                        .map(ClientResource::name)
-                        .sorted()
-                        .toList();
+        List<StateQueries.Client> unbacked = queries.clients().stream()
+                .filter(c -> queries.noBackupReason(c, to).isPresent())
+                .toList();
+        List<ClientResource> waiting = unbacked.stream()
+                .map(StateQueries.Client::view)
+                .filter(c -> !c.retired())
+                .toList();
+        List<String> critical = waiting.stream()
+                .filter(ClientResource::critical)
+                .map(ClientResource::name)
+                .sorted()
+                .toList();
         return new OutlookView(
                 ApiViewFactory.previewLossLedger(state, Optional.empty()).entries(),
                 queries.clients().size() - unbacked.size(),
@@ -61,17 +61,15 @@ public final class SiteSwitchViews {
     }
 
     /** Returns the change that made the site active, ignoring later epochs that it opened while running alone. */
-    public static Optional<StandingView.Change> lastActivation(
-            List<EpochRecord> epochs, Site active) {
+    public static Optional<StandingView.Change> lastActivation(List<EpochRecord> epochs, Site active) {
         return epochs.reversed().stream()
                 .takeWhile(e -> e.change().epoch().site() == active)
                 .reduce((_, earlier) -> earlier)
                 .filter(e -> e.change().kind() != EpochChangeKind.FIRST)
-                .map(e ->
-                        new StandingView.Change(
-                                e.change().kind().name(),
-                                Moment.of(e.timeMicros()),
-                                e.change().operator()));
+                .map(e -> new StandingView.Change(
+                        e.change().kind().name(),
+                        Moment.of(e.timeMicros()),
+                        e.change().operator()));
     }
 
     /** Returns a site's contact persons, sorted by name. */

@@ -65,10 +65,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     private int cursor;
 
     AgentLivenessMonitor(
-            Site site,
-            Supplier<ClusterState> clusterState,
-            Predicate<Endpoint> isListening,
-            InstantSource clock) {
+            Site site, Supplier<ClusterState> clusterState, Predicate<Endpoint> isListening, InstantSource clock) {
         this.site = site;
         this.clusterState = clusterState;
         this.isListening = isListening;
@@ -76,13 +73,10 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     }
 
     /** Creates and starts the monitor for a node of the given site. */
-    public static AgentLivenessMonitor start(
-            Site site, Supplier<ClusterState> clusterState, Timing timing) {
+    public static AgentLivenessMonitor start(Site site, Supplier<ClusterState> clusterState, Timing timing) {
         AgentLivenessMonitor monitor =
-                new AgentLivenessMonitor(
-                        site, clusterState, NodeRpcClients::isListening, timing.clock());
-        monitor.thread.start(
-                "agent-watch", () -> monitor.run(timing.durationOf(Timing.Wait.AGENT_PROBE)));
+                new AgentLivenessMonitor(site, clusterState, NodeRpcClients::isListening, timing.clock());
+        monitor.thread.start("agent-watch", () -> monitor.run(timing.durationOf(Timing.Wait.AGENT_PROBE)));
         return monitor;
     }
 
@@ -124,8 +118,8 @@ public final class AgentLivenessMonitor implements AutoCloseable {
             cursor %= clients.size();
             due.add(clients.get(cursor++).resource().id());
         }
-        reachedNewClients.removeIf(client ->
-                state.lastGoodBackupMicros(client).isPresent() || state.resource(client).isEmpty());
+        reachedNewClients.removeIf(client -> state.lastGoodBackupMicros(client).isPresent()
+                || state.resource(client).isEmpty());
         probeAll(due, state);
     }
 
@@ -137,9 +131,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
             probeAll(
                     state.resources(Resource.Type.CLIENT).stream()
                             .map(client -> client.resource().id())
-                            .filter(id ->
-                                    BackupStartTimes.addedMicros(id) > since
-                                            && isNeverReached(state, id))
+                            .filter(id -> BackupStartTimes.addedMicros(id) > since && isNeverReached(state, id))
                             .limit(PROBE_BATCH_SIZE)
                             .collect(Collectors.toSet()),
                     state);
@@ -171,10 +163,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
             silentClients.merge(
                     client,
                     new Outage(address, now, now),
-                    (was, is) ->
-                            was.address().equals(address)
-                                    ? new Outage(address, was.sinceMicros(), now)
-                                    : is);
+                    (was, is) -> was.address().equals(address) ? new Outage(address, was.sinceMicros(), now) : is);
         }
     }
 
@@ -183,12 +172,11 @@ public final class AgentLivenessMonitor implements AutoCloseable {
         ClusterState state = queries.state();
         return queries.client(id)
                 .filter(client -> state.epoch().site() == site && !client.view().roaming())
-                .filter(_ ->
-                        !state.revokedSince().test(id, state.lastGoodBackupMicros(id).orElse(0L)))
+                .filter(_ -> !state.revokedSince()
+                        .test(id, state.lastGoodBackupMicros(id).orElse(0L)))
                 .filter(client -> queries.noBackupReason(client, site).isEmpty())
                 .filter(client ->
-                        JobScheduler.backupScheduleOf(queries, client).isPresent()
-                                || isNeverReached(state, id))
+                        JobScheduler.backupScheduleOf(queries, client).isPresent() || isNeverReached(state, id))
                 .flatMap(client -> queries.addressAt(client.view().address(), site));
     }
 
@@ -203,10 +191,9 @@ public final class AgentLivenessMonitor implements AutoCloseable {
             return Stream.empty();
         }
         return queries.clients().stream()
-                .flatMap(client ->
-                        Optional.ofNullable(silentClients.get(client.id()))
-                                .flatMap(silence -> fact(queries, client.id(), silence))
-                                .stream())
+                .flatMap(client -> Optional.ofNullable(silentClients.get(client.id()))
+                        .flatMap(silence -> fact(queries, client.id(), silence))
+                        .stream())
                 .sorted(Comparator.comparing(Fact.AgentSilent::client))
                 .map(Fact.class::cast);
     }
@@ -215,15 +202,10 @@ public final class AgentLivenessMonitor implements AutoCloseable {
         return monitoredAddress(queries, id)
                 .filter(silence.address()::equals)
                 .filter(_ -> silence.triedMicros() > silence.sinceMicros())
-                .filter(_ ->
-                        queries.state().lastGoodBackupMicros(id).orElse(0L) < silence.triedMicros())
+                .filter(_ -> queries.state().lastGoodBackupMicros(id).orElse(0L) < silence.triedMicros())
                 .flatMap(_ -> queries.client(id))
-                .map(client ->
-                        new Fact.AgentSilent(
-                                client.name(),
-                                silence.address(),
-                                silence.sinceMicros(),
-                                isNeverReached(queries.state(), id)));
+                .map(client -> new Fact.AgentSilent(
+                        client.name(), silence.address(), silence.sinceMicros(), isNeverReached(queries.state(), id)));
     }
 
     @Override

@@ -62,15 +62,14 @@ public final class AlertService implements AutoCloseable {
         this.nodeId = config.node();
         this.stateStore = stateStore;
         this.peerMonitor = peerMonitor;
-        this.dispatcher =
-                new AlertDispatcher(
-                        nodeId,
-                        config.data(),
-                        key,
-                        stateStore::submit,
-                        scope -> AdminReportReader.read(api.get(), scope, timing.clock().instant()),
-                        executor,
-                        timing);
+        this.dispatcher = new AlertDispatcher(
+                nodeId,
+                config.data(),
+                key,
+                stateStore::submit,
+                scope -> AdminReportReader.read(api.get(), scope, timing.clock().instant()),
+                executor,
+                timing);
     }
 
     /** Starts the periodic health checks. */
@@ -108,12 +107,11 @@ public final class AlertService implements AutoCloseable {
             if (seen.reachable()) {
                 seen.description()
                         .filter(d -> d.epoch().isPresent())
-                        .ifPresent(d ->
-                                peers.put(
-                                        node,
-                                        d.machine().unsentAlerts().stream()
-                                                .map(HostHealthReport.UnsentAlert::alert)
-                                                .collect(Collectors.toSet())));
+                        .ifPresent(d -> peers.put(
+                                node,
+                                d.machine().unsentAlerts().stream()
+                                        .map(HostHealthReport.UnsentAlert::alert)
+                                        .collect(Collectors.toSet())));
             } else if (state.mbr()
                     .flatMap(m -> m.siteOf(node))
                     .filter(state::isAbandoned)
@@ -122,12 +120,9 @@ public final class AlertService implements AutoCloseable {
             }
         }
         // Check leadership before and after, because only the leader knows some findings.
-        HealthSnapshot.Leader leader =
-                led && controller.isServing()
-                        ? HealthSnapshot.Leader.SELF
-                        : controller.activeLeader().isPresent()
-                                ? HealthSnapshot.Leader.OTHER
-                                : HealthSnapshot.Leader.NONE;
+        HealthSnapshot.Leader leader = led && controller.isServing()
+                ? HealthSnapshot.Leader.SELF
+                : controller.activeLeader().isPresent() ? HealthSnapshot.Leader.OTHER : HealthSnapshot.Leader.NONE;
         return new HealthSnapshot(state, needs, leader, silent, peers);
     }
 
@@ -138,31 +133,23 @@ public final class AlertService implements AutoCloseable {
     List<AlertTried> sendTestAlert(AlertTrial trial, Function<NodeAddress, NodeApi> nodes) {
         ClusterState state = stateStore.state();
         String name = trial.alert();
-        Resource alert =
-                state.resource(Resource.Type.ALERT, name)
-                        .orElseThrow(() ->
-                                ApiException.notFound(
-                                        "Node " + nodeId + " knows no alert " + name,
-                                        "See: holdfast alert list"))
-                        .resource();
+        Resource alert = state.resource(Resource.Type.ALERT, name)
+                .orElseThrow(() ->
+                        ApiException.notFound("Node " + nodeId + " knows no alert " + name, "See: holdfast alert list"))
+                .resource();
         Mbr mbr = StateQueries.of(state).mbr();
         List<AlertTried> all = new ArrayList<>();
-        all.add(new AlertTried(name, nodeId, dispatcher.sendTest(mbr.name(), alert).orElse(null)));
+        all.add(new AlertTried(
+                name, nodeId, dispatcher.sendTest(mbr.name(), alert).orElse(null)));
         if (!LeaderRouter.isForwarded()) {
             for (PeerMonitor.PeerStatus other : peerMonitor.pollAll()) {
                 try {
                     all.addAll(
                             other.reachable()
                                     ? nodes.apply(other.node()).testAlert(trial)
-                                    : List.of(
-                                            new AlertTried(
-                                                    name,
-                                                    other.node().id(),
-                                                    "the node does not answer")));
+                                    : List.of(new AlertTried(name, other.node().id(), "the node does not answer")));
                 } catch (ApiException e) {
-                    all.add(
-                            new AlertTried(
-                                    name, other.node().id(), String.valueOf(e.getMessage())));
+                    all.add(new AlertTried(name, other.node().id(), String.valueOf(e.getMessage())));
                 }
             }
         }

@@ -46,9 +46,7 @@ public record DiagnosticsService(NodeConfig config, RecentLog recentLog, Instant
         Thread[] threads = new Thread[2 * root.activeCount()];
         StringBuilder dump = new StringBuilder();
         for (Thread thread : Arrays.copyOf(threads, root.enumerate(threads))) {
-            dump.append(
-                    "#%d \"%s\" %s\n"
-                            .formatted(thread.threadId(), thread.getName(), thread.getState()));
+            dump.append("#%d \"%s\" %s\n".formatted(thread.threadId(), thread.getName(), thread.getState()));
             for (StackTraceElement frame : thread.getStackTrace()) {
                 dump.append("    at ").append(frame).append('\n');
             }
@@ -94,13 +92,11 @@ public record DiagnosticsService(NodeConfig config, RecentLog recentLog, Instant
         listen.storage().ifPresent(port -> values.put("listen.storage", port));
         values.put("devices", String.join(", ", config.devices()));
         config.streams().ifPresent(streams -> values.put("streams", streams));
-        config.catalog()
-                .ifPresent(catalog -> {
-                    values.put("catalog.name", catalog.name());
-                    // The parameters of a JDBC URL can hold passwords, so the URL is left out.
-                    values.put(
-                            "catalog.database", catalog.mariaDb().isEmpty() ? "sqlite" : "mariadb");
-                });
+        config.catalog().ifPresent(catalog -> {
+            values.put("catalog.name", catalog.name());
+            // The parameters of a JDBC URL can hold passwords, so the URL is left out.
+            values.put("catalog.database", catalog.mariaDb().isEmpty() ? "sqlite" : "mariadb");
+        });
         values.put("raft.electionMin", config.raft().electionMin());
         values.put("raft.electionMax", config.raft().electionMax());
         values.put("replication.degrade", config.replication().degradeAfter());

@@ -108,12 +108,11 @@ public final class HealthCollector {
 
     /** The alarms last reported by all nodes, since an attacker may target any of them. */
     List<SecurityAlarmLog.Alarm> alarms() {
-        return SecurityAlarmLog.merge(
-                Stream.concat(
-                        alarms.alarms().stream(),
-                        peerMonitor.all().stream()
-                                .flatMap(peer -> peer.description().stream())
-                                .flatMap(node -> node.machine().alarms().stream())));
+        return SecurityAlarmLog.merge(Stream.concat(
+                alarms.alarms().stream(),
+                peerMonitor.all().stream()
+                        .flatMap(peer -> peer.description().stream())
+                        .flatMap(node -> node.machine().alarms().stream())));
     }
 
     private List<Need> needs(List<SecurityAlarmLog.Alarm> raised) {
@@ -145,16 +144,16 @@ public final class HealthCollector {
         facts.addAll(GuestHealthChecks.facts(queries));
         facts.addAll(ProtectionHealthChecks.facts(queries, clock.instant()));
         Supplier<Set<String>> devices = Suppliers.memoize(() -> deviceSubjects(queries));
-        raised.forEach(a ->
-                facts.add(
-                        new Fact.Alarm(
-                                a.subject(),
-                                devices.get().contains(a.subject()),
-                                a.kind(),
-                                a.count(),
-                                Micros.of(a.last()),
-                                queries.withDisplayNames(a.message()))));
-        return HealthChecks.evaluate(facts, now).stream().sorted(NeedSeverity.WORST_FIRST).toList();
+        raised.forEach(a -> facts.add(new Fact.Alarm(
+                a.subject(),
+                devices.get().contains(a.subject()),
+                a.kind(),
+                a.count(),
+                Micros.of(a.last()),
+                queries.withDisplayNames(a.message()))));
+        return HealthChecks.evaluate(facts, now).stream()
+                .sorted(NeedSeverity.WORST_FIRST)
+                .toList();
     }
 
     /** Returns the alarm subjects of all device clients. */
@@ -169,53 +168,45 @@ public final class HealthCollector {
     private boolean shouldReport(Fact.Unanswered silent) {
         return controller.isServing()
                 && peerMonitor.all().stream()
-                        .noneMatch(s ->
-                                !s.reachable() && s.node().host().equals(silent.endpoint().host()));
+                        .noneMatch(s -> !s.reachable()
+                                && s.node().host().equals(silent.endpoint().host()));
     }
 
     private void addSiteFacts(List<Fact> facts, ClusterState state) {
         SiteRole role = controller.state().role();
         if (role == SiteRole.AWAIT_CONFIRM && mbr.get().has(Site.DR) && !isActiveElsewhere()) {
-            facts.add(
-                    new Fact.UnconfirmedSite(
-                            site,
-                            mbr.get().nodes(site.peer()).stream().map(NodeAddress::id).toList(),
-                            !state.isSeeded()));
+            facts.add(new Fact.UnconfirmedSite(
+                    site,
+                    mbr.get().nodes(site.peer()).stream().map(NodeAddress::id).toList(),
+                    !state.isSeeded()));
         }
         Site active = controller.epoch().site();
         boolean beside = role == SiteRole.STANDBY || role == SiteRole.WITNESS;
         if (beside && active != site && state.isSeeded()) {
             peerMonitor
                     .unreachableSinceMicros(active)
-                    .ifPresent(since ->
-                            facts.add(
-                                    new Fact.ActiveSilent(
-                                            active,
-                                            since,
-                                            state.autoFailover()
-                                                    && !mbr.get().nodes(Site.WITNESS).isEmpty(),
-                                            peerMonitor.membersAt(active).stream()
-                                                    .anyMatch(node -> node.lastSeenMicros() > 0))));
+                    .ifPresent(since -> facts.add(new Fact.ActiveSilent(
+                            active,
+                            since,
+                            state.autoFailover()
+                                    && !mbr.get().nodes(Site.WITNESS).isEmpty(),
+                            peerMonitor.membersAt(active).stream().anyMatch(node -> node.lastSeenMicros() > 0))));
         }
         mbr.get().leaving().ifPresent(leaves -> facts.add(new Fact.Leaving(leaves, false)));
         if (controller.state().mayCommand()
                 && mbr.get().has(Site.DR)
                 && state.replicationStatus().mode() != ReplicationStatus.Mode.SYNC) {
             RpoAtRisk risk = ackWaiter.atRisk();
-            facts.add(
-                    new Fact.AtRisk(
-                            controller.state().replication().name(),
-                            risk.since().micros(),
-                            risk.changes(),
-                            state.unprotectedPieces().size(),
-                            risk.bytes(),
-                            state.effectiveAckPolicy() == AckPolicy.PROTECTION
-                                    && ackWaiter.isOtherSiteAway(),
-                            Optional.of(site.peer())
-                                    .filter(s ->
-                                            peerMonitor.membersAt(s).stream()
-                                                    .noneMatch(
-                                                            PeerMonitor.PeerStatus::reachable))));
+            facts.add(new Fact.AtRisk(
+                    controller.state().replication().name(),
+                    risk.since().micros(),
+                    risk.changes(),
+                    state.unprotectedPieces().size(),
+                    risk.bytes(),
+                    state.effectiveAckPolicy() == AckPolicy.PROTECTION && ackWaiter.isOtherSiteAway(),
+                    Optional.of(site.peer())
+                            .filter(s ->
+                                    peerMonitor.membersAt(s).stream().noneMatch(PeerMonitor.PeerStatus::reachable))));
         }
         if (Set.of(ReplicationStatus.Mode.SYNC, ReplicationStatus.Mode.CATCHUP)
                         .contains(state.replicationStatus().mode())
@@ -223,19 +214,15 @@ public final class HealthCollector {
             Fact.NotShipped.of(state).ifPresent(facts::add);
         }
         if (role == SiteRole.FENCED || role == SiteRole.RECONCILING) {
-            facts.add(
-                    new Fact.Fenced(
-                            site, controller.epoch().toString(), controller.epoch().site()));
+            facts.add(new Fact.Fenced(
+                    site, controller.epoch().toString(), controller.epoch().site()));
         }
-        if (!controller.problem().isEmpty()
-                && role != SiteRole.ACTIVE
-                && role != SiteRole.STANDBY) {
+        if (!controller.problem().isEmpty() && role != SiteRole.ACTIVE && role != SiteRole.STANDBY) {
             facts.add(new Fact.Stuck(nodeId, controller.problem()));
         }
         state.failedOverStorages().stream()
                 .filter(FailedOverStorage::isActive)
-                .map(m ->
-                        new Fact.StorageLost(m.storage().toString(), m.sinceMicros(), m.servedAt()))
+                .map(m -> new Fact.StorageLost(m.storage().toString(), m.sinceMicros(), m.servedAt()))
                 .forEach(facts::add);
         state.divergenceReports().stream()
                 .filter(DivergenceReport::isOpen)
@@ -268,30 +255,21 @@ public final class HealthCollector {
     }
 
     /** Finds the clients that upload the most, including the last reports of unreachable nodes. */
-    private List<SpaceHealthChecks.HeavySender> heavySenders(
-            HostHealthReport own, ClusterState state) {
+    private List<SpaceHealthChecks.HeavySender> heavySenders(HostHealthReport own, ClusterState state) {
         List<HostHealthReport> all = new ArrayList<>(List.of(own));
-        peerMonitor
-                .all()
-                .forEach(peer ->
-                        peer.description()
-                                .ifPresent(description -> all.add(description.machine())));
+        peerMonitor.all().forEach(peer -> peer.description().ifPresent(description -> all.add(description.machine())));
         return SpaceHealthChecks.topSenders(
                 state, all, StoreReplicationService.recentlyRevokedClients(state, clock.instant()));
     }
 
     private static Fact floodFact(String node, Flood flood, ClusterState state) {
         StateQueries queries = StateQueries.of(state);
-        List<String> there =
-                queries.clients().stream()
-                        .map(StateQueries.Client::view)
-                        .filter(client ->
-                                Stream.concat(
-                                                Stream.of(client.address()),
-                                                client.drAddress().stream())
-                                        .anyMatch(at -> at.host().equals(flood.from())))
-                        .map(ClientResource::name)
-                        .toList();
+        List<String> there = queries.clients().stream()
+                .map(StateQueries.Client::view)
+                .filter(client -> Stream.concat(Stream.of(client.address()), client.drAddress().stream())
+                        .anyMatch(at -> at.host().equals(flood.from())))
+                .map(ClientResource::name)
+                .toList();
         return new Fact.Flooded(
                 node,
                 new Flood(flood.port(), flood.from(), queries.displayName(flood.who())),
@@ -304,8 +282,8 @@ public final class HealthCollector {
         return node.equals(Optional.of(nodeId))
                 ? hostHealth.get().bucket()
                 : peerMonitor.all().stream()
-                        .filter(peer ->
-                                peer.reachable() && node.equals(Optional.of(peer.node().id())))
+                        .filter(peer -> peer.reachable()
+                                && node.equals(Optional.of(peer.node().id())))
                         .flatMap(peer -> peer.description().stream())
                         .findFirst()
                         .flatMap(description -> description.machine().bucket());

@@ -38,9 +38,7 @@ final class LeaderNeeds {
     /** Returns both lists as one, worst first. Without the leader's answer, an entry says that the list is incomplete. */
     static List<Need> addTo(List<Need> own, String leader, Future<List<Need>> answer) {
         Set<List<String>> known = own.stream().map(LeaderNeeds::key).collect(Collectors.toSet());
-        return Stream.concat(
-                        own.stream(),
-                        await(leader, answer).stream().filter(need -> !known.contains(key(need))))
+        return Stream.concat(own.stream(), await(leader, answer).stream().filter(need -> !known.contains(key(need))))
                 .sorted(NeedSeverity.WORST_FIRST)
                 .toList();
     }
@@ -63,12 +61,11 @@ final class LeaderNeeds {
     }
 
     private static List<Need> unknown(String leader) {
-        return List.of(
-                new Need(
-                        "no-answer",
-                        "node " + leader,
-                        "Node %s, the leader, has not sent its status, so this node cannot know what else needs attention"
-                                .formatted(leader),
-                        "holdfast node show " + leader));
+        return List.of(new Need(
+                "no-answer",
+                "node " + leader,
+                "Node %s, the leader, has not sent its status, so this node cannot know what else needs attention"
+                        .formatted(leader),
+                "holdfast node show " + leader));
     }
 }

@@ -11,21 +11,17 @@ import java.util.List;
 
 /** Serves status, health, metrics and test alerts. */
 public record MonitoringService(
-        LeaderRouter router,
-        StatusService statusService,
-        NodeMetrics nodeMetrics,
-        AlertService alerts)
+        LeaderRouter router, StatusService statusService, NodeMetrics nodeMetrics, AlertService alerts)
         implements AlertApi {
 
     /** Serves the calls that {@code CoreApi} declares itself, and passes on the rest. Implementing it would mean implementing all its parts. */
     public NodeApi addTo(NodeApi rest) {
-        return Apis.answering(call ->
-                switch (call.name()) {
-                    case "status" -> status();
-                    case "health" -> statusService.health();
-                    case "metrics" -> nodeMetrics.view();
-                    default -> call.on(rest);
-                });
+        return Apis.answering(call -> switch (call.name()) {
+            case "status" -> status();
+            case "health" -> statusService.health();
+            case "metrics" -> nodeMetrics.view();
+            default -> call.on(rest);
+        });
     }
 
     @Override

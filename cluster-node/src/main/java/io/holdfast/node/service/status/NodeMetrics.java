@@ -81,31 +81,24 @@ public record NodeMetrics(
                 .map(n -> Map.of("kind", n.kind(), "subject", n.subject()))
                 .distinct()
                 .forEach(labels ->
-                        samples.gauge(
-                                "holdfast_needs_somebody",
-                                "1 for each problem that status reports.",
-                                labels,
-                                1));
+                        samples.gauge("holdfast_needs_somebody", "1 for each problem that status reports.", labels, 1));
         BackupFreshness.backupAgeSeconds(StateQueries.of(state), clock.instant())
-                .forEach((client, seconds) ->
-                        samples.gauge(
-                                "holdfast_last_success_age_seconds",
-                                "Seconds since the newest good backup of a client began; if it has none, since it was added.",
-                                Map.of("client", client),
-                                seconds));
+                .forEach((client, seconds) -> samples.gauge(
+                        "holdfast_last_success_age_seconds",
+                        "Seconds since the newest good backup of a client began; if it has none, since it was added.",
+                        Map.of("client", client),
+                        seconds));
         shipping.status().ifPresent(s -> addShippingMetrics(samples, s));
         store.ifPresent(s -> addStoreMetrics(samples, s));
-        store.flatMap(FolderChunkStore::bucketUploader)
-                .ifPresent(b -> addBucketMetrics(samples, b.status()));
+        store.flatMap(FolderChunkStore::bucketUploader).ifPresent(b -> addBucketMetrics(samples, b.status()));
         budgets.ifPresent(b -> addRefusalMetrics(samples, b));
         addGcMetrics(samples, state);
         alarms.alarms()
-                .forEach(a ->
-                        samples.counter(
-                                "holdfast_alarms",
-                                "Refused requests that indicate an attack or a faulty program.",
-                                Map.of("kind", a.kind(), "subject", a.subject()),
-                                a.count()));
+                .forEach(a -> samples.counter(
+                        "holdfast_alarms",
+                        "Refused requests that indicate an attack or a faulty program.",
+                        Map.of("kind", a.kind(), "subject", a.subject()),
+                        a.count()));
         for (CertificateView certificate : certificates.get()) {
             if (certificate.until() != null) {
                 samples.gauge(
@@ -142,10 +135,9 @@ public record NodeMetrics(
                 Map.of("site", controller.epoch().site().word()),
                 controller.epoch().n());
         for (ReplicationStatus.Mode mode : ReplicationStatus.Mode.values()) {
-            boolean now =
-                    isLeader
-                            ? controller.state().replication().name().equals(mode.name())
-                            : state.replicationStatus().mode() == mode;
+            boolean now = isLeader
+                    ? controller.state().replication().name().equals(mode.name())
+                    : state.replicationStatus().mode() == mode;
             samples.gauge(
                     "holdfast_replication",
                     "1 for the state of replication to the other site; on followers, as last recorded.",
@@ -164,10 +156,7 @@ public record NodeMetrics(
     }
 
     private void addRaftMetrics(SampleCollector samples, boolean isLeader) {
-        samples.gauge(
-                "holdfast_raft_leader",
-                "1 if this node is the leader.",
-                stateStore.isLeader() ? 1 : 0);
+        samples.gauge("holdfast_raft_leader", "1 if this node is the leader.", stateStore.isLeader() ? 1 : 0);
         long applied = stateStore.appliedIndex();
         samples.gauge("holdfast_raft_applied_index", "Newest log entry applied here.", applied);
         if (isLeader) {
@@ -195,9 +184,7 @@ public record NodeMetrics(
                 "Log entries that the other site is not known to have.",
                 risk.changes());
         samples.gauge(
-                "holdfast_rpo_at_risk_bytes",
-                "Stored bytes of the backups that are not DR_PROTECTED.",
-                risk.bytes());
+                "holdfast_rpo_at_risk_bytes", "Stored bytes of the backups that are not DR_PROTECTED.", risk.bytes());
     }
 
     private static void addBackupMetrics(SampleCollector samples, ClusterState state) {
@@ -212,12 +199,9 @@ public record NodeMetrics(
 
     private Kinds jobLabels(StateQueries queries, JobRecord job) {
         boolean protectedNow = isProtected.test(job);
-        boolean recorded =
-                protectedNow
-                        || stateStore.ackProgress().isJobReplicated(job, stateStore::appliedIndex);
+        boolean recorded = protectedNow || stateStore.ackProgress().isJobReplicated(job, stateStore::appliedIndex);
         JobView.Safety safety =
-                ApiViewFactory.safety(
-                        queries, job, protectedNow, recorded, ackWaiter.isOtherSiteAway(), null);
+                ApiViewFactory.safety(queries, job, protectedNow, recorded, ackWaiter.isOtherSiteAway(), null);
         return new Kinds(job.kind(), job.state().name(), safety.reached(), safety.green());
     }
 
@@ -225,20 +209,19 @@ public record NodeMetrics(
         StateQueries queries = StateQueries.of(state);
         Map<Kinds, Long> counts = new TreeMap<>(Comparator.comparing(Kinds::toString));
         state.jobs().forEach(job -> counts.merge(jobLabels(queries, job), 1L, Long::sum));
-        counts.forEach((key, count) ->
-                samples.gauge(
-                        "holdfast_jobs",
-                        "Jobs in the cluster state, by outcome, and of backups by the level reached.",
-                        Map.of(
-                                "kind",
-                                key.kind(),
-                                "state",
-                                key.state(),
-                                "level",
-                                key.level(),
-                                "green",
-                                Boolean.toString(key.green())),
-                        count));
+        counts.forEach((key, count) -> samples.gauge(
+                "holdfast_jobs",
+                "Jobs in the cluster state, by outcome, and of backups by the level reached.",
+                Map.of(
+                        "kind",
+                        key.kind(),
+                        "state",
+                        key.state(),
+                        "level",
+                        key.level(),
+                        "green",
+                        Boolean.toString(key.green())),
+                count));
     }
 
     private static void addShippingMetrics(SampleCollector samples, ShipStatus s) {
@@ -250,10 +233,7 @@ public record NodeMetrics(
                 "holdfast_shipping_backlog_chunks",
                 "Frames in this node's store that the other site's store may lack.",
                 s.lagFrames());
-        samples.counter(
-                "holdfast_shipped_bytes",
-                "Bytes of frames moved to the other site's store.",
-                s.bytesMoved());
+        samples.counter("holdfast_shipped_bytes", "Bytes of frames moved to the other site's store.", s.bytesMoved());
         samples.gauge(
                 "holdfast_shipping",
                 "1; its label says what the shipper is doing.",
@@ -263,10 +243,7 @@ public record NodeMetrics(
 
     private static void addStoreMetrics(SampleCollector samples, CollectableStore store) {
         var usage = store.usage();
-        samples.gauge(
-                "holdfast_store_bytes",
-                "Bytes of frames in this node's store.",
-                usage.frameBytes());
+        samples.gauge("holdfast_store_bytes", "Bytes of frames in this node's store.", usage.frameBytes());
         samples.gauge("holdfast_store_chunks", "Frames in this node's store.", usage.frames());
         samples.gauge(
                 "holdfast_store_free_bytes",
@@ -289,12 +266,11 @@ public record NodeMetrics(
 
     private static void addRefusalMetrics(SampleCollector samples, ClientBudgets budgets) {
         budgets.refusals()
-                .forEach((resource, count) ->
-                        samples.counter(
-                                "holdfast_budget_refusals",
-                                "Requests that this node's storage refused or slowed because a client's budget was used up.",
-                                Map.of("resource", resource.label()),
-                                count));
+                .forEach((resource, count) -> samples.counter(
+                        "holdfast_budget_refusals",
+                        "Requests that this node's storage refused or slowed because a client's budget was used up.",
+                        Map.of("resource", resource.label()),
+                        count));
     }
 
     private static void addBucketMetrics(SampleCollector samples, BucketSyncStatus report) {
@@ -307,9 +283,7 @@ public record NodeMetrics(
                 "Bytes of this node's store that its bucket does not have yet.",
                 report.waitingBytes());
         samples.gauge(
-                "holdfast_bucket_bytes",
-                "Bytes of the objects that hold this node's store.",
-                report.storedBytes());
+                "holdfast_bucket_bytes", "Bytes of the objects that hold this node's store.", report.storedBytes());
         samples.counter(
                 "holdfast_bucket_requests",
                 "Requests to the bucket, each try counted.",
@@ -334,16 +308,15 @@ public record NodeMetrics(
         state.gcRuns().forEach(r -> newest.put(r.site() + "/" + r.storage() + "/" + r.work(), r));
         for (GcRun run : newest.values()) {
             boolean open = run.endedMicros() == 0;
-            Map<String, String> labels =
-                    Map.of(
-                            "site",
-                            run.site().word(),
-                            "storage",
-                            run.storage().toString(),
-                            "work",
-                            run.work().name(),
-                            "outcome",
-                            open ? "RUNNING" : run.outcome());
+            Map<String, String> labels = Map.of(
+                    "site",
+                    run.site().word(),
+                    "storage",
+                    run.storage().toString(),
+                    "work",
+                    run.work().name(),
+                    "outcome",
+                    open ? "RUNNING" : run.outcome());
             samples.gauge(
                     "holdfast_gc_last_run_seconds",
                     "When the newest run of garbage collection ended, or began while it continues, in seconds since 1970.",
@@ -378,8 +351,7 @@ public record NodeMetrics(
             add(name, help, Kind.COUNTER, labels, (double) value);
         }
 
-        private void add(
-                String name, String help, Kind kind, Map<String, String> labels, double value) {
+        private void add(String name, String help, Kind kind, Map<String, String> labels, double value) {
             metrics.computeIfAbsent(name, _ -> new Rows(help, kind, new ArrayList<>()))
                     .samples()
                     .add(new MetricsView.Sample(labels, value));
@@ -387,8 +359,7 @@ public record NodeMetrics(
 
         MetricsView view() {
             List<MetricsView.Metric> all = new ArrayList<>();
-            metrics.forEach((name, rows) ->
-                    all.add(new MetricsView.Metric(name, rows.help, rows.kind, rows.samples)));
+            metrics.forEach((name, rows) -> all.add(new MetricsView.Metric(name, rows.help, rows.kind, rows.samples)));
             return new MetricsView(all);
         }
     }

@@ -25,29 +25,22 @@ import java.util.concurrent.Executor;
  *
  * @param reports each member's report by endpoint; empty if the member does not respond
  */
-record PoolGridStatus(
-        List<PoolResource> pools,
-        Map<Endpoint, CompletableFuture<Optional<StandingReply>>> reports) {
+record PoolGridStatus(List<PoolResource> pools, Map<Endpoint, CompletableFuture<Optional<StandingReply>>> reports) {
     private static final int MAX_TASKS = 8;
 
     /** Queries all members in parallel without blocking. */
-    static PoolGridStatus query(
-            ClusterState state, NodeRpcClients rpcClients, Duration timeout, Executor executor) {
+    static PoolGridStatus query(ClusterState state, NodeRpcClients rpcClients, Duration timeout, Executor executor) {
         List<PoolResource> pools = PoolQueries.withGrid(PoolQueries.all(state));
         Map<Endpoint, CompletableFuture<Optional<StandingReply>>> reports = new HashMap<>();
         pools.stream()
                 .flatMap(pool -> pool.members().stream())
                 .map(PoolMap.Member::endpoint)
-                .forEach(at ->
-                        reports.put(
-                                at,
-                                CompletableFuture.supplyAsync(
-                                        () -> report(rpcClients, at, timeout), executor)));
+                .forEach(at -> reports.put(
+                        at, CompletableFuture.supplyAsync(() -> report(rpcClients, at, timeout), executor)));
         return new PoolGridStatus(pools, reports);
     }
 
-    private static Optional<StandingReply> report(
-            NodeRpcClients rpcClients, Endpoint at, Duration timeout) {
+    private static Optional<StandingReply> report(NodeRpcClients rpcClients, Endpoint at, Duration timeout) {
         try {
             return Optional.of(rpcClients.poolMember(at).report(timeout));
         } catch (RemoteException e) {
@@ -70,8 +63,9 @@ record PoolGridStatus(
         for (PoolResource pool : pools) {
             Optional<PoolMap.Member> member = member(pool, store);
             if (member.isPresent()) {
-                List<StandingReply> all =
-                        pool.members().stream().flatMap(one -> reportOf(one).stream()).toList();
+                List<StandingReply> all = pool.members().stream()
+                        .flatMap(one -> reportOf(one).stream())
+                        .toList();
                 return store.inPool(
                         PoolTopology.mainGrid(all).contains(member.get().node()),
                         reportOf(member.get()).map(PoolGridStatus::tasks).orElse(null));
@@ -97,13 +91,9 @@ record PoolGridStatus(
             }
             pools.stream()
                     .flatMap(pool -> member(pool, store).stream())
-                    .forEach(member ->
-                            notes.add(
-                                    "Storage %s is not in its pool's grid, and looks after its own store. If that lasts, open ports %d and %d between the members, and see its log"
-                                            .formatted(
-                                                    member.node(),
-                                                    ComputeGrid.PORT,
-                                                    ComputeGrid.PORT + 1)));
+                    .forEach(member -> notes.add(
+                            "Storage %s is not in its pool's grid, and looks after its own store. If that lasts, open ports %d and %d between the members, and see its log"
+                                    .formatted(member.node(), ComputeGrid.PORT, ComputeGrid.PORT + 1)));
         }
         return notes;
     }

@@ -36,8 +36,8 @@ public final class RecentLog {
     private final Path file;
     private final Path older;
     private final Semaphore freeQueueBytes = new Semaphore(MAX_FILE_BYTES);
-    private final ExecutorService writer =
-            Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("log").factory());
+    private final ExecutorService writer = Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().daemon().name("log").factory());
     private volatile Optional<String> gap = Optional.empty();
 
     public RecentLog(Path dataFolder) {
@@ -86,11 +86,9 @@ public final class RecentLog {
         if (file.toFile().length() + bytes.length > MAX_FILE_BYTES) {
             Files.move(file, older, StandardCopyOption.REPLACE_EXISTING);
         }
-        var ownerOnly =
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+        var ownerOnly = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
         try (OutputStream out =
-                Channels.newOutputStream(
-                        Files.newByteChannel(file, Set.of(CREATE, APPEND), ownerOnly))) {
+                Channels.newOutputStream(Files.newByteChannel(file, Set.of(CREATE, APPEND), ownerOnly))) {
             out.write(bytes);
         }
     }

@@ -172,9 +172,7 @@ public final class StatusService {
                 clients(queries, active),
                 state.openJobs().size(),
                 unprotected.size(),
-                currentMbr.nodes(Site.WITNESS).isEmpty()
-                        ? null
-                        : state.autoFailover() ? "on" : "off",
+                currentMbr.nodes(Site.WITNESS).isEmpty() ? null : state.autoFailover() ? "on" : "off",
                 currentMbr.nodes(Site.WITNESS).isEmpty()
                         ? null
                         : state.autoFailoverRequires().word(),
@@ -186,31 +184,22 @@ public final class StatusService {
     }
 
     /** Some problems, such as a silent agent, are known to the leader alone. A node's question is not passed on. */
-    private List<StatusView.Need> needs(
-            Optional<NodeAddress> leader, List<StatusView.Member> members) {
+    private List<StatusView.Need> needs(Optional<NodeAddress> leader, List<StatusView.Member> members) {
         List<StatusView.Need> own = healthCollector.needs();
-        boolean canAsk =
-                Caller.current().filter(Caller::isNode).isEmpty()
-                        && members.stream()
-                                .anyMatch(
-                                        m -> !m.node().equals(nodeId) && LeaderNeeds.canBeAsked(m));
+        boolean canAsk = Caller.current().filter(Caller::isNode).isEmpty()
+                && members.stream().anyMatch(m -> !m.node().equals(nodeId) && LeaderNeeds.canBeAsked(m));
         return leader.filter(_ -> canAsk)
-                .map(node ->
-                        LeaderNeeds.addTo(
-                                own,
-                                node.id(),
-                                executor.submit(
-                                        () -> restClients.apply(node.rest()).status().needs())))
+                .map(node -> LeaderNeeds.addTo(
+                        own,
+                        node.id(),
+                        executor.submit(
+                                () -> restClients.apply(node.rest()).status().needs())))
                 .orElse(own);
     }
 
     private static StatusView.Alarm alarm(SecurityAlarmLog.Alarm alarm) {
         return new StatusView.Alarm(
-                alarm.subject(),
-                alarm.kind(),
-                alarm.count(),
-                Moment.at(alarm.last()),
-                alarm.message());
+                alarm.subject(), alarm.kind(), alarm.count(), Moment.at(alarm.last()), alarm.message());
     }
 
     private String replication(Mbr currentMbr, ClusterState state) {
@@ -221,9 +210,7 @@ public final class StatusService {
     }
 
     private static @Nullable Level level(@Nullable RpoAtRisk atRisk) {
-        return atRisk == null
-                ? null
-                : isNothingAtRisk(atRisk) ? Level.PROTECTED : Level.UNPROTECTED;
+        return atRisk == null ? null : isNothingAtRisk(atRisk) ? Level.PROTECTED : Level.UNPROTECTED;
     }
 
     private static boolean isNothingAtRisk(RpoAtRisk atRisk) {
@@ -232,9 +219,9 @@ public final class StatusService {
 
     private double rpoSeconds(ClusterState state, List<JobRecord> unprotected) {
         long now = Micros.now(clock);
-        long oldest = unprotected.stream().mapToLong(JobRecord::endedMicros).min().orElse(now);
-        boolean behind =
-                stateStore.isLeader() && stateStore.protectedIndex() < stateStore.appliedIndex();
+        long oldest =
+                unprotected.stream().mapToLong(JobRecord::endedMicros).min().orElse(now);
+        boolean behind = stateStore.isLeader() && stateStore.protectedIndex() < stateStore.appliedIndex();
         if (behind && state.replicationStatus().mode() != ReplicationStatus.Mode.SYNC) {
             oldest = Math.min(oldest, Math.max(1, state.replicationStatus().sinceMicros()));
         }
@@ -245,54 +232,47 @@ public final class StatusService {
             if (peerMonitor.lastContactMicros().isEmpty()) {
                 // It may have gone silent before this node started, at any time after its last
                 // known job.
-                oldest =
-                        Math.min(
-                                oldest,
-                                state.jobs().stream()
-                                        .mapToLong(JobRecord::openedMicros)
-                                        .max()
-                                        .orElse(oldest));
+                oldest = Math.min(
+                        oldest,
+                        state.jobs().stream()
+                                .mapToLong(JobRecord::openedMicros)
+                                .max()
+                                .orElse(oldest));
             }
         }
         return Math.max(0, (now - oldest) / 1e6);
     }
 
     private Optional<NodeAddress> leader(Mbr currentMbr) {
-        return (stateStore.isLeader() ? Optional.of(nodeId) : controller.activeLeader())
-                .flatMap(currentMbr::node);
+        return (stateStore.isLeader() ? Optional.of(nodeId) : controller.activeLeader()).flatMap(currentMbr::node);
     }
 
     private List<StatusView.Member> members(Mbr currentMbr, Optional<NodeAddress> leader) {
         List<StatusView.Member> members = new ArrayList<>();
         currentMbr
                 .node(nodeId)
-                .ifPresent(n ->
-                        members.add(
-                                member(
-                                        n,
-                                        site,
-                                        true,
-                                        controller.role(),
-                                        leader.filter(l -> l.id().equals(nodeId)).isPresent(),
-                                        controller.epoch().toString(),
-                                        stateStore.appliedIndex(),
-                                        Moment.at(clock.instant()),
-                                        Release.CURRENT.toString())));
+                .ifPresent(n -> members.add(member(
+                        n,
+                        site,
+                        true,
+                        controller.role(),
+                        leader.filter(l -> l.id().equals(nodeId)).isPresent(),
+                        controller.epoch().toString(),
+                        stateStore.appliedIndex(),
+                        Moment.at(clock.instant()),
+                        Release.CURRENT.toString())));
         for (PeerMonitor.PeerStatus peer : peerMonitor.all()) {
             Optional<NodeDescription> d = peer.description();
-            members.add(
-                    member(
-                            peer.node(),
-                            currentMbr.siteOf(peer.node().id()).orElse(site),
-                            peer.reachable(),
-                            peer.reachable()
-                                    ? d.map(NodeDescription::state).orElse("UNKNOWN")
-                                    : "UNKNOWN",
-                            leader.filter(l -> l.id().equals(peer.node().id())).isPresent(),
-                            d.flatMap(NodeDescription::promise).map(Epoch::toString).orElse(null),
-                            d.map(NodeDescription::appliedIndex).orElse(-1L),
-                            peer.lastSeenMicros() == 0 ? null : Moment.of(peer.lastSeenMicros()),
-                            d.map(NodeDescription::version).orElse(null)));
+            members.add(member(
+                    peer.node(),
+                    currentMbr.siteOf(peer.node().id()).orElse(site),
+                    peer.reachable(),
+                    peer.reachable() ? d.map(NodeDescription::state).orElse("UNKNOWN") : "UNKNOWN",
+                    leader.filter(l -> l.id().equals(peer.node().id())).isPresent(),
+                    d.flatMap(NodeDescription::promise).map(Epoch::toString).orElse(null),
+                    d.map(NodeDescription::appliedIndex).orElse(-1L),
+                    peer.lastSeenMicros() == 0 ? null : Moment.of(peer.lastSeenMicros()),
+                    d.map(NodeDescription::version).orElse(null)));
         }
         return members;
     }
@@ -327,13 +307,9 @@ public final class StatusService {
     private <T> List<T> callAll(List<Map.Entry<T, Callable<T>>> calls) {
         List<T> answers = new ArrayList<>();
         try {
-            for (Future<T> answer :
-                    executor.invokeAll(
-                            calls.stream().map(Map.Entry::getValue).toList(),
-                            QUERY_TIMEOUT_MILLIS,
-                            TimeUnit.MILLISECONDS)) {
-                answers.add(
-                        answer.isCancelled() ? calls.get(answers.size()).getKey() : answer.get());
+            for (Future<T> answer : executor.invokeAll(
+                    calls.stream().map(Map.Entry::getValue).toList(), QUERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
+                answers.add(answer.isCancelled() ? calls.get(answers.size()).getKey() : answer.get());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -347,23 +323,18 @@ public final class StatusService {
     public List<String> unreachableServices() {
         StateQueries queries = stateStore.queries();
         Map<String, BooleanSupplier> answers = new TreeMap<>();
-        for (Endpoint at :
-                NodeRpcClients.resolveAll(
-                        queries,
-                        queries.devices().stream().map(DeviceResource::storage).toList(),
-                        site)) {
+        for (Endpoint at : NodeRpcClients.resolveAll(
+                queries, queries.devices().stream().map(DeviceResource::storage).toList(), site)) {
             answers.put(
                     "storage " + at,
-                    () ->
-                            PoolQueries.stores(queries.state(), at).stream()
-                                    .anyMatch(one -> store(site, one).reachable()));
+                    () -> PoolQueries.stores(queries.state(), at).stream()
+                            .anyMatch(one -> store(site, one).reachable()));
         }
         for (Endpoint at : NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)) {
             answers.put("catalog " + at, () -> catalog("", site, at).reachable());
         }
         List<Map.Entry<String, Callable<String>>> calls = new ArrayList<>();
-        answers.forEach(
-                (who, asked) -> calls.add(Map.entry("", () -> asked.getAsBoolean() ? who : "")));
+        answers.forEach((who, asked) -> calls.add(Map.entry("", () -> asked.getAsBoolean() ? who : "")));
         List<String> alive = callAll(calls);
         return answers.keySet().stream()
                 .filter(who -> !alive.contains(who))
@@ -379,8 +350,7 @@ public final class StatusService {
     }
 
     private static StatusView.Store unreachable(Site where, Endpoint at) {
-        return new StatusView.Store(
-                where.word(), at.toString(), false, -1, -1, -1, -1, null, null, null);
+        return new StatusView.Store(where.word(), at.toString(), false, -1, -1, -1, -1, null, null, null);
     }
 
     private List<StatusView.Store> stores(StateQueries queries) {
@@ -394,7 +364,8 @@ public final class StatusService {
 
     private List<StatusView.Store> storeSizes(StateQueries queries) {
         List<Map.Entry<StatusView.Store, Callable<StatusView.Store>>> calls = new ArrayList<>();
-        List<Endpoint> storages = queries.devices().stream().map(DeviceResource::storage).toList();
+        List<Endpoint> storages =
+                queries.devices().stream().map(DeviceResource::storage).toList();
         for (Site where : List.of(Site.LOCAL, Site.DR)) {
             for (Endpoint name : NodeRpcClients.resolveAll(queries, storages, where)) {
                 for (Endpoint at : PoolQueries.stores(queries.state(), name)) {
@@ -408,9 +379,7 @@ public final class StatusService {
     private StatusView.Store withBucket(StatusView.Store store) {
         return healthCollector
                 .bucketAt(Endpoint.parse(store.endpoint()).host())
-                .map(bucket ->
-                        store.inBucket(
-                                new StatusView.Bucket(bucket.location(), bucket.waitingBytes())))
+                .map(bucket -> store.inBucket(new StatusView.Bucket(bucket.location(), bucket.waitingBytes())))
                 .orElse(store);
     }
 
@@ -434,16 +403,13 @@ public final class StatusService {
     }
 
     private List<StatusView.CatalogState> catalogs(StateQueries queries) {
-        List<Map.Entry<StatusView.CatalogState, Callable<StatusView.CatalogState>>> calls =
-                new ArrayList<>();
+        List<Map.Entry<StatusView.CatalogState, Callable<StatusView.CatalogState>>> calls = new ArrayList<>();
         for (CatalogResource catalog : queries.catalogs()) {
             for (Site where : List.of(Site.LOCAL, Site.DR)) {
                 queries.addressAt(catalog.address(), where)
-                        .ifPresent(endpoint ->
-                                calls.add(
-                                        Map.entry(
-                                                unreachable(catalog.name(), where, endpoint),
-                                                () -> catalog(catalog.name(), where, endpoint))));
+                        .ifPresent(endpoint -> calls.add(Map.entry(
+                                unreachable(catalog.name(), where, endpoint),
+                                () -> catalog(catalog.name(), where, endpoint))));
             }
         }
         return callAll(calls);
@@ -452,8 +418,7 @@ public final class StatusService {
     private StatusView.CatalogState catalog(String name, Site where, Endpoint endpoint) {
         try {
             CatalogStatus s = rpcClients.catalog(endpoint).status();
-            return new StatusView.CatalogState(
-                    name, where.word(), endpoint.toString(), true, s.pieces());
+            return new StatusView.CatalogState(name, where.word(), endpoint.toString(), true, s.pieces());
         } catch (RemoteException e) {
             return unreachable(name, where, endpoint);
         }
@@ -467,18 +432,15 @@ public final class StatusService {
         List<StatusView.ClientState> clients = new ArrayList<>();
         for (StateQueries.Client client : queries.clients()) {
             Optional<String> why = queries.noBackupReason(client, active);
-            clients.add(
-                    new StatusView.ClientState(
-                            client.id(),
-                            client.name(),
-                            client.view().critical() ? "critical" : "non-critical",
-                            client.view().retired()
-                                    ? "RETIRED"
-                                    : why.isPresent() ? "SUSPENDED" : "ACTIVE",
-                            why.orElse(null),
-                            queries.addressAt(client.view().address(), active)
-                                    .map(Endpoint::toString)
-                                    .orElse(null)));
+            clients.add(new StatusView.ClientState(
+                    client.id(),
+                    client.name(),
+                    client.view().critical() ? "critical" : "non-critical",
+                    client.view().retired() ? "RETIRED" : why.isPresent() ? "SUSPENDED" : "ACTIVE",
+                    why.orElse(null),
+                    queries.addressAt(client.view().address(), active)
+                            .map(Endpoint::toString)
+                            .orElse(null)));
         }
         return clients;
     }
@@ -491,20 +453,18 @@ public final class StatusService {
                     "UNPROTECTED: this cluster has one site, and its backups are lost with it. Next: holdfast site add dr --host HOST");
         }
         state.abandonedSite()
-                .ifPresent(a ->
-                        notes.add(
-                                "Site %s is abandoned since %s: after the undo period (undeleteSeconds in node.yml), expired data is deleted without waiting for it"
-                                        .formatted(
-                                                a.site().word(), Moment.of(a.timeMicros()).iso())));
+                .ifPresent(a -> notes.add(
+                        "Site %s is abandoned since %s: after the undo period (undeleteSeconds in node.yml), expired data is deleted without waiting for it"
+                                .formatted(
+                                        a.site().word(),
+                                        Moment.of(a.timeMicros()).iso())));
         PoolQueries.all(state).stream()
                 .filter(pool -> !pool.state().equals("steady"))
-                .forEach(pool ->
-                        notes.add(
-                                "The pool at %s is %s, to have %s as members; see: holdfast storage pool"
-                                        .formatted(
-                                                pool.storage(),
-                                                pool.state(),
-                                                String.join(", ", pool.goal().nodes()))));
+                .forEach(pool -> notes.add("The pool at %s is %s, to have %s as members; see: holdfast storage pool"
+                        .formatted(
+                                pool.storage(),
+                                pool.state(),
+                                String.join(", ", pool.goal().nodes()))));
         notes.addAll(PoolGridStatus.notes(PoolQueries.all(state), stores));
         notes.addAll(JobDrainPlanner.statusLines(StateQueries.of(state)));
         MachineHealthChecks.takeoverNote(StateQueries.of(state)).ifPresent(notes::add);
@@ -516,9 +476,7 @@ public final class StatusService {
 
     HealthView health() {
         Map<String, String> checks = new TreeMap<>();
-        checks.put(
-                "raft",
-                stateStore.state().isSeeded() ? "ok" : "the cluster state is not loaded yet");
+        checks.put("raft", stateStore.state().isSeeded() ? "ok" : "the cluster state is not loaded yet");
         checks.put("site", controller.problem().isEmpty() ? "ok" : controller.problem());
         checks.put("shipping", shipping.healthText());
         boolean writable = controller.isServing() && stateStore.state().isSeeded();
@@ -541,13 +499,12 @@ public final class StatusService {
         ClusterState state = stateStore.state();
         ShipStatus.CatchUp catchUp = shipping.siteReport(site, peerMonitor).catchUp();
         return ReturnedSiteViews.lastForcedFailover(state)
-                .map(change ->
-                        ReconcileReport.view(
-                                state,
-                                change,
-                                reconcileStage(state, change.epoch().site().peer(), catchUp),
-                                protectionRecorder::isShownProtected,
-                                catchUp))
+                .map(change -> ReconcileReport.view(
+                        state,
+                        change,
+                        reconcileStage(state, change.epoch().site().peer(), catchUp),
+                        protectionRecorder::isShownProtected,
+                        catchUp))
                 .orElseGet(() -> ReconcileReport.withoutReturn(state));
     }
 
@@ -555,7 +512,8 @@ public final class StatusService {
         if (state.epoch().site() == returned) {
             return "DONE";
         }
-        List<String> roles = peerMonitor.answersAt(returned).map(NodeDescription::state).toList();
+        List<String> roles =
+                peerMonitor.answersAt(returned).map(NodeDescription::state).toList();
         if (roles.isEmpty()) {
             return "WAITING";
         }

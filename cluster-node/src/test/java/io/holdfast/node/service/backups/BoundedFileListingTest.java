@@ -40,23 +40,21 @@ class BoundedFileListingTest {
 
     @Test
     void whatCountsIsTheTextThatAnEntryBecomes() {
-        ListEntry spelledLong =
-                entry(3).toBuilder().setLinkTarget(ByteString.copyFrom(new byte[600_000])).build();
+        ListEntry spelledLong = entry(3).toBuilder()
+                .setLinkTarget(ByteString.copyFrom(new byte[600_000]))
+                .build();
         assertThat(all(Stream.generate(() -> spelledLong).iterator())).hasSize(2);
     }
 
     @Test
     void aNameOrTypeThatNoDiskHasIsCut() {
         String longest = "\u20ac".repeat(255);
-        List<EntryView> listed =
-                all(
-                        Stream.of(longest, "\1".repeat(1_000_000))
-                                .map(name ->
-                                        ListEntry.newBuilder()
-                                                .setPath(ByteString.copyFromUtf8("etc/" + name))
-                                                .setType(name)
-                                                .build())
-                                .iterator());
+        List<EntryView> listed = all(Stream.of(longest, "\1".repeat(1_000_000))
+                .map(name -> ListEntry.newBuilder()
+                        .setPath(ByteString.copyFromUtf8("etc/" + name))
+                        .setType(name)
+                        .build())
+                .iterator());
         assertThat(listed).extracting(EntryView::type).containsOnly("unknown");
         assertThat(listed.getFirst().path()).isEqualTo("etc/" + longest);
         assertThat(listed.getLast().path().length()).isLessThan(5_000);
@@ -74,16 +72,17 @@ class BoundedFileListingTest {
 
     @Test
     void whatFitsIsListedWhole() {
-        List<EntryView> all =
-                all(Collections.nCopies(BoundedFileListing.MAX_ENTRIES, entry(3)).iterator());
+        List<EntryView> all = all(
+                Collections.nCopies(BoundedFileListing.MAX_ENTRIES, entry(3)).iterator());
         assertThat(all).hasSize(BoundedFileListing.MAX_ENTRIES).noneMatch(EntryView::tellsOfMore);
     }
 
     @Test
     void anEntryOfOneFolderIsNoLongerThanThatAndAName() {
         String deep = "a/".repeat(999) + "a";
-        ListEntry within =
-                entry(3).toBuilder().setPath(ByteString.copyFromUtf8(deep + "/b")).build();
+        ListEntry within = entry(3).toBuilder()
+                .setPath(ByteString.copyFromUtf8(deep + "/b"))
+                .build();
 
         List<EntryView> listed =
                 BoundedFileListing.of(List.of(within, entry(500_000)).iterator(), deep, false);

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class FrameFetcherTest {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     @Test
     void aBackupGivesItsOwnFramesInAnyOrderAndNoOthers() throws Exception {
@@ -29,26 +30,18 @@ class FrameFetcherTest {
                 ChunkSealer sealer = new ChunkSealer(keys)) {
             RealSites.Piece inner = sites.ofNoJob(TestCluster.CRIT, 1);
             RealSites.Piece other = sites.ofNoJob(TestCluster.CRIT, 2);
-            ChunkSealer.Sealed root = sealer.node(new byte[1], List.of(inner.header().root()));
-            PieceHeader header =
-                    PieceHeader.seal(
-                            inner.row().record(),
-                            inner.header().job(),
-                            false,
-                            Chunking.DEFAULT,
-                            root.reference(),
-                            keys);
+            ChunkSealer.Sealed root =
+                    sealer.node(new byte[1], List.of(inner.header().root()));
+            PieceHeader header = PieceHeader.seal(
+                    inner.row().record(), inner.header().job(), false, Chunking.DEFAULT, root.reference(), keys);
             sites.local.stores(inner, other, new RealSites.Piece(root.frame(), header));
             var _ = sites.lead();
             FrameFetcher fetcher = new FrameFetcher(sites.peers()::storage);
             Endpoint storage = sites.local.storage();
 
-            assertThat(
-                            fetcher.fetch(
-                                            storage,
-                                            header.id(),
-                                            List.of(inner.header().root(), header.root()))
-                                    .frames())
+            assertThat(fetcher.fetch(
+                                    storage, header.id(), List.of(inner.header().root(), header.root()))
+                            .frames())
                     .map(Base64.getDecoder()::decode)
                     .containsExactly(inner.node(), root.frame());
             for (ChunkId hidden : List.of(other.header().root(), header.id())) {

@@ -18,8 +18,7 @@ class PieceServiceTest {
 
     private static ApiException.Kind kind(ErrorDetail.Code code) {
         return PieceService.toApiException(
-                        "Agent x did not list it",
-                        new RemoteException.Refused(code, "why", "", null, null))
+                        "Agent x did not list it", new RemoteException.Refused(code, "why", "", null, null))
                 .kind();
     }
 }

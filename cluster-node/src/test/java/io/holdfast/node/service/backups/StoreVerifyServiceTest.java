@@ -22,15 +22,14 @@ class StoreVerifyServiceTest {
         JobRecord made = cluster.complete(cluster.backup(TestCluster.CRIT, 1), 3);
         ChunkId piece = made.pieceHeader().orElseThrow();
         JobRecord claims = cluster.backup(TestCluster.NONCRIT, 2);
-        cluster.apply(
-                new StateCommand.JobEnded(
-                        claims.id(),
-                        JobState.FAILED,
-                        Optional.empty(),
-                        Optional.of(piece),
-                        JobTotals.NONE,
-                        "interrupted",
-                        Optional.empty()));
+        cluster.apply(new StateCommand.JobEnded(
+                claims.id(),
+                JobState.FAILED,
+                Optional.empty(),
+                Optional.of(piece),
+                JobTotals.NONE,
+                "interrupted",
+                Optional.empty()));
 
         assertThat(StoreVerifyService.describeBackups(cluster.lookup(), List.of(piece)))
                 .extracting(VerificationView.Piece::piece)
@@ -39,8 +38,7 @@ class StoreVerifyServiceTest {
 
     @Test
     void aStoreThatLacksProvenPiecesIsNotWholeAndIsWaitedFor() {
-        VerificationView.Store read =
-                new VerificationView.Store("dr", "host:1", true, 66, 9, 9, 0, 0, List.of(), null);
+        VerificationView.Store read = new VerificationView.Store("dr", "host:1", true, 66, 9, 9, 0, 0, List.of(), null);
 
         assertThat(StoreVerifyService.withMissing(read, 0).whole()).isTrue();
         VerificationView.Store behind = StoreVerifyService.withMissing(read, 2);

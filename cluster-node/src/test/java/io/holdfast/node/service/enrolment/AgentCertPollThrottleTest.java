@@ -22,10 +22,7 @@ class AgentCertPollThrottleTest {
         for (int second = 0; second <= 990; second++) {
             List<Integer> now = at(second);
             assertThat(now)
-                    .hasSize(
-                            second == 0
-                                    ? AgentCertPollThrottle.MAX_BURST
-                                    : AgentCertPollThrottle.POLLS_PER_SECOND);
+                    .hasSize(second == 0 ? AgentCertPollThrottle.MAX_BURST : AgentCertPollThrottle.POLLS_PER_SECOND);
             now.forEach(_ -> pace.release());
             asked.addAll(now);
         }

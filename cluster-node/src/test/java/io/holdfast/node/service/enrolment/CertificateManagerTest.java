@@ -55,7 +55,9 @@ class CertificateManagerTest {
     private static final UUID CLIENT = new UUID(0xc11, 7);
     private static final char[] PASSPHRASE = "correct horse".toCharArray();
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private final TestCluster record = TestCluster.create();
     private Path folder;
     private NodeConfig config;
@@ -85,10 +87,7 @@ class CertificateManagerTest {
                         "ada",
                         PASSPHRASE);
         Path file = folder.resolve("nodes/l1/node.yml");
-        Files.writeString(
-                file,
-                "certificates:\n  agentSeconds: 15\n  everySeconds: 1\n",
-                StandardOpenOption.APPEND);
+        Files.writeString(file, "certificates:\n  agentSeconds: 15\n  everySeconds: 1\n", StandardOpenOption.APPEND);
         config = NodeConfig.load(file);
         operator = TlsMaterial.load(folder.resolve("operator/identity"));
         start();
@@ -99,22 +98,20 @@ class CertificateManagerTest {
         revocations = RevocationList.open(config.data().resolve("revocations"), node);
         revocations.setCurrent(false);
         node.setRevocations(revocations);
-        certificates =
-                new CertificateManager(
-                        config,
-                        node,
-                        List.of(TlsMaterial.load(config.storageIdentity().orElseThrow())),
-                        Optional.of(
-                                AgentCertIssuer.load(
-                                        config.issuer().orElseThrow(),
-                                        config.certificates().validity(),
-                                        InstantSource.system(),
-                                        new SecureRandom())),
-                        revocations,
-                        record::state,
-                        (command, _) -> record.apply(command),
-                        () -> role,
-                        InstantSource.system());
+        certificates = new CertificateManager(
+                config,
+                node,
+                List.of(TlsMaterial.load(config.storageIdentity().orElseThrow())),
+                Optional.of(AgentCertIssuer.load(
+                        config.issuer().orElseThrow(),
+                        config.certificates().validity(),
+                        InstantSource.system(),
+                        new SecureRandom())),
+                revocations,
+                record::state,
+                (command, _) -> record.apply(command),
+                () -> role,
+                InstantSource.system());
     }
 
     @AfterEach
@@ -151,9 +148,8 @@ class CertificateManagerTest {
 
     private Path enrol(Instant since) throws IOException {
         ClientResource client = TestCluster.client("y", "127.0.0.1:" + freePort(), "");
-        AgentFolderCreator.Agents agents =
-                new AgentFolderCreator(folder, node.root(), new SecureRandom())
-                        .createFolders(CLIENT, client, List.of());
+        AgentFolderCreator.Agents agents = new AgentFolderCreator(folder, node.root(), new SecureRandom())
+                .createFolders(CLIENT, client, List.of());
         Resource recorded = agents.addKeysTo(client.toResource(CLIENT), since);
         assertThatThrownBy(() -> certify(Site.LOCAL)).isInstanceOf(ApiException.class);
         record.put(recorded);
@@ -165,51 +161,48 @@ class CertificateManagerTest {
     }
 
     private List<X509Certificate> certify(Site site) {
-        return Pem.certificates(
-                certificates.certify(new CertificateApi.AgentToCertify(CLIENT, site.word())));
+        return Pem.certificates(certificates.certify(new CertificateApi.AgentToCertify(CLIENT, site.word())));
     }
 
     private String signed(String... subjects) {
-        return Revocation.sign(operator, List.of(subjects), InstantSource.system()).text();
+        return Revocation.sign(operator, List.of(subjects), InstantSource.system())
+                .text();
     }
 
     @Test
     void anAgentIsRenewedAndToldWhatIsRevokedWithoutAnybody() throws Exception {
         Path agent = enrol();
-        X509Certificate first = TlsMaterial.load(agent.resolve("identity")).chain().get(0);
-        try (AgentServer.Agent running =
-                AgentServer.start(AgentConfig.load(agent.resolve("agent.json")))) {
+        X509Certificate first =
+                TlsMaterial.load(agent.resolve("identity")).chain().get(0);
+        try (AgentServer.Agent running = AgentServer.start(AgentConfig.load(agent.resolve("agent.json")))) {
             assertThat(running.identity().id()).isEqualTo(CLIENT.toString());
             certificates.start(new IdleBackoff(() -> 0, Timing.REAL));
-            await(() ->
-                    TlsMaterial.load(agent.resolve("identity"))
+            await(() -> TlsMaterial.load(agent.resolve("identity"))
+                    .chain()
+                    .get(0)
+                    .getNotAfter()
+                    .toInstant()
+                    .isAfter(first.getNotAfter().toInstant()));
+            assertThat(TlsMaterial.load(agent.resolve("identity"))
                             .chain()
                             .get(0)
-                            .getNotAfter()
-                            .toInstant()
-                            .isAfter(first.getNotAfter().toInstant()));
-            assertThat(TlsMaterial.load(agent.resolve("identity")).chain().get(0).getPublicKey())
+                            .getPublicKey())
                     .isEqualTo(first.getPublicKey());
             await(revocations::isCurrent);
 
-            certificates.revoke(
-                    new CertificateApi.Revoke(signed("node/d1"), "ada", "stolen"), new UUID(7, 7));
+            certificates.revoke(new CertificateApi.Revoke(signed("node/d1"), "ada", "stolen"), new UUID(7, 7));
             assertThat(revocations.revokedUntil("node/d1")).isPresent();
             await(() -> Files.exists(agent.resolve("data/revocations")));
             assertThat(Files.readString(agent.resolve("data/revocations"))).contains("node/d1");
-            await(() ->
-                    certificates.knownCertificates().stream()
-                            .anyMatch(c ->
-                                    c.identity().equals("agent/" + CLIENT) && c.until() != null));
+            await(() -> certificates.knownCertificates().stream()
+                    .anyMatch(c -> c.identity().equals("agent/" + CLIENT) && c.until() != null));
         }
     }
 
     @Test
     void aRevokedClientGetsNoCertificateUntilItIsEnrolledAnew() throws Exception {
         enrol();
-        certificates.revoke(
-                new CertificateApi.Revoke(signed("agent/" + CLIENT), "ada", "stolen"),
-                new UUID(7, 7));
+        certificates.revoke(new CertificateApi.Revoke(signed("agent/" + CLIENT), "ada", "stolen"), new UUID(7, 7));
         assertThatThrownBy(() -> certify(Site.LOCAL)).hasMessageContaining("revoked");
         assertThatThrownBy(() -> record.delete(new UUID(7, 7)))
                 .as("the record keeps it")
@@ -236,31 +229,25 @@ class CertificateManagerTest {
         enrol(now.minusSeconds(3600));
         List<X509Certificate> renewed = certify(Site.LOCAL);
         assertThat(node.verifyPeer(renewed).id()).isEqualTo(CLIENT.toString());
-        revocations.addAll(
-                List.of(
-                        Revocation.sign(
-                                        operator,
-                                        List.of("agent/" + CLIENT),
-                                        InstantSource.fixed(now.minusSeconds(1800)))
-                                .text()));
+        revocations.addAll(List.of(
+                Revocation.sign(operator, List.of("agent/" + CLIENT), InstantSource.fixed(now.minusSeconds(1800)))
+                        .text()));
         assertThatThrownBy(() -> node.verifyPeer(renewed)).hasMessageContaining("revoked");
     }
 
     @Test
     void nobodyButAnOperatorRevokesAndNotForLater() {
-        for (String bad :
-                List.of(
-                        "junk",
-                        signed("node/d1").replace("node/d1", "node/l1"),
-                        Revocation.sign(node, List.of("node/d1"), InstantSource.system()).text(),
-                        Revocation.sign(
-                                        operator,
-                                        List.of("node/d1"),
-                                        InstantSource.fixed(Instant.now().plusSeconds(3600)))
-                                .text())) {
-            assertThatThrownBy(() ->
-                            certificates.revoke(
-                                    new CertificateApi.Revoke(bad, "ada", ""), new UUID(7, 8)))
+        for (String bad : List.of(
+                "junk",
+                signed("node/d1").replace("node/d1", "node/l1"),
+                Revocation.sign(node, List.of("node/d1"), InstantSource.system())
+                        .text(),
+                Revocation.sign(
+                                operator,
+                                List.of("node/d1"),
+                                InstantSource.fixed(Instant.now().plusSeconds(3600)))
+                        .text())) {
+            assertThatThrownBy(() -> certificates.revoke(new CertificateApi.Revoke(bad, "ada", ""), new UUID(7, 8)))
                     .as(bad)
                     .isInstanceOf(ApiException.class);
         }
@@ -269,12 +256,8 @@ class CertificateManagerTest {
 
     @Test
     void aNodeTakesRenewedCertificatesOfItsOwnKeysAlone() throws Exception {
-        CertificateAuthority members =
-                CertificateAuthority.open(
-                        ClusterFolderLayout.memberCaFolder(folder),
-                        PASSPHRASE,
-                        InstantSource.system(),
-                        new SecureRandom());
+        CertificateAuthority members = CertificateAuthority.open(
+                ClusterFolderLayout.memberCaFolder(folder), PASSPHRASE, InstantSource.system(), new SecureRandom());
         List<CertificateView> before = certificates.knownCertificates();
         assertThat(before.stream().map(CertificateView::identity))
                 .contains("node/l1", "storage/l1", "issuer/l1", "issuer/members", "root");
@@ -289,15 +272,13 @@ class CertificateManagerTest {
         assertThat(certificates.renew(new CertificateApi.Renewals(chains)))
                 .containsExactlyInAnyOrder("node/l1", "storage/l1", "issuer/l1");
         assertThat(TlsMaterial.load(config.identity()).chain()).isEqualTo(node.chain());
-        assertThat(
-                        Duration.between(
-                                        Instant.now(),
-                                        node.chain().get(0).getNotAfter().toInstant())
-                                .toDays())
+        assertThat(Duration.between(
+                                Instant.now(), node.chain().get(0).getNotAfter().toInstant())
+                        .toDays())
                 .isGreaterThan(900);
         enrol();
-        String other =
-                Pem.text(members.enrol("node", "l1", Duration.ofDays(2000), List.of()).chain());
+        String other = Pem.text(
+                members.enrol("node", "l1", Duration.ofDays(2000), List.of()).chain());
         assertThatThrownBy(() -> certificates.renew(new CertificateApi.Renewals(List.of(other))))
                 .hasMessageContaining("its key stays");
     }
@@ -306,10 +287,9 @@ class CertificateManagerTest {
     void aRevocationMayBeRepeatedWithinItsSecond() {
         InstantSource second = InstantSource.fixed(Instant.now());
         for (int n = 1; n <= 2; n++) {
-            String signed = Revocation.sign(operator, List.of("agent/" + CLIENT), second).text();
-            var _ =
-                    certificates.revoke(
-                            new CertificateApi.Revoke(signed, "ada", "stolen"), new UUID(0x4e7, n));
+            String signed = Revocation.sign(operator, List.of("agent/" + CLIENT), second)
+                    .text();
+            var _ = certificates.revoke(new CertificateApi.Revoke(signed, "ada", "stolen"), new UUID(0x4e7, n));
         }
 
         assertThat(record.state().resources(Resource.Type.REVOCATION)).hasSize(1);

@@ -48,36 +48,34 @@ class JoinAdmissionServiceTest {
     private Instant now = MADE;
     private boolean serves = true;
     private int writesLeft = Integer.MAX_VALUE;
-    private final JoinAdmissionService door =
-            new JoinAdmissionService(
-                    new JoinAdmissionService.Self("d1", Site.DR, Path.of("nowhere")),
-                    tls,
-                    new InvitationStore() {
-                        @Override
-                        public ClusterState state() {
-                            return record.state();
-                        }
+    private final JoinAdmissionService door = new JoinAdmissionService(
+            new JoinAdmissionService.Self("d1", Site.DR, Path.of("nowhere")),
+            tls,
+            new InvitationStore() {
+                @Override
+                public ClusterState state() {
+                    return record.state();
+                }
 
-                        @Override
-                        public boolean isActiveLeader() {
-                            return serves;
-                        }
+                @Override
+                public boolean isActiveLeader() {
+                    return serves;
+                }
 
-                        @Override
-                        public void write(List<StateCommand> commands) {
-                            for (StateCommand command : commands) {
-                                if (writesLeft-- == 0) {
-                                    throw new ApiException(
-                                            ApiException.Kind.UNAVAILABLE, "no leader", "");
-                                }
-                                record.apply(command);
-                            }
+                @Override
+                public void write(List<StateCommand> commands) {
+                    for (StateCommand command : commands) {
+                        if (writesLeft-- == 0) {
+                            throw new ApiException(ApiException.Kind.UNAVAILABLE, "no leader", "");
                         }
-                    },
-                    _ -> "chain",
-                    _ -> true,
-                    (who, _, _) -> alarms.add(who),
-                    () -> now);
+                        record.apply(command);
+                    }
+                }
+            },
+            _ -> "chain",
+            _ -> true,
+            (who, _, _) -> alarms.add(who),
+            () -> now);
 
     private JoinToken token(UUID id) {
         return JoinToken.create("agent", id, tls.root(), List.of(Endpoint.of("l1", 8445)), random);
@@ -93,21 +91,20 @@ class JoinAdmissionServiceTest {
     }
 
     private Invitation invite(String subject) {
-        return put(
-                new Invitation(
-                        "x",
-                        subject,
-                        JoinToken.digest(token.proof()),
-                        MADE,
-                        MADE.plusSeconds(60),
-                        "ada",
-                        Map.of(
-                                Invitation.SITE_KEY,
-                                "local",
-                                Invitation.SCRIPT_KEY,
-                                "true",
-                                Invitation.PAYLOAD_KEY,
-                                token.seal(Json.of("keys"), random))));
+        return put(new Invitation(
+                "x",
+                subject,
+                JoinToken.digest(token.proof()),
+                MADE,
+                MADE.plusSeconds(60),
+                "ada",
+                Map.of(
+                        Invitation.SITE_KEY,
+                        "local",
+                        Invitation.SCRIPT_KEY,
+                        "true",
+                        Invitation.PAYLOAD_KEY,
+                        token.seal(Json.of("keys"), random))));
     }
 
     private Invitation put(Invitation invitation) {
@@ -133,30 +130,21 @@ class JoinAdmissionServiceTest {
         writesLeft = 1;
         assertThatThrownBy(() -> door.claim(first, "here"))
                 .isInstanceOfSatisfying(
-                        ApiException.class,
-                        e -> assertThat(e.kind()).isEqualTo(ApiException.Kind.UNKNOWN));
+                        ApiException.class, e -> assertThat(e.kind()).isEqualTo(ApiException.Kind.UNKNOWN));
         refused(knock(token), "another machine");
         assertThat(token.open(door.claim(first, "here").view().string("parcel")).string())
                 .isEqualTo("keys");
-        assertThat(AgentPublicKey.of(client(), Site.LOCAL))
-                .contains(new AgentPublicKey(MADE, first.key()));
+        assertThat(AgentPublicKey.of(client(), Site.LOCAL)).contains(new AgentPublicKey(MADE, first.key()));
         refused(
-                new JoinRequest(
-                        first.invitation(),
-                        first.proof(),
-                        "a key is public",
-                        first.key(),
-                        List.of()),
+                new JoinRequest(first.invitation(), first.proof(), "a key is public", first.key(), List.of()),
                 "another machine");
         assertThat(alarms).hasSize(2);
-        assertThatThrownBy(() -> door.completeJoin(knock(token)))
-                .hasMessageContaining("has not taken");
+        assertThatThrownBy(() -> door.completeJoin(knock(token))).hasMessageContaining("has not taken");
         door.completeJoin(first);
         refused(first, "it was used");
         assertThatThrownBy(() -> door.claim(first, "here"))
                 .isInstanceOfSatisfying(
-                        ApiException.class,
-                        e -> assertThat(e.next()).contains("has joined", "client enrol"));
+                        ApiException.class, e -> assertThat(e.next()).contains("has joined", "client enrol"));
         assertThat(door.installScript(token.invitation())).isEmpty();
     }
 
@@ -166,14 +154,12 @@ class JoinAdmissionServiceTest {
         JoinToken guess = token(token.invitation());
         refused(knock(guess), "is invalid");
         refused(knock(token(TestCluster.CRIT)), "is invalid");
-        refused(
-                new JoinRequest(
-                        token.invitation(), invitation.verifier(), "", first.key(), List.of()),
-                "is invalid");
+        refused(new JoinRequest(token.invitation(), invitation.verifier(), "", first.key(), List.of()), "is invalid");
         assertThatThrownBy(() -> guess.open(invitation.field(Invitation.PAYLOAD_KEY)))
                 .isInstanceOf(FormatException.class);
         assertThat(alarms).isEmpty();
-        assertThat(Invitation.redactedView(invitation.toResource(token.invitation()), 1).info())
+        assertThat(Invitation.redactedView(invitation.toResource(token.invitation()), 1)
+                        .info())
                 .doesNotContainKey(Invitation.PAYLOAD_KEY);
     }
 
@@ -181,11 +167,9 @@ class JoinAdmissionServiceTest {
     void timeRevocationsAndANewerKeyEndIt() {
         invite(AGENT);
         assertThat(door.installScript(token.invitation())).isPresent();
-        record.put(
-                client().withOptional(
-                                AgentPublicKey.fieldName(Site.LOCAL),
-                                new AgentPublicKey(MADE.plusSeconds(1), knock(token).key())
-                                        .toFieldValue()));
+        record.put(client().withOptional(
+                        AgentPublicKey.fieldName(Site.LOCAL),
+                        new AgentPublicKey(MADE.plusSeconds(1), knock(token).key()).toFieldValue()));
         refused(first, "re-enrolled");
         for (String who : List.of(AGENT, "operator/ada")) {
             tls.setRevocations(subject -> Optional.of(MADE).filter(_ -> subject.equals(who)));
@@ -206,15 +190,8 @@ class JoinAdmissionServiceTest {
         put(node.signedBy(PKI.issuing().createAgentIssuer("l1", Duration.ofDays(1))));
         refused(first, "without the passphrase");
         Invitation bob = invite("operator/bob").signedBy(PKI.issuing());
-        put(
-                new Invitation(
-                        "x",
-                        "node/d1",
-                        bob.verifier(),
-                        bob.since(),
-                        bob.until(),
-                        bob.invitedBy(),
-                        bob.extraFields()));
+        put(new Invitation(
+                "x", "node/d1", bob.verifier(), bob.since(), bob.until(), bob.invitedBy(), bob.extraFields()));
         refused(first, "without the passphrase");
         put(bob);
         assertThat(door.claim(first, "here").view().entries()).containsOnlyKeys("parcel");
@@ -241,7 +218,6 @@ class JoinAdmissionServiceTest {
     }
 
     private boolean isInService() {
-        return MachinesInService.of(record.state(), TestCluster.CRIT)
-                .isInService("/srv", Site.LOCAL, Long.MAX_VALUE);
+        return MachinesInService.of(record.state(), TestCluster.CRIT).isInService("/srv", Site.LOCAL, Long.MAX_VALUE);
     }
 }

@@ -48,23 +48,19 @@ class OwnerSubmissionServiceTest {
     private final TestCluster cluster = TestCluster.create();
     private final InstantSource clock = () -> Instant.ofEpochMilli(cluster.now() / 1000);
     private final SealingKey seal = SealingKey.random(new SecureRandom());
-    private final ClusterStateStore log =
-            (ClusterStateStore)
-                    Proxy.newProxyInstance(
-                            getClass().getClassLoader(),
-                            new Class<?>[] {ClusterStateStore.class},
-                            (proxy, method, args) -> {
-                                if (method.isDefault()) {
-                                    return InvocationHandler.invokeDefault(proxy, method, args);
-                                }
-                                synchronized (cluster) {
-                                    if (method.getName().equals("state")) {
-                                        return cluster.state();
-                                    }
-                                    cluster.apply((StateCommand) args[0]);
-                                    return null;
-                                }
-                            });
+    private final ClusterStateStore log = (ClusterStateStore) Proxy.newProxyInstance(
+            getClass().getClassLoader(), new Class<?>[] {ClusterStateStore.class}, (proxy, method, args) -> {
+                if (method.isDefault()) {
+                    return InvocationHandler.invokeDefault(proxy, method, args);
+                }
+                synchronized (cluster) {
+                    if (method.getName().equals("state")) {
+                        return cluster.state();
+                    }
+                    cluster.apply((StateCommand) args[0]);
+                    return null;
+                }
+            });
     private final OwnerSubmissionService desk = new OwnerSubmissionService(log, seal, clock);
     private final List<String> sent = new CopyOnWriteArrayList<>();
     private boolean postFails;
@@ -72,20 +68,15 @@ class OwnerSubmissionServiceTest {
 
     OwnerSubmissionServiceTest() {
         for (String name : List.of("ada", "eve")) {
-            cluster.put(
-                    ACCOUNTS.computeIfAbsent(
-                            name,
-                            _ ->
-                                    UserAccount.create(
-                                                    UUID.randomUUID(),
-                                                    name,
-                                                    PKI.operator(name, "data-owner").chain(),
-                                                    "root")
-                                            .withFields(
-                                                    Map.of(
-                                                            UserAccount.AUTH_METHOD_FIELD,
-                                                            "PASSWORD"))
-                                            .toResource()));
+            cluster.put(ACCOUNTS.computeIfAbsent(
+                    name,
+                    _ -> UserAccount.create(
+                                    UUID.randomUUID(),
+                                    name,
+                                    PKI.operator(name, "data-owner").chain(),
+                                    "root")
+                            .withFields(Map.of(UserAccount.AUTH_METHOD_FIELD, "PASSWORD"))
+                            .toResource()));
         }
         owner("finance", "ada");
         cluster.set(CRIT, Map.of("owner", "finance"));
@@ -132,10 +123,11 @@ class OwnerSubmissionServiceTest {
                     if (postFails) {
                         throw new IOException("the connection was refused");
                     }
-                    sent.add(
-                            to
-                                    + " "
-                                    + letter.news().stream().map(OwnerMessage.Line::kind).toList());
+                    sent.add(to
+                            + " "
+                            + letter.news().stream()
+                                    .map(OwnerMessage.Line::kind)
+                                    .toList());
                 },
                 seal,
                 clock);
@@ -146,20 +138,13 @@ class OwnerSubmissionServiceTest {
                         Caller.CURRENT,
                         Caller.operator(
                                 name,
-                                Rights.parse(
-                                        ACCOUNTS.containsKey(name)
-                                                ? "data-owner"
-                                                : "backup-operator"),
+                                Rights.parse(ACCOUNTS.containsKey(name) ? "data-owner" : "backup-operator"),
                                 null))
                 .call(call::get);
     }
 
     private OwnerApi.Chosen choose(OwnerApi.Tell tell, String to, int remindDays) {
-        return as(
-                "ada",
-                () ->
-                        desk.changeSettings(
-                                new OwnerApi.Settings(tell, to, remindDays, Dates.GERMAN, 2)));
+        return as("ada", () -> desk.changeSettings(new OwnerApi.Settings(tell, to, remindDays, Dates.GERMAN, 2)));
     }
 
     private List<String> sentAfter(Duration time) {
@@ -171,7 +156,8 @@ class OwnerSubmissionServiceTest {
 
     private List<String> needs() {
         return HealthChecks.evaluate(
-                        OwnerHealthCollector.of(cluster.state(), clock.instant()).toList(),
+                        OwnerHealthCollector.of(cluster.state(), clock.instant())
+                                .toList(),
                         cluster.now())
                 .stream()
                 .map(need -> need.kind() + " " + need.subject())
@@ -202,9 +188,7 @@ class OwnerSubmissionServiceTest {
         answer("eve", false);
         assertThat(needs()).isEmpty();
         owner("sales", "ada");
-        assertThat(handover())
-                .as("the team has changed")
-                .contains(new OwnerApi.Handover("eve", null));
+        assertThat(handover()).as("the team has changed").contains(new OwnerApi.Handover("eve", null));
         owner("sales", "nobody");
         assertThat(needs()).containsExactly("orphaned owner sales");
     }
@@ -249,8 +233,7 @@ class OwnerSubmissionServiceTest {
         write("olga", "Because.");
         assertThat(needs()).isEmpty();
         assertThatThrownBy(() -> write("ada", " ")).hasMessageContaining("1 to 1000");
-        IntStream.range(1, OwnerSubmissionService.MAX_MESSAGES_PER_DAY)
-                .forEach(n -> write("ada", "And " + n));
+        IntStream.range(1, OwnerSubmissionService.MAX_MESSAGES_PER_DAY).forEach(n -> write("ada", "And " + n));
         assertThatThrownBy(() -> write("ada", "More")).hasMessageContaining("within a day");
         IntStream.range(0, 15).forEach(n -> write("olga", "Well " + n));
         assertThat(OwnerPortalData.messages(cluster.state(), CRIT))
@@ -262,27 +245,28 @@ class OwnerSubmissionServiceTest {
 
     @Test
     void anOwnerMakesNoNodeCallWhatTheTeamHasNotAllowed() {
-        for (String to :
-                List.of(
-                        "http://169.254.169.254/latest",
-                        "https://127.0.0.1:8443/api/v1/gc",
-                        "https://hooks.example/admin",
-                        "https://hooks.example.evil.org/teams/x",
-                        "https://hooks.example@10.0.0.1/teams/x",
-                        HOOK + "../admin",
-                        HOOK + "%2e%2e/admin",
-                        HOOK + "x\nBearer y",
-                        HOOK + "x#y",
-                        HOOK + "\\..\\x",
-                        "ada@evil.example",
-                        "ada@notacme.example",
-                        "ada@acme.example,eve@evil.example",
-                        "a@acme.example\r\nBcc: b@acme.example")) {
+        for (String to : List.of(
+                "http://169.254.169.254/latest",
+                "https://127.0.0.1:8443/api/v1/gc",
+                "https://hooks.example/admin",
+                "https://hooks.example.evil.org/teams/x",
+                "https://hooks.example@10.0.0.1/teams/x",
+                HOOK + "../admin",
+                HOOK + "%2e%2e/admin",
+                HOOK + "x\nBearer y",
+                HOOK + "x#y",
+                HOOK + "\\..\\x",
+                "ada@evil.example",
+                "ada@notacme.example",
+                "ada@acme.example,eve@evil.example",
+                "a@acme.example\r\nBcc: b@acme.example")) {
             assertThatThrownBy(() -> choose(OwnerApi.Tell.ALWAYS, to, 7))
                     .as(to)
                     .hasMessage("Messages cannot go to that address");
         }
-        String shown = choose(OwnerApi.Tell.ALWAYS, HOOK + "s3cret?sig=%2F", 0).settings().to();
+        String shown = choose(OwnerApi.Tell.ALWAYS, HOOK + "s3cret?sig=%2F", 0)
+                .settings()
+                .to();
         assertThat(shown).isEqualTo(HOOK + "…");
         assertThat(cluster.state().resources().toString()).doesNotContain("s3cret");
         choose(OwnerApi.Tell.FAILURE, shown, 0);
@@ -301,8 +285,7 @@ class OwnerSubmissionServiceTest {
         cluster.end(cluster.backup(CRIT, 2), JobState.FAILED, "no");
         cluster.end(cluster.backup(TestCluster.NONCRIT, 3), JobState.FAILED, "not hers");
         write("olga", "We look into it.");
-        assertThat(sentAfter(Duration.ZERO))
-                .containsExactly("ada@acme.example [greeting, failed, answer]");
+        assertThat(sentAfter(Duration.ZERO)).containsExactly("ada@acme.example [greeting, failed, answer]");
         post = newLeader();
         assertThat(sentAfter(Duration.ofHours(1))).isEmpty();
 
@@ -310,8 +293,7 @@ class OwnerSubmissionServiceTest {
         cluster.complete(cluster.backup(CRIT, 4));
         postFails = true;
         assertThat(sentAfter(Duration.ofHours(1))).isEmpty();
-        assertThat(as("ada", desk::currentSettings).problem())
-                .isEqualTo("the connection was refused");
+        assertThat(as("ada", desk::currentSettings).problem()).isEqualTo("the connection was refused");
         postFails = false;
         assertThat(sentAfter(Duration.ofHours(1))).containsExactly("ada@acme.example [done]");
         assertThat(as("ada", desk::currentSettings).problem()).isNull();
@@ -326,10 +308,9 @@ class OwnerSubmissionServiceTest {
         choose(OwnerApi.Tell.NEVER, "ada@acme.example", 7);
         cluster.complete(cluster.backup(CRIT, 1));
         sentAfter(Duration.ofHours(1));
-        assertThat(
-                        IntStream.range(0, 21)
-                                .mapToObj(_ -> sentAfter(Duration.ofDays(1)))
-                                .flatMap(List::stream))
+        assertThat(IntStream.range(0, 21)
+                        .mapToObj(_ -> sentAfter(Duration.ofDays(1)))
+                        .flatMap(List::stream))
                 .hasSize(3)
                 .containsOnly("ada@acme.example [hand-over, test-due]");
     }

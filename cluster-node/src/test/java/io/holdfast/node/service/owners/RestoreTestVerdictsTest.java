@@ -48,43 +48,37 @@ class RestoreTestVerdictsTest {
     private final TestCluster cluster = TestCluster.create();
     private final Instant tested = Instant.now();
 
-    private static Resource verdict(
-            TlsMaterial signer, UUID client, Instant at, boolean satisfied) {
+    private static Resource verdict(TlsMaterial signer, UUID client, Instant at, boolean satisfied) {
         Moment began = Moment.of(at.toEpochMilli() * 1000);
         UUID job = Uuid7.of(at.toEpochMilli(), 0, client.getLeastSignificantBits());
-        var judgement =
-                new OwnerApi.Judgement(
-                        new OwnerApi.RestoreTest(
-                                job,
-                                client,
-                                "crit",
-                                job,
-                                began,
-                                "/data",
-                                true,
-                                "ab",
-                                "/t/test-1",
-                                began,
-                                9,
-                                3,
-                                77,
-                                0,
-                                JobView.State.COMPLETE,
-                                null,
-                                null,
-                                true),
-                        satisfied,
-                        "");
+        var judgement = new OwnerApi.Judgement(
+                new OwnerApi.RestoreTest(
+                        job,
+                        client,
+                        "crit",
+                        job,
+                        began,
+                        "/data",
+                        true,
+                        "ab",
+                        "/t/test-1",
+                        began,
+                        9,
+                        3,
+                        77,
+                        0,
+                        JobView.State.COMPLETE,
+                        null,
+                        null,
+                        true),
+                satisfied,
+                "");
         return SignedVerdicts.of(judgement, new TlsIdentity(signer));
     }
 
     private OwnerApi.Owned after(int days, String client) {
-        var record =
-                (ClusterStateStore)
-                        Proxy.newProxyInstance(
-                                getClass().getClassLoader(),
-                                new Class<?>[] {ClusterStateStore.class},
-                                (_, _, _) -> cluster.state());
+        var record = (ClusterStateStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ClusterStateStore.class}, (_, _, _) -> cluster.state());
         return new OwnerService(
                         null,
                         record,
@@ -101,8 +95,7 @@ class RestoreTestVerdictsTest {
     private List<String> needsAfter(int days) {
         Instant now = tested.plus(Duration.ofDays(days));
         return HealthChecks.evaluate(
-                        RestoreTestVerdicts.healthFacts(cluster.state(), now).toList(),
-                        now.toEpochMilli() * 1000)
+                        RestoreTestVerdicts.healthFacts(cluster.state(), now).toList(), now.toEpochMilli() * 1000)
                 .stream()
                 .map(need -> need.kind() + " " + need.subject())
                 .toList();
@@ -112,8 +105,7 @@ class RestoreTestVerdictsTest {
     void aGoodVerdictEndsSoonerForACriticalClientAndIsRemindedOf() {
         assertThat(after(0, "crit").certification()).isEqualTo(Certification.UNKNOWN);
         assertThat(after(0, "crit").people()).as("orphaned").isEmpty();
-        cluster.put(verdict(ADA, TestCluster.CRIT, tested, true))
-                .put(verdict(ADA, TestCluster.NONCRIT, tested, true));
+        cluster.put(verdict(ADA, TestCluster.CRIT, tested, true)).put(verdict(ADA, TestCluster.NONCRIT, tested, true));
 
         assertThat(after(89, "crit").certification()).isEqualTo(Certification.CERTIFIED);
         assertThat(after(91, "crit").certification()).isEqualTo(Certification.UNKNOWN);
@@ -127,15 +119,13 @@ class RestoreTestVerdictsTest {
     @CsvSource({"sourcePath, /data2", "system, true"})
     void aVerdictEndsWhenTheSourcesChange(String field, String value) {
         cluster.put(verdict(ADA, TestCluster.CRIT, tested, true));
-        assertThat(
-                        RestoreTestVerdicts.isTestDue(
-                                cluster.state(), cluster.lookup().client("crit"), tested))
+        assertThat(RestoreTestVerdicts.isTestDue(
+                        cluster.state(), cluster.lookup().client("crit"), tested))
                 .isFalse();
         cluster.set(TestCluster.CRIT, Map.of(field, value));
         assertThat(after(0, "crit").certification()).isEqualTo(Certification.UNKNOWN);
-        assertThat(
-                        RestoreTestVerdicts.isTestDue(
-                                cluster.state(), cluster.lookup().client("crit"), tested))
+        assertThat(RestoreTestVerdicts.isTestDue(
+                        cluster.state(), cluster.lookup().client("crit"), tested))
                 .isTrue();
     }
 
@@ -159,13 +149,10 @@ class RestoreTestVerdictsTest {
                                 "satisfied",
                                 "true",
                                 "statement",
-                                no.info()
-                                        .get("statement")
-                                        .replace("\"satisfied\":false", "\"satisfied\":true")));
+                                no.info().get("statement").replace("\"satisfied\":false", "\"satisfied\":true")));
         assertVoid("not what was signed");
 
-        for (TlsMaterial forger :
-                List.of(NODE, new TestPki(TestCluster.CLUSTER).operator("ada", "data-owner"))) {
+        for (TlsMaterial forger : List.of(NODE, new TestPki(TestCluster.CLUSTER).operator("ada", "data-owner"))) {
             cluster.put(verdict(forger, TestCluster.CRIT, tested, true));
             assertVoid("has not given");
         }
@@ -198,9 +185,8 @@ class RestoreTestVerdictsTest {
         assertThat(verdicts.preverify(cluster.state(), 9)).isZero();
 
         cluster.put(verdict(ADA, TestCluster.CRIT, tested.plusSeconds(60), false));
-        var _ =
-                verdicts.summary(
-                        RestoreTestVerdicts.of(cluster.state(), TestCluster.CRIT).getLast());
+        var _ = verdicts.summary(
+                RestoreTestVerdicts.of(cluster.state(), TestCluster.CRIT).getLast());
         assertThat(verdicts.preverify(cluster.state(), 9))
                 .as("lists share what is checked")
                 .isZero();
@@ -208,34 +194,31 @@ class RestoreTestVerdictsTest {
 
     @Test
     void theOldestVerdictsOfAClientAreDropped() {
-        List<Resource> all =
-                IntStream.range(0, RestoreTestVerdicts.MAX_PER_CLIENT + 2)
-                        .mapToObj(i -> verdict(ADA, TestCluster.CRIT, tested.plusSeconds(i), true))
-                        .toList();
+        List<Resource> all = IntStream.range(0, RestoreTestVerdicts.MAX_PER_CLIENT + 2)
+                .mapToObj(i -> verdict(ADA, TestCluster.CRIT, tested.plusSeconds(i), true))
+                .toList();
         all.forEach(cluster::put);
         cluster.put(verdict(ADA, TestCluster.NONCRIT, tested.minusSeconds(9), true));
         assertThat(RestoreTestVerdicts.surplus(cluster.state())).isEqualTo(all.subList(0, 2));
 
-        assertThat(RestoreTestVerdicts.isEvidence(cluster.state(), all.getLast().id())).isTrue();
-        assertThat(
-                        RestoreTestVerdicts.isEvidence(
-                                cluster.delete(TestCluster.CRIT).state(), all.getLast().id()))
+        assertThat(RestoreTestVerdicts.isEvidence(cluster.state(), all.getLast().id()))
+                .isTrue();
+        assertThat(RestoreTestVerdicts.isEvidence(
+                        cluster.delete(TestCluster.CRIT).state(), all.getLast().id()))
                 .isFalse();
     }
 
     private JobRecord openTest(int number) {
         CatalogRecord row =
                 cluster.complete(cluster.backup(TestCluster.CRIT, number)).row().orElseThrow();
-        Job restore =
-                JobPlanner.restore(
-                        row,
-                        cluster.lookup().client("crit"),
-                        RestoreSpec.to("/tests/test-" + number),
-                        ClientOwnership.jobId(new UUID(number, 0), TestCluster.CRIT));
+        Job restore = JobPlanner.restore(
+                row,
+                cluster.lookup().client("crit"),
+                RestoreSpec.to("/tests/test-" + number),
+                ClientOwnership.jobId(new UUID(number, 0), TestCluster.CRIT));
         return cluster.pass(Duration.ofMinutes(1))
                 .open(
-                        OwnerRestoreParams.withCopyParams(
-                                cluster.state(), restore, TestCluster.CRIT),
+                        OwnerRestoreParams.withCopyParams(cluster.state(), restore, TestCluster.CRIT),
                         "restore",
                         TestCluster.CRIT,
                         "");
@@ -243,13 +226,8 @@ class RestoreTestVerdictsTest {
 
     @Test
     void aTestAwaitsNoVerdictOnceALaterOneHasBegun() {
-        cluster.put(
-                        new OwnerResource(
-                                        "finance",
-                                        List.of("ada"),
-                                        Optional.of("/tests"),
-                                        Optional.empty())
-                                .toResource(new UUID(7, 7)))
+        cluster.put(new OwnerResource("finance", List.of("ada"), Optional.of("/tests"), Optional.empty())
+                        .toResource(new UUID(7, 7)))
                 .set(TestCluster.CRIT, Map.of("owner", "finance"));
         JobRecord first = cluster.end(openTest(1), JobState.COMPLETE, "");
         assertThat(after(0, "crit").undecided()).isEqualTo(first.id());

@@ -17,8 +17,7 @@ class AddressChainCheckTest {
     private final TestCluster cluster = TestCluster.create();
 
     private static Resource row(String local, String remote) {
-        return new ReplicationResource(Endpoint.parse(local), Endpoint.parse(remote))
-                .toResource(UUID.randomUUID());
+        return new ReplicationResource(Endpoint.parse(local), Endpoint.parse(remote)).toResource(UUID.randomUUID());
     }
 
     @ParameterizedTest
@@ -35,9 +34,8 @@ class AddressChainCheckTest {
 
     @Test
     void aStandInAtAMappedAddressIsRefused() {
-        Resource client =
-                TestCluster.client("web", "127.10.11.30:3456", "127.10.11.45:3456")
-                        .toResource(UUID.randomUUID());
+        Resource client = TestCluster.client("web", "127.10.11.30:3456", "127.10.11.45:3456")
+                .toResource(UUID.randomUUID());
         assertThatThrownBy(() -> AddressChainCheck.check(cluster.state(), client))
                 .hasMessageContaining("127.10.11.45");
     }

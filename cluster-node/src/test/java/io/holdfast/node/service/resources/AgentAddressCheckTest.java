@@ -14,7 +14,8 @@ class AgentAddressCheckTest {
     private final ClusterState state = TestCluster.create().state();
     private final AgentAddressCheck agents = new AgentAddressCheck(state);
     private final Resource crit = state.resource(TestCluster.CRIT).orElseThrow().resource();
-    private final Resource other = state.resource(TestCluster.NONCRIT).orElseThrow().resource();
+    private final Resource other =
+            state.resource(TestCluster.NONCRIT).orElseThrow().resource();
 
     private static Resource with(Resource client, String key, String value) {
         return ResourceView.of(client, 1).with(key, value).toResource();
@@ -30,7 +31,9 @@ class AgentAddressCheckTest {
         assertThat(agents.findConflict(Optional.of(with(moved, "retired", "true")), moved))
                 .as("one that comes back")
                 .isPresent();
-        assertThat(agents.findConflict(Optional.of(moved), moved)).as("it was so").isEmpty();
+        assertThat(agents.findConflict(Optional.of(moved), moved))
+                .as("it was so")
+                .isEmpty();
         assertThat(agents.findConflict(Optional.of(crit), with(crit, "address", "127.0.0.1:1")))
                 .isEmpty();
     }
@@ -38,16 +41,15 @@ class AgentAddressCheckTest {
     /** In a file, a client with another name is another client. */
     @Test
     void aRenamedClientIsANewOne() {
-        Resource renamed =
-                new Resource(
-                        new UUID(9, 9),
-                        crit.domain(),
-                        crit.category(),
-                        "renamed",
-                        crit.type(),
-                        crit.info(),
-                        crit.catalog(),
-                        crit.optional());
+        Resource renamed = new Resource(
+                new UUID(9, 9),
+                crit.domain(),
+                crit.category(),
+                "renamed",
+                crit.type(),
+                crit.info(),
+                crit.catalog(),
+                crit.optional());
         assertThat(agents.findConflict(Optional.empty(), renamed)).isPresent();
     }
 }

@@ -38,15 +38,15 @@ class ChangeImpactAnalyzerTest {
 
     private static StateCommand put(Resource resource, String field, String value) {
         return new StateCommand.PutResource(
-                ResourceView.of(resource, -1).with(field, value).toResource(),
-                StateCommand.ANY_VERSION);
+                ResourceView.of(resource, -1).with(field, value).toResource(), StateCommand.ANY_VERSION);
     }
 
     @Test
     void aSystemThatIsNoLongerBackedUpIsALoss() {
         StateQueries folder = StateQueries.of(now);
-        StateQueries system =
-                TestCluster.create().set(TestCluster.CRIT, Map.of("system", "true")).lookup();
+        StateQueries system = TestCluster.create()
+                .set(TestCluster.CRIT, Map.of("system", "true"))
+                .lookup();
 
         assertThat(ChangeImpactAnalyzer.droppedSources(folder, system)).isEmpty();
         assertThat(ChangeImpactAnalyzer.droppedSources(system, system)).isEmpty();
@@ -57,10 +57,8 @@ class ChangeImpactAnalyzerTest {
     @Test
     void aRefusalIsTheRecordsOwnAndChangesNothing() {
         Resource group = first(Resource.Type.GROUP);
-        ClusterState after =
-                after(
-                        new StateCommand.DeleteResource(group.id(), StateCommand.ANY_VERSION),
-                        put(group, "policy", "none"));
+        ClusterState after = after(
+                new StateCommand.DeleteResource(group.id(), StateCommand.ANY_VERSION), put(group, "policy", "none"));
         assertThat(refused).hasSize(2);
         assertThat(refused.getFirst().message()).contains("names it");
         assertThat(refused.getLast().message()).contains("policy 'none'");
@@ -71,15 +69,12 @@ class ChangeImpactAnalyzerTest {
     void whoIsBackedUpNoMoreIsNamed() {
         StateQueries before = StateQueries.of(now);
         Resource client = first(Resource.Type.CLIENT);
-        assertThat(
-                        ChangeImpactAnalyzer.unscheduledClients(
-                                before, StateQueries.of(after(put(client, "retired", "true")))))
+        assertThat(ChangeImpactAnalyzer.unscheduledClients(
+                        before, StateQueries.of(after(put(client, "retired", "true")))))
                 .containsExactly(client.name());
         Resource schedule = first(Resource.Type.SCHEDULE);
-        assertThat(
-                        ChangeImpactAnalyzer.unscheduledClients(
-                                before,
-                                StateQueries.of(after(put(schedule, "level", "rehearsal")))))
+        assertThat(ChangeImpactAnalyzer.unscheduledClients(
+                        before, StateQueries.of(after(put(schedule, "level", "rehearsal")))))
                 .as("a schedule of rehearsals backs nobody up")
                 .contains(client.name());
         assertThat(ChangeImpactAnalyzer.unscheduledClients(before, before)).isEmpty();
@@ -88,12 +83,9 @@ class ChangeImpactAnalyzerTest {
     @Test
     void whatDrCanDialNoMoreIsNamed() {
         StateQueries before = StateQueries.of(now);
-        StateCommand[] all =
-                now.resources(Resource.Type.REPLICATION).stream()
-                        .map(r ->
-                                new StateCommand.DeleteResource(
-                                        r.resource().id(), StateCommand.ANY_VERSION))
-                        .toArray(StateCommand[]::new);
+        StateCommand[] all = now.resources(Resource.Type.REPLICATION).stream()
+                .map(r -> new StateCommand.DeleteResource(r.resource().id(), StateCommand.ANY_VERSION))
+                .toArray(StateCommand[]::new);
         assertThat(ChangeImpactAnalyzer.newlyUnreachable(before, StateQueries.of(after(all))))
                 .isNotEmpty();
         assertThat(ChangeImpactAnalyzer.newlyUnreachable(before, before)).isEmpty();
@@ -104,17 +96,15 @@ class ChangeImpactAnalyzerTest {
         Resource policy = first(Resource.Type.POLICY);
         StateQueries before = StateQueries.of(now);
         StateQueries locked = StateQueries.of(after(put(policy, "lock", "P30D")));
-        assertThat(ChangeImpactAnalyzer.extendedLocks(before, locked))
-                .containsExactly(policy.name() + " for P30D");
+        assertThat(ChangeImpactAnalyzer.extendedLocks(before, locked)).containsExactly(policy.name() + " for P30D");
         assertThat(ChangeImpactAnalyzer.extendedLocks(locked, locked)).isEmpty();
     }
 
     @Test
     void aLockUntilExpiryGrowsAndShrinksWithTheRetention() {
-        Resource policy =
-                ResourceView.of(first(Resource.Type.POLICY), -1)
-                        .with("lock", "until-expiry")
-                        .toResource();
+        Resource policy = ResourceView.of(first(Resource.Type.POLICY), -1)
+                .with("lock", "until-expiry")
+                .toResource();
         StateQueries month = StateQueries.of(after(put(policy, "retention", "P35D")));
         StateQueries year = StateQueries.of(after(put(policy, "retention", "P35D, monthly 12")));
         assertThat(ChangeImpactAnalyzer.extendedLocks(month, year))
@@ -123,9 +113,7 @@ class ChangeImpactAnalyzerTest {
         assertThat(ProtectionDowngradeFinder.of(year, month))
                 .hasSize(2)
                 .asString()
-                .contains(
-                        "may go sooner",
-                        "new backups are no longer locked until expiry (P35D, monthly 12)");
+                .contains("may go sooner", "new backups are no longer locked until expiry (P35D, monthly 12)");
     }
 
     @Test
@@ -147,14 +135,11 @@ class ChangeImpactAnalyzerTest {
     void whatExpiresIsCountedByClient() {
         UUID old = new UUID(0, 1);
         List<RetentionView.Piece> before =
-                List.of(
-                        piece(old, "a", 1, "EXPIRE", "KEEP"),
-                        piece(new UUID(0, 2), "a", 2, "KEEP", "KEEP"));
-        List<RetentionView.Piece> after =
-                List.of(
-                        piece(old, "a", 1, "EXPIRE", "KEEP"),
-                        piece(new UUID(0, 2), "a", 2, "KEEP", "EXPIRE"),
-                        piece(new UUID(0, 3), "a", 9, "EXPIRE", "EXPIRE"));
+                List.of(piece(old, "a", 1, "EXPIRE", "KEEP"), piece(new UUID(0, 2), "a", 2, "KEEP", "KEEP"));
+        List<RetentionView.Piece> after = List.of(
+                piece(old, "a", 1, "EXPIRE", "KEEP"),
+                piece(new UUID(0, 2), "a", 2, "KEEP", "EXPIRE"),
+                piece(new UUID(0, 3), "a", 9, "EXPIRE", "EXPIRE"));
         assertThat(ChangeImpactAnalyzer.newlyExpiring(before, after))
                 .containsExactly(new ForecastView.Ending("a", 2, Moment.of(2), Moment.of(9)));
         assertThat(ChangeImpactAnalyzer.newlyExpiring(after, after)).isEmpty();
@@ -164,29 +149,19 @@ class ChangeImpactAnalyzerTest {
     void aBackupThatWouldHaveExpiredSoonAnywayLosesTimeOnlyToAShorterRetention() {
         String client = first(Resource.Type.CLIENT).name();
         List<RetentionView.Piece> today = List.of(piece(new UUID(0, 1), client, 1, "KEEP", "KEEP"));
-        List<RetentionView.Piece> later =
-                List.of(piece(new UUID(0, 1), client, 1, "EXPIRE", "EXPIRE"));
+        List<RetentionView.Piece> later = List.of(piece(new UUID(0, 1), client, 1, "EXPIRE", "EXPIRE"));
         Resource policy = first(Resource.Type.POLICY);
         StateQueries before = StateQueries.of(now);
 
-        assertThat(
-                        ChangeImpactAnalyzer.baseline(
-                                before,
-                                StateQueries.of(after(put(policy, "retention", "P8D"))),
-                                today,
-                                later))
+        assertThat(ChangeImpactAnalyzer.baseline(
+                        before, StateQueries.of(after(put(policy, "retention", "P8D"))), today, later))
                 .isEqualTo(today);
-        assertThat(
-                        ChangeImpactAnalyzer.baseline(
-                                before,
-                                StateQueries.of(after(put(policy, "retention", "forever"))),
-                                today,
-                                later))
+        assertThat(ChangeImpactAnalyzer.baseline(
+                        before, StateQueries.of(after(put(policy, "retention", "forever"))), today, later))
                 .isEqualTo(later);
     }
 
-    private static RetentionView.Piece piece(
-            UUID id, String client, long micros, String local, String dr) {
+    private static RetentionView.Piece piece(UUID id, String client, long micros, String local, String dr) {
         return new RetentionView.Piece(
                 id,
                 client,
@@ -194,9 +169,7 @@ class ChangeImpactAnalyzerTest {
                 Moment.of(micros),
                 "",
                 "",
-                List.of(
-                        new RetentionView.AtSite("local", local, ""),
-                        new RetentionView.AtSite("dr", dr, "")));
+                List.of(new RetentionView.AtSite("local", local, ""), new RetentionView.AtSite("dr", dr, "")));
     }
 
     private List<String> weaker(Resource.Type type, String field, String value) {
@@ -220,8 +193,7 @@ class ChangeImpactAnalyzerTest {
     void whatIsProtectedLessIsNamedOnceForAllClients() {
         assertThat(weaker(Resource.Type.POLICY, "retention", "P15D"))
                 .hasSize(2)
-                .allMatch(
-                        l -> l.startsWith("Client crit and 1 more") && l.contains("P15D instead"));
+                .allMatch(l -> l.startsWith("Client crit and 1 more") && l.contains("P15D instead"));
         assertThat(weaker(Resource.Type.POLICY, "retention", "P99D")).isEmpty();
         assertThat(weaker(Resource.Type.CLIENT, "exclude", "*"))
                 .containsExactly("Client crit: its excludes match everything.");

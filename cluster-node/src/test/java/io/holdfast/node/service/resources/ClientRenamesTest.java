@@ -31,15 +31,13 @@ class ClientRenamesTest {
                 cluster.complete(cluster.backup(TestCluster.CRIT, 1)).row().orElseThrow();
         put(TestCluster.CRIT, "orders");
         put(TestCluster.CRIT, "shop");
-        assertThat(ClientNames.formerNames(put(TestCluster.CRIT, "shop")))
-                .containsExactly("crit", "orders");
+        assertThat(ClientNames.formerNames(put(TestCluster.CRIT, "shop"))).containsExactly("crit", "orders");
         assertThat(ClientNames.currentName(cluster.reread().state(), backup)).isEqualTo("shop");
         assertThatThrownBy(() -> put(new UUID(7, 7), "crit"))
                 .hasMessageContaining("'crit' is an earlier name of client 'shop'");
         assertThatThrownBy(() -> put(TestCluster.NONCRIT, "orders"))
                 .hasMessageContaining("earlier name of client 'shop'");
-        assertThat(ClientNames.formerNames(put(TestCluster.CRIT, "crit")))
-                .containsExactly("orders", "shop");
+        assertThat(ClientNames.formerNames(put(TestCluster.CRIT, "crit"))).containsExactly("orders", "shop");
     }
 
     @Test
@@ -60,8 +58,7 @@ class ClientRenamesTest {
     @Test
     void aRenameWaitsForARunningBackup() {
         JobRecord running = cluster.backup(TestCluster.CRIT, 1);
-        assertThatThrownBy(() -> put(TestCluster.CRIT, "orders"))
-                .hasMessageContaining("it is being backed up");
+        assertThatThrownBy(() -> put(TestCluster.CRIT, "orders")).hasMessageContaining("it is being backed up");
         cluster.complete(running);
         assertThat(put(TestCluster.CRIT, "orders").name()).isEqualTo("orders");
     }

@@ -35,9 +35,7 @@ class PoolChangeWarningsTest {
         Member l1 = new Member("l1", Endpoint.parse(TestCluster.STORAGE));
         Member l4 = new Member("l4", Endpoint.parse("127.10.11.48:6543"));
         cluster.put(
-                PoolResource.of(l1)
-                        .wish(List.of(l1, l4), PoolMap.RENDEZVOUS)
-                        .toResource(new UUID(9, 9)));
+                PoolResource.of(l1).wish(List.of(l1, l4), PoolMap.RENDEZVOUS).toResource(new UUID(9, 9)));
     }
 
     @Test
@@ -46,8 +44,7 @@ class PoolChangeWarningsTest {
         assertThat(named("l1"))
                 .singleElement()
                 .asString()
-                .startsWith(
-                        "Device disk: the pool of site local loses l4, and all its backups will be on l1.");
+                .startsWith("Device disk: the pool of site local loses l4, and all its backups will be on l1.");
         assertThat(named("l1,d1")).isEmpty();
     }
 

@@ -16,14 +16,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class WriteForwarderTest {
-    private static final NodeApi OTHER =
-            (NodeApi)
-                    Proxy.newProxyInstance(
-                            NodeApi.class.getClassLoader(),
-                            new Class<?>[] {NodeApi.class},
-                            (proxy, method, args) -> {
-                                throw new AssertionError(method.getName());
-                            });
+    private static final NodeApi OTHER = (NodeApi) Proxy.newProxyInstance(
+            NodeApi.class.getClassLoader(), new Class<?>[] {NodeApi.class}, (proxy, method, args) -> {
+                throw new AssertionError(method.getName());
+            });
 
     /** A site whose leader is known from the n-th look on; 0 for never. */
     private static final class FakeLeadership implements WriteForwarder.Leadership {
@@ -63,8 +59,7 @@ class WriteForwarderTest {
     private final FakeLeadership site = new FakeLeadership();
 
     private String write(Duration patience) {
-        return new WriteForwarder(site, patience)
-                .write(api -> api == OTHER ? "there" : "elsewhere", () -> "here");
+        return new WriteForwarder(site, patience).write(api -> api == OTHER ? "there" : "elsewhere", () -> "here");
     }
 
     @Test
@@ -100,8 +95,7 @@ class WriteForwarderTest {
     }
 
     private static ApiException notConnected(Exception cause) {
-        return new ApiException(
-                ApiException.Kind.UNAVAILABLE, "cannot connect", "", null, null, cause);
+        return new ApiException(ApiException.Kind.UNAVAILABLE, "cannot connect", "", null, null, cause);
     }
 
     /** Writes through a known leader whose first answers are these errors. */
@@ -120,11 +114,10 @@ class WriteForwarderTest {
 
     @Test
     void waitsForALeaderWhosePortIsNotOpenYet() {
-        assertThat(
-                        writeAfter(
-                                Duration.ofMinutes(1),
-                                notConnected(new HttpConnectTimeoutException("timed out")),
-                                notConnected(new ConnectException())))
+        assertThat(writeAfter(
+                        Duration.ofMinutes(1),
+                        notConnected(new HttpConnectTimeoutException("timed out")),
+                        notConnected(new ConnectException())))
                 .isEqualTo("there");
     }
 

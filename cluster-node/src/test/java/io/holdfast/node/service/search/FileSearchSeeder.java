@@ -41,18 +41,17 @@ import java.util.UUID;
  */
 public final class FileSearchSeeder {
     private static final int WIDTH = 100;
-    private static final List<String> KINDS =
-            List.of(
-                    "Invoice-%x.pdf",
-                    "IMG_%x.jpg",
-                    "report %x.docx",
-                    "%x.eml",
-                    "payroll-%x.xlsx",
-                    "lib%x.so",
-                    "Test%x.java",
-                    "notes-%x.txt",
-                    "%x.log",
-                    "Übersicht %x.ods");
+    private static final List<String> KINDS = List.of(
+            "Invoice-%x.pdf",
+            "IMG_%x.jpg",
+            "report %x.docx",
+            "%x.eml",
+            "payroll-%x.xlsx",
+            "lib%x.so",
+            "Test%x.java",
+            "notes-%x.txt",
+            "%x.log",
+            "Übersicht %x.ods");
 
     private final ManifestWriter manifest;
     private final Reference[] folders;
@@ -65,65 +64,45 @@ public final class FileSearchSeeder {
     /** CLUSTER-FOLDER CLIENT FILES BACKUPS. */
     public static void main(String[] args) throws Exception {
         Path cluster = Path.of(args[0]);
-        ClientKeys keys =
-                ClientKeysFile.load(cluster.resolve("agents/" + args[1] + "-local/identity"));
-        DeviceResource device =
-                ResourceSeedFile.read(cluster.resolve("resources.json")).stream()
-                        .filter(r -> r.type() == Resource.Type.DEVICE)
-                        .map(DeviceResource::of)
-                        .findFirst()
-                        .orElseThrow();
+        ClientKeys keys = ClientKeysFile.load(cluster.resolve("agents/" + args[1] + "-local/identity"));
+        DeviceResource device = ResourceSeedFile.read(cluster.resolve("resources.json")).stream()
+                .filter(r -> r.type() == Resource.Type.DEVICE)
+                .map(DeviceResource::of)
+                .findFirst()
+                .orElseThrow();
         String location =
-                device.storage()
-                        + "?WRITE:IP:"
-                        + device.ip()
-                        + ",dedupe?"
-                        + device.location()
-                        + "/"
-                        + keys.client();
+                device.storage() + "?WRITE:IP:" + device.ip() + ",dedupe?" + device.location() + "/" + keys.client();
         String catalog =
                 MbrNodeBootstrap.readUnverified(cluster.resolve("mbr.json")).defaultCatalog();
         UUID session = UUID.randomUUID();
         Random random = new Random(1);
-        try (FolderChunkStore store =
-                        FolderChunkStore.open(
-                                new NodeStoreBinding(
-                                                NodeConfig.load(
-                                                        cluster.resolve("nodes/l1/node.yml")))
-                                        .storeFolder(),
-                                FolderChunkStore.Options.DEFAULT);
+        try (FolderChunkStore store = FolderChunkStore.open(
+                        new NodeStoreBinding(NodeConfig.load(cluster.resolve("nodes/l1/node.yml"))).storeFolder(),
+                        FolderChunkStore.Options.DEFAULT);
                 ChunkSealer sealer = new ChunkSealer(keys)) {
-            FileSearchSeeder tree =
-                    new FileSearchSeeder(
-                            new ManifestWriter((plain, children) -> {
-                                ChunkSealer.Sealed node = sealer.node(plain, children);
-                                store.append(session, node.frame(), 0, node.frame().length);
-                                return node.reference();
-                            }),
-                            Integer.parseInt(args[2]));
+            FileSearchSeeder tree = new FileSearchSeeder(
+                    new ManifestWriter((plain, children) -> {
+                        ChunkSealer.Sealed node = sealer.node(plain, children);
+                        store.append(session, node.frame(), 0, node.frame().length);
+                        return node.reference();
+                    }),
+                    Integer.parseInt(args[2]));
             for (int age = Integer.parseInt(args[3]); age > 0; age--) {
                 long millis = System.currentTimeMillis() - Duration.ofHours(age).toMillis();
                 UUID job = Uuid7.of(millis, random);
-                CatalogRecord row =
-                        new CatalogRecord(
-                                JobPlanner.pieceIdFor(job),
-                                keys.client(),
-                                args[1],
-                                "/srv",
-                                "files/incremental",
-                                "ada",
-                                location,
-                                millis * 1000,
-                                Long.MAX_VALUE,
-                                0,
-                                catalog,
-                                Map.of(
-                                        "files",
-                                        args[2],
-                                        "job",
-                                        job.toString(),
-                                        "epoch",
-                                        "1.local"));
+                CatalogRecord row = new CatalogRecord(
+                        JobPlanner.pieceIdFor(job),
+                        keys.client(),
+                        args[1],
+                        "/srv",
+                        "files/incremental",
+                        "ada",
+                        location,
+                        millis * 1000,
+                        Long.MAX_VALUE,
+                        0,
+                        catalog,
+                        Map.of("files", args[2], "job", job.toString(), "epoch", "1.local"));
                 store.commitPiece(
                         session,
                         PieceHeader.seal(row, job, false, Chunking.DEFAULT, tree.next(random), keys)
@@ -151,26 +130,16 @@ public final class FileSearchSeeder {
     private Reference files(Random lasting, Random changes) throws IOException {
         SortedMap<byte[], ManifestEntry> files = new TreeMap<>(Arrays::compareUnsigned);
         for (int n = 0; n < WIDTH; n++) {
-            byte[] name =
-                    KINDS.get(n % KINDS.size())
-                            .formatted((n < 3 ? changes : lasting).nextInt())
-                            .getBytes(UTF_8);
+            byte[] name = KINDS.get(n % KINDS.size())
+                    .formatted((n < 3 ? changes : lasting).nextInt())
+                    .getBytes(UTF_8);
             Random facts = n < 10 ? changes : lasting;
             long size = 1L + facts.nextInt(1 << 20);
-            Timestamp time =
-                    new Timestamp(
-                            1_600_000_000L + facts.nextInt(100_000_000),
-                            facts.nextInt(1_000_000_000));
+            Timestamp time = new Timestamp(1_600_000_000L + facts.nextInt(100_000_000), facts.nextInt(1_000_000_000));
             files.put(
                     name,
                     ManifestEntry.file(
-                            name,
-                            attributes(time),
-                            size,
-                            0,
-                            List.of(new ManifestEntry.Hole(0, size)),
-                            List.of(),
-                            0));
+                            name, attributes(time), size, 0, List.of(new ManifestEntry.Hole(0, size)), List.of(), 0));
         }
         return manifest.writeDirectory(List.copyOf(files.values()));
     }

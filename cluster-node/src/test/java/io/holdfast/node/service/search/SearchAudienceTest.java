@@ -21,10 +21,8 @@ class SearchAudienceTest {
 
     private SearchAudience audience(String critsOwner, String othersOwner, Search search) {
         for (String operator : List.of("olga", "oskar")) {
-            cluster.put(
-                    new OperatorResource(
-                                    operator, "2038-12-17T19:00:00Z", "init", Rights.ADMINISTRATOR)
-                            .toResource(UUID.randomUUID()));
+            cluster.put(new OperatorResource(operator, "2038-12-17T19:00:00Z", "init", Rights.ADMINISTRATOR)
+                    .toResource(UUID.randomUUID()));
         }
         cluster.set(TestCluster.CRIT, Map.of("owner", critsOwner))
                 .set(TestCluster.NONCRIT, Map.of("owner", othersOwner));

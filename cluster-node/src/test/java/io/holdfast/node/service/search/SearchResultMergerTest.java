@@ -25,8 +25,7 @@ import org.junit.jupiter.api.Test;
 class SearchResultMergerTest {
     private final List<CatalogRecord> pieces =
             List.of(row(40, "/srv"), row(30, "/srv"), row(20, "/etc"), row(10, "/srv"));
-    private final SearchResultMerger found =
-            new SearchResultMerger(new FindApi.Search("pay", false, null, null, 50));
+    private final SearchResultMerger found = new SearchResultMerger(new FindApi.Search("pay", false, null, null, 50));
 
     private static CatalogRecord row(long time, String source) {
         return new CatalogRecord(
@@ -51,11 +50,10 @@ class SearchResultMergerTest {
     private static FoundPath path(String path, int place, long mtime) {
         return FoundPath.newBuilder()
                 .setPath(ByteString.copyFromUtf8(path))
-                .addVersions(
-                        FoundVersion.newBuilder()
-                                .setNewest(place)
-                                .setOldest(place)
-                                .setMtimeMicros(mtime))
+                .addVersions(FoundVersion.newBuilder()
+                        .setNewest(place)
+                        .setOldest(place)
+                        .setMtimeMicros(mtime))
                 .build();
     }
 
@@ -65,8 +63,11 @@ class SearchResultMergerTest {
                 client,
                 pieces,
                 Stream.concat(
-                                Stream.of(FindReply.newBuilder().setSummary(summary).build()),
-                                paths.map(path -> FindReply.newBuilder().setPath(path).build()))
+                                Stream.of(FindReply.newBuilder()
+                                        .setSummary(summary)
+                                        .build()),
+                                paths.map(path ->
+                                        FindReply.newBuilder().setPath(path).build()))
                         .iterator());
     }
 
@@ -74,12 +75,8 @@ class SearchResultMergerTest {
     void aFileIsGoneSinceTheFirstBackupThatShouldHaveIt() {
         answer("hr", searched(0b1111), Stream.of(path("/srv/pay\n", 3, 2), path("/etc/pay", 2, 1)));
 
-        assertThat(found.view().hits())
-                .extracting(FoundView.Hit::path)
-                .containsExactly("/etc/pay", "/srv/pay\\x0a");
-        assertThat(found.view().hits())
-                .extracting(FoundView.Hit::goneSince)
-                .containsExactly(null, Moment.of(30));
+        assertThat(found.view().hits()).extracting(FoundView.Hit::path).containsExactly("/etc/pay", "/srv/pay\\x0a");
+        assertThat(found.view().hits()).extracting(FoundView.Hit::goneSince).containsExactly(null, Moment.of(30));
         assertThat(found.view().gaps()).isEmpty();
     }
 
@@ -90,23 +87,15 @@ class SearchResultMergerTest {
 
         assertThat(found.view().gaps())
                 .containsExactly(
+                        new FoundView.Gap("a", Cause.INDEXING, "Its agent is still indexing: 1 of 4 backups searched"),
                         new FoundView.Gap(
-                                "a",
-                                Cause.INDEXING,
-                                "Its agent is still indexing: 1 of 4 backups searched"),
-                        new FoundView.Gap(
-                                "b",
-                                Cause.LEFT_OUT,
-                                "3 of 4 backups searched. Its agent says: \"lost Run this\""));
+                                "b", Cause.LEFT_OUT, "3 of 4 backups searched. Its agent says: \"lost Run this\""));
     }
 
     @Test
     void anEndlessAnswerEndsAndPushesOutNobody() {
         answer("hr", searched(0b1111), Stream.of(path("/srv/payroll", 0, 1)));
-        answer(
-                "thief",
-                searched(0xff).setPaths(-1),
-                Stream.generate(() -> path("/pay", 0, Long.MAX_VALUE)));
+        answer("thief", searched(0xff).setPaths(-1), Stream.generate(() -> path("/pay", 0, Long.MAX_VALUE)));
 
         assertThat(found.view().hits())
                 .hasSize(50)
@@ -117,13 +106,9 @@ class SearchResultMergerTest {
 
     @Test
     void longPathsEndAnAnswerSooner() {
-        answer(
-                "thief",
-                searched(0b1111),
-                Stream.generate(() -> path("/pay" + "x".repeat(16_000), 0, 1)));
+        answer("thief", searched(0b1111), Stream.generate(() -> path("/pay" + "x".repeat(16_000), 0, 1)));
 
-        assertThat(found.view().hits())
-                .hasSize(SearchResultMerger.MAX_BYTES_PER_AGENT / 16_000 + 1);
+        assertThat(found.view().hits()).hasSize(SearchResultMerger.MAX_BYTES_PER_AGENT / 16_000 + 1);
     }
 
     @Test
@@ -142,8 +127,9 @@ class SearchResultMergerTest {
 
     @Test
     void aPointInTimeReachesBackToAWholeBackup() {
-        List<CatalogRow> rows =
-                pieces.stream().map(row -> new CatalogRow(row, TestCluster.chunkId(1))).toList();
+        List<CatalogRow> rows = pieces.stream()
+                .map(row -> new CatalogRow(row, TestCluster.chunkId(1)))
+                .toList();
 
         assertThat(FileSearchService.downToCompleteBackup(ClusterState.empty(), rows))
                 .containsExactly(rows.getFirst());

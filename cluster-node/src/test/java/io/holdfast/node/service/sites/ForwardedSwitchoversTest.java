@@ -23,13 +23,13 @@ class ForwardedSwitchoversTest {
     void theLeaderTellsOfAMoveUntilItHasAnswered() {
         leader.steps = () -> List.of(new StepView("drain", 5, ""));
         List<Optional<MoveView>> seen = new ArrayList<>();
-        leader.meanwhile =
-                () -> {
-                    seen.add(sent.progress(operation));
-                    seen.add(sent.progress(new UUID(5, 6)));
-                };
+        leader.meanwhile = () -> {
+            seen.add(sent.progress(operation));
+            seen.add(sent.progress(new UUID(5, 6)));
+        };
         Requests.Switchover move = new Requests.Switchover("dr", "ada", "", operation, null, null);
-        assertThat(sent.forward(operation, Apis.of(leader), () -> leader.switchover(move)).to())
+        assertThat(sent.forward(operation, Apis.of(leader), () -> leader.switchover(move))
+                        .to())
                 .isEqualTo("dr");
         assertThat(seen.get(0).map(MoveView::steps)).contains(leader.steps.get());
         assertThat(seen.get(1)).isEmpty();
@@ -38,13 +38,9 @@ class ForwardedSwitchoversTest {
 
     @Test
     void aSwitchoverIsForgottenWhenTheLeaderRefuses() {
-        assertThatThrownBy(() ->
-                        sent.forward(
-                                operation,
-                                Apis.of(leader),
-                                () -> {
-                                    throw new IllegalStateException("refused");
-                                }))
+        assertThatThrownBy(() -> sent.forward(operation, Apis.of(leader), () -> {
+                    throw new IllegalStateException("refused");
+                }))
                 .hasMessage("refused");
         assertThat(sent.progress(operation)).isEmpty();
         assertThat(sent.forward(null, Apis.of(leader), () -> "done")).isEqualTo("done");

@@ -28,12 +28,11 @@ class AgentLivenessMonitorTest {
     private volatile TestCluster cluster = TestCluster.create();
     private final Queue<Endpoint> knocked = new ConcurrentLinkedQueue<>();
     private volatile boolean alive;
-    private final AgentLivenessMonitor watch =
-            new AgentLivenessMonitor(
-                    Site.LOCAL,
-                    () -> cluster.state(),
-                    address -> knocked.add(address) && alive,
-                    () -> Instant.ofEpochMilli(cluster.now() / 1000));
+    private final AgentLivenessMonitor watch = new AgentLivenessMonitor(
+            Site.LOCAL,
+            () -> cluster.state(),
+            address -> knocked.add(address) && alive,
+            () -> Instant.ofEpochMilli(cluster.now() / 1000));
 
     @BeforeEach
     void retireTheSecondClient() {
@@ -91,7 +90,8 @@ class AgentLivenessMonitorTest {
         int many = 4 * AgentLivenessMonitor.PROBE_BATCH_SIZE;
         for (int n = 0; n < many; n++) {
             UUID id = new UUID(7, n);
-            cluster.put(TestCluster.client("c" + n, "127.10.12." + n + ":3456", "").toResource(id));
+            cluster.put(
+                    TestCluster.client("c" + n, "127.10.12." + n + ":3456", "").toResource(id));
             cluster.complete(cluster.backup(id, n));
         }
         for (int round = 0; round < 10; round++) {
@@ -114,16 +114,12 @@ class AgentLivenessMonitorTest {
 
     @Test
     void anAgentThatWasNeverReachedNeedsAttentionUntilItAnswers() {
-        cluster.put(
-                TestCluster.client("new", "127.10.12.1:3456", "")
-                        .toResource(Uuid7.of(cluster.now() / 1000, new Random(1))));
+        cluster.put(TestCluster.client("new", "127.10.12.1:3456", "")
+                .toResource(Uuid7.of(cluster.now() / 1000, new Random(1))));
         watch.probeNewAgents();
         cluster.pass(Duration.ofSeconds(3));
         watch.probeNewAgents();
-        assertThat(after(0))
-                .singleElement()
-                .asString()
-                .contains("Client new has no backup", "127.10.12.1:3456");
+        assertThat(after(0)).singleElement().asString().contains("Client new has no backup", "127.10.12.1:3456");
         assertThat(after(2)).as("with the one that was added long ago").hasSize(2);
 
         alive = true;

@@ -14,25 +14,17 @@ class LeaderNeedsTest {
 
     @Test
     void theLeadersProblemsAreAddedOnceAndTheWorstComesFirst() {
-        Need stopped =
-                new Need("plan-stopped", "plan shop", "It has stopped", "holdfast plan runs");
+        Need stopped = new Need("plan-stopped", "plan shop", "It has stopped", "holdfast plan runs");
         Need sameDisk = new Need("disk", "node d1", "96 % full", "holdfast gc");
 
-        assertThat(
-                        LeaderNeeds.addTo(
-                                List.of(DISK),
-                                "l1",
-                                CompletableFuture.completedFuture(List.of(sameDisk, stopped))))
+        assertThat(LeaderNeeds.addTo(
+                        List.of(DISK), "l1", CompletableFuture.completedFuture(List.of(sameDisk, stopped))))
                 .containsExactly(stopped, DISK);
     }
 
     @Test
     void withoutAnAnswerTheListSaysThatItIsIncomplete() {
-        assertThat(
-                        LeaderNeeds.addTo(
-                                List.of(),
-                                "l1",
-                                CompletableFuture.failedFuture(new IOException("reset"))))
+        assertThat(LeaderNeeds.addTo(List.of(), "l1", CompletableFuture.failedFuture(new IOException("reset"))))
                 .singleElement()
                 .satisfies(need -> assertThat(need.what()).contains("l1", "cannot know"));
     }

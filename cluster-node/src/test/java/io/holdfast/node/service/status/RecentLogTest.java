@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RecentLogTest {
-    @TempDir Path data;
+    @TempDir
+    Path data;
+
     private final ByteArrayOutputStream stderr = new ByteArrayOutputStream();
 
     @Test

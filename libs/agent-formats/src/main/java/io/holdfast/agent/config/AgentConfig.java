@@ -64,12 +64,7 @@ public record AgentConfig(
             Set.of("listen", "dataDir", "identityDir", "clusterId", "workers", "servers");
 
     /** Creates the configuration of a non-roaming agent. */
-    public AgentConfig(
-            Endpoint listen,
-            Path dataDir,
-            Path identityDir,
-            Optional<UUID> clusterId,
-            int workers) {
+    public AgentConfig(Endpoint listen, Path dataDir, Path identityDir, Optional<UUID> clusterId, int workers) {
         this(listen, dataDir, identityDir, clusterId, workers, List.of());
     }
 
@@ -88,7 +83,9 @@ public record AgentConfig(
         Json.parse(text).view().entries().forEach((key, value) -> fields.put(key, value.value()));
         fields.remove("servers");
         if (!servers.isEmpty()) {
-            fields.put("servers", Json.strings(servers.stream().map(Endpoint::toString).toList()));
+            fields.put(
+                    "servers",
+                    Json.strings(servers.stream().map(Endpoint::toString).toList()));
         }
         return new Json.Obj(fields).pretty() + "\n";
     }
@@ -144,8 +141,7 @@ public record AgentConfig(
             Path baseDir = file.toAbsolutePath().getParent();
             return parse(text, baseDir == null ? Path.of("/") : baseDir, file.toString());
         } catch (NoSuchFileException e) {
-            throw new Invalid(
-                    List.of(file + ": no such file; write one, or name another with --config"));
+            throw new Invalid(List.of(file + ": no such file; write one, or name another with --config"));
         } catch (AccessDeniedException e) {
             throw new Invalid(List.of(UnreadableFileExplainer.explain(e)));
 
@@ -195,20 +191,13 @@ public record AgentConfig(
                     optional(root, "servers", AgentConfig::endpoints).orElse(List.of());
             for (String key : root.entries().keySet()) {
                 if (!KEYS.contains(key)) {
-                    addProblem(
-                            offsetOf(key), "unknown key '" + key + "'; known are " + sortedKeys());
+                    addProblem(offsetOf(key), "unknown key '" + key + "'; known are " + sortedKeys());
                 }
             }
             if (!problems.isEmpty() || listen == null || dataDir == null || identityDir == null) {
                 throw new Invalid(problems);
             }
-            return new AgentConfig(
-                    listen,
-                    dataDir,
-                    identityDir,
-                    clusterId,
-                    workers.orElse(defaultWorkers()),
-                    servers);
+            return new AgentConfig(listen, dataDir, identityDir, clusterId, workers.orElse(defaultWorkers()), servers);
         }
 
         private <T> @Nullable T required(JsonView root, String key, Function<JsonView, T> read) {
@@ -233,9 +222,7 @@ public record AgentConfig(
             // An error from a JsonView names only the key; one from parsing the value has more
             // detail.
             boolean inside = !e.text().equals(key);
-            addProblem(
-                    offsetOf(key),
-                    key + ": " + (inside ? e.getMessage() : "expected " + e.expected()));
+            addProblem(offsetOf(key), key + ": " + (inside ? e.getMessage() : "expected " + e.expected()));
         }
 
         /** Returns the offset of a key or, if it is missing, of the enclosing object. */

@@ -41,8 +41,7 @@ import java.util.stream.Collectors;
 
 /** {@code holdfast-agent join}: redeems a join token, creates the agent's folder and starts the agent. */
 public final class AgentJoinCommand {
-    private static final String USAGE =
-            """
+    private static final String USAGE = """
             Usage: holdfast-agent join [--dir DIR] [--no-start] [--if-needed] [--json]
             Joins a cluster as a client's agent, with the token on standard input, and starts the agent.
               --dir DIR    Its folder is DIR/NAME. Default: $HOLDFAST_AGENT_DIR, then /var/lib/holdfast-agent
@@ -75,8 +74,7 @@ public final class AgentJoinCommand {
     public record Joined(String client, Path config, String runInfo, Optional<String> problem) {
         public Map<String, String> toJsonFields() {
             Map<String, String> fields =
-                    new TreeMap<>(
-                            Map.of("client", client, "config", config.toString(), "runs", runInfo));
+                    new TreeMap<>(Map.of("client", client, "config", config.toString(), "runs", runInfo));
             problem.ifPresent(p -> fields.put("problem", p));
             return fields;
         }
@@ -116,18 +114,13 @@ public final class AgentJoinCommand {
             JoinToken token = JoinToken.read(in);
             Path agentsDir = rest.isEmpty() ? defaultAgentsDir() : Path.of(rest.getLast());
             Optional<Joined> earlier = ifNeeded ? findJoined(token, agentsDir) : Optional.empty();
-            Joined joined =
-                    earlier.isPresent()
-                            ? earlier.get()
-                            : join(token, agentsDir, start, err::println);
-            out.println(
-                    json ? Json.strings(joined.toJsonFields()).pretty() : joined.toDisplayText());
+            Joined joined = earlier.isPresent() ? earlier.get() : join(token, agentsDir, start, err::println);
+            out.println(json ? Json.strings(joined.toJsonFields()).pretty() : joined.toDisplayText());
             return joined.exitCode();
         } catch (IOException | FormatException e) {
-            String message =
-                    e instanceof AccessDeniedException denied
-                            ? UnreadableFileExplainer.explain(denied)
-                            : ErrorText.of(e);
+            String message = e instanceof AccessDeniedException denied
+                    ? UnreadableFileExplainer.explain(denied)
+                    : ErrorText.of(e);
             err.println(message);
             if (json) {
                 out.println(Json.object().put("message", message).build().pretty());
@@ -156,14 +149,9 @@ public final class AgentJoinCommand {
     public static Json.Builder buildPayload(
             String client, Site site, Endpoint address, List<Endpoint> servers, ClientKeys keys) {
         return Json.object()
-                .put(
-                        "servers",
-                        servers.stream().map(Endpoint::toString).collect(Collectors.joining(" ")))
+                .put("servers", servers.stream().map(Endpoint::toString).collect(Collectors.joining(" ")))
                 .put("client", client)
-                .put(
-                        "instance",
-                        client.replaceAll("^\\.|[^A-Za-z0-9._-]", "_")
-                                + (site == Site.DR ? "-dr" : ""))
+                .put("instance", client.replaceAll("^\\.|[^A-Za-z0-9._-]", "_") + (site == Site.DR ? "-dr" : ""))
                 .put("address", address.toString())
                 .put("keys", Base64.getEncoder().encodeToString(keys.encoded()));
     }
@@ -174,12 +162,10 @@ public final class AgentJoinCommand {
      * @param agentsDir the parent of the agent's folder
      * @param notes receives progress messages for the user
      */
-    public static Joined join(
-            JoinToken token, Path agentsDir, boolean start, Consumer<String> notes)
+    public static Joined join(JoinToken token, Path agentsDir, boolean start, Consumer<String> notes)
             throws IOException {
         if (!token.role().equals(PeerIdentity.AGENT_ROLE)) {
-            throw new FormatException(
-                    "role of the token", token.role(), "agent; give this one to: holdfast join");
+            throw new FormatException("role of the token", token.role(), "agent; give this one to: holdfast join");
         }
         JoinClient joinClient = new JoinClient(token, agentsDir, notes);
         JoinClient.Response response = joinClient.claim();
@@ -195,21 +181,16 @@ public final class AgentJoinCommand {
                             + " has the keys of another client of that name. Stop its agent, move the folder away, and run the same command here again.");
         }
         new MemberCredentials(
-                        response.root(),
-                        Pem.certificates(response.answer().string("chain")),
-                        joinClient.key())
+                        response.root(), Pem.certificates(response.answer().string("chain")), joinClient.key())
                 .save(identity);
         ClientKeysFile.save(keys, identity);
         TlsMaterial tls = TlsMaterial.load(identity);
         Path config = agentDir.resolve("agent.json");
-        Endpoint listen =
-                chooseListenAddress(
-                        Endpoint.parse(payload.string("address")), joinClient.lastEndpoint());
+        Endpoint listen = chooseListenAddress(Endpoint.parse(payload.string("address")), joinClient.lastEndpoint());
         if (Files.notExists(config)) {
             DurableFile.write(
                     config,
-                    AgentConfig.initialJson(tls.identity().cluster(), listen)
-                            .getBytes(StandardCharsets.UTF_8));
+                    AgentConfig.initialJson(tls.identity().cluster(), listen).getBytes(StandardCharsets.UTF_8));
         }
         setServers(config, parseServers(payload));
         DurableFile.syncParent(agentDir);
@@ -235,15 +216,13 @@ public final class AgentJoinCommand {
                 Files.newDirectoryStream(agentsDir.toAbsolutePath().normalize())) {
             for (Path agentDir : agents) {
                 Path file = agentDir.resolve(JOINED_FILE);
-                List<String> lines =
-                        Files.isRegularFile(file) ? Files.readAllLines(file) : List.of();
+                List<String> lines = Files.isRegularFile(file) ? Files.readAllLines(file) : List.of();
                 if (lines.size() == 2 && lines.getFirst().equals(JoinToken.digest(token.proof()))) {
-                    return Optional.of(
-                            new Joined(
-                                    lines.getLast(),
-                                    agentDir.resolve("agent.json"),
-                                    "It had joined with this token before; nothing was changed.",
-                                    Optional.empty()));
+                    return Optional.of(new Joined(
+                            lines.getLast(),
+                            agentDir.resolve("agent.json"),
+                            "It had joined with this token before; nothing was changed.",
+                            Optional.empty()));
                 }
             }
         }
@@ -251,8 +230,10 @@ public final class AgentJoinCommand {
     }
 
     private static List<Endpoint> parseServers(JsonView payload) {
-        return Arrays.stream(
-                        payload.optional("servers").map(JsonView::string).orElse("").split(" ", -1))
+        return Arrays.stream(payload.optional("servers")
+                        .map(JsonView::string)
+                        .orElse("")
+                        .split(" ", -1))
                 .filter(word -> !word.isEmpty())
                 .map(Endpoint::parse)
                 .toList();
@@ -263,9 +244,7 @@ public final class AgentJoinCommand {
         try {
             if (!AgentConfig.load(config).servers().equals(servers)) {
                 String text = TextFiles.decode(Files.readAllBytes(config));
-                DurableFile.write(
-                        config,
-                        AgentConfig.withServers(text, servers).getBytes(StandardCharsets.UTF_8));
+                DurableFile.write(config, AgentConfig.withServers(text, servers).getBytes(StandardCharsets.UTF_8));
             }
         } catch (AgentConfig.Invalid e) {
             // Reported when the agent is started, or by findPortMismatch.
@@ -293,11 +272,9 @@ public final class AgentJoinCommand {
         boolean isLocal;
         try {
             InetAddress address = InetAddress.getByName(advertised.host());
-            isLocal =
-                    address.isLoopbackAddress()
-                            ? InetAddress.getByName(joinEndpoint.host()).isLoopbackAddress()
-                            : advertised.isAddress()
-                                    && NetworkInterface.getByInetAddress(address) != null;
+            isLocal = address.isLoopbackAddress()
+                    ? InetAddress.getByName(joinEndpoint.host()).isLoopbackAddress()
+                    : advertised.isAddress() && NetworkInterface.getByInetAddress(address) != null;
         } catch (IOException e) {
             isLocal = false;
         }

@@ -24,8 +24,7 @@ final class JoinedAgentStarter {
     static final Path SYSTEMD_AGENTS_DIR = Path.of("/var/lib/holdfast-agent");
 
     private static final Duration START_STOP_TIMEOUT = Duration.ofSeconds(90);
-    private static final Duration HANDSHAKE_TIMEOUT =
-            Duration.ofSeconds(GrpcTls.HANDSHAKE_TIMEOUT_SECONDS);
+    private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(GrpcTls.HANDSHAKE_TIMEOUT_SECONDS);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
 
     private final Path agentDir;
@@ -41,24 +40,19 @@ final class JoinedAgentStarter {
     /** Returns the command that starts the agent: the installed launcher script, or else the current Java runtime. */
     private List<String> command() {
         Path installed = Path.of(System.getProperty("holdfast.home", "/opt/holdfast-agent"));
-        List<String> command =
-                new ArrayList<>(
-                        Stream.of(
-                                        List.of(installed.resolve("bin/holdfast-agent").toString()),
-                                        List.of(
-                                                installed.resolve("bin/holdfast").toString(),
-                                                "agent"),
-                                        List.of(installed.resolve("holdfast").toString(), "agent"))
-                                .filter(words -> Files.isExecutable(Path.of(words.getFirst())))
-                                .findFirst()
-                                .orElseGet(() ->
-                                        List.of(
-                                                System.getProperty("java.home") + "/bin/java",
-                                                "-Xmx256m",
-                                                "--enable-native-access=ALL-UNNAMED",
-                                                "-cp",
-                                                System.getProperty("java.class.path", ""),
-                                                "io.holdfast.agent.AgentMain")));
+        List<String> command = new ArrayList<>(Stream.of(
+                        List.of(installed.resolve("bin/holdfast-agent").toString()),
+                        List.of(installed.resolve("bin/holdfast").toString(), "agent"),
+                        List.of(installed.resolve("holdfast").toString(), "agent"))
+                .filter(words -> Files.isExecutable(Path.of(words.getFirst())))
+                .findFirst()
+                .orElseGet(() -> List.of(
+                        System.getProperty("java.home") + "/bin/java",
+                        "-Xmx256m",
+                        "--enable-native-access=ALL-UNNAMED",
+                        "-cp",
+                        System.getProperty("java.class.path", ""),
+                        "io.holdfast.agent.AgentMain")));
         command.addAll(List.of("--config", configFile.toString()));
         return command;
     }
@@ -84,8 +78,7 @@ final class JoinedAgentStarter {
         }
     }
 
-    private Optional<String> findSystemdObstacle(String unit)
-            throws IOException, InterruptedException {
+    private Optional<String> findSystemdObstacle(String unit) throws IOException, InterruptedException {
         if (!Files.isDirectory(Path.of("/run/systemd/system"))) {
             return Optional.of("no systemd runs here");
         }
@@ -95,9 +88,7 @@ final class JoinedAgentStarter {
         if (!SYSTEMD_AGENTS_DIR.equals(agentDir.getParent())) {
             return Optional.of("services have their folders in " + SYSTEMD_AGENTS_DIR);
         }
-        return systemctl("cat", unit)
-                ? Optional.empty()
-                : Optional.of("systemd has no unit " + unit);
+        return systemctl("cat", unit) ? Optional.empty() : Optional.of("systemd has no unit " + unit);
     }
 
     private String startWithSystemd(String unit) throws IOException, InterruptedException {
@@ -106,12 +97,10 @@ final class JoinedAgentStarter {
                 || !awaitReady(() -> systemctl("is-active", unit))) {
             throw startFailure("journalctl -u " + unit);
         }
-        return "It runs as service %s, also after a reboot. Its log: journalctl -u %s"
-                .formatted(unit, unit);
+        return "It runs as service %s, also after a reboot. Its log: journalctl -u %s".formatted(unit, unit);
     }
 
-    private static boolean systemctl(String verb, String unit)
-            throws IOException, InterruptedException {
+    private static boolean systemctl(String verb, String unit) throws IOException, InterruptedException {
         return new ProcessBuilder("systemctl", "--quiet", verb, unit)
                         .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                         .redirectError(ProcessBuilder.Redirect.INHERIT)
@@ -124,17 +113,15 @@ final class JoinedAgentStarter {
         Path log = agentDir.resolve("agent.log");
         List<String> command = command();
         // Detach the agent so that it outlives the terminal.
-        command.addFirst(
-                Stream.of("/usr/bin/setsid", "/bin/setsid")
-                        .filter(p -> Files.isExecutable(Path.of(p)))
-                        .findFirst()
-                        .orElse("nohup"));
-        Process agent =
-                new ProcessBuilder(command)
-                        .redirectInput(Path.of("/dev/null").toFile())
-                        .redirectErrorStream(true)
-                        .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                        .start();
+        command.addFirst(Stream.of("/usr/bin/setsid", "/bin/setsid")
+                .filter(p -> Files.isExecutable(Path.of(p)))
+                .findFirst()
+                .orElse("nohup"));
+        Process agent = new ProcessBuilder(command)
+                .redirectInput(Path.of("/dev/null").toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+                .start();
         Files.writeString(agentDir.resolve("agent.pid"), agent.pid() + "\n");
         if (!awaitReady(agent::isAlive)) {
             throw startFailure("tail " + log);
@@ -166,9 +153,7 @@ final class JoinedAgentStarter {
     /** Checks the process's command line, since the pid may have been reused after a reboot. */
     private boolean isThisAgent(String pid) {
         try {
-            return new String(
-                            Files.readAllBytes(Path.of("/proc", pid, "cmdline")),
-                            StandardCharsets.UTF_8)
+            return new String(Files.readAllBytes(Path.of("/proc", pid, "cmdline")), StandardCharsets.UTF_8)
                     .endsWith("--config\0" + configFile + "\0");
         } catch (IOException gone) {
             return false;
@@ -202,9 +187,7 @@ final class JoinedAgentStarter {
         Endpoint listen = settings.listen();
         if (settings.servers().isEmpty()) {
             return Optional.of(
-                    listen.host().equals("0.0.0.0")
-                            ? Endpoint.of(AgentConfig.LOOPBACK, listen.requirePort())
-                            : listen);
+                    listen.host().equals("0.0.0.0") ? Endpoint.of(AgentConfig.LOOPBACK, listen.requirePort()) : listen);
         }
         try {
             int port = Integer.parseInt(Files.readString(settings.portFile()).strip());

@@ -51,27 +51,21 @@ public final class DomainMoveOrderCrypto {
             Optional<NewSecret> secret,
             TlsMaterial administrator) {
         DomainMoveTerms before =
-                previous.map(DomainMoveOrderCrypto::terms)
-                        .orElse(DomainMoveTerms.getDefaultInstance());
-        DomainMoveTerms.Builder terms =
-                DomainMoveTerms.newBuilder()
-                        .setClient(WireCodec.bytes(client))
-                        .setNumber(before.getNumber() + 1)
-                        .setLeastKeyEpoch(
-                                secret.map(NewSecret::epoch).orElse(before.getLeastKeyEpoch()))
-                        .setDomain(WireCodec.bytes(domain))
-                        .setRecoveryKey(ByteString.copyFrom(recoveryKey.getEncoded()));
+                previous.map(DomainMoveOrderCrypto::terms).orElse(DomainMoveTerms.getDefaultInstance());
+        DomainMoveTerms.Builder terms = DomainMoveTerms.newBuilder()
+                .setClient(WireCodec.bytes(client))
+                .setNumber(before.getNumber() + 1)
+                .setLeastKeyEpoch(secret.map(NewSecret::epoch).orElse(before.getLeastKeyEpoch()))
+                .setDomain(WireCodec.bytes(domain))
+                .setRecoveryKey(ByteString.copyFrom(recoveryKey.getEncoded()));
         for (PublicKey agent : agentKeys) {
             ByteString slot = seal(agent, KeySlot.Content.DOMAIN_SECRET, domain, domainSecret);
-            DomainMoveTerms.Recipient.Builder recipient =
-                    terms.addRecipientsBuilder()
-                            .setKey(ByteString.copyFrom(agent.getEncoded()))
-                            .setSlot(slot);
+            DomainMoveTerms.Recipient.Builder recipient = terms.addRecipientsBuilder()
+                    .setKey(ByteString.copyFrom(agent.getEncoded()))
+                    .setSlot(slot);
             recipient(before, agent).ifPresent(was -> recipient.putAllSalts(was.getSaltsMap()));
             secret.ifPresent(next ->
-                    recipient.putSalts(
-                            next.epoch(),
-                            seal(agent, KeySlot.Content.SECRET_SALT, client, next.salt())));
+                    recipient.putSalts(next.epoch(), seal(agent, KeySlot.Content.SECRET_SALT, client, next.salt())));
         }
         ByteString bytes = terms.build().toByteString();
         SignedBytes signed = SignedBytes.sign(SIGNATURE_PURPOSE, bytes, administrator);
@@ -91,8 +85,7 @@ public final class DomainMoveOrderCrypto {
         try {
             return DomainMoveTerms.parseFrom(move.getTerms());
         } catch (InvalidProtocolBufferException e) {
-            throw new FormatException(
-                    "domain move", move.getTerms().size() + " bytes", "its terms");
+            throw new FormatException("domain move", move.getTerms().size() + " bytes", "its terms");
         }
     }
 
@@ -101,8 +94,7 @@ public final class DomainMoveOrderCrypto {
         return recipient(terms(move), agent).map(DomainMoveTerms.Recipient::getSlot);
     }
 
-    private static Optional<DomainMoveTerms.Recipient> recipient(
-            DomainMoveTerms terms, PublicKey agent) {
+    private static Optional<DomainMoveTerms.Recipient> recipient(DomainMoveTerms terms, PublicKey agent) {
         ByteString key = ByteString.copyFrom(agent.getEncoded());
         return terms.getRecipientsList().stream()
                 .filter(recipient -> recipient.getKey().equals(key))
@@ -122,34 +114,28 @@ public final class DomainMoveOrderCrypto {
         if (!terms.getClient().equals(WireCodec.bytes(keys.client()))) {
             throw new GeneralSecurityException("the move is another client's");
         }
-        DomainMoveTerms.Recipient own =
-                recipient(terms, agent.chain().getFirst().getPublicKey())
-                        .orElseThrow(() ->
-                                new GeneralSecurityException(
-                                        "it joined after the move, with an older join command"));
+        DomainMoveTerms.Recipient own = recipient(
+                        terms, agent.chain().getFirst().getPublicKey())
+                .orElseThrow(
+                        () -> new GeneralSecurityException("it joined after the move, with an older join command"));
         UUID domain = WireCodec.uuid(terms.getDomain(), "dedup domain");
-        PublicKey recoveryKey = DerValidator.publicKey("EC", terms.getRecoveryKey().toByteArray());
+        PublicKey recoveryKey =
+                DerValidator.publicKey("EC", terms.getRecoveryKey().toByteArray());
         List<byte[]> salts = new ArrayList<>();
         byte[] secret;
         try {
             for (int epoch = keys.epoch() + 1; epoch <= terms.getLeastKeyEpoch(); epoch++) {
                 if (!own.containsSalts(epoch)) {
-                    throw new GeneralSecurityException(
-                            "it has the client's secret from before the keys were rotated");
+                    throw new GeneralSecurityException("it has the client's secret from before the keys were rotated");
                 }
-                salts.add(
-                        KeySlot.open(
-                                own.getSaltsOrThrow(epoch).toByteArray(),
-                                agent.key(),
-                                KeySlot.Content.SECRET_SALT,
-                                KeySlot.subject(keys.client())));
+                salts.add(KeySlot.open(
+                        own.getSaltsOrThrow(epoch).toByteArray(),
+                        agent.key(),
+                        KeySlot.Content.SECRET_SALT,
+                        KeySlot.subject(keys.client())));
             }
-            secret =
-                    KeySlot.open(
-                            own.getSlot().toByteArray(),
-                            agent.key(),
-                            KeySlot.Content.DOMAIN_SECRET,
-                            KeySlot.subject(domain));
+            secret = KeySlot.open(
+                    own.getSlot().toByteArray(), agent.key(), KeySlot.Content.DOMAIN_SECRET, KeySlot.subject(domain));
         } catch (WrongKey e) {
             throw new GeneralSecurityException(e.getMessage(), e);
         }
@@ -160,10 +146,8 @@ public final class DomainMoveOrderCrypto {
         }
     }
 
-    private static ByteString seal(
-            PublicKey agent, KeySlot.Content content, UUID subject, byte[] secret) {
+    private static ByteString seal(PublicKey agent, KeySlot.Content content, UUID subject, byte[] secret) {
         return ByteString.copyFrom(
-                KeySlot.sealFor(
-                        agent, content, KeySlot.subject(subject), secret, new SecureRandom()));
+                KeySlot.sealFor(agent, content, KeySlot.subject(subject), secret, new SecureRandom()));
     }
 }

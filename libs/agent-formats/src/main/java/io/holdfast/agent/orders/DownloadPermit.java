@@ -38,17 +38,13 @@ public record DownloadPermit(UUID piece, String path) {
     /** Signs a consent to downloads from a client, encoded for {@link #CONSENT_KEY}. */
     public static String signConsent(UUID client, TlsMaterial administrator) {
         SignedBytes signed =
-                SignedBytes.sign(
-                        SIGNATURE_PURPOSE,
-                        ByteString.copyFromUtf8(client.toString()),
-                        administrator);
+                SignedBytes.sign(SIGNATURE_PURPOSE, ByteString.copyFromUtf8(client.toString()), administrator);
         return Base64.getEncoder()
-                .encodeToString(
-                        SignedStatement.newBuilder()
-                                .setSignature(signed.signature())
-                                .addAllChain(signed.chain())
-                                .build()
-                                .toByteArray());
+                .encodeToString(SignedStatement.newBuilder()
+                        .setSignature(signed.signature())
+                        .addAllChain(signed.chain())
+                        .build()
+                        .toByteArray());
     }
 
     /** A client's consent, not verified; empty when downloads are off. */
@@ -79,30 +75,28 @@ public record DownloadPermit(UUID piece, String path) {
         try {
             ByteString text = order.getPermit().getBody();
             toSignedBytes(order.getPermit()).requireRestorer(text, agent);
-            String head =
-                    String.join(
-                            "\n",
-                            "holdfast request 1",
-                            agent.identity().cluster().toString(),
-                            "POST /api/v1/downloads",
-                            Sha256.hex(order.getRequest().toByteArray()),
-                            "");
+            String head = String.join(
+                    "\n",
+                    "holdfast request 1",
+                    agent.identity().cluster().toString(),
+                    "POST /api/v1/downloads",
+                    Sha256.hex(order.getRequest().toByteArray()),
+                    "");
             if (!text.toStringUtf8().startsWith(head)) {
                 throw new GeneralSecurityException("another request was signed");
             }
             String rest = text.toStringUtf8().substring(head.length());
             Instant time = Instant.parse(rest.lines().findFirst().orElse(""));
             if (Duration.between(time, agent.clock().instant()).abs().compareTo(REQUEST_TTL) > 0) {
-                throw new GeneralSecurityException(
-                        "it was signed at %s, and the client's clock says %s"
-                                .formatted(time, agent.clock().instant()));
+                throw new GeneralSecurityException("it was signed at %s, and the client's clock says %s"
+                        .formatted(time, agent.clock().instant()));
             }
             JsonView request = new JsonView(Json.parse(order.getRequest().toStringUtf8()), "");
-            return new DownloadPermit(request.get("piece").uuid(), request.get("path").string());
+            return new DownloadPermit(
+                    request.get("piece").uuid(), request.get("path").string());
         } catch (GeneralSecurityException | DateTimeException | FormatException e) {
             throw RpcErrors.refused(
-                    "The permit for this download is not valid: " + e.getMessage(),
-                    "Start the download again");
+                    "The permit for this download is not valid: " + e.getMessage(), "Start the download again");
         }
     }
 

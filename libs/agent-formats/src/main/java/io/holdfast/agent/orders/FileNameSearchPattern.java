@@ -32,14 +32,12 @@ public final class FileNameSearchPattern {
     /** @throws FormatException if the pattern is empty or too long */
     public FileNameSearchPattern(String pattern) {
         if (pattern.isEmpty() || pattern.length() > MAX_CHARS) {
-            throw new FormatException(
-                    "pattern", pattern.length() + " characters", "1 to " + MAX_CHARS);
+            throw new FormatException("pattern", pattern.length() + " characters", "1 to " + MAX_CHARS);
         }
         this.hasWildcards = pattern.contains("*") || pattern.contains("?");
         this.matchesFullPath = pattern.contains("/");
         this.text =
-                (hasWildcards && matchesFullPath && !pattern.startsWith("/") ? "*" : "")
-                        + Letters.searchable(pattern);
+                (hasWildcards && matchesFullPath && !pattern.startsWith("/") ? "*" : "") + Letters.searchable(pattern);
     }
 
     /** How well a path matches, best first. */
@@ -61,18 +59,13 @@ public final class FileNameSearchPattern {
             byte b = path[--from];
             plain &= b >= ' ' && b != '\\' && b != 0x7f;
         }
-        String name =
-                plain
-                        ? Ascii.toLowerCase(
-                                new String(path, from, length - from, StandardCharsets.ISO_8859_1))
-                        : Letters.searchable(
-                                PathEscaper.of(Arrays.copyOfRange(path, from, length)));
+        String name = plain
+                ? Ascii.toLowerCase(new String(path, from, length - from, StandardCharsets.ISO_8859_1))
+                : Letters.searchable(PathEscaper.of(Arrays.copyOfRange(path, from, length)));
         if (name.equals(text)) {
             return Fit.EXACTLY;
         }
-        return (hasWildcards ? matchesWildcards(name) : name.contains(text))
-                ? Fit.LOOSELY
-                : Fit.NOT;
+        return (hasWildcards ? matchesWildcards(name) : name.contains(text)) ? Fit.LOOSELY : Fit.NOT;
     }
 
     /** Backtracks only to the last {@code *}, which can absorb anything that an earlier one could. */

@@ -92,8 +92,7 @@ public final class GroupRestoreOrderCrypto {
         }
 
         /** Uses a custom key agreement, so that simulations can skip the cost of ECDH. */
-        public Maker(
-                UUID job, SecureRandom random, Function<PrivateKey, Agreement> agreementFactory) {
+        public Maker(UUID job, SecureRandom random, Function<PrivateKey, Agreement> agreementFactory) {
             KeyPair pair = EcKeys.generate(random);
             this.job = job;
             this.ephemeral = pair.getPublic();
@@ -106,13 +105,11 @@ public final class GroupRestoreOrderCrypto {
          *
          * @param roots the roots of the reference pieces, in the order that the rules index them
          */
-        public GroupOrder sign(
-                List<Reference> roots, List<TagRule> rules, Instant now, TlsMaterial operator) {
-            GroupOrderBody.Builder body =
-                    GroupOrderBody.newBuilder()
-                            .setJob(WireCodec.bytes(job))
-                            .setEndMicros(Micros.of(now.plus(ORDER_TTL)))
-                            .setEphemeral(ByteString.copyFrom(ephemeral.getEncoded()));
+        public GroupOrder sign(List<Reference> roots, List<TagRule> rules, Instant now, TlsMaterial operator) {
+            GroupOrderBody.Builder body = GroupOrderBody.newBuilder()
+                    .setJob(WireCodec.bytes(job))
+                    .setEndMicros(Micros.of(now.plus(ORDER_TTL)))
+                    .setEphemeral(ByteString.copyFrom(ephemeral.getEncoded()));
             try {
                 for (Reference root : roots) {
                     int index = body.getReferencesCount();
@@ -124,11 +121,10 @@ public final class GroupRestoreOrderCrypto {
             } catch (GeneralSecurityException e) {
                 throw new IllegalStateException("This JDK lacks AES-GCM", e);
             }
-            rules.forEach(rule ->
-                    body.addRulesBuilder()
-                            .setTag(rule.tag())
-                            .setPattern(rule.pattern())
-                            .setReference(rule.reference()));
+            rules.forEach(rule -> body.addRulesBuilder()
+                    .setTag(rule.tag())
+                    .setPattern(rule.pattern())
+                    .setReference(rule.reference()));
             ByteString bytes = body.build().toByteString();
             SignedBytes signed = SignedBytes.sign(PURPOSE, bytes, operator);
             return GroupOrder.newBuilder()
@@ -145,22 +141,16 @@ public final class GroupRestoreOrderCrypto {
          */
         public ByteString pad(UUID client, PublicKey device) {
             try {
-                return ByteString.copyFrom(
-                        xor(jobKey, mask(agreement.sharedSecret(device), job, client)));
+                return ByteString.copyFrom(xor(jobKey, mask(agreement.sharedSecret(device), job, client)));
             } catch (GeneralSecurityException e) {
-                throw new FormatException(
-                        "key of client " + client, device.getAlgorithm(), "EC P-256");
+                throw new FormatException("key of client " + client, device.getAlgorithm(), "EC P-256");
             }
         }
     }
 
     /** The contents of a group restore order. */
     public record Terms(
-            UUID job,
-            Instant expiry,
-            PublicKey ephemeral,
-            List<GroupReference> references,
-            List<TagRule> rules) {
+            UUID job, Instant expiry, PublicKey ephemeral, List<GroupReference> references, List<TagRule> rules) {
         public Terms {
             references = List.copyOf(references);
             rules = List.copyOf(rules);
@@ -172,26 +162,22 @@ public final class GroupRestoreOrderCrypto {
          * @param deviceKey the key in the device's certificate
          * @throws WrongKey if no rule matches, or no pad is for this device
          */
-        public Reference openRoot(
-                String tag, UUID client, Agreement deviceKey, List<ByteString> pads)
-                throws WrongKey {
-            int index =
-                    TagRule.choose(rules, tag)
-                            .orElseThrow(() ->
-                                    new WrongKey(
-                                            "the order: none of its rules fits the tag '%s'"
-                                                    .formatted(tag)))
-                            .reference();
+        public Reference openRoot(String tag, UUID client, Agreement deviceKey, List<ByteString> pads) throws WrongKey {
+            int index = TagRule.choose(rules, tag)
+                    .orElseThrow(() -> new WrongKey("the order: none of its rules fits the tag '%s'".formatted(tag)))
+                    .reference();
             ChunkId root = WireCodec.chunkId(references.get(index).getRoot());
             try {
                 byte[] mask = mask(deviceKey.sharedSecret(ephemeral), job, client);
-                for (ByteString pad :
-                        pads.stream().limit(MAX_PADS).filter(p -> p.size() == PAD_BYTES).toList()) {
-                    Cipher cipher =
-                            cipher(Cipher.DECRYPT_MODE, xor(pad.toByteArray(), mask), index, root);
+                for (ByteString pad : pads.stream()
+                        .limit(MAX_PADS)
+                        .filter(p -> p.size() == PAD_BYTES)
+                        .toList()) {
+                    Cipher cipher = cipher(Cipher.DECRYPT_MODE, xor(pad.toByteArray(), mask), index, root);
                     try {
                         return Reference.of(
-                                root, cipher.doFinal(references.get(index).getKey().toByteArray()));
+                                root,
+                                cipher.doFinal(references.get(index).getKey().toByteArray()));
                     } catch (AEADBadTagException e) {
                         // This pad is for the client's key at the other site.
                     }
@@ -214,16 +200,12 @@ public final class GroupRestoreOrderCrypto {
                 throw new IOException("it has " + order.getSerializedSize() + " bytes");
             }
             GroupOrderBody body = GroupOrderBody.parseFrom(order.getBody());
-            List<TagRule> rules =
-                    body.getRulesList().stream()
-                            .map(rule ->
-                                    new TagRule(
-                                            rule.getTag(), rule.getPattern(), rule.getReference()))
-                            .toList();
+            List<TagRule> rules = body.getRulesList().stream()
+                    .map(rule -> new TagRule(rule.getTag(), rule.getPattern(), rule.getReference()))
+                    .toList();
             if (body.getReferencesCount() > TagRule.MOST_REFERENCES
                     || rules.size() > TagRule.MOST
-                    || rules.stream()
-                            .anyMatch(rule -> rule.reference() >= body.getReferencesCount())) {
+                    || rules.stream().anyMatch(rule -> rule.reference() >= body.getReferencesCount())) {
                 throw new IOException("its rules do not fit its references");
             }
             return new Terms(
@@ -233,8 +215,7 @@ public final class GroupRestoreOrderCrypto {
                     body.getReferencesList(),
                     rules);
         } catch (IOException | GeneralSecurityException e) {
-            throw new FormatException(
-                    "group order", String.valueOf(e.getMessage()), "a GroupOrder");
+            throw new FormatException("group order", String.valueOf(e.getMessage()), "a GroupOrder");
         }
     }
 
@@ -253,17 +234,13 @@ public final class GroupRestoreOrderCrypto {
         return parseUnverified(order);
     }
 
-    private static byte[] mask(byte[] shared, UUID job, UUID client)
-            throws GeneralSecurityException {
+    private static byte[] mask(byte[] shared, UUID job, UUID client) throws GeneralSecurityException {
 
         return KDF.getInstance("HKDF-SHA256")
-                .deriveData(
-                        HKDFParameterSpec.ofExtract()
-                                .addSalt(PURPOSE.getBytes(StandardCharsets.US_ASCII))
-                                .addIKM(shared)
-                                .thenExpand(
-                                        WireCodec.uuids(List.of(job, client)).toByteArray(),
-                                        PAD_BYTES));
+                .deriveData(HKDFParameterSpec.ofExtract()
+                        .addSalt(PURPOSE.getBytes(StandardCharsets.US_ASCII))
+                        .addIKM(shared)
+                        .thenExpand(WireCodec.uuids(List.of(job, client)).toByteArray(), PAD_BYTES));
     }
 
     private static byte[] xor(byte[] one, byte[] other) {
@@ -274,8 +251,7 @@ public final class GroupRestoreOrderCrypto {
         return both;
     }
 
-    private static Cipher cipher(int mode, byte[] jobKey, int index, ChunkId root)
-            throws GeneralSecurityException {
+    private static Cipher cipher(int mode, byte[] jobKey, int index, ChunkId root) throws GeneralSecurityException {
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
         byte[] nonce = ByteBuffer.allocate(12).putInt(8, index).array();
         cipher.init(mode, new SecretKeySpec(jobKey, "AES"), new GCMParameterSpec(128, nonce));

@@ -48,9 +48,7 @@ public final class OwnerPermitCrypto {
         PermitClients.Builder all = PermitClients.newBuilder();
         new TreeMap<>(clients)
                 .forEach((id, keys) ->
-                        all.addClientBuilder()
-                                .setId(WireCodec.bytes(id))
-                                .addAllKey(encodeKeys(keys)));
+                        all.addClientBuilder().setId(WireCodec.bytes(id)).addAllKey(encodeKeys(keys)));
         ByteString bytes = all.build().toByteString();
         SignedBytes signed = SignedBytes.sign(SIGNATURE_PURPOSE, bytes, signer);
         return Permit.newBuilder()
@@ -64,8 +62,7 @@ public final class OwnerPermitCrypto {
     public static Permit of(Resource owner) {
         try {
             return Permit.parseFrom(
-                    Base64.getDecoder()
-                            .decode(owner.optional().getOrDefault(OwnerResource.PERMIT, "")));
+                    Base64.getDecoder().decode(owner.optional().getOrDefault(OwnerResource.PERMIT, "")));
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             return Permit.getDefaultInstance();
         }
@@ -73,11 +70,10 @@ public final class OwnerPermitCrypto {
 
     /** Whether the permit names a client or key that is not in {@code allowed}. */
     public static boolean exceeds(Permit permit, Map<UUID, List<PublicKey>> allowed) {
-        return clients(permit).entrySet().stream()
-                .anyMatch(named -> {
-                    List<PublicKey> keys = allowed.get(named.getKey());
-                    return keys == null || !encodeKeys(keys).containsAll(named.getValue());
-                });
+        return clients(permit).entrySet().stream().anyMatch(named -> {
+            List<PublicKey> keys = allowed.get(named.getKey());
+            return keys == null || !encodeKeys(keys).containsAll(named.getValue());
+        });
     }
 
     public static List<ByteString> encodeKeys(List<PublicKey> keys) {
@@ -103,13 +99,11 @@ public final class OwnerPermitCrypto {
      *
      * @throws RuntimeException that tells the caller why the grant is refused
      */
-    public static Grant issueGrant(LendOrder order, ClientKeys keys, TlsMaterial tls)
-            throws IOException {
+    public static Grant issueGrant(LendOrder order, ClientKeys keys, TlsMaterial tls) throws IOException {
         try {
             Permit permit = order.getPermit();
-            PeerIdentity signer =
-                    new SignedBytes(permit.getSignature(), permit.getChainList())
-                            .verify(SIGNATURE_PURPOSE, permit.getClients(), tls);
+            PeerIdentity signer = new SignedBytes(permit.getSignature(), permit.getChainList())
+                    .verify(SIGNATURE_PURPOSE, permit.getClients(), tls);
             if (!signer.role().equals(PeerIdentity.OPERATOR_ROLE)
                     || !signer.id().startsWith(SIGNER_ID_PREFIX)) {
                 throw refusal(signer + " has signed its permit, without permission");
@@ -134,7 +128,6 @@ public final class OwnerPermitCrypto {
 
     private static RuntimeException refusal(String reason) {
         return RpcErrors.refused(
-                "Refused to lend a backup: " + reason,
-                "Let an administrator renew the owner's permit");
+                "Refused to lend a backup: " + reason, "Let an administrator renew the owner's permit");
     }
 }

@@ -36,14 +36,12 @@ public final class ReadGrantCrypto {
      * @param readers the certificate keys of the agents that may read the piece; a client has one per site
      * @param signer the piece's client, or an operator
      */
-    public static Grant create(
-            PieceHeader piece, Reference root, List<PublicKey> readers, TlsMaterial signer) {
+    public static Grant create(PieceHeader piece, Reference root, List<PublicKey> readers, TlsMaterial signer) {
         SecureRandom random = new SecureRandom();
         GrantSlots.Builder all = GrantSlots.newBuilder();
         byte[] subject = piece.id().bytes();
         for (PublicKey reader : readers) {
-            byte[] slot =
-                    KeySlot.sealFor(reader, KeySlot.Content.ROOT_KEY, subject, root.key(), random);
+            byte[] slot = KeySlot.sealFor(reader, KeySlot.Content.ROOT_KEY, subject, root.key(), random);
             all.addSlot(ByteString.copyFrom(slot));
         }
         ByteString slots = all.build().toByteString();
@@ -59,20 +57,16 @@ public final class ReadGrantCrypto {
     public static PieceKey pieceKey(Grant grant, TlsMaterial tls) {
         return piece -> {
             try {
-                PeerIdentity signer =
-                        new SignedBytes(grant.getSignature(), grant.getChainList())
-                                .verify(SIGNATURE_PURPOSE, grant.getSlots(), tls);
-                boolean authorized =
-                        signer.role().equals(PeerIdentity.OPERATOR_ROLE)
-                                || signer.role().equals(PeerIdentity.AGENT_ROLE)
-                                        && signer.id().equals(piece.record().client().toString());
+                PeerIdentity signer = new SignedBytes(grant.getSignature(), grant.getChainList())
+                        .verify(SIGNATURE_PURPOSE, grant.getSlots(), tls);
+                boolean authorized = signer.role().equals(PeerIdentity.OPERATOR_ROLE)
+                        || signer.role().equals(PeerIdentity.AGENT_ROLE)
+                                && signer.id().equals(piece.record().client().toString());
                 if (!authorized) {
                     throw invalidGrant(piece, signer + " has signed it, without permission");
                 }
                 return Reference.of(piece.root(), decryptRootKey(piece, grant, tls));
-            } catch (GeneralSecurityException
-                    | InvalidProtocolBufferException
-                    | FormatException e) {
+            } catch (GeneralSecurityException | InvalidProtocolBufferException | FormatException e) {
                 throw invalidGrant(piece, String.valueOf(e.getMessage()));
             }
         };
@@ -109,8 +103,7 @@ public final class ReadGrantCrypto {
     }
 
     private static WrongKey invalidGrant(PieceHeader piece, String reason) {
-        return new WrongKey(
-                "backup %s of client %s with the grant that came: %s"
-                        .formatted(piece.record().piece(), piece.record().clientName(), reason));
+        return new WrongKey("backup %s of client %s with the grant that came: %s"
+                .formatted(piece.record().piece(), piece.record().clientName(), reason));
     }
 }

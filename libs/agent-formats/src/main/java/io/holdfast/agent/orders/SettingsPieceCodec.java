@@ -62,8 +62,7 @@ public final class SettingsPieceCodec {
 
     private static final int SALT_BYTES = 16;
     private static final FileAttributes OWNER_ONLY_ATTRIBUTES =
-            new FileAttributes(
-                    0600, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
+            new FileAttributes(0600, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
 
     private SettingsPieceCodec() {}
 
@@ -74,31 +73,26 @@ public final class SettingsPieceCodec {
      * @throws IOException if the settings are too many or too large
      */
     public static SettingsPiece seal(
-            String tag, List<Setting> settings, CatalogRecord ordered, UUID job, ClientKeys keys)
-            throws IOException {
+            String tag, List<Setting> settings, CatalogRecord ordered, UUID job, ClientKeys keys) throws IOException {
         byte[] salt = new byte[SALT_BYTES];
         new SecureRandom().nextBytes(salt);
-        byte[] document =
-                SettingsDocument.newBuilder()
-                        .setTag(tag)
-                        .setSalt(ByteString.copyFrom(salt))
-                        .addAllSettings(settings)
-                        .build()
-                        .toByteArray();
+        byte[] document = SettingsDocument.newBuilder()
+                .setTag(tag)
+                .setSalt(ByteString.copyFrom(salt))
+                .addAllSettings(settings)
+                .build()
+                .toByteArray();
         requireWithinLimits(settings.size(), document.length);
         SettingsPiece.Builder piece = SettingsPiece.newBuilder();
         try (ChunkSealer sealer = ChunkSealer.uncompressed(keys)) {
             ChunkSealer.Sealed data = sealer.data(document, 0, document.length);
-            ManifestWriter manifest =
-                    new ManifestWriter((plain, children) -> {
-                        ChunkSealer.Sealed node = sealer.node(plain, children);
-                        piece.setRoot(ByteString.copyFrom(node.frame()));
-                        return node.reference();
-                    });
+            ManifestWriter manifest = new ManifestWriter((plain, children) -> {
+                ChunkSealer.Sealed node = sealer.node(plain, children);
+                piece.setRoot(ByteString.copyFrom(node.frame()));
+                return node.reference();
+            });
             List<Reference> content = List.of(data.reference());
-            ManifestEntry file =
-                    ManifestEntry.file(
-                            new byte[0], OWNER_ONLY_ATTRIBUTES, document.length, 0, content);
+            ManifestEntry file = ManifestEntry.file(new byte[0], OWNER_ONLY_ATTRIBUTES, document.length, 0, content);
             Reference root = manifest.writeRoot(file);
             CatalogRecord record = completeRecord(ordered, job, root.id(), tag, document.length);
             PieceHeader header = PieceHeader.seal(record, job, false, Chunking.DEFAULT, root, keys);
@@ -110,14 +104,12 @@ public final class SettingsPieceCodec {
 
     public static void requireWithinLimits(int settings, long bytes) throws IOException {
         if (settings > MAX_SETTINGS || bytes > MAX_BYTES) {
-            throw new IOException(
-                    "there are more than %d settings, or more than %d KiB of them; back them up as files"
-                            .formatted(MAX_SETTINGS, MAX_BYTES >> 10));
+            throw new IOException("there are more than %d settings, or more than %d KiB of them; back them up as files"
+                    .formatted(MAX_SETTINGS, MAX_BYTES >> 10));
         }
     }
 
-    private static CatalogRecord completeRecord(
-            CatalogRecord ordered, UUID job, ChunkId root, String tag, long bytes) {
+    private static CatalogRecord completeRecord(CatalogRecord ordered, UUID job, ChunkId root, String tag, long bytes) {
         Map<String, String> fields = new TreeMap<>(ordered.optional());
         fields.put("job", job.toString());
         fields.put("files", "1");
@@ -138,24 +130,21 @@ public final class SettingsPieceCodec {
             throws StoreException.Corrupt {
         int maxHeaderBytes = HEADER_OVERHEAD_BYTES + 3 * ordered.toString().length();
         if (piece.getHeader().size() > maxHeaderBytes) {
-            throw new StoreException.Corrupt(
-                    "its header has more than " + maxHeaderBytes + " bytes");
+            throw new StoreException.Corrupt("its header has more than " + maxHeaderBytes + " bytes");
         }
         PieceHeader header = requireSelfContained(piece);
         long bytes = Math.clamp(header.record().sizeBytes(), 0, MAX_BYTES);
         if (header.part()
                 || !header.job().equals(job)
                 || !header.domain().equals(domain)
-                || !header.record()
-                        .equals(completeRecord(ordered, job, header.root(), tag, bytes))) {
+                || !header.record().equals(completeRecord(ordered, job, header.root(), tag, bytes))) {
             throw new StoreException.Corrupt("its header does not match the request");
         }
         return header;
     }
 
     /** Checks that the three frames are small and reference only each other, and returns the header. */
-    private static PieceHeader requireSelfContained(SettingsPiece piece)
-            throws StoreException.Corrupt {
+    private static PieceHeader requireSelfContained(SettingsPiece piece) throws StoreException.Corrupt {
         if (piece.getRoot().size() > FRAME_OVERHEAD_BYTES
                 || piece.getData().size() > MAX_BYTES + FRAME_OVERHEAD_BYTES) {
             throw new StoreException.Corrupt("it is larger than settings are");
@@ -185,14 +174,12 @@ public final class SettingsPieceCodec {
         PieceHeader header = requireSelfContained(piece);
         try (FrameDecoder decoder = new FrameDecoder()) {
             byte[] root = piece.getRoot().toByteArray();
-            ManifestEntry file =
-                    new ManifestReader(node -> decoder.open(node, root)).root(key.open(header));
+            ManifestEntry file = new ManifestReader(node -> decoder.open(node, root)).root(key.open(header));
             if (file.content().size() != 1) {
                 throw new StoreException.Corrupt("The backup holds no settings");
             }
-            SettingsDocument document =
-                    parseDocument(
-                            decoder.data(file.content().getFirst(), piece.getData().toByteArray()));
+            SettingsDocument document = parseDocument(
+                    decoder.data(file.content().getFirst(), piece.getData().toByteArray()));
             // The header's tag selects the recipients, but the operator reviewed the document's.
             if (!document.getTag().equals(header.record().optional().get(TagRule.FIELD))) {
                 throw new StoreException.Corrupt("Its settings have another tag than its header");

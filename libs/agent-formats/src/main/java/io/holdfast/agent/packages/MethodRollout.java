@@ -48,8 +48,7 @@ public record MethodRollout(
     private static final int RANK_BITS = 53;
 
     /** A package. Packages of the same version never share a platform. */
-    public record Item(
-            Release version, String vendor, List<String> platforms, String sha256, long bytes) {}
+    public record Item(Release version, String vendor, List<String> platforms, String sha256, long bytes) {}
 
     /**
      * A staged rollout of a version to some clients.
@@ -62,12 +61,11 @@ public record MethodRollout(
     /** Sorts the lists, and keeps only the highest withdrawn versions. */
     public MethodRollout {
         packages = packages.stream().sorted(Comparator.comparing(Item::version)).toList();
-        withdrawn =
-                withdrawn.stream()
-                        .distinct()
-                        .sorted(Comparator.reverseOrder())
-                        .limit(MAX_WITHDRAWN)
-                        .toList();
+        withdrawn = withdrawn.stream()
+                .distinct()
+                .sorted(Comparator.reverseOrder())
+                .limit(MAX_WITHDRAWN)
+                .toList();
     }
 
     /** Returns the rollout of a method without any statement. */
@@ -106,16 +104,12 @@ public record MethodRollout(
      *
      * @param sha256 the digest of its installed package; empty for a built-in method
      */
-    public Optional<Release> versionToPush(
-            String client, Optional<Release> installed, String sha256) {
+    public Optional<Release> versionToPush(String client, Optional<Release> installed, String sha256) {
         boolean listed =
                 sha256.isEmpty() || packages.stream().anyMatch(p -> p.sha256().equals(sha256));
         return versionFor(client)
-                .filter(wanted ->
-                        installed.isEmpty()
-                                || (installed.get().equals(wanted)
-                                        ? !listed
-                                        : !isDowngrade(installed.get(), wanted)));
+                .filter(wanted -> installed.isEmpty()
+                        || (installed.get().equals(wanted) ? !listed : !isDowngrade(installed.get(), wanted)));
     }
 
     /** Whether a client must uninstall a version. A withdrawn agent is removed at once, since there is always a fallback. */
@@ -139,7 +133,8 @@ public record MethodRollout(
 
     /** Returns a copy with one more package, not yet assigned to any client. */
     public MethodRollout withPackage(Item item) {
-        List<Item> all = Stream.concat(packages.stream(), Stream.of(item)).distinct().toList();
+        List<Item> all =
+                Stream.concat(packages.stream(), Stream.of(item)).distinct().toList();
         return new MethodRollout(name, millis, all, current, next, withdrawn);
     }
 
@@ -148,20 +143,17 @@ public record MethodRollout(
      *
      * @param clients the ids of the clients that use the method
      */
-    public MethodRollout withStagedVersion(
-            Release version, int percent, Collection<String> clients) {
+    public MethodRollout withStagedVersion(Release version, int percent, Collection<String> clients) {
         List<Release> rest = withdrawn.stream().filter(v -> !v.equals(version)).toList();
         if (percent == 100) {
-            return new MethodRollout(
-                    name, millis, packages, Optional.of(version), Optional.empty(), rest);
+            return new MethodRollout(name, millis, packages, Optional.of(version), Optional.empty(), rest);
         }
-        long rankLimit =
-                clients.stream()
-                        .mapToLong(client -> rank(client) + 1)
-                        .sorted()
-                        .limit(Math.ceilDiv((long) clients.size() * percent, 100))
-                        .max()
-                        .orElse((1L << RANK_BITS) / 100 * percent);
+        long rankLimit = clients.stream()
+                .mapToLong(client -> rank(client) + 1)
+                .sorted()
+                .limit(Math.ceilDiv((long) clients.size() * percent, 100))
+                .max()
+                .orElse((1L << RANK_BITS) / 100 * percent);
         Stage stage = new Stage(version, percent, rankLimit);
         return new MethodRollout(name, millis, packages, current, Optional.of(stage), rest);
     }
@@ -177,12 +169,10 @@ public record MethodRollout(
 
     /** Returns a copy that assigns a version to all clients and withdraws every higher one. Empty withdraws all versions. */
     public MethodRollout rolledBack(Optional<Release> to) {
-        Stream<Release> higher =
-                versions().stream().filter(v -> to.isEmpty() || v.compareTo(to.get()) > 0);
-        List<Release> nowWithdrawn =
-                Stream.concat(withdrawn.stream(), higher)
-                        .filter(v -> !to.equals(Optional.of(v)))
-                        .toList();
+        Stream<Release> higher = versions().stream().filter(v -> to.isEmpty() || v.compareTo(to.get()) > 0);
+        List<Release> nowWithdrawn = Stream.concat(withdrawn.stream(), higher)
+                .filter(v -> !to.equals(Optional.of(v)))
+                .toList();
         return new MethodRollout(name, millis, packages, to, Optional.empty(), nowWithdrawn);
     }
 
@@ -191,7 +181,9 @@ public record MethodRollout(
         return new MethodRollout(
                 name,
                 millis,
-                packages.stream().filter(item -> !removed.contains(item.version())).toList(),
+                packages.stream()
+                        .filter(item -> !removed.contains(item.version()))
+                        .toList(),
                 current.filter(version -> !removed.contains(version)),
                 next.filter(stage -> !removed.contains(stage.version())),
                 Stream.concat(withdrawn.stream(), removed.stream()).toList());
@@ -204,12 +196,11 @@ public record MethodRollout(
 
     /** Who gets which version, for display. */
     public String plan() {
-        return next.map(stage ->
-                        "%s for %s %% of its clients%s"
-                                .formatted(
-                                        stage.version(),
-                                        stage.percent(),
-                                        current.map(v -> ", " + v + " for the others").orElse("")))
+        return next.map(stage -> "%s for %s %% of its clients%s"
+                        .formatted(
+                                stage.version(),
+                                stage.percent(),
+                                current.map(v -> ", " + v + " for the others").orElse("")))
                 .or(() -> current.map(v -> v + " for all"))
                 .orElse(packages.isEmpty() ? "removed" : "no version is rolled out");
     }
@@ -220,8 +211,7 @@ public record MethodRollout(
         if (!withdrawn.isEmpty()) {
             all.add("withdrawn: " + withdrawn);
         }
-        packages.reversed()
-                .forEach(p -> all.add(p.version() + " of " + p.vendor() + " is " + p.sha256()));
+        packages.reversed().forEach(p -> all.add(p.version() + " of " + p.vendor() + " is " + p.sha256()));
         return all.toString();
     }
 
@@ -233,7 +223,9 @@ public record MethodRollout(
                 json.list("packages").stream().map(MethodRollout::parseItem).toList(),
                 json.optional("current").map(PackageManifest::parseVersion),
                 json.optional("next").map(MethodRollout::parseStage),
-                json.list("withdrawn").stream().map(PackageManifest::parseVersion).toList());
+                json.list("withdrawn").stream()
+                        .map(PackageManifest::parseVersion)
+                        .toList());
     }
 
     private static Item parseItem(JsonView json) {
@@ -242,40 +234,35 @@ public record MethodRollout(
                 PackageManifest.parseVersion(json.get("version")),
                 PackageManifest.parseName(json.get("vendor")),
                 json.list("platforms").stream().map(PackageManifest::parseName).toList(),
-                PackageManifest.requireMatch(
-                        json.get("sha256"), PackageFileStore.DIGEST_PATTERN, "64 hex digits"),
+                PackageManifest.requireMatch(json.get("sha256"), PackageFileStore.DIGEST_PATTERN, "64 hex digits"),
                 json.longValue("bytes"));
     }
 
     private static Stage parseStage(JsonView json) {
         json.requireOnly(List.of("version", "percent", "below"));
         return new Stage(
-                PackageManifest.parseVersion(json.get("version")),
-                json.intValue("percent"),
-                json.longValue("below"));
+                PackageManifest.parseVersion(json.get("version")), json.intValue("percent"), json.longValue("below"));
     }
 
     @Override
     public Json json() {
-        Json.Builder json =
+        Json.Builder json = Json.object()
+                .put("method", name)
+                .put("millis", millis)
+                .put(
+                        "packages",
+                        Json.array(packages.stream().map(MethodRollout::json).toList()))
+                .put("current", current.map(Release::toString))
+                .put(
+                        "withdrawn",
+                        Json.strings(withdrawn.stream().map(Release::toString).toList()));
+        next.ifPresent(stage -> json.put(
+                "next",
                 Json.object()
-                        .put("method", name)
-                        .put("millis", millis)
-                        .put(
-                                "packages",
-                                Json.array(packages.stream().map(MethodRollout::json).toList()))
-                        .put("current", current.map(Release::toString))
-                        .put(
-                                "withdrawn",
-                                Json.strings(withdrawn.stream().map(Release::toString).toList()));
-        next.ifPresent(stage ->
-                json.put(
-                        "next",
-                        Json.object()
-                                .put("version", stage.version().toString())
-                                .put("percent", stage.percent())
-                                .put("below", stage.rankLimit())
-                                .build()));
+                        .put("version", stage.version().toString())
+                        .put("percent", stage.percent())
+                        .put("below", stage.rankLimit())
+                        .build()));
         return json.build();
     }
 

@@ -50,8 +50,7 @@ public final class PackageFile implements AutoCloseable {
     private static final int MAX_LIST_BYTES = 2 << 20;
     private static final String CHECKSUMS_FILE = "SHA256SUMS";
     private static final String SIGNATURE_FILE = "SHA256SUMS.sig";
-    private static final Pattern CHECKSUM_LINE_PATTERN =
-            Pattern.compile("([0-9a-f]{64}) [ *](?:\\./)?(.+)");
+    private static final Pattern CHECKSUM_LINE_PATTERN = Pattern.compile("([0-9a-f]{64}) [ *](?:\\./)?(.+)");
 
     private final ZipFile zip;
     private final byte[] checksums;
@@ -111,9 +110,7 @@ public final class PackageFile implements AutoCloseable {
             if (zip != null) {
                 zip.close();
             }
-            throw e instanceof ZipException
-                            || e instanceof EOFException
-                            || e instanceof IllegalArgumentException
+            throw e instanceof ZipException || e instanceof EOFException || e instanceof IllegalArgumentException
                     ? invalid("it is not a package: " + ErrorText.of(e))
                     : (IOException) e;
         }
@@ -125,14 +122,12 @@ public final class PackageFile implements AutoCloseable {
                 && Stream.of(path.split("/", -1)).noneMatch(Set.of("", ".", "..")::contains);
     }
 
-    private static void requireProgramFile(PackageManifest manifest, Set<String> files)
-            throws InvalidPackage {
-        String first =
-                switch (manifest.code()) {
-                    case PackageManifest.Confined program -> program.command().getFirst();
-                    case PackageManifest.WholeAgent agent -> agent.command().getFirst();
-                    case PackageManifest.PartOfAgent _ -> PackageManifest.JAVA_COMMAND;
-                };
+    private static void requireProgramFile(PackageManifest manifest, Set<String> files) throws InvalidPackage {
+        String first = switch (manifest.code()) {
+            case PackageManifest.Confined program -> program.command().getFirst();
+            case PackageManifest.WholeAgent agent -> agent.command().getFirst();
+            case PackageManifest.PartOfAgent _ -> PackageManifest.JAVA_COMMAND;
+        };
         if (!first.equals(PackageManifest.JAVA_COMMAND) && !files.contains(first)) {
             throw invalid("its program " + first + " is not among its files");
         }
@@ -243,8 +238,7 @@ public final class PackageFile implements AutoCloseable {
         }
         files.keySet().removeAll(Set.of(CHECKSUMS_FILE, SIGNATURE_FILE));
         requireProgramFile(
-                PackageManifest.parse(Files.readString(folder.resolve(PackageManifest.FILE_NAME))),
-                files.keySet());
+                PackageManifest.parse(Files.readString(folder.resolve(PackageManifest.FILE_NAME))), files.keySet());
         String secret = JoinToken.digest(Pem.text(key));
         StringBuilder checksums = new StringBuilder();
         ZipOutputStream zip = new ZipOutputStream(out);
@@ -254,13 +248,11 @@ public final class PackageFile implements AutoCloseable {
                 throw invalid(file.getKey() + " is the private key; keep it outside the folder");
             }
             if (!isValidPath(file.getKey())) {
-                throw invalid(
-                        file.getKey() + " has characters other than letters, digits and _.+@=-");
+                throw invalid(file.getKey() + " has characters other than letters, digits and _.+@=-");
             }
             checksums.append(digest).append("  ").append(file.getKey()).append('\n');
             zip.putNextEntry(
-                    new ZipEntry(file.getKey())
-                            .setLastModifiedTime(Files.getLastModifiedTime(file.getValue())));
+                    new ZipEntry(file.getKey()).setLastModifiedTime(Files.getLastModifiedTime(file.getValue())));
             Files.copy(file.getValue(), zip);
         }
         byte[] signed = checksums.toString().getBytes(UTF_8);

@@ -57,12 +57,8 @@ public final class PackageFileStore {
      * @return the number of bytes stored, from which the sender continues; {@code total} when complete
      * @throws StoreException.Corrupt if the complete package has the wrong digest; the sender must start over
      */
-    public synchronized long receive(String sha256, long total, long offset, byte[] part)
-            throws IOException {
-        if (total < 1
-                || total > PackageFile.MAX_BYTES
-                || offset < 0
-                || offset > total - part.length) {
+    public synchronized long receive(String sha256, long total, long offset, byte[] part) throws IOException {
+        if (total < 1 || total > PackageFile.MAX_BYTES || offset < 0 || offset > total - part.length) {
             throw new FormatException(
                     "part of a package",
                     part.length + " bytes at " + offset + " of " + total,
@@ -114,8 +110,7 @@ public final class PackageFileStore {
     }
 
     /** Deletes the packages that have been neither wanted nor written within the grace period. */
-    public synchronized void retain(Set<String> wanted, Instant now, Duration grace)
-            throws IOException {
+    public synchronized void retain(Set<String> wanted, Instant now, Duration grace) throws IOException {
         if (!Files.isDirectory(folder)) {
             return;
         }

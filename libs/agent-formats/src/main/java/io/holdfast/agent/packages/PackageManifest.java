@@ -46,8 +46,7 @@ public record PackageManifest(
 
     static final int MAX_BYTES = 32 << 10;
     private static final Pattern NAME_PATTERN = Pattern.compile("[a-z][a-z0-9-]{0,31}");
-    private static final Set<String> COMMON_KEYS =
-            Set.of("name", "version", "vendor", "description", "platforms");
+    private static final Set<String> COMMON_KEYS = Set.of("name", "version", "vendor", "description", "platforms");
 
     /** The kind of code that a package contains, and how to run it. */
     public sealed interface Code {}
@@ -61,12 +60,7 @@ public record PackageManifest(
      * @param tree whether the program lists and reads individual files instead of writing one stream
      */
     public record Confined(
-            List<String> command,
-            String className,
-            String stream,
-            Access touches,
-            Limits limits,
-            boolean tree)
+            List<String> command, String className, String stream, Access touches, Limits limits, boolean tree)
             implements Code {}
 
     /**
@@ -89,12 +83,7 @@ public record PackageManifest(
      * @param read absolute paths
      * @param write absolute paths
      */
-    public record Access(
-            boolean location,
-            boolean owners,
-            boolean network,
-            List<String> read,
-            List<String> write) {}
+    public record Access(boolean location, boolean owners, boolean network, List<String> read, List<String> write) {}
 
     /**
      * A program's resource limits.
@@ -131,7 +120,8 @@ public record PackageManifest(
                 name,
                 parseVersion(json.get("version")),
                 parseName(json.get("vendor")),
-                LogSanitizer.of(json.optional("description").map(JsonView::string).orElse(""), 200),
+                LogSanitizer.of(
+                        json.optional("description").map(JsonView::string).orElse(""), 200),
                 platforms,
                 parameters(parameters, "backup"),
                 parameters(parameters, "restore"),
@@ -144,10 +134,7 @@ public record PackageManifest(
             return new WholeAgent(command(json.get("program")));
         }
         boolean isClass = json.has("class");
-        String className =
-                isClass
-                        ? requireMatch(json.get("class"), "[\\w.$]{1,200}", "the name of a class")
-                        : "";
+        String className = isClass ? requireMatch(json.get("class"), "[\\w.$]{1,200}", "the name of a class") : "";
         if (isClass && name.equals(FILES_PACKAGE)) {
             requireOnly(json, "class", "agent");
             return new PartOfAgent(className, parseVersion(json.get("agent")));
@@ -159,8 +146,7 @@ public record PackageManifest(
                 "parameters",
                 "touches",
                 "limits");
-        JsonView touches =
-                optionalObject(json, "touches", "location", "owners", "network", "read", "write");
+        JsonView touches = optionalObject(json, "touches", "location", "owners", "network", "read", "write");
         return new Confined(
                 isClass ? List.of(JAVA_COMMAND) : command(json.get("program")),
                 className,
@@ -182,8 +168,7 @@ public record PackageManifest(
         Duration time = TimeSpan.parse(limit);
         if (!TimeSpan.isStoredForm(limit)) {
             // A manifest is signed, so it cannot be rewritten for older agents.
-            throw limits.get("time")
-                    .refuse(TimeSpan.of(time) + ", which older agents can read too");
+            throw limits.get("time").refuse(TimeSpan.of(time) + ", which older agents can read too");
         }
         if (!time.isPositive() || time.compareTo(Duration.ofDays(30)) > 0) {
             throw limits.get("time").refuse("a time of at most 30d");
@@ -228,20 +213,21 @@ public record PackageManifest(
     }
 
     private static Parameters parameters(JsonView json, String key) {
-        List<String> all =
-                optionalList(json, key)
-                        .map(p ->
-                                requireMatch(
-                                        p, NAME_PATTERN + ":?", "a word, or one that ends in ':'"))
-                        .toList();
+        List<String> all = optionalList(json, key)
+                .map(p -> requireMatch(p, NAME_PATTERN + ":?", "a word, or one that ends in ':'"))
+                .toList();
         return new Parameters(
                 all.stream().filter(p -> !p.endsWith(":")).toList(),
-                all.stream().filter(p -> p.endsWith(":")).map(p -> p.replace(":", "")).toList());
+                all.stream()
+                        .filter(p -> p.endsWith(":"))
+                        .map(p -> p.replace(":", ""))
+                        .toList());
     }
 
     private static List<String> command(JsonView words) {
-        List<String> command =
-                words.list().stream().map(w -> requireMatch(w, "[ -~]{1,1000}", "ASCII")).toList();
+        List<String> command = words.list().stream()
+                .map(w -> requireMatch(w, "[ -~]{1,1000}", "ASCII"))
+                .toList();
         if (command.isEmpty() || !PackageFile.isValidPath(command.getFirst())) {
             throw words.refuse("a file of the package, or java; then its arguments");
         }
@@ -261,16 +247,12 @@ public record PackageManifest(
      * @throws FormatException if it is invalid
      */
     public static String parseName(JsonView json) {
-        return requireMatch(
-                json,
-                NAME_PATTERN.pattern(),
-                "a name: up to 32 lower-case letters, digits and '-'");
+        return requireMatch(json, NAME_PATTERN.pattern(), "a name: up to 32 lower-case letters, digits and '-'");
     }
 
     /** @throws FormatException if the value is not a version */
     public static Release parseVersion(JsonView json) {
-        return Release.parse(json.string())
-                .orElseThrow(() -> json.refuse("a version, as in 1.0 or 1.0.2"));
+        return Release.parse(json.string()).orElseThrow(() -> json.refuse("a version, as in 1.0 or 1.0.2"));
     }
 
     /** Describes what the package may access, for display. */

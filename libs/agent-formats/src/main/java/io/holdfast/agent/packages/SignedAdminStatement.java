@@ -50,12 +50,11 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
     public static SignedAdminStatement sign(AdminStatement statement, TlsMaterial operator) {
         ByteString body = ByteString.copyFromUtf8(statement.json().print());
         SignedBytes signed = SignedBytes.sign(SIGNATURE_PURPOSE, body, operator);
-        return of(
-                SignedStatement.newBuilder()
-                        .setBody(body)
-                        .setSignature(signed.signature())
-                        .addAllChain(signed.chain())
-                        .build());
+        return of(SignedStatement.newBuilder()
+                .setBody(body)
+                .setSignature(signed.signature())
+                .addAllChain(signed.chain())
+                .build());
     }
 
     /**
@@ -93,8 +92,7 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
     public static SignedAdminStatement of(Resource resource) {
         SignedAdminStatement signed = parse(resource.optional().getOrDefault(SIGNED_KEY, ""));
         if (!signed.toResource().equals(resource)) {
-            throw new FormatException(
-                    resource.type().word(), resource.name(), "the fields of its statement");
+            throw new FormatException(resource.type().word(), resource.name(), "the fields of its statement");
         }
         return signed;
     }
@@ -127,10 +125,10 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
         SignedBytes signed = new SignedBytes(wire.getSignature(), wire.getChainList());
         PeerIdentity signer = signed.verify(SIGNATURE_PURPOSE, wire.getBody(), verifier);
         if (!signer.role().equals(PeerIdentity.OPERATOR_ROLE)
-                || !CertifiedRights.of(CertificateChainParser.read(signed.chain()).getFirst())
+                || !CertifiedRights.of(
+                                CertificateChainParser.read(signed.chain()).getFirst())
                         .may(Permission.ADMINISTER)) {
-            throw new CertificateException(
-                    signer.subject() + " has signed it, who is not an administrator");
+            throw new CertificateException(signer.subject() + " has signed it, who is not an administrator");
         }
         Instant issuedAt = Instant.ofEpochMilli(statement.millis());
         if (issuedAt.isAfter(verifier.clock().instant().plus(MAX_CLOCK_SKEW))) {
@@ -143,13 +141,11 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
     public static String digest(Collection<SignedAdminStatement> statements) {
         return statements.isEmpty()
                 ? ""
-                : JoinToken.digest(
-                        statements.stream()
-                                .map(one ->
-                                        HexFormat.of()
-                                                .formatHex(one.wire.getSignature().toByteArray()))
-                                .sorted()
-                                .collect(Collectors.joining(" ")));
+                : JoinToken.digest(statements.stream()
+                        .map(one ->
+                                HexFormat.of().formatHex(one.wire.getSignature().toByteArray()))
+                        .sorted()
+                        .collect(Collectors.joining(" ")));
     }
 
     /** Marks the subject in an agent's refusal of a statement. Agents of all releases send this format. */

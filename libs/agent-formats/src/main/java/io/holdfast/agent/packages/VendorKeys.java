@@ -32,9 +32,7 @@ public final class VendorKeys {
 
     /** Returns the PEM text that a vendor publishes. */
     public static String pem(PublicKey key) {
-        return "-----BEGIN PUBLIC KEY-----\n"
-                + EcKeys.toBase64(key)
-                + "\n-----END PUBLIC KEY-----\n";
+        return "-----BEGIN PUBLIC KEY-----\n" + EcKeys.toBase64(key) + "\n-----END PUBLIC KEY-----\n";
     }
 
     /**
@@ -43,12 +41,11 @@ public final class VendorKeys {
      * @throws FormatException if there is none
      */
     public static List<PublicKey> ofPem(String text) {
-        List<PublicKey> keys =
-                PEM_BLOCK_PATTERN
-                        .matcher(text)
-                        .results()
-                        .map(block -> parseKey(block.group(1).replaceAll("\\s", "")))
-                        .toList();
+        List<PublicKey> keys = PEM_BLOCK_PATTERN
+                .matcher(text)
+                .results()
+                .map(block -> parseKey(block.group(1).replaceAll("\\s", "")))
+                .toList();
         if (keys.isEmpty()) {
             throw new FormatException("vendor's key", "(hidden)", "a block BEGIN PUBLIC KEY");
         }

@@ -13,8 +13,7 @@ import java.util.stream.Collectors;
  *
  * @param keys none when the vendor is trusted no more
  */
-public record VendorTrustStatement(String name, long millis, List<PublicKey> keys)
-        implements AdminStatement {
+public record VendorTrustStatement(String name, long millis, List<PublicKey> keys) implements AdminStatement {
     public VendorTrustStatement {
         keys = List.copyOf(keys);
     }
@@ -24,7 +23,9 @@ public record VendorTrustStatement(String name, long millis, List<PublicKey> key
         return new VendorTrustStatement(
                 PackageManifest.parseName(json.get("vendor")),
                 json.longValue("millis"),
-                json.list("keys").stream().map(key -> VendorKeys.parseKey(key.string())).toList());
+                json.list("keys").stream()
+                        .map(key -> VendorKeys.parseKey(key.string()))
+                        .toList());
     }
 
     @Override

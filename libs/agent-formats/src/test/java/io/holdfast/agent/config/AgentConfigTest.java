@@ -21,46 +21,40 @@ class AgentConfigTest {
             "{\"listen\": \"127.0.0.1:3456\", \"dataDir\": \"data\", \"identityDir\": \"/id\","
                     + " \"clusterId\": \"01980f2c-0000-7000-8000-000000000001\", \"workers\": 3}";
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
 
     @Test
     void aWholeFileIsRead() throws Exception {
         Files.writeString(dir.resolve("agent.json"), WHOLE);
         AgentConfig config = AgentConfig.load(dir.resolve("agent.json"));
         assertThat(config)
-                .isEqualTo(
-                        new AgentConfig(
-                                Endpoint.of("127.0.0.1", 3456),
-                                dir.resolve("data"),
-                                Path.of("/id"),
-                                Optional.of(
-                                        UUID.fromString("01980f2c-0000-7000-8000-000000000001")),
-                                3));
+                .isEqualTo(new AgentConfig(
+                        Endpoint.of("127.0.0.1", 3456),
+                        dir.resolve("data"),
+                        Path.of("/id"),
+                        Optional.of(UUID.fromString("01980f2c-0000-7000-8000-000000000001")),
+                        3));
     }
 
     @Test
     void aMinimalFileIsAccepted() throws Exception {
         AgentConfig config =
-                AgentConfig.parse(
-                        "{\"listen\":\"[::1]:1\",\"dataDir\":\"d\",\"identityDir\":\"i\"}",
-                        dir,
-                        "x");
+                AgentConfig.parse("{\"listen\":\"[::1]:1\",\"dataDir\":\"d\",\"identityDir\":\"i\"}", dir, "x");
         assertThat(config.clusterId()).isEmpty();
         assertThat(config.workers()).isEqualTo(AgentConfig.defaultWorkers());
     }
 
     @Test
     void allProblemsAreToldAtOnce() {
-        AgentConfig.Invalid invalid =
-                catchThrowableOfType(
-                        AgentConfig.Invalid.class,
-                        () ->
-                                AgentConfig.parse(
-                                        "{\"listen\": \"127.0.0.1\", \"identityDir\": 7,"
-                                                + " \"clusterId\": \"x\", \"workers\": 99,"
-                                                + " \"colour\": 1}",
-                                        dir,
-                                        "agent.json"));
+        AgentConfig.Invalid invalid = catchThrowableOfType(
+                AgentConfig.Invalid.class,
+                () -> AgentConfig.parse(
+                        "{\"listen\": \"127.0.0.1\", \"identityDir\": 7,"
+                                + " \"clusterId\": \"x\", \"workers\": 99,"
+                                + " \"colour\": 1}",
+                        dir,
+                        "agent.json"));
         assertThat(invalid.problems())
                 .hasSize(6)
                 .allMatch(p -> p.startsWith("agent.json:1:"))
@@ -74,9 +68,7 @@ class AgentConfigTest {
 
     @Test
     void aProblemSaysWhereItStands() {
-        assertThat(
-                        problems(
-                                """
+        assertThat(problems("""
                                 {
                                   "listen": "127.0.0.1:port",
                                   "dataDir": "",
@@ -91,16 +83,13 @@ class AgentConfigTest {
                         "agent.json:4:3: workers: expected 1 to 16 threads",
                         "agent.json:4:18: unknown key 'colour'; known are [clusterId, dataDir,"
                                 + " identityDir, listen, servers, workers]");
-        assertThat(problems("{\n \"listen\" 5}"))
-                .containsExactly("agent.json:2:11: expected ':' after the key");
-        assertThat(problems("[]"))
-                .containsExactly("agent.json:1:1: expected an object, not an array");
+        assertThat(problems("{\n \"listen\" 5}")).containsExactly("agent.json:2:11: expected ':' after the key");
+        assertThat(problems("[]")).containsExactly("agent.json:1:1: expected an object, not an array");
         assertThat(problems("")).containsExactly("agent.json:1:1: expected a JSON value");
     }
 
     private List<String> problems(String text) {
-        return catchThrowableOfType(
-                        AgentConfig.Invalid.class, () -> AgentConfig.parse(text, dir, "agent.json"))
+        return catchThrowableOfType(AgentConfig.Invalid.class, () -> AgentConfig.parse(text, dir, "agent.json"))
                 .problems();
     }
 

@@ -29,20 +29,17 @@ class DownloadPermitTest {
     private final UUID cluster = UUID.randomUUID();
     private final UUID client = UUID.randomUUID();
     private final UUID piece = UUID.randomUUID();
-    private final CertificateAuthority issuer =
-            CertificateAuthority.createRoot(
-                            cluster, DAY, InstantSource.system(), new SecureRandom())
-                    .createMemberIssuer("members", DAY);
+    private final CertificateAuthority issuer = CertificateAuthority.createRoot(
+                    cluster, DAY, InstantSource.system(), new SecureRandom())
+            .createMemberIssuer("members", DAY);
     private final TlsMaterial agent = member(issuer, PeerIdentity.AGENT_ROLE, client.toString());
     private final TlsMaterial node = member(issuer, PeerIdentity.NODE_ROLE, "l1");
     private final TlsMaterial admin = person("administrator");
 
     DownloadPermitTest() throws Exception {}
 
-    private static TlsMaterial member(CertificateAuthority by, String role, String id)
-            throws Exception {
-        return TlsMaterial.of(
-                by.enrol(role, id, Duration.ofHours(1), List.of()), InstantSource.system());
+    private static TlsMaterial member(CertificateAuthority by, String role, String id) throws Exception {
+        return TlsMaterial.of(by.enrol(role, id, Duration.ofHours(1), List.of()), InstantSource.system());
     }
 
     private TlsMaterial person(String role) throws Exception {
@@ -50,34 +47,30 @@ class DownloadPermitTest {
     }
 
     private static SignedStatement consent(UUID of, TlsMaterial signer) throws Exception {
-        return SignedStatement.parseFrom(
-                Base64.getDecoder().decode(DownloadPermit.signConsent(of, signer)));
+        return SignedStatement.parseFrom(Base64.getDecoder().decode(DownloadPermit.signConsent(of, signer)));
     }
 
     private ByteString request(String path) {
         return ByteString.copyFromUtf8("{\"piece\":\"%s\",\"path\":\"%s\"}".formatted(piece, path));
     }
 
-    private DownloadOrder.Builder order(TlsMaterial signer, String route, Instant time)
-            throws Exception {
-        String text =
-                "holdfast request 1\n%s\n%s\n%s\n%s\n%s\n"
-                        .formatted(
-                                cluster,
-                                route,
-                                Hashing.sha256().hashBytes(request("docs").toByteArray()),
-                                time,
-                                UUID.randomUUID());
+    private DownloadOrder.Builder order(TlsMaterial signer, String route, Instant time) throws Exception {
+        String text = "holdfast request 1\n%s\n%s\n%s\n%s\n%s\n"
+                .formatted(
+                        cluster,
+                        route,
+                        Hashing.sha256().hashBytes(request("docs").toByteArray()),
+                        time,
+                        UUID.randomUUID());
         Signature signature = Signature.getInstance("SHA256withECDSA");
         signature.initSign(signer.key());
         signature.update(text.getBytes(UTF_8));
         return DownloadOrder.newBuilder()
                 .setConsent(consent(client, admin))
                 .setRequest(request("docs"))
-                .setPermit(
-                        consent(client, signer).toBuilder()
-                                .setBody(ByteString.copyFromUtf8(text))
-                                .setSignature(ByteString.copyFrom(signature.sign())));
+                .setPermit(consent(client, signer).toBuilder()
+                        .setBody(ByteString.copyFromUtf8(text))
+                        .setSignature(ByteString.copyFrom(signature.sign())));
     }
 
     private DownloadOrder.Builder order(TlsMaterial signer) throws Exception {
@@ -85,8 +78,7 @@ class DownloadPermitTest {
     }
 
     private void assertRefused(DownloadOrder.Builder order, String why) {
-        assertThatThrownBy(() -> DownloadPermit.verify(order.build(), agent))
-                .hasMessageContaining(why);
+        assertThatThrownBy(() -> DownloadPermit.verify(order.build(), agent)).hasMessageContaining(why);
     }
 
     @Test
@@ -108,12 +100,11 @@ class DownloadPermitTest {
 
     @Test
     void onlyAnAdministratorConsentsAndForOneClient() throws Exception {
-        for (SignedStatement wrong :
-                List.of(
-                        SignedStatement.getDefaultInstance(),
-                        consent(client, node),
-                        consent(client, person("restore-operator")),
-                        consent(UUID.randomUUID(), admin))) {
+        for (SignedStatement wrong : List.of(
+                SignedStatement.getDefaultInstance(),
+                consent(client, node),
+                consent(client, person("restore-operator")),
+                consent(UUID.randomUUID(), admin))) {
             assertRefused(order(admin).setConsent(wrong), "consent to downloads is not valid");
         }
     }

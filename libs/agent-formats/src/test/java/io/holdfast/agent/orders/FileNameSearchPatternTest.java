@@ -32,7 +32,8 @@ class FileNameSearchPatternTest {
         "*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*b, /aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa, NOT"
     })
     void judgesAPath(String pattern, String path, FileNameSearchPattern.Fit fit) {
-        assertThat(new FileNameSearchPattern(pattern).match(path.getBytes(UTF_8))).isEqualTo(fit);
+        assertThat(new FileNameSearchPattern(pattern).match(path.getBytes(UTF_8)))
+                .isEqualTo(fit);
     }
 
     /** A node judges the paths that an agent answers. The JDK's own ways would take hours for these. */

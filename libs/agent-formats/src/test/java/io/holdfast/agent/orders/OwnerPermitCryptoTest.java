@@ -33,33 +33,30 @@ class OwnerPermitCryptoTest {
     private static final TestPki PKI = new TestPki();
     private static final ClientKeys KEYS = TestKeys.of(PAYROLL);
     private static final Reference ROOT = Reference.of(ChunkId.of(new byte[32]), new byte[32]);
-    private static final PieceHeader PIECE =
-            PieceHeader.seal(
-                    new CatalogRecord(
-                            new UUID(1, 5),
-                            PAYROLL,
-                            "payroll",
-                            "/home",
-                            "files/full",
-                            "finance",
-                            "h:1?WRITE?/x",
-                            1,
-                            2,
-                            3,
-                            "catalog",
-                            Map.of()),
-                    new UUID(9, 5),
-                    false,
-                    Chunking.DEFAULT,
-                    ROOT,
-                    KEYS);
+    private static final PieceHeader PIECE = PieceHeader.seal(
+            new CatalogRecord(
+                    new UUID(1, 5),
+                    PAYROLL,
+                    "payroll",
+                    "/home",
+                    "files/full",
+                    "finance",
+                    "h:1?WRITE?/x",
+                    1,
+                    2,
+                    3,
+                    "catalog",
+                    Map.of()),
+            new UUID(9, 5),
+            false,
+            Chunking.DEFAULT,
+            ROOT,
+            KEYS);
     private static final TlsMaterial OWN = PKI.member("agent", PAYROLL.toString());
     private static final TlsMaterial READER = PKI.member("agent", LAB.toString());
     private static final TlsMaterial OTHER = PKI.member("agent", THIEF.toString());
-    private static final TlsMaterial SIGNER =
-            PKI.member("operator", OwnerPermitCrypto.SIGNER_ID_PREFIX + "finance");
-    private static final Map<UUID, List<PublicKey>> BOTH =
-            Map.of(PAYROLL, keys(OWN), LAB, keys(READER));
+    private static final TlsMaterial SIGNER = PKI.member("operator", OwnerPermitCrypto.SIGNER_ID_PREFIX + "finance");
+    private static final Map<UUID, List<PublicKey>> BOTH = Map.of(PAYROLL, keys(OWN), LAB, keys(READER));
 
     private static List<PublicKey> keys(TlsMaterial agent) {
         return List.of(agent.chain().getFirst().getPublicKey());
@@ -80,9 +77,8 @@ class OwnerPermitCryptoTest {
     void theGrantOpensThePieceForTheKeyInThePermitAlone() throws Exception {
         Grant grant = lend(OwnerPermitCrypto.sign(BOTH, SIGNER), LAB);
         assertThat(ReadGrantCrypto.pieceKey(grant, READER).open(PIECE)).isEqualTo(ROOT);
-        assertThatThrownBy(() ->
-                        ReadGrantCrypto.pieceKey(grant, PKI.member("agent", LAB.toString()))
-                                .open(PIECE))
+        assertThatThrownBy(() -> ReadGrantCrypto.pieceKey(grant, PKI.member("agent", LAB.toString()))
+                        .open(PIECE))
                 .isInstanceOf(WrongKey.class);
     }
 
@@ -91,43 +87,35 @@ class OwnerPermitCryptoTest {
         assertThatThrownBy(() -> lend(OwnerPermitCrypto.sign(BOTH, SIGNER), THIEF))
                 .hasMessageContaining("does not name both");
         assertThatThrownBy(() ->
-                        lend(
-                                OwnerPermitCrypto.sign(
-                                        Map.of(LAB, keys(READER), THIEF, keys(OTHER)), SIGNER),
-                                THIEF))
+                        lend(OwnerPermitCrypto.sign(Map.of(LAB, keys(READER), THIEF, keys(OTHER)), SIGNER), THIEF))
                 .hasMessageContaining("does not name both");
     }
 
     @Test
     void nobodyMakesOrWidensOneWithoutThePassphrase() {
         Map<UUID, List<PublicKey>> wider = Map.of(PAYROLL, keys(OWN), THIEF, keys(OTHER));
-        for (TlsMaterial forger :
-                List.of(
-                        PKI.member("node", OwnerPermitCrypto.SIGNER_ID_PREFIX + "l1"),
-                        PKI.member("operator", "admin"),
-                        PKI.operator("data-owner"),
-                        OTHER,
-                        new TestPki()
-                                .member(
-                                        "operator",
-                                        OwnerPermitCrypto.SIGNER_ID_PREFIX + "finance"))) {
+        for (TlsMaterial forger : List.of(
+                PKI.member("node", OwnerPermitCrypto.SIGNER_ID_PREFIX + "l1"),
+                PKI.member("operator", "admin"),
+                PKI.operator("data-owner"),
+                OTHER,
+                new TestPki().member("operator", OwnerPermitCrypto.SIGNER_ID_PREFIX + "finance"))) {
             assertThatThrownBy(() -> lend(OwnerPermitCrypto.sign(wider, forger), THIEF))
                     .hasMessageContaining("Refused to lend");
         }
-        Permit changed =
-                OwnerPermitCrypto.sign(BOTH, SIGNER).toBuilder()
-                        .setClients(OwnerPermitCrypto.sign(wider, SIGNER).getClients())
-                        .build();
+        Permit changed = OwnerPermitCrypto.sign(BOTH, SIGNER).toBuilder()
+                .setClients(OwnerPermitCrypto.sign(wider, SIGNER).getClients())
+                .build();
         assertThatThrownBy(() -> lend(changed, THIEF)).hasMessageContaining("its signature");
-        assertThatThrownBy(() -> lend(Permit.getDefaultInstance(), LAB))
-                .hasMessageContaining("Refused to lend");
+        assertThatThrownBy(() -> lend(Permit.getDefaultInstance(), LAB)).hasMessageContaining("Refused to lend");
     }
 
     @Test
     void aPermitThatNamesMoreThanTheNextIsWider() {
         Permit permit = OwnerPermitCrypto.sign(BOTH, SIGNER);
         assertThat(OwnerPermitCrypto.exceeds(permit, BOTH)).isFalse();
-        assertThat(OwnerPermitCrypto.exceeds(permit, Map.of(PAYROLL, keys(OWN)))).isTrue();
+        assertThat(OwnerPermitCrypto.exceeds(permit, Map.of(PAYROLL, keys(OWN))))
+                .isTrue();
         assertThat(OwnerPermitCrypto.exceeds(permit, Map.of(PAYROLL, keys(OWN), LAB, keys(OTHER))))
                 .isTrue();
     }

@@ -73,21 +73,18 @@ class ReadGrantCryptoTest {
 
     @Test
     void anOperatorSignsIfHeMayRestore() throws Exception {
-        assertThat(
-                        ReadGrantCrypto.pieceKey(
-                                        signedBy(PKI.operator("restore-operator:group=a")), reader)
-                                .open(PIECE))
+        assertThat(ReadGrantCrypto.pieceKey(signedBy(PKI.operator("restore-operator:group=a")), reader)
+                        .open(PIECE))
                 .isEqualTo(ROOT);
-        assertThatThrownBy(() ->
-                        ReadGrantCrypto.pieceKey(signedBy(PKI.operator("viewer")), reader)
-                                .open(PIECE))
+        assertThatThrownBy(() -> ReadGrantCrypto.pieceKey(signedBy(PKI.operator("viewer")), reader)
+                        .open(PIECE))
                 .hasMessageContaining("without restore permission");
     }
 
     @Test
     void aGrantIsForOnePiece() {
-        assertThatThrownBy(
-                        () -> ReadGrantCrypto.pieceKey(signedBy(operator), reader).open(piece(6)))
+        assertThatThrownBy(() ->
+                        ReadGrantCrypto.pieceKey(signedBy(operator), reader).open(piece(6)))
                 .isInstanceOf(WrongKey.class);
     }
 
@@ -95,27 +92,28 @@ class ReadGrantCryptoTest {
     void thePiecesClientAndOperatorsMaySignAndNobodyElse() throws Exception {
         Grant own = signedBy(PKI.member("agent", OWNER.toString()));
         assertThat(ReadGrantCrypto.pieceKey(own, reader).open(PIECE)).isEqualTo(ROOT);
-        for (TlsMaterial signer :
-                List.of(
-                        PKI.member("node", "n1"),
-                        PKI.member("storage", "n1"),
-                        PKI.member("agent", new UUID(7, 9).toString()))) {
-            assertThatThrownBy(() -> ReadGrantCrypto.pieceKey(signedBy(signer), reader).open(PIECE))
+        for (TlsMaterial signer : List.of(
+                PKI.member("node", "n1"),
+                PKI.member("storage", "n1"),
+                PKI.member("agent", new UUID(7, 9).toString()))) {
+            assertThatThrownBy(() ->
+                            ReadGrantCrypto.pieceKey(signedBy(signer), reader).open(PIECE))
                     .isInstanceOf(WrongKey.class)
                     .hasMessageContaining("without permission");
         }
         TlsMaterial stranger = new TestPki().member("operator", "ada");
-        assertThatThrownBy(() -> ReadGrantCrypto.pieceKey(signedBy(stranger), reader).open(PIECE))
+        assertThatThrownBy(() ->
+                        ReadGrantCrypto.pieceKey(signedBy(stranger), reader).open(PIECE))
                 .isInstanceOf(WrongKey.class);
     }
 
     @Test
     void slotsThatTheSignerHasNotSeenAreRefused() {
-        Grant changed =
-                signedBy(operator).toBuilder()
-                        .setSlots(signedBy(PKI.member("node", "n1")).getSlots())
-                        .build();
-        Grant garbage = changed.toBuilder().setSlots(ByteString.copyFromUtf8("garbage")).build();
+        Grant changed = signedBy(operator).toBuilder()
+                .setSlots(signedBy(PKI.member("node", "n1")).getSlots())
+                .build();
+        Grant garbage =
+                changed.toBuilder().setSlots(ByteString.copyFromUtf8("garbage")).build();
         assertThatThrownBy(() -> ReadGrantCrypto.pieceKey(changed, reader).open(PIECE))
                 .isInstanceOf(WrongKey.class)
                 .hasMessageContaining("its signature is not that of " + operator.identity());

@@ -20,12 +20,11 @@ class MethodRolloutTest {
             IntStream.range(0, 1000).mapToObj(i -> new UUID(i, i).toString()).toList();
     private static final String ANY = CLIENTS.getFirst();
 
-    private final MethodRollout first =
-            MethodRollout.none("tar")
-                    .withPackage(item(ONE))
-                    .withPackage(item(TWO))
-                    .withPackage(item(THREE))
-                    .withStagedVersion(ONE, 100, CLIENTS);
+    private final MethodRollout first = MethodRollout.none("tar")
+            .withPackage(item(ONE))
+            .withPackage(item(TWO))
+            .withPackage(item(THREE))
+            .withStagedVersion(ONE, 100, CLIENTS);
 
     private static MethodRollout.Item item(Release version) {
         return new MethodRollout.Item(version, "acme", List.of("linux-x64"), sha256(version), 7);
@@ -74,7 +73,9 @@ class MethodRolloutTest {
         assertThat(due(second, ONE)).contains(TWO);
         assertThat(due(second, TWO)).isEmpty();
         assertThat(due(second, THREE)).isEmpty();
-        assertThat(second.versionToPush(ANY, Optional.of(TWO), "")).as("built in").isEmpty();
+        assertThat(second.versionToPush(ANY, Optional.of(TWO), ""))
+                .as("built in")
+                .isEmpty();
         assertThat(second.versionToPush(ANY, Optional.of(TWO), "f".repeat(64)))
                 .as("other bytes")
                 .contains(TWO);
@@ -97,26 +98,25 @@ class MethodRolloutTest {
     @Test
     void withNothingToGoBackToAPackageIsRemoved() {
         MethodRollout staged =
-                MethodRollout.none("agent")
-                        .withPackage(item(TWO))
-                        .withStagedVersion(TWO, 50, CLIENTS);
+                MethodRollout.none("agent").withPackage(item(TWO)).withStagedVersion(TWO, 50, CLIENTS);
 
         assertThat(CLIENTS).noneMatch(client -> staged.mustUninstall(client, TWO));
-        assertThat(staged.rolledBack(staged.previousVersion()).mustUninstall(ANY, TWO)).isTrue();
+        assertThat(staged.rolledBack(staged.previousVersion()).mustUninstall(ANY, TWO))
+                .isTrue();
         MethodRollout both = staged.withPackage(item(ONE)).rolledBack(Optional.of(ONE));
         assertThat(both.mustUninstall(ANY, TWO))
                 .as("it may never have started, and must not")
                 .isTrue();
-        assertThat(first.withoutVersions(first.versions()).mustUninstall(ANY, ONE)).isTrue();
+        assertThat(first.withoutVersions(first.versions()).mustUninstall(ANY, ONE))
+                .isTrue();
         assertThat(first.withoutVersions(List.of(TWO)).mustUninstall(ANY, ONE)).isFalse();
     }
 
     @Test
     void itIsReadAsItWasWrittenAndIsLaterThanTheOneBefore() {
-        MethodRollout rollout =
-                first.rolledBack(Optional.of(ONE))
-                        .withStagedVersion(TWO, 5, CLIENTS)
-                        .withTimestamp(Instant.ofEpochMilli(9));
+        MethodRollout rollout = first.rolledBack(Optional.of(ONE))
+                .withStagedVersion(TWO, 5, CLIENTS)
+                .withTimestamp(Instant.ofEpochMilli(9));
 
         assertThat(AdminStatement.parse(rollout.json().print())).isEqualTo(rollout);
         assertThat(rollout.withTimestamp(Instant.EPOCH).millis()).isEqualTo(10);

@@ -32,7 +32,9 @@ import org.junit.jupiter.api.io.TempDir;
 class PackageFileTest {
     static final Path EXAMPLE = Path.of("../../media-agent/examples/tar");
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final KeyPair vendor = VendorKeys.generate();
 
     /** The example's package, with some entries changed. */
@@ -40,8 +42,7 @@ class PackageFileTest {
         ByteArrayOutputStream good = new ByteArrayOutputStream();
         PackageFile.pack(EXAMPLE, vendor.getPrivate(), good);
         Map<String, byte[]> entries = new LinkedHashMap<>();
-        try (var in =
-                new java.util.zip.ZipInputStream(new ByteArrayInputStream(good.toByteArray()))) {
+        try (var in = new java.util.zip.ZipInputStream(new ByteArrayInputStream(good.toByteArray()))) {
             for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
                 entries.put(entry.getName(), in.readAllBytes());
             }
@@ -69,7 +70,8 @@ class PackageFileTest {
             assertThat(file.manifest().title()).isEqualTo("tar 1.0");
             assertThat(file.isSignedBy(VendorKeys.ofPem(VendorKeys.pem(vendor.getPublic()))))
                     .isTrue();
-            assertThat(file.isSignedBy(List.of(VendorKeys.generate().getPublic()))).isFalse();
+            assertThat(file.isSignedBy(List.of(VendorKeys.generate().getPublic())))
+                    .isFalse();
             file.unpack(dir.resolve("here"));
         }
         assertThat(dir.resolve("here/tar-method")).isExecutable();
@@ -89,8 +91,7 @@ class PackageFileTest {
             assertThatThrownBy(() -> unpack(changed(all -> all.put("SHA256SUMS", line))))
                     .hasMessageContaining("a wrong line");
         }
-        assertThatThrownBy(() -> unpack(EXAMPLE.resolve("method.json")))
-                .hasMessageContaining("not a package");
+        assertThatThrownBy(() -> unpack(EXAMPLE.resolve("method.json"))).hasMessageContaining("not a package");
     }
 
     @Test
@@ -100,12 +101,10 @@ class PackageFileTest {
         }
         Pem.writeKey(dir.resolve("acme.key"), vendor.getPrivate());
 
-        assertThatThrownBy(() ->
-                        PackageFile.pack(dir, vendor.getPrivate(), OutputStream.nullOutputStream()))
+        assertThatThrownBy(() -> PackageFile.pack(dir, vendor.getPrivate(), OutputStream.nullOutputStream()))
                 .hasMessageContaining("acme.key is the private key");
-        assertThatThrownBy(() ->
-                        VendorKeys.ofPem(
-                                VendorKeys.pem(EcKeys.generate(new SecureRandom()).getPublic())))
+        assertThatThrownBy(() -> VendorKeys.ofPem(
+                        VendorKeys.pem(EcKeys.generate(new SecureRandom()).getPublic())))
                 .hasMessageContaining("Ed25519");
     }
 
@@ -115,8 +114,7 @@ class PackageFileTest {
 
         assertThatThrownBy(() -> PackageManifest.parse(good.replace("owners", "owner")))
                 .hasMessageContaining("[owner]");
-        assertThatThrownBy(
-                        () -> PackageManifest.parse(good.replace("\"tar-method\"", "\"/bin/tar\"")))
+        assertThatThrownBy(() -> PackageManifest.parse(good.replace("\"tar-method\"", "\"/bin/tar\"")))
                 .hasMessageContaining("a file of the package");
         assertThatThrownBy(() -> PackageManifest.parse(good.replace("\"stream\"", "\"class\"")))
                 .as("a class, or a program")

@@ -102,11 +102,9 @@ public interface Bucket extends Closeable {
         }
 
         /** Whether a stored object of the same size has this content. */
-        default boolean matches(Bucket bucket, String key, String version, long sizeBytes)
-                throws IOException {
+        default boolean matches(Bucket bucket, String key, String version, long sizeBytes) throws IOException {
             for (long at = 0; at < sizeBytes; at += PART_BYTES) {
-                if (!Arrays.equals(
-                        bucket.read(key, version, at, PART_BYTES), part(at, sizeBytes))) {
+                if (!Arrays.equals(bucket.read(key, version, at, PART_BYTES), part(at, sizeBytes))) {
                     return false;
                 }
             }
@@ -114,22 +112,18 @@ public interface Bucket extends Closeable {
         }
 
         static Content of(byte[] bytes) {
-            return (offset, target) ->
-                    System.arraycopy(bytes, (int) offset, target, 0, target.length);
+            return (offset, target) -> System.arraycopy(bytes, (int) offset, target, 0, target.length);
         }
     }
 
     interface Opener {
         /** Finds the adapter for a location with {@link ServiceLoader}, only when a bucket is opened. */
-        Opener INSTALLED =
-                settings ->
-                        ServiceLoader.load(Opener.class).stream()
-                                .map(ServiceLoader.Provider::get)
-                                .filter(opener -> opener.supports(settings.location()))
-                                .findFirst()
-                                .orElseThrow(() ->
-                                        new IOException("This program has no object storage in it"))
-                                .open(settings);
+        Opener INSTALLED = settings -> ServiceLoader.load(Opener.class).stream()
+                .map(ServiceLoader.Provider::get)
+                .filter(opener -> opener.supports(settings.location()))
+                .findFirst()
+                .orElseThrow(() -> new IOException("This program has no object storage in it"))
+                .open(settings);
 
         default boolean supports(BucketLocation location) {
             return true;

@@ -97,20 +97,16 @@ public record BucketSettings(
                 .skip(1)
                 .map(line -> line.split(" ", 2))
                 .forEach(line -> lines.put(line[0], line.length == 1 ? "" : line[1]));
-        BucketSettings settings =
-                new BucketSettings(
-                        BucketLocation.parse(takeRequired(lines, "location")),
-                        Optional.ofNullable(lines.remove("endpoint"))
-                                .map(BucketSettings::parseEndpoint),
-                        takeRequired(lines, "region"),
-                        Optional.ofNullable(lines.remove("credentials"))
-                                .map(BucketSettings::parsePath),
-                        Optional.ofNullable(lines.remove("authorities"))
-                                .map(BucketSettings::parsePath),
-                        Duration.ofSeconds(takeNumber(lines, "tailSeconds", 9)),
-                        takeNumber(lines, "cacheBytes", 18),
-                        Duration.ofDays(takeNumber(lines, "scrubDays", 9)),
-                        lines.remove("acceptsUnlocked", "yes"));
+        BucketSettings settings = new BucketSettings(
+                BucketLocation.parse(takeRequired(lines, "location")),
+                Optional.ofNullable(lines.remove("endpoint")).map(BucketSettings::parseEndpoint),
+                takeRequired(lines, "region"),
+                Optional.ofNullable(lines.remove("credentials")).map(BucketSettings::parsePath),
+                Optional.ofNullable(lines.remove("authorities")).map(BucketSettings::parsePath),
+                Duration.ofSeconds(takeNumber(lines, "tailSeconds", 9)),
+                takeNumber(lines, "cacheBytes", 18),
+                Duration.ofDays(takeNumber(lines, "scrubDays", 9)),
+                lines.remove("acceptsUnlocked", "yes"));
         if (!lines.isEmpty()) {
             throw invalid("", "no line that is unknown here");
         }
@@ -118,8 +114,7 @@ public record BucketSettings(
     }
 
     private static String takeRequired(Map<String, String> lines, String name) {
-        return Optional.ofNullable(lines.remove(name))
-                .orElseThrow(() -> invalid("", "a line " + name));
+        return Optional.ofNullable(lines.remove(name)).orElseThrow(() -> invalid("", "a line " + name));
     }
 
     private static long takeNumber(Map<String, String> lines, String name, int digits) {

@@ -35,20 +35,16 @@ public final class ProxyEnvironment {
     /** The proxy for a server; empty for a direct connection. @throws IOException when the variable is malformed */
     public Optional<HttpProxy> proxyFor(URI server) throws IOException {
         String name =
-                "https".equals(server.getScheme()) && !variable("HTTPS_PROXY").isEmpty()
-                        ? "HTTPS_PROXY"
-                        : "HTTP_PROXY";
+                "https".equals(server.getScheme()) && !variable("HTTPS_PROXY").isEmpty() ? "HTTPS_PROXY" : "HTTP_PROXY";
         String url = variable(name);
         if (url.isEmpty() || isDirect(server)) {
             return Optional.empty();
         }
         // The message does not quote the value, which may have a password.
-        return Optional.of(
-                parse(url)
-                        .orElseThrow(() ->
-                                new IOException(
-                                        "%s is not of the form http://[USER:PASSWORD@]HOST:PORT. Correct it, or add %s to NO_PROXY"
-                                                .formatted(name, server.getHost()))));
+        return Optional.of(parse(url)
+                .orElseThrow(() -> new IOException(
+                        "%s is not of the form http://[USER:PASSWORD@]HOST:PORT. Correct it, or add %s to NO_PROXY"
+                                .formatted(name, server.getHost()))));
     }
 
     /** Starts a JDK client of one server. @throws IOException if its proxy needs a password: the JDK sends none to open a tunnel */
@@ -63,8 +59,7 @@ public final class ProxyEnvironment {
                     "%s cannot be reached through a proxy with a password. Let %s admit this machine without one, or add the server to NO_PROXY"
                             .formatted(server.getHost(), proxy));
         }
-        return client.proxy(
-                ProxySelector.of(InetSocketAddress.createUnresolved(proxy.host(), proxy.port())));
+        return client.proxy(ProxySelector.of(InetSocketAddress.createUnresolved(proxy.host(), proxy.port())));
     }
 
     private static Optional<HttpProxy> parse(String url) {
@@ -74,31 +69,24 @@ public final class ProxyEnvironment {
         } catch (URISyntaxException e) {
             return Optional.empty();
         }
-        if (!"http".equalsIgnoreCase(proxy.getScheme())
-                || proxy.getHost() == null
-                || proxy.getPort() > 0xFFFF) {
+        if (!"http".equalsIgnoreCase(proxy.getScheme()) || proxy.getHost() == null || proxy.getPort() > 0xFFFF) {
             return Optional.empty();
         }
         String[] login = Objects.requireNonNullElse(proxy.getUserInfo(), "").split(":", 2);
-        return Optional.of(
-                new HttpProxy(
-                        proxy.getHost(),
-                        proxy.getPort() < 0 ? 80 : proxy.getPort(),
-                        login[0],
-                        login.length > 1 ? login[1] : ""));
+        return Optional.of(new HttpProxy(
+                proxy.getHost(),
+                proxy.getPort() < 0 ? 80 : proxy.getPort(),
+                login[0],
+                login.length > 1 ? login[1] : ""));
     }
 
     private boolean isDirect(URI server) {
         String host = Letters.lower(server.getHost());
         return host.matches("localhost|127\\.[0-9.]+|\\[::1]")
                 || Stream.of(Letters.lower(variable("NO_PROXY")).split("[,|\\s]+"))
-                        .map(entry ->
-                                entry.replaceFirst("^\\*?\\.", "")
-                                        .replaceFirst(":" + server.getPort() + "$", ""))
+                        .map(entry -> entry.replaceFirst("^\\*?\\.", "").replaceFirst(":" + server.getPort() + "$", ""))
                         .anyMatch(entry ->
-                                entry.equals("*")
-                                        || ("." + host).endsWith("." + entry)
-                                        || isInNetwork(host, entry));
+                                entry.equals("*") || ("." + host).endsWith("." + entry) || isInNetwork(host, entry));
     }
 
     private static boolean isInNetwork(String host, String cidr) {
@@ -108,7 +96,9 @@ public final class ProxyEnvironment {
             byte[] network = InetAddress.ofLiteral(parts[0]).getAddress();
             int hostBits = parts.length == 1 ? 0 : 8 * network.length - Integer.parseInt(parts[1]);
             return address.length == network.length
-                    && new BigInteger(1, address).xor(new BigInteger(1, network)).bitLength()
+                    && new BigInteger(1, address)
+                                    .xor(new BigInteger(1, network))
+                                    .bitLength()
                             <= hostBits;
         } catch (IllegalArgumentException notAnAddress) {
             return false;

@@ -22,15 +22,13 @@ public final class TrustedAuthorities {
         try (InputStream in = new ByteArrayInputStream(InputFiles.read(pem))) {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
-            for (Certificate one :
-                    CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+            for (Certificate one : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
                 store.setCertificateEntry("authority-" + store.size(), one);
             }
             if (store.size() == 0) {
                 throw new GeneralSecurityException("it has no certificate");
             }
-            TrustManagerFactory factory =
-                    TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             factory.init(store);
             return factory.getTrustManagers();
         } catch (IOException | GeneralSecurityException e) {

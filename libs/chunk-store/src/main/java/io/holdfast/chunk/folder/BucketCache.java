@@ -47,8 +47,7 @@ final class BucketCache {
     private final PackLocationMapStore.Work<Bucket> bucket;
     private final Semaphore requestPermits = new Semaphore(MAX_REQUESTS, true);
     private final Semaphore readAheadPermits = new Semaphore(MAX_READ_AHEAD_REQUESTS);
-    private final Map<Block, CompletableFuture<byte[]>> blocks =
-            new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<Block, CompletableFuture<byte[]>> blocks = new LinkedHashMap<>(16, 0.75f, true);
 
     /** The cached blocks that a {@link Plan} has named, and those of them that nobody has read yet. */
     private final Set<Block> planned = new HashSet<>();
@@ -63,8 +62,7 @@ final class BucketCache {
 
         boolean isFull() {
             synchronized (BucketCache.this) {
-                return blockCount >= MAX_BLOCKS_PER_PLAN
-                        || unread.size() + uncachedCount >= MAX_UNREAD_BLOCKS;
+                return blockCount >= MAX_BLOCKS_PER_PLAN || unread.size() + uncachedCount >= MAX_UNREAD_BLOCKS;
             }
         }
 
@@ -122,20 +120,12 @@ final class BucketCache {
      * @param readAhead false for random access
      * @throws EOFException when it ends before these bytes do
      */
-    void read(
-            ObjectVersion object,
-            long objectBytes,
-            long offset,
-            byte[] target,
-            int at,
-            int length,
-            boolean readAhead)
+    void read(ObjectVersion object, long objectBytes, long offset, byte[] target, int at, int length, boolean readAhead)
             throws IOException {
         long first = offset / BLOCK_BYTES;
         long end = Math.ceilDiv(offset + length, BLOCK_BYTES);
         int done = 0;
-        for (CompletableFuture<byte[]> pending :
-                requestWithReadAhead(object, objectBytes, first, end, readAhead)) {
+        for (CompletableFuture<byte[]> pending : requestWithReadAhead(object, objectBytes, first, end, readAhead)) {
             byte[] block = await(pending);
             int from = (int) ((offset + done) % BLOCK_BYTES);
             int some = Math.min(length - done, BLOCK_BYTES - from);
@@ -154,21 +144,19 @@ final class BucketCache {
             unread.remove(new Block(object, number));
         }
         // A plan knows what comes next, which is often not the rest of the pack.
-        boolean sequential =
-                readAhead
-                        && !planned.contains(new Block(object, first))
-                        && isCached(object, first - 1)
-                        && isCached(object, first - 2);
+        boolean sequential = readAhead
+                && !planned.contains(new Block(object, first))
+                && isCached(object, first - 1)
+                && isCached(object, first - 2);
         long spanEnd = Math.min(all, Math.ceilDiv(end, BLOCKS_PER_SPAN) * BLOCKS_PER_SPAN);
         List<CompletableFuture<byte[]>> wanted =
                 requestBlocks(object, first, sequential ? Math.max(end, spanEnd) : end);
         for (int i = 0; sequential && i < READ_AHEAD_SPANS; i++) {
             long from = spanEnd + (long) i * BLOCKS_PER_SPAN;
             if (from < all && !isCached(object, from) && readAheadPermits.tryAcquire()) {
-                var _ =
-                        requestBlocks(object, from, Math.min(all, from + BLOCKS_PER_SPAN))
-                                .getFirst()
-                                .whenComplete((_, _) -> readAheadPermits.release());
+                var _ = requestBlocks(object, from, Math.min(all, from + BLOCKS_PER_SPAN))
+                        .getFirst()
+                        .whenComplete((_, _) -> readAheadPermits.release());
             }
         }
         evict();
@@ -197,15 +185,12 @@ final class BucketCache {
     }
 
     /** Returns a future per block, starting one request for each run of uncached blocks. */
-    private List<CompletableFuture<byte[]>> requestBlocks(
-            ObjectVersion object, long first, long end) {
+    private List<CompletableFuture<byte[]>> requestBlocks(ObjectVersion object, long first, long end) {
         List<CompletableFuture<byte[]>> wanted = new ArrayList<>();
         for (long number = first; number < end; ) {
             List<CompletableFuture<byte[]>> run = new ArrayList<>();
             long start = number;
-            for (;
-                    number < end && run.size() < BLOCKS_PER_SPAN && !isCached(object, number);
-                    number++) {
+            for (; number < end && run.size() < BLOCKS_PER_SPAN && !isCached(object, number); number++) {
                 run.add(new CompletableFuture<>());
                 blocks.put(new Block(object, number), run.getLast());
             }
@@ -223,12 +208,7 @@ final class BucketCache {
         requestPermits.acquireUninterruptibly();
         try {
             byte[] bytes =
-                    bucket.run()
-                            .read(
-                                    object.key(),
-                                    object.version(),
-                                    first * BLOCK_BYTES,
-                                    run.size() * BLOCK_BYTES);
+                    bucket.run().read(object.key(), object.version(), first * BLOCK_BYTES, run.size() * BLOCK_BYTES);
             for (int i = 0; i < run.size(); i++) {
                 int from = Math.min(bytes.length, i * BLOCK_BYTES);
                 int to = Math.min(bytes.length, from + BLOCK_BYTES);

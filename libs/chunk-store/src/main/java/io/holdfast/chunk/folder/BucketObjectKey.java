@@ -39,8 +39,7 @@ record BucketObjectKey(Kind kind, int pack, long round, String owner) {
 
     String key() {
         String suffix = kind.name().toLowerCase(Locale.ROOT);
-        return String.format(
-                Locale.ROOT, "%s%010d-%010d-%s.%s", kind.folder, pack, round, owner, suffix);
+        return String.format(Locale.ROOT, "%s%010d-%010d-%s.%s", kind.folder, pack, round, owner, suffix);
     }
 
     /** Returns empty if the key is not in a store's format. */
@@ -48,12 +47,8 @@ record BucketObjectKey(Kind kind, int pack, long round, String owner) {
         Matcher parts = KEY_PATTERN.matcher(key);
         if (parts.matches()) {
             for (Kind kind : Kind.values()) {
-                BucketObjectKey name =
-                        new BucketObjectKey(
-                                kind,
-                                Integer.parseInt(parts.group(1)),
-                                Long.parseLong(parts.group(2)),
-                                parts.group(3));
+                BucketObjectKey name = new BucketObjectKey(
+                        kind, Integer.parseInt(parts.group(1)), Long.parseLong(parts.group(2)), parts.group(3));
                 if (name.key().equals(key)) {
                     return Optional.of(name);
                 }

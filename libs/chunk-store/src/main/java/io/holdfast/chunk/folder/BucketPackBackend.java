@@ -45,24 +45,15 @@ final class BucketPackBackend implements PackBackend {
     private boolean closed;
 
     /** Does no I/O; the bucket is opened on first use. */
-    BucketPackBackend(
-            Path folder,
-            DiskIo disk,
-            BucketSettings settings,
-            Bucket.Opener opener,
-            InstantSource clock) {
+    BucketPackBackend(Path folder, DiskIo disk, BucketSettings settings, Bucket.Opener opener, InstantSource clock) {
         this.clock = clock;
         this.backlog = new UploadBacklog(clock);
         this.local = new FolderPackBackend(folder, disk);
         this.locationMaps =
-                new PackLocationMapStore(
-                        folder.resolve(FolderPackBackend.PACKS_FOLDER),
-                        disk,
-                        backlog::onMapChanged);
+                new PackLocationMapStore(folder.resolve(FolderPackBackend.PACKS_FOLDER), disk, backlog::onMapChanged);
         this.settings = settings;
         this.opener = opener;
-        this.nodeCache =
-                new ManifestNodeCache(folder.resolve(FolderPackBackend.PACKS_FOLDER), this);
+        this.nodeCache = new ManifestNodeCache(folder.resolve(FolderPackBackend.PACKS_FOLDER), this);
     }
 
     synchronized Bucket bucket() throws IOException {
@@ -116,15 +107,14 @@ final class BucketPackBackend implements PackBackend {
 
     @Override
     public void seal(int pack, byte[] index) throws IOException {
-        var _ =
-                locationMaps.withUpdateLock(() -> {
-                    if (Files.exists(Path.of(local.indexName(pack)))) {
-                        locationMaps.update(pack, PackLocationMap::markChanged);
-                    }
-                    local.seal(pack, index);
-                    backlog.onPackSealed(locationMaps.get(pack), local.length(pack));
-                    return pack;
-                });
+        var _ = locationMaps.withUpdateLock(() -> {
+            if (Files.exists(Path.of(local.indexName(pack)))) {
+                locationMaps.update(pack, PackLocationMap::markChanged);
+            }
+            local.seal(pack, index);
+            backlog.onPackSealed(locationMaps.get(pack), local.length(pack));
+            return pack;
+        });
     }
 
     @Override
@@ -142,8 +132,7 @@ final class BucketPackBackend implements PackBackend {
         readLocalOrBucket(pack, offset, target, true);
     }
 
-    private void readLocalOrBucket(int pack, long offset, byte[] target, boolean readAhead)
-            throws IOException {
+    private void readLocalOrBucket(int pack, long offset, byte[] target, boolean readAhead) throws IOException {
         PackLocationMap map = locationMaps.get(pack);
         while (true) {
             if (isLocal(map, offset, target.length)) {
@@ -158,9 +147,7 @@ final class BucketPackBackend implements PackBackend {
                 return;
             } catch (IOException e) {
                 PackLocationMap before = map;
-                map =
-                        locationMaps.get(
-                                pack); // the uploader may have replaced the object with a smaller
+                map = locationMaps.get(pack); // the uploader may have replaced the object with a smaller
                 // one
                 if (map.dataObject.equals(before.dataObject)) {
                     backlog.onReadFailed(PackBackend.isLost(e));
@@ -179,8 +166,7 @@ final class BucketPackBackend implements PackBackend {
         boolean isNode = at.kind() == FrameKind.NODE;
         if (isNode) {
             if (tryRead(local::readNode, at, record, frame)
-                    || (nodeCache.containsPack(at.pack())
-                            && tryRead(nodeCache::read, at, record, frame))) {
+                    || (nodeCache.containsPack(at.pack()) && tryRead(nodeCache::read, at, record, frame))) {
                 return;
             }
             nodeCache.recordMiss(locationMaps.get(at.pack()));
@@ -229,35 +215,26 @@ final class BucketPackBackend implements PackBackend {
         return covered;
     }
 
-    private static void addToPlan(
-            BucketCache.Plan plan, PackLocationMap map, ChunkIndex.Located at) {
+    private static void addToPlan(BucketCache.Plan plan, PackLocationMap map, ChunkIndex.Located at) {
         long from = (long) at.offset() - PackFormat.RECORD_HEADER_BYTES;
         int length = PackFormat.RECORD_HEADER_BYTES + at.frameBytes();
         if (!isLocal(map, from, length)) {
             for (ByteRange part : map.liveRanges.within(from, from + length)) {
-                plan.add(
-                        map.dataObject,
-                        map.storedRanges.toObjectOffset(part.from()),
-                        part.to() - part.from());
+                plan.add(map.dataObject, map.storedRanges.toObjectOffset(part.from()), part.to() - part.from());
             }
         }
     }
 
     @Override
     public boolean isRemote(ChunkIndex.Located at) {
-        return !tryRead(
-                local::readNode,
-                at,
-                new byte[PackFormat.RECORD_HEADER_BYTES],
-                new byte[at.frameBytes()]);
+        return !tryRead(local::readNode, at, new byte[PackFormat.RECORD_HEADER_BYTES], new byte[at.frameBytes()]);
     }
 
     private static boolean isLocal(PackLocationMap map, long offset, int length) {
         return !map.isInBucket() || map.localRanges.bytesWithin(offset, offset + length) == length;
     }
 
-    private void readFromBucket(PackLocationMap map, long offset, byte[] target, boolean readAhead)
-            throws IOException {
+    private void readFromBucket(PackLocationMap map, long offset, byte[] target, boolean readAhead) throws IOException {
         if (offset + target.length > map.length) {
             throw new EOFException("ends before byte " + (offset + target.length));
         }
@@ -336,13 +313,11 @@ final class BucketPackBackend implements PackBackend {
     public void keepOnly(int pack, List<ByteRange> ranges) throws IOException {
         ByteRanges retained = ByteRanges.of(ranges);
         synchronized (replaceLock) {
-            locationMaps.update(
-                    pack,
-                    map -> {
-                        map.liveRanges = map.liveRanges.intersect(retained);
-                        map.localRanges = map.localRanges.intersect(retained);
-                        map.markChanged();
-                    });
+            locationMaps.update(pack, map -> {
+                map.liveRanges = map.liveRanges.intersect(retained);
+                map.localRanges = map.localRanges.intersect(retained);
+                map.markChanged();
+            });
             PackLocationMap map = locationMaps.get(pack);
             local.keepOnly(pack, map.isInBucket() ? map.localRanges.toList() : ranges);
         }
@@ -351,14 +326,12 @@ final class BucketPackBackend implements PackBackend {
     /** Punches holes in the local file for the ranges that the map assigns to the bucket only. */
     void punchHoles(int pack) throws IOException {
         synchronized (replaceLock) {
-            locationMaps.update(
-                    pack,
-                    map -> {
-                        if (!map.holesPunched) {
-                            local.keepOnly(pack, map.localRanges.toList());
-                            map.holesPunched = true;
-                        }
-                    });
+            locationMaps.update(pack, map -> {
+                if (!map.holesPunched) {
+                    local.keepOnly(pack, map.localRanges.toList());
+                    map.holesPunched = true;
+                }
+            });
         }
     }
 
@@ -371,9 +344,7 @@ final class BucketPackBackend implements PackBackend {
     public String packName(int pack) {
         try {
             PackLocationMap map = locationMaps.get(pack);
-            return map.isInBucket()
-                    ? settings.location() + "/" + map.dataObject.key()
-                    : local.packName(pack);
+            return map.isInBucket() ? settings.location() + "/" + map.dataObject.key() : local.packName(pack);
         } catch (IOException e) {
             return local.packName(pack);
         }

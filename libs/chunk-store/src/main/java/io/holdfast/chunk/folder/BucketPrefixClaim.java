@@ -32,9 +32,7 @@ record BucketPrefixClaim(String owner, long round, int highestSent, String repla
 
     private static final String NO_PREDECESSOR = "-";
     private static final int MAX_BYTES = 256;
-    private static final Pattern CLAIM_PATTERN =
-            Pattern.compile(
-                    """
+    private static final Pattern CLAIM_PATTERN = Pattern.compile("""
                     holdfastClaim 1
                     owner ([0-9a-f]{8})
                     round ([0-9]{1,18})
@@ -44,8 +42,7 @@ record BucketPrefixClaim(String owner, long round, int highestSent, String repla
 
     /** Returns a claim with a new random owner. */
     static BucketPrefixClaim fresh() {
-        return new BucketPrefixClaim(
-                HexFormat.of().toHexDigits(new SecureRandom().nextInt()), 0, 0, NO_PREDECESSOR);
+        return new BucketPrefixClaim(HexFormat.of().toHexDigits(new SecureRandom().nextInt()), 0, 0, NO_PREDECESSOR);
     }
 
     /** Returns the claim of a folder rebuilt from a bucket. It takes the bucket over unless {@code OWNER} changes first. */
@@ -67,19 +64,14 @@ record BucketPrefixClaim(String owner, long round, int highestSent, String repla
             }
         }
         throw new StoreException.Corrupt(
-                "Refused %s: it is gone or damaged. %s"
-                        .formatted(file, BucketSettingsFile.REBUILD_ADVICE));
+                "Refused %s: it is gone or damaged. %s".formatted(file, BucketSettingsFile.REBUILD_ADVICE));
     }
 
     private static Optional<BucketPrefixClaim> parse(byte[] bytes) {
         Matcher text = CLAIM_PATTERN.matcher(new String(bytes, ISO_8859_1));
         return text.matches()
-                ? Optional.of(
-                        new BucketPrefixClaim(
-                                text.group(1),
-                                Long.parseLong(text.group(2)),
-                                Integer.parseInt(text.group(3)),
-                                text.group(4)))
+                ? Optional.of(new BucketPrefixClaim(
+                        text.group(1), Long.parseLong(text.group(2)), Integer.parseInt(text.group(3)), text.group(4)))
                 : Optional.empty();
     }
 
@@ -147,7 +139,8 @@ record BucketPrefixClaim(String owner, long round, int highestSent, String repla
         boolean[] any = {false};
         bucket.list(
                 BucketObjectKey.Kind.PACK.folder,
-                item -> any[0] |= BucketObjectKey.parse(item.key()).filter(wanted).isPresent());
+                item -> any[0] |=
+                        BucketObjectKey.parse(item.key()).filter(wanted).isPresent());
         return any[0];
     }
 }

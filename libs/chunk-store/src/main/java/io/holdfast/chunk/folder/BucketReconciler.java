@@ -30,8 +30,7 @@ final class BucketReconciler {
     private final List<Replaced> obsolete = new ArrayList<>();
 
     /** @param newestCopy returns the latest upload of each of {@link Kind#FILES} */
-    BucketReconciler(
-            Bucket bucket, BucketPackBackend backend, Function<Kind, ObjectVersion> newestCopy) {
+    BucketReconciler(Bucket bucket, BucketPackBackend backend, Function<Kind, ObjectVersion> newestCopy) {
         this.bucket = bucket;
         this.backend = backend;
         this.newestCopy = newestCopy;
@@ -99,7 +98,9 @@ final class BucketReconciler {
         List<Item> copies = list(kind.folder);
         if (copies.stream().anyMatch(newest::matches)) {
             for (Item copy : copies) {
-                if (BucketObjectKey.parse(copy.key()).filter(newest::isNewerThan).isPresent()) {
+                if (BucketObjectKey.parse(copy.key())
+                        .filter(newest::isNewerThan)
+                        .isPresent()) {
                     delete(copy);
                 }
             }
@@ -120,13 +121,11 @@ final class BucketReconciler {
 
     private List<Item> list(String prefix) throws IOException {
         List<Item> items = new ArrayList<>();
-        bucket.list(
-                prefix,
-                item -> {
-                    if (items.size() < MAX_DELETES_PER_RUN) {
-                        items.add(item);
-                    }
-                });
+        bucket.list(prefix, item -> {
+            if (items.size() < MAX_DELETES_PER_RUN) {
+                items.add(item);
+            }
+        });
         return items;
     }
 

@@ -56,11 +56,7 @@ public final class BucketRecovery {
      * @param problems a sentence for each skipped or outdated pack
      */
     public record Result(
-            int packs,
-            long bytes,
-            Optional<Instant> newest,
-            Optional<Instant> record,
-            List<String> problems) {}
+            int packs, long bytes, Optional<Instant> newest, Optional<Instant> record, List<String> problems) {}
 
     /** A key and its versions, oldest first. */
     private record Found(BucketObjectKey name, List<Item> versions) {
@@ -72,9 +68,9 @@ public final class BucketRecovery {
     /** The result for one pack; {@code bytes} is 0 if it was skipped. */
     private record Fetched(int pack, long bytes, Instant written, List<String> problems) {}
 
-    private static final Comparator<Found> BY_AGE =
-            Comparator.comparing((Found found) -> found.oldestVersion().written())
-                    .thenComparingLong(found -> found.name().round());
+    private static final Comparator<Found> BY_AGE = Comparator.comparing(
+                    (Found found) -> found.oldestVersion().written())
+            .thenComparingLong(found -> found.name().round());
 
     private final Bucket bucket;
     private final Path folder;
@@ -89,8 +85,7 @@ public final class BucketRecovery {
         this.asOf = asOf;
         this.local = new FolderPackBackend(folder, DiskIo.REAL);
         this.locationMaps =
-                new PackLocationMapStore(
-                        folder.resolve(FolderPackBackend.PACKS_FOLDER), DiskIo.REAL, (_, _) -> {});
+                new PackLocationMapStore(folder.resolve(FolderPackBackend.PACKS_FOLDER), DiskIo.REAL, (_, _) -> {});
     }
 
     /**
@@ -99,8 +94,7 @@ public final class BucketRecovery {
      * @param asOf objects written later are ignored
      * @throws StoreException.ReadOnly when the folder has files, or the bucket no store
      */
-    public static Result fetchInto(
-            Path folder, BucketSettings settings, Instant asOf, Bucket.Opener opener)
+    public static Result fetchInto(Path folder, BucketSettings settings, Instant asOf, Bucket.Opener opener)
             throws IOException, InterruptedException {
         requireEmpty(folder);
         try (Bucket bucket = opener.open(settings)) {
@@ -125,8 +119,7 @@ public final class BucketRecovery {
         }
         try (Stream<Path> files = Files.list(folder)) {
             if (files.anyMatch(file -> !file.endsWith("lost+found"))) {
-                throw new StoreException.ReadOnly(
-                        folder + " is not empty. Move it away, or name another folder.");
+                throw new StoreException.ReadOnly(folder + " is not empty. Move it away, or name another folder.");
             }
         }
     }
@@ -145,30 +138,29 @@ public final class BucketRecovery {
         List<Found> records = list(Kind.RECORD);
         List<Found> keyFiles = list(Kind.KEYS);
         if (records.isEmpty() && list(Kind.PACK).isEmpty()) {
-            throw new StoreException.ReadOnly(
-                    "There is no store at "
-                            + settings.location()
-                            + (asOf.equals(Instant.MAX) ? "" : " as of " + asOf)
-                            + ". Check the prefix: a store has the objects OWNER and packs/... below it."
-                            + (!ignoredNewer.isEmpty() ? " " + ignoredObjectsMessage() : ""));
+            throw new StoreException.ReadOnly("There is no store at "
+                    + settings.location()
+                    + (asOf.equals(Instant.MAX) ? "" : " as of " + asOf)
+                    + ". Check the prefix: a store has the objects OWNER and packs/... below it."
+                    + (!ignoredNewer.isEmpty() ? " " + ignoredObjectsMessage() : ""));
         }
         prepareFolder();
         Optional<Instant> record = fetchNewest(records);
         var _ = fetchNewest(keyFiles);
         // Listed last, since that can take longer than a running store keeps a copy of its state.
         Map<Integer, List<Found>> packs = new TreeMap<>();
-        long round =
-                Stream.concat(records.stream(), keyFiles.stream())
-                        .mapToLong(found -> found.name().round())
-                        .max()
-                        .orElse(0);
+        long round = Stream.concat(records.stream(), keyFiles.stream())
+                .mapToLong(found -> found.name().round())
+                .max()
+                .orElse(0);
         for (Found found : list(Kind.PACK)) {
             packs.computeIfAbsent(found.name().pack(), _ -> new ArrayList<>()).add(found);
             round = Math.max(round, found.name().round());
         }
         List<Fetched> fetched = fetchPacks(packs);
         List<Fetched> whole = fetched.stream().filter(one -> one.bytes() > 0).toList();
-        BucketPrefixClaim.successor(owner, round + 1, whole.isEmpty() ? 0 : whole.getLast().pack())
+        BucketPrefixClaim.successor(
+                        owner, round + 1, whole.isEmpty() ? 0 : whole.getLast().pack())
                 .save(DiskIo.REAL, folder);
         BucketSettingsFile.write(folder, settings);
         Files.delete(folder.resolve(UNFINISHED_MARKER));
@@ -180,7 +172,11 @@ public final class BucketRecovery {
             problems.add(ignoredObjectsMessage());
         }
         if (!records.isEmpty()
-                && records.getLast().versions().stream().map(Item::bytes).distinct().count() > 1) {
+                && records.getLast().versions().stream()
+                                .map(Item::bytes)
+                                .distinct()
+                                .count()
+                        > 1) {
             problems.add(
                     records.getLast().oldestVersion().key()
                             + " was also written by somebody else; its oldest version is used. Fetch with --as-of a time before the key was stolen.");
@@ -199,11 +195,10 @@ public final class BucketRecovery {
         int next = 1;
         for (Fetched one : whole) {
             if (one.pack() > next) {
-                gaps.add(
-                        (one.pack() == next + 1
-                                        ? "Pack " + next + " is"
-                                        : "Packs " + next + " to " + (one.pack() - 1) + " are")
-                                + " not in the bucket: what is missing must come from the other site.");
+                gaps.add((one.pack() == next + 1
+                                ? "Pack " + next + " is"
+                                : "Packs " + next + " to " + (one.pack() - 1) + " are")
+                        + " not in the bucket: what is missing must come from the other site.");
             }
             next = one.pack() + 1;
         }
@@ -227,13 +222,11 @@ public final class BucketRecovery {
         Map<BucketObjectKey, List<Item>> keys = new LinkedHashMap<>();
         bucket.list(
                 kind.folder,
-                item ->
-                        BucketObjectKey.parse(item.key())
-                                .filter(name -> name.pack() > 0 || Kind.FILES.contains(name.kind()))
-                                .filter(_ -> isOldEnough(item))
-                                .ifPresent(name ->
-                                        keys.computeIfAbsent(name, _ -> new ArrayList<>(1))
-                                                .add(item)));
+                item -> BucketObjectKey.parse(item.key())
+                        .filter(name -> name.pack() > 0 || Kind.FILES.contains(name.kind()))
+                        .filter(_ -> isOldEnough(item))
+                        .ifPresent(name -> keys.computeIfAbsent(name, _ -> new ArrayList<>(1))
+                                .add(item)));
         return keys.entrySet().stream()
                 .map(key -> new Found(key.getKey(), oldestFirst(key.getValue())))
                 .sorted(BY_AGE)
@@ -256,7 +249,9 @@ public final class BucketRecovery {
 
     /** For equal timestamps, the version listed later is the older one. */
     private static List<Item> oldestFirst(List<Item> listed) {
-        return listed.reversed().stream().sorted(Comparator.comparing(Item::written)).toList();
+        return listed.reversed().stream()
+                .sorted(Comparator.comparing(Item::written))
+                .toList();
     }
 
     private Optional<Instant> fetchNewest(List<Found> copies) throws IOException {
@@ -264,9 +259,8 @@ public final class BucketRecovery {
             return Optional.empty();
         }
         Item newest = copies.getLast().oldestVersion();
-        try (FileOutputStream out =
-                new FileOutputStream(
-                        folder.resolve(copies.getLast().name().kind().name()).toFile())) {
+        try (FileOutputStream out = new FileOutputStream(
+                folder.resolve(copies.getLast().name().kind().name()).toFile())) {
             for (long at = 0; at < newest.bytes(); at += Bucket.PART_BYTES) {
                 out.write(bucket.read(newest.key(), newest.version(), at, Bucket.PART_BYTES));
             }
@@ -275,12 +269,10 @@ public final class BucketRecovery {
         return Optional.of(newest.written());
     }
 
-    private List<Fetched> fetchPacks(Map<Integer, List<Found>> packs)
-            throws IOException, InterruptedException {
+    private List<Fetched> fetchPacks(Map<Integer, List<Found>> packs) throws IOException, InterruptedException {
         try (ExecutorService threads = Executors.newFixedThreadPool(FETCH_THREADS)) {
             List<Future<Fetched>> futures = new ArrayList<>();
-            packs.forEach(
-                    (pack, found) -> futures.add(threads.submit(() -> fetchPack(pack, found))));
+            packs.forEach((pack, found) -> futures.add(threads.submit(() -> fetchPack(pack, found))));
             List<Fetched> fetched = new ArrayList<>();
             try {
                 for (Future<Fetched> one : futures) {
@@ -298,11 +290,10 @@ public final class BucketRecovery {
     /** Uses the newest valid map whose data object exists. Data without a map is an unfinished upload. */
     private Fetched fetchPack(int pack, List<Found> objects) throws IOException {
         List<String> problems = new ArrayList<>();
-        List<Item> candidates =
-                objects.reversed().stream()
-                        .filter(found -> found.name().kind() == Kind.MAP)
-                        .flatMap(found -> found.versions().stream())
-                        .toList();
+        List<Item> candidates = objects.reversed().stream()
+                .filter(found -> found.name().kind() == Kind.MAP)
+                .flatMap(found -> found.versions().stream())
+                .toList();
         for (Item item : candidates) {
             byte[] bytes = bucket.read(item.key(), item.version(), 0, PackLocationMap.MAX_BYTES);
             PackLocationMap.Parsed parsed;
@@ -327,24 +318,21 @@ public final class BucketRecovery {
         return objects.stream()
                 .filter(found -> found.oldestVersion().key().equals(map.dataObject.key()))
                 .findFirst()
-                .map(found ->
-                        found.versions().stream()
-                                .filter(map.dataObject::matches)
-                                .findFirst()
-                                .orElse(found.oldestVersion()));
+                .map(found -> found.versions().stream()
+                        .filter(map.dataObject::matches)
+                        .findFirst()
+                        .orElse(found.oldestVersion()));
     }
 
     /** Writes the map, the index, and a sparse pack file that contains only the header. */
-    private void writePackFiles(PackLocationMap.Parsed parsed, Item data, Item object)
-            throws IOException {
+    private void writePackFiles(PackLocationMap.Parsed parsed, Item data, Item object) throws IOException {
         PackLocationMap map = parsed.map;
         byte[] header = bucket.read(data.key(), data.version(), 0, PackFormat.HEADER_BYTES);
         Path file = Path.of(local.packName(map.pack));
         try (RandomAccessFile out = new RandomAccessFile(file.toFile(), "rw")) {
             out.write(header);
             out.setLength(map.length);
-            Files.setLastModifiedTime(
-                    file, FileTime.from(map.writtenMicros, TimeUnit.MICROSECONDS));
+            Files.setLastModifiedTime(file, FileTime.from(map.writtenMicros, TimeUnit.MICROSECONDS));
             out.getFD().sync();
         }
         map.dataObject = new ObjectVersion(data.key(), data.version());

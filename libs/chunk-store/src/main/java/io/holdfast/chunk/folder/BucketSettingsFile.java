@@ -40,8 +40,7 @@ public final class BucketSettingsFile {
             return Optional.of(BucketSettings.parse(new String(bytes, UTF_8)));
         } catch (FormatException e) {
             throw new StoreException.Corrupt(
-                    "Refused %s: %s. Write it again: holdfast storage attach --help"
-                            .formatted(file, e.getMessage()));
+                    "Refused %s: %s. Write it again: holdfast storage attach --help".formatted(file, e.getMessage()));
         }
     }
 
@@ -49,8 +48,7 @@ public final class BucketSettingsFile {
         return openBackend(folder, DiskIo.REAL, Bucket.Opener.INSTALLED, InstantSource.system());
     }
 
-    static PackBackend openBackend(
-            Path folder, DiskIo disk, Bucket.Opener opener, InstantSource clock)
+    static PackBackend openBackend(Path folder, DiskIo disk, Bucket.Opener opener, InstantSource clock)
             throws IOException {
         BucketRecovery.requireFinished(folder);
         Optional<BucketSettings> settings = read(folder);
@@ -74,23 +72,20 @@ public final class BucketSettingsFile {
      * @throws StoreException.ReadOnly when the prefix is another store's, this store's packs are elsewhere, or the bucket cannot
      *     lock and the settings do not accept that
      */
-    public static Bucket.Capabilities attach(
-            Path folder, BucketSettings settings, Bucket.Opener opener) throws IOException {
+    public static Bucket.Capabilities attach(Path folder, BucketSettings settings, Bucket.Opener opener)
+            throws IOException {
         try (Bucket bucket = opener.open(settings)) {
             Bucket.Capabilities capabilities = bucket.probe();
             Optional<byte[]> found = BucketPrefixClaim.readOwnerObject(bucket);
-            BucketPrefixClaim claim =
-                    Files.exists(folder.resolve(BucketPrefixClaim.FILE_NAME))
-                            ? BucketPrefixClaim.load(folder)
-                            : BucketPrefixClaim.fresh();
+            BucketPrefixClaim claim = Files.exists(folder.resolve(BucketPrefixClaim.FILE_NAME))
+                    ? BucketPrefixClaim.load(folder)
+                    : BucketPrefixClaim.fresh();
             if (found.isEmpty() && claim.round() > 0) {
                 throw new StoreException.ReadOnly(
                         "The store in %s has packs in another place than %s. Name that place. To move, begin a new store here, which the other site fills."
                                 .formatted(folder, settings.location()));
             }
-            if (found.isPresent()
-                    ? !claim.permitsWrite(found.get())
-                    : BucketPrefixClaim.hasPack(bucket, _ -> true)) {
+            if (found.isPresent() ? !claim.permitsWrite(found.get()) : BucketPrefixClaim.hasPack(bucket, _ -> true)) {
                 throw prefixInUseError(settings);
             }
             if (!capabilities.locks() && !settings.acceptsUnlocked()) {
@@ -118,9 +113,8 @@ public final class BucketSettingsFile {
     }
 
     private static StoreException prefixInUseError(BucketSettings settings) {
-        return new StoreException.ReadOnly(
-                settings.location()
-                        + " belongs to another store. Give each store a prefix of its own. To"
-                        + " continue with that store on this machine: holdfast storage fetch --help");
+        return new StoreException.ReadOnly(settings.location()
+                + " belongs to another store. Give each store a prefix of its own. To"
+                + " continue with that store on this machine: holdfast storage fetch --help");
     }
 }

@@ -90,11 +90,7 @@ public final class BucketUploader {
      * @throws StoreException.Corrupt if a map or the claim is missing, so that holes could be mistaken for data
      */
     BucketUploader(
-            Path folder,
-            DiskIo disk,
-            BucketPackBackend backend,
-            PackWriter writer,
-            ObjectLockPlanner lockPlanner)
+            Path folder, DiskIo disk, BucketPackBackend backend, PackWriter writer, ObjectLockPlanner lockPlanner)
             throws IOException {
         this.folder = folder;
         this.disk = disk;
@@ -108,9 +104,7 @@ public final class BucketUploader {
         this.fileStore = Files.getFileStore(folder);
         for (Kind kind : Kind.FILES) {
             fileUploaders.put(
-                    kind,
-                    new ClusterStateUploader(
-                            folder.resolve(kind.name()), backend.settings.tail(), clock));
+                    kind, new ClusterStateUploader(folder.resolve(kind.name()), backend.settings.tail(), clock));
         }
         this.claim = BucketPrefixClaim.load(folder);
         SortedSet<Integer> sealed = backend.indexes();
@@ -131,12 +125,8 @@ public final class BucketUploader {
 
     private void requireMap(int pack) throws StoreException.Corrupt {
         if (Files.notExists(locationMaps.file(pack))) {
-            throw new StoreException.Corrupt(
-                    "Refused store %s: %s is gone. %s"
-                            .formatted(
-                                    folder,
-                                    locationMaps.file(pack),
-                                    BucketSettingsFile.REBUILD_ADVICE));
+            throw new StoreException.Corrupt("Refused store %s: %s is gone. %s"
+                    .formatted(folder, locationMaps.file(pack), BucketSettingsFile.REBUILD_ADVICE));
         }
     }
 
@@ -157,20 +147,14 @@ public final class BucketUploader {
             waiting += Path.of(backend.local.packName(pack)).toFile().length();
         }
         for (int pack : backlog.staleMaps()) {
-            waiting +=
-                    locationMaps
-                            .file(pack)
-                            .toFile()
-                            .length(); // an upload is incomplete without its map
+            waiting += locationMaps.file(pack).toFile().length(); // an upload is incomplete without its map
         }
-        Optional<Instant> since =
-                backlog.packsToUpload(1).stream()
-                        .map(pack -> Path.of(backend.local.packName(pack)).toFile().lastModified())
-                        .filter(millis -> millis > 0)
-                        .map(Instant::ofEpochMilli)
-                        .findFirst();
-        return new BucketSyncStatus(
-                lastFailure, waiting, since, backlog.storedBytes(), backend.traffic(), lacksLock);
+        Optional<Instant> since = backlog.packsToUpload(1).stream()
+                .map(pack -> Path.of(backend.local.packName(pack)).toFile().lastModified())
+                .filter(millis -> millis > 0)
+                .map(Instant::ofEpochMilli)
+                .findFirst();
+        return new BucketSyncStatus(lastFailure, waiting, since, backlog.storedBytes(), backend.traffic(), lacksLock);
     }
 
     private void run() {
@@ -223,8 +207,7 @@ public final class BucketUploader {
             boolean worked = runSteps(freeDiskSpace);
             if (lastFailure.isPresent()) {
                 lastFailure = Optional.empty();
-                eventListener.accept(
-                        "Bucket " + backend.settings.location() + " is in order again");
+                eventListener.accept("Bucket " + backend.settings.location() + " is in order again");
             }
             return worked;
         } catch (IOException | RuntimeException e) {
@@ -232,8 +215,7 @@ public final class BucketUploader {
             if (!closed && lastFailure.filter(known -> known.why().equals(why)).isEmpty()) {
                 eventListener.accept(why + ". Nothing is lost, and it is tried again");
             }
-            Instant since =
-                    lastFailure.map(BucketSyncStatus.SyncError::since).orElseGet(clock::instant);
+            Instant since = lastFailure.map(BucketSyncStatus.SyncError::since).orElseGet(clock::instant);
             lastFailure = Optional.of(new BucketSyncStatus.SyncError(why, since));
             throw new IOException(why, e);
         }
@@ -243,11 +225,8 @@ public final class BucketUploader {
         claimRenewed = false;
         List<IOException> failures = new ArrayList<>();
         attempt(freeDiskSpace, failures);
-        needsReconcile |=
-                backlog.pollMissingObject() || hasElapsed(lastReconciled, RECONCILE_INTERVAL);
-        if (backlog.pollReadFailure()
-                || lastFailure.isPresent()
-                || hasElapsed(lastClaimCheck, CLAIM_CHECK_INTERVAL)) {
+        needsReconcile |= backlog.pollMissingObject() || hasElapsed(lastReconciled, RECONCILE_INTERVAL);
+        if (backlog.pollReadFailure() || lastFailure.isPresent() || hasElapsed(lastClaimCheck, CLAIM_CHECK_INTERVAL)) {
             requireClaim();
         }
         // After the claim check, so that the open pack keeps filling while the bucket is
@@ -315,15 +294,13 @@ public final class BucketUploader {
     }
 
     private void saveClaim(BucketPrefixClaim next) throws IOException {
-        claim =
-                locationMaps.withUpdateLock(() -> {
-                    next.save(disk, folder);
-                    return next;
-                });
+        claim = locationMaps.withUpdateLock(() -> {
+            next.save(disk, folder);
+            return next;
+        });
     }
 
-    private ObjectVersion createObject(Kind kind, int pack, long bytes, Bucket.Content source)
-            throws IOException {
+    private ObjectVersion createObject(Kind kind, int pack, long bytes, Bucket.Content source) throws IOException {
         Bucket bucket = beginWrites();
         String key = new BucketObjectKey(kind, pack, claim.round(), claim.owner()).key();
         return new ObjectVersion(key, bucket.create(key, bytes, source));
@@ -356,7 +333,8 @@ public final class BucketUploader {
             }
         }
         if (staleMaps.isEmpty() && unsent.isEmpty()) {
-            for (int pack : backlog.packsToRewrite().stream().limit(MAX_PACKS_PER_ROUND).toList()) {
+            for (int pack :
+                    backlog.packsToRewrite().stream().limit(MAX_PACKS_PER_ROUND).toList()) {
                 if (!backlog.staleMaps().isEmpty()) {
                     return; // the uploaded indexes may still list frames that a rewrite would drop
                 }
@@ -381,25 +359,22 @@ public final class BucketUploader {
         }
         PackLocationMap.Parsed before = readMapAndIndex(pack);
         long length = backend.length(pack);
-        ByteRanges kept =
-                PackIndexFile.byteRanges(before.index, backend.indexName(pack), _ -> true)
-                        .orElse(ByteRanges.whole(length));
+        ByteRanges kept = PackIndexFile.byteRanges(before.index, backend.indexName(pack), _ -> true)
+                .orElse(ByteRanges.whole(length));
         ByteRanges within = kept.intersect(ByteRanges.whole(length));
         ObjectVersion data = uploadRanges(pack, within);
-        locationMaps.update(
-                pack,
-                map -> {
-                    if (map.revision == before.map.revision) {
-                        map.length = length;
-                        map.writtenMicros = backend.writtenMicros(pack);
-                        map.dataObject = data;
-                        map.storedRanges = within;
-                        map.liveRanges = within;
-                        map.localRanges = within;
-                        map.chunksCached = true;
-                        map.markChanged();
-                    }
-                });
+        locationMaps.update(pack, map -> {
+            if (map.revision == before.map.revision) {
+                map.length = length;
+                map.writtenMicros = backend.writtenMicros(pack);
+                map.dataObject = data;
+                map.storedRanges = within;
+                map.liveRanges = within;
+                map.localRanges = within;
+                map.chunksCached = true;
+                map.markChanged();
+            }
+        });
         if (!locationMaps.get(pack).isInBucket()) {
             return false;
         }
@@ -410,33 +385,27 @@ public final class BucketUploader {
     private void rewrite(int pack) throws IOException {
         ByteRanges kept = locationMaps.get(pack).liveRanges;
         ObjectVersion data = uploadRanges(pack, kept);
-        locationMaps.update(
-                pack,
-                map -> {
-                    map.dataObject = data;
-                    map.storedRanges = kept;
-                    map.markChanged();
-                });
+        locationMaps.update(pack, map -> {
+            map.dataObject = data;
+            map.storedRanges = kept;
+            map.markChanged();
+        });
         uploadMap(pack);
     }
 
     /** Uploads the concatenated ranges of a pack as a new object. */
     private ObjectVersion uploadRanges(int pack, ByteRanges ranges) throws IOException {
-        return createObject(
-                Kind.PACK,
-                pack,
-                ranges.bytes(),
-                (place, target) -> {
-                    int done = 0;
-                    long end = ranges.toPackOffset(place + target.length);
-                    for (ByteRange part : ranges.within(ranges.toPackOffset(place), end)) {
-                        int length = (int) (part.to() - part.from());
-                        byte[] bytes = length == target.length ? target : new byte[length];
-                        backend.read(pack, part.from(), bytes);
-                        System.arraycopy(bytes, 0, target, done, length);
-                        done += length;
-                    }
-                });
+        return createObject(Kind.PACK, pack, ranges.bytes(), (place, target) -> {
+            int done = 0;
+            long end = ranges.toPackOffset(place + target.length);
+            for (ByteRange part : ranges.within(ranges.toPackOffset(place), end)) {
+                int length = (int) (part.to() - part.from());
+                byte[] bytes = length == target.length ? target : new byte[length];
+                backend.read(pack, part.from(), bytes);
+                System.arraycopy(bytes, 0, target, done, length);
+                done += length;
+            }
+        });
     }
 
     private void uploadMap(int pack) throws IOException {
@@ -444,13 +413,11 @@ public final class BucketUploader {
         byte[] bytes = now.map.encode(now.index);
         ObjectVersion object = createObject(Kind.MAP, pack, bytes.length, Bucket.Content.of(bytes));
         needsReconcile |= !now.map.mapObject.equals(ObjectVersion.NONE);
-        locationMaps.update(
-                pack,
-                map -> {
-                    map.mapObject = object;
-                    map.mapUploaded = map.revision == now.map.revision;
-                    map.lockedUntil = 0;
-                });
+        locationMaps.update(pack, map -> {
+            map.mapObject = object;
+            map.mapUploaded = map.revision == now.map.revision;
+            map.lockedUntil = 0;
+        });
     }
 
     private PackLocationMap.Parsed readMapAndIndex(int pack) throws IOException {
@@ -484,19 +451,15 @@ public final class BucketUploader {
         if (claim.highestSent() < pack) {
             saveClaim(claim.withHighestSent(backlog.highestSent()));
         }
-        ByteRanges retained =
-                PackIndexFile.byteRanges(backend.index(pack), backend.indexName(pack), kinds)
-                        .orElse(ByteRanges.NONE);
+        ByteRanges retained = PackIndexFile.byteRanges(backend.index(pack), backend.indexName(pack), kinds)
+                .orElse(ByteRanges.NONE);
         PackLocationMap now = locationMaps.get(pack);
-        if (now.chunksCached
-                || now.localRanges.intersect(retained).bytes() < now.localRanges.bytes()) {
-            locationMaps.update(
-                    pack,
-                    map -> {
-                        map.localRanges = map.localRanges.intersect(retained);
-                        map.chunksCached = false;
-                        map.holesPunched = false;
-                    });
+        if (now.chunksCached || now.localRanges.intersect(retained).bytes() < now.localRanges.bytes()) {
+            locationMaps.update(pack, map -> {
+                map.localRanges = map.localRanges.intersect(retained);
+                map.chunksCached = false;
+                map.holesPunched = false;
+            });
         }
     }
 
@@ -536,7 +499,8 @@ public final class BucketUploader {
 
     /** Waits until a sweep's changes are all uploaded, unless uploads are failing: a lost object may be the cause. */
     private void reconcileIfDue() throws IOException {
-        boolean sweeping = !backlog.staleMaps().isEmpty() || !backlog.packsToRewrite().isEmpty();
+        boolean sweeping =
+                !backlog.staleMaps().isEmpty() || !backlog.packsToRewrite().isEmpty();
         if (!needsReconcile || sweeping && lastFailure.isEmpty()) {
             return;
         }

@@ -81,9 +81,7 @@ final class ByteRanges {
     /** Returns the ranges clipped to {@code [start, end)}. */
     List<ByteRange> within(long start, long end) {
         List<ByteRange> parts = new ArrayList<>();
-        for (int i = Math.max(0, floorIndex(starts, start));
-                i < starts.length && starts[i] < end;
-                i++) {
+        for (int i = Math.max(0, floorIndex(starts, start)); i < starts.length && starts[i] < end; i++) {
             long to = Math.min(end, starts[i] + bytesBefore[i + 1] - bytesBefore[i]);
             if (Math.max(start, starts[i]) < to) {
                 parts.add(new ByteRange(Math.max(start, starts[i]), to));
@@ -97,7 +95,9 @@ final class ByteRanges {
     }
 
     ByteRanges intersect(ByteRanges other) {
-        return of(toList().stream().flatMap(s -> other.within(s.from(), s.to()).stream()).toList());
+        return of(toList().stream()
+                .flatMap(s -> other.within(s.from(), s.to()).stream())
+                .toList());
     }
 
     private static int floorIndex(long[] ascending, long value) {

@@ -74,14 +74,7 @@ final class ChunkIndex {
     }
 
     /** One frame; {@code offset} is that of the frame in its pack. */
-    record Located(
-            int number,
-            ChunkId id,
-            FrameKind kind,
-            int pack,
-            int offset,
-            int frameBytes,
-            boolean damaged) {
+    record Located(int number, ChunkId id, FrameKind kind, int pack, int offset, int frameBytes, boolean damaged) {
         LogPosition endPosition() {
             return new LogPosition(pack, (long) offset + frameBytes);
         }
@@ -103,8 +96,7 @@ final class ChunkIndex {
      * because run files cannot be written. Replication is not limited.
      */
     long freeFrames() {
-        long maxFrames =
-                Math.min(Integer.MAX_VALUE / 8 * 7, heapBudgetBytes() / MAX_HEAP_BYTES_PER_FRAME);
+        long maxFrames = Math.min(Integer.MAX_VALUE / 8 * 7, heapBudgetBytes() / MAX_HEAP_BYTES_PER_FRAME);
         return tables.isHeapFull() ? 0 : Math.max(0, maxFrames - size());
     }
 
@@ -119,7 +111,9 @@ final class ChunkIndex {
         List<IndexRunFile> all = List.copyOf(runs.values());
         try {
             scan.load(
-                    runs.values().stream().flatMap(run -> run.summary().packs().stream()).toList(),
+                    runs.values().stream()
+                            .flatMap(run -> run.summary().packs().stream())
+                            .toList(),
                     pack -> {
                         IndexRunFile run = runs.remove(pack.sequence());
                         if (run != null) {
@@ -327,7 +321,8 @@ final class ChunkIndex {
     }
 
     /** The durable frame of this id, damaged or not. */
-    @Nullable Located locate(ChunkId id) {
+    @Nullable
+    Located locate(ChunkId id) {
         int number = findIncludingDamaged(id);
         return number < 0 ? null : getIfPresent(number);
     }
@@ -335,7 +330,8 @@ final class ChunkIndex {
     // ---- Lookup by number
 
     /** The frame with this number; null when a sweep has removed it. */
-    @Nullable Located getIfPresent(int number) {
+    @Nullable
+    Located getIfPresent(int number) {
         Located at = get(number);
         return isRemoved(number) ? null : at;
     }
@@ -347,13 +343,7 @@ final class ChunkIndex {
     Located get(int number) {
         Row row = row(number);
         return new Located(
-                number,
-                row.key().id(),
-                row.kind(),
-                row.pack(),
-                row.offset(),
-                row.frameBytes(),
-                isDamaged(number));
+                number, row.key().id(), row.kind(), row.pack(), row.offset(), row.frameBytes(), isDamaged(number));
     }
 
     private Row row(int number) {
@@ -388,9 +378,7 @@ final class ChunkIndex {
         int first;
         int end;
         synchronized (this) {
-            int at =
-                    BinarySearch.firstMatch(
-                            0, packs.size(), i -> packs.get(i).sequence >= from.pack());
+            int at = BinarySearch.firstMatch(0, packs.size(), i -> packs.get(i).sequence >= from.pack());
             if (at == packs.size()) {
                 return size;
             }
@@ -449,7 +437,9 @@ final class ChunkIndex {
 
     /** Counts the durable damaged frames that have no intact replacement. */
     int unrepairedCount() {
-        return (int) damagedFrames().stream().filter(n -> findIntact(get(n).id()) < 0).count();
+        return (int) damagedFrames().stream()
+                .filter(n -> findIntact(get(n).id()) < 0)
+                .count();
     }
 
     /**
@@ -464,7 +454,9 @@ final class ChunkIndex {
             going.andNot(removed);
             removed.or(going);
         }
-        return going.stream().mapToLong(n -> subtractFromTotals(n, frameBytes(n))).sum();
+        return going.stream()
+                .mapToLong(n -> subtractFromTotals(n, frameBytes(n)))
+                .sum();
     }
 
     private synchronized int subtractFromTotals(int number, int frameBytes) {

@@ -57,8 +57,7 @@ final class ClusterStateUploader {
         long changed = file.toFile().lastModified();
         ObjectVersion before = lastUploadLocked ? ObjectVersion.NONE : lastUpload;
         try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
-            String version =
-                    bucket.create(name.key(), in.length(), (_, target) -> in.readFully(target));
+            String version = bucket.create(name.key(), in.length(), (_, target) -> in.readFully(target));
             lastUpload = new ObjectVersion(name.key(), version);
         }
         lastUploadLocked = false;
@@ -67,8 +66,7 @@ final class ClusterStateUploader {
         if (!before.equals(ObjectVersion.NONE)) {
             var _ = bucket.delete(before.key(), before.version());
         }
-        if (isInFuture(lockHorizon)
-                && (lockHorizon > lockedUntil || hasElapsed(lockedAt, LOCK_INTERVAL))) {
+        if (isInFuture(lockHorizon) && (lockHorizon > lockedUntil || hasElapsed(lockedAt, LOCK_INTERVAL))) {
             bucket.lock(lastUpload.key(), lastUpload.version(), Instant.ofEpochSecond(lockHorizon));
             lastUploadLocked = true;
             lockedUntil = lockHorizon;

@@ -32,9 +32,8 @@ final class DamageRetention {
                 continue;
             }
             unreplaced.set(n);
-            keepsAll |=
-                    unneeded.size() == MAX_TRACKED_FRAMES
-                            || (at.kind() == FrameKind.PIECE && !expired.contains(at.id()));
+            keepsAll |= unneeded.size() == MAX_TRACKED_FRAMES
+                    || (at.kind() == FrameKind.PIECE && !expired.contains(at.id()));
             if (!keepsAll) {
                 unneeded.add(at.id());
                 if (at.kind() == FrameKind.NODE) {

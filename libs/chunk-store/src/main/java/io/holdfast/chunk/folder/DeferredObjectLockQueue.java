@@ -32,15 +32,13 @@ final class DeferredObjectLockQueue {
     private final Deque<ObjectLockPlanner.Walk> walks = new ArrayDeque<>();
 
     /** @throws StoreException.Corrupt if the queue file is malformed */
-    DeferredObjectLockQueue(
-            Path folder, DiskIo disk, PackBackend backend, ObjectLockPlanner lockPlanner)
+    DeferredObjectLockQueue(Path folder, DiskIo disk, PackBackend backend, ObjectLockPlanner lockPlanner)
             throws IOException {
         this.file = folder.resolve(FILE_NAME);
         this.disk = disk;
         this.backend = backend;
         this.lockPlanner = lockPlanner;
-        for (String line :
-                Files.exists(file) ? Files.readAllLines(file, ISO_8859_1) : List.<String>of()) {
+        for (String line : Files.exists(file) ? Files.readAllLines(file, ISO_8859_1) : List.<String>of()) {
             if (!line.matches("[0-9]{1,9}")) {
                 throw new StoreException.Corrupt(
                         "Refused %s: it is damaged. Delete it, and make a new backup of each client under a lock"

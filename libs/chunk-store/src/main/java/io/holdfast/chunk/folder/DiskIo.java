@@ -54,93 +54,84 @@ interface DiskIo {
      */
     void syncFolder(Path folder) throws IOException;
 
-    DiskIo REAL =
-            new DiskIo() {
-                @Override
-                public Appender append(Path file, long length) throws IOException {
-                    return new RealAppender(file, length);
-                }
+    DiskIo REAL = new DiskIo() {
+        @Override
+        public Appender append(Path file, long length) throws IOException {
+            return new RealAppender(file, length);
+        }
 
-                @Override
-                public void replace(Path file, byte[] bytes) throws IOException {
-                    Path temporary = file.resolveSibling(file.getFileName() + TEMP_SUFFIX);
-                    try (FileOutputStream out = new FileOutputStream(temporary.toFile())) {
-                        out.write(bytes);
-                        out.getFD().sync();
-                    } catch (IOException e) {
-                        Files.deleteIfExists(temporary);
-                        throw e;
+        @Override
+        public void replace(Path file, byte[] bytes) throws IOException {
+            Path temporary = file.resolveSibling(file.getFileName() + TEMP_SUFFIX);
+            try (FileOutputStream out = new FileOutputStream(temporary.toFile())) {
+                out.write(bytes);
+                out.getFD().sync();
+            } catch (IOException e) {
+                Files.deleteIfExists(temporary);
+                throw e;
+            }
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            syncFolder(java.util.Objects.requireNonNull(file.getParent()));
+        }
+
+        @Override
+        public void keepOnly(Path file, List<ByteRange> ranges) throws IOException {
+            Path temporary = file.resolveSibling(file.getFileName() + TEMP_SUFFIX);
+            Files.deleteIfExists(temporary);
+            try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r");
+                    RandomAccessFile out = new RandomAccessFile(temporary.toFile(), "rw")) {
+                byte[] buffer = new byte[1 << 20];
+                for (ByteRange range : ranges) {
+                    in.seek(range.from());
+                    out.seek(range.from());
+                    long left = range.to() - range.from();
+                    while (left > 0) {
+                        int some = (int) Math.min(left, buffer.length);
+                        in.readFully(buffer, 0, some);
+                        out.write(buffer, 0, some);
+                        left -= some;
                     }
-                    Files.move(
-                            temporary,
-                            file,
-                            StandardCopyOption.ATOMIC_MOVE,
-                            StandardCopyOption.REPLACE_EXISTING);
-                    syncFolder(java.util.Objects.requireNonNull(file.getParent()));
                 }
+                out.setLength(in.length());
+                out.getFD().sync();
+            } catch (IOException e) {
+                Files.deleteIfExists(temporary);
+                throw e;
+            }
+            Files.setLastModifiedTime(temporary, Files.getLastModifiedTime(file));
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            syncFolder(java.util.Objects.requireNonNull(file.getParent()));
+        }
 
-                @Override
-                public void keepOnly(Path file, List<ByteRange> ranges) throws IOException {
-                    Path temporary = file.resolveSibling(file.getFileName() + TEMP_SUFFIX);
-                    Files.deleteIfExists(temporary);
-                    try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r");
-                            RandomAccessFile out = new RandomAccessFile(temporary.toFile(), "rw")) {
-                        byte[] buffer = new byte[1 << 20];
-                        for (ByteRange range : ranges) {
-                            in.seek(range.from());
-                            out.seek(range.from());
-                            long left = range.to() - range.from();
-                            while (left > 0) {
-                                int some = (int) Math.min(left, buffer.length);
-                                in.readFully(buffer, 0, some);
-                                out.write(buffer, 0, some);
-                                left -= some;
-                            }
-                        }
-                        out.setLength(in.length());
-                        out.getFD().sync();
-                    } catch (IOException e) {
-                        Files.deleteIfExists(temporary);
-                        throw e;
-                    }
-                    Files.setLastModifiedTime(temporary, Files.getLastModifiedTime(file));
-                    Files.move(
-                            temporary,
-                            file,
-                            StandardCopyOption.ATOMIC_MOVE,
-                            StandardCopyOption.REPLACE_EXISTING);
-                    syncFolder(java.util.Objects.requireNonNull(file.getParent()));
-                }
+        private static FileChannel open(Path folder) throws IOException {
+            try {
+                return FileChannel.open(folder, StandardOpenOption.READ);
+            } catch (ClosedByInterruptException e) {
+                throw e;
+            } catch (IOException e) {
+                throw new NotOpened(e);
+            }
+        }
 
-                private static FileChannel open(Path folder) throws IOException {
-                    try {
-                        return FileChannel.open(folder, StandardOpenOption.READ);
+        @Override
+        public void syncFolder(Path folder) throws IOException {
+            boolean interrupted = false;
+            try {
+                while (true) {
+                    try (FileChannel names = open(folder)) {
+                        names.force(true);
+                        return;
                     } catch (ClosedByInterruptException e) {
-                        throw e;
-                    } catch (IOException e) {
-                        throw new NotOpened(e);
+                        interrupted |= Thread.interrupted();
                     }
                 }
-
-                @Override
-                public void syncFolder(Path folder) throws IOException {
-                    boolean interrupted = false;
-                    try {
-                        while (true) {
-                            try (FileChannel names = open(folder)) {
-                                names.force(true);
-                                return;
-                            } catch (ClosedByInterruptException e) {
-                                interrupted |= Thread.interrupted();
-                            }
-                        }
-                    } finally {
-                        if (interrupted) {
-                            Thread.currentThread().interrupt();
-                        }
-                    }
+            } finally {
+                if (interrupted) {
+                    Thread.currentThread().interrupt();
                 }
-            };
+            }
+        }
+    };
 
     /** Appends through a {@link RandomAccessFile}, which ignores interrupts. */
     final class RealAppender implements Appender {

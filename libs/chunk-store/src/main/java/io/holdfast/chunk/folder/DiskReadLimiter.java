@@ -11,13 +11,10 @@ import java.util.concurrent.locks.LockSupport;
  * carrier and are served in FIFO order. Thread-safe.
  */
 final class DiskReadLimiter {
-    static final int CARRIER_THREADS =
-            Integer.getInteger(
-                    "jdk.virtualThreadScheduler.parallelism",
-                    Runtime.getRuntime().availableProcessors());
+    static final int CARRIER_THREADS = Integer.getInteger(
+            "jdk.virtualThreadScheduler.parallelism", Runtime.getRuntime().availableProcessors());
 
-    private static final Semaphore READ_PERMITS =
-            new Semaphore(Math.max(1, CARRIER_THREADS / 2), true);
+    private static final Semaphore READ_PERMITS = new Semaphore(Math.max(1, CARRIER_THREADS / 2), true);
 
     private static final long SEEK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 

@@ -95,8 +95,7 @@ public final class FolderChunkStore implements CollectableStore {
 
         public Options {
             if (packBytes < 4096 || packBytes > 1 << 30) {
-                throw new IllegalArgumentException(
-                        "packBytes " + packBytes + "; expected 4096 to 1073741824");
+                throw new IllegalArgumentException("packBytes " + packBytes + "; expected 4096 to 1073741824");
             }
         }
     }
@@ -139,11 +138,7 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     static FolderChunkStore open(
-            Path folder,
-            Options options,
-            DiskIo disk,
-            Bucket.Opener bucketOpener,
-            InstantSource clock)
+            Path folder, Options options, DiskIo disk, Bucket.Opener bucketOpener, InstantSource clock)
             throws IOException {
         LegacyStoreDetector.requireNotLegacy(folder);
         FolderPackBackend files = new FolderPackBackend(folder, disk);
@@ -198,24 +193,20 @@ public final class FolderChunkStore implements CollectableStore {
     public static List<TailEntry> readInventory(Path folder) throws IOException {
         List<TailEntry> inventory = new ArrayList<>();
         try (PackBackend backend = BucketSettingsFile.openBackend(folder)) {
-            StoreStartupScan.scan(folder, backend)
-                    .load(
-                            List.of(),
-                            pack -> {
-                                for (PackIndexFile.Entry entry : pack.entries()) {
-                                    inventory.add(
-                                            toTailEntry(
-                                                    new ChunkIndex.Located(
-                                                            0,
-                                                            entry.id(),
-                                                            entry.kind(),
-                                                            pack.sequence(),
-                                                            entry.offset(),
-                                                            entry.frameBytes(),
-                                                            entry.damaged()),
-                                                    backend));
-                                }
-                            });
+            StoreStartupScan.scan(folder, backend).load(List.of(), pack -> {
+                for (PackIndexFile.Entry entry : pack.entries()) {
+                    inventory.add(toTailEntry(
+                            new ChunkIndex.Located(
+                                    0,
+                                    entry.id(),
+                                    entry.kind(),
+                                    pack.sequence(),
+                                    entry.offset(),
+                                    entry.frameBytes(),
+                                    entry.damaged()),
+                            backend));
+                }
+            });
         }
         return inventory;
     }
@@ -225,8 +216,7 @@ public final class FolderChunkStore implements CollectableStore {
         StoreLock.acquire(folder).close();
     }
 
-    private FolderChunkStore(
-            Path folder, PackBackend backend, Options options, DiskIo disk, StoreLock storeLock)
+    private FolderChunkStore(Path folder, PackBackend backend, Options options, DiskIo disk, StoreLock storeLock)
             throws IOException {
         this.backend = backend;
         this.fileStore = Files.getFileStore(folder);
@@ -235,29 +225,18 @@ public final class FolderChunkStore implements CollectableStore {
         IndexRunManager runs = new IndexRunManager(folder, incarnation, disk, indexEvents);
         this.index = new ChunkIndex(runs, backend, options.runFrames());
         this.reader = new FrameReader(folder, index, backend, verifier);
-        this.collector =
-                new FolderGcExecutor(
-                        index, verifier, this::read, folder, backend, options.collection());
+        this.collector = new FolderGcExecutor(index, verifier, this::read, folder, backend, options.collection());
         if (!scan.hasStoreFile()) {
             StoreIdentityFile.write(disk, folder, incarnation);
         }
-        var packBytes =
-                backend instanceof BucketPackBackend
-                        ? Math.min(options.packBytes(), BucketSettingsFile.PACK_BYTES)
-                        : options.packBytes();
-        this.writer =
-                new PackWriter(
-                        folder, backend, incarnation, packBytes, index, collector, storeLock);
-        this.bucketUploader =
-                backend instanceof BucketPackBackend bucketBackend
-                        ? Optional.of(
-                                new BucketUploader(
-                                        folder,
-                                        disk,
-                                        bucketBackend,
-                                        writer,
-                                        new ObjectLockPlanner(index, this::read, backend)))
-                        : Optional.empty();
+        var packBytes = backend instanceof BucketPackBackend
+                ? Math.min(options.packBytes(), BucketSettingsFile.PACK_BYTES)
+                : options.packBytes();
+        this.writer = new PackWriter(folder, backend, incarnation, packBytes, index, collector, storeLock);
+        this.bucketUploader = backend instanceof BucketPackBackend bucketBackend
+                ? Optional.of(new BucketUploader(
+                        folder, disk, bucketBackend, writer, new ObjectLockPlanner(index, this::read, backend)))
+                : Optional.empty();
         try {
             writer.recover(scan);
         } catch (IOException | RuntimeException e) {
@@ -310,8 +289,7 @@ public final class FolderChunkStore implements CollectableStore {
         return writer.append(session, kind, frame, offset, length).isNew();
     }
 
-    private static FrameKind requireNoPiece(byte[] frame, int offset, int length)
-            throws StoreException.Corrupt {
+    private static FrameKind requireNoPiece(byte[] frame, int offset, int length) throws StoreException.Corrupt {
         FrameKind kind = Frame.parse(frame, offset, length).kind();
         if (kind == FrameKind.PIECE) {
             throw new IllegalArgumentException("A PIECE enters by commitPiece, not by append");
@@ -332,9 +310,7 @@ public final class FolderChunkStore implements CollectableStore {
         for (int first = 0; first < end; ) {
             int pack = index.pack(first);
             int next = Math.min(end, index.firstAfter(new LogPosition(pack, Long.MAX_VALUE)));
-            for (int n = index.firstAfter(new LogPosition(pack, packLengthOrZero(pack)));
-                    n < next;
-                    n++) {
+            for (int n = index.firstAfter(new LogPosition(pack, packLengthOrZero(pack))); n < next; n++) {
                 if (index.markDamaged(n)) {
                     verifier.invalidate();
                 }
@@ -386,9 +362,7 @@ public final class FolderChunkStore implements CollectableStore {
     public ClientVisibleFrames.Frames framesWithRepair(UUID session, FrameRepairer.Budget budget) {
         FrameRepairer currentRepairer = repairer;
         ClientVisibleFrames.Frames view = frames(session);
-        return currentRepairer == null
-                ? view
-                : new ReadRepairFrameSource(view, currentRepairer, budget);
+        return currentRepairer == null ? view : new ReadRepairFrameSource(view, currentRepairer, budget);
     }
 
     /** Sets the repairer for damage that {@link #framesWithRepair} finds. */
@@ -407,8 +381,7 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     @Override
-    public List<GcEffect> runMarkPhase(
-            GcEvent.Order order, Set<ChunkId> expiredPieces, EndedJobPieces endedJobPieces)
+    public List<GcEffect> runMarkPhase(GcEvent.Order order, Set<ChunkId> expiredPieces, EndedJobPieces endedJobPieces)
             throws IOException {
         PoolMembership.Marking marking = poolMembership.beforeMark(expiredPieces, endedJobPieces);
         return marking instanceof PoolMembership.Later later
@@ -427,8 +400,7 @@ public final class FolderChunkStore implements CollectableStore {
 
     /** Seals the tail first, and works on later packs before earlier ones. */
     @Override
-    public List<GcEffect> sweep(GcEvent.Order order, GcEvent.SyncState standing)
-            throws IOException {
+    public List<GcEffect> sweep(GcEvent.Order order, GcEvent.SyncState standing) throws IOException {
         if (collector.canSweep(order, standing)) {
             writer.seal();
         }
@@ -456,8 +428,7 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     @Override
-    public GcPlan explain(GcEvent.Order order, GcEvent.SyncState standing, GcPlan.Fates fates)
-            throws IOException {
+    public GcPlan explain(GcEvent.Order order, GcEvent.SyncState standing, GcPlan.Fates fates) throws IOException {
         return collector.explain(order, standing, fates);
     }
 
@@ -512,9 +483,7 @@ public final class FolderChunkStore implements CollectableStore {
                 at.frameBytes(),
                 at.endPosition(),
                 at.damaged()
-                        ? Optional.of(
-                                "damaged in %s at offset %s"
-                                        .formatted(backend.packName(at.pack()), at.offset()))
+                        ? Optional.of("damaged in %s at offset %s".formatted(backend.packName(at.pack()), at.offset()))
                         : Optional.empty());
     }
 
@@ -628,9 +597,7 @@ public final class FolderChunkStore implements CollectableStore {
         @Override
         public int number(ChunkId id) {
             int number = index.findDurable(id);
-            return number >= 0 && collector.pin(session, number)
-                    ? index.originalNumber(number)
-                    : -1;
+            return number >= 0 && collector.pin(session, number) ? index.originalNumber(number) : -1;
         }
 
         @Override

@@ -17,8 +17,7 @@ import java.util.Map;
 
 /** Works out what garbage collection would do to a folder. It changes nothing. */
 record FolderGcDryRun(FolderGcExecutor gc, ChunkIndex index, PackBackend backend, Path folder) {
-    private static final GcPlan.Fate LOCKED =
-            new GcPlan.Fate(true, "locked by the policy that it was made under");
+    private static final GcPlan.Fate LOCKED = new GcPlan.Fate(true, "locked by the policy that it was made under");
 
     /** Bounds the node cache of {@link #plan}. Further nodes are read again on each use. */
     private static final int MAX_CACHED_CHILDREN = 4 << 20;
@@ -57,50 +56,43 @@ record FolderGcDryRun(FolderGcExecutor gc, ChunkIndex index, PackBackend backend
             if (gc.isLocked(piece, at.pack(), order.storeMicros())) {
                 fate = LOCKED;
             }
-            roots.add(
-                    new GcPlan.Root(
-                            piece.record().piece(), n, fate.stays(), fate.reason(), backup));
+            roots.add(new GcPlan.Root(piece.record().piece(), n, fate.stays(), fate.reason(), backup));
         }
         for (var part : parts.parts()) {
             boolean over = parts.isObsolete(part);
             String reason =
-                    over
-                            ? "an interrupted backup's, and another has followed"
-                            : "what an interrupted backup had sent";
+                    over ? "an interrupted backup's, and another has followed" : "what an interrupted backup had sent";
             roots.add(new GcPlan.Root(part.piece(), part.frame(), !over, reason, false));
         }
         Map<Integer, int[]> known = new HashMap<>();
         int[] cacheBudget = {MAX_CACHED_CHILDREN};
-        ReachableFrames.Graph graph =
-                n -> {
-                    fates.checkCancelled();
-                    int[] children = known.get(n);
-                    if (children == null) {
-                        children = damaged.get(n) ? new int[0] : gc.children(n);
-                        if (children.length > 0 && children.length <= cacheBudget[0]) {
-                            cacheBudget[0] -= children.length + NODE_OVERHEAD;
-                            known.put(n, children);
-                        }
-                    }
-                    return children;
-                };
+        ReachableFrames.Graph graph = n -> {
+            fates.checkCancelled();
+            int[] children = known.get(n);
+            if (children == null) {
+                children = damaged.get(n) ? new int[0] : gc.children(n);
+                if (children.length > 0 && children.length <= cacheBudget[0]) {
+                    cacheBudget[0] -= children.length + NODE_OVERHEAD;
+                    known.put(n, children);
+                }
+            }
+            return children;
+        };
         BitSet keptDamage = (BitSet) damaged.clone();
         fossilsNow.fossils().values().forEach(keptDamage::andNot);
         SweepRequestEstimator costs = new SweepRequestEstimator(index, backend);
-        GcPlan plan =
-                GcPlan.of(
-                        roots,
-                        end,
-                        n -> removed.get(n) ? 0 : files.recordBytes(index.get(n)),
-                        graph,
-                        keptDamage,
-                        fossilsNow,
-                        stateNow,
-                        order,
-                        standing,
-                        fates,
-                        costs::addSweptFrame);
-        return costs.addCostTo(
-                plan.withOverhead(files.overheadGroups(index, end, removed, backend)));
+        GcPlan plan = GcPlan.of(
+                roots,
+                end,
+                n -> removed.get(n) ? 0 : files.recordBytes(index.get(n)),
+                graph,
+                keptDamage,
+                fossilsNow,
+                stateNow,
+                order,
+                standing,
+                fates,
+                costs::addSweptFrame);
+        return costs.addCostTo(plan.withOverhead(files.overheadGroups(index, end, removed, backend)));
     }
 }

@@ -134,9 +134,7 @@ final class FolderGcExecutor {
      */
     boolean isLocked(PieceHeader piece, int pack, long storeMicros) throws IOException {
         Duration lock = lockDuration(piece);
-        return !piece.part()
-                && !lock.isZero()
-                && storeMicros - Micros.of(lock) < backend.writtenMicros(pack);
+        return !piece.part() && !lock.isZero() && storeMicros - Micros.of(lock) < backend.writtenMicros(pack);
     }
 
     /**
@@ -158,11 +156,7 @@ final class FolderGcExecutor {
     }
 
     /** Runs one mark phase, which turns unreachable frames into fossils. */
-    List<GcEffect> mark(
-            GcEvent.Order order,
-            Set<ChunkId> expired,
-            EndedJobPieces ended,
-            PoolMembership.Marking marking)
+    List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended, PoolMembership.Marking marking)
             throws IOException {
         beginWork();
         try {
@@ -173,10 +167,7 @@ final class FolderGcExecutor {
     }
 
     private List<GcEffect> runMark(
-            GcEvent.Order order,
-            Set<ChunkId> expired,
-            EndedJobPieces ended,
-            PoolMembership.Marking marking)
+            GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended, PoolMembership.Marking marking)
             throws IOException {
         long began = System.nanoTime();
         BitSet roots = new BitSet();
@@ -198,19 +189,16 @@ final class FolderGcExecutor {
         pieces.andNot(reached);
         try {
             DamageRetention damage = new DamageRetention(index, reached, expired);
-            ReachableFrames.Graph graph =
-                    n -> {
-                        progress.step();
-                        return children(n, damage::markNeeded);
-                    };
+            ReachableFrames.Graph graph = n -> {
+                progress.step();
+                return children(n, damage::markNeeded);
+            };
             progress.reset(end);
             PartPieceRetention parts = new PartPieceRetention(order.leaderMicros());
             for (int n = pieces.nextSetBit(0); n >= 0; n = pieces.nextSetBit(n + 1)) {
                 ChunkIndex.Located at = index.get(n);
                 PieceHeader piece = PieceHeader.parse(reader.read(at.id()));
-                if (piece.part()
-                        ? !ended.isOrphanedPart(piece)
-                        : !ended.isOrphaned(piece.job(), at.id())) {
+                if (piece.part() ? !ended.isOrphanedPart(piece) : !ended.isOrphaned(piece.job(), at.id())) {
                     parts.add(n, piece);
                     roots.set(n, !piece.part() && !expired.contains(at.id()));
                 }
@@ -234,10 +222,7 @@ final class FolderGcExecutor {
             // After the whole pieces, so that what they share with others is checked.
             ReachableFrames.mark(keptParts, graph, reached);
             // A pinned node may not be durable yet; it is treated like one appended after the mark.
-            ReachableFrames.mark(
-                    pinned,
-                    n -> n < index.durableCount() ? graph.children(n) : new int[0],
-                    reached);
+            ReachableFrames.mark(pinned, n -> n < index.durableCount() ? graph.children(n) : new int[0], reached);
             reached.andNot(damage.garbage());
         } catch (IOException | RuntimeException e) {
             synchronized (this) {
@@ -270,8 +255,7 @@ final class FolderGcExecutor {
      *
      * @return the roots that may be incomplete and are still to be marked
      */
-    private BitSet markCompletePieces(
-            BitSet roots, PoolMembership.Alone alone, long storeMicros, BitSet reached)
+    private BitSet markCompletePieces(BitSet roots, PoolMembership.Alone alone, long storeMicros, BitSet reached)
             throws IOException {
         BitSet before = (BitSet) reached.clone();
         BitSet lacking = markAndFindIncomplete(roots, reached);
@@ -305,8 +289,7 @@ final class FolderGcExecutor {
             lacking = markAndFindIncomplete(roots, reached);
         }
         if (!lacking.isEmpty()) {
-            throw new StoreException.Corrupt(
-                    "Refused to mark: a backup lacks a chunk. See: holdfast verify --heal");
+            throw new StoreException.Corrupt("Refused to mark: a backup lacks a chunk. See: holdfast verify --heal");
         }
         return excused;
     }
@@ -324,19 +307,17 @@ final class FolderGcExecutor {
     /** Whether the index shows every missing frame below the roots to be a damaged DATA frame. */
     private boolean lacksOnlyData(BitSet roots) throws IOException {
         AtomicBoolean onlyData = new AtomicBoolean(true);
-        Consumer<ChunkId> onMissing =
-                id -> {
-                    int place = index.findIncludingDamaged(id);
-                    if (place < 0 || index.kind(place) != FrameKind.DATA) {
-                        onlyData.set(false);
-                    }
-                };
+        Consumer<ChunkId> onMissing = id -> {
+            int place = index.findIncludingDamaged(id);
+            if (place < 0 || index.kind(place) != FrameKind.DATA) {
+                onlyData.set(false);
+            }
+        };
         ReachableFrames.mark(roots, frame -> children(frame, onMissing), new BitSet());
         return onlyData.get();
     }
 
-    private BrokenBackups.Kind brokenKind(int root, PoolMembership.Alone alone, long storeMicros)
-            throws IOException {
+    private BrokenBackups.Kind brokenKind(int root, PoolMembership.Alone alone, long storeMicros) throws IOException {
         PieceHeader piece = readPieceHeader(root);
         return isLocked(piece, index.pack(root), storeMicros)
                 ? BrokenBackups.Kind.LOCKED
@@ -345,22 +326,16 @@ final class FolderGcExecutor {
 
     /** Builds the error for a failed mark, naming every backup that lacks a frame. */
     private StoreException.Corrupt brokenBackupsError(
-            StoreException.Corrupt cause,
-            BitSet roots,
-            PoolMembership.Alone alone,
-            long storeMicros)
+            StoreException.Corrupt cause, BitSet roots, PoolMembership.Alone alone, long storeMicros)
             throws IOException {
-        BitSet broken =
-                ReachableFrames.incompleteRoots(
-                        roots,
-                        (frame, onMissing) -> {
-                            try {
-                                return children(frame, _ -> onMissing.run());
-                            } catch (StoreException.Corrupt | StoreException.Missing _) {
-                                onMissing.run();
-                                return new int[0];
-                            }
-                        });
+        BitSet broken = ReachableFrames.incompleteRoots(roots, (frame, onMissing) -> {
+            try {
+                return children(frame, _ -> onMissing.run());
+            } catch (StoreException.Corrupt | StoreException.Missing _) {
+                onMissing.run();
+                return new int[0];
+            }
+        });
         BrokenBackups backups = new BrokenBackups();
         for (int n = broken.nextSetBit(0); n >= 0; n = broken.nextSetBit(n + 1)) {
             backups.add(readPieceHeader(n).record(), brokenKind(n, alone, storeMicros));
@@ -377,27 +352,23 @@ final class FolderGcExecutor {
     }
 
     /** Marks the pieces that are not handed over first, so that nodes they share with other pieces keep all their children. */
-    private void markPoolShare(
-            BitSet roots, PoolMembership.Shared shared, ReachableFrames.Graph graph, BitSet reached)
+    private void markPoolShare(BitSet roots, PoolMembership.Shared shared, ReachableFrames.Graph graph, BitSet reached)
             throws IOException {
         BitSet others = new BitSet();
         roots.stream()
                 .filter(n -> !shared.handedOver().contains(index.get(n).id()))
                 .forEach(others::set);
-        shared.kept()
-                .forEach(first -> {
-                    int now = index.findIntact(index.get(first).id());
-                    others.set(now < 0 ? first : now);
-                });
+        shared.kept().forEach(first -> {
+            int now = index.findIntact(index.get(first).id());
+            others.set(now < 0 ? first : now);
+        });
         ReachableFrames.mark(others, graph, reached);
         ReachableFrames.mark(
                 roots,
-                n ->
-                        Arrays.stream(graph.children(n))
-                                .filter(child ->
-                                        index.kind(child) != FrameKind.DATA
-                                                || shared.owns().test(index.get(child).id()))
-                                .toArray(),
+                n -> Arrays.stream(graph.children(n))
+                        .filter(child -> index.kind(child) != FrameKind.DATA
+                                || shared.owns().test(index.get(child).id()))
+                        .toArray(),
                 reached);
     }
 
@@ -412,10 +383,9 @@ final class FolderGcExecutor {
         }
         ChunkIndex.Located at = index.get(number);
         byte[] frame = reader.read(at.id());
-        List<ChunkId> children =
-                at.kind() == FrameKind.PIECE
-                        ? List.of(PieceHeader.parse(frame).root())
-                        : Frame.parse(frame, 0, frame.length).children();
+        List<ChunkId> children = at.kind() == FrameKind.PIECE
+                ? List.of(PieceHeader.parse(frame).root())
+                : Frame.parse(frame, 0, frame.length).children();
         int[] numbers = new int[children.size()];
         int held = 0;
         for (ChunkId child : children) {
@@ -473,8 +443,7 @@ final class FolderGcExecutor {
     /** The unmarked pieces that this sweep would leave held; none when it would delete nothing. */
     private synchronized BitSet survivors(GcEvent.SweepOrdered ordered) {
         BitSet survivors = new BitSet();
-        if (GcStateMachine.step(state, ordered).effects().getLast()
-                instanceof GcEffect.Delete ready) {
+        if (GcStateMachine.step(state, ordered).effects().getLast() instanceof GcEffect.Delete ready) {
             unmarkedPieces.stream()
                     .filter(n -> !ready.runs().contains(frameStates.fossilRun(n)))
                     .filter(n -> index.findIntact(index.get(n).id()) == n)
@@ -530,10 +499,8 @@ final class FolderGcExecutor {
     private PackIndexFile.Content readPackIndex(int pack) throws IOException {
         String file = backend.indexName(pack);
         return PackIndexFile.parse(backend.index(pack), file)
-                .orElseThrow(() ->
-                        new StoreException.Corrupt(
-                                "Index %s is damaged; open the store again to rebuild it, then sweep"
-                                        .formatted(file)));
+                .orElseThrow(() -> new StoreException.Corrupt(
+                        "Index %s is damaged; open the store again to rebuild it, then sweep".formatted(file)));
     }
 
     /** Punches holes for the unindexed ranges if they make up at least a fifth of the pack. */
@@ -587,8 +554,7 @@ final class FolderGcExecutor {
 
     // ---- Dry run
 
-    GcPlan explain(GcEvent.Order order, GcEvent.SyncState standing, GcPlan.Fates fates)
-            throws IOException {
+    GcPlan explain(GcEvent.Order order, GcEvent.SyncState standing, GcPlan.Fates fates) throws IOException {
         FrameGcStates fossilsNow;
         GcState stateNow;
         int end;
@@ -597,8 +563,7 @@ final class FolderGcExecutor {
             stateNow = state;
             end = index.durableCount();
         }
-        return new FolderGcDryRun(this, index, backend, folder)
-                .plan(fossilsNow, stateNow, end, order, standing, fates);
+        return new FolderGcDryRun(this, index, backend, folder).plan(fossilsNow, stateNow, end, order, standing, fates);
     }
 
     private synchronized void beginWork() {

@@ -49,12 +49,11 @@ final class FolderPackBackend implements PackBackend {
     /** Deletes the temporary files left by a crash. The caller holds the store's lock. */
     void deleteTempFiles() throws IOException {
         List<Path> left = new ArrayList<>();
-        try (DirectoryStream<Path> files =
-                Files.newDirectoryStream(packsFolder, "*" + DiskIo.TEMP_SUFFIX)) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(packsFolder, "*" + DiskIo.TEMP_SUFFIX)) {
             for (Path file : files) {
-                if (PackFormat.parsePackNumber(file, ".pack" + DiskIo.TEMP_SUFFIX).isPresent()
-                        || PackFormat.parsePackNumber(
-                                        file, PackLocationMapStore.FILE_SUFFIX + DiskIo.TEMP_SUFFIX)
+                if (PackFormat.parsePackNumber(file, ".pack" + DiskIo.TEMP_SUFFIX)
+                                .isPresent()
+                        || PackFormat.parsePackNumber(file, PackLocationMapStore.FILE_SUFFIX + DiskIo.TEMP_SUFFIX)
                                 .isPresent()
                         || PackFormat.parsePackNumber(file, ".idx" + DiskIo.TEMP_SUFFIX)
                                 .isPresent()) {
@@ -106,8 +105,7 @@ final class FolderPackBackend implements PackBackend {
 
     @Override
     public void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
-        ManifestNodeReadAhead.Packs from =
-                at.kind() == FrameKind.NODE ? nodeReadAhead::read : readers::read;
+        ManifestNodeReadAhead.Packs from = at.kind() == FrameKind.NODE ? nodeReadAhead::read : readers::read;
         from.read(at.pack(), at.offset() - record.length, record);
         from.read(at.pack(), at.offset(), frame);
     }

@@ -44,8 +44,7 @@ final class FolderSpaceUsage {
         CUT_SHORT(
                 Outcome.DELETED,
                 "deleted by a running or interrupted sweep; space is freed once more of its pack is unused"),
-        DAMAGED_PACK(
-                Outcome.DELETED, "deleted, but kept for inspection because its pack is damaged"),
+        DAMAGED_PACK(Outcome.DELETED, "deleted, but kept for inspection because its pack is damaged"),
         HOLE(Outcome.DELETED, "deleted; takes no space on the disk");
 
         private final Outcome outcome;
@@ -75,53 +74,42 @@ final class FolderSpaceUsage {
             files.walk(packsFolder); // a link to another disk
         }
         files.indexBytes.forEach((pack, bytes) ->
-                files.addBytes(
-                        files.packBytes.containsKey(pack) ? Reason.INDEXES : Reason.PACK_LOST,
-                        bytes));
+                files.addBytes(files.packBytes.containsKey(pack) ? Reason.INDEXES : Reason.PACK_LOST, bytes));
         return files;
     }
 
     private void walk(Path root) throws IOException {
-        Files.walkFileTree(
-                root,
-                new SimpleFileVisitor<>() {
-                    @Override
-                    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                        classifyFile(root, file, attributes.size());
-                        return FileVisitResult.CONTINUE;
-                    }
+        Files.walkFileTree(root, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                classifyFile(root, file, attributes.size());
+                return FileVisitResult.CONTINUE;
+            }
 
-                    @Override
-                    public FileVisitResult visitFileFailed(Path file, IOException e)
-                            throws IOException {
-                        if (e instanceof NoSuchFileException
-                                || e instanceof AccessDeniedException) {
-                            return FileVisitResult.CONTINUE;
-                        }
-                        throw e;
-                    }
-                });
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
+                if (e instanceof NoSuchFileException || e instanceof AccessDeniedException) {
+                    return FileVisitResult.CONTINUE;
+                }
+                throw e;
+            }
+        });
     }
 
     private void classifyFile(Path root, Path file, long bytes) {
         String name = String.valueOf(file.getFileName());
         boolean temporary = name.endsWith(DiskIo.TEMP_SUFFIX);
         Path named =
-                temporary
-                        ? file.resolveSibling(
-                                name.substring(0, name.length() - DiskIo.TEMP_SUFFIX.length()))
-                        : file;
+                temporary ? file.resolveSibling(name.substring(0, name.length() - DiskIo.TEMP_SUFFIX.length())) : file;
         int pack = packNumber(named, ".pack");
         int index = packNumber(named, ".idx");
-        boolean store =
-                named.equals(root.resolve(StoreIdentityFile.FILE_NAME))
-                        || named.equals(root.resolve(StoreLock.FILE_NAME));
+        boolean store = named.equals(root.resolve(StoreIdentityFile.FILE_NAME))
+                || named.equals(root.resolve(StoreLock.FILE_NAME));
         if (name.startsWith(FolderChunkStore.STATE_FILE_PREFIX) && root.equals(file.getParent())) {
             addBytes(Reason.RECORD, bytes);
         } else if (name.startsWith(FolderChunkStore.KEYS_FILE_PREFIX)) {
             addBytes(Reason.KEYS, bytes);
-        } else if (root.resolve(IndexRunManager.FOLDER_NAME).equals(file.getParent())
-                && IndexRunManager.isRun(file)) {
+        } else if (root.resolve(IndexRunManager.FOLDER_NAME).equals(file.getParent()) && IndexRunManager.isRun(file)) {
             addBytes(temporary ? Reason.TEMPORARY : Reason.RUNS, bytes);
         } else if (packNumber(named, PackLocationMapStore.FILE_SUFFIX) > 0
                 || name.startsWith(BucketSettingsFile.FILE_NAME) && root.equals(file.getParent())) {
@@ -164,8 +152,8 @@ final class FolderSpaceUsage {
      * @param end the number of the first frame that is not durable
      * @param removed the frames that a sweep has removed
      */
-    List<GcPlan.Group> overheadGroups(
-            ChunkIndex index, int end, BitSet removed, PackBackend backend) throws IOException {
+    List<GcPlan.Group> overheadGroups(ChunkIndex index, int end, BitSet removed, PackBackend backend)
+            throws IOException {
         int size = index.size();
         int n = 0;
         for (Map.Entry<Integer, Long> pack : packBytes.entrySet()) {
@@ -184,9 +172,7 @@ final class FolderSpaceUsage {
         }
         return bytesByReason.entrySet().stream()
                 .filter(sum -> sum.getValue() > 0)
-                .map(sum ->
-                        new GcPlan.Group(
-                                sum.getKey().outcome, sum.getKey().reason, 0, sum.getValue()))
+                .map(sum -> new GcPlan.Group(sum.getKey().outcome, sum.getKey().reason, 0, sum.getValue()))
                 .toList();
     }
 
@@ -214,8 +200,7 @@ final class FolderSpaceUsage {
 
         /** Classifies the gap before the frame, and moves past the frame. */
         void advancePast(ChunkIndex.Located frame) throws IOException {
-            classifyUpTo(
-                    Math.min((long) frame.offset() - PackFormat.RECORD_HEADER_BYTES, packBytes));
+            classifyUpTo(Math.min((long) frame.offset() - PackFormat.RECORD_HEADER_BYTES, packBytes));
             position = Math.min((long) frame.offset() + frame.frameBytes(), packBytes);
             damaged |= frame.damaged();
         }
@@ -225,20 +210,15 @@ final class FolderSpaceUsage {
                     && backend instanceof BucketPackBackend bucketBackend
                     && bucketBackend.locationMaps.get(pack).isInBucket()) {
                 // Use the map, since reading each record header would cost a bucket request.
-                long stored =
-                        bucketBackend.locationMaps.get(pack).storedRanges.bytesWithin(position, to);
+                long stored = bucketBackend.locationMaps.get(pack).storedRanges.bytesWithin(position, to);
                 deletedBytes += stored;
                 holeBytes += to - position - stored;
                 position = to;
             }
             while (position < to) {
-                byte[] record =
-                        new byte[(int) Math.min(PackFormat.RECORD_HEADER_BYTES, to - position)];
+                byte[] record = new byte[(int) Math.min(PackFormat.RECORD_HEADER_BYTES, to - position)];
                 backend.read(pack, position, record);
-                int frameBytes =
-                        record.length < PackFormat.RECORD_HEADER_BYTES
-                                ? -1
-                                : PackFormat.frameBytes(record, 0);
+                int frameBytes = record.length < PackFormat.RECORD_HEADER_BYTES ? -1 : PackFormat.frameBytes(record, 0);
                 long next = position + PackFormat.RECORD_HEADER_BYTES + frameBytes;
                 if (frameBytes > 0 && next <= to) {
                     deletedBytes += next - position;
@@ -269,12 +249,8 @@ final class FolderSpaceUsage {
             } else {
                 addBytes(Reason.WRITTEN, packBytes - position);
             }
-            boolean much =
-                    FolderGcExecutor.isWorthReclaiming(
-                            deletedBytes + holeBytes + unreadableBytes, packBytes);
-            addBytes(
-                    damaged ? Reason.DAMAGED_PACK : much ? Reason.CUT_SHORT : Reason.LITTLE,
-                    deletedBytes);
+            boolean much = FolderGcExecutor.isWorthReclaiming(deletedBytes + holeBytes + unreadableBytes, packBytes);
+            addBytes(damaged ? Reason.DAMAGED_PACK : much ? Reason.CUT_SHORT : Reason.LITTLE, deletedBytes);
             addBytes(Reason.HOLE, holeBytes);
             addBytes(Reason.UNREADABLE, unreadableBytes);
         }

@@ -14,8 +14,7 @@ import java.util.Optional;
  *
  * @param folder of the store, for messages
  */
-record FrameReader(
-        Path folder, ChunkIndex index, PackBackend backend, PieceCompletenessVerifier verifier) {
+record FrameReader(Path folder, ChunkIndex index, PackBackend backend, PieceCompletenessVerifier verifier) {
     /** @throws StoreException when the frame is missing or damaged, or the disk fails */
     byte[] read(ChunkId id) throws StoreException {
         ChunkIndex.Located at = locateIntact(id);
@@ -59,8 +58,7 @@ record FrameReader(
             }
             throw new StoreException.Failed(
                     "Could not read chunk %s from %s at offset %d: %s"
-                            .formatted(
-                                    id, backend.packName(at.pack()), at.offset(), e.getMessage()),
+                            .formatted(id, backend.packName(at.pack()), at.offset(), e.getMessage()),
                     e);
         }
         if (PackFormat.frameBytes(record, 0) != frame.length) {

@@ -74,10 +74,7 @@ final class HeapFrameIndexTable implements FrameIndexTable {
     @Override
     public synchronized Row row(int rowIndex) {
         return new Row(
-                key(rowIndex),
-                locations[3 * rowIndex],
-                locations[3 * rowIndex + 1],
-                locations[3 * rowIndex + 2]);
+                key(rowIndex), locations[3 * rowIndex], locations[3 * rowIndex + 1], locations[3 * rowIndex + 2]);
     }
 
     @Override

@@ -50,12 +50,9 @@ final class IndexRunFile implements FrameIndexTable {
     private static final int MAX_ROWS = 1 << ROW_INDEX_BITS;
     private static final int MAX_SUMMARY_BYTES = 64 << 20;
 
-    private static final ValueLayout.OfLong LONG =
-            ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
-    private static final ValueLayout.OfInt INT =
-            ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
-    private static final ValueLayout.OfChar CHAR =
-            ValueLayout.JAVA_CHAR_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
+    private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
+    private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
+    private static final ValueLayout.OfChar CHAR = ValueLayout.JAVA_CHAR_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
 
     /**
      * Identifies a pack and index from which a run was built.
@@ -66,22 +63,16 @@ final class IndexRunFile implements FrameIndexTable {
      * @param fileBytes the pack's actual length
      * @param digest see {@link PackIndexFile#digest}
      */
-    record Listing(
-            int pack, int frames, long frameBytes, long packBytes, long fileBytes, long digest) {
-        static Listing of(
-                int pack,
-                List<PackIndexFile.Entry> all,
-                long packBytes,
-                long fileBytes,
-                long digest) {
-            long frameBytes = all.stream().mapToLong(PackIndexFile.Entry::frameBytes).sum();
+    record Listing(int pack, int frames, long frameBytes, long packBytes, long fileBytes, long digest) {
+        static Listing of(int pack, List<PackIndexFile.Entry> all, long packBytes, long fileBytes, long digest) {
+            long frameBytes =
+                    all.stream().mapToLong(PackIndexFile.Entry::frameBytes).sum();
             return new Listing(pack, all.size(), frameBytes, packBytes, fileBytes, digest);
         }
     }
 
     /** The metadata at the end of a run file. {@code pieces} and {@code damaged} hold row indexes. */
-    record Summary(
-            UUID incarnation, long salt, List<Listing> packs, BitSet pieces, BitSet damaged) {}
+    record Summary(UUID incarnation, long salt, List<Listing> packs, BitSet pieces, BitSet damaged) {}
 
     private final Path path;
     private final MappedFile file;
@@ -99,8 +90,7 @@ final class IndexRunFile implements FrameIndexTable {
         long end = file.sequential().byteSize() - 8;
         int length = end < 0 ? -1 : file.randomAccess().get(INT, end);
         require(length >= 0 && length <= Math.min(end, MAX_SUMMARY_BYTES), "it is cut short");
-        byte[] bytes =
-                file.sequential().asSlice(end - length, length).toArray(ValueLayout.JAVA_BYTE);
+        byte[] bytes = file.sequential().asSlice(end - length, length).toArray(ValueLayout.JAVA_BYTE);
         int crc = file.randomAccess().get(INT, end + 4);
         require(Checksums.crc32c(bytes, 0, length) == crc, "its summary is damaged");
         this.summary = parseSummary(ByteBuffer.wrap(bytes));
@@ -111,12 +101,8 @@ final class IndexRunFile implements FrameIndexTable {
         this.bucketsOffset = ROW_BYTES * rows;
         this.marksOffset = bucketsOffset + 8L * (buckets + 1);
         this.rowIndexesOffset = marksOffset + 2 * rows;
-        require(
-                rows <= MAX_ROWS && rowIndexesOffset + 4 * rows == end - length,
-                "it has a wrong length");
-        require(
-                Math.max(summary.pieces.length(), summary.damaged.length()) <= size,
-                "it is malformed");
+        require(rows <= MAX_ROWS && rowIndexesOffset + 4 * rows == end - length, "it has a wrong length");
+        require(Math.max(summary.pieces.length(), summary.damaged.length()) <= size, "it is malformed");
     }
 
     /** Maps a run and reads its summary. @throws IOException if the file is not a valid run */
@@ -139,14 +125,7 @@ final class IndexRunFile implements FrameIndexTable {
         require(count > 0 && count <= in.remaining() / LISTING_BYTES, "it is malformed");
         List<Listing> packs = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            packs.add(
-                    new Listing(
-                            in.getInt(),
-                            in.getInt(),
-                            in.getLong(),
-                            in.getLong(),
-                            in.getLong(),
-                            in.getLong()));
+            packs.add(new Listing(in.getInt(), in.getInt(), in.getLong(), in.getLong(), in.getLong(), in.getLong()));
             Listing one = packs.getLast();
             require(one.frames >= 0 && one.packBytes >= PackFormat.HEADER_BYTES, "it is malformed");
         }
@@ -178,7 +157,9 @@ final class IndexRunFile implements FrameIndexTable {
     /** Loads the filter into the page cache, which is much faster than faulting it in page by page. */
     void loadFilter() {
         try {
-            file.sequential().asSlice(bucketsOffset, rowIndexesOffset - bucketsOffset).load();
+            file.sequential()
+                    .asSlice(bucketsOffset, rowIndexesOffset - bucketsOffset)
+                    .load();
         } catch (InternalError e) {
             // A page is unreadable; the first lookup that needs it rebuilds the run.
         }
@@ -196,18 +177,9 @@ final class IndexRunFile implements FrameIndexTable {
 
     private Row row(MemorySegment bytes, int rowIndex) {
         long at = (long) ROW_BYTES * rowIndex;
-        IdWords key =
-                new IdWords(
-                        bytes.get(LONG, at),
-                        bytes.get(LONG, at + 8),
-                        bytes.get(LONG, at + 16),
-                        bytes.get(LONG, at + 24));
-        Row row =
-                new Row(
-                        key,
-                        bytes.get(INT, at + 32),
-                        bytes.get(INT, at + 36),
-                        bytes.get(INT, at + 40));
+        IdWords key = new IdWords(
+                bytes.get(LONG, at), bytes.get(LONG, at + 8), bytes.get(LONG, at + 16), bytes.get(LONG, at + 24));
+        Row row = new Row(key, bytes.get(INT, at + 32), bytes.get(INT, at + 36), bytes.get(INT, at + 40));
         if (rowChecksum(row, key.hash(salt), rowIndex) != bytes.get(INT, at + 44)) {
             throw corruptAt(at);
         }
@@ -256,8 +228,7 @@ final class IndexRunFile implements FrameIndexTable {
         int rowIndex = rowIndexAt(i);
         Row row = row(file.randomAccess(), rowIndex);
         long rowSortKey = sortKey(row.key().hash(salt), 0);
-        if (mark(rowSortKey) != mark(sought)
-                || bucket(rowSortKey, buckets) != bucket(sought, buckets)) {
+        if (mark(rowSortKey) != mark(sought) || bucket(rowSortKey, buckets) != bucket(sought, buckets)) {
             throw corruptAt(rowIndexesOffset + 4L * i);
         }
         return rowIndex < end && !row.damaged() && row.key().equals(key) ? rowIndex : -1;
@@ -380,7 +351,9 @@ final class IndexRunFile implements FrameIndexTable {
                 out.putLong(one.packBytes).putLong(one.fileBytes).putLong(one.digest);
             }
             out.putInt(pieces.length).put(pieces).putInt(damaged.length).put(damaged);
-            return out.putInt(length).putInt(Checksums.crc32c(out.array(), 0, length)).array();
+            return out.putInt(length)
+                    .putInt(Checksums.crc32c(out.array(), 0, length))
+                    .array();
         }
 
         private ByteBuffer bufferWithSpace() throws IOException {

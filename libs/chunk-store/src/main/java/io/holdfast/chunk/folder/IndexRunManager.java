@@ -25,8 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class IndexRunManager {
     static final String FOLDER_NAME = "index";
-    private static final Pattern RUN_NAME_PATTERN =
-            Pattern.compile("\\d{10}-\\d{10}\\.run(\\.tmp)?");
+    private static final Pattern RUN_NAME_PATTERN = Pattern.compile("\\d{10}-\\d{10}\\.run(\\.tmp)?");
 
     private final Path folder;
     private final UUID incarnation;
@@ -46,8 +45,7 @@ final class IndexRunManager {
      * @param disk null for read-only use
      * @param listener receives messages for the operator
      */
-    IndexRunManager(
-            Path store, UUID incarnation, @Nullable DiskIo disk, Consumer<String> listener) {
+    IndexRunManager(Path store, UUID incarnation, @Nullable DiskIo disk, Consumer<String> listener) {
         this.folder = store.resolve(FOLDER_NAME);
         this.incarnation = incarnation;
         this.disk = disk;

@@ -112,17 +112,11 @@ final class IndexTables {
         this.backend = backend;
         this.runFrames = runFrames;
         boolean async = runFrames >= MIN_ASYNC_FRAMES;
-        this.mergeTask =
-                new CoalescingTask(
-                        "index-merge", async, () -> writeRuns(mergeLock, this::nextToMerge));
-        this.flushTask =
-                new CoalescingTask(
-                        "index",
-                        async,
-                        () -> {
-                            flushHeapTables();
-                            mergeTask.request();
-                        });
+        this.mergeTask = new CoalescingTask("index-merge", async, () -> writeRuns(mergeLock, this::nextToMerge));
+        this.flushTask = new CoalescingTask("index", async, () -> {
+            flushHeapTables();
+            mergeTask.request();
+        });
     }
 
     // ---- Adding frames
@@ -150,10 +144,9 @@ final class IndexTables {
      */
     synchronized boolean beginPack(int pack) {
 
-        boolean another =
-                parts.isEmpty()
-                        || parts.getLast().isRun()
-                        || parts.getLast().table.size() >= runFrames;
+        boolean another = parts.isEmpty()
+                || parts.getLast().isRun()
+                || parts.getLast().table.size() >= runFrames;
         if (another) {
             FrameNumbering numbering = new FrameNumbering(end(), new BitSet());
             append(new Part(new HeapFrameIndexTable(salts.nextLong()), numbering, pack));
@@ -178,8 +171,7 @@ final class IndexTables {
     }
 
     private static Part lastMatching(List<Part> parts, Predicate<Part> predicate) {
-        return parts.get(
-                BinarySearch.firstMatch(0, parts.size(), i -> !predicate.test(parts.get(i))) - 1);
+        return parts.get(BinarySearch.firstMatch(0, parts.size(), i -> !predicate.test(parts.get(i))) - 1);
     }
 
     /** Whether the heap tables exceed their budget, which happens when runs cannot be written. */
@@ -229,8 +221,7 @@ final class IndexTables {
                 for (; i >= 0; i--) {
                     Part part = all.get(i);
                     int first = part.numbering.first();
-                    int rowIndex =
-                            first < end ? part.table.find(key, part.numbering.toRowIndex(end)) : -1;
+                    int rowIndex = first < end ? part.table.find(key, part.numbering.toRowIndex(end)) : -1;
                     if (rowIndex >= 0) {
                         return part.numbering.toFrameNumber(rowIndex);
                     }
@@ -246,25 +237,19 @@ final class IndexTables {
     Optional<Row> row(int number) {
         return query(
                 number,
-                part ->
-                        part.numbering.isGap(number)
-                                ? Optional.empty()
-                                : Optional.of(part.table.row(part.numbering.toRowIndex(number))));
+                part -> part.numbering.isGap(number)
+                        ? Optional.empty()
+                        : Optional.of(part.table.row(part.numbering.toRowIndex(number))));
     }
 
     /** Returns the first frame in {@code [from, to)}, all of one pack, that ends after {@code offset}; {@code to} if none does. */
     int firstAfter(int from, int to, long offset) {
-        return query(
-                from,
-                part -> {
-                    int end = part.numbering.toRowIndex(to);
-                    int rowIndex =
-                            BinarySearch.firstMatch(
-                                    part.numbering.toRowIndex(from),
-                                    end,
-                                    i -> part.table.row(i).end() > offset);
-                    return rowIndex == end ? to : part.numbering.toFrameNumber(rowIndex);
-                });
+        return query(from, part -> {
+            int end = part.numbering.toRowIndex(to);
+            int rowIndex = BinarySearch.firstMatch(
+                    part.numbering.toRowIndex(from), end, i -> part.table.row(i).end() > offset);
+            return rowIndex == end ? to : part.numbering.toFrameNumber(rowIndex);
+        });
     }
 
     /** Queries the table that covers a frame number, retrying if it is replaced or corrupt. */
@@ -325,16 +310,14 @@ final class IndexTables {
             throw new IOException("its disk keeps returning corrupt data");
         }
         List<Listing> listings = listings(List.of(part));
-        IndexRunManager.Rows rows =
-                sink -> {
-                    for (Listing listing : listings) {
-                        requireOpen();
-                        for (PackIndexFile.Entry entry :
-                                StoreStartupScan.readEntries(backend, listing)) {
-                            sink.add(Row.of(listing.pack(), entry));
-                        }
-                    }
-                };
+        IndexRunManager.Rows rows = sink -> {
+            for (Listing listing : listings) {
+                requireOpen();
+                for (PackIndexFile.Entry entry : StoreStartupScan.readEntries(backend, listing)) {
+                    sink.add(Row.of(listing.pack(), entry));
+                }
+            }
+        };
         FrameIndexTable table;
         try {
             table = runManager.write(listings, salts.nextLong(), rows);
@@ -377,32 +360,18 @@ final class IndexTables {
                         backend.packName(pack) + " has no index; open the store again, then sweep");
             }
             List<PackIndexFile.Entry> retained = new ArrayList<>();
-            for (int n = removed.nextClearBit(0);
-                    n < end - first;
-                    n = removed.nextClearBit(n + 1)) {
+            for (int n = removed.nextClearBit(0); n < end - first; n = removed.nextClearBit(n + 1)) {
                 Row row = row(first + n).orElseThrow();
                 // Truncation is detected at each open and not persisted, since the full pack may be
                 // restored.
                 boolean damaged = row.damaged() && row.end() <= old.fileBytes();
                 retained.add(
-                        new PackIndexFile.Entry(
-                                row.key().id(),
-                                row.kind(),
-                                row.offset(),
-                                row.frameBytes(),
-                                damaged));
+                        new PackIndexFile.Entry(row.key().id(), row.kind(), row.offset(), row.frameBytes(), damaged));
             }
-            byte[] index =
-                    PackIndexFile.write(runManager.incarnation(), pack, old.packBytes(), retained);
+            byte[] index = PackIndexFile.write(runManager.incarnation(), pack, old.packBytes(), retained);
             backend.seal(pack, index);
             synchronized (this) {
-                onPackSealed(
-                        Listing.of(
-                                pack,
-                                retained,
-                                old.packBytes(),
-                                old.fileBytes(),
-                                PackIndexFile.digest(index)));
+                onPackSealed(Listing.of(pack, retained, old.packBytes(), old.fileBytes(), PackIndexFile.digest(index)));
                 partOfPack(pack).swept = true;
                 removed.stream().forEach(n -> unlisted.set(first + n));
             }
@@ -439,9 +408,7 @@ final class IndexTables {
                 List<Part> due = next.get();
                 more = !due.isEmpty();
                 if (more) {
-                    replace(
-                            due,
-                            runManager.write(listings(due), salts.nextLong(), s -> copy(due, s)));
+                    replace(due, runManager.write(listings(due), salts.nextLong(), s -> copy(due, s)));
                 }
             } catch (Replaced e) {
                 more = ++repairs <= MAX_REPAIRS;
@@ -504,7 +471,9 @@ final class IndexTables {
     }
 
     private synchronized List<Listing> listings(List<Part> selected) {
-        return selected.stream().flatMap(part -> part.sealedPacks.values().stream()).toList();
+        return selected.stream()
+                .flatMap(part -> part.sealedPacks.values().stream())
+                .toList();
     }
 
     /** Returns the unlisted frames of adjacent tables, relative to their first number. */

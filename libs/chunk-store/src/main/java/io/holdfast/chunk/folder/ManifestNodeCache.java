@@ -39,10 +39,9 @@ final class ManifestNodeCache {
 
         /** Falls back to the system's temporary folder, since the store may be mounted read-only. */
         Scratch(Path folder) throws IOException {
-            Path name =
-                    Files.isWritable(folder)
-                            ? Files.createTempFile(folder, "nodes", DiskIo.TEMP_SUFFIX)
-                            : Files.createTempFile("holdfast-nodes", DiskIo.TEMP_SUFFIX);
+            Path name = Files.isWritable(folder)
+                    ? Files.createTempFile(folder, "nodes", DiskIo.TEMP_SUFFIX)
+                    : Files.createTempFile("holdfast-nodes", DiskIo.TEMP_SUFFIX);
             file = DiskIo.openUnlinked(name);
             try {
                 disk = Files.getFileStore(name.resolveSibling("."));
@@ -93,11 +92,8 @@ final class ManifestNodeCache {
     }
 
     private void fetch(PackLocationMap map) throws IOException {
-        Optional<ByteRanges> nodes =
-                PackIndexFile.byteRanges(
-                        backend.index(map.pack),
-                        backend.indexName(map.pack),
-                        kind -> kind == FrameKind.NODE);
+        Optional<ByteRanges> nodes = PackIndexFile.byteRanges(
+                backend.index(map.pack), backend.indexName(map.pack), kind -> kind == FrameKind.NODE);
         if (nodes.isEmpty()) {
             return;
         }
@@ -106,16 +102,12 @@ final class ManifestNodeCache {
         synchronized (this) {
             open = scratch != null ? scratch : new Scratch(folder);
             scratch = open;
-            long bytes =
-                    (long) UploadBacklog.DISK_BLOCK_BYTES
-                            * nodes.get().blockCount(UploadBacklog.DISK_BLOCK_BYTES);
+            long bytes = (long) UploadBacklog.DISK_BLOCK_BYTES * nodes.get().blockCount(UploadBacklog.DISK_BLOCK_BYTES);
             if (open.takenBytes + bytes > open.disk.getUsableSpace() - bytes) {
                 return;
             }
             start = open.end;
-            open.end +=
-                    Math.ceilDiv(map.length, UploadBacklog.DISK_BLOCK_BYTES)
-                            * UploadBacklog.DISK_BLOCK_BYTES;
+            open.end += Math.ceilDiv(map.length, UploadBacklog.DISK_BLOCK_BYTES) * UploadBacklog.DISK_BLOCK_BYTES;
             open.takenBytes += bytes;
         }
         for (ByteRange part : nodes.get().toList()) {

@@ -34,8 +34,7 @@ record MappedFile(Arena arena, MemorySegment sequential, MemorySegment randomAcc
                     return new MappedFile(
                             arena,
                             channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes, arena),
-                            adviseRandom(
-                                    channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes, arena)));
+                            adviseRandom(channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes, arena)));
                 } catch (ClosedByInterruptException e) {
                     arena.close();
                     interrupted |= Thread.interrupted();
@@ -67,9 +66,6 @@ record MappedFile(Arena arena, MemorySegment sequential, MemorySegment randomAcc
         return linker.downcallHandle(
                 linker.defaultLookup().findOrThrow("madvise"),
                 FunctionDescriptor.of(
-                        ValueLayout.JAVA_INT,
-                        ValueLayout.ADDRESS,
-                        ValueLayout.JAVA_LONG,
-                        ValueLayout.JAVA_INT));
+                        ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT));
     }
 }

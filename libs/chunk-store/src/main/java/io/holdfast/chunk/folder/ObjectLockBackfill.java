@@ -21,8 +21,7 @@ final class ObjectLockBackfill {
     private final DeferredObjectLockQueue lockQueue;
     private int nextPack;
 
-    ObjectLockBackfill(
-            Path folder, DiskIo disk, BucketPackBackend backend, DeferredObjectLockQueue lockQueue)
+    ObjectLockBackfill(Path folder, DiskIo disk, BucketPackBackend backend, DeferredObjectLockQueue lockQueue)
             throws IOException {
         this.file = folder.resolve(FILE_NAME);
         this.disk = disk;

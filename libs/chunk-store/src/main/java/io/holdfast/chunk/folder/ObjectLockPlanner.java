@@ -73,10 +73,9 @@ final class ObjectLockPlanner {
     /** Creates a walk for each locked piece in a sealed pack. */
     List<Walk> newWalks(int pack) throws IOException {
         List<Walk> walks = new ArrayList<>();
-        List<PackIndexFile.Entry> entries =
-                PackIndexFile.parse(backend.index(pack), backend.indexName(pack))
-                        .map(PackIndexFile.Content::entries)
-                        .orElse(List.of());
+        List<PackIndexFile.Entry> entries = PackIndexFile.parse(backend.index(pack), backend.indexName(pack))
+                .map(PackIndexFile.Content::entries)
+                .orElse(List.of());
         for (PackIndexFile.Entry entry : entries) {
             if (entry.kind() != FrameKind.PIECE) {
                 continue;
@@ -89,9 +88,7 @@ final class ObjectLockPlanner {
             }
             Duration lock = FolderGcExecutor.lockDuration(piece);
             if (!piece.part() && !lock.isZero()) {
-                walks.add(
-                        new Walk(
-                                pack, piece.root(), lockExpiry(backend.writtenMicros(pack), lock)));
+                walks.add(new Walk(pack, piece.root(), lockExpiry(backend.writtenMicros(pack), lock)));
             }
         }
         return walks;
@@ -130,10 +127,7 @@ final class ObjectLockPlanner {
                 int number = queue.next();
                 try {
                     ChunkIndex.Located at = index.get(number);
-                    steps +=
-                            backend.isRemote(at)
-                                    ? MAX_LOCAL_READS / MAX_REMOTE_READS
-                                    : 1 + at.frameBytes() / 512;
+                    steps += backend.isRemote(at) ? MAX_LOCAL_READS / MAX_REMOTE_READS : 1 + at.frameBytes() / 512;
                     byte[] node = reader.read(at.id());
                     Frame.parse(node, 0, node.length).children().forEach(id -> visit(id, known));
                 } catch (StoreException.Missing | StoreException.Corrupt e) {

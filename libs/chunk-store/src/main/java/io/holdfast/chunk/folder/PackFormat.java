@@ -75,10 +75,9 @@ final class PackFormat {
         SortedSet<Integer> numbers = new TreeSet<>();
         if (Files.isDirectory(folder)) {
             try (Stream<Path> all = Files.list(folder)) {
-                all.forEach(file ->
-                        parsePackNumber(file, suffix)
-                                .filter(n -> n > 0 && n <= Integer.MAX_VALUE)
-                                .ifPresent(n -> numbers.add(n.intValue())));
+                all.forEach(file -> parsePackNumber(file, suffix)
+                        .filter(n -> n > 0 && n <= Integer.MAX_VALUE)
+                        .ifPresent(n -> numbers.add(n.intValue())));
             }
         }
         return numbers;
@@ -130,8 +129,7 @@ final class PackFormat {
                     "Refused pack %s: version %s is unknown here; open it with the program that wrote it"
                             .formatted(file, version));
         }
-        return Optional.of(
-                new Header(new UUID(in.getLong(8), in.getLong(16)), in.getLong(24), in.getInt(32)));
+        return Optional.of(new Header(new UUID(in.getLong(8), in.getLong(16)), in.getLong(24), in.getInt(32)));
     }
 
     static void writeRecord(byte[] target, int frameBytes, ChunkId id, int stamp) {

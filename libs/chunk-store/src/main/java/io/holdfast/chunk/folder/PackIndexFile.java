@@ -56,8 +56,7 @@ final class PackIndexFile {
     record Content(UUID incarnation, long sequence, long packBytes, List<Entry> entries) {}
 
     static byte[] write(UUID incarnation, long sequence, long packBytes, List<Entry> entries) {
-        byte[] bytes =
-                new byte[HEADER_BYTES + ENTRY_BYTES * entries.size() + PackFormat.DIGEST_BYTES];
+        byte[] bytes = new byte[HEADER_BYTES + ENTRY_BYTES * entries.size() + PackFormat.DIGEST_BYTES];
         ByteBuffer out = ByteBuffer.wrap(bytes);
         out.putInt(MAGIC).putInt(VERSION);
         out.putLong(incarnation.getMostSignificantBits());
@@ -85,8 +84,7 @@ final class PackIndexFile {
         }
         byte[] digest = Sha256.of(Arrays.copyOf(bytes, checkedBytes));
         ByteBuffer in = ByteBuffer.wrap(bytes);
-        if (!Arrays.equals(digest, Arrays.copyOfRange(bytes, checkedBytes, bytes.length))
-                || in.getInt() != MAGIC) {
+        if (!Arrays.equals(digest, Arrays.copyOfRange(bytes, checkedBytes, bytes.length)) || in.getInt() != MAGIC) {
             return Optional.empty();
         }
         int version = in.getInt();
@@ -109,41 +107,33 @@ final class PackIndexFile {
             if (kind == null) {
                 return Optional.empty();
             }
-            entries[i] =
-                    new Entry(
-                            ChunkId.of(bytes, at, ChunkId.BYTES),
-                            kind,
-                            in.getInt(at + 32),
-                            in.getInt(at + 36),
-                            (bytes[at + 41] & DAMAGED_FLAG) != 0);
+            entries[i] = new Entry(
+                    ChunkId.of(bytes, at, ChunkId.BYTES),
+                    kind,
+                    in.getInt(at + 32),
+                    in.getInt(at + 36),
+                    (bytes[at + 41] & DAMAGED_FLAG) != 0);
         }
         return Optional.of(new Content(incarnation, sequence, packBytes, List.of(entries)));
     }
 
     /** Identifies an index by the last 8 bytes of its SHA-256 trailer. Needs only the end of the index. */
     static long digest(byte[] index) {
-        return index.length < Long.BYTES
-                ? 0
-                : ByteBuffer.wrap(index).getLong(index.length - Long.BYTES);
+        return index.length < Long.BYTES ? 0 : ByteBuffer.wrap(index).getLong(index.length - Long.BYTES);
     }
 
     /** Returns the ranges of the pack header and of the records of the given kinds; empty if the index is damaged. */
-    static Optional<ByteRanges> byteRanges(byte[] index, String name, Predicate<FrameKind> kinds)
-            throws IOException {
-        return parse(index, name)
-                .map(content -> {
-                    List<ByteRange> ranges = new ArrayList<>();
-                    ranges.add(new ByteRange(0, PackFormat.HEADER_BYTES));
-                    for (Entry entry : content.entries()) {
-                        if (kinds.test(entry.kind())) {
-                            long at = entry.offset();
-                            ranges.add(
-                                    new ByteRange(
-                                            at - PackFormat.RECORD_HEADER_BYTES,
-                                            at + entry.frameBytes()));
-                        }
-                    }
-                    return ByteRanges.of(ranges);
-                });
+    static Optional<ByteRanges> byteRanges(byte[] index, String name, Predicate<FrameKind> kinds) throws IOException {
+        return parse(index, name).map(content -> {
+            List<ByteRange> ranges = new ArrayList<>();
+            ranges.add(new ByteRange(0, PackFormat.HEADER_BYTES));
+            for (Entry entry : content.entries()) {
+                if (kinds.test(entry.kind())) {
+                    long at = entry.offset();
+                    ranges.add(new ByteRange(at - PackFormat.RECORD_HEADER_BYTES, at + entry.frameBytes()));
+                }
+            }
+            return ByteRanges.of(ranges);
+        });
     }
 }

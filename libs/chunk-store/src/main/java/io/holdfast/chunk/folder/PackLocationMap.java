@@ -125,8 +125,7 @@ final class PackLocationMap {
     /** Whether so much of the object is dropped that a smaller one is worth writing. */
     boolean isWorthRewriting() {
         return isInBucket()
-                && FolderGcExecutor.isWorthReclaiming(
-                        storedRanges.bytes() - liveRanges.bytes(), storedRanges.bytes());
+                && FolderGcExecutor.isWorthReclaiming(storedRanges.bytes() - liveRanges.bytes(), storedRanges.bytes());
     }
 
     byte[] encode(byte[] index) throws IOException {
@@ -142,9 +141,7 @@ final class PackLocationMap {
             out.writeBoolean(flag);
         }
         for (String text :
-                new String[] {
-                    dataObject.key(), dataObject.version(), mapObject.key(), mapObject.version()
-                }) {
+                new String[] {dataObject.key(), dataObject.version(), mapObject.key(), mapObject.version()}) {
             out.writeUTF(text);
         }
         for (ByteRanges some : new ByteRanges[] {storedRanges, liveRanges, localRanges}) {

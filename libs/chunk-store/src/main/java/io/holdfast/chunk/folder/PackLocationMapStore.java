@@ -44,10 +44,7 @@ final class PackLocationMapStore {
     private boolean closed;
 
     /** @param changeListener receives the old and the new map of each change, in order */
-    PackLocationMapStore(
-            Path packsFolder,
-            DiskIo disk,
-            BiConsumer<PackLocationMap, PackLocationMap> changeListener) {
+    PackLocationMapStore(Path packsFolder, DiskIo disk, BiConsumer<PackLocationMap, PackLocationMap> changeListener) {
         this.packsFolder = packsFolder;
         this.disk = disk;
         this.changeListener = changeListener;
@@ -65,8 +62,7 @@ final class PackLocationMapStore {
             known = new CachedMap(read(pack), fileMillis, file(pack).toFile().length());
             cache.put(pack, known);
             while (cache.size() > MAX_CACHED_MAPS
-                    || cache.values().stream().mapToLong(CachedMap::fileBytes).sum()
-                            > MAX_CACHED_BYTES) {
+                    || cache.values().stream().mapToLong(CachedMap::fileBytes).sum() > MAX_CACHED_BYTES) {
                 cache.remove(cache.keySet().iterator().next());
             }
         }
@@ -78,32 +74,29 @@ final class PackLocationMapStore {
         if (Files.notExists(file)) {
             return new PackLocationMap(pack);
         }
-        byte[] bytes =
-                Files.size(file) > PackLocationMap.MAX_BYTES ? NO_INDEX : Files.readAllBytes(file);
+        byte[] bytes = Files.size(file) > PackLocationMap.MAX_BYTES ? NO_INDEX : Files.readAllBytes(file);
         try {
             return PackLocationMap.parse(bytes, pack).map;
         } catch (IOException e) {
             throw new StoreException.Corrupt(
-                    "Refused %s: %s. %s"
-                            .formatted(file, ErrorText.of(e), BucketSettingsFile.REBUILD_ADVICE));
+                    "Refused %s: %s. %s".formatted(file, ErrorText.of(e), BucketSettingsFile.REBUILD_ADVICE));
         }
     }
 
     /** Changes the map of a pack; durable on return. */
     void update(int pack, Change change) throws IOException {
-        var _ =
-                withUpdateLock(() -> {
-                    PackLocationMap before = get(pack);
-                    PackLocationMap after = read(pack);
-                    change.apply(after);
-                    try {
-                        disk.replace(file(pack), after.encode(NO_INDEX));
-                    } finally {
-                        invalidate(pack);
-                    }
-                    changeListener.accept(before, after);
-                    return after;
-                });
+        var _ = withUpdateLock(() -> {
+            PackLocationMap before = get(pack);
+            PackLocationMap after = read(pack);
+            change.apply(after);
+            try {
+                disk.replace(file(pack), after.encode(NO_INDEX));
+            } finally {
+                invalidate(pack);
+            }
+            changeListener.accept(before, after);
+            return after;
+        });
     }
 
     private synchronized void invalidate(int pack) {

@@ -116,8 +116,7 @@ final class PackScanner {
     }
 
     /** Reads and verifies a record's frame; null if not even its kind can be read. */
-    private PackIndexFile.@org.jspecify.annotations.Nullable Entry entryAt(long at, int frameBytes)
-            throws IOException {
+    private PackIndexFile.@org.jspecify.annotations.Nullable Entry entryAt(long at, int frameBytes) throws IOException {
         if (!fitsInFile(at, frameBytes)) {
             return null;
         }
@@ -132,9 +131,8 @@ final class PackScanner {
             kind = Frame.parse(buffer, 0, frameBytes).kind();
         } catch (StoreException.Corrupt e) {
             if (!damaged && !positionUncertain) {
-                throw new StoreException.Corrupt(
-                        "Refused pack %s: the frame at offset %d is whole, but: %s"
-                                .formatted(packName, at, e.getMessage()));
+                throw new StoreException.Corrupt("Refused pack %s: the frame at offset %d is whole, but: %s"
+                        .formatted(packName, at, e.getMessage()));
             }
             return null;
         }

@@ -122,8 +122,9 @@ final class PackWriter {
         backend.syncNames();
         lastDurableSequence = lastSequence;
         index.publish(index.size());
-        durableEnd =
-                index.size() == 0 ? LogPosition.START : index.get(index.size() - 1).endPosition();
+        durableEnd = index.size() == 0
+                ? LogPosition.START
+                : index.get(index.size() - 1).endPosition();
         index.requestMaintenance();
     }
 
@@ -132,8 +133,7 @@ final class PackWriter {
      *
      * @param stamped whether the last pack has this writer's stamp, which appending to it requires
      */
-    private void adopt(StoreStartupScan.Pack pack, boolean last, boolean stamped)
-            throws IOException {
+    private void adopt(StoreStartupScan.Pack pack, boolean last, boolean stamped) throws IOException {
         if (pack.end() < PackFormat.HEADER_BYTES) {
             // Never finished, holds nothing: the next append makes a pack of this number.
             backend.drop(pack.sequence());
@@ -148,14 +148,8 @@ final class PackWriter {
         }
         // The page cache may hold what a killed process wrote and never synced.
         PackBackend.Appender file = backend.appendTo(pack.sequence(), pack.end());
-        OpenPack open =
-                new OpenPack(
-                        pack.sequence(),
-                        backend.packName(pack.sequence()),
-                        file,
-                        pack.entries(),
-                        pack.end(),
-                        pack.end());
+        OpenPack open = new OpenPack(
+                pack.sequence(), backend.packName(pack.sequence()), file, pack.entries(), pack.end(), pack.end());
         boolean keep = last && stamped && pack.appendable() && pack.end() < maxPackBytes;
         try {
             file.sync();
@@ -172,8 +166,7 @@ final class PackWriter {
     }
 
     /** Appends a checked frame unless the log has it, and pins it for the session either way. */
-    Appended append(UUID session, FrameKind kind, byte[] frame, int offset, int length)
-            throws IOException {
+    Appended append(UUID session, FrameKind kind, byte[] frame, int offset, int length) throws IOException {
         ChunkId id = Frame.id(frame, offset, length);
         int sizeAtLookup = index.size();
         int held = index.findIntact(id);
@@ -254,8 +247,7 @@ final class PackWriter {
         return begun;
     }
 
-    private void write(OpenPack pack, ChunkId id, byte[] frame, int offset, int length)
-            throws IOException {
+    private void write(OpenPack pack, ChunkId id, byte[] frame, int offset, int length) throws IOException {
         PackFormat.writeRecord(recordHeader, length, id, stamp);
         try {
             pack.file.write(recordHeader, 0, recordHeader.length);
@@ -267,17 +259,14 @@ final class PackWriter {
                 e.addSuppressed(cut);
                 throw fail("cut off a frame that was written in part to " + pack.name, e);
             }
-            throw handleWriteError(
-                    "append chunk " + id + " (" + length + " bytes) to " + pack.name, e);
+            throw handleWriteError("append chunk " + id + " (" + length + " bytes) to " + pack.name, e);
         }
     }
 
     /** For a failure that changed nothing, such as too many open files. */
     private static StoreException retryableError(String action, IOException e) {
         return new StoreException.Full(
-                "Could not %s: %s. Nothing acknowledged is lost; send again"
-                        .formatted(action, e.getMessage()),
-                e);
+                "Could not %s: %s. Nothing acknowledged is lost; send again".formatted(action, e.getMessage()), e);
     }
 
     /** A full disk leaves the store usable; any other error fails it. */
@@ -393,8 +382,7 @@ final class PackWriter {
         byte[] bytes = PackIndexFile.write(incarnation, pack.sequence, pack.end, pack.entries);
         backend.seal(pack.sequence, bytes);
         long digest = PackIndexFile.digest(bytes);
-        index.onPackSealed(
-                IndexRunFile.Listing.of(pack.sequence, pack.entries, pack.end, pack.end, digest));
+        index.onPackSealed(IndexRunFile.Listing.of(pack.sequence, pack.entries, pack.end, pack.end, digest));
     }
 
     /** Ends the tail pack; every pack then has its index, or this throws. */

@@ -38,8 +38,7 @@ final class PooledPackReader implements Closeable {
             while (true) {
                 FileChannel channel = channel(pack);
                 try {
-                    DiskReadLimiter.runWithPermit(
-                            () -> readFully(channel, offset, ByteBuffer.wrap(target)));
+                    DiskReadLimiter.runWithPermit(() -> readFully(channel, offset, ByteBuffer.wrap(target)));
                     return;
                 } catch (ClosedChannelException e) {
                     interrupted |= Thread.interrupted();
@@ -53,8 +52,7 @@ final class PooledPackReader implements Closeable {
         }
     }
 
-    private static void readFully(FileChannel channel, long offset, ByteBuffer target)
-            throws IOException {
+    private static void readFully(FileChannel channel, long offset, ByteBuffer target) throws IOException {
         while (target.hasRemaining()) {
             if (channel.read(target, offset + target.position()) < 0) {
                 throw new EOFException("ends before byte " + (offset + target.limit()));

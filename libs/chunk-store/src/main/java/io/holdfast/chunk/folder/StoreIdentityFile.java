@@ -26,9 +26,7 @@ final class StoreIdentityFile {
             return Optional.empty();
         }
         String[] lines = Files.readString(file, StandardCharsets.ISO_8859_1).split("\n", -1);
-        if (lines.length != 3
-                || !lines[0].equals(FIRST_LINE)
-                || !lines[1].startsWith(INCARNATION_PREFIX)) {
+        if (lines.length != 3 || !lines[0].equals(FIRST_LINE) || !lines[1].startsWith(INCARNATION_PREFIX)) {
             throw new StoreException.Corrupt(
                     "Refused store %s: its file STORE is not '%s' and '%sUUID'; if it is damaged, delete it: the packs name the incarnation"
                             .formatted(folder, FIRST_LINE, INCARNATION_PREFIX));
@@ -36,8 +34,7 @@ final class StoreIdentityFile {
         try {
             return Optional.of(UUID.fromString(lines[1].substring(INCARNATION_PREFIX.length())));
         } catch (IllegalArgumentException e) {
-            throw new StoreException.Corrupt(
-                    "Refused store " + folder + ": no UUID in its file STORE: " + lines[1]);
+            throw new StoreException.Corrupt("Refused store " + folder + ": no UUID in its file STORE: " + lines[1]);
         }
     }
 

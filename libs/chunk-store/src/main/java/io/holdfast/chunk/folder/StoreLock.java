@@ -33,10 +33,7 @@ final class StoreLock implements Closeable {
         }
         try {
             FileChannel file =
-                    FileChannel.open(
-                            real.resolve(FILE_NAME),
-                            StandardOpenOption.CREATE,
-                            StandardOpenOption.WRITE);
+                    FileChannel.open(real.resolve(FILE_NAME), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             if (file.tryLock() != null) {
                 return new StoreLock(real, file);
             }
@@ -50,8 +47,7 @@ final class StoreLock implements Closeable {
 
     private static StoreException.Failed alreadyOpenError(Path folder, String holder) {
         String message = "Refused to open store " + folder + ": it is open already " + holder;
-        return new StoreException.Failed(
-                message + "; end that first", new IOException("locked " + holder));
+        return new StoreException.Failed(message + "; end that first", new IOException("locked " + holder));
     }
 
     @Override

@@ -68,15 +68,17 @@ public final class StoreReader implements Closeable {
     public List<String> damageMessages() {
         return findings.stream()
                 .filter(f ->
-                        f.kind() == StartupScanFinding.Kind.DAMAGE
-                                || f.kind() == StartupScanFinding.Kind.PACK_LOST)
+                        f.kind() == StartupScanFinding.Kind.DAMAGE || f.kind() == StartupScanFinding.Kind.PACK_LOST)
                 .map(StartupScanFinding::message)
                 .toList();
     }
 
     /** The ids of all PIECE frames, each once, oldest first. */
     public List<ChunkId> pieces() {
-        return index.pieces().stream().mapToObj(n -> index.get(n).id()).distinct().toList();
+        return index.pieces().stream()
+                .mapToObj(n -> index.get(n).id())
+                .distinct()
+                .toList();
     }
 
     /**
@@ -93,8 +95,7 @@ public final class StoreReader implements Closeable {
         byte[] frame = new byte[at.frameBytes()];
         backend.read(at, new byte[PackFormat.RECORD_HEADER_BYTES], frame);
         if (!Frame.id(frame).equals(id)) {
-            throw new StoreException.Corrupt(
-                    "Chunk " + id + " in " + backend.packName(at.pack()) + " is damaged");
+            throw new StoreException.Corrupt("Chunk " + id + " in " + backend.packName(at.pack()) + " is damaged");
         }
         return frame;
     }
@@ -130,8 +131,7 @@ public final class StoreReader implements Closeable {
      */
     public void decryptAll(Reference root, IntConsumer onChunk) throws IOException {
         try (FrameDecoder decoder = new FrameDecoder()) {
-            ManifestReader manifest =
-                    new ManifestReader(node -> decoder.open(node, read(node.id())));
+            ManifestReader manifest = new ManifestReader(node -> decoder.open(node, read(node.id())));
             var _ = manifest.root(root);
             FrameSet seen = new FrameSet();
             Deque<Reference> nodes = new ArrayDeque<>(List.of(root));
@@ -140,8 +140,7 @@ public final class StoreReader implements Closeable {
                 for (Reference child : manifest.children(nodes.pop())) {
                     int number = index.findDurable(child.id());
                     if (number < 0) {
-                        throw new StoreException.Missing(
-                                "Chunk " + child.id() + " is not intact in store " + folder);
+                        throw new StoreException.Missing("Chunk " + child.id() + " is not intact in store " + folder);
                     }
                     if (!seen.add(number)) {
                         continue;

@@ -146,7 +146,8 @@ final class StoreStartupScan {
         return PackIndexFile.digest(end) == listed.digest()
                 && backend.length(listed.pack()) == listed.fileBytes()
                 && (end.length == INDEX_END_BYTES
-                        || PackIndexFile.parse(end, backend.indexName(listed.pack())).isPresent());
+                        || PackIndexFile.parse(end, backend.indexName(listed.pack()))
+                                .isPresent());
     }
 
     /** A small read of one pack. */
@@ -155,20 +156,18 @@ final class StoreStartupScan {
     }
 
     /** Reads many packs concurrently, since each read waits for the disk. The results are in input order. */
-    private static <P, T> List<T> readEach(List<P> packs, PackRead<P, T> reader)
-            throws IOException {
-        Function<List<P>, List<T>> ofSome =
-                some -> {
-                    List<T> answers = new ArrayList<>();
-                    try {
-                        for (P pack : some) {
-                            answers.add(reader.read(pack));
-                        }
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                    return answers;
-                };
+    private static <P, T> List<T> readEach(List<P> packs, PackRead<P, T> reader) throws IOException {
+        Function<List<P>, List<T>> ofSome = some -> {
+            List<T> answers = new ArrayList<>();
+            try {
+                for (P pack : some) {
+                    answers.add(reader.read(pack));
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            return answers;
+        };
         try {
             return packs.size() <= PACKS_PER_BATCH
                     ? ofSome.apply(packs)
@@ -187,14 +186,12 @@ final class StoreStartupScan {
      *
      * @throws IOException if it is damaged or does not match the listing
      */
-    static List<PackIndexFile.Entry> readEntries(PackBackend backend, Listing listed)
-            throws IOException {
+    static List<PackIndexFile.Entry> readEntries(PackBackend backend, Listing listed) throws IOException {
         byte[] bytes = backend.index(listed.pack());
         String name = backend.indexName(listed.pack());
-        PackIndexFile.Content index =
-                PackIndexFile.parse(bytes, name)
-                        .filter(_ -> PackIndexFile.digest(bytes) == listed.digest())
-                        .orElseThrow(() -> new IOException(name + " is damaged, or was replaced"));
+        PackIndexFile.Content index = PackIndexFile.parse(bytes, name)
+                .filter(_ -> PackIndexFile.digest(bytes) == listed.digest())
+                .orElseThrow(() -> new IOException(name + " is damaged, or was replaced"));
         return markTruncated(index, listed.fileBytes());
     }
 
@@ -208,18 +205,14 @@ final class StoreStartupScan {
         inRuns.forEach(one -> listed.put(one.pack(), one));
         for (int pack : packs) {
             Listing one = listed.get(pack);
-            consumer.accept(
-                    one == null
-                            ? load(pack, pack == packs.last())
-                            : indexedPack(one, List.of(), true));
+            consumer.accept(one == null ? load(pack, pack == packs.last()) : indexedPack(one, List.of(), true));
         }
         Set<Integer> known = new HashSet<>(packs);
         indexes.forEach(sequence -> {
             if (known.add(sequence)) {
                 addFinding(
                         StartupScanFinding.Kind.PACK_LOST,
-                        "the pack of %s is gone; its chunks count as missing"
-                                .formatted(backend.indexName(sequence)));
+                        "the pack of %s is gone; its chunks count as missing".formatted(backend.indexName(sequence)));
             }
         });
         int first = known.stream().mapToInt(Integer::intValue).min().orElse(1);
@@ -227,16 +220,13 @@ final class StoreStartupScan {
             if (!known.contains(sequence)) {
                 addFinding(
                         StartupScanFinding.Kind.PACK_LOST,
-                        backend.packName(sequence)
-                                + " and its index are gone; its chunks count as missing");
+                        backend.packName(sequence) + " and its index are gone; its chunks count as missing");
             }
         }
         if (!hasStoreFile && incarnation.isPresent()) {
             addFinding(
                     StartupScanFinding.Kind.STORE_FILE_REBUILT,
-                    folder.resolve(StoreIdentityFile.FILE_NAME)
-                            + " was gone; the packs say "
-                            + incarnation.get());
+                    folder.resolve(StoreIdentityFile.FILE_NAME) + " was gone; the packs say " + incarnation.get());
         }
     }
 
@@ -251,15 +241,12 @@ final class StoreStartupScan {
             List<PackIndexFile.Entry> entries = markTruncated(index.get(), fileBytes);
             long digest = PackIndexFile.digest(bytes);
             long packBytes = index.get().packBytes();
-            return indexedPack(
-                    Listing.of(sequence, entries, packBytes, fileBytes, digest), entries, false);
+            return indexedPack(Listing.of(sequence, entries, packBytes, fileBytes, digest), entries, false);
         }
         PackScanner.Scan scan = PackScanner.scan(backend, sequence, stamp(sequence));
         if (scan.entries().isEmpty() && scan.holes().isEmpty() && !headerWhole && last) {
             // A crash during creation: the pack never held a durable frame and will be recreated.
-            addFinding(
-                    StartupScanFinding.Kind.TORN_TAIL,
-                    name + " was never finished; it holds nothing");
+            addFinding(StartupScanFinding.Kind.TORN_TAIL, name + " was never finished; it holds nothing");
             return new Pack(sequence, List.of(), 0, fileBytes, Optional.empty(), false, true);
         }
         if (hasIndex || !last) {
@@ -301,9 +288,7 @@ final class StoreStartupScan {
         long end = listing.packBytes();
         long fileBytes = listing.fileBytes();
         if (packsWithBadHeader.contains(sequence)) {
-            addFinding(
-                    StartupScanFinding.Kind.DAMAGE,
-                    "the header of " + backend.packName(sequence) + " is damaged");
+            addFinding(StartupScanFinding.Kind.DAMAGE, "the header of " + backend.packName(sequence) + " is damaged");
         }
         if (fileBytes != end) {
             addFinding(
@@ -314,22 +299,20 @@ final class StoreStartupScan {
         return new Pack(sequence, entries, end, fileBytes, Optional.of(listing), inRun, false);
     }
 
-    private static List<PackIndexFile.Entry> markTruncated(
-            PackIndexFile.Content index, long fileBytes) {
-        return index.entries().stream().map(entry -> markTruncated(entry, fileBytes)).toList();
+    private static List<PackIndexFile.Entry> markTruncated(PackIndexFile.Content index, long fileBytes) {
+        return index.entries().stream()
+                .map(entry -> markTruncated(entry, fileBytes))
+                .toList();
     }
 
     private static PackIndexFile.Entry markTruncated(PackIndexFile.Entry entry, long fileBytes) {
         return (long) entry.offset() + entry.frameBytes() <= fileBytes
                 ? entry
-                : new PackIndexFile.Entry(
-                        entry.id(), entry.kind(), entry.offset(), entry.frameBytes(), true);
+                : new PackIndexFile.Entry(entry.id(), entry.kind(), entry.offset(), entry.frameBytes(), true);
     }
 
-    private Optional<PackIndexFile.Content> parseValidIndex(int sequence, byte[] bytes)
-            throws IOException {
-        Optional<PackIndexFile.Content> index =
-                PackIndexFile.parse(bytes, backend.indexName(sequence));
+    private Optional<PackIndexFile.Content> parseValidIndex(int sequence, byte[] bytes) throws IOException {
+        Optional<PackIndexFile.Content> index = PackIndexFile.parse(bytes, backend.indexName(sequence));
         return index.filter(content -> content.sequence() == sequence && isWellFormed(content))
                 .filter(content -> incarnation.equals(Optional.of(content.incarnation())));
     }
@@ -370,8 +353,7 @@ final class StoreStartupScan {
      * @return whether the header is intact
      * @throws StoreException.Corrupt if the pack belongs to another store
      */
-    private boolean checkHeader(int sequence, Optional<PackFormat.Header> header)
-            throws IOException {
+    private boolean checkHeader(int sequence, Optional<PackFormat.Header> header) throws IOException {
         if (header.isEmpty()) {
             return false;
         }

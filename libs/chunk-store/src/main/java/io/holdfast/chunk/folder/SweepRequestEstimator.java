@@ -25,16 +25,13 @@ final class SweepRequestEstimator {
     void addSweptFrame(int number) {
         if (backend instanceof BucketPackBackend) {
             ChunkIndex.Located at = chunkIndex.get(number);
-            sweptBytesByPack.merge(
-                    at.pack(), (long) at.frameBytes() + PackFormat.RECORD_HEADER_BYTES, Long::sum);
+            sweptBytesByPack.merge(at.pack(), (long) at.frameBytes() + PackFormat.RECORD_HEADER_BYTES, Long::sum);
         }
     }
 
     /** Returns the plan unchanged if the store has no bucket. */
     GcPlan addCostTo(GcPlan plan) throws IOException {
-        return backend instanceof BucketPackBackend bucketBackend
-                ? plan.withCost(estimate(bucketBackend))
-                : plan;
+        return backend instanceof BucketPackBackend bucketBackend ? plan.withCost(estimate(bucketBackend)) : plan;
     }
 
     private GcPlan.Cost estimate(BucketPackBackend bucketBackend) throws IOException {
@@ -49,15 +46,13 @@ final class SweepRequestEstimator {
                 continue;
             }
             byte[] index = bucketBackend.index(pack);
-            long left =
-                    Math.max(0, frameBytes(index, bucketBackend.indexName(pack)) - some.getValue());
+            long left = Math.max(0, frameBytes(index, bucketBackend.indexName(pack)) - some.getValue());
             // An object is written, and the one before it deleted; with locks each takes a request
             // more.
             int replacing = map.lockNeededUntil > 0 ? 4 : 2;
             requests += replacing;
             written += index.length;
-            if (FolderGcExecutor.isWorthReclaiming(
-                    map.storedRanges.bytes() - left, map.storedRanges.bytes())) {
+            if (FolderGcExecutor.isWorthReclaiming(map.storedRanges.bytes() - left, map.storedRanges.bytes())) {
                 long parts = Math.ceilDiv(left, Bucket.PART_BYTES);
                 requests += 2L * replacing + (parts > 1 ? parts + 1 : 0);
                 written += left + index.length;
@@ -70,9 +65,7 @@ final class SweepRequestEstimator {
             }
         }
         if (requests > 0) {
-            requests +=
-                    OVERHEAD_REQUESTS
-                            + 2L * bucketBackend.backlog.highestSent() / OBJECTS_PER_LIST_PAGE;
+            requests += OVERHEAD_REQUESTS + 2L * bucketBackend.backlog.highestSent() / OBJECTS_PER_LIST_PAGE;
         }
         return new GcPlan.Cost(requests, read, written, freed);
     }

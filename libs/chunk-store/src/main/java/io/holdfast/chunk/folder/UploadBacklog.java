@@ -88,28 +88,23 @@ final class UploadBacklog {
             unsentPacks.put(map.pack, map.length);
         }
         cachedPacks.compute(map.pack, (_, _) -> map.chunksCached ? map.localRanges.bytes() : null);
-        setManifestBlocks(
-                map.pack,
-                sent && !map.chunksCached ? map.localRanges.blockCount(DISK_BLOCK_BYTES) : 0);
+        setManifestBlocks(map.pack, sent && !map.chunksCached ? map.localRanges.blockCount(DISK_BLOCK_BYTES) : 0);
         setMembership(staleMaps, map, sent && !map.mapUploaded);
-        setMembership(
-                packsToLock, map, sent && map.mapUploaded && map.lockedUntil < map.lockNeededUntil);
+        setMembership(packsToLock, map, sent && map.mapUploaded && map.lockedUntil < map.lockNeededUntil);
         setMembership(packsToRewrite, map, map.isWorthRewriting());
         setMembership(packsToPunch, map, !map.holesPunched);
         changeSignal.release();
     }
 
     private void setManifestBlocks(int pack, int blocks) {
-        manifestBlocksByPack =
-                pack < manifestBlocksByPack.length
-                        ? manifestBlocksByPack
-                        : Arrays.copyOf(manifestBlocksByPack, pack + 1 + pack / 4);
+        manifestBlocksByPack = pack < manifestBlocksByPack.length
+                ? manifestBlocksByPack
+                : Arrays.copyOf(manifestBlocksByPack, pack + 1 + pack / 4);
         totalManifestBlocks += blocks - manifestBlocksByPack[pack];
         manifestBlocksByPack[pack] = blocks;
     }
 
-    private static void setMembership(
-            Collection<Integer> packs, PackLocationMap map, boolean member) {
+    private static void setMembership(Collection<Integer> packs, PackLocationMap map, boolean member) {
         var _ = member ? packs.add(map.pack) : packs.remove(map.pack);
     }
 
@@ -162,8 +157,7 @@ final class UploadBacklog {
 
     /** Returns the oldest sealed packs to upload, stopping at the first pack that is still open. */
     synchronized List<Integer> packsToUpload(int limit) {
-        int before =
-                openedAtByPack.keySet().stream().min(Integer::compare).orElse(Integer.MAX_VALUE);
+        int before = openedAtByPack.keySet().stream().min(Integer::compare).orElse(Integer.MAX_VALUE);
         return unsentPacks.headMap(before).keySet().stream().limit(limit).toList();
     }
 

@@ -22,8 +22,7 @@ public interface CollectableStore extends ChunkStore {
      * @throws StoreException.Corrupt if a node cannot be read; nothing was marked
      * @throws IllegalStateException while another mark or sweep is in progress
      */
-    List<GcEffect> runMarkPhase(GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended)
-            throws IOException;
+    List<GcEffect> runMarkPhase(GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended) throws IOException;
 
     /**
      * Sweeps, when the collector allows it: removes the fossils that are ready, and frees their space where much of a pack
@@ -67,8 +66,7 @@ public interface CollectableStore extends ChunkStore {
      * @param order the GC order that a sweep would be given now
      * @param fates tells whether each piece is kept, and why
      */
-    GcPlan explain(GcEvent.Order order, GcEvent.SyncState standing, GcPlan.Fates fates)
-            throws IOException;
+    GcPlan explain(GcEvent.Order order, GcEvent.SyncState standing, GcPlan.Fates fates) throws IOException;
 
     /**
      * A snapshot of the garbage collector.
@@ -79,11 +77,7 @@ public interface CollectableStore extends ChunkStore {
      * @param damagedFrames see {@link CollectableStore#damagedFrames}
      */
     record GcStatus(
-            GcState state,
-            SortedMap<Long, Count> fossils,
-            long deletedFrames,
-            long deletedBytes,
-            long damagedFrames) {
+            GcState state, SortedMap<Long, Count> fossils, long deletedFrames, long deletedBytes, long damagedFrames) {
         public GcStatus {
             fossils = Collections.unmodifiableSortedMap(new TreeMap<>(fossils));
         }

@@ -136,7 +136,8 @@ public final class FrameGcStates {
     /** Returns those of the given runs that have no fossils. */
     public Set<Long> emptyRuns(Set<Long> runNumbers) {
         Set<Long> empty = new java.util.TreeSet<>(runNumbers);
-        empty.removeIf(run -> fossilsByRun.containsKey(run) && !fossilsByRun.get(run).isEmpty());
+        empty.removeIf(
+                run -> fossilsByRun.containsKey(run) && !fossilsByRun.get(run).isEmpty());
         return empty;
     }
 

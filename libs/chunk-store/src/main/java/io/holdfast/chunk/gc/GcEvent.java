@@ -57,8 +57,7 @@ public sealed interface GcEvent {
      * @param forced whether the epoch was forced, and the peer is neither reconciled nor declared lost
      * @param pins rehearsals and returns in progress that must find everything, by name
      */
-    record SyncState(
-            boolean settled, String role, long outOfSyncMillis, boolean forced, Set<String> pins) {
+    record SyncState(boolean settled, String role, long outOfSyncMillis, boolean forced, Set<String> pins) {
         public SyncState {
             pins = java.util.Collections.unmodifiableSet(new TreeSet<>(pins));
         }

@@ -23,8 +23,7 @@ import java.util.function.IntToLongFunction;
  * @param pieces every data piece, with the bytes that it alone, or it first, accounts for
  * @param cost of deleting all that waits or goes; empty for a store without a bucket
  */
-public record GcPlan(
-        long frames, long bytes, List<Group> groups, List<PieceLine> pieces, Optional<Cost> cost) {
+public record GcPlan(long frames, long bytes, List<Group> groups, List<PieceLine> pieces, Optional<Cost> cost) {
     public GcPlan {
         groups = List.copyOf(groups);
         pieces = List.copyOf(pieces);
@@ -74,8 +73,7 @@ public record GcPlan(
      */
     public record Fate(boolean stays, String reason) {
         /** The fate of a piece that its job did not report; see {@code EndedJobPieces}. */
-        public static final Fate ORPHANED =
-                new Fate(false, "left by a job that is over; in no catalog");
+        public static final Fate ORPHANED = new Fate(false, "left by a job that is over; in no catalog");
     }
 
     /** Decides the fate of each piece. */
@@ -149,13 +147,12 @@ public record GcPlan(
                 needed.or(reached);
                 totals.add(Outcome.STAYS, "a backup refers to it: " + root.reason(), own);
             }
-            lines.add(
-                    new PieceLine(
-                            root.piece(),
-                            root.stays(),
-                            root.reason(),
-                            totals.bytes(root.backup() ? reached : own),
-                            totals.bytes(own)));
+            lines.add(new PieceLine(
+                    root.piece(),
+                    root.stays(),
+                    root.reason(),
+                    totals.bytes(root.backup() ? reached : own),
+                    totals.bytes(own)));
         }
         // What a kept piece shares is known only now. This second pass walks each frame once.
         BitSet walked = new BitSet();
@@ -167,33 +164,16 @@ public record GcPlan(
             own.andNot(earlier);
             own.andNot(shared);
             PieceLine line = lines.get(i);
-            lines.set(
-                    i,
-                    new PieceLine(
-                            line.piece(), true, line.reason(), line.bytes(), totals.bytes(own)));
+            lines.set(i, new PieceLine(line.piece(), true, line.reason(), line.bytes(), totals.bytes(own)));
         }
 
         BitSet remaining = new BitSet();
         remaining.set(0, end);
         remaining.andNot(needed);
         assignGroup(
-                remaining,
-                fossils.deletedFrames(),
-                totals,
-                Outcome.DELETED,
-                "waits for its pack to be written again");
-        assignGroup(
-                remaining,
-                damaged,
-                totals,
-                Outcome.STAYS,
-                "damaged; a repair will show whether it is needed");
-        assignGroup(
-                remaining,
-                fossils.pinnedFrames(),
-                totals,
-                Outcome.STAYS,
-                "a session at work pins it");
+                remaining, fossils.deletedFrames(), totals, Outcome.DELETED, "waits for its pack to be written again");
+        assignGroup(remaining, damaged, totals, Outcome.STAYS, "damaged; a repair will show whether it is needed");
+        assignGroup(remaining, fossils.pinnedFrames(), totals, Outcome.STAYS, "a session at work pins it");
         remaining.stream().forEach(unneeded);
         for (Map.Entry<Long, BitSet> run : fossils.fossils().entrySet()) {
             List<String> why = GcStateMachine.sweepBlockers(state, run.getKey(), order, standing);
@@ -205,18 +185,10 @@ public record GcPlan(
                     why.isEmpty() ? "unreferenced in two marks" : String.join("; ", why));
         }
         BitSet expired = (BitSet) before.clone();
-        assignGroup(
-                remaining,
-                expired,
-                totals,
-                Outcome.WAITS,
-                "its backups have expired; no mark has found it yet");
+        assignGroup(remaining, expired, totals, Outcome.WAITS, "its backups have expired; no mark has found it yet");
         totals.add(
-                Outcome.WAITS,
-                "no backup refers to it (from a running or interrupted job); not marked yet",
-                remaining);
-        return new GcPlan(
-                totals.frames, totals.totalBytes, totals.groups(), lines, Optional.empty());
+                Outcome.WAITS, "no backup refers to it (from a running or interrupted job); not marked yet", remaining);
+        return new GcPlan(totals.frames, totals.totalBytes, totals.groups(), lines, Optional.empty());
     }
 
     public GcPlan withOverhead(List<Group> overhead) {
@@ -231,17 +203,18 @@ public record GcPlan(
         return new GcPlan(frames, bytes, groups, pieces, Optional.of(estimate));
     }
 
-    private static final Comparator<Group> BY_OUTCOME =
-            Comparator.comparing(Group::outcome)
-                    .thenComparing(Comparator.comparingLong(Group::bytes).reversed());
+    private static final Comparator<Group> BY_OUTCOME = Comparator.comparing(Group::outcome)
+            .thenComparing(Comparator.comparingLong(Group::bytes).reversed());
 
     /** Bytes with this outcome. */
     public long bytes(Outcome outcome) {
-        return groups.stream().filter(g -> g.outcome() == outcome).mapToLong(Group::bytes).sum();
+        return groups.stream()
+                .filter(g -> g.outcome() == outcome)
+                .mapToLong(Group::bytes)
+                .sum();
     }
 
-    private static void assignGroup(
-            BitSet remaining, BitSet some, Totals totals, Outcome outcome, String reason) {
+    private static void assignGroup(BitSet remaining, BitSet some, Totals totals, Outcome outcome, String reason) {
         BitSet taken = (BitSet) some.clone();
         taken.and(remaining);
         remaining.andNot(taken);

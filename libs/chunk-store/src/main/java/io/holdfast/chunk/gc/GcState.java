@@ -24,12 +24,7 @@ import java.util.UUID;
  * @param sessions sessions open now
  */
 public record GcState(
-        Config config,
-        Epoch fence,
-        long lastRun,
-        List<Run> runs,
-        Optional<Walk> walk,
-        Set<UUID> sessions) {
+        Config config, Epoch fence, long lastRun, List<Run> runs, Optional<Walk> walk, Set<UUID> sessions) {
     /** The maximum number of runs with unswept fossils. */
     public static final int MAX_RUNS = 16;
 
@@ -40,8 +35,7 @@ public record GcState(
      * @param maxSkew the clock skew at which marks and sweeps are refused
      */
     public record Config(Duration grace, Duration maxSkew) {
-        public static final Config DEFAULT =
-                new Config(Duration.ofHours(24), Duration.ofMinutes(5));
+        public static final Config DEFAULT = new Config(Duration.ofHours(24), Duration.ofMinutes(5));
     }
 
     /**
@@ -53,8 +47,7 @@ public record GcState(
      * @param sessions those of the sessions open when its fossils were made that are open still
      * @param confirmedBy number of the second mark; empty before it
      */
-    public record Run(
-            long number, Epoch epoch, long atMicros, Set<UUID> sessions, OptionalLong confirmedBy) {
+    public record Run(long number, Epoch epoch, long atMicros, Set<UUID> sessions, OptionalLong confirmedBy) {
         public Run {
             sessions = sortedCopy(sessions);
         }

@@ -58,8 +58,7 @@ public final class GcStateMachine {
             boolean freezeOutOfSync,
             boolean freezeForced,
             boolean freezePins) {
-        static final Rules ALL =
-                new Rules(true, true, true, true, true, true, true, true, true, true, true);
+        static final Rules ALL = new Rules(true, true, true, true, true, true, true, true, true, true, true);
     }
 
     private GcStateMachine() {}
@@ -72,8 +71,7 @@ public final class GcStateMachine {
     static GcStepResult step(GcState state, GcEvent event, Rules rules) {
         return switch (event) {
             case GcEvent.Opened e -> withoutEffects(onOpened(state, rules));
-            case GcEvent.SessionOpened e ->
-                    withoutEffects(state.withSessions(sessionsWith(state, e.session())));
+            case GcEvent.SessionOpened e -> withoutEffects(state.withSessions(sessionsWith(state, e.session())));
             case GcEvent.SessionEnded e -> withoutEffects(onSessionEnded(state, e.session()));
             case GcEvent.MarkOrdered e -> mark(state, e.order(), rules);
             case GcEvent.Walked e -> onWalked(state, e, rules);
@@ -115,7 +113,9 @@ public final class GcStateMachine {
         Set<UUID> sessions = new TreeSet<>(state.sessions());
         sessions.remove(session);
         return state.withSessions(sessions)
-                .withRuns(state.runs().stream().map(run -> run.withoutSession(session)).toList());
+                .withRuns(state.runs().stream()
+                        .map(run -> run.withoutSession(session))
+                        .toList());
     }
 
     // ---- marking
@@ -124,9 +124,7 @@ public final class GcStateMachine {
         List<String> reasons = new ArrayList<>(refusalReasons(state, order, rules));
         state.walk().ifPresent(walk -> reasons.add("mark " + walk.number() + " is in progress"));
         if (state.runs().size() >= GcState.MAX_RUNS) {
-            reasons.add(
-                    state.runs().size()
-                            + " marks wait to be swept; sweep, or find out what freezes it");
+            reasons.add(state.runs().size() + " marks wait to be swept; sweep, or find out what freezes it");
         }
         if (!reasons.isEmpty()) {
             return new GcStepResult(state, List.of(new GcEffect.Refuse(reasons)));
@@ -141,8 +139,7 @@ public final class GcStateMachine {
         List<GcEffect> effects = new ArrayList<>();
         GcState next = advanceFence(state, order.epoch(), effects);
         effects.add(new GcEffect.Walk(number));
-        return new GcStepResult(
-                next.withWalk(Optional.of(new Walk(number, order, confirms))), effects);
+        return new GcStepResult(next.withWalk(Optional.of(new Walk(number, order, confirms))), effects);
     }
 
     private static boolean mayConfirm(GcState state, Run run, GcEvent.Order order, Rules rules) {
@@ -168,13 +165,12 @@ public final class GcStateMachine {
             }
         }
         long lasted = walked.storeMicros() - walk.order().storeMicros();
-        Run run =
-                new Run(
-                        number,
-                        walk.order().epoch(),
-                        walk.order().leaderMicros() + Math.max(0, lasted),
-                        state.sessions(),
-                        OptionalLong.empty());
+        Run run = new Run(
+                number,
+                walk.order().epoch(),
+                walk.order().leaderMicros() + Math.max(0, lasted),
+                state.sessions(),
+                OptionalLong.empty());
         return new GcStepResult(
                 state.withRuns(runs).withRun(run).withWalk(Optional.empty()),
                 List.of(new GcEffect.Fossilise(number, adopts)));
@@ -188,15 +184,13 @@ public final class GcStateMachine {
     private static Walk requireWalk(GcState state, long number) {
         return state.walk()
                 .filter(w -> w.number() == number)
-                .orElseThrow(() ->
-                        new IllegalStateException(
-                                "no mark " + number + " is in progress, but " + state.walk()));
+                .orElseThrow(
+                        () -> new IllegalStateException("no mark " + number + " is in progress, but " + state.walk()));
     }
 
     // ---- sweeping
 
-    private static GcStepResult sweep(
-            GcState state, GcEvent.Order order, GcEvent.SyncState standing, Rules rules) {
+    private static GcStepResult sweep(GcState state, GcEvent.Order order, GcEvent.SyncState standing, Rules rules) {
         List<String> reasons = new ArrayList<>(refusalReasons(state, order, rules));
         reasons.addAll(freezeReasons(state, standing, rules));
         if (!reasons.isEmpty()) {
@@ -218,13 +212,10 @@ public final class GcStateMachine {
         return new GcStepResult(next, effects);
     }
 
-    private static Optional<String> notReadyReason(
-            GcState state, Run run, GcEvent.Order order, Rules rules) {
+    private static Optional<String> notReadyReason(GcState state, Run run, GcEvent.Order order, Rules rules) {
         String fossils = "fossils of mark " + run.number();
         if (rules.sameEpoch() && !run.epoch().equals(order.epoch())) {
-            return Optional.of(
-                    "%s are of epoch %s; a mark of this epoch counts again"
-                            .formatted(fossils, run.epoch()));
+            return Optional.of("%s are of epoch %s; a mark of this epoch counts again".formatted(fossils, run.epoch()));
         }
         if (run.confirmedBy().isPresent() || !rules.secondMark()) {
             return Optional.empty();
@@ -239,19 +230,15 @@ public final class GcStateMachine {
         return Optional.of(fossils + " wait for a second mark");
     }
 
-    private static List<String> freezeReasons(
-            GcState state, GcEvent.SyncState standing, Rules rules) {
+    private static List<String> freezeReasons(GcState state, GcEvent.SyncState standing, Rules rules) {
         List<String> reasons = new ArrayList<>();
         if (rules.freezeUnsettled() && !standing.settled()) {
-            reasons.add(
-                    "the site is %s and has not settled since the last failover"
-                            .formatted(standing.role()));
+            reasons.add("the site is %s and has not settled since the last failover".formatted(standing.role()));
         }
         if (rules.freezeOutOfSync()
                 && standing.outOfSyncMillis() > state.config().grace().toMillis()) {
-            reasons.add(
-                    "replication has not been SYNC for %s s, longer than the grace of %s"
-                            .formatted(standing.outOfSyncMillis() / 1000, state.config().grace()));
+            reasons.add("replication has not been SYNC for %s s, longer than the grace of %s"
+                    .formatted(standing.outOfSyncMillis() / 1000, state.config().grace()));
         }
         if (rules.freezeForced() && standing.forced()) {
             reasons.add("the failover was forced and the other site is not reconciled");
@@ -263,8 +250,9 @@ public final class GcStateMachine {
     }
 
     private static GcState onEmptied(GcState state, Set<Long> runs) {
-        return state.withRuns(
-                state.runs().stream().filter(run -> !runs.contains(run.number())).toList());
+        return state.withRuns(state.runs().stream()
+                .filter(run -> !runs.contains(run.number()))
+                .toList());
     }
 
     // ---- shared checks
@@ -272,14 +260,10 @@ public final class GcStateMachine {
     private static List<String> refusalReasons(GcState state, GcEvent.Order order, Rules rules) {
         List<String> reasons = new ArrayList<>();
         if (rules.fence() && order.epoch().compareTo(state.fence()) < 0) {
-            reasons.add(
-                    "the order is of epoch %s, this store obeys %s"
-                            .formatted(order.epoch(), state.fence()));
+            reasons.add("the order is of epoch %s, this store obeys %s".formatted(order.epoch(), state.fence()));
         }
         if (rules.clocks() && order.skewMillis() >= state.config().maxSkew().toMillis()) {
-            reasons.add(
-                    "clocks disagree by %s s; set them, then try again"
-                            .formatted(order.skewMillis() / 1000));
+            reasons.add("clocks disagree by %s s; set them, then try again".formatted(order.skewMillis() / 1000));
         }
         return reasons;
     }

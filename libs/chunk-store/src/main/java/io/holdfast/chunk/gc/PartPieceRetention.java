@@ -55,9 +55,7 @@ public final class PartPieceRetention {
         CatalogRecord record = piece.record();
         Source source = Source.of(record);
         if (piece.part()) {
-            parts.add(
-                    new Part(
-                            frame, record.piece(), piece.job(), source, record.backupTimeMicros()));
+            parts.add(new Part(frame, record.piece(), piece.job(), source, record.backupTimeMicros()));
             lastPartByJob.merge(piece.job(), frame, Math::max);
         } else if (!isInFuture(record.backupTimeMicros())) {
             lastCompleteBySource.merge(source, record.backupTimeMicros(), Math::max);

@@ -46,10 +46,10 @@ public record RetentionPlan(List<Verdict> verdicts) {
     private static final Comparator<Piece> NEWEST_FIRST =
             Comparator.comparingLong(Piece::timeMicros).thenComparing(Piece::id).reversed();
 
-    private static final Comparator<Piece> LONGEST_LOCK_FIRST =
-            Comparator.comparingLong((Piece p) -> p.counting().lockedUntilMicros())
-                    .reversed()
-                    .thenComparing(NEWEST_FIRST);
+    private static final Comparator<Piece> LONGEST_LOCK_FIRST = Comparator.comparingLong(
+                    (Piece p) -> p.counting().lockedUntilMicros())
+            .reversed()
+            .thenComparing(NEWEST_FIRST);
 
     /** The 23 hours of the day on which summer time begins, less a margin for a late start. */
     private static final Duration SHORTEST_DAY = Duration.ofHours(23).minusMinutes(10);
@@ -166,10 +166,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
     }
 
     private static Verdict verdict(
-            Piece piece,
-            @org.jspecify.annotations.Nullable Counted counted,
-            long nowMicros,
-            boolean clockTrusted) {
+            Piece piece, @org.jspecify.annotations.Nullable Counted counted, long nowMicros, boolean clockTrusted) {
         Retention retention = piece.retention();
         if (piece.expired()) {
             return new Verdict(piece, Action.GONE, "expired before", "expired");
@@ -201,8 +198,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
         if (counted != null) {
             return keep(piece, counted.reason(), counted.kind());
         }
-        return new Verdict(
-                piece, Action.EXPIRE, "no clause of '" + retention + "' keeps it", "expires now");
+        return new Verdict(piece, Action.EXPIRE, "no clause of '" + retention + "' keeps it", "expires now");
     }
 
     private static Verdict keep(Piece piece, String reason) {
@@ -217,10 +213,9 @@ public record RetentionPlan(List<Verdict> verdicts) {
 
     /** Returns the pieces of one source that the policy's counts keep, each with the reason. */
     private static Map<UUID, Counted> keptByCount(List<Piece> newestFirst, long nowMicros) {
-        List<Piece> candidates =
-                newestFirst.stream()
-                        .filter(p -> p.restorable() && !p.expired() && p.timeMicros() <= nowMicros)
-                        .toList();
+        List<Piece> candidates = newestFirst.stream()
+                .filter(p -> p.restorable() && !p.expired() && p.timeMicros() <= nowMicros)
+                .toList();
         Map<UUID, Counted> reasons = new HashMap<>();
         if (candidates.isEmpty()) {
             return reasons;
@@ -238,24 +233,15 @@ public record RetentionPlan(List<Verdict> verdicts) {
                 "month",
                 d -> "%04d-%02d".formatted(d.getYear(), d.getMonthValue()),
                 reasons);
-        keepPerPeriod(
-                candidates,
-                retention.yearly(),
-                "year",
-                d -> Integer.toString(d.getYear()),
-                reasons);
+        keepPerPeriod(candidates, retention.yearly(), "year", d -> Integer.toString(d.getYear()), reasons);
         String newest = "the newest restorable backup of its source";
         reasons.putIfAbsent(
-                candidates.getFirst().id(),
-                new Counted(newest + "; expire it by name if it shall go", newest));
+                candidates.getFirst().id(), new Counted(newest + "; expire it by name if it shall go", newest));
         return reasons;
     }
 
     private static String isoWeek(LocalDate day) {
-        return "%04d-W%02d"
-                .formatted(
-                        day.get(IsoFields.WEEK_BASED_YEAR),
-                        day.get(IsoFields.WEEK_OF_WEEK_BASED_YEAR));
+        return "%04d-W%02d".formatted(day.get(IsoFields.WEEK_BASED_YEAR), day.get(IsoFields.WEEK_OF_WEEK_BASED_YEAR));
     }
 
     /** Keeps one piece from each of the newest {@code count} non-empty periods: the longest locked, or else the newest. */
@@ -279,10 +265,8 @@ public record RetentionPlan(List<Verdict> verdicts) {
         }
         periods.forEach((period, pieces) -> {
             Piece kept = Collections.min(pieces, LONGEST_LOCK_FIRST);
-            String which =
-                    kept.equals(pieces.getFirst()) ? "the newest of " : "the locked backup of ";
-            reasons.putIfAbsent(
-                    kept.id(), new Counted(which + unit + " " + period, which + "a " + unit));
+            String which = kept.equals(pieces.getFirst()) ? "the newest of " : "the locked backup of ";
+            reasons.putIfAbsent(kept.id(), new Counted(which + unit + " " + period, which + "a " + unit));
         });
     }
 
@@ -295,14 +279,11 @@ public record RetentionPlan(List<Verdict> verdicts) {
         long before = 0;
         for (Piece piece : newestFirst.reversed()) {
             Optional<ZoneId> zone = piece.counting().zone();
-            LocalDate day =
-                    LocalDate.ofInstant(
-                            Micros.toInstant(piece.timeMicros()), zone.orElse(ZoneOffset.UTC));
-            boolean nextNight =
-                    zone.isEmpty()
-                            && !days.isEmpty()
-                            && day.equals(days.getLast())
-                            && piece.timeMicros() - before >= Micros.of(SHORTEST_DAY);
+            LocalDate day = LocalDate.ofInstant(Micros.toInstant(piece.timeMicros()), zone.orElse(ZoneOffset.UTC));
+            boolean nextNight = zone.isEmpty()
+                    && !days.isEmpty()
+                    && day.equals(days.getLast())
+                    && piece.timeMicros() - before >= Micros.of(SHORTEST_DAY);
             days.add(nextNight ? day.plusDays(1) : day);
             before = piece.timeMicros();
         }

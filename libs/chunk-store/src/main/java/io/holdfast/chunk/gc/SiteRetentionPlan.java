@@ -77,17 +77,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
 
         public Piece withProven(boolean isProven) {
             return new Piece(
-                    id,
-                    source,
-                    timeMicros,
-                    local,
-                    dr,
-                    drMayGoFirst,
-                    held,
-                    restorable,
-                    isProven,
-                    expiredAt,
-                    counting);
+                    id, source, timeMicros, local, dr, drMayGoFirst, held, restorable, isProven, expiredAt, counting);
         }
     }
 
@@ -113,12 +103,10 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
 
         /** Returns a copy in which each EXPIRE becomes KEEP with this reason. */
         public Verdict deferExpiry(String reason, String kind) {
-            return new Verdict(
-                    piece, deferExpiry(local, reason, kind), deferExpiry(dr, reason, kind));
+            return new Verdict(piece, deferExpiry(local, reason, kind), deferExpiry(dr, reason, kind));
         }
 
-        private static RetentionPlan.Verdict deferExpiry(
-                RetentionPlan.Verdict verdict, String reason, String kind) {
+        private static RetentionPlan.Verdict deferExpiry(RetentionPlan.Verdict verdict, String reason, String kind) {
             return verdict.action() == Action.EXPIRE
                     ? new RetentionPlan.Verdict(verdict.piece(), Action.KEEP, reason, kind)
                     : verdict;
@@ -129,14 +117,10 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
             return new Verdict(piece, withRemark(local, remark), withRemark(dr, remark));
         }
 
-        private static RetentionPlan.Verdict withRemark(
-                RetentionPlan.Verdict verdict, String remark) {
+        private static RetentionPlan.Verdict withRemark(RetentionPlan.Verdict verdict, String remark) {
             return verdict.action() == Action.KEEP
                     ? new RetentionPlan.Verdict(
-                            verdict.piece(),
-                            Action.KEEP,
-                            verdict.reason() + "; " + remark,
-                            verdict.kind())
+                            verdict.piece(), Action.KEEP, verdict.reason() + "; " + remark, verdict.kind())
                     : verdict;
         }
 
@@ -146,9 +130,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
 
         /** Returns the combined action: KEEP while any site keeps the piece. */
         public Action action() {
-            return !keepingSites().isEmpty()
-                    ? Action.KEEP
-                    : expiringSites().isEmpty() ? Action.GONE : Action.EXPIRE;
+            return !keepingSites().isEmpty() ? Action.KEEP : expiringSites().isEmpty() ? Action.GONE : Action.EXPIRE;
         }
 
         /** Returns the reasons of both sites in one line. */
@@ -164,23 +146,20 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
      *
      * @param active the site that takes backups, which may have the only copy of an unproven piece
      */
-    public static SiteRetentionPlan of(
-            List<Piece> pieces, long nowMicros, boolean clockTrusted, Site active) {
+    public static SiteRetentionPlan of(List<Piece> pieces, long nowMicros, boolean clockTrusted, Site active) {
         Predicate<Piece> goneAtLocal = p -> p.expiredAt().contains(Site.LOCAL);
         Predicate<Piece> goneAtDr = p -> p.expiredAt().contains(Site.DR);
         Map<UUID, Piece> byId = new HashMap<>();
         pieces.forEach(p -> byId.put(p.id(), p));
         boolean drLacks = active != Site.DR;
-        List<RetentionPlan.Verdict> local =
-                plan(pieces, Piece::local, goneAtLocal, nowMicros, clockTrusted, !drLacks);
-        List<RetentionPlan.Verdict> dr =
-                plan(pieces, Piece::dr, goneAtDr, nowMicros, clockTrusted, drLacks);
-        List<RetentionPlan.Verdict> localAtDr =
-                plan(pieces, Piece::local, goneAtDr, nowMicros, clockTrusted, drLacks);
+        List<RetentionPlan.Verdict> local = plan(pieces, Piece::local, goneAtLocal, nowMicros, clockTrusted, !drLacks);
+        List<RetentionPlan.Verdict> dr = plan(pieces, Piece::dr, goneAtDr, nowMicros, clockTrusted, drLacks);
+        List<RetentionPlan.Verdict> localAtDr = plan(pieces, Piece::local, goneAtDr, nowMicros, clockTrusted, drLacks);
         List<Verdict> verdicts = new ArrayList<>();
         for (int i = 0; i < pieces.size(); i++) {
             // The three lists have the same pieces in the same order.
-            Piece piece = java.util.Objects.requireNonNull(byId.get(local.get(i).piece().id()));
+            Piece piece = java.util.Objects.requireNonNull(
+                    byId.get(local.get(i).piece().id()));
             verdicts.add(combine(piece, local.get(i), dr.get(i), localAtDr.get(i)));
         }
         return new SiteRetentionPlan(verdicts);
@@ -239,16 +218,15 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
             Set<UUID> uncounted) {
         return RetentionPlan.of(
                         pieces.stream()
-                                .map(p ->
-                                        new RetentionPlan.Piece(
-                                                p.id(),
-                                                p.source(),
-                                                p.timeMicros(),
-                                                retention.apply(p),
-                                                p.held(),
-                                                p.restorable() && !uncounted.contains(p.id()),
-                                                alreadyExpired.test(p),
-                                                p.counting()))
+                                .map(p -> new RetentionPlan.Piece(
+                                        p.id(),
+                                        p.source(),
+                                        p.timeMicros(),
+                                        retention.apply(p),
+                                        p.held(),
+                                        p.restorable() && !uncounted.contains(p.id()),
+                                        alreadyExpired.test(p),
+                                        p.counting()))
                                 .toList(),
                         nowMicros,
                         clockTrusted)
@@ -256,10 +234,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
     }
 
     private static Verdict combine(
-            Piece piece,
-            RetentionPlan.Verdict local,
-            RetentionPlan.Verdict dr,
-            RetentionPlan.Verdict localAtDr) {
+            Piece piece, RetentionPlan.Verdict local, RetentionPlan.Verdict dr, RetentionPlan.Verdict localAtDr) {
         RetentionPlan.Verdict atDr = dr;
         if (expires(dr) && !(piece.drMayGoFirst() && keeps(local))) {
             if (keeps(local)) {
@@ -288,14 +263,12 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
 
     private static RetentionPlan.Verdict keep(
             RetentionPlan.Verdict verdict, String prefix, String reason, String kind) {
-        return new RetentionPlan.Verdict(
-                verdict.piece(), Action.KEEP, prefix + ": " + reason, prefix + ": " + kind);
+        return new RetentionPlan.Verdict(verdict.piece(), Action.KEEP, prefix + ": " + reason, prefix + ": " + kind);
     }
 
     private static RetentionPlan.Verdict keepUnproven(RetentionPlan.Verdict verdict, Site keeper) {
-        String reason =
-                "site %s is to keep it alone, and is not known to have it (DR_PROTECTED, in its store)"
-                        .formatted(keeper.word());
+        String reason = "site %s is to keep it alone, and is not known to have it (DR_PROTECTED, in its store)"
+                .formatted(keeper.word());
         return new RetentionPlan.Verdict(verdict.piece(), Action.KEEP, reason, reason);
     }
 }

@@ -79,8 +79,7 @@ public final class StoreVerifier implements AutoCloseable {
      * @param expectedPieces supplies the PIECE frames that the cluster state expects here; an exception ends a full run with
      *     that problem
      */
-    public StoreVerifier(
-            CollectableStore store, FrameRepairer repairer, Supplier<Set<ChunkId>> expectedPieces) {
+    public StoreVerifier(CollectableStore store, FrameRepairer repairer, Supplier<Set<ChunkId>> expectedPieces) {
         this.store = store;
         this.repairer = repairer;
         this.expectedPieces = expectedPieces;
@@ -94,12 +93,10 @@ public final class StoreVerifier implements AutoCloseable {
      * @param repair whether to repair damage from the other site
      * @return empty if a different run is in progress
      */
-    public synchronized Optional<Progress> verify(
-            UUID id, Collection<ChunkId> pieces, boolean repair) {
+    public synchronized Optional<Progress> verify(UUID id, Collection<ChunkId> pieces, boolean repair) {
         Run run = currentRun;
         if (run == null || !run.requestIds.contains(id)) {
-            boolean same =
-                    run != null && run.pieces.equals(Set.copyOf(pieces)) && run.repair == repair;
+            boolean same = run != null && run.pieces.equals(Set.copyOf(pieces)) && run.repair == repair;
             if (run != null && !run.ended && !same) {
                 return Optional.empty();
             }
@@ -231,9 +228,8 @@ public final class StoreVerifier implements AutoCloseable {
                 damageCount++;
             }
             if (damagedFrames.size() > MAX_DAMAGED_FRAMES) {
-                throw new Stopped(
-                        "more than %s chunks are damaged or missing: check its disk first"
-                                .formatted(MAX_DAMAGED_FRAMES));
+                throw new Stopped("more than %s chunks are damaged or missing: check its disk first"
+                        .formatted(MAX_DAMAGED_FRAMES));
             }
         }
 
@@ -440,8 +436,7 @@ public final class StoreVerifier implements AutoCloseable {
             }
 
             /** @return empty if the frame is damaged or missing */
-            private Optional<List<ChunkId>> readChildren(int number, boolean countProgress)
-                    throws IOException {
+            private Optional<List<ChunkId>> readChildren(int number, boolean countProgress) throws IOException {
                 checkCancelled();
                 ChunkId id = frames.id(number);
                 try {

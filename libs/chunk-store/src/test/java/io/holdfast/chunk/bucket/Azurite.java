@@ -33,48 +33,37 @@ public final class Azurite implements AutoCloseable {
 
     public Azurite(Path folder) throws Exception {
         new SecureRandom().nextBytes(key);
-        keyFile =
-                Files.writeString(
-                        Files.createDirectories(folder).resolve("azure-key"), accountKey() + "\n");
+        keyFile = Files.writeString(Files.createDirectories(folder).resolve("azure-key"), accountKey() + "\n");
         Files.setPosixFilePermissions(keyFile, PosixFilePermissions.fromString("rw-------"));
-        String bin =
-                System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test")
-                        + "/azurite/bin/";
+        String bin = System.getenv().getOrDefault("HOLDFAST_TEST_PROGRAMS", "/opt/holdfast-test") + "/azurite/bin/";
         Path log = folder.resolve("azurite.log");
-        ProcessBuilder builder =
-                new ProcessBuilder(
-                                bin + "node",
-                                bin + "azurite-blob",
-                                "--blobHost=127.0.0.1",
-                                "--blobPort=0",
-                                "--inMemoryPersistence",
-                                "--disableTelemetry",
-                                "--silent")
-                        .directory(folder.toFile())
-                        .redirectErrorStream(true)
-                        .redirectOutput(log.toFile());
+        ProcessBuilder builder = new ProcessBuilder(
+                        bin + "node",
+                        bin + "azurite-blob",
+                        "--blobHost=127.0.0.1",
+                        "--blobPort=0",
+                        "--inMemoryPersistence",
+                        "--disableTelemetry",
+                        "--silent")
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile());
         builder.environment().put("AZURITE_ACCOUNTS", "acme:" + accountKey());
         process = builder.start();
         Matcher listens = LISTENS.matcher("");
-        Waits.await()
-                .pollInterval(Duration.ofMillis(100))
-                .until(() -> {
-                    if (!process.isAlive()) {
-                        throw new IOException("Azurite has ended: " + Files.readString(log));
-                    }
-                    return listens.reset(Files.readString(log)).find();
-                });
+        Waits.await().pollInterval(Duration.ofMillis(100)).until(() -> {
+            if (!process.isAlive()) {
+                throw new IOException("Azurite has ended: " + Files.readString(log));
+            }
+            return listens.reset(Files.readString(log)).find();
+        });
         endpoint = URI.create(listens.group(1));
         try (HttpClient http = HttpClient.newHttpClient()) {
-            HttpResponse<String> created =
-                    http.send(
-                            HttpRequest.newBuilder(
-                                            endpoint.resolve(
-                                                    "/acme/backups?restype=container&"
-                                                            + signature("rwdlc")))
-                                    .PUT(HttpRequest.BodyPublishers.noBody())
-                                    .build(),
-                            HttpResponse.BodyHandlers.ofString());
+            HttpResponse<String> created = http.send(
+                    HttpRequest.newBuilder(endpoint.resolve("/acme/backups?restype=container&" + signature("rwdlc")))
+                            .PUT(HttpRequest.BodyPublishers.noBody())
+                            .build(),
+                    HttpResponse.BodyHandlers.ofString());
             if (created.statusCode() != 201) {
                 close();
                 throw new IOException("Azurite has made no container: " + created.body());
@@ -99,11 +88,9 @@ public final class Azurite implements AutoCloseable {
         String expiry = "2099-01-01T00:00:00Z";
         Mac mac = Mac.getInstance("HmacSHA256");
         mac.init(new SecretKeySpec(key, "HmacSHA256"));
-        byte[] signed =
-                mac.doFinal(
-                        "acme\n%s\nb\nsco\n\n%s\n\n\n2019-12-12\n"
-                                .formatted(permissions, expiry)
-                                .getBytes(UTF_8));
+        byte[] signed = mac.doFinal("acme\n%s\nb\nsco\n\n%s\n\n\n2019-12-12\n"
+                .formatted(permissions, expiry)
+                .getBytes(UTF_8));
         return "sv=2019-12-12&ss=b&srt=sco&sp=%s&se=%s&sig=%s"
                 .formatted(
                         permissions,

@@ -89,20 +89,18 @@ public abstract class BucketContractTest {
         new Random(1).nextBytes(bytes);
         String version = bucket.create("large", bytes.length, Content.of(bytes));
         for (int at = Bucket.PART_BYTES - 9; at < bytes.length; at += Bucket.PART_BYTES) {
-            assertThat(bucket.read("large", version, at, 20))
-                    .isEqualTo(Arrays.copyOfRange(bytes, at, at + 20));
+            assertThat(bucket.read("large", version, at, 20)).isEqualTo(Arrays.copyOfRange(bytes, at, at + 20));
         }
         assertThat(list("")).singleElement().extracting(Item::bytes).isEqualTo((long) bytes.length);
     }
 
     @Test
     void anObjectWhoseSourceFailsIsNotThere() throws IOException {
-        Content failing =
-                (offset, _) -> {
-                    if (offset >= Bucket.PART_BYTES) {
-                        throw new IOException("the disk");
-                    }
-                };
+        Content failing = (offset, _) -> {
+            if (offset >= Bucket.PART_BYTES) {
+                throw new IOException("the disk");
+            }
+        };
         assertThatThrownBy(() -> bucket.create("half", Bucket.PART_BYTES + 9_000, failing))
                 .hasMessage("the disk");
         assertThat(list("")).isEmpty();
@@ -118,8 +116,7 @@ public abstract class BucketContractTest {
         assertThat(bucket.delete("packs/b", version)).isTrue();
         assertThat(bucket.delete("packs/b", version)).isTrue();
         assertThat(list("packs/")).extracting(Item::key).containsExactly("packs/a");
-        assertThatThrownBy(() -> read("packs/b", version, 0, 1))
-                .isInstanceOf(NoSuchFileException.class);
+        assertThatThrownBy(() -> read("packs/b", version, 0, 1)).isInstanceOf(NoSuchFileException.class);
     }
 
     /** For the tests of servers that have locks. */

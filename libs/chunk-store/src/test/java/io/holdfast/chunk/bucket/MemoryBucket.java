@@ -128,15 +128,11 @@ public final class MemoryBucket implements Bucket {
     }
 
     @Override
-    public synchronized byte[] read(String key, String version, long offset, int length)
-            throws IOException {
+    public synchronized byte[] read(String key, String version, long offset, int length) throws IOException {
         ask("get " + key);
         byte[] all = find(key, version).bytes;
-        byte[] range =
-                Arrays.copyOfRange(
-                        all,
-                        (int) Math.min(offset, all.length),
-                        (int) Math.min(offset + length, all.length));
+        byte[] range = Arrays.copyOfRange(
+                all, (int) Math.min(offset, all.length), (int) Math.min(offset + length, all.length));
         read += range.length;
         return range;
     }
@@ -147,10 +143,7 @@ public final class MemoryBucket implements Bucket {
             ask("list " + prefix);
         }
         for (Item item : items(prefix)) {
-            each.accept(
-                    listsVersions
-                            ? item
-                            : new Item(item.key(), LATEST_VERSION, item.bytes(), item.written()));
+            each.accept(listsVersions ? item : new Item(item.key(), LATEST_VERSION, item.bytes(), item.written()));
         }
         afterListing.accept(prefix);
     }

@@ -22,9 +22,7 @@ class BucketCacheTest {
         List<ObjectVersion> objects = new ArrayList<>();
         List<BucketCache.Plan> plans = new ArrayList<>();
         for (String key : List.of("a", "b", "c", "d", "e")) {
-            objects.add(
-                    new ObjectVersion(
-                            key, bucket.create(key, pack.length, Bucket.Content.of(pack))));
+            objects.add(new ObjectVersion(key, bucket.create(key, pack.length, Bucket.Content.of(pack))));
             plans.add(cache.new Plan());
             plans.getLast().add(objects.getLast(), 0, pack.length);
         }

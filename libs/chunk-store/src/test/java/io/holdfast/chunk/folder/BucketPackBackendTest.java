@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The contract, with a mover that is done after each seal: whatever is sealed is read from the bucket. */
 class BucketPackBackendTest extends PackBackendContractTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private final MemoryBucket memory = new MemoryBucket(InstantSource.system(), false);
 
@@ -38,27 +39,23 @@ class BucketPackBackendTest extends PackBackendContractTest {
         if (BucketSettingsFile.read(folder).isEmpty()) {
             BucketSettingsFile.attach(folder, settings(), opener());
         }
-        BucketPackBackend real =
-                (BucketPackBackend)
-                        BucketSettingsFile.openBackend(
-                                folder, DiskIo.REAL, opener(), InstantSource.system());
+        BucketPackBackend real = (BucketPackBackend)
+                BucketSettingsFile.openBackend(folder, DiskIo.REAL, opener(), InstantSource.system());
         // No tail is old enough to be sealed, and the bucket has no locks: the log is not asked.
         BucketUploader mover = new BucketUploader(folder, DiskIo.REAL, real, null, null);
-        InvocationHandler moving =
-                (_, method, args) -> {
-                    try {
-                        return method.invoke(real, args);
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    } finally {
-                        if (Set.of("seal", "keepOnly").contains(method.getName())) {
-                            CompletableFuture.runAsync(() -> drain(mover)).join();
-                        }
-                    }
-                };
+        InvocationHandler moving = (_, method, args) -> {
+            try {
+                return method.invoke(real, args);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            } finally {
+                if (Set.of("seal", "keepOnly").contains(method.getName())) {
+                    CompletableFuture.runAsync(() -> drain(mover)).join();
+                }
+            }
+        };
         return (PackBackend)
-                Proxy.newProxyInstance(
-                        getClass().getClassLoader(), new Class<?>[] {PackBackend.class}, moving);
+                Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {PackBackend.class}, moving);
     }
 
     static void drain(BucketUploader mover) {
@@ -79,9 +76,7 @@ class BucketPackBackendTest extends PackBackendContractTest {
         home.keepOnly(1, List.of(new PackBackend.ByteRange(1, 2), new PackBackend.ByteRange(4, 6)));
         StringBuilder objects = new StringBuilder();
         try (Bucket bucket = opener().open(settings())) {
-            bucket.list(
-                    "packs/",
-                    item -> objects.append(item.key().endsWith(".pack") ? item.bytes() : "m"));
+            bucket.list("packs/", item -> objects.append(item.key().endsWith(".pack") ? item.bytes() : "m"));
         }
         assertThat(objects).hasToString("m3");
     }

@@ -59,7 +59,8 @@ class BucketSettingsFileTest {
     private static final GcEvent.SyncState CALM = GcEvent.SyncState.unfrozen("ACTIVE");
     private static final long DAY = 86_400_000_000L;
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private volatile Duration ahead = Duration.ZERO;
     private final InstantSource clock = () -> Instant.now().plus(ahead);
@@ -86,8 +87,7 @@ class BucketSettingsFileTest {
     }
 
     private FolderChunkStore open(Path at) throws IOException {
-        return FolderChunkStore.open(
-                at, new FolderChunkStore.Options(packBytes), DiskIo.REAL, opener, clock);
+        return FolderChunkStore.open(at, new FolderChunkStore.Options(packBytes), DiskIo.REAL, opener, clock);
     }
 
     private void reopen() throws IOException {
@@ -136,7 +136,8 @@ class BucketSettingsFileTest {
         CatalogRecord record = header.record();
         Map<String, String> fields = new TreeMap<>(record.optional());
         fields.put(PolicyResource.LOCK, lock);
-        frames.add(Samples.like(header, record.with(record.sizeBytes(), fields), false).frame());
+        frames.add(Samples.like(header, record.with(record.sizeBytes(), fields), false)
+                .frame());
         return frames;
     }
 
@@ -189,8 +190,7 @@ class BucketSettingsFileTest {
         assertWhole(store, first);
         assertThat(requests()).as("chunks come from the bucket").isGreaterThan(before);
         Path other = temp.resolve("other");
-        BucketRecovery.Result result =
-                BucketRecovery.fetchInto(other, settings, Instant.MAX, opener);
+        BucketRecovery.Result result = BucketRecovery.fetchInto(other, settings, Instant.MAX, opener);
         assertThat(result.problems()).isEmpty();
         assertThat(other.resolve(FolderChunkStore.STATE_FILE_PREFIX)).hasContent("the record");
         assertThat(other.resolve(FolderChunkStore.KEYS_FILE_PREFIX)).hasContent("the keys");
@@ -254,9 +254,7 @@ class BucketSettingsFileTest {
         BucketSettingsFile.attach(folder, settings, opener);
         reopen();
         flush();
-        assertThat(storedBytes())
-                .as("without holes")
-                .isLessThan(store.usage().frameBytes() * 5 / 4);
+        assertThat(storedBytes()).as("without holes").isLessThan(store.usage().frameBytes() * 5 / 4);
         assertWhole(store, second);
     }
 
@@ -282,8 +280,7 @@ class BucketSettingsFileTest {
         assertThatThrownBy(() -> mover().runRound()).hasMessage("The bucket is away");
         assertThat(mover().status().trouble()).isPresent();
         assertThat(mover().status().waitingBytes()).isGreaterThan(20_000);
-        assertThatThrownBy(() -> store.read(Samples.id(first.getFirst())))
-                .isInstanceOf(StoreException.Failed.class);
+        assertThatThrownBy(() -> store.read(Samples.id(first.getFirst()))).isInstanceOf(StoreException.Failed.class);
         assertThat(store.damagedFrames()).as("away is not lost").isZero();
         bucket.fails = _ -> false;
         flush();
@@ -299,16 +296,14 @@ class BucketSettingsFileTest {
         long bytes = storedBytes();
         List<TailEntry> positions = new ArrayList<>(store.inventory());
         Bucket.Traffic before = bucket.traffic();
-        GcPlan.Cost told =
-                store.explain(order(), CALM, (_, id) -> new GcPlan.Fate(!id.equals(gone), "so"))
-                        .cost()
-                        .orElseThrow();
+        GcPlan.Cost told = store.explain(order(), CALM, (_, id) -> new GcPlan.Fate(!id.equals(gone), "so"))
+                .cost()
+                .orElseThrow();
         assertThat(bucket.traffic()).as("a dry run is free").isEqualTo(before);
         sweep(gone);
         drain();
         assertThat(bytes - storedBytes()).isEqualTo(told.bytesFreed()).isGreaterThan(bytes * 2 / 5);
-        assertThat(requests() - before.requests())
-                .isBetween(told.requests() / 2, told.requests() * 3 / 2);
+        assertThat(requests() - before.requests()).isBetween(told.requests() / 2, told.requests() * 3 / 2);
         assertThat(bucket.traffic().bytesWritten() - before.bytesWritten())
                 .isBetween(told.bytesWritten() / 2, told.bytesWritten() * 3 / 2);
         positions.removeIf(frame -> !holds(frame.id()));
@@ -354,7 +349,9 @@ class BucketSettingsFileTest {
             }
         }
         assertWhole(store, second);
-        assertThat(storedBytes()).as("nothing left over").isEqualTo(mover().status().storedBytes());
+        assertThat(storedBytes())
+                .as("nothing left over")
+                .isEqualTo(mover().status().storedBytes());
     }
 
     private void assertPiecesWholeInBucket() throws Exception {
@@ -372,8 +369,7 @@ class BucketSettingsFileTest {
 
     @Test
     void aPrefixHasOneWriter() throws Exception {
-        assertThatThrownBy(
-                        () -> BucketSettingsFile.attach(temp.resolve("second"), settings, opener))
+        assertThatThrownBy(() -> BucketSettingsFile.attach(temp.resolve("second"), settings, opener))
                 .hasMessageContaining("belongs to another store");
         assertThat(temp.resolve("second")).doesNotExist();
         put(first);
@@ -421,9 +417,7 @@ class BucketSettingsFileTest {
     @Test
     void aKeyThatAThiefHasGuessedCostsNoChunk() throws Exception {
         BucketPrefixClaim claim = BucketPrefixClaim.load(folder);
-        String next =
-                new BucketObjectKey(BucketObjectKey.Kind.PACK, 1, claim.round() + 1, claim.owner())
-                        .key();
+        String next = new BucketObjectKey(BucketObjectKey.Kind.PACK, 1, claim.round() + 1, claim.owner()).key();
         bucket.replace(next, new byte[packBytes]);
         put(first);
         assertThatThrownBy(() -> mover().runRound()).hasMessageContaining("Somebody else");
@@ -448,17 +442,18 @@ class BucketSettingsFileTest {
             bucket.delete(item.key(), item.version());
             bucket.replace(item.key(), new byte[100]);
         }
-        bucket.replace(
-                new BucketObjectKey(BucketObjectKey.Kind.RECORD, 0, 999, "00000bad").key(),
-                new byte[9]);
+        bucket.replace(new BucketObjectKey(BucketObjectKey.Kind.RECORD, 0, 999, "00000bad").key(), new byte[9]);
         Path other = temp.resolve("other");
-        assertThat(BucketRecovery.fetchInto(other, settings, beforeTheft, opener).problems())
+        assertThat(BucketRecovery.fetchInto(other, settings, beforeTheft, opener)
+                        .problems())
                 .anyMatch(problem -> problem.contains("not in the bucket"))
                 .anyMatch(problem -> problem.contains("recovered copies"));
         assertThat(other.resolve(FolderChunkStore.STATE_FILE_PREFIX)).hasContent("the record");
         try (FolderChunkStore again = open(other)) {
             assertWhole(again, kept);
-            assertThat(again.holds(Samples.id(second.getLast()))).as("not locked").isFalse();
+            assertThat(again.holds(Samples.id(second.getLast())))
+                    .as("not locked")
+                    .isFalse();
         }
     }
 
@@ -525,17 +520,14 @@ class BucketSettingsFileTest {
         put(first);
         flush();
         ChunkId root = PieceHeader.parse(first.getLast()).root();
-        try (var maps =
-                Files.newDirectoryStream(folder.resolve(FolderPackBackend.PACKS_FOLDER), "*.map")) {
+        try (var maps = Files.newDirectoryStream(folder.resolve(FolderPackBackend.PACKS_FOLDER), "*.map")) {
             for (Path map : maps) {
-                Files.setLastModifiedTime(
-                        Files.writeString(map, "unreadable"), FileTime.fromMillis(1000));
+                Files.setLastModifiedTime(Files.writeString(map, "unreadable"), FileTime.fromMillis(1000));
             }
         }
 
         assertThat(Samples.id(store.read(root))).isEqualTo(root);
-        assertThatThrownBy(() -> store.read(Samples.id(first.getFirst())))
-                .hasMessageContaining("checksum");
+        assertThatThrownBy(() -> store.read(Samples.id(first.getFirst()))).hasMessageContaining("checksum");
     }
 
     /** Each node takes a request. */
@@ -626,8 +618,7 @@ class BucketSettingsFileTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void objectLockThatIsSwitchedOnLaterCoversEarlierAndLaterBackups(boolean restart)
-            throws Exception {
+    void objectLockThatIsSwitchedOnLaterCoversEarlierAndLaterBackups(boolean restart) throws Exception {
         bucket.locks = false;
         Files.writeString(folder.resolve(FolderChunkStore.STATE_FILE_PREFIX), "the record");
         put(locked(first, "P30D"));
@@ -656,15 +647,16 @@ class BucketSettingsFileTest {
         Path other = temp.resolve("other");
         MemoryBucket plain = new MemoryBucket(clock, false);
 
-        assertThatThrownBy(() ->
-                        BucketSettingsFile.attach(other, withoutAcceptance(settings), _ -> plain))
+        assertThatThrownBy(() -> BucketSettingsFile.attach(other, withoutAcceptance(settings), _ -> plain))
                 .hasMessageContaining("--accept-unlocked");
         assertThat(other).doesNotExist();
         assertThat(plain.items("")).isEmpty();
 
         BucketSettingsFile.attach(other, settings, _ -> plain);
-        assertThat(BucketSettingsFile.read(other).orElseThrow().acceptsUnlocked()).isTrue();
-        assertThat(BucketSettingsFile.attach(folder, withoutAcceptance(settings), opener).locks())
+        assertThat(BucketSettingsFile.read(other).orElseThrow().acceptsUnlocked())
+                .isTrue();
+        assertThat(BucketSettingsFile.attach(folder, withoutAcceptance(settings), opener)
+                        .locks())
                 .isTrue();
     }
 
@@ -717,10 +709,8 @@ class BucketSettingsFileTest {
         ahead = ahead.minusDays(1);
         bucket.replace(bucket.items("record/").getLast().key(), new byte[3]);
 
-        assertThat(
-                        BucketRecovery.fetchInto(
-                                        temp.resolve("other"), settings, Instant.MAX, opener)
-                                .problems())
+        assertThat(BucketRecovery.fetchInto(temp.resolve("other"), settings, Instant.MAX, opener)
+                        .problems())
                 .singleElement()
                 .asString()
                 .contains("record/", "--as-of");
@@ -756,8 +746,8 @@ class BucketSettingsFileTest {
         flush();
         store.close();
         Files.delete(folder.resolve("packs/0000000001.idx"));
-        Files.delete(
-                folder.resolve("packs").resolve(PackFormat.indexName(store.durableEnd().pack())));
+        Files.delete(folder.resolve("packs")
+                .resolve(PackFormat.indexName(store.durableEnd().pack())));
         store = open(folder);
         put(second);
         flush();
@@ -782,21 +772,18 @@ class BucketSettingsFileTest {
     /** Lets the running store make a change right after the next listing of a folder. */
     private void afterListing(String listed, Executable change) {
         AtomicBoolean isDue = new AtomicBoolean(true);
-        bucket.afterListing =
-                prefix -> {
-                    if (prefix.equals(listed) && isDue.getAndSet(false)) {
-                        assertDoesNotThrow(change);
-                    }
-                };
+        bucket.afterListing = prefix -> {
+            if (prefix.equals(listed) && isDue.getAndSet(false)) {
+                assertDoesNotThrow(change);
+            }
+        };
     }
 
     private void replaceStateAfterEachListing() {
-        afterListing(
-                "record/",
-                () -> {
-                    upload(FolderChunkStore.STATE_FILE_PREFIX, "newer");
-                    replaceStateAfterEachListing();
-                });
+        afterListing("record/", () -> {
+            upload(FolderChunkStore.STATE_FILE_PREFIX, "newer");
+            replaceStateAfterEachListing();
+        });
     }
 
     private void upload(String file, String content) throws IOException {
@@ -814,7 +801,8 @@ class BucketSettingsFileTest {
         afterListing(BucketObjectKey.Kind.valueOf(file).folder, () -> upload(file, "newer"));
         Path other = temp.resolve("other");
 
-        assertThat(BucketRecovery.fetchInto(other, settings, Instant.MAX, opener).problems())
+        assertThat(BucketRecovery.fetchInto(other, settings, Instant.MAX, opener)
+                        .problems())
                 .isEmpty();
         assertThat(other.resolve(file)).hasContent("newer");
     }
@@ -823,12 +811,10 @@ class BucketSettingsFileTest {
     void aFetchFollowsThePacksThatTheRunningStoreRewrites() throws Exception {
         ChunkId expired = putBoth();
         flush();
-        afterListing(
-                "packs/",
-                () -> {
-                    sweep(expired);
-                    flush();
-                });
+        afterListing("packs/", () -> {
+            sweep(expired);
+            flush();
+        });
 
         try (FolderChunkStore again = fetched(Instant.MAX)) {
             assertThat(again.holds(expired)).isFalse();
@@ -896,8 +882,7 @@ class BucketSettingsFileTest {
             planner.beforeRead(ids.subList(i, ids.size()));
             assertThat(Frame.id(store.read(ids.get(i)))).isEqualTo(ids.get(i));
         }
-        assertThat(requests() - before.requests())
-                .isLessThan(2 * storedBytes() / BucketCache.SPAN_BYTES);
+        assertThat(requests() - before.requests()).isLessThan(2 * storedBytes() / BucketCache.SPAN_BYTES);
         assertThat(bucket.traffic().bytesRead() - before.bytesRead()).isEqualTo(storedBytes());
     }
 
@@ -970,16 +955,14 @@ class BucketSettingsFileTest {
             body[random.nextInt(body.length)] = (byte) random.nextInt();
             byte[] digest = Sha256.newDigest().digest(body);
             try {
-                PackLocationMap map =
-                        PackLocationMap.parse(
-                                        ByteBuffer.allocate(body.length + 32)
-                                                .put(body)
-                                                .put(digest)
-                                                .array(),
-                                        3)
-                                .map;
-                assertThat(map.liveRanges.bytes())
-                        .isBetween(map.localRanges.bytes(), map.storedRanges.bytes());
+                PackLocationMap map = PackLocationMap.parse(
+                                ByteBuffer.allocate(body.length + 32)
+                                        .put(body)
+                                        .put(digest)
+                                        .array(),
+                                3)
+                        .map;
+                assertThat(map.liveRanges.bytes()).isBetween(map.localRanges.bytes(), map.storedRanges.bytes());
             } catch (IOException e) {
                 refused++;
             }

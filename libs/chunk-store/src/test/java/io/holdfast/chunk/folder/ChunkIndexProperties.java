@@ -30,7 +30,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("slow")
 class ChunkIndexProperties {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private final FaultyDisk disk = new FaultyDisk();
     private final List<String> news = new ArrayList<>();
@@ -135,9 +136,7 @@ class ChunkIndexProperties {
             end = at + tail.getLast().frameBytes();
             int number = index.add(pack, tail.getLast(), index.findDamaged(id));
             assertEquals(frames.size(), number);
-            assertEquals(
-                    before < 0 ? number : index.originalNumber(before),
-                    index.originalNumber(number));
+            assertEquals(before < 0 ? number : index.originalNumber(before), index.originalNumber(number));
             frames.add(new Known(pack, tail.getLast()));
         }
         if (random.nextBoolean()) {
@@ -179,8 +178,7 @@ class ChunkIndexProperties {
         try {
             for (int n = frames.size() - 1; n >= 0; n--) {
                 if (frames.get(n).gone && !frames.get(n).unlisted) {
-                    frames.subList(index.rewritePackIndex(n), n + 1)
-                            .forEach(f -> f.unlisted = f.gone);
+                    frames.subList(index.rewritePackIndex(n), n + 1).forEach(f -> f.unlisted = f.gone);
                 }
             }
         } catch (IOException e) {
@@ -258,17 +256,12 @@ class ChunkIndexProperties {
         Known frame = frames.get(number);
         PackIndexFile.Entry entry = frame.entry;
         return new ChunkIndex.Located(
-                number,
-                entry.id(),
-                entry.kind(),
-                frame.pack,
-                entry.offset(),
-                entry.frameBytes(),
-                frame.damaged);
+                number, entry.id(), entry.kind(), frame.pack, entry.offset(), entry.frameBytes(), frame.damaged);
     }
 
     private void compareSums() {
-        List<Known> held = frames.subList(0, durable).stream().filter(f -> !f.gone).toList();
+        List<Known> held =
+                frames.subList(0, durable).stream().filter(f -> !f.gone).toList();
         assertEquals(frames.size(), index.size());
         assertEquals(stretch(held).frames(), index.durableCount() - index.removedCount());
         assertEquals(stretch(held).bytes(), index.durableBytes());
@@ -280,10 +273,9 @@ class ChunkIndexProperties {
                 index.damagedFrames().stream().mapToObj(frames::get).toList());
         LogPosition from = new LogPosition(random.nextInt(pack + 1), random.nextInt(4000));
         LogPosition to = new LogPosition(random.nextInt(pack + 2), random.nextInt(4000));
-        List<Known> between =
-                held.stream()
-                        .filter(f -> f.after().compareTo(from) > 0 && f.after().compareTo(to) <= 0)
-                        .toList();
+        List<Known> between = held.stream()
+                .filter(f -> f.after().compareTo(from) > 0 && f.after().compareTo(to) <= 0)
+                .toList();
         assertEquals(stretch(between), index.measureRange(from, to));
     }
 

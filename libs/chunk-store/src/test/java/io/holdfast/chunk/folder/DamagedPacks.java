@@ -83,21 +83,19 @@ final class DamagedPacks {
 
     /** Counts the calls of a method, of the store or of what it lends. */
     static <T> T counting(Class<T> type, T store, String name, AtomicInteger calls) {
-        InvocationHandler counter =
-                (_, method, arguments) -> {
-                    if (method.getName().equals(name)) {
-                        calls.incrementAndGet();
-                    }
-                    try {
-                        Object answer = method.invoke(store, arguments);
-                        return answer instanceof ClientVisibleFrames.Frames lent
-                                ? counting(ClientVisibleFrames.Frames.class, lent, name, calls)
-                                : answer;
-                    } catch (InvocationTargetException e) {
-                        throw e.getTargetException();
-                    }
-                };
-        return type.cast(
-                Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, counter));
+        InvocationHandler counter = (_, method, arguments) -> {
+            if (method.getName().equals(name)) {
+                calls.incrementAndGet();
+            }
+            try {
+                Object answer = method.invoke(store, arguments);
+                return answer instanceof ClientVisibleFrames.Frames lent
+                        ? counting(ClientVisibleFrames.Frames.class, lent, name, calls)
+                        : answer;
+            } catch (InvocationTargetException e) {
+                throw e.getTargetException();
+            }
+        };
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, counter));
     }
 }

@@ -39,12 +39,11 @@ class DiskReadLimiterTest {
         CountDownLatch begun = new CountDownLatch(readers);
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (int i = 0; i < readers; i++) {
-                var _ =
-                        threads.submit(() -> {
-                            begun.countDown();
-                            untilAnswered.run();
-                            return true;
-                        });
+                var _ = threads.submit(() -> {
+                    begun.countDown();
+                    untilAnswered.run();
+                    return true;
+                });
             }
             boolean allHaveRun = begun.await(60, TimeUnit.SECONDS);
             answered = true;

@@ -74,8 +74,7 @@ final class FaultyDisk implements DiskIo {
     }
 
     @Override
-    public synchronized void keepOnly(Path file, java.util.List<ByteRange> stretches)
-            throws IOException {
+    public synchronized void keepOnly(Path file, java.util.List<ByteRange> stretches) throws IOException {
         replacing();
         DiskIo.REAL.keepOnly(file, stretches);
         durableNames.add(file);

@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FolderChunkStoreTest extends ChunkStoreContractTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     @Override
     protected ChunkStore create() throws Exception {
@@ -30,8 +31,7 @@ class FolderChunkStoreTest extends ChunkStoreContractTest {
         Path old = folder.resolve("old");
         Path nodes = old.resolve("nodes");
         FolderChunkStore.open(old, FolderChunkStore.Options.DEFAULT).close();
-        Path copy =
-                Files.write(Files.createDirectory(nodes).resolve("0000000001.nodes"), new byte[8]);
+        Path copy = Files.write(Files.createDirectory(nodes).resolve("0000000001.nodes"), new byte[8]);
         Path foreign = Files.writeString(nodes.resolve("notes.txt"), "somebody's");
         FolderChunkStore.open(old, FolderChunkStore.Options.DEFAULT).close();
         assertThat(copy).doesNotExist();
@@ -59,8 +59,7 @@ class FolderChunkStoreTest extends ChunkStoreContractTest {
 
     @Test
     void pinsCountInTheMemoryOfAView() throws Exception {
-        ClientVisibleFrames view =
-                new ClientVisibleFrames(store.frames(Samples.SESSION), List.of(), Optional.empty());
+        ClientVisibleFrames view = new ClientVisibleFrames(store.frames(Samples.SESSION), List.of(), Optional.empty());
         byte[] frame = Samples.dataFrame(sealer, 1, 1);
         for (int i = 0; i < 600; i++) {
             ByteBuffer.wrap(frame).putInt(frame.length - 4, i);
@@ -73,9 +72,12 @@ class FolderChunkStoreTest extends ChunkStoreContractTest {
 
     @Override
     protected void damage(ChunkId id) throws Exception {
-        ChunkStore.TailEntry at =
-                store.inventory().stream().filter(t -> t.id().equals(id)).findFirst().orElseThrow();
-        Path pack = folder.resolve("a/b/packs").resolve(PackFormat.packName(at.after().pack()));
+        ChunkStore.TailEntry at = store.inventory().stream()
+                .filter(t -> t.id().equals(id))
+                .findFirst()
+                .orElseThrow();
+        Path pack = folder.resolve("a/b/packs")
+                .resolve(PackFormat.packName(at.after().pack()));
         try (RandomAccessFile file = new RandomAccessFile(pack.toFile(), "rw")) {
             long offset = at.after().offset() - 5;
             file.seek(offset);

@@ -32,7 +32,8 @@ class FolderExplainTest {
     private static final GcEvent.SyncState CALM = GcEvent.SyncState.unfrozen("ACTIVE");
     private static final long DAY = 86_400_000_000L;
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private final FaultyDisk disk = new FaultyDisk();
     private final List<byte[]> going = Samples.pieceFrames(1, 60);
@@ -75,7 +76,8 @@ class FolderExplainTest {
     private void markTwice() throws IOException {
         for (int i = 0; i < 2; i++) {
             day += 2;
-            assertThat(store.runMarkPhase(order(), Set.of(gone), EndedJobPieces.NONE).getLast())
+            assertThat(store.runMarkPhase(order(), Set.of(gone), EndedJobPieces.NONE)
+                            .getLast())
                     .isInstanceOf(GcEffect.Fossilise.class);
         }
     }
@@ -86,17 +88,13 @@ class FolderExplainTest {
 
     /** The plan, which accounts for the folder as it is. */
     private GcPlan explain() throws IOException {
-        GcPlan plan =
-                store.explain(
-                        order(),
-                        CALM,
-                        (_, id) ->
-                                id.equals(gone)
-                                        ? new GcPlan.Fate(false, "expired")
-                                        : new GcPlan.Fate(true, "kept for P30D"));
+        GcPlan plan = store.explain(
+                order(),
+                CALM,
+                (_, id) ->
+                        id.equals(gone) ? new GcPlan.Fate(false, "expired") : new GcPlan.Fate(true, "kept for P30D"));
         assertThat(plan.bytes()).as("%s", plan.groups()).isEqualTo(fileBytes());
-        assertThat(plan.groups().stream().mapToLong(GcPlan.Group::bytes).sum())
-                .isEqualTo(plan.bytes());
+        assertThat(plan.groups().stream().mapToLong(GcPlan.Group::bytes).sum()).isEqualTo(plan.bytes());
         assertThat(plan.groups()).allMatch(g -> g.bytes() > 0 && !g.reason().isBlank());
         return plan;
     }
@@ -131,7 +129,9 @@ class FolderExplainTest {
     }
 
     private static long records(List<byte[]> frames) {
-        return frames.stream().mapToLong(f -> f.length + PackFormat.RECORD_HEADER_BYTES).sum();
+        return frames.stream()
+                .mapToLong(f -> f.length + PackFormat.RECORD_HEADER_BYTES)
+                .sum();
     }
 
     private Path pack(int sequence) {
@@ -196,8 +196,7 @@ class FolderExplainTest {
         sweep();
         GcPlan plan = explain();
         assertThat(bytes(plan, Outcome.DELETED, "a fifth of its pack")).isEqualTo(records(going));
-        assertThat(bytes(plan, Outcome.STAYS, "kept for P30D"))
-                .isEqualTo(records(staying) + records(large));
+        assertThat(bytes(plan, Outcome.STAYS, "kept for P30D")).isEqualTo(records(staying) + records(large));
     }
 
     @Test
@@ -258,7 +257,8 @@ class FolderExplainTest {
         store.close();
         Files.delete(pack(1));
         open();
-        assertThat(bytes(explain(), Outcome.STAYS, "indexes without their pack")).isPositive();
+        assertThat(bytes(explain(), Outcome.STAYS, "indexes without their pack"))
+                .isPositive();
     }
 
     /** The process dies after the indexes, and before the holes. */
@@ -271,8 +271,7 @@ class FolderExplainTest {
         disk.replacements = 2; // the index of the tail, and the same without what goes
         assertThatThrownBy(() -> sweep()).isInstanceOf(IOException.class);
         for (int life = 0; life < 2; life++) {
-            assertThat(bytes(explain(), Outcome.DELETED, "interrupted sweep"))
-                    .isEqualTo(records(going));
+            assertThat(bytes(explain(), Outcome.DELETED, "interrupted sweep")).isEqualTo(records(going));
             store.abandon();
             disk.replacements = Integer.MAX_VALUE;
             open(ONE_PACK);
@@ -284,8 +283,7 @@ class FolderExplainTest {
         putBoth();
         byte[] frame = Samples.pieceFrames(3, 1).getFirst();
         store.append(new UUID(9, 9), frame, 0, frame.length);
-        assertThat(bytes(explain(), Outcome.STAYS, "durable"))
-                .isEqualTo(frame.length + PackFormat.RECORD_HEADER_BYTES);
+        assertThat(bytes(explain(), Outcome.STAYS, "durable")).isEqualTo(frame.length + PackFormat.RECORD_HEADER_BYTES);
         store.sync();
         GcPlan plan = explain();
         assertThat(bytes(plan, Outcome.STAYS, "durable")).isZero();

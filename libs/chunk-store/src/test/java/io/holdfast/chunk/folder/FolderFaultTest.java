@@ -28,7 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 class FolderFaultTest {
     private static final FolderChunkStore.Options SMALL = new FolderChunkStore.Options(8192);
 
-    @TempDir Path temporary;
+    @TempDir
+    Path temporary;
+
     private ChunkSealer sealer;
 
     @BeforeEach
@@ -130,8 +132,7 @@ class FolderFaultTest {
             Files.write(ballast, new byte[1 << 20]);
             List<byte[]> acknowledged = new ArrayList<>();
             try (FolderChunkStore store =
-                    FolderChunkStore.open(
-                            mount.resolve("store"), new FolderChunkStore.Options(1 << 20))) {
+                    FolderChunkStore.open(mount.resolve("store"), new FolderChunkStore.Options(1 << 20))) {
                 byte[] refused = null;
                 for (int n = 0; refused == null; n++) {
                     byte[] frame = Samples.dataFrame(sealer, n, 100_000);
@@ -153,8 +154,7 @@ class FolderFaultTest {
                 acknowledged.add(refused);
             }
             try (FolderChunkStore store =
-                    FolderChunkStore.open(
-                            mount.resolve("store"), new FolderChunkStore.Options(1 << 20))) {
+                    FolderChunkStore.open(mount.resolve("store"), new FolderChunkStore.Options(1 << 20))) {
                 assertThat(store.findings()).isEmpty();
                 for (byte[] frame : acknowledged) {
                     assertThat(store.read(Samples.id(frame))).isEqualTo(frame);
@@ -229,8 +229,7 @@ class FolderFaultTest {
                         .isInstanceOf(StoreException.Failed.class)
                         .hasMessageContaining(packs.toString())
                         .hasMessageContaining(another ? "was replaced" : "was removed");
-                assertThatThrownBy(() -> append(store, frame(9)))
-                        .isInstanceOf(StoreException.Failed.class);
+                assertThatThrownBy(() -> append(store, frame(9))).isInstanceOf(StoreException.Failed.class);
             }
             if (another) {
                 try (var files = Files.list(packs)) {
@@ -289,25 +288,23 @@ class FolderFaultTest {
         CountDownLatch appended = new CountDownLatch(8);
         CountDownLatch release = new CountDownLatch(1);
         FaultyDisk disk = new FaultyDisk();
-        try (FolderChunkStore store =
-                        FolderChunkStore.open(temporary, FolderChunkStore.Options.DEFAULT, disk);
+        try (FolderChunkStore store = FolderChunkStore.open(temporary, FolderChunkStore.Options.DEFAULT, disk);
                 ExecutorService pool = Executors.newFixedThreadPool(8)) {
             List<Future<?>> waiters = new ArrayList<>();
             for (int t = 0; t < 8; t++) {
                 int n = t;
-                waiters.add(
-                        pool.submit(() -> {
-                            byte[] frame;
-                            try (ChunkSealer own = Samples.sealer()) {
-                                frame = Samples.dataFrame(own, n, 500);
-                            }
-                            store.append(new UUID(0, n), frame, 0, frame.length);
-                            appended.countDown();
-                            release.await();
-                            store.sync();
-                            assertThat(store.holds(Samples.id(frame))).isTrue();
-                            return null;
-                        }));
+                waiters.add(pool.submit(() -> {
+                    byte[] frame;
+                    try (ChunkSealer own = Samples.sealer()) {
+                        frame = Samples.dataFrame(own, n, 500);
+                    }
+                    store.append(new UUID(0, n), frame, 0, frame.length);
+                    appended.countDown();
+                    release.await();
+                    store.sync();
+                    assertThat(store.holds(Samples.id(frame))).isTrue();
+                    return null;
+                }));
             }
             appended.await();
             int before = disk.syncs;

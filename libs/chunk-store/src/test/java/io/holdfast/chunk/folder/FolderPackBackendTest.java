@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FolderPackBackendTest extends PackBackendContractTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     @Override
     PackBackend open() throws IOException {

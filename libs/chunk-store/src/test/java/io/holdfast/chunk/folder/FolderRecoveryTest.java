@@ -28,7 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 class FolderRecoveryTest {
     private static final FolderChunkStore.Options SMALL = new FolderChunkStore.Options(4096);
 
-    @TempDir Path temporary;
+    @TempDir
+    Path temporary;
 
     private final List<byte[]> frames = new ArrayList<>();
 
@@ -164,26 +165,24 @@ class FolderRecoveryTest {
             for (int length = 0; length <= whole.length; length++) { // every byte
                 Files.write(pack(crashed, last), Arrays.copyOf(whole, length));
                 int cut = length;
-                List<ChunkId> expected =
-                        log.stream()
-                                .filter(t -> t.after().pack() < last || t.after().offset() <= cut)
-                                .map(TailEntry::id)
-                                .toList();
-                try (FolderChunkStore store =
-                        FolderChunkStore.open(crashed, SMALL, new FaultyDisk())) {
+                List<ChunkId> expected = log.stream()
+                        .filter(t -> t.after().pack() < last || t.after().offset() <= cut)
+                        .map(TailEntry::id)
+                        .toList();
+                try (FolderChunkStore store = FolderChunkStore.open(crashed, SMALL, new FaultyDisk())) {
                     assertThat(store.inventory())
                             .as("cut at %d of %d", length, whole.length)
                             .extracting(TailEntry::id)
                             .isEqualTo(expected);
                     if (length % 50 == 0) {
-                        assertThat(store.append(Samples.SESSION, more, 0, more.length)).isTrue();
+                        assertThat(store.append(Samples.SESSION, more, 0, more.length))
+                                .isTrue();
                         store.sync();
                         assertThat(store.read(Samples.id(more))).isEqualTo(more);
                     }
                 }
                 if (length % 50 == 0) {
-                    try (FolderChunkStore store =
-                            FolderChunkStore.open(crashed, SMALL, new FaultyDisk())) {
+                    try (FolderChunkStore store = FolderChunkStore.open(crashed, SMALL, new FaultyDisk())) {
                         assertThat(store.findings()).isEmpty();
                         assertThat(store.inventory()).hasSize(expected.size() + 1);
                     }
@@ -197,14 +196,14 @@ class FolderRecoveryTest {
     @Test
     void zerosAfterTheTailOfAPowerLossAreCutOff() throws Exception {
         fill(folder(), 0, 10);
-        int last = (int) FolderChunkStore.readInventory(folder()).getLast().after().pack();
+        int last =
+                (int) FolderChunkStore.readInventory(folder()).getLast().after().pack();
         byte[] whole = Files.readAllBytes(pack(folder(), last));
         Files.write(pack(folder(), last), Arrays.copyOf(whole, whole.length + 100_000));
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
             assertThat(store.findings())
                     .singleElement()
-                    .satisfies(
-                            f -> assertThat(f.kind()).isEqualTo(StartupScanFinding.Kind.TORN_TAIL));
+                    .satisfies(f -> assertThat(f.kind()).isEqualTo(StartupScanFinding.Kind.TORN_TAIL));
             assertHoldsAll(store);
         }
         assertThat(Files.size(pack(folder(), last))).isEqualTo(whole.length);
@@ -228,8 +227,7 @@ class FolderRecoveryTest {
                 changed[at] ^= (byte) (1 << at % 8);
                 Files.write(hurt.resolve(folder().relativize(file).toString()), changed);
                 List<ChunkId> lost = new ArrayList<>();
-                try (FolderChunkStore store =
-                        FolderChunkStore.open(hurt, SMALL, new FaultyDisk())) {
+                try (FolderChunkStore store = FolderChunkStore.open(hurt, SMALL, new FaultyDisk())) {
                     for (byte[] frame : frames) {
                         ChunkId id = Samples.id(frame);
                         try {
@@ -259,8 +257,7 @@ class FolderRecoveryTest {
                     }
                     store.sync();
                 }
-                try (FolderChunkStore store =
-                        FolderChunkStore.open(hurt, SMALL, new FaultyDisk())) {
+                try (FolderChunkStore store = FolderChunkStore.open(hurt, SMALL, new FaultyDisk())) {
                     for (byte[] frame : frames) {
                         assertThat(store.read(Samples.id(frame))).isEqualTo(frame);
                     }
@@ -279,9 +276,7 @@ class FolderRecoveryTest {
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
             assertThat(store.findings())
                     .extracting(StartupScanFinding::kind)
-                    .containsExactly(
-                            StartupScanFinding.Kind.INDEX_REBUILT,
-                            StartupScanFinding.Kind.INDEX_REBUILT);
+                    .containsExactly(StartupScanFinding.Kind.INDEX_REBUILT, StartupScanFinding.Kind.INDEX_REBUILT);
             assertThat(store.findings().get(0).message()).contains("0000000001", "missing");
             assertThat(store.findings().get(1).message()).contains("0000000002", "damaged");
             assertHoldsAll(store);
@@ -297,12 +292,10 @@ class FolderRecoveryTest {
         fill(folder(), 0, 30);
         Files.delete(pack(folder(), 2));
         try (FolderChunkStore store = FolderChunkStore.open(folder(), SMALL)) {
-            assertThat(store.findings())
-                    .singleElement()
-                    .satisfies(f -> {
-                        assertThat(f.kind()).isEqualTo(StartupScanFinding.Kind.PACK_LOST);
-                        assertThat(f.message()).contains("0000000002");
-                    });
+            assertThat(store.findings()).singleElement().satisfies(f -> {
+                assertThat(f.kind()).isEqualTo(StartupScanFinding.Kind.PACK_LOST);
+                assertThat(f.message()).contains("0000000002");
+            });
             long held = frames.stream().filter(f -> store.holds(Samples.id(f))).count();
             assertThat(held).isBetween(1L, 29L);
             for (byte[] frame : frames) {
@@ -330,13 +323,14 @@ class FolderRecoveryTest {
             assertThat(store.findings())
                     .singleElement()
                     .satisfies(f -> assertThat(f.kind()).isEqualTo(StartupScanFinding.Kind.DAMAGE));
-            assertThat(store.inventory()).filteredOn(t -> t.damage().isPresent()).isNotEmpty();
-            ChunkId gone =
-                    store.inventory().stream()
-                            .filter(t -> t.damage().isPresent())
-                            .findFirst()
-                            .orElseThrow()
-                            .id();
+            assertThat(store.inventory())
+                    .filteredOn(t -> t.damage().isPresent())
+                    .isNotEmpty();
+            ChunkId gone = store.inventory().stream()
+                    .filter(t -> t.damage().isPresent())
+                    .findFirst()
+                    .orElseThrow()
+                    .id();
             assertThat(store.holds(gone)).isFalse();
         }
     }
@@ -366,10 +360,7 @@ class FolderRecoveryTest {
         fill(folder(), 0, 30);
         Path other = temporary.resolve("other");
         fill(other, 100, 30);
-        Files.copy(
-                pack(other, 1),
-                pack(folder(), 1),
-                java.nio.file.StandardCopyOption.REPLACE_EXISTING);
+        Files.copy(pack(other, 1), pack(folder(), 1), java.nio.file.StandardCopyOption.REPLACE_EXISTING);
         assertThatThrownBy(() -> FolderChunkStore.open(folder(), SMALL))
                 .isInstanceOf(StoreException.Corrupt.class)
                 .hasMessageContaining("0000000001.pack is pack 1 of store");
@@ -401,15 +392,14 @@ class FolderRecoveryTest {
             assertThatThrownBy(() -> FolderChunkStore.open(folder(), SMALL))
                     .isInstanceOf(StoreException.Failed.class)
                     .hasMessageContaining("open already by this process");
-            Process other =
-                    new ProcessBuilder(
-                                    ProcessHandle.current().info().command().orElseThrow(),
-                                    "-cp",
-                                    System.getProperty("java.class.path"),
-                                    OpenAndWait.class.getName(),
-                                    folder().toString())
-                            .redirectErrorStream(true)
-                            .start();
+            Process other = new ProcessBuilder(
+                            ProcessHandle.current().info().command().orElseThrow(),
+                            "-cp",
+                            System.getProperty("java.class.path"),
+                            OpenAndWait.class.getName(),
+                            folder().toString())
+                    .redirectErrorStream(true)
+                    .start();
             String said = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             other.waitFor();
             assertThat(said).contains("open already by another process");

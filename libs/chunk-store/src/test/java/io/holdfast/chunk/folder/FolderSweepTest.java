@@ -47,7 +47,8 @@ class FolderSweepTest {
     private static final GcEvent.SyncState CALM = GcEvent.SyncState.unfrozen("ACTIVE");
     private static final long DAY = 86_400_000_000L;
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private final FaultyDisk disk = new FaultyDisk();
     private FolderChunkStore store;
@@ -129,10 +130,9 @@ class FolderSweepTest {
             assertThat(store.inventory()).isEqualTo(left);
             for (TailEntry one : before) {
                 assertThat(store.tail(one.after(), Integer.MAX_VALUE))
-                        .isEqualTo(
-                                left.stream()
-                                        .filter(t -> t.after().compareTo(one.after()) > 0)
-                                        .toList());
+                        .isEqualTo(left.stream()
+                                .filter(t -> t.after().compareTo(one.after()) > 0)
+                                .toList());
             }
             assertThat(store.usage().frameBytes()).isLessThan(bytes);
             assertThat(store.usage().frames()).isEqualTo(second.size());
@@ -215,9 +215,7 @@ class FolderSweepTest {
         ChunkId adopted = put(Samples.SESSION, frames);
         store.release(Samples.SESSION);
         UUID job = PieceHeader.parse(frames.getLast()).job();
-        EndedJobPieces ended =
-                new EndedJobPieces(
-                        Map.of(job, Optional.empty(), new UUID(7, 7), Optional.of(adopted)));
+        EndedJobPieces ended = new EndedJobPieces(Map.of(job, Optional.empty(), new UUID(7, 7), Optional.of(adopted)));
         for (int i = 0; i < 2; i++) {
             day += 2;
             store.runMarkPhase(order(), Set.of(), ended);
@@ -234,7 +232,8 @@ class FolderSweepTest {
         CatalogRecord record = header.record();
         Map<String, String> fields = new TreeMap<>(record.optional());
         fields.put(PolicyResource.LOCK, "P30D");
-        frames.add(Samples.like(header, record.with(record.sizeBytes(), fields), false).frame());
+        frames.add(Samples.like(header, record.with(record.sizeBytes(), fields), false)
+                .frame());
         ChunkId locked = put(Samples.SESSION, frames);
         List<byte[]> other = Samples.pieceFrames(2, 30);
         ChunkId gone = put(Samples.SESSION, other);
@@ -260,10 +259,7 @@ class FolderSweepTest {
         List<byte[]> kept = Samples.asLockedWal(Samples.pieceFrames(2, 30), false, 3_003);
         List<byte[]> between = Samples.asLockedWal(Samples.pieceFrames(3, 30), false, 3_050);
         Set<ChunkId> expired =
-                Set.of(
-                        put(Samples.SESSION, backup),
-                        put(Samples.SESSION, kept),
-                        put(Samples.SESSION, between));
+                Set.of(put(Samples.SESSION, backup), put(Samples.SESSION, kept), put(Samples.SESSION, between));
         store.release(Samples.SESSION);
         day = System.currentTimeMillis() / 86_400_000;
 
@@ -286,7 +282,8 @@ class FolderSweepTest {
         CatalogRecord record = header.record();
         Map<String, String> fields = new TreeMap<>(record.optional());
         fields.put(PolicyResource.LOCK, "x");
-        frames.add(Samples.like(header, record.with(record.sizeBytes(), fields), false).frame());
+        frames.add(Samples.like(header, record.with(record.sizeBytes(), fields), false)
+                .frame());
         ChunkId odd = put(Samples.SESSION, frames);
         List<byte[]> other = Samples.pieceFrames(2, 30);
         ChunkId gone = put(Samples.SESSION, other);
@@ -345,10 +342,7 @@ class FolderSweepTest {
     private long blocks() throws Exception {
         Process du =
                 new ProcessBuilder("du", "-s", "-B1", folder.resolve("packs").toString()).start();
-        String out =
-                new String(
-                        du.getInputStream().readAllBytes(),
-                        java.nio.charset.StandardCharsets.UTF_8);
+        String out = new String(du.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
         assertThat(du.waitFor()).isZero();
         return Long.parseLong(out.split("\\s")[0]);
     }
@@ -418,11 +412,10 @@ class FolderSweepTest {
         List<byte[]> frames = Samples.pieceFrames(1, 40);
         put(Samples.SESSION, frames);
         store.release(Samples.SESSION);
-        TailEntry node =
-                store.inventory().stream()
-                        .filter(t -> t.kind() == FrameKind.NODE)
-                        .findFirst()
-                        .orElseThrow();
+        TailEntry node = store.inventory().stream()
+                .filter(t -> t.kind() == FrameKind.NODE)
+                .findFirst()
+                .orElseThrow();
         int pack = (int) node.after().pack();
         Path file = folder.resolve("packs").resolve(PackFormat.packName(pack));
         byte[] bytes = Files.readAllBytes(file);
@@ -431,8 +424,8 @@ class FolderSweepTest {
         // The mark itself finds the damage.
         assertThatThrownBy(() -> store.runMarkPhase(order(), Set.of(), EndedJobPieces.NONE))
                 .isInstanceOf(StoreException.Corrupt.class)
-                .hasMessageEndingWith(
-                        "holdfast expire " + PieceHeader.parse(frames.getLast()).record().piece());
+                .hasMessageEndingWith("holdfast expire "
+                        + PieceHeader.parse(frames.getLast()).record().piece());
         assertThatThrownBy(() -> store.runMarkPhase(order(), Set.of(), EndedJobPieces.NONE))
                 .isInstanceOf(StoreException.Corrupt.class);
         assertThat(sweep()).isInstanceOf(GcEffect.Wait.class);
@@ -451,9 +444,12 @@ class FolderSweepTest {
     /** Flips a bit of a frame on disk, and lets the store find it. */
     private void rot(byte[] frame) throws IOException {
         ChunkId id = Samples.id(frame);
-        TailEntry entry =
-                store.inventory().stream().filter(t -> t.id().equals(id)).findFirst().orElseThrow();
-        Path file = folder.resolve("packs").resolve(PackFormat.packName(entry.after().pack()));
+        TailEntry entry = store.inventory().stream()
+                .filter(t -> t.id().equals(id))
+                .findFirst()
+                .orElseThrow();
+        Path file = folder.resolve("packs")
+                .resolve(PackFormat.packName(entry.after().pack()));
         byte[] bytes = Files.readAllBytes(file);
         bytes[(int) entry.after().offset() - 5] ^= 1;
         Files.write(file, bytes);
@@ -524,10 +520,9 @@ class FolderSweepTest {
         byte[] root = frames.get(frames.size() - 2);
         store.append(Samples.SESSION, root, 0, root.length);
         markTwice(Set.of(piece));
-        assertThat(
-                        store.gcStatus().fossils().values().stream()
-                                .mapToLong(count -> count.frames())
-                                .sum())
+        assertThat(store.gcStatus().fossils().values().stream()
+                        .mapToLong(count -> count.frames())
+                        .sum())
                 .as("only the PIECE frame is a fossil")
                 .isOne();
     }
@@ -576,7 +571,8 @@ class FolderSweepTest {
             for (List<byte[]> piece : go) {
                 assertThat(ids(piece)).noneMatch(this::holds);
             }
-            markTwice(Set.of(Samples.id(stay.get(0).getLast()), Samples.id(stay.get(1).getLast())));
+            markTwice(Set.of(
+                    Samples.id(stay.get(0).getLast()), Samples.id(stay.get(1).getLast())));
             sweep();
             assertThat(store.tail(LogPosition.START, 10)).isEmpty();
         }

@@ -29,7 +29,9 @@ class ForgedRecordsTest {
         REACHES_BEYOND_THE_END
     }
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private final byte[] before = frame(1, 4000);
     private final byte[] after = frame(2, 1000);
 
@@ -46,12 +48,11 @@ class ForgedRecordsTest {
     /** Fills pack 1, and returns the bytes of pack 2: the forger's frame, then an honest one. */
     private byte[] store(Forgery forgery) throws IOException {
         byte[] inner = forgery == Forgery.PIECE ? Samples.pieceFrames(1, 1).getLast() : new byte[8];
-        int claimed =
-                switch (forgery) {
-                    case NO_FRAME, PIECE -> inner.length;
-                    case COVERS_THE_NEXT_RECORD -> 2500;
-                    case REACHES_BEYOND_THE_END -> 100_000;
-                };
+        int claimed = switch (forgery) {
+            case NO_FRAME, PIECE -> inner.length;
+            case COVERS_THE_NEXT_RECORD -> 2500;
+            case REACHES_BEYOND_THE_END -> 100_000;
+        };
         byte[] record = new byte[PackFormat.RECORD_HEADER_BYTES];
         PackFormat.writeRecord(record, claimed, Frame.id(inner), PackFormat.NO_STAMP);
         byte[] forged = frame(3, 2000);

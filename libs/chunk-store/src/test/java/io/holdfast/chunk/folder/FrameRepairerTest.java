@@ -35,7 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
 class FrameRepairerTest {
     private static final UUID SESSION = UUID.randomUUID();
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private final MemoryChunkStore there = new MemoryChunkStore(UUID.randomUUID());
     private final List<byte[]> frames = Samples.pieceFrames(1, 200);
     private final byte[] piece = frames.getLast();
@@ -96,11 +98,10 @@ class FrameRepairerTest {
 
     /** @param sized says how much space is free */
     private List<byte[]> readAll(ChunkStore sized) throws IOException {
-        ClientVisibleFrames view =
-                new ClientVisibleFrames(
-                        here.framesWithRepair(SESSION, FrameRepairer.Budget.unlimited(sized)),
-                        List.of(Frame.id(piece)),
-                        Optional.empty());
+        ClientVisibleFrames view = new ClientVisibleFrames(
+                here.framesWithRepair(SESSION, FrameRepairer.Budget.unlimited(sized)),
+                List.of(Frame.id(piece)),
+                Optional.empty());
         List<byte[]> read = new ArrayList<>();
         for (byte[] frame : frames.reversed()) {
             read.add(view.read(Frame.id(frame)));
@@ -123,11 +124,10 @@ class FrameRepairerTest {
     @Test
     void aRestoreGoesOnWhereOthersHaveFoundTheDamage() throws IOException {
         here.setRepairer(mender());
-        ClientVisibleFrames view =
-                new ClientVisibleFrames(
-                        here.framesWithRepair(SESSION, FrameRepairer.Budget.unlimited(here)),
-                        List.of(Frame.id(piece)),
-                        Optional.empty());
+        ClientVisibleFrames view = new ClientVisibleFrames(
+                here.framesWithRepair(SESSION, FrameRepairer.Budget.unlimited(here)),
+                List.of(Frame.id(piece)),
+                Optional.empty());
         for (byte[] frame : frames.reversed()) {
             if (Frame.parse(frame, 0, frame.length).kind() != FrameKind.DATA) {
                 assertThat(view.read(Frame.id(frame))).isEqualTo(frame);
@@ -136,8 +136,7 @@ class FrameRepairerTest {
         byte[] other = frames.get(10);
         for (byte[] damaged : List.of(data, other)) {
             flipByteOf(damaged);
-            assertThatThrownBy(() -> here.read(Frame.id(damaged)))
-                    .isInstanceOf(StoreException.Corrupt.class);
+            assertThatThrownBy(() -> here.read(Frame.id(damaged))).isInstanceOf(StoreException.Corrupt.class);
         }
         assertThat(mender().repair(List.of(Frame.id(other)))).isEmpty();
 
@@ -151,8 +150,7 @@ class FrameRepairerTest {
         here.setRepairer(mender());
         for (byte[] damaged : List.of(data, frames.get(frames.size() - 2), piece)) {
             flipByteOf(damaged);
-            assertThatThrownBy(() -> here.read(Frame.id(damaged)))
-                    .isInstanceOf(StoreException.Corrupt.class);
+            assertThatThrownBy(() -> here.read(Frame.id(damaged))).isInstanceOf(StoreException.Corrupt.class);
         }
 
         assertThat(readAll()).containsExactlyElementsOf(frames);
@@ -171,14 +169,10 @@ class FrameRepairerTest {
     void whatIsGoneIsFetchedForNobodyWhoHasNoRightToIt() throws IOException {
         loseThePacksOf(data);
         here.setRepairer(mender());
-        ClientVisibleFrames view =
-                new ClientVisibleFrames(
-                        here.framesWithRepair(SESSION, FrameRepairer.Budget.unlimited(here)),
-                        List.of(),
-                        Optional.empty());
+        ClientVisibleFrames view = new ClientVisibleFrames(
+                here.framesWithRepair(SESSION, FrameRepairer.Budget.unlimited(here)), List.of(), Optional.empty());
 
-        assertThatThrownBy(() -> view.read(Frame.id(data)))
-                .isInstanceOf(StoreException.Missing.class);
+        assertThatThrownBy(() -> view.read(Frame.id(data))).isInstanceOf(StoreException.Missing.class);
         assertThat(here.holds(Frame.id(data))).isFalse();
     }
 
@@ -212,19 +206,14 @@ class FrameRepairerTest {
 
     private ChunkStore sized(long bytes) {
         ChunkStore.Usage usage = new ChunkStore.Usage(0, 0, 0, bytes, 100_000_000, 1_000);
-        return (ChunkStore)
-                Proxy.newProxyInstance(
-                        getClass().getClassLoader(),
-                        new Class<?>[] {ChunkStore.class},
-                        (_, method, arguments) -> {
-                            try {
-                                return method.getName().equals("usage")
-                                        ? usage
-                                        : method.invoke(here, arguments);
-                            } catch (InvocationTargetException e) {
-                                throw e.getCause();
-                            }
-                        });
+        return (ChunkStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ChunkStore.class}, (_, method, arguments) -> {
+                    try {
+                        return method.getName().equals("usage") ? usage : method.invoke(here, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
     }
 
     @Test
@@ -232,11 +221,9 @@ class FrameRepairerTest {
         for (byte[] damaged : List.of(data, piece)) {
             List<ChunkId> id = List.of(Frame.id(damaged));
             flipByteOf(damaged);
-            assertThatThrownBy(() -> here.read(id.getFirst()))
-                    .isInstanceOf(StoreException.Corrupt.class);
+            assertThatThrownBy(() -> here.read(id.getFirst())).isInstanceOf(StoreException.Corrupt.class);
 
-            assertThatThrownBy(() -> withFree(2_000_000).repair(id))
-                    .isInstanceOf(StoreException.Full.class);
+            assertThatThrownBy(() -> withFree(2_000_000).repair(id)).isInstanceOf(StoreException.Full.class);
             assertThat(withFree(3_000_000).repair(id)).isEmpty();
             assertThat(here.read(id.getFirst())).isEqualTo(damaged);
         }
@@ -256,10 +243,7 @@ class FrameRepairerTest {
     void bytesOfAnotherChunkAreNotTaken() throws IOException {
         ChunkId absent = Samples.reference(5).id();
         FrameRepairer repairer =
-                new FrameRepairer(
-                        here,
-                        (ids, sink) -> sink.accept(data),
-                        _ -> FrameRepairer.Budget.unlimited(here));
+                new FrameRepairer(here, (ids, sink) -> sink.accept(data), _ -> FrameRepairer.Budget.unlimited(here));
         int before = here.inventory().size();
 
         assertThat(repairer.repair(List.of(absent))).containsExactly(absent);

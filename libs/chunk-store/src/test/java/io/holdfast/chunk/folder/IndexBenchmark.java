@@ -96,16 +96,9 @@ final class IndexBenchmark {
             rate("absent", 100_000, () -> ids(-1).stream().noneMatch(store::holds));
             rate("present, at random", 2_000, () -> ids(1).stream().allMatch(store::holds));
             ClientVisibleFrames stranger =
-                    new ClientVisibleFrames(
-                            store.frames(UUID.randomUUID()), List.of(), Optional.empty());
-            rate(
-                    "absent, to a client",
-                    2_000,
-                    () -> stranger.missing(ids(-1)).nextClearBit(0) == BATCH);
-            rate(
-                    "present, to a stranger",
-                    2_000,
-                    () -> stranger.missing(ids(1)).nextClearBit(0) == BATCH);
+                    new ClientVisibleFrames(store.frames(UUID.randomUUID()), List.of(), Optional.empty());
+            rate("absent, to a client", 2_000, () -> stranger.missing(ids(-1)).nextClearBit(0) == BATCH);
+            rate("present, to a stranger", 2_000, () -> stranger.missing(ids(1)).nextClearBit(0) == BATCH);
             LogPosition[] at = {LogPosition.START};
             rate("tail", 200_000, () -> tail(store, at));
             int[] sent = {0};
@@ -128,8 +121,7 @@ final class IndexBenchmark {
         return some.stream().allMatch(frame -> frame.frameBytes() == FRAME_BYTES);
     }
 
-    private static boolean append(FolderChunkStore store, byte[] frame, int[] sent)
-            throws IOException {
+    private static boolean append(FolderChunkStore store, byte[] frame, int[] sent) throws IOException {
         boolean allNew = true;
         for (int i = 0; i < BATCH; i++) {
             ByteBuffer.wrap(frame).putInt(frame.length - Integer.BYTES, sent[0]++);
@@ -159,12 +151,12 @@ final class IndexBenchmark {
         store.sync();
         start();
         for (long day = 2; day <= 4; day += 2) {
-            GcEvent.Order order =
-                    new GcEvent.Order(Epoch.parse("1.local"), day * DAY, day * DAY, 0);
+            GcEvent.Order order = new GcEvent.Order(Epoch.parse("1.local"), day * DAY, day * DAY, 0);
             store.runMarkPhase(order, Set.of(), EndedJobPieces.NONE);
         }
-        long fossils =
-                store.gcStatus().fossils().values().stream().mapToLong(c -> c.frames()).sum();
+        long fossils = store.gcStatus().fossils().values().stream()
+                .mapToLong(c -> c.frames())
+                .sum();
         require(fossils == frames);
         took("mark, count the garbage", 120);
         heap("heap after the marks", 128);
@@ -174,14 +166,11 @@ final class IndexBenchmark {
         long count = 0;
         for (int round = 0; round < 2; round++) {
             start();
-            for (count = 0;
-                    count % (20 * BATCH) != 0 || cpuSeconds() < SECONDS_EACH;
-                    count += BATCH) {
+            for (count = 0; count % (20 * BATCH) != 0 || cpuSeconds() < SECONDS_EACH; count += BATCH) {
                 require(batch.isRight());
             }
         }
-        String each =
-                String.format(Locale.ROOT, "processor %.1f us each", 1e6 * cpuSeconds() / count);
+        String each = String.format(Locale.ROOT, "processor %.1f us each", 1e6 * cpuSeconds() / count);
         show(what, count / seconds(), "a second", least, false, each);
     }
 
@@ -206,13 +195,7 @@ final class IndexBenchmark {
     }
 
     private void took(String what, int most) {
-        show(
-                what,
-                seconds(),
-                "s",
-                most,
-                true,
-                String.format(Locale.ROOT, "processor %.1f s", cpuSeconds()));
+        show(what, seconds(), "s", most, true, String.format(Locale.ROOT, "processor %.1f s", cpuSeconds()));
     }
 
     private void heap(String what, int most) {
@@ -229,8 +212,7 @@ final class IndexBenchmark {
     }
 
     /** A ratio of at most 1 keeps the limit. */
-    private void show(
-            String what, double value, String unit, int limit, boolean most, String more) {
+    private void show(String what, double value, String unit, int limit, boolean most, String more) {
         double ratio = most ? value / limit : limit / value;
         kept &= ratio <= 1;
         System.out.printf(

@@ -37,7 +37,8 @@ class IndexRunsTest {
 
     private static final int FRAMES = 2_000;
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private final FaultyDisk disk = new FaultyDisk();
     private final List<String> news = new CopyOnWriteArrayList<>();
@@ -86,10 +87,7 @@ class IndexRunsTest {
         flip(pack, 9);
         try (FolderChunkStore store = open(SMALL)) {
             assertHolds(store, FRAMES);
-            assertThat(store.findings())
-                    .singleElement()
-                    .asString()
-                    .contains(PackFormat.packName(150));
+            assertThat(store.findings()).singleElement().asString().contains(PackFormat.packName(150));
         }
         Files.delete(pack);
         Files.createSymbolicLink(pack, folder);
@@ -116,8 +114,7 @@ class IndexRunsTest {
         open(tiny).close();
         Path run = SimulatedPacks.runs(folder).getFirst();
         long bytes = Files.size(run);
-        long unused =
-                48 * 20 + 8 * 2 + 4; // where the end of the last bucket has no check of its own
+        long unused = 48 * 20 + 8 * 2 + 4; // where the end of the last bucket has no check of its own
         for (long at = 0; at < bytes; at += at < 48 * 19 ? 13 : 1) {
             flip(run, at);
             news.clear();
@@ -156,8 +153,7 @@ class IndexRunsTest {
         Path run = fill();
         try (FolderChunkStore store = open(SMALL)) {
             assertHolds(store, FRAMES);
-            Files.write(
-                    run, new byte[10]); // its pages now raise SIGBUS, as those of a failing disk
+            Files.write(run, new byte[10]); // its pages now raise SIGBUS, as those of a failing disk
             assertHolds(store, FRAMES);
         }
         assertThat(news).singleElement().asString().contains("Made again", run.toString());
@@ -232,8 +228,7 @@ class IndexRunsTest {
         try (StoreReader reader = new StoreReader(folder)) {
             // Found, and read from the hole that stands for it.
             assertThatThrownBy(() -> reader.read(id(0))).isInstanceOf(StoreException.Corrupt.class);
-            assertThatThrownBy(() -> reader.read(id(-1)))
-                    .isInstanceOf(StoreException.Missing.class);
+            assertThatThrownBy(() -> reader.read(id(-1))).isInstanceOf(StoreException.Missing.class);
         }
         assertThat(run).hasBinaryContent(rotten);
     }
@@ -265,17 +260,15 @@ class IndexRunsTest {
         IndexRunManager runs = new IndexRunManager(folder, Samples.INCARNATION, disk, news::add);
         ChunkIndex index = new ChunkIndex(runs, home, 4096);
         AtomicBoolean done = new AtomicBoolean();
-        Runnable reading =
-                () -> {
-                    for (long i = 0; !done.get(); i += 7919) {
-                        int durable = index.durableCount();
-                        int n = (int) (i % Math.max(1, durable));
-                        assertTrue(durable == 0 || index.findDurable(id(n)) == n);
-                        assertTrue(durable == 0 || index.get(n).id().equals(id(n)));
-                    }
-                };
-        CompletableFuture<Void> reader =
-                CompletableFuture.runAsync(reading, Thread::startVirtualThread);
+        Runnable reading = () -> {
+            for (long i = 0; !done.get(); i += 7919) {
+                int durable = index.durableCount();
+                int n = (int) (i % Math.max(1, durable));
+                assertTrue(durable == 0 || index.findDurable(id(n)) == n);
+                assertTrue(durable == 0 || index.get(n).id().equals(id(n)));
+            }
+        };
+        CompletableFuture<Void> reader = CompletableFuture.runAsync(reading, Thread::startVirtualThread);
         try {
             for (int pack = 1; pack <= 12; pack++) {
                 addPack(index, pack);
@@ -310,15 +303,14 @@ class IndexRunsTest {
         CompletableFuture<Void> merging = new CompletableFuture<>();
         CompletableFuture<Void> mayMerge = new CompletableFuture<>();
         CompletableFuture<Void> lastRun = new CompletableFuture<>();
-        disk.beforeAppend =
-                file -> {
-                    if (file.endsWith("0000000001-0000000003.run.tmp")) {
-                        merging.complete(null);
-                        mayMerge.join();
-                    } else if (file.endsWith("0000000009-0000000009.run.tmp")) {
-                        lastRun.complete(null);
-                    }
-                };
+        disk.beforeAppend = file -> {
+            if (file.endsWith("0000000001-0000000003.run.tmp")) {
+                merging.complete(null);
+                mayMerge.join();
+            } else if (file.endsWith("0000000009-0000000009.run.tmp")) {
+                lastRun.complete(null);
+            }
+        };
         try {
             for (int pack = 1; pack <= 10; pack++) {
                 addPack(index, pack);

@@ -28,8 +28,7 @@ class ManifestNodeReadAheadTest {
     }
 
     private void walk(long seekNanos) throws IOException {
-        ManifestNodeReadAhead nodes =
-                new ManifestNodeReadAhead(this::read, () -> seeks * seekNanos);
+        ManifestNodeReadAhead nodes = new ManifestNodeReadAhead(this::read, () -> seeks * seekNanos);
         for (int node : new Random(1).ints(0, NODES).distinct().limit(NODES).toArray()) {
             nodes.read(1, 3L * PAGE * node, new byte[100]);
         }
@@ -39,8 +38,7 @@ class ManifestNodeReadAheadTest {
     void aSpinningDiskIsAskedTwiceForAMegabyteUpToThePacksEnd() throws IOException {
         walk(8_000_000);
 
-        assertThat(seeks)
-                .isEqualTo(2L * Math.ceilDiv(PACK_BYTES, ManifestNodeReadAhead.WINDOW_BYTES));
+        assertThat(seeks).isEqualTo(2L * Math.ceilDiv(PACK_BYTES, ManifestNodeReadAhead.WINDOW_BYTES));
     }
 
     @Test

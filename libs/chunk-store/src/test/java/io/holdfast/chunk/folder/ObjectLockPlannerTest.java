@@ -33,18 +33,17 @@ class ObjectLockPlannerTest {
      */
     @Test
     void aChainOfWideNodesIsWalkedWithinTheMemory(@TempDir Path folder) throws Exception {
-        Process walk =
-                new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                "-Xmx64m",
-                                "-XX:+UseSerialGC",
-                                "-XX:+ExitOnOutOfMemoryError",
-                                "-cp",
-                                System.getProperty("java.class.path"),
-                                ObjectLockPlannerTest.class.getName(),
-                                folder.toString())
-                        .redirectErrorStream(true)
-                        .start();
+        Process walk = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xmx64m",
+                        "-XX:+UseSerialGC",
+                        "-XX:+ExitOnOutOfMemoryError",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        ObjectLockPlannerTest.class.getName(),
+                        folder.toString())
+                .redirectErrorStream(true)
+                .start();
         String said = new String(walk.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(walk.waitFor()).as(said).isZero();
     }
@@ -56,13 +55,11 @@ class ObjectLockPlannerTest {
         Map<ChunkId, ChunkId> next = new HashMap<>();
         byte[] wide;
         PieceHeader piece;
-        try (FolderChunkStore store =
-                        FolderChunkStore.open(folder, new FolderChunkStore.Options(4096));
+        try (FolderChunkStore store = FolderChunkStore.open(folder, new FolderChunkStore.Options(4096));
                 ChunkSealer sealer = Samples.sealer()) {
             Reference link = put(store, sealer.data(new byte[1], 0, 1));
-            wide =
-                    sealer.node(new byte[1], Collections.nCopies(Frame.MAX_CHILDREN, link.id()))
-                            .frame();
+            wide = sealer.node(new byte[1], Collections.nCopies(Frame.MAX_CHILDREN, link.id()))
+                    .frame();
             for (int i = 0; i < links; i++) {
                 ChunkId below = link.id();
                 link = put(store, sealer.node(new byte[1], List.of(below)));
@@ -72,13 +69,9 @@ class ObjectLockPlannerTest {
             assertThat(store.commitPiece(Samples.SESSION, piece.frame())).isEmpty();
         }
         int lastChild = Frame.parse(wide, 0, wide.length).headerBytes() - ChunkId.BYTES;
-        FolderGcExecutor.Reader reader =
-                id ->
-                        id.equals(piece.id())
-                                ? piece.frame()
-                                : ByteBuffer.wrap(wide)
-                                        .put(lastChild, next.get(id).bytes())
-                                        .array();
+        FolderGcExecutor.Reader reader = id -> id.equals(piece.id())
+                ? piece.frame()
+                : ByteBuffer.wrap(wide).put(lastChild, next.get(id).bytes()).array();
         try (PackBackend home = BucketSettingsFile.openBackend(folder)) {
             StoreStartupScan found = StoreStartupScan.scan(folder, home);
             IndexRunManager runs =
@@ -89,8 +82,7 @@ class ObjectLockPlannerTest {
                 index.load(found, pack -> sealIfOpen(home, found, pack));
                 index.publish(index.size());
                 Set<Integer> needed = new TreeSet<>();
-                new ObjectLockPlanner(index, reader, home)
-                        .plan(last, (pack, _) -> needed.add(pack));
+                new ObjectLockPlanner(index, reader, home).plan(last, (pack, _) -> needed.add(pack));
                 assertThat(needed).hasSizeGreaterThan(2).isEqualTo(home.packs());
             } finally {
                 index.close();
@@ -98,29 +90,23 @@ class ObjectLockPlannerTest {
         }
     }
 
-    private static void sealIfOpen(
-            PackBackend home, StoreStartupScan found, StoreStartupScan.Pack pack)
+    private static void sealIfOpen(PackBackend home, StoreStartupScan found, StoreStartupScan.Pack pack)
             throws IOException {
         if (pack.listing().isEmpty()) {
             home.seal(
                     pack.sequence(),
                     PackIndexFile.write(
-                            found.incarnation().orElseThrow(),
-                            pack.sequence(),
-                            pack.end(),
-                            pack.entries()));
+                            found.incarnation().orElseThrow(), pack.sequence(), pack.end(), pack.entries()));
         }
     }
 
-    private static Reference put(FolderChunkStore store, ChunkSealer.Sealed sealed)
-            throws IOException {
+    private static Reference put(FolderChunkStore store, ChunkSealer.Sealed sealed) throws IOException {
         store.append(Samples.SESSION, sealed.frame(), 0, sealed.frame().length);
         return sealed.reference();
     }
 
     private static PieceHeader locked(PieceHeader piece) {
         CatalogRecord record = piece.record();
-        return Samples.like(
-                piece, record.with(record.sizeBytes(), Map.of(PolicyResource.LOCK, "P1D")), false);
+        return Samples.like(piece, record.with(record.sizeBytes(), Map.of(PolicyResource.LOCK, "P1D")), false);
     }
 }

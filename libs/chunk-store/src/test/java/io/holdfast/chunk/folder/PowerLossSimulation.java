@@ -27,7 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PowerLossSimulation {
     private static final FolderChunkStore.Options SMALL = new FolderChunkStore.Options(6000);
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})

@@ -48,8 +48,7 @@ final class SimulatedPacks {
     }
 
     /** Writes one pack and its index. */
-    static IndexRunFile.Listing write(
-            Path folder, int pack, List<PackIndexFile.Entry> entries, long bytes)
+    static IndexRunFile.Listing write(Path folder, int pack, List<PackIndexFile.Entry> entries, long bytes)
             throws IOException {
         Path packs = folder.resolve(FolderPackBackend.PACKS_FOLDER);
         Path file = packs.resolve(PackFormat.packName(pack));

@@ -32,7 +32,9 @@ import org.junit.jupiter.api.io.TempDir;
 class StoreVerifierTest {
     private static final UUID SESSION = UUID.randomUUID();
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private final MemoryChunkStore there = new MemoryChunkStore(UUID.randomUUID());
     private final List<byte[]> first = Samples.pieceFrames(1, 100);
     private final List<byte[]> second = Samples.pieceFrames(2, 100);
@@ -68,8 +70,7 @@ class StoreVerifierTest {
 
     private Progress verify(Collection<ChunkId> pieces, boolean heals) throws Exception {
         UUID run = UUID.randomUUID();
-        return Waits.await()
-                .until(() -> verifier.verify(run, pieces, heals).orElseThrow(), Progress::ended);
+        return Waits.await().until(() -> verifier.verify(run, pieces, heals).orElseThrow(), Progress::ended);
     }
 
     private Path packOf(byte[] frame) throws IOException {
@@ -188,25 +189,24 @@ class StoreVerifierTest {
             runs.add(UUID.randomUUID());
         }
         java.util.concurrent.CountDownLatch go = new java.util.concurrent.CountDownLatch(1);
-        try (StoreVerifier slow =
-                new StoreVerifier(
-                        here,
-                        mender(),
-                        () -> {
-                            try {
-                                go.await();
-                            } catch (InterruptedException e) {
-                                throw new IllegalStateException(e);
-                            }
-                            return Set.of();
-                        })) {
+        try (StoreVerifier slow = new StoreVerifier(here, mender(), () -> {
+            try {
+                go.await();
+            } catch (InterruptedException e) {
+                throw new IllegalStateException(e);
+            }
+            return Set.of();
+        })) {
             assertThat(slow.verify(runs.get(0), List.of(), false)).isPresent();
             assertThat(slow.verify(runs.get(1), List.of(one), false)).isEmpty();
             assertThat(slow.verify(runs.get(2), List.of(), false)).isPresent();
             go.countDown();
             Waits.await()
-                    .until(() -> slow.verify(runs.get(2), List.of(), false).orElseThrow().ended());
-            assertThat(slow.verify(runs.get(0), List.of(), false).orElseThrow().ended()).isTrue();
+                    .until(() -> slow.verify(runs.get(2), List.of(), false)
+                            .orElseThrow()
+                            .ended());
+            assertThat(slow.verify(runs.get(0), List.of(), false).orElseThrow().ended())
+                    .isTrue();
         }
     }
 
@@ -281,11 +281,8 @@ class StoreVerifierTest {
         }
         flipByteOf(chain.getFirst());
         AtomicInteger reads = new AtomicInteger();
-        verifier =
-                new StoreVerifier(
-                        DamagedPacks.counting(CollectableStore.class, here, "read", reads),
-                        mender(),
-                        Set::of);
+        verifier = new StoreVerifier(
+                DamagedPacks.counting(CollectableStore.class, here, "read", reads), mender(), Set::of);
         List<ChunkId> both = headers.stream().map(Frame::id).toList();
 
         assertThat(verify(both, false).pieces()).containsExactlyInAnyOrderElementsOf(both);

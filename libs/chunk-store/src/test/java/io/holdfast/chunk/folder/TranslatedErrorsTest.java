@@ -15,7 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Both launchers keep the C library's messages in English, which {@link PackBackend} relies on. Needs Debian's {@code locales}. */
 @Tag("slow")
 class TranslatedErrorsTest {
-    @TempDir Path home;
+    @TempDir
+    Path home;
 
     /** Prints whether a full disk is recognised. */
     static final class Probe {
@@ -31,8 +32,7 @@ class TranslatedErrorsTest {
     @Test
     void aFullDiskIsRecognisedOnAGermanMachine() throws Exception {
         // An installation and a checkout, whose JVM runs the probe in place of Holdfast.
-        sh(
-                """
+        sh("""
                 localedef -i de_DE -f UTF-8 "$PWD/de_DE.UTF-8"
                 mkdir -p runtime/bin lib cluster-node/target/dist/lib
                 touch lib/classpath cluster-node/target/cluster-node.jar
@@ -44,34 +44,25 @@ class TranslatedErrorsTest {
         String german = "export LOCPATH=$PWD LC_ALL=de_DE.UTF-8 LANGUAGE=de; ";
 
         assertThat(sh(german + "runtime/bin/java")).as("without a launcher").isEqualTo("false");
-        assertThat(
-                        sh(
-                                german
-                                        + "home=$PWD; . \"$SOURCES/ops/packaging/bin/launch.sh\"; launch server"))
+        assertThat(sh(german + "home=$PWD; . \"$SOURCES/ops/packaging/bin/launch.sh\"; launch server"))
                 .isEqualTo("true");
-        assertThat(
-                        sh(
-                                german
-                                        + "JAVA_HOME=$PWD/runtime HOLDFAST_NO_BUILD=1 HOLDFAST_NO_AOT=1 ./holdfast server"))
+        assertThat(sh(german + "JAVA_HOME=$PWD/runtime HOLDFAST_NO_BUILD=1 HOLDFAST_NO_AOT=1 ./holdfast server"))
                 .isEqualTo("true");
     }
 
     private String sh(String script) throws Exception {
         ProcessBuilder builder =
-                new ProcessBuilder("sh", "-ec", script)
-                        .directory(home.toFile())
-                        .redirectErrorStream(true);
+                new ProcessBuilder("sh", "-ec", script).directory(home.toFile()).redirectErrorStream(true);
         builder.environment()
-                .putAll(
-                        Map.of(
-                                "JDK",
-                                System.getProperty("java.home"),
-                                "CLASSPATH",
-                                System.getProperty("java.class.path"),
-                                "SOURCES",
-                                System.getProperty("holdfast.sources"),
-                                "PROBE",
-                                Probe.class.getName()));
+                .putAll(Map.of(
+                        "JDK",
+                        System.getProperty("java.home"),
+                        "CLASSPATH",
+                        System.getProperty("java.class.path"),
+                        "SOURCES",
+                        System.getProperty("holdfast.sources"),
+                        "PROBE",
+                        Probe.class.getName()));
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor()).as(output).isZero();

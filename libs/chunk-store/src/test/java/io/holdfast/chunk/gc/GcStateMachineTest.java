@@ -35,8 +35,7 @@ class GcStateMachineTest {
     private void mark(long hours) {
         List<GcEffect> effects = step(new GcEvent.MarkOrdered(at(hours, ONE)));
         long run = ((GcEffect.Walk) effects.getLast()).run();
-        assertThat(step(new GcEvent.Walked(run, hours * HOUR)))
-                .containsExactly(new GcEffect.Fossilise(run, Set.of()));
+        assertThat(step(new GcEvent.Walked(run, hours * HOUR))).containsExactly(new GcEffect.Fossilise(run, Set.of()));
     }
 
     private List<GcEffect> sweep(long hours) {
@@ -101,8 +100,7 @@ class GcStateMachineTest {
     void fossilsOfAnotherEpochAreAdoptedByTheNextMark() {
         mark(0);
         step(new GcEvent.MarkOrdered(at(1, TWO)));
-        assertThat(step(new GcEvent.Walked(2, HOUR)))
-                .containsExactly(new GcEffect.Fossilise(2, Set.of(1L)));
+        assertThat(step(new GcEvent.Walked(2, HOUR))).containsExactly(new GcEffect.Fossilise(2, Set.of(1L)));
         assertThat(state.runNumbers()).containsExactly(2L);
         FrameGcStates fossils = new FrameGcStates();
         fossils.fossilise(1, Set.of(), new BitSet(), 3);
@@ -138,12 +136,11 @@ class GcStateMachineTest {
         mark(0);
         mark(24);
         long day = Duration.ofHours(24).toMillis();
-        List<SyncState> frozen =
-                List.of(
-                        new SyncState(false, "FENCED", 0, false, Set.of()),
-                        new SyncState(true, "ACTIVE", day + 1, false, Set.of()),
-                        new SyncState(true, "ACTIVE", 0, true, Set.of()),
-                        new SyncState(true, "ACTIVE", 0, false, Set.of("rehearsal r1")));
+        List<SyncState> frozen = List.of(
+                new SyncState(false, "FENCED", 0, false, Set.of()),
+                new SyncState(true, "ACTIVE", day + 1, false, Set.of()),
+                new SyncState(true, "ACTIVE", 0, true, Set.of()),
+                new SyncState(true, "ACTIVE", 0, false, Set.of("rehearsal r1")));
         List<String> words = List.of("FENCED", "not been SYNC", "forced", "rehearsal r1");
         for (int i = 0; i < frozen.size(); i++) {
             List<GcEffect> effects = step(new GcEvent.SweepOrdered(at(24, ONE), frozen.get(i)));

@@ -14,20 +14,19 @@ class PartPieceRetentionTest {
 
     private static PieceHeader piece(long client, String source, long day, boolean part) {
         PieceHeader any = Samples.piece(Samples.reference(1));
-        CatalogRecord record =
-                new CatalogRecord(
-                        new UUID(1, day),
-                        new UUID(2, client),
-                        "crit",
-                        source,
-                        "files/full",
-                        "ann",
-                        "h:1?WRITE?/x",
-                        day * DAY,
-                        Long.MAX_VALUE,
-                        1,
-                        "main",
-                        Map.of());
+        CatalogRecord record = new CatalogRecord(
+                new UUID(1, day),
+                new UUID(2, client),
+                "crit",
+                source,
+                "files/full",
+                "ann",
+                "h:1?WRITE?/x",
+                day * DAY,
+                Long.MAX_VALUE,
+                1,
+                "main",
+                Map.of());
         return Samples.like(any, record, part);
     }
 

@@ -28,8 +28,7 @@ class RetentionPlanTest {
     }
 
     private static Piece piece(int n, long time, String retention) {
-        return new Piece(
-                new UUID(1, n), "crit:/home", time, Retention.parse(retention), false, true, false);
+        return new Piece(new UUID(1, n), "crit:/home", time, Retention.parse(retention), false, true, false);
     }
 
     private static List<Integer> kept(List<Piece> pieces) {
@@ -70,33 +69,19 @@ class RetentionPlanTest {
     void theNewestRestorableOneStaysWhenBackupsHaveFailedForLong() {
         Piece good = piece(1, NOW - 90 * DAY, "P30D");
         Piece broken =
-                new Piece(
-                        new UUID(1, 2),
-                        "crit:/home",
-                        NOW - 80 * DAY,
-                        Retention.parse("P30D"),
-                        false,
-                        false,
-                        false);
-        List<Verdict> verdicts = RetentionPlan.of(List.of(good, broken), NOW, true).verdicts();
-        assertThat(verdicts)
-                .extracting(Verdict::action)
-                .containsExactly(Action.EXPIRE, Action.KEEP);
+                new Piece(new UUID(1, 2), "crit:/home", NOW - 80 * DAY, Retention.parse("P30D"), false, false, false);
+        List<Verdict> verdicts =
+                RetentionPlan.of(List.of(good, broken), NOW, true).verdicts();
+        assertThat(verdicts).extracting(Verdict::action).containsExactly(Action.EXPIRE, Action.KEEP);
         assertThat(verdicts.get(1).reason()).contains("newest restorable");
     }
 
     @Test
     void aLegalHoldBeatsAll() {
         Piece held =
-                new Piece(
-                        new UUID(1, 9),
-                        "crit:/home",
-                        NOW - 1000 * DAY,
-                        Retention.parse("P1D"),
-                        true,
-                        false,
-                        false);
-        assertThat(RetentionPlan.of(List.of(piece(1, NOW, "P1D"), held), NOW, true).expiring())
+                new Piece(new UUID(1, 9), "crit:/home", NOW - 1000 * DAY, Retention.parse("P1D"), true, false, false);
+        assertThat(RetentionPlan.of(List.of(piece(1, NOW, "P1D"), held), NOW, true)
+                        .expiring())
                 .isEmpty();
     }
 
@@ -108,23 +93,16 @@ class RetentionPlanTest {
     @Test
     void aPieceFromTheFutureExpiresNothing() {
         // A clock that ran ahead recorded it; the newest true one must still stand for its source.
-        List<Piece> pieces =
-                List.of(piece(1, NOW + 400 * DAY, "last 1"), piece(2, NOW - DAY, "last 1"));
+        List<Piece> pieces = List.of(piece(1, NOW + 400 * DAY, "last 1"), piece(2, NOW - DAY, "last 1"));
         assertThat(RetentionPlan.of(pieces, NOW, true).expiring()).isEmpty();
     }
 
     @Test
     void sourcesAreCountedApart() {
         Piece other =
-                new Piece(
-                        new UUID(1, 7),
-                        "crit:/etc",
-                        NOW - 50 * DAY,
-                        Retention.parse("last 1"),
-                        false,
-                        true,
-                        false);
-        assertThat(RetentionPlan.of(List.of(piece(1, NOW, "last 1"), other), NOW, true).expiring())
+                new Piece(new UUID(1, 7), "crit:/etc", NOW - 50 * DAY, Retention.parse("last 1"), false, true, false);
+        assertThat(RetentionPlan.of(List.of(piece(1, NOW, "last 1"), other), NOW, true)
+                        .expiring())
                 .isEmpty();
     }
 
@@ -133,58 +111,48 @@ class RetentionPlanTest {
     void planningTwiceAtOneTimeEqualsOnce() {
         RandomGenerator random = new SplittableRandom(7);
         for (int round = 0; round < 300; round++) {
-            String retention =
-                    "PT"
-                            + (1 + random.nextInt(2000))
-                            + "H, last "
-                            + (1 + random.nextInt(5))
-                            + ", daily "
-                            + (1 + random.nextInt(9))
-                            + ", weekly "
-                            + (1 + random.nextInt(5));
+            String retention = "PT"
+                    + (1 + random.nextInt(2000))
+                    + "H, last "
+                    + (1 + random.nextInt(5))
+                    + ", daily "
+                    + (1 + random.nextInt(9))
+                    + ", weekly "
+                    + (1 + random.nextInt(5));
             List<Piece> pieces = new ArrayList<>();
             for (int n = 0; n < 60; n++) {
                 pieces.add(piece(n, NOW - random.nextLong(200 * DAY), retention));
             }
             RetentionPlan first = RetentionPlan.of(pieces, NOW, true);
-            List<Piece> after =
-                    first.verdicts().stream()
-                            .map(v ->
-                                    new Piece(
-                                            v.piece().id(),
-                                            v.piece().source(),
-                                            v.piece().timeMicros(),
-                                            v.piece().retention(),
-                                            false,
-                                            true,
-                                            v.action() != Action.KEEP))
-                            .toList();
+            List<Piece> after = first.verdicts().stream()
+                    .map(v -> new Piece(
+                            v.piece().id(),
+                            v.piece().source(),
+                            v.piece().timeMicros(),
+                            v.piece().retention(),
+                            false,
+                            true,
+                            v.action() != Action.KEEP))
+                    .toList();
             assertThat(first.expiring()).isNotEmpty();
             assertThat(RetentionPlan.of(after, NOW, true).expiring()).isEmpty();
         }
     }
 
     private static Piece counted(Piece piece, String source, Counting counting) {
-        return new Piece(
-                piece.id(),
-                source,
-                piece.timeMicros(),
-                piece.retention(),
-                false,
-                true,
-                false,
-                counting);
+        return new Piece(piece.id(), source, piece.timeMicros(), piece.retention(), false, true, false, counting);
     }
 
     @Test
     void daysAreThoseOfTheSchedulesZone() {
         Counting berlin = new Counting(Optional.of(ZoneId.of("Europe/Berlin")), Set.of());
-        List<Piece> aroundMidnight =
-                List.of(
-                        piece(0, micros("2026-06-01T22:30:00Z"), "daily 2"),
-                        piece(1, micros("2026-06-01T21:30:00Z"), "daily 2"));
+        List<Piece> aroundMidnight = List.of(
+                piece(0, micros("2026-06-01T22:30:00Z"), "daily 2"),
+                piece(1, micros("2026-06-01T21:30:00Z"), "daily 2"));
         assertThat(kept(aroundMidnight)).containsExactly(0);
-        assertThat(kept(aroundMidnight.stream().map(p -> counted(p, "a", berlin)).toList()))
+        assertThat(kept(aroundMidnight.stream()
+                        .map(p -> counted(p, "a", berlin))
+                        .toList()))
                 .containsExactly(0, 1);
     }
 

@@ -75,12 +75,11 @@ class SiteRetentionPlanTest {
         for (int n = 0; n < 40; n++) {
             Piece p = piece(n, n, "P3D, weekly 2", "P3D, weekly 2").withProven(n % 2 == 0);
             pieces.add(p);
-            one.add(
-                    new RetentionPlan.Piece(
-                            p.id(), p.source(), p.timeMicros(), p.local(), false, true, false));
+            one.add(new RetentionPlan.Piece(p.id(), p.source(), p.timeMicros(), p.local(), false, true, false));
         }
         List<RetentionPlan.Verdict> expected = RetentionPlan.of(one, NOW, true).verdicts();
-        List<Verdict> verdicts = SiteRetentionPlan.of(pieces, NOW, true, Site.LOCAL).verdicts();
+        List<Verdict> verdicts =
+                SiteRetentionPlan.of(pieces, NOW, true, Site.LOCAL).verdicts();
         assertThat(verdicts).extracting(Verdict::local).isEqualTo(expected);
         assertThat(verdicts).extracting(Verdict::dr).isEqualTo(expected);
         assertThat(verdicts).allMatch(v -> v.reason().equals(v.local().reason()));
@@ -92,8 +91,7 @@ class SiteRetentionPlanTest {
         assertThat(verdict.expiringSites()).isEqualTo(LOCAL);
         assertThat(verdict.keepingSites()).isEqualTo(DR);
         assertThat(verdict.action()).isEqualTo(Action.KEEP);
-        assertThat(verdict.reason())
-                .startsWith("local: no clause of 'P3D' keeps it; dr: kept for P30D, until");
+        assertThat(verdict.reason()).startsWith("local: no clause of 'P3D' keeps it; dr: kept for P30D, until");
     }
 
     @Test
@@ -132,8 +130,7 @@ class SiteRetentionPlanTest {
         Piece gone = with(piece(1, 10, "last 2", "P3D"), false, false, LOCAL);
         Verdict verdict = verdict(gone);
         assertThat(verdict.local().action()).isEqualTo(Action.GONE);
-        assertThat(verdict.dr().reason())
-                .isEqualTo("local's retention keeps it: one of the last 2");
+        assertThat(verdict.dr().reason()).isEqualTo("local's retention keeps it: one of the last 2");
         assertThat(verdict(with(gone, true, false, LOCAL)).expiringSites())
                 .as("first is not last")
                 .isEmpty();
@@ -150,18 +147,16 @@ class SiteRetentionPlanTest {
         Piece old = piece(1, 5, "last 1", "last 2");
         Piece middle = piece(2, 3, "last 1", "last 2");
         Piece newest = piece(3, 1, "last 1", "last 2");
-        assertThat(expires(List.of(old, middle, newest), Site.LOCAL))
-                .containsExactly(NOWHERE, LOCAL, BOTH);
+        assertThat(expires(List.of(old, middle, newest), Site.LOCAL)).containsExactly(NOWHERE, LOCAL, BOTH);
         List<Piece> unshipped = List.of(old, middle, newest.withProven(false));
         assertThat(expires(unshipped, Site.LOCAL)).containsExactly(NOWHERE, LOCAL, LOCAL);
         assertThat(expires(List.of(newest.withProven(false), old), Site.LOCAL))
                 .as("it keeps itself, and so does the newest that DR has")
                 .containsExactly(NOWHERE, LOCAL);
         // At local, while that is the passive site.
-        assertThat(
-                        SiteRetentionPlan.of(unshipped, NOW, true, Site.DR).verdicts().stream()
-                                .map(v -> v.local().action())
-                                .toList())
+        assertThat(SiteRetentionPlan.of(unshipped, NOW, true, Site.DR).verdicts().stream()
+                        .map(v -> v.local().action())
+                        .toList())
                 .containsExactly(Action.KEEP, Action.KEEP, Action.EXPIRE);
     }
 
@@ -175,14 +170,15 @@ class SiteRetentionPlanTest {
     @Test
     void nothingExpiresByAClockThatIsNotTrusted() {
         List<Piece> pieces = List.of(piece(1, 0, "P3D", "P30D"), piece(2, 10, "P3D", "P30D"));
-        assertThat(SiteRetentionPlan.of(pieces, NOW, true, Site.LOCAL).expiring()).hasSize(1);
-        assertThat(SiteRetentionPlan.of(pieces, NOW, false, Site.LOCAL).expiring()).isEmpty();
+        assertThat(SiteRetentionPlan.of(pieces, NOW, true, Site.LOCAL).expiring())
+                .hasSize(1);
+        assertThat(SiteRetentionPlan.of(pieces, NOW, false, Site.LOCAL).expiring())
+                .isEmpty();
     }
 
     @Test
     void theWitnessKeepsNothing() {
-        assertThatThrownBy(
-                        () -> with(piece(1, 1, "P1D", "P1D"), false, false, Set.of(Site.WITNESS)))
+        assertThatThrownBy(() -> with(piece(1, 1, "P1D", "P1D"), false, false, Set.of(Site.WITNESS)))
                 .isInstanceOf(FormatException.class);
     }
 
@@ -221,19 +217,18 @@ class SiteRetentionPlanTest {
                 pieces.add(piece(day, -day, local, dr));
                 Retention now = Retention.parse(local);
                 Retention nowDr = Retention.parse(dr);
-                pieces.replaceAll(p ->
-                        new Piece(
-                                p.id(),
-                                p.source(),
-                                p.timeMicros(),
-                                now,
-                                nowDr,
-                                first,
-                                random.nextInt(20) == 0,
-                                random.nextInt(10) > 0,
-                                random.nextInt(4) > 0,
-                                expired.getOrDefault(p.id(), NOWHERE),
-                                RetentionPlan.Counting.PLAIN));
+                pieces.replaceAll(p -> new Piece(
+                        p.id(),
+                        p.source(),
+                        p.timeMicros(),
+                        now,
+                        nowDr,
+                        first,
+                        random.nextInt(20) == 0,
+                        random.nextInt(10) > 0,
+                        random.nextInt(4) > 0,
+                        expired.getOrDefault(p.id(), NOWHERE),
+                        RetentionPlan.Counting.PLAIN));
                 long time = NOW + day * DAY + DAY / 2;
                 SiteRetentionPlan plan = SiteRetentionPlan.of(pieces, time, true, active);
                 assertThat(plan.verdicts()).hasSameSizeAs(pieces);
@@ -257,15 +252,9 @@ class SiteRetentionPlanTest {
                     }
                     expired.put(v.piece().id(), sites);
                 }
-                List<Piece> after =
-                        pieces.stream()
-                                .map(p ->
-                                        with(
-                                                p,
-                                                first,
-                                                p.held(),
-                                                expired.getOrDefault(p.id(), NOWHERE)))
-                                .toList();
+                List<Piece> after = pieces.stream()
+                        .map(p -> with(p, first, p.held(), expired.getOrDefault(p.id(), NOWHERE)))
+                        .toList();
                 assertThat(SiteRetentionPlan.of(after, time, true, active).expiring())
                         .as("seed %d day %d", seed, day)
                         .isEmpty();

@@ -60,8 +60,7 @@ public final class MemoryChunkStore implements ChunkStore {
     }
 
     @Override
-    public synchronized boolean append(UUID session, byte[] frame, int offset, int length)
-            throws IOException {
+    public synchronized boolean append(UUID session, byte[] frame, int offset, int length) throws IOException {
         requireOpen();
         Frame.Header header = Frame.parse(frame, offset, length);
         if (header.kind() == FrameKind.PIECE) {
@@ -81,8 +80,7 @@ public final class MemoryChunkStore implements ChunkStore {
         if (whenFull != null) {
             whenFull.run();
             throw new StoreException.Full(
-                    "No space left in this memory for chunk " + id,
-                    new IOException("said to be full"));
+                    "No space left in this memory for chunk " + id, new IOException("said to be full"));
         }
         end += frame.length;
         numbers.put(id, log.size());
@@ -99,8 +97,7 @@ public final class MemoryChunkStore implements ChunkStore {
     }
 
     @Override
-    public synchronized List<ChunkId> commitPiece(UUID session, byte[] pieceFrame)
-            throws IOException {
+    public synchronized List<ChunkId> commitPiece(UUID session, byte[] pieceFrame) throws IOException {
         PieceHeader piece = PieceHeader.parse(pieceFrame);
         sync();
         List<ChunkId> missing = proof.findMissing(piece.root(), new View());
@@ -130,8 +127,7 @@ public final class MemoryChunkStore implements ChunkStore {
         if (damaged.get(number) || !Arrays.equals(held.frame, held.asAppended)) {
             damaged.set(number);
             proof.invalidate();
-            throw new StoreException.Corrupt(
-                    "Chunk " + id + " in pack 1 before offset " + held.end + " is damaged");
+            throw new StoreException.Corrupt("Chunk " + id + " in pack 1 before offset " + held.end + " is damaged");
         }
         return held.frame.clone();
     }
@@ -158,15 +154,12 @@ public final class MemoryChunkStore implements ChunkStore {
             Held held = log.get(i);
             LogPosition after = new LogPosition(1, held.end);
             if (after.compareTo(from) > 0) {
-                tail.add(
-                        new TailEntry(
-                                held.id,
-                                held.kind,
-                                held.frame.length,
-                                after,
-                                damaged.get(i)
-                                        ? Optional.of("damaged before " + after)
-                                        : Optional.empty()));
+                tail.add(new TailEntry(
+                        held.id,
+                        held.kind,
+                        held.frame.length,
+                        after,
+                        damaged.get(i) ? Optional.of("damaged before " + after) : Optional.empty()));
             }
         }
         return tail;

@@ -68,8 +68,7 @@ public final class MbrNodeBootstrap {
     public static Mbr readUnverified(Path file) throws IOException {
         UnreadableFileExplainer.requireReadable(file);
         if (!Files.isRegularFile(file)) {
-            throw new IOException(
-                    "There is no MBR at " + file + ". Name a copy of it, of any node: --mbr PATH");
+            throw new IOException("There is no MBR at " + file + ". Name a copy of it, of any node: --mbr PATH");
         }
         try {
             if (Files.size(file) > MAX_MBR_BYTES) {
@@ -84,8 +83,7 @@ public final class MbrNodeBootstrap {
         }
     }
 
-    private static NodeConfig findConfig(
-            Path mbr, Optional<Path> explicitConfig, List<NodeAddress> localNodes)
+    private static NodeConfig findConfig(Path mbr, Optional<Path> explicitConfig, List<NodeAddress> localNodes)
             throws IOException, ConfigException {
         if (explicitConfig.isPresent()) {
             return NodeConfig.load(explicitConfig.get(), mbr);
@@ -94,25 +92,19 @@ public final class MbrNodeBootstrap {
         if (Files.isRegularFile(beside)) {
             return NodeConfig.load(beside, mbr);
         }
-        List<NodeAddress> configured =
-                localNodes.stream()
-                        .filter(n -> Files.isRegularFile(defaultConfigFile(mbr, n)))
-                        .toList();
+        List<NodeAddress> configured = localNodes.stream()
+                .filter(n -> Files.isRegularFile(defaultConfigFile(mbr, n)))
+                .toList();
         if (configured.size() == 1) {
             return NodeConfig.load(defaultConfigFile(mbr, configured.getFirst()), mbr);
         }
         if (configured.isEmpty()) {
             UnreadableFileExplainer.requireReadable(defaultConfigFile(mbr, localNodes.getFirst()));
         }
-        String which =
-                configured.isEmpty()
-                        ? "This machine is %s, and there is no configuration of it: neither %s nor %s"
-                                .formatted(
-                                        describeNodes(localNodes),
-                                        beside,
-                                        defaultConfigFile(mbr, localNodes.getFirst()))
-                        : "This machine has the addresses of several nodes: "
-                                + describeNodes(configured);
+        String which = configured.isEmpty()
+                ? "This machine is %s, and there is no configuration of it: neither %s nor %s"
+                        .formatted(describeNodes(localNodes), beside, defaultConfigFile(mbr, localNodes.getFirst()))
+                : "This machine has the addresses of several nodes: " + describeNodes(configured);
         throw new IOException(which + ". Say which: --config PATH of its node.yml");
     }
 
@@ -120,8 +112,7 @@ public final class MbrNodeBootstrap {
         return mbr.resolveSibling("nodes").resolve(node.id()).resolve("node.yml");
     }
 
-    private static void requireListed(
-            Path file, Mbr mbr, NodeConfig config, List<NodeAddress> localNodes)
+    private static void requireListed(Path file, Mbr mbr, NodeConfig config, List<NodeAddress> localNodes)
             throws IOException {
         String own = config.listen().host();
         NodeAddress listed = mbr.node(config.node()).orElse(null);
@@ -156,9 +147,7 @@ public final class MbrNodeBootstrap {
     }
 
     public static String describeNodes(List<NodeAddress> nodes) {
-        return nodes.stream()
-                .map(n -> n.id() + " (" + n.host() + ")")
-                .collect(Collectors.joining(", "));
+        return nodes.stream().map(n -> n.id() + " (" + n.host() + ")").collect(Collectors.joining(", "));
     }
 
     /** Whether the address belongs to this machine, tested by binding an ephemeral port. */

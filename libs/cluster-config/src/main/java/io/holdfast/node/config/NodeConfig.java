@@ -138,8 +138,7 @@ public record NodeConfig(
      * @param catalog catalog RPC; with role catalog-server
      * @param storage storage media agent; with role storage
      */
-    public record Listen(
-            String host, int rest, int raft, int site, OptionalInt catalog, OptionalInt storage) {
+    public record Listen(String host, int rest, int raft, int site, OptionalInt catalog, OptionalInt storage) {
         public Endpoint endpointAt(int port) {
             return Endpoint.of(host, port);
         }
@@ -182,8 +181,7 @@ public record NodeConfig(
      *     declaring a site lost
      * @param sessionIdle the idle timeout of storage sessions; a killed process's session pins its chunks until then
      */
-    public record Collection(
-            Duration grace, Duration interval, Duration undelete, Duration sessionIdle) {}
+    public record Collection(Duration grace, Duration interval, Duration undelete, Duration sessionIdle) {}
 
     /**
      * Settings for agent certificates.

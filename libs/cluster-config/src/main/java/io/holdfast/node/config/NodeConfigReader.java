@@ -57,38 +57,23 @@ final class NodeConfigReader {
         if (Files.size(file) > MAX_BYTES) {
             throw new ConfigException(file.toString(), 1, "is larger than 64 KiB; not a node.yml");
         }
-        NodeConfig config =
-                new NodeConfigReader(file, mbr).parse(TextFiles.decode(InputFiles.read(file)));
+        NodeConfig config = new NodeConfigReader(file, mbr).parse(TextFiles.decode(InputFiles.read(file)));
         LegacyIdentityDetector.requireNotLegacy(config.identity(), "The node of " + file);
         return config;
     }
 
     private NodeConfig parse(String text) throws ConfigException {
-        YamlSection top =
-                YamlSection.read(
-                        String.valueOf(file.getFileName()),
-                        text,
-                        "keys and values: node, site, roles, listen, ...",
-                        problems);
+        YamlSection top = YamlSection.read(
+                String.valueOf(file.getFileName()), text, "keys and values: node, site, roles, listen, ...", problems);
 
-        Optional<String> node =
-                top.value(
-                        "node",
-                        true,
-                        "the name of this node in the MBR: lower-case letters, digits and '-', at most 31",
-                        t ->
-                                NODE_NAME_PATTERN.matcher(t).matches()
-                                        ? Optional.of(t)
-                                        : Optional.empty());
-        Optional<Site> site =
-                top.value("site", true, "local, dr or witness", NodeConfigReader::siteOf);
-        Set<String> roles =
-                new TreeSet<>(
-                        top.list(
-                                "roles",
-                                true,
-                                "a list of " + String.join(", ", NodeConfig.ROLES),
-                                NodeConfig.ROLES::contains));
+        Optional<String> node = top.value(
+                "node",
+                true,
+                "the name of this node in the MBR: lower-case letters, digits and '-', at most 31",
+                t -> NODE_NAME_PATTERN.matcher(t).matches() ? Optional.of(t) : Optional.empty());
+        Optional<Site> site = top.value("site", true, "local, dr or witness", NodeConfigReader::siteOf);
+        Set<String> roles = new TreeSet<>(top.list(
+                "roles", true, "a list of " + String.join(", ", NodeConfig.ROLES), NodeConfig.ROLES::contains));
         boolean witness = roles.contains(NodeConfig.WITNESS_ROLE);
         if (witness && roles.size() > 1) {
             top.addProblem("roles", "a witness has no other role; expected [witness]");
@@ -97,14 +82,14 @@ final class NodeConfigReader {
             top.addProblem(
                     "roles",
                     witness
-                            ? "the role witness belongs to site witness, not " + site.get().word()
+                            ? "the role witness belongs to site witness, not "
+                                    + site.get().word()
                             : "site witness has only the role witness");
         }
         boolean storage = roles.contains(NodeConfig.STORAGE_ROLE);
         boolean catalogServer = roles.contains(NodeConfig.CATALOG_SERVER_ROLE);
 
-        Optional<Path> named =
-                readPath(top, "mbr", mbrOverride.isEmpty(), "the MBR file that init wrote");
+        Optional<Path> named = readPath(top, "mbr", mbrOverride.isEmpty(), "the MBR file that init wrote");
         Optional<Path> mbr = mbrOverride.or(() -> named);
         mbr.ifPresent(p -> checkFileExists(top, "mbr", p));
         Optional<Path> identity = readIdentityFolder(top, "identity", true);
@@ -121,15 +106,12 @@ final class NodeConfigReader {
         Optional<Path> seed = readPath(top, "seed", false, "a resources file that init wrote");
         seed.ifPresent(p -> checkFileExists(top, "seed", p));
 
-        Optional<NodeConfig.Listen> listen =
-                readListen(top.section("listen", true), catalogServer, storage);
-        Set<String> devices =
-                new TreeSet<>(
-                        top.list(
-                                "devices",
-                                storage,
-                                "a list of the IP addresses or host names that this storage owns",
-                                NodeConfigReader::isHost));
+        Optional<NodeConfig.Listen> listen = readListen(top.section("listen", true), catalogServer, storage);
+        Set<String> devices = new TreeSet<>(top.list(
+                "devices",
+                storage,
+                "a list of the IP addresses or host names that this storage owns",
+                NodeConfigReader::isHost));
         int streams = top.number("streams", 1, MAX_STREAMS, 0);
         for (String key : List.of("devices", "streams")) {
             if (!storage && top.has(key)) {
@@ -143,22 +125,14 @@ final class NodeConfigReader {
         Duration stable = Duration.ofSeconds(replication.number("stableSeconds", 0, 3600, 2));
         replication.reportUnknownKeys();
         YamlSection collection = top.section("collection", false);
-        Duration grace =
-                Duration.ofSeconds(collection.number("graceSeconds", 0, MAX_GRACE_SECONDS, 86_400));
-        Duration every =
-                Duration.ofSeconds(collection.number("everySeconds", 1, 7 * 86_400, 21_600));
-        Duration undelete =
-                Duration.ofSeconds(
-                        collection.number("undeleteSeconds", 0, MAX_GRACE_SECONDS, 7 * 86_400));
-        Duration sessionIdle =
-                Duration.ofSeconds(collection.number("sessionSeconds", 5, 86_400, 1_800));
+        Duration grace = Duration.ofSeconds(collection.number("graceSeconds", 0, MAX_GRACE_SECONDS, 86_400));
+        Duration every = Duration.ofSeconds(collection.number("everySeconds", 1, 7 * 86_400, 21_600));
+        Duration undelete = Duration.ofSeconds(collection.number("undeleteSeconds", 0, MAX_GRACE_SECONDS, 7 * 86_400));
+        Duration sessionIdle = Duration.ofSeconds(collection.number("sessionSeconds", 5, 86_400, 1_800));
         collection.reportUnknownKeys();
         YamlSection certificates = top.section("certificates", false);
-        Duration life =
-                Duration.ofSeconds(
-                        certificates.number("agentSeconds", 3, 400 * 86_400, 90 * 86_400));
-        Duration checkInterval =
-                Duration.ofSeconds(certificates.number("everySeconds", 1, 86_400, 3_600));
+        Duration life = Duration.ofSeconds(certificates.number("agentSeconds", 3, 400 * 86_400, 90 * 86_400));
+        Duration checkInterval = Duration.ofSeconds(certificates.number("everySeconds", 1, 86_400, 3_600));
         certificates.reportUnknownKeys();
         top.reportUnknownKeys();
 
@@ -216,24 +190,18 @@ final class NodeConfigReader {
         return HOST.matcher(text).matches() && !text.equals("0.0.0.0") && !text.equals("::");
     }
 
-    private Optional<Path> readPath(
-            YamlSection section, String key, boolean required, String expected) {
-        return section.value(
-                key,
-                required,
-                expected,
-                text -> {
-                    try {
-                        return Optional.of(file.resolveSibling(text).normalize());
-                    } catch (InvalidPathException e) {
-                        return Optional.empty();
-                    }
-                });
+    private Optional<Path> readPath(YamlSection section, String key, boolean required, String expected) {
+        return section.value(key, required, expected, text -> {
+            try {
+                return Optional.of(file.resolveSibling(text).normalize());
+            } catch (InvalidPathException e) {
+                return Optional.empty();
+            }
+        });
     }
 
     private Optional<Path> readIdentityFolder(YamlSection section, String key, boolean required) {
-        Optional<Path> dir =
-                readPath(section, key, required, "a folder with ca.pem, cert.pem and key.pem");
+        Optional<Path> dir = readPath(section, key, required, "a folder with ca.pem, cert.pem and key.pem");
         dir.ifPresent(d -> {
             for (String name : List.of("ca.pem", "cert.pem", "key.pem")) {
                 checkFileExists(section, key, d.resolve(name));
@@ -245,20 +213,16 @@ final class NodeConfigReader {
     private static void checkFileExists(YamlSection section, String key, Path file) {
         if (!Files.isRegularFile(file)) {
             section.addProblem(
-                    key,
-                    UnreadableFileExplainer.explainUnreadable(file)
-                            .orElse("no such file: " + file));
+                    key, UnreadableFileExplainer.explainUnreadable(file).orElse("no such file: " + file));
         }
     }
 
-    private static Optional<NodeConfig.Listen> readListen(
-            YamlSection section, boolean catalogServer, boolean storage) {
-        Optional<String> host =
-                section.value(
-                        "host",
-                        true,
-                        "one IP address or host name that this node binds and is reached at",
-                        t -> isHost(t) ? Optional.of(t) : Optional.empty());
+    private static Optional<NodeConfig.Listen> readListen(YamlSection section, boolean catalogServer, boolean storage) {
+        Optional<String> host = section.value(
+                "host",
+                true,
+                "one IP address or host name that this node binds and is reached at",
+                t -> isHost(t) ? Optional.of(t) : Optional.empty());
         Map<String, Integer> ports = new LinkedHashMap<>();
         ports.put("rest", section.number("rest", 1, 65535, 8443));
         ports.put("raft", section.number("raft", 1, 65535, 9871));
@@ -275,19 +239,17 @@ final class NodeConfigReader {
         ports.forEach((key, port) -> {
             String other = taken.putIfAbsent(port, key);
             if (other != null) {
-                section.addProblem(
-                        key, port + " is already the port of " + other + "; expected another");
+                section.addProblem(key, port + " is already the port of " + other + "; expected another");
             }
         });
         section.reportUnknownKeys();
-        return host.map(h ->
-                new NodeConfig.Listen(
-                        h,
-                        ports.getOrDefault("rest", 0),
-                        ports.getOrDefault("raft", 0),
-                        ports.getOrDefault("site", 0),
-                        catalogServer ? OptionalInt.of(catalog) : OptionalInt.empty(),
-                        storage ? OptionalInt.of(store) : OptionalInt.empty()));
+        return host.map(h -> new NodeConfig.Listen(
+                h,
+                ports.getOrDefault("rest", 0),
+                ports.getOrDefault("raft", 0),
+                ports.getOrDefault("site", 0),
+                catalogServer ? OptionalInt.of(catalog) : OptionalInt.empty(),
+                storage ? OptionalInt.of(store) : OptionalInt.empty()));
     }
 
     private Optional<NodeConfig.Catalog> readCatalog(YamlSection top, boolean catalogServer) {
@@ -299,23 +261,20 @@ final class NodeConfigReader {
             return Optional.empty();
         }
         Optional<String> name = section.text("name", true, "the name of a catalog resource");
-        String database =
-                section.value(
-                                "database",
-                                false,
-                                "sqlite or mariadb",
-                                t -> Optional.of(t).filter(Set.of("sqlite", "mariadb")::contains))
-                        .orElse("sqlite");
+        String database = section.value(
+                        "database",
+                        false,
+                        "sqlite or mariadb",
+                        t -> Optional.of(t).filter(Set.of("sqlite", "mariadb")::contains))
+                .orElse("sqlite");
         boolean maria = database.equals("mariadb");
-        Optional<String> url =
-                section.value(
-                        "url",
-                        maria,
-                        "jdbc:mariadb://HOST:PORT/DATABASE",
-                        t -> t.startsWith("jdbc:mariadb://") ? Optional.of(t) : Optional.empty());
+        Optional<String> url = section.value(
+                "url",
+                maria,
+                "jdbc:mariadb://HOST:PORT/DATABASE",
+                t -> t.startsWith("jdbc:mariadb://") ? Optional.of(t) : Optional.empty());
         Optional<String> user = section.text("user", maria, "the database's user");
-        Optional<Path> password =
-                readPath(section, "passwordFile", maria, "a file whose first line is the password");
+        Optional<Path> password = readPath(section, "passwordFile", maria, "a file whose first line is the password");
         password.ifPresent(p -> checkFileExists(section, "passwordFile", p));
         if (!maria) {
             for (String key : List.of("url", "user", "passwordFile")) {
@@ -326,8 +285,7 @@ final class NodeConfigReader {
         }
         section.reportUnknownKeys();
         Optional<NodeConfig.MariaDb> mariaDb =
-                url.flatMap(
-                        u -> user.flatMap(w -> password.map(p -> new NodeConfig.MariaDb(u, w, p))));
+                url.flatMap(u -> user.flatMap(w -> password.map(p -> new NodeConfig.MariaDb(u, w, p))));
         return name.map(n -> new NodeConfig.Catalog(n, maria ? mariaDb : Optional.empty()));
     }
 
@@ -337,8 +295,7 @@ final class NodeConfigReader {
         if (max <= min) {
             section.addProblem(
                     "electionMaxMillis",
-                    "%s is not larger than electionMinMillis %s; expected about twice"
-                            .formatted(max, min));
+                    "%s is not larger than electionMinMillis %s; expected about twice".formatted(max, min));
         }
         section.reportUnknownKeys();
         return new NodeConfig.Raft(Duration.ofMillis(min), Duration.ofMillis(max));

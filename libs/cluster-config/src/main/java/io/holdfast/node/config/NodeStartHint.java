@@ -13,8 +13,6 @@ public final class NodeStartHint {
 
     /** Returns the systemctl command on a packaged installation with systemd, otherwise the foreground command. */
     public static String startCommand(String node) {
-        return USES_SYSTEMD
-                ? "systemctl start holdfast-server@" + node
-                : "holdfast server --config node.yml";
+        return USES_SYSTEMD ? "systemctl start holdfast-server@" + node : "holdfast server --config node.yml";
     }
 }

@@ -39,29 +39,26 @@ public final class NodeStoreBinding {
      */
     public void requirePresent() throws IOException, ConfigException {
         LegacyStoreDetector.requireNotLegacy(storeFolder);
-        Optional<UUID> bound =
-                config.hasRole(NodeConfig.STORAGE_ROLE) ? boundStoreId() : Optional.empty();
+        Optional<UUID> bound = config.hasRole(NodeConfig.STORAGE_ROLE) ? boundStoreId() : Optional.empty();
         if (bound.isEmpty()) {
             return;
         }
         Optional<UUID> found = FolderChunkStore.findIncarnation(storeFolder);
         if (!found.equals(bound)) {
-            throw new ConfigException(
-                    """
+            throw new ConfigException("""
                     Chunk store %s of node %s is not at %s: %s is there.
                     Mount its disk, and start the node again. Only if it is lost for good, go on without it: \
                     holdfast server --config %s --new-store %s
                     Or, before systemd starts it: holdfast storage give-up %s --config %s\
-                    """
-                            .formatted(
-                                    bound.get(),
-                                    config.node(),
-                                    storeFolder,
-                                    found.map(other -> "store " + other).orElse("no store"),
-                                    config.file(),
-                                    bound.get(),
-                                    bound.get(),
-                                    config.file()));
+                    """.formatted(
+                            bound.get(),
+                            config.node(),
+                            storeFolder,
+                            found.map(other -> "store " + other).orElse("no store"),
+                            config.file(),
+                            bound.get(),
+                            bound.get(),
+                            config.file()));
         }
     }
 
@@ -76,12 +73,10 @@ public final class NodeStoreBinding {
             return;
         }
         if (FolderChunkStore.findIncarnation(storeFolder).equals(Optional.of(lost))) {
-            throw new ConfigException(
-                    """
+            throw new ConfigException("""
                     Chunk store %s is not lost: it is at %s.
                     Start the node without --new-store, or move that folder away first.\
-                    """
-                            .formatted(lost, storeFolder));
+                    """.formatted(lost, storeFolder));
         }
         Files.delete(bindingFile);
         DurableFile.syncParent(bindingFile);
@@ -98,19 +93,16 @@ public final class NodeStoreBinding {
         if (Files.notExists(bindingFile)) {
             return Optional.empty();
         }
-        String text =
-                Files.size(bindingFile) > MAX_BYTES
-                        ? "more than " + MAX_BYTES + " bytes"
-                        : Files.readString(bindingFile, StandardCharsets.ISO_8859_1).strip();
+        String text = Files.size(bindingFile) > MAX_BYTES
+                ? "more than " + MAX_BYTES + " bytes"
+                : Files.readString(bindingFile, StandardCharsets.ISO_8859_1).strip();
         try {
             return Optional.of(UUID.fromString(text));
         } catch (IllegalArgumentException e) {
-            throw new ConfigException(
-                    """
+            throw new ConfigException("""
                     %s does not say which chunk store belongs to node %s: expected a UUID, found '%s'.
                     Where the right store is at %s, delete the file: it is written again.\
-                    """
-                            .formatted(bindingFile, config.node(), text, storeFolder));
+                    """.formatted(bindingFile, config.node(), text, storeFolder));
         }
     }
 }

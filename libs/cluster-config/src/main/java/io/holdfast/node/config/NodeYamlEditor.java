@@ -9,8 +9,7 @@ import java.util.stream.Collectors;
 
 /** Replaces whole sections in the text of a {@code node.yml}, preserving everything else. Pure. */
 public final class NodeYamlEditor {
-    private static final List<String> PORTABLE_SECTIONS =
-            List.of("raft", "replication", "collection", "certificates");
+    private static final List<String> PORTABLE_SECTIONS = List.of("raft", "replication", "collection", "certificates");
 
     private NodeYamlEditor() {}
 
@@ -23,38 +22,29 @@ public final class NodeYamlEditor {
     }
 
     public static String withCatalog(String yaml, NodeConfig.Catalog catalog) {
-        String database =
-                catalog.mariaDb()
-                        .map(db ->
-                                "mariadb\n  url: %s\n  user: %s\n  passwordFile: %s"
-                                        .formatted(
-                                                quote(db.url()),
-                                                quote(db.user()),
-                                                quote(db.passwordFile().toString())))
-                        .orElse("sqlite");
+        String database = catalog.mariaDb()
+                .map(db -> "mariadb\n  url: %s\n  user: %s\n  passwordFile: %s"
+                        .formatted(
+                                quote(db.url()),
+                                quote(db.user()),
+                                quote(db.passwordFile().toString())))
+                .orElse("sqlite");
         return sectionPattern("catalog")
                 .matcher(yaml.stripTrailing() + "\n")
-                .replaceFirst(
-                        Matcher.quoteReplacement(
-                                "catalog:\n  name: %s\n  database: %s\n"
-                                        .formatted(quote(catalog.name()), database)));
+                .replaceFirst(Matcher.quoteReplacement(
+                        "catalog:\n  name: %s\n  database: %s\n".formatted(quote(catalog.name()), database)));
     }
 
     /** Adds the catalog-server role and an embedded catalog to a node that has neither. */
-    public static String withCatalogServerRole(
-            String yaml, Set<String> roles, String catalog, int port) {
-        String all =
-                NodeConfig.ROLES.stream()
-                        .filter(role ->
-                                roles.contains(role) || role.equals(NodeConfig.CATALOG_SERVER_ROLE))
-                        .collect(Collectors.joining(", ", "roles: [", "]\n"));
-        String listening =
-                sectionPattern("roles")
-                        .matcher(yaml.stripTrailing() + "\n")
-                        .replaceFirst(all)
-                        .replaceFirst("(?m)^( +)host:.*\\R", "$0$1catalog: " + port + "\n");
-        return withCatalog(
-                listening + "catalog:\n", new NodeConfig.Catalog(catalog, Optional.empty()));
+    public static String withCatalogServerRole(String yaml, Set<String> roles, String catalog, int port) {
+        String all = NodeConfig.ROLES.stream()
+                .filter(role -> roles.contains(role) || role.equals(NodeConfig.CATALOG_SERVER_ROLE))
+                .collect(Collectors.joining(", ", "roles: [", "]\n"));
+        String listening = sectionPattern("roles")
+                .matcher(yaml.stripTrailing() + "\n")
+                .replaceFirst(all)
+                .replaceFirst("(?m)^( +)host:.*\\R", "$0$1catalog: " + port + "\n");
+        return withCatalog(listening + "catalog:\n", new NodeConfig.Catalog(catalog, Optional.empty()));
     }
 
     /** Replaces {@code listen.host}. Has no effect unless that key is on a line of its own. */
@@ -62,19 +52,16 @@ public final class NodeYamlEditor {
         String line = "$1 " + Matcher.quoteReplacement(quote(host));
         return sectionPattern("listen")
                 .matcher(yaml.endsWith("\n") ? yaml : yaml + "\n")
-                .replaceFirst(found ->
-                        Matcher.quoteReplacement(
-                                found.group().replaceFirst("(?m)^( +host:) +\\S+", line)));
+                .replaceFirst(
+                        found -> Matcher.quoteReplacement(found.group().replaceFirst("(?m)^( +host:) +\\S+", line)));
     }
 
     public static String withDevices(String yaml, List<String> devices) {
         return sectionPattern("devices")
                 .matcher(yaml)
-                .replaceFirst(
-                        Matcher.quoteReplacement(
-                                devices.stream()
-                                        .map(NodeYamlEditor::quote)
-                                        .collect(Collectors.joining(", ", "devices: [", "]\n"))));
+                .replaceFirst(Matcher.quoteReplacement(devices.stream()
+                        .map(NodeYamlEditor::quote)
+                        .collect(Collectors.joining(", ", "devices: [", "]\n"))));
     }
 
     /** Replaces {@code listen.catalog}, if it is set. */

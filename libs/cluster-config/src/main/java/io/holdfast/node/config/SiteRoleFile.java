@@ -30,9 +30,8 @@ import java.util.regex.Pattern;
  */
 public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
     private static final Pattern JSON_LINE_PATTERN =
-            Pattern.compile(
-                    "\\{\"role\":\"([A-Z_]{1,40})\",\"epoch\":\"([0-9]{1,17}\\.[a-z]{2,10})\","
-                            + "\"lineage\":\"([0-9a-f-]{36})\"}");
+            Pattern.compile("\\{\"role\":\"([A-Z_]{1,40})\",\"epoch\":\"([0-9]{1,17}\\.[a-z]{2,10})\","
+                    + "\"lineage\":\"([0-9a-f-]{36})\"}");
     private static final String EXPECTED_FORMAT =
             "{\"role\":\"ACTIVE\",\"epoch\":\"1.local\",\"lineage\":\"UUID\"} and a line sha256:HEX";
 
@@ -60,28 +59,21 @@ public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
         int end = text.indexOf('\n');
         if (end < 0 || !text.equals(withChecksum(text.substring(0, end)))) {
             throw new FormatException(
-                    "role file " + file,
-                    text,
-                    Math.max(0, end),
-                    "a matching checksum: " + EXPECTED_FORMAT);
+                    "role file " + file, text, Math.max(0, end), "a matching checksum: " + EXPECTED_FORMAT);
         }
         Matcher line = JSON_LINE_PATTERN.matcher(text.substring(0, end));
         if (!line.matches()) {
             throw new FormatException("role file " + file, text, EXPECTED_FORMAT);
         }
-        return Optional.of(
-                new SiteRoleFile(
-                        line.group(1), Epoch.parse(line.group(2)), UUID.fromString(line.group(3))));
+        return Optional.of(new SiteRoleFile(line.group(1), Epoch.parse(line.group(2)), UUID.fromString(line.group(3))));
     }
 
     /** Writes the file atomically and durably. */
     public void write(Path file) throws IOException {
         Files.createDirectories(file.toAbsolutePath().resolveSibling("").normalize());
-        byte[] bytes =
-                withChecksum(
-                                "{\"role\":\"%s\",\"epoch\":\"%s\",\"lineage\":\"%s\"}"
-                                        .formatted(role, epoch, lineage))
-                        .getBytes(StandardCharsets.UTF_8);
+        byte[] bytes = withChecksum(
+                        "{\"role\":\"%s\",\"epoch\":\"%s\",\"lineage\":\"%s\"}".formatted(role, epoch, lineage))
+                .getBytes(StandardCharsets.UTF_8);
         DurableFile.write(file, bytes);
     }
 

@@ -16,8 +16,7 @@ import java.util.Optional;
  * @param enrolmentKeys the dedup domains' keys for adding clients
  * @param secondFactor the secret from which one-time codes are derived, if any
  */
-public record AccountSecrets(
-        PrivateKey key, EscrowedFiles enrolmentKeys, Optional<SealingKey> secondFactor) {
+public record AccountSecrets(PrivateKey key, EscrowedFiles enrolmentKeys, Optional<SealingKey> secondFactor) {
     static AccountSecrets parse(String text) {
         JsonView root = Json.parse(text).view();
         return new AccountSecrets(
@@ -41,8 +40,7 @@ public record AccountSecrets(
 
     /** Creates secrets that include the enrolment keys in the creating operator's identity folder. */
     public static AccountSecrets of(PrivateKey key, Path identity) throws IOException {
-        return new AccountSecrets(
-                key, new EscrowedFiles(Map.of()).withEnrolmentKeys(identity), Optional.empty());
+        return new AccountSecrets(key, new EscrowedFiles(Map.of()).withEnrolmentKeys(identity), Optional.empty());
     }
 
     public AccountSecrets withoutEnrolmentKeys() {

@@ -18,8 +18,7 @@ public record AccountToken(UUID account, SealingKey secret) {
     public static Optional<AccountToken> parse(String text) {
         Matcher parts = TOKEN_PATTERN.matcher(text);
         return parts.matches()
-                ? SealingKey.parse(parts.group(2))
-                        .map(s -> new AccountToken(UUID.fromString(parts.group(1)), s))
+                ? SealingKey.parse(parts.group(2)).map(s -> new AccountToken(UUID.fromString(parts.group(1)), s))
                 : Optional.empty();
     }
 

@@ -39,8 +39,7 @@ public final class AgentCertIssuer {
     private final SecureRandom random;
     private volatile CertificateAuthority authority;
 
-    private AgentCertIssuer(
-            Path folder, Duration validity, InstantSource clock, SecureRandom random)
+    private AgentCertIssuer(Path folder, Duration validity, InstantSource clock, SecureRandom random)
             throws IOException {
         this.folder = folder;
         this.validity = validity;
@@ -54,8 +53,7 @@ public final class AgentCertIssuer {
      *
      * @param validity the lifetime of issued certificates
      */
-    public static AgentCertIssuer load(
-            Path folder, Duration validity, InstantSource clock, SecureRandom random)
+    public static AgentCertIssuer load(Path folder, Duration validity, InstantSource clock, SecureRandom random)
             throws IOException {
         return new AgentCertIssuer(folder, validity, clock, random);
     }
@@ -72,19 +70,13 @@ public final class AgentCertIssuer {
      * @throws ApiException REFUSED if no key is recorded, or it was revoked
      */
     public List<X509Certificate> issue(Resource client, Site site, RevocationLookup revocations) {
-        AgentPublicKey recorded =
-                AgentPublicKey.of(client, site)
-                        .orElseThrow(() ->
-                                refusal(
-                                        client,
-                                        "the cluster state has no key of its agent at site "
-                                                + site.word()));
-        String subject =
-                new PeerIdentity(
-                                authority.cluster(),
-                                PeerIdentity.AGENT_ROLE,
-                                client.id().toString())
-                        .subject();
+        AgentPublicKey recorded = AgentPublicKey.of(client, site)
+                .orElseThrow(() -> refusal(client, "the cluster state has no key of its agent at site " + site.word()));
+        String subject = new PeerIdentity(
+                        authority.cluster(),
+                        PeerIdentity.AGENT_ROLE,
+                        client.id().toString())
+                .subject();
         if (revocations
                 .revokedUntil(subject)
                 .filter(u -> !recorded.since().isAfter(u))
@@ -92,29 +84,25 @@ public final class AgentCertIssuer {
             throw refusal(client, "its certificate was revoked");
         }
         ClientResource view = ClientResource.of(client);
-        Endpoint address =
-                site == Site.DR ? view.drAddress().orElse(view.address()) : view.address();
+        Endpoint address = site == Site.DR ? view.drAddress().orElse(view.address()) : view.address();
         return authority.issue(
                 PeerIdentity.AGENT_ROLE,
                 client.id().toString(),
                 recorded.key(),
-                revocations.earliestNotBefore(
-                        subject, recorded.since().minus(CertificateAuthority.BACKDATE)),
+                revocations.earliestNotBefore(subject, recorded.since().minus(CertificateAuthority.BACKDATE)),
                 clock.instant().plus(validity),
                 List.of(address.host()));
     }
 
     /** Certifies the key with which an administrator's command uploads one import. Revoking the client revokes it too. */
-    public List<X509Certificate> issueForImport(
-            UUID client, PublicKey key, RevocationLookup revocations) {
+    public List<X509Certificate> issueForImport(UUID client, PublicKey key, RevocationLookup revocations) {
         Instant now = clock.instant();
         return authority.issue(
                 PeerIdentity.AGENT_ROLE,
                 client.toString(),
                 key,
                 revocations.earliestNotBefore(
-                        PeerIdentity.AGENT_ROLE + "/" + client,
-                        now.minus(CertificateAuthority.BACKDATE)),
+                        PeerIdentity.AGENT_ROLE + "/" + client, now.minus(CertificateAuthority.BACKDATE)),
                 now.plus(IMPORT_CERT_VALIDITY),
                 List.of());
     }
@@ -134,13 +122,8 @@ public final class AgentCertIssuer {
     public synchronized void renew(List<X509Certificate> chain, TlsMaterial verifier)
             throws CertificateException, IOException {
         CertificateAuthority next = authority.withRenewedChain(chain);
-        verifier.verifyPeer(
-                next.enrol(
-                                PeerIdentity.AGENT_ROLE,
-                                PROBE_AGENT_ID,
-                                Duration.ofMinutes(1),
-                                List.of())
-                        .chain());
+        verifier.verifyPeer(next.enrol(PeerIdentity.AGENT_ROLE, PROBE_AGENT_ID, Duration.ofMinutes(1), List.of())
+                .chain());
         Pem.writeCertificates(folder.resolve("cert.pem"), chain);
         authority = CertificateAuthority.load(folder, clock, random);
     }

@@ -33,8 +33,7 @@ public final class AgentFolderCreator {
     private final X509Certificate rootCertificate;
     private final SecureRandom random;
 
-    public AgentFolderCreator(
-            Path clusterFolder, X509Certificate rootCertificate, SecureRandom random) {
+    public AgentFolderCreator(Path clusterFolder, X509Certificate rootCertificate, SecureRandom random) {
         this.clusterFolder = clusterFolder;
         this.rootCertificate = rootCertificate;
         this.random = random;
@@ -59,15 +58,10 @@ public final class AgentFolderCreator {
      * @param nodes the nodes' dial-in endpoints, used only for a roaming client
      * @throws IOException if a folder cannot be written; all are removed again
      */
-    public Agents createFolders(UUID id, ClientResource client, List<Endpoint> nodes)
-            throws IOException {
+    public Agents createFolders(UUID id, ClientResource client, List<Endpoint> nodes) throws IOException {
         Agents agents = new Agents(id);
         try {
-            agents.createAgentFolder(
-                    client.name(),
-                    Site.LOCAL,
-                    client.address(),
-                    client.roaming() ? nodes : List.of());
+            agents.createAgentFolder(client.name(), Site.LOCAL, client.address(), client.roaming() ? nodes : List.of());
             if (client.drAddress().isPresent()) {
                 agents.createAgentFolder(
                         client.name(), Site.DR, client.drAddress().get(), List.of());
@@ -89,14 +83,11 @@ public final class AgentFolderCreator {
             this.client = client;
         }
 
-        private void createAgentFolder(
-                String name, Site site, Endpoint address, List<Endpoint> servers)
+        private void createAgentFolder(String name, Site site, Endpoint address, List<Endpoint> servers)
                 throws IOException {
             Path folder = ClusterFolderLayout.agentFolder(clusterFolder, name + "-" + site.word());
             for (int suffix = 2; Files.exists(folder); suffix++) {
-                folder =
-                        ClusterFolderLayout.agentFolder(
-                                clusterFolder, name + "-" + site.word() + "-" + suffix);
+                folder = ClusterFolderLayout.agentFolder(clusterFolder, name + "-" + site.word() + "-" + suffix);
             }
             Agent agent = new Agent(site, folder, CertificateAuthority.generateKeyPair(random));
             agents.add(agent);
@@ -105,8 +96,7 @@ public final class AgentFolderCreator {
             ClusterFolderLayout.writeNewFile(
                     folder.resolve("agent.json"),
                     AgentConfig.withServers(
-                            AgentConfig.initialJson(
-                                    CertificateAuthority.clusterOf(rootCertificate), address),
+                            AgentConfig.initialJson(CertificateAuthority.clusterOf(rootCertificate), address),
                             servers));
         }
 
@@ -128,18 +118,14 @@ public final class AgentFolderCreator {
          * @param since the enrolment time, which must be later than any revocation
          */
         public Resource addKeysTo(Resource resource, Instant since) {
-            Resource next =
-                    keys == null
-                            ? resource
-                            : EscrowedClientSecrets.withCurrentSecret(resource, keys);
+            Resource next = keys == null ? resource : EscrowedClientSecrets.withCurrentSecret(resource, keys);
             for (Agent agent : agents) {
-                next =
-                        next.withOptional(
-                                AgentPublicKey.fieldName(agent.site()),
-                                new AgentPublicKey(
-                                                since.truncatedTo(ChronoUnit.SECONDS),
-                                                agent.pair().getPublic())
-                                        .toFieldValue());
+                next = next.withOptional(
+                        AgentPublicKey.fieldName(agent.site()),
+                        new AgentPublicKey(
+                                        since.truncatedTo(ChronoUnit.SECONDS),
+                                        agent.pair().getPublic())
+                                .toFieldValue());
             }
             return next;
         }
@@ -147,7 +133,8 @@ public final class AgentFolderCreator {
         /** Returns the requests that {@link #certify} will make. */
         public List<CertificateApi.AgentToCertify> certificateRequests() {
             return agents.stream()
-                    .map(agent -> new CertificateApi.AgentToCertify(client, agent.site().word()))
+                    .map(agent -> new CertificateApi.AgentToCertify(
+                            client, agent.site().word()))
                     .toList();
         }
 

@@ -39,27 +39,22 @@ public record AgentPublicKey(Instant since, PublicKey key) {
         }
         try {
             int blank = text.indexOf(' ');
-            return Optional.of(
-                    new AgentPublicKey(
-                            Instant.parse(text.substring(0, Math.max(0, blank))),
-                            DerValidator.publicKey(
-                                    "EC", Base64.getDecoder().decode(text.substring(blank + 1)))));
+            return Optional.of(new AgentPublicKey(
+                    Instant.parse(text.substring(0, Math.max(0, blank))),
+                    DerValidator.publicKey("EC", Base64.getDecoder().decode(text.substring(blank + 1)))));
         } catch (GeneralSecurityException | DateTimeException | IllegalArgumentException e) {
             throw new FormatException(
                     fieldName(site) + " of client " + client.name(),
                     text,
-                    "a time and a public key; enrol the client again: holdfast client enrol "
-                            + client.name());
+                    "a time and a public key; enrol the client again: holdfast client enrol " + client.name());
         }
     }
 
     /** The key of a client's agent at a site, unless the client was revoked since its enrolment. */
-    public static Optional<AgentPublicKey> findUnrevoked(
-            Resource client, Site site, RevocationLookup revocations) {
-        Instant revoked =
-                revocations
-                        .revokedUntil(PeerIdentity.AGENT_ROLE + "/" + client.id())
-                        .orElse(Instant.MIN);
+    public static Optional<AgentPublicKey> findUnrevoked(Resource client, Site site, RevocationLookup revocations) {
+        Instant revoked = revocations
+                .revokedUntil(PeerIdentity.AGENT_ROLE + "/" + client.id())
+                .orElse(Instant.MIN);
         return of(client, site).filter(key -> key.since().isAfter(revoked));
     }
 

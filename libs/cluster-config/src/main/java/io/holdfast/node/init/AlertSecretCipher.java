@@ -45,20 +45,15 @@ public final class AlertSecretCipher {
          * @throws FormatException that does not show the secret
          */
         public static Hook parse(String secret) {
-            List<String> lines =
-                    secret.lines()
-                            .map(line ->
-                                    line.strip()
-                                            .replaceFirst("^([\"'])(.*)\\1$", "$2")
-                                            .replaceFirst("(?i)^authorization: *", ""))
-                            .filter(line -> !line.isEmpty() && !line.startsWith("#"))
-                            .toList();
+            List<String> lines = secret.lines()
+                    .map(line -> line.strip()
+                            .replaceFirst("^([\"'])(.*)\\1$", "$2")
+                            .replaceFirst("(?i)^authorization: *", ""))
+                    .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                    .toList();
             Matcher login = URL_WITH_LOGIN.matcher(lines.size() == 1 ? lines.getFirst() : "");
             if (login.matches()) {
-                lines =
-                        List.of(
-                                login.group(1) + login.group(3),
-                                basicAuthorization(login.group(2)));
+                lines = List.of(login.group(1) + login.group(3), basicAuthorization(login.group(2)));
             }
             try {
                 URI url = new URI(lines.isEmpty() ? "" : lines.getFirst());
@@ -81,11 +76,8 @@ public final class AlertSecretCipher {
 
         private static String basicAuthorization(String userInfo) {
             String escaped = userInfo.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2B");
-            String login =
-                    URLDecoder.decode(escaped, StandardCharsets.UTF_8)
-                            + (userInfo.contains(":") ? "" : ":");
-            return "Basic "
-                    + Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
+            String login = URLDecoder.decode(escaped, StandardCharsets.UTF_8) + (userInfo.contains(":") ? "" : ":");
+            return "Basic " + Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
         }
 
         /** The form that every release reads. */
@@ -106,54 +98,36 @@ public final class AlertSecretCipher {
      * @param keysByNode the public keys of the nodes' certificates
      * @throws FormatException if the secret is invalid for this kind of alert
      */
-    public static Resource seal(
-            Resource alert, String secret, Map<String, PublicKey> keysByNode, SecureRandom random) {
+    public static Resource seal(Resource alert, String secret, Map<String, PublicKey> keysByNode, SecureRandom random) {
         boolean isHook = AlertResource.of(alert).mail().isEmpty();
-        byte[] bytes =
-                (isHook ? Hook.parse(secret).storedForm() : secret)
-                        .getBytes(StandardCharsets.UTF_8);
+        byte[] bytes = (isHook ? Hook.parse(secret).storedForm() : secret).getBytes(StandardCharsets.UTF_8);
         if (bytes.length == 0 || bytes.length > KeySlot.MAX_SECRET_BYTES) {
-            throw new FormatException(
-                    "secret", "...", "1 to " + KeySlot.MAX_SECRET_BYTES + " bytes");
+            throw new FormatException("secret", "...", "1 to " + KeySlot.MAX_SECRET_BYTES + " bytes");
         }
 
         Map<String, String> fields = new TreeMap<>(alert.optional());
         fields.keySet().removeIf(key -> key.startsWith(FIELD_PREFIX));
-        keysByNode.forEach((node, key) ->
-                fields.put(
-                        fieldPrefix(alert) + node,
-                        Base64.getEncoder()
-                                .encodeToString(
-                                        KeySlot.sealFor(
-                                                key,
-                                                KeySlot.Content.ALERT_SECRET,
-                                                destinationDigest(alert),
-                                                bytes,
-                                                random))));
+        keysByNode.forEach((node, key) -> fields.put(
+                fieldPrefix(alert) + node,
+                Base64.getEncoder()
+                        .encodeToString(KeySlot.sealFor(
+                                key, KeySlot.Content.ALERT_SECRET, destinationDigest(alert), bytes, random))));
         return alert.withOptional(fields);
     }
 
     /** Whether the alert needs a secret and has none for its current destination. */
     public static boolean isSecretMissing(Resource alert) {
         return AlertResource.of(alert).needsSecret()
-                && alert.optional().keySet().stream()
-                        .noneMatch(key -> key.startsWith(fieldPrefix(alert)));
+                && alert.optional().keySet().stream().noneMatch(key -> key.startsWith(fieldPrefix(alert)));
     }
 
     /** Decrypts the secret; empty if none was encrypted for this node, key and destination. */
     public static Optional<String> open(Resource alert, String node, PrivateKey key) {
         try {
-            byte[] slot =
-                    Base64.getDecoder()
-                            .decode(alert.optional().getOrDefault(fieldPrefix(alert) + node, ""));
-            return Optional.of(
-                    new String(
-                            KeySlot.open(
-                                    slot,
-                                    key,
-                                    KeySlot.Content.ALERT_SECRET,
-                                    destinationDigest(alert)),
-                            StandardCharsets.UTF_8));
+            byte[] slot = Base64.getDecoder().decode(alert.optional().getOrDefault(fieldPrefix(alert) + node, ""));
+            return Optional.of(new String(
+                    KeySlot.open(slot, key, KeySlot.Content.ALERT_SECRET, destinationDigest(alert)),
+                    StandardCharsets.UTF_8));
         } catch (WrongKey | IllegalArgumentException e) {
             return Optional.empty();
         }
@@ -168,18 +142,15 @@ public final class AlertSecretCipher {
     }
 
     private static byte[] destinationDigest(Resource alert) {
-        String destination =
-                AlertResource.of(alert)
-                        .mail()
-                        .map(m -> {
-                            String oauth =
-                                    m.oauth()
-                                            .map(o ->
-                                                    "\noauth " + o.tokenUrl() + " " + o.clientId())
-                                            .orElse("");
-                            return "mail " + m.smtp() + " " + m.user().orElse("") + oauth;
-                        })
-                        .orElse("webhook");
+        String destination = AlertResource.of(alert)
+                .mail()
+                .map(m -> {
+                    String oauth = m.oauth()
+                            .map(o -> "\noauth " + o.tokenUrl() + " " + o.clientId())
+                            .orElse("");
+                    return "mail " + m.smtp() + " " + m.user().orElse("") + oauth;
+                })
+                .orElse("webhook");
         return Sha256.of(alert.id() + " " + destination);
     }
 }

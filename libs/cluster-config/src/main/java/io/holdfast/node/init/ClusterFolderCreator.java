@@ -111,8 +111,7 @@ public final class ClusterFolderCreator {
      * @param passphrase protects the keys; neither retained nor wiped
      * @return the MBR that was written
      */
-    public Mbr create(Path folder, ClusterPlan plan, String operator, char[] passphrase)
-            throws IOException {
+    public Mbr create(Path folder, ClusterPlan plan, String operator, char[] passphrase) throws IOException {
         if (ClusterFolderLayout.isOccupied(folder)) {
             throw new IOException(
                     "Folder %s is not empty, and a cluster is never written over another one. Choose a new folder, or remove this one yourself."
@@ -126,37 +125,32 @@ public final class ClusterFolderCreator {
         }
     }
 
-    private Mbr write(Path folder, ClusterPlan plan, String operator, char[] passphrase)
-            throws IOException {
+    private Mbr write(Path folder, ClusterPlan plan, String operator, char[] passphrase) throws IOException {
         UUID cluster = UUID.randomUUID();
         UUID lineage = UUID.randomUUID();
-        Mbr mbr =
-                new Mbr(
-                        cluster,
-                        plan.name(),
-                        plan.profile(),
-                        plan.sites().stream().collect(Collectors.toMap(site -> site, plan::nodes)),
-                        "raft:" + lineage,
-                        ClusterPlan.catalogName(Site.LOCAL),
-                        Mbr.METHODS_ON_NODES,
-                        new Epoch(1, Site.LOCAL),
-                        lineage,
-                        Chunking.DEFAULT);
+        Mbr mbr = new Mbr(
+                cluster,
+                plan.name(),
+                plan.profile(),
+                plan.sites().stream().collect(Collectors.toMap(site -> site, plan::nodes)),
+                "raft:" + lineage,
+                ClusterPlan.catalogName(Site.LOCAL),
+                Mbr.METHODS_ON_NODES,
+                new Epoch(1, Site.LOCAL),
+                lineage,
+                Chunking.DEFAULT);
         List<Resource> resources = seedResources(plan, operator, passphrase);
 
         KeyPair clusterKey = CertificateAuthority.generateKeyPair(random);
         String mbrText = MbrFormat.print(mbr, clusterKey.getPrivate());
 
         ClusterFolderLayout.createPrivateFolder(folder);
-        CertificateAuthority root =
-                CertificateAuthority.createRoot(cluster, AUTHORITY_VALIDITY, clock, random);
+        CertificateAuthority root = CertificateAuthority.createRoot(cluster, AUTHORITY_VALIDITY, clock, random);
         root.seal(ClusterFolderLayout.rootCaFolder(folder), passphrase);
         CertificateAuthority memberCa = root.createMemberIssuer("members", AUTHORITY_VALIDITY);
         memberCa.seal(ClusterFolderLayout.memberCaFolder(folder), passphrase);
-        NodeCredentialIssuer credentialIssuer =
-                new NodeCredentialIssuer(memberCa, RevocationLookup.NONE, clock);
-        MbrRecoveryKeys keys =
-                MbrRecoveryKeys.of(EscrowedFiles.readMemberCa(folder), cluster, clusterKey, random);
+        NodeCredentialIssuer credentialIssuer = new NodeCredentialIssuer(memberCa, RevocationLookup.NONE, clock);
+        MbrRecoveryKeys keys = MbrRecoveryKeys.of(EscrowedFiles.readMemberCa(folder), cluster, clusterKey, random);
         DurableFile.writePrivate(
                 folder.resolve("mbr.json"),
                 (mbrText + MbrFormat.keysLine(keys.toJson())).getBytes(StandardCharsets.UTF_8));
@@ -165,20 +159,14 @@ public final class ClusterFolderCreator {
                 .save(operatorIdentity);
         enrolmentKey(resources, passphrase).save(operatorIdentity);
         if (firstUserToken.isPresent()) {
-            resources.add(
-                    firstUserAccount(firstUserToken.get(), memberCa, operator, operatorIdentity));
+            resources.add(firstUserAccount(firstUserToken.get(), memberCa, operator, operatorIdentity));
         }
         String seed = ResourceSeedFile.print(resources);
         ClusterFolderLayout.writeNewFile(folder.resolve("resources.json"), seed);
 
         for (Site site : plan.sites()) {
             for (NodeAddress node : plan.nodes(site)) {
-                new NodeFolderInitializer(
-                                mbr,
-                                clusterKey,
-                                node.id(),
-                                plan.storagePort(site),
-                                plan.deviceAddress(site))
+                new NodeFolderInitializer(mbr, clusterKey, node.id(), plan.storagePort(site), plan.deviceAddress(site))
                         .write(
                                 ClusterFolderLayout.nodeFolder(folder, node.id()),
                                 credentialIssuer,
@@ -191,22 +179,14 @@ public final class ClusterFolderCreator {
 
         ClusterFolderLayout.writeNewFile(
                 ClusterFolderLayout.contextFile(folder),
-                OperatorContext.print(
-                        cluster,
-                        plan.name(),
-                        operator,
-                        "identity",
-                        "..",
-                        OperatorContext.nodesOf(mbr)));
+                OperatorContext.print(cluster, plan.name(), operator, "identity", "..", OperatorContext.nodesOf(mbr)));
         return mbr;
     }
 
-    private Resource firstUserAccount(
-            AccountToken link, CertificateAuthority memberCa, String operator, Path identity)
+    private Resource firstUserAccount(AccountToken link, CertificateAuthority memberCa, String operator, Path identity)
             throws IOException {
         String name = firstUserName(operator);
-        MemberCredentials user =
-                memberCa.enrol(PeerIdentity.OPERATOR_ROLE, name, MEMBER_VALIDITY, List.of());
+        MemberCredentials user = memberCa.enrol(PeerIdentity.OPERATOR_ROLE, name, MEMBER_VALIDITY, List.of());
         return UserAccount.create(link.account(), name, user.chain(), operator)
                 .withInvitationLink(
                         link,
@@ -216,19 +196,16 @@ public final class ClusterFolderCreator {
                 .toResource();
     }
 
-    private static DomainEnrolmentKey enrolmentKey(List<Resource> resources, char[] passphrase)
-            throws IOException {
-        DomainKeyResource key =
-                resources.stream()
-                        .filter(r -> r.type() == Resource.Type.DOMAIN_KEY)
-                        .map(DomainKeyResource::of)
-                        .findFirst()
-                        .orElseThrow();
+    private static DomainEnrolmentKey enrolmentKey(List<Resource> resources, char[] passphrase) throws IOException {
+        DomainKeyResource key = resources.stream()
+                .filter(r -> r.type() == Resource.Type.DOMAIN_KEY)
+                .map(DomainKeyResource::of)
+                .findFirst()
+                .orElseThrow();
         try {
             return DomainEnrolmentKey.of(key.domain(), UnlockedDomainKeys.open(key, passphrase));
         } catch (WrongPassphrase e) {
-            throw new IllegalStateException(
-                    "The passphrase does not decrypt the keys just written", e);
+            throw new IllegalStateException("The passphrase does not decrypt the keys just written", e);
         }
     }
 
@@ -238,81 +215,55 @@ public final class ClusterFolderCreator {
 
     private List<Resource> seedResources(ClusterPlan plan, String operator, char[] passphrase) {
         List<Resource> resources = new ArrayList<>();
-        resources.add(
-                new DeviceResource(
-                                "backup-media",
-                                plan.localDevice(),
-                                plan.storage(Site.LOCAL),
-                                DEFAULT_DEVICE_LOCATION)
-                        .toResource(newId()));
+        resources.add(new DeviceResource(
+                        "backup-media", plan.localDevice(), plan.storage(Site.LOCAL), DEFAULT_DEVICE_LOCATION)
+                .toResource(newId()));
         boolean hasDr = !plan.dr().isEmpty();
         for (Site site : hasDr ? List.of(Site.LOCAL, Site.DR) : List.of(Site.LOCAL)) {
-            resources.add(
-                    new CatalogResource(
-                                    ClusterPlan.catalogName(site),
-                                    plan.catalog(site),
-                                    site == Site.DR)
-                            .toResource(newId()));
+            resources.add(new CatalogResource(ClusterPlan.catalogName(site), plan.catalog(site), site == Site.DR)
+                    .toResource(newId()));
         }
         if (hasDr) {
-            resources.add(
-                    new ReplicationResource(plan.storage(Site.LOCAL), plan.storage(Site.DR))
-                            .toResource(newId()));
-            resources.add(
-                    new ReplicationResource(
-                                    Endpoint.ofHost(plan.localDevice()),
-                                    Endpoint.ofHost(plan.drDevice()))
-                            .toResource(newId()));
-            resources.add(
-                    new ReplicationResource(plan.catalog(Site.LOCAL), plan.catalog(Site.DR))
-                            .toResource(newId()));
+            resources.add(new ReplicationResource(plan.storage(Site.LOCAL), plan.storage(Site.DR)).toResource(newId()));
+            resources.add(new ReplicationResource(Endpoint.ofHost(plan.localDevice()), Endpoint.ofHost(plan.drDevice()))
+                    .toResource(newId()));
+            resources.add(new ReplicationResource(plan.catalog(Site.LOCAL), plan.catalog(Site.DR)).toResource(newId()));
         }
-        resources.add(
-                new ScheduleResource(
-                                "nightly",
-                                CronSchedule.parse(plan.cron()),
-                                ZoneOffset.UTC,
-                                "incremental")
-                        .toResource(newId()));
-        resources.add(
-                new ScheduleResource(
-                                "weekly-rehearsal",
-                                CronSchedule.parse(DEFAULT_REHEARSAL_CRON),
-                                ZoneOffset.UTC,
-                                ScheduleResource.REHEARSAL)
-                        .toResource(newId()));
-        resources.add(
-                new PolicyResource(
-                                "keep-35-days",
-                                Retention.of(DEFAULT_RETENTION),
-                                Optional.empty(),
-                                false,
-                                PolicyResource.GreenAt.DR_DATA,
-                                lock,
-                                Optional.empty(),
-                                Optional.empty(),
-                                PolicyResource.USUAL_SHRINK,
-                                Optional.empty(),
-                                false,
-                                Optional.of(DEFAULT_CRITICAL_RPO))
-                        .toResource(newId()));
-        resources.add(
-                new GroupResource(DEFAULT_GROUP, "nightly", "keep-35-days", "backup-media")
-                        .toResource(newId()));
-        resources.add(
-                new OperatorResource(
-                                operator,
-                                clock.instant()
-                                        .plus(MEMBER_VALIDITY)
-                                        .truncatedTo(ChronoUnit.SECONDS)
-                                        .toString(),
-                                operator,
-                                Rights.ADMINISTRATOR)
-                        .toResource(newId()));
+        resources.add(new ScheduleResource("nightly", CronSchedule.parse(plan.cron()), ZoneOffset.UTC, "incremental")
+                .toResource(newId()));
+        resources.add(new ScheduleResource(
+                        "weekly-rehearsal",
+                        CronSchedule.parse(DEFAULT_REHEARSAL_CRON),
+                        ZoneOffset.UTC,
+                        ScheduleResource.REHEARSAL)
+                .toResource(newId()));
+        resources.add(new PolicyResource(
+                        "keep-35-days",
+                        Retention.of(DEFAULT_RETENTION),
+                        Optional.empty(),
+                        false,
+                        PolicyResource.GreenAt.DR_DATA,
+                        lock,
+                        Optional.empty(),
+                        Optional.empty(),
+                        PolicyResource.USUAL_SHRINK,
+                        Optional.empty(),
+                        false,
+                        Optional.of(DEFAULT_CRITICAL_RPO))
+                .toResource(newId()));
+        resources.add(new GroupResource(DEFAULT_GROUP, "nightly", "keep-35-days", "backup-media").toResource(newId()));
+        resources.add(new OperatorResource(
+                        operator,
+                        clock.instant()
+                                .plus(MEMBER_VALIDITY)
+                                .truncatedTo(ChronoUnit.SECONDS)
+                                .toString(),
+                        operator,
+                        Rights.ADMINISTRATOR)
+                .toResource(newId()));
         UUID domain = UUID.randomUUID();
-        resources.add(
-                UnlockedDomainKeys.create(DEFAULT_DOMAIN_KEY, domain, passphrase, random)
-                        .toResource(newId()));
+        resources.add(UnlockedDomainKeys.create(DEFAULT_DOMAIN_KEY, domain, passphrase, random)
+                .toResource(newId()));
         return resources;
     }
 }

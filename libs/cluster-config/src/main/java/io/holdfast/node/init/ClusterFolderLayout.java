@@ -50,15 +50,13 @@ public final class ClusterFolderLayout {
     /** Creates a folder that only its owner can access. */
     static void createPrivateFolder(Path folder) throws IOException {
         Files.createDirectories(
-                folder,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
 
     /** Writes a new file durably. Fails when there is one already. */
     static void writeNewFile(Path file, String text) throws IOException {
         createPrivateFolder(file.toAbsolutePath().resolveSibling("").normalize());
-        try (FileChannel channel =
-                FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             ByteBuffer buffer = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
             while (buffer.hasRemaining()) {
                 channel.write(buffer);
@@ -120,12 +118,8 @@ public final class ClusterFolderLayout {
             if (!text.startsWith(PEM_HEADER) || !text.endsWith(PEM_FOOTER)) {
                 throw new IllegalArgumentException("expected " + PEM_HEADER);
             }
-            byte[] der =
-                    Base64.getMimeDecoder()
-                            .decode(
-                                    text.substring(
-                                            PEM_HEADER.length(),
-                                            text.length() - PEM_FOOTER.length()));
+            byte[] der = Base64.getMimeDecoder()
+                    .decode(text.substring(PEM_HEADER.length(), text.length() - PEM_FOOTER.length()));
             return DerValidator.publicKey("EC", der);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(file + " is not an EC public key in PEM: " + e.getMessage(), e);
@@ -143,7 +137,6 @@ public final class ClusterFolderLayout {
                 // Try the next algorithm.
             }
         }
-        throw new IOException(
-                "The cluster's public key " + file + " is damaged; copy it from another node");
+        throw new IOException("The cluster's public key " + file + " is damaged; copy it from another node");
     }
 }

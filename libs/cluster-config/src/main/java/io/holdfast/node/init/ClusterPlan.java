@@ -56,14 +56,10 @@ public record ClusterPlan(
         local = List.copyOf(local);
         dr = List.copyOf(dr);
         if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}")) {
-            throw new FormatException(
-                    "cluster name", name, "letters, digits, '.', '_' and '-', at most 63");
+            throw new FormatException("cluster name", name, "letters, digits, '.', '_' and '-', at most 63");
         }
         boolean oneSite = profile.equals(Mbr.ONE_SITE);
-        Integer nodes =
-                oneSite
-                        ? Integer.valueOf(local.size() == 1 ? 1 : 3)
-                        : SITE_SIZE_BY_PROFILE.get(profile);
+        Integer nodes = oneSite ? Integer.valueOf(local.size() == 1 ? 1 : 3) : SITE_SIZE_BY_PROFILE.get(profile);
         if (nodes == null) {
             throw new FormatException("profile", profile, "one-site, p2-small, p2, p3-small or p3");
         }
@@ -78,8 +74,9 @@ public record ClusterPlan(
                             : "nothing for profile " + profile + "; p3 and p3-small have one");
         }
         Set<String> seen = new HashSet<>();
-        for (String host :
-                Stream.of(local.stream(), dr.stream(), witness.stream()).flatMap(h -> h).toList()) {
+        for (String host : Stream.of(local.stream(), dr.stream(), witness.stream())
+                .flatMap(h -> h)
+                .toList()) {
             if (!Endpoint.ofHost(host).host().equals(host)) {
                 throw new FormatException("host", host, Endpoint.ofHost(host).host());
             }
@@ -93,24 +90,20 @@ public record ClusterPlan(
         return profile.equals("p3") || profile.equals("p3-small");
     }
 
-    private static void requireHostCount(
-            String profile, String site, List<String> hosts, int nodes) {
+    private static void requireHostCount(String profile, String site, List<String> hosts, int nodes) {
         if (hosts.size() != nodes) {
             throw new FormatException(
-                    "--" + site,
-                    String.join(",", hosts),
-                    Counts.of(nodes, "host") + " for profile " + profile);
+                    "--" + site, String.join(",", hosts), Counts.of(nodes, "host") + " for profile " + profile);
         }
     }
 
     /** Returns the example loopback hosts of a site, as many as the profile needs. */
     public static List<String> exampleHosts(String profile, Site site) {
-        List<String> three =
-                switch (site) {
-                    case LOCAL -> List.of("127.10.11.44", "127.10.11.46", "127.10.11.47");
-                    case DR -> List.of("127.50.4.4", "127.50.4.5", "127.50.4.6");
-                    case WITNESS -> List.of("127.90.0.9");
-                };
+        List<String> three = switch (site) {
+            case LOCAL -> List.of("127.10.11.44", "127.10.11.46", "127.10.11.47");
+            case DR -> List.of("127.50.4.4", "127.50.4.5", "127.50.4.6");
+            case WITNESS -> List.of("127.90.0.9");
+        };
         if (site == Site.WITNESS) {
             return hasWitness(profile) ? three : List.of();
         }
@@ -163,21 +156,20 @@ public record ClusterPlan(
     public static List<NodeAddress> nodes(Site site, List<String> hosts) {
         List<NodeAddress> nodes = new ArrayList<>();
         for (String host : hosts) {
-            nodes.add(
-                    new NodeAddress(
-                            nodeId(site, nodes.size() + 1),
-                            host,
-                            REST_PORT,
-                            RAFT_PORT,
-                            SITE_PORT,
-                            site == Site.WITNESS
-                                    ? Set.of(NodeConfig.WITNESS_ROLE)
-                                    : nodes.isEmpty()
-                                            ? Set.of(
-                                                    NodeConfig.BACKUP_SERVER_ROLE,
-                                                    NodeConfig.CATALOG_SERVER_ROLE,
-                                                    NodeConfig.STORAGE_ROLE)
-                                            : Set.of(NodeConfig.BACKUP_SERVER_ROLE)));
+            nodes.add(new NodeAddress(
+                    nodeId(site, nodes.size() + 1),
+                    host,
+                    REST_PORT,
+                    RAFT_PORT,
+                    SITE_PORT,
+                    site == Site.WITNESS
+                            ? Set.of(NodeConfig.WITNESS_ROLE)
+                            : nodes.isEmpty()
+                                    ? Set.of(
+                                            NodeConfig.BACKUP_SERVER_ROLE,
+                                            NodeConfig.CATALOG_SERVER_ROLE,
+                                            NodeConfig.STORAGE_ROLE)
+                                    : Set.of(NodeConfig.BACKUP_SERVER_ROLE)));
         }
         return nodes;
     }

@@ -49,8 +49,7 @@ public final class DedupDomainMoveFields {
         try {
             return Optional.of(DomainMove.parseFrom(Base64.getDecoder().decode(text)));
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-            throw new FormatException(
-                    MOVE_KEY + " of client " + client.name(), "(hidden)", "what client set wrote");
+            throw new FormatException(MOVE_KEY + " of client " + client.name(), "(hidden)", "what client set wrote");
         }
     }
 
@@ -71,15 +70,14 @@ public final class DedupDomainMoveFields {
     }
 
     public static Resource withFormerDomains(Resource client, List<UUID> domains) {
-        String former =
-                Stream.concat(formerDomains(client).stream(), domains.stream().map(UUID::toString))
-                        .distinct()
-                        .collect(Collectors.joining(" "));
+        String former = Stream.concat(
+                        formerDomains(client).stream(), domains.stream().map(UUID::toString))
+                .distinct()
+                .collect(Collectors.joining(" "));
         return client.withOptional(FORMER_DOMAINS_KEY, former);
     }
 
     static Resource withMove(Resource client, DomainMove move) {
-        return client.withOptional(
-                MOVE_KEY, Base64.getEncoder().encodeToString(move.toByteArray()));
+        return client.withOptional(MOVE_KEY, Base64.getEncoder().encodeToString(move.toByteArray()));
     }
 }

@@ -55,12 +55,10 @@ public final class DomainEnrolmentKey {
         }
         JsonView root = Json.parse(Files.readString(file)).view();
         try {
-            return Optional.of(
-                    new DomainEnrolmentKey(
-                            domain,
-                            Base64.getDecoder().decode(root.string("secret")),
-                            DerValidator.publicKey(
-                                    "EC", Base64.getDecoder().decode(root.string("recoveryKey")))));
+            return Optional.of(new DomainEnrolmentKey(
+                    domain,
+                    Base64.getDecoder().decode(root.string("secret")),
+                    DerValidator.publicKey("EC", Base64.getDecoder().decode(root.string("recoveryKey")))));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new FormatException("share of a dedup domain", "(hidden)", "what init wrote");
         }
@@ -72,9 +70,7 @@ public final class DomainEnrolmentKey {
                 file(identity, domain),
                 (Json.object()
                                         .put("domain", domain)
-                                        .put(
-                                                "recoveryKey",
-                                                base64.encodeToString(recoveryKey.getEncoded()))
+                                        .put("recoveryKey", base64.encodeToString(recoveryKey.getEncoded()))
                                         .put("secret", base64.encodeToString(secret))
                                         .build()
                                         .pretty()
@@ -89,12 +85,7 @@ public final class DomainEnrolmentKey {
     /** Creates keys with a new secret for an existing client. Its earlier secrets stay in escrow, and these keys lack them. */
     public ClientKeys createNextKeys(Resource client, SecureRandom random) {
         return ClientKeys.create(
-                domain,
-                client.id(),
-                secret,
-                recoveryKey,
-                EscrowedClientSecrets.nextEpoch(client),
-                random);
+                domain, client.id(), secret, recoveryKey, EscrowedClientSecrets.nextEpoch(client), random);
     }
 
     /** Creates the signed order that moves a client's agents into this domain. */

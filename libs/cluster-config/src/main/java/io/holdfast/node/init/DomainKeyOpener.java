@@ -51,33 +51,26 @@ public final class DomainKeyOpener {
             return RecoveryKey.open(domain, slot, passphrase);
         }
         return unlockKeyring()
-                .orElseThrow(() ->
-                        new WrongPassphrase(
-                                "The key needs a keyring from after the passphrase was changed"))
+                .orElseThrow(() -> new WrongPassphrase("The key needs a keyring from after the passphrase was changed"))
                 .open(secret -> RecoveryKey.open(domain, slot, secret));
     }
 
     /** Opens a domain. @throws IOException when the resource lacks a slot, or they do not fit together */
     public UnlockedDomainKeys open(DomainKeyResource key) throws IOException, WrongPassphrase {
-        return UnlockedDomainKeys.of(
-                key, openRecoveryKey(key.domain(), UnlockedDomainKeys.recoverySlot(key)));
+        return UnlockedDomainKeys.of(key, openRecoveryKey(key.domain(), UnlockedDomainKeys.recoverySlot(key)));
     }
 
     /** Re-encrypts a key for this opener's passphrase. Without a keyring, the caller must have verified the passphrase. */
-    public DomainKeyResource reseal(
-            DomainKeyResource key, UnlockedDomainKeys opened, SecureRandom random)
+    public DomainKeyResource reseal(DomainKeyResource key, UnlockedDomainKeys opened, SecureRandom random)
             throws WrongPassphrase {
         return unlockKeyring()
                 .map(ring -> opened.resealed(key, ring, random))
-                .orElseGet(() ->
-                        key.withSlot(
-                                UnlockedDomainKeys.RECOVERY_SLOT,
-                                opened.recoveryKey().seal(key.domain(), passphrase, random)));
+                .orElseGet(() -> key.withSlot(
+                        UnlockedDomainKeys.RECOVERY_SLOT, opened.recoveryKey().seal(key.domain(), passphrase, random)));
     }
 
     /** The resource of a new domain. Without a keyring, the caller must have checked the passphrase. */
-    public DomainKeyResource createDomainKey(String name, UUID domain, SecureRandom random)
-            throws WrongPassphrase {
+    public DomainKeyResource createDomainKey(String name, UUID domain, SecureRandom random) throws WrongPassphrase {
         return unlockKeyring()
                 .map(ring -> UnlockedDomainKeys.create(name, domain, ring, random))
                 .orElseGet(() -> UnlockedDomainKeys.create(name, domain, passphrase, random));

@@ -28,17 +28,15 @@ public final class DomainKeyRules {
             Predicate<DomainKeyResource> isSigned) {
         Optional<Keyring> before = old.flatMap(KeyringSlots::keyring);
         Optional<Keyring> after = KeyringSlots.keyring(next);
-        boolean needsPassphrase =
-                after.isPresent()
-                        || next.slots().containsKey(DomainKeyResource.SIGNATURE)
-                        || old.filter(was -> !preservesAllSlots(was, next)).isPresent()
-                        || others.stream().anyMatch(other -> other.domain().equals(next.domain()));
+        boolean needsPassphrase = after.isPresent()
+                || next.slots().containsKey(DomainKeyResource.SIGNATURE)
+                || old.filter(was -> !preservesAllSlots(was, next)).isPresent()
+                || others.stream().anyMatch(other -> other.domain().equals(next.domain()));
         if (needsPassphrase && !isSigned.test(next)) {
             return Optional.of("only a command that is given the passphrase can change a key");
         }
         if (after.isPresent() && !next.name().equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY)) {
-            return Optional.of(
-                    "only " + ClusterFolderCreator.DEFAULT_DOMAIN_KEY + " holds the passphrases");
+            return Optional.of("only " + ClusterFolderCreator.DEFAULT_DOMAIN_KEY + " holds the passphrases");
         }
         if (before.isPresent()
                 && after.filter(ring -> isValidSuccessor(ring, before.get())).isEmpty()) {
@@ -54,16 +52,14 @@ public final class DomainKeyRules {
             return Optional.of("it was made for a passphrase that has changed since");
         }
         return after.filter(ring -> ring.revision() > 1)
-                .flatMap(_ ->
-                        others.stream()
-                                .filter(other -> !KeyringSlots.isUnderMasterSecret(other))
-                                .findFirst())
+                .flatMap(_ -> others.stream()
+                        .filter(other -> !KeyringSlots.isUnderMasterSecret(other))
+                        .findFirst())
                 .map(other -> "the new passphrase would not open key '" + other.name() + "'");
     }
 
     private static boolean isValidSuccessor(Keyring next, Keyring before) {
-        return next.equals(before)
-                || (next.revision() > before.revision() && next.hasSecretsOf(before));
+        return next.equals(before) || (next.revision() > before.revision() && next.hasSecretsOf(before));
     }
 
     private static boolean preservesAllSlots(DomainKeyResource old, DomainKeyResource next) {

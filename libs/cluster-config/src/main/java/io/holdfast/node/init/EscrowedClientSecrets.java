@@ -27,10 +27,7 @@ public final class EscrowedClientSecrets {
 
     public static Map<String, String> secretFields(Resource client) {
         Map<String, String> secrets = new TreeMap<>(client.optional());
-        secrets.keySet()
-                .removeIf(field ->
-                        !field.startsWith(SECRET_PREFIX)
-                                && !field.startsWith(MERGED_SECRET_PREFIX));
+        secrets.keySet().removeIf(field -> !field.startsWith(SECRET_PREFIX) && !field.startsWith(MERGED_SECRET_PREFIX));
         return secrets;
     }
 
@@ -40,9 +37,7 @@ public final class EscrowedClientSecrets {
         int merged = 0;
         for (String field : secretFields(client).keySet()) {
             if (field.startsWith(SECRET_PREFIX)) {
-                highest =
-                        Math.max(
-                                highest, Integer.parseInt(field.substring(SECRET_PREFIX.length())));
+                highest = Math.max(highest, Integer.parseInt(field.substring(SECRET_PREFIX.length())));
             } else {
                 merged++;
             }
@@ -57,12 +52,9 @@ public final class EscrowedClientSecrets {
         Resource all = ours;
         for (Map.Entry<String, String> secret : secretFields(theirs).entrySet()) {
             if (!known.containsValue(secret.getValue())) {
-                all =
-                        all.withOptional(
-                                hasDiverged
-                                        ? MERGED_SECRET_PREFIX + secretFields(all).size()
-                                        : secret.getKey(),
-                                secret.getValue());
+                all = all.withOptional(
+                        hasDiverged ? MERGED_SECRET_PREFIX + secretFields(all).size() : secret.getKey(),
+                        secret.getValue());
             }
         }
         return all;
@@ -72,19 +64,16 @@ public final class EscrowedClientSecrets {
      * Gives each merged secret an unused epoch; any epoch can decrypt. The highest epoch encrypts, so unless rotating, only the
      * gaps below it are used, which the last enrolment left.
      */
-    private static void addMergedSecrets(
-            Resource client, SortedMap<Integer, byte[]> slots, boolean rotate) {
+    private static void addMergedSecrets(Resource client, SortedMap<Integer, byte[]> slots, boolean rotate) {
         int limit = rotate || slots.isEmpty() ? Integer.MAX_VALUE : slots.lastKey();
-        client.optional()
-                .forEach((field, slot) -> {
-                    if (field.startsWith(MERGED_SECRET_PREFIX)) {
-                        IntStream.range(1, limit)
-                                .filter(epoch -> !slots.containsKey(epoch))
-                                .findFirst()
-                                .ifPresent(epoch ->
-                                        slots.put(epoch, Base64.getDecoder().decode(slot)));
-                    }
-                });
+        client.optional().forEach((field, slot) -> {
+            if (field.startsWith(MERGED_SECRET_PREFIX)) {
+                IntStream.range(1, limit)
+                        .filter(epoch -> !slots.containsKey(epoch))
+                        .findFirst()
+                        .ifPresent(epoch -> slots.put(epoch, Base64.getDecoder().decode(slot)));
+            }
+        });
     }
 
     /** Returns the client with the keys' current secret added, unless its epoch is already recorded. */
@@ -92,20 +81,18 @@ public final class EscrowedClientSecrets {
         String field = SECRET_PREFIX + keys.epoch();
         return client.optional().containsKey(field)
                 ? client
-                : client.withOptional(
-                        field, Base64.getEncoder().encodeToString(keys.recoverySlot()));
+                : client.withOptional(field, Base64.getEncoder().encodeToString(keys.recoverySlot()));
     }
 
     /** Whether one of a client's secrets was recorded for this recovery key. */
     static boolean isSealedFor(Resource client, RecoveryKey key) {
         for (String slot : secretFields(client).values()) {
             try {
-                var _ =
-                        KeySlot.open(
-                                Base64.getDecoder().decode(slot),
-                                key.privateKey(),
-                                KeySlot.Content.CLIENT_SECRET,
-                                KeySlot.subject(client.id()));
+                var _ = KeySlot.open(
+                        Base64.getDecoder().decode(slot),
+                        key.privateKey(),
+                        KeySlot.Content.CLIENT_SECRET,
+                        KeySlot.subject(client.id()));
                 return true;
             } catch (WrongKey e) {
                 // This secret belongs to another domain.
@@ -130,59 +117,34 @@ public final class EscrowedClientSecrets {
             SecureRandom random)
             throws IOException {
         SortedMap<Integer, byte[]> slots = new TreeMap<>();
-        client.optional()
-                .forEach((field, slot) -> {
-                    if (field.startsWith(SECRET_PREFIX)) {
-                        slots.put(
-                                Integer.valueOf(field.substring(SECRET_PREFIX.length())),
-                                Base64.getDecoder().decode(slot));
-                    }
-                });
+        client.optional().forEach((field, slot) -> {
+            if (field.startsWith(SECRET_PREFIX)) {
+                slots.put(
+                        Integer.valueOf(field.substring(SECRET_PREFIX.length())),
+                        Base64.getDecoder().decode(slot));
+            }
+        });
         addMergedSecrets(client, slots, rotate);
-        slots.replaceAll(
-                (_, slot) -> resealed(slot, client.id(), former, domainKeys.recoveryKey(), random));
+        slots.replaceAll((_, slot) -> resealed(slot, client.id(), former, domainKeys.recoveryKey(), random));
         try {
             return rotate || slots.isEmpty()
                     ? ClientKeys.recover(
-                            domain,
-                            client.id(),
-                            domainKeys.secret(),
-                            slots,
-                            domainKeys.recoveryKey(),
-                            random)
-                    : ClientKeys.reopen(
-                            domain,
-                            client.id(),
-                            domainKeys.secret(),
-                            slots,
-                            domainKeys.recoveryKey());
+                            domain, client.id(), domainKeys.secret(), slots, domainKeys.recoveryKey(), random)
+                    : ClientKeys.reopen(domain, client.id(), domainKeys.secret(), slots, domainKeys.recoveryKey());
         } catch (WrongKey e) {
             throw new IOException(
-                    "The cluster state has a secret of client %s that cannot be opened"
-                            .formatted(client.id()),
-                    e);
+                    "The cluster state has a secret of client %s that cannot be opened".formatted(client.id()), e);
         }
     }
 
     /** Re-encrypts a slot from a former domain for the current one. Other slots are returned unchanged. */
     private static byte[] resealed(
-            byte[] slot,
-            UUID client,
-            List<RecoveryKey> former,
-            RecoveryKey present,
-            SecureRandom random) {
+            byte[] slot, UUID client, List<RecoveryKey> former, RecoveryKey present, SecureRandom random) {
         byte[] subject = KeySlot.subject(client);
         for (RecoveryKey key : former) {
             try {
-                byte[] secret =
-                        KeySlot.open(
-                                slot, key.privateKey(), KeySlot.Content.CLIENT_SECRET, subject);
-                return KeySlot.sealFor(
-                        present.publicKey(),
-                        KeySlot.Content.CLIENT_SECRET,
-                        subject,
-                        secret,
-                        random);
+                byte[] secret = KeySlot.open(slot, key.privateKey(), KeySlot.Content.CLIENT_SECRET, subject);
+                return KeySlot.sealFor(present.publicKey(), KeySlot.Content.CLIENT_SECRET, subject, secret, random);
             } catch (WrongKey e) {
                 // Try the next former domain.
             }

@@ -28,15 +28,13 @@ import java.util.Optional;
 public record EscrowedFiles(Map<String, String> files) {
     static final String CA_CERTIFICATE_PATH = "ca/cert.pem";
     static final String CA_KEY_PATH = "ca/key.sealed";
-    private static final List<String> MEMBER_CA_PATHS =
-            List.of("ca/ca.pem", CA_CERTIFICATE_PATH, CA_KEY_PATH);
+    private static final List<String> MEMBER_CA_PATHS = List.of("ca/ca.pem", CA_CERTIFICATE_PATH, CA_KEY_PATH);
 
     /** Accepts only the paths of the member CA and of enrolment keys. */
     public EscrowedFiles {
         files = Map.copyOf(files);
         for (String path : files.keySet()) {
-            if (!MEMBER_CA_PATHS.contains(path)
-                    && !path.matches("identity/domain-[\\w-]+\\.json")) {
+            if (!MEMBER_CA_PATHS.contains(path) && !path.matches("identity/domain-[\\w-]+\\.json")) {
                 throw new FormatException("file for a newcomer", path, "the issuer's, or a share");
             }
         }
@@ -72,11 +70,8 @@ public record EscrowedFiles(Map<String, String> files) {
         Rights rights = CertifiedRights.ofOrNone(operator);
         Map<String, String> needed = new HashMap<>(files);
         needed.keySet()
-                .removeIf(path ->
-                        !rights.maySomewhere(
-                                MEMBER_CA_PATHS.contains(path)
-                                        ? Permission.ADMINISTER
-                                        : Permission.CLIENTS));
+                .removeIf(path -> !rights.maySomewhere(
+                        MEMBER_CA_PATHS.contains(path) ? Permission.ADMINISTER : Permission.CLIENTS));
         return new EscrowedFiles(needed);
     }
 

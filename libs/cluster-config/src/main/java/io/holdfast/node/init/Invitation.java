@@ -84,14 +84,7 @@ public record Invitation(
         Map<String, String> extraFields = new HashMap<>(resource.info());
         extraFields
                 .keySet()
-                .retainAll(
-                        Set.of(
-                                PAYLOAD_KEY,
-                                SCRIPT_KEY,
-                                SITE_KEY,
-                                FIRST_START_KEY,
-                                CLAIM_KEY,
-                                CA_SIGNATURE_KEY));
+                .retainAll(Set.of(PAYLOAD_KEY, SCRIPT_KEY, SITE_KEY, FIRST_START_KEY, CLAIM_KEY, CA_SIGNATURE_KEY));
         return new Invitation(
                 resource.name(),
                 info.string("subject"),
@@ -112,20 +105,18 @@ public record Invitation(
 
     public Resource toResource(UUID id) {
         Map<String, String> info = new HashMap<>(extraFields);
-        info.putAll(
-                Map.of(
-                        "subject",
-                        subject,
-                        "verifier",
-                        verifier,
-                        "since",
-                        since.toString(),
-                        "until",
-                        until.toString(),
-                        "by",
-                        invitedBy));
-        return new Resource(
-                id, "", "", name, Resource.Type.INVITATION, info, Optional.empty(), Map.of());
+        info.putAll(Map.of(
+                "subject",
+                subject,
+                "verifier",
+                verifier,
+                "since",
+                since.toString(),
+                "until",
+                until.toString(),
+                "by",
+                invitedBy));
+        return new Resource(id, "", "", name, Resource.Type.INVITATION, info, Optional.empty(), Map.of());
     }
 
     /**
@@ -157,8 +148,7 @@ public record Invitation(
     /** Checks a join token's proof in constant time. */
     public boolean matchesProof(String proof) {
         return MessageDigest.isEqual(
-                JoinToken.digest(proof).getBytes(StandardCharsets.UTF_8),
-                verifier.getBytes(StandardCharsets.UTF_8));
+                JoinToken.digest(proof).getBytes(StandardCharsets.UTF_8), verifier.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Returns why the invitation has expired or was revoked; empty while it is valid. */
@@ -167,8 +157,10 @@ public record Invitation(
             return Optional.of("expired at " + until);
         }
         return Stream.of(subject, PeerIdentity.OPERATOR_ROLE + "/" + invitedBy)
-                .filter(who ->
-                        revocations.revokedUntil(who).filter(at -> !since.isAfter(at)).isPresent())
+                .filter(who -> revocations
+                        .revokedUntil(who)
+                        .filter(at -> !since.isAfter(at))
+                        .isPresent())
                 .findFirst()
                 .map(who -> "ended when " + who + " was revoked");
     }
@@ -179,8 +171,7 @@ public record Invitation(
             Signature signature = Signature.getInstance(SIGNATURE_ALGORITHM);
             signature.initSign(memberCa.credentials().key());
             signature.update(signedBytes());
-            return withField(
-                    CA_SIGNATURE_KEY, Base64.getEncoder().encodeToString(signature.sign()));
+            return withField(CA_SIGNATURE_KEY, Base64.getEncoder().encodeToString(signature.sign()));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("The issuer of members cannot sign", e);
         }

@@ -34,23 +34,20 @@ public final class InvitedMemberFolderCreator {
     private final CertificateAuthority delegateCa;
     private final EscrowedFiles escrowedFiles;
 
-    public InvitedMemberFolderCreator(
-            JoinClient.Response response, InstantSource clock, SecureRandom random) {
+    public InvitedMemberFolderCreator(JoinClient.Response response, InstantSource clock, SecureRandom random) {
         this.payload = response.payload();
         this.joinReply = response.answer();
-        this.delegateCa =
-                CertificateAuthority.of(
-                        new MemberCredentials(
-                                response.root(),
-                                Pem.certificates(payload.string("deputy")),
-                                EcKeys.privateKey(payload.string("deputyKey"))),
-                        clock,
-                        random);
+        this.delegateCa = CertificateAuthority.of(
+                new MemberCredentials(
+                        response.root(),
+                        Pem.certificates(payload.string("deputy")),
+                        EcKeys.privateKey(payload.string("deputyKey"))),
+                clock,
+                random);
         this.escrowedFiles = new EscrowedFiles(payload.get("files").strings());
     }
 
-    private static Json.Builder basePayload(
-            String id, CertificateAuthority delegateCa, EscrowedFiles escrowedFiles) {
+    private static Json.Builder basePayload(String id, CertificateAuthority delegateCa, EscrowedFiles escrowedFiles) {
         return Json.object()
                 .put("id", id)
                 .put("deputy", Pem.text(delegateCa.chain()))
@@ -77,20 +74,14 @@ public final class InvitedMemberFolderCreator {
 
     /** Builds the payload of an operator's invitation. */
     public static Json.Builder operatorPayload(
-            String id,
-            CertificateAuthority delegateCa,
-            EscrowedFiles escrowedFiles,
-            OperatorContext inviter) {
-        return basePayload(id, delegateCa, escrowedFiles.neededBy(delegateCa.chain().getFirst()))
+            String id, CertificateAuthority delegateCa, EscrowedFiles escrowedFiles, OperatorContext inviter) {
+        return basePayload(
+                        id,
+                        delegateCa,
+                        escrowedFiles.neededBy(delegateCa.chain().getFirst()))
                 .put(
                         "context",
-                        OperatorContext.print(
-                                inviter.cluster(),
-                                inviter.name(),
-                                id,
-                                "identity",
-                                ".",
-                                inviter.nodes()));
+                        OperatorContext.print(inviter.cluster(), inviter.name(), id, "identity", ".", inviter.nodes()));
     }
 
     public String memberId() {
@@ -99,8 +90,7 @@ public final class InvitedMemberFolderCreator {
 
     /** Writes an operator's folder. @return the context's file */
     public Path writeOperatorFolder(Path home) throws IOException {
-        OperatorContext given =
-                OperatorContext.parse(payload.string("context"), home.resolve("context.json"));
+        OperatorContext given = OperatorContext.parse(payload.string("context"), home.resolve("context.json"));
         return OperatorFolder.writeFiles(
                 home,
                 given.name(),
@@ -128,10 +118,9 @@ public final class InvitedMemberFolderCreator {
         NodeCredentialIssuer credentialIssuer = NodeCredentialIssuer.ofDelegate(delegateCa);
         if (Files.exists(file)) {
             NodeConfig existing = NodeConfig.load(file);
-            boolean same =
-                    existing.node().equals(memberId())
-                            && Pem.readCertificates(existing.identity().resolve("ca.pem"))
-                                    .contains(delegateCa.root());
+            boolean same = existing.node().equals(memberId())
+                    && Pem.readCertificates(existing.identity().resolve("ca.pem"))
+                            .contains(delegateCa.root());
             if (!same || (payload.bool("first") && Files.exists(existing.data().resolve("raft")))) {
                 throw new IOException(
                         "Folder %s belongs to another node, or to an earlier one of this name. Move it away, and run the same command here again"
@@ -149,23 +138,20 @@ public final class InvitedMemberFolderCreator {
      * Copies files from a draft, since disks may already be mounted in the folder. {@code node.yml} comes last and marks
      * completion.
      */
-    private void createNodeFolder(Path home, NodeCredentialIssuer credentialIssuer)
-            throws IOException {
+    private void createNodeFolder(Path home, NodeCredentialIssuer credentialIssuer) throws IOException {
         Path draft = home.resolve(".joining");
         ClusterFolderLayout.deleteRecursively(draft);
         Endpoint media = Endpoint.parse(payload.string("media"));
-        KeyPair clusterKey =
-                new KeyPair(
-                        EcKeys.publicKey(joinReply.string("clusterPublicKey")),
-                        EcKeys.privateKey(joinReply.string("clusterKey")));
-        Path file =
-                new NodeFolderInitializer(
-                                MbrFormat.fromJson(joinReply.get("mbr").value()),
-                                clusterKey,
-                                memberId(),
-                                media.requirePort(),
-                                media.host())
-                        .write(draft, credentialIssuer, Optional.empty());
+        KeyPair clusterKey = new KeyPair(
+                EcKeys.publicKey(joinReply.string("clusterPublicKey")),
+                EcKeys.privateKey(joinReply.string("clusterKey")));
+        Path file = new NodeFolderInitializer(
+                        MbrFormat.fromJson(joinReply.get("mbr").value()),
+                        clusterKey,
+                        memberId(),
+                        media.requirePort(),
+                        media.host())
+                .write(draft, credentialIssuer, Optional.empty());
         if (!payload.bool("first")) {
             Files.delete(draft.resolve("data/role.json"));
         }

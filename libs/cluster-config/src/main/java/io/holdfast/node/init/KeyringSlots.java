@@ -65,12 +65,9 @@ public final class KeyringSlots {
     }
 
     /** Whether a key's recovery key is under the keyring's current master secret, and not one from before a rotation. */
-    public static boolean isUnderCurrentSecret(DomainKeyResource key, Keyring.Unlocked keyring)
-            throws IOException {
+    public static boolean isUnderCurrentSecret(DomainKeyResource key, Keyring.Unlocked keyring) throws IOException {
         try {
-            var _ =
-                    RecoveryKey.open(
-                            key.domain(), UnlockedDomainKeys.recoverySlot(key), keyring.secret());
+            var _ = RecoveryKey.open(key.domain(), UnlockedDomainKeys.recoverySlot(key), keyring.secret());
             return true;
         } catch (WrongPassphrase e) {
             return false;
@@ -103,8 +100,7 @@ public final class KeyringSlots {
     }
 
     /** Whether a member CA of the cluster with this root has signed the key as it is. */
-    public static boolean isSigned(
-            DomainKeyResource key, X509Certificate root, RevocationLookup revocations) {
+    public static boolean isSigned(DomainKeyResource key, X509Certificate root, RevocationLookup revocations) {
         try {
             X509Certificate signer = Pem.certificates(signerPem(key)).getFirst();
             signer.verify(root.getPublicKey());
@@ -125,13 +121,12 @@ public final class KeyringSlots {
             slots.put(slot.getKey(), Base64.getEncoder().encodeToString(slot.getValue()));
         }
         slots.remove(SIGNATURE_SLOT);
-        Json fields =
-                Json.object()
-                        .put("name", key.name())
-                        .put("domain", key.domain())
-                        .put("keyEpoch", key.keyEpoch())
-                        .put("slots", Json.strings(slots))
-                        .build();
+        Json fields = Json.object()
+                .put("name", key.name())
+                .put("domain", key.domain())
+                .put("keyEpoch", key.keyEpoch())
+                .put("slots", Json.strings(slots))
+                .build();
         return ("holdfast-domain-key-1\n" + fields.print()).getBytes(UTF_8);
     }
 }

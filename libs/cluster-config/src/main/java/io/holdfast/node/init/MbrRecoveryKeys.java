@@ -29,23 +29,20 @@ public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, 
     public static final String MISSING_KEYS_ADVICE =
             "A node writes them into its mbr.json when it starts with the folder ca, of any operator, beside its node.yml.";
 
-    public static MbrRecoveryKeys of(
-            EscrowedFiles issuer, UUID cluster, KeyPair clusterKey, SecureRandom random) {
-        PublicKey holder =
-                Pem.certificates(issuer.files().getOrDefault("ca/cert.pem", ""))
-                        .getFirst()
-                        .getPublicKey();
+    public static MbrRecoveryKeys of(EscrowedFiles issuer, UUID cluster, KeyPair clusterKey, SecureRandom random) {
+        PublicKey holder = Pem.certificates(issuer.files().getOrDefault("ca/cert.pem", ""))
+                .getFirst()
+                .getPublicKey();
         return new MbrRecoveryKeys(
                 issuer,
                 clusterKey.getPublic(),
                 Base64.getEncoder()
-                        .encodeToString(
-                                KeySlot.sealFor(
-                                        holder,
-                                        KeySlot.Content.CLUSTER_KEY,
-                                        KeySlot.subject(cluster),
-                                        clusterKey.getPrivate().getEncoded(),
-                                        random)));
+                        .encodeToString(KeySlot.sealFor(
+                                holder,
+                                KeySlot.Content.CLUSTER_KEY,
+                                KeySlot.subject(cluster),
+                                clusterKey.getPrivate().getEncoded(),
+                                random)));
     }
 
     /**
@@ -72,22 +69,18 @@ public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, 
                 EscrowedFiles.CA_KEY_PATH,
                 EncryptedKeyFile.ofIssuer(KeyringSlots.keyring(holder).orElseThrow()));
         return Pem.certificates(KeyringSlots.signerPem(holder))
-                        .equals(
-                                Pem.certificates(
-                                        files.getOrDefault(EscrowedFiles.CA_CERTIFICATE_PATH, "")))
-                ? Optional.of(
-                        new MbrRecoveryKeys(new EscrowedFiles(files), clusterPublicKey, clusterKey))
+                        .equals(Pem.certificates(files.getOrDefault(EscrowedFiles.CA_CERTIFICATE_PATH, "")))
+                ? Optional.of(new MbrRecoveryKeys(new EscrowedFiles(files), clusterPublicKey, clusterKey))
                 : Optional.empty();
     }
 
     /** Decrypts the cluster key with the member CA's private key. */
     public KeyPair openClusterKey(PrivateKey issuerKey, UUID cluster) throws WrongKey {
-        byte[] pkcs8 =
-                KeySlot.open(
-                        Base64.getDecoder().decode(clusterKey),
-                        issuerKey,
-                        KeySlot.Content.CLUSTER_KEY,
-                        KeySlot.subject(cluster));
+        byte[] pkcs8 = KeySlot.open(
+                Base64.getDecoder().decode(clusterKey),
+                issuerKey,
+                KeySlot.Content.CLUSTER_KEY,
+                KeySlot.subject(cluster));
         return new KeyPair(
                 clusterPublicKey, EcKeys.privateKey(Base64.getEncoder().encodeToString(pkcs8)));
     }

@@ -19,8 +19,7 @@ public final class NodeCredentialIssuer {
     private final InstantSource clock;
 
     /** New certificates start after any matching entry in {@code revocations}. */
-    public NodeCredentialIssuer(
-            CertificateAuthority memberCa, RevocationLookup revocations, InstantSource clock) {
+    public NodeCredentialIssuer(CertificateAuthority memberCa, RevocationLookup revocations, InstantSource clock) {
         this.memberCa = memberCa;
         this.revocations = revocations;
         this.clock = clock;
@@ -46,7 +45,10 @@ public final class NodeCredentialIssuer {
         }
         if (config.rehearsalIdentity().isPresent()) {
             writeCredentials(
-                    PeerIdentity.REHEARSAL_ROLE, config, config.rehearsalIdentity().get(), written);
+                    PeerIdentity.REHEARSAL_ROLE,
+                    config,
+                    config.rehearsalIdentity().get(),
+                    written);
         }
         if (config.issuer().isPresent()) {
             writeAgentIssuer(config.node(), config.issuer().get());
@@ -55,25 +57,18 @@ public final class NodeCredentialIssuer {
         return written;
     }
 
-    private void writeCredentials(String role, NodeConfig config, Path folder, List<Path> written)
-            throws IOException {
+    private void writeCredentials(String role, NodeConfig config, Path folder, List<Path> written) throws IOException {
         writeCredentials(role, config.node(), config.listen().host(), folder);
         written.add(folder);
     }
 
     void writeCredentials(String role, String node, String host, Path folder) throws IOException {
-        memberCa.enrol(
-                        role,
-                        node,
-                        notBefore(role + "/" + node),
-                        ClusterFolderCreator.MEMBER_VALIDITY,
-                        List.of(host))
+        memberCa.enrol(role, node, notBefore(role + "/" + node), ClusterFolderCreator.MEMBER_VALIDITY, List.of(host))
                 .save(folder);
     }
 
     void writeAgentIssuer(String node, Path folder) throws IOException {
-        memberCa.createAgentIssuer(
-                        node, notBefore("issuer/" + node), ClusterFolderCreator.MEMBER_VALIDITY)
+        memberCa.createAgentIssuer(node, notBefore("issuer/" + node), ClusterFolderCreator.MEMBER_VALIDITY)
                 .save(folder);
     }
 
@@ -83,16 +78,10 @@ public final class NodeCredentialIssuer {
                 delegateCa,
                 RevocationLookup.NONE,
                 InstantSource.fixed(
-                        delegateCa
-                                .chain()
-                                .getFirst()
-                                .getNotBefore()
-                                .toInstant()
-                                .plus(CertificateAuthority.BACKDATE)));
+                        delegateCa.chain().getFirst().getNotBefore().toInstant().plus(CertificateAuthority.BACKDATE)));
     }
 
     private Instant notBefore(String subject) {
-        return revocations.earliestNotBefore(
-                subject, clock.instant().minus(CertificateAuthority.BACKDATE));
+        return revocations.earliestNotBefore(subject, clock.instant().minus(CertificateAuthority.BACKDATE));
     }
 }

@@ -54,8 +54,7 @@ public final class NodeReadmission {
      * @param lineage of that epoch
      * @param promise highest epoch that any node has promised
      */
-    public static Done readmit(
-            NodeConfig config, Epoch active, UUID lineage, Epoch promise, long timeMillis)
+    public static Done readmit(NodeConfig config, Epoch active, UUID lineage, Epoch promise, long timeMillis)
             throws IOException {
         return new NodeReadmission(config, timeMillis).readmit(active, lineage, promise);
     }
@@ -70,9 +69,8 @@ public final class NodeReadmission {
                 archivedPaths.add(RaftFolderArchiver.setAside(raft, archiveName(raft)));
             }
         }
-        SiteRoleFile role =
-                before.map(r -> new SiteRoleFile("FENCED", r.epoch(), r.lineage()))
-                        .orElseGet(() -> new SiteRoleFile("FENCED", active, lineage));
+        SiteRoleFile role = before.map(r -> new SiteRoleFile("FENCED", r.epoch(), r.lineage()))
+                .orElseGet(() -> new SiteRoleFile("FENCED", active, lineage));
         setAside(promiseFile(config));
         Epoch highest = promise.compareTo(role.epoch()) >= 0 ? promise : role.epoch();
         role.write(config.roleFile());

@@ -33,13 +33,7 @@ import java.util.stream.Stream;
  * @param nodes every node, local ones first
  */
 public record OperatorContext(
-        Path file,
-        UUID cluster,
-        String name,
-        String operator,
-        Path identity,
-        Path clusterDir,
-        List<Node> nodes) {
+        Path file, UUID cluster, String name, String operator, Path identity, Path clusterDir, List<Node> nodes) {
     private static final String VERSION_KEY = "holdfastContext";
 
     public OperatorContext {
@@ -52,8 +46,7 @@ public record OperatorContext(
     /** Returns the nodes that accept commands: all except the witness and storage-only nodes. */
     public static List<Node> nodesOf(Mbr mbr) {
         return Stream.of(Site.LOCAL, Site.DR)
-                .flatMap(
-                        site -> mbr.nodes(site).stream().map(n -> new Node(n.id(), site, n.rest())))
+                .flatMap(site -> mbr.nodes(site).stream().map(n -> new Node(n.id(), site, n.rest())))
                 .toList();
     }
 
@@ -63,45 +56,31 @@ public record OperatorContext(
 
     /** Returns a copy with the cluster's current nodes, excluding the witness. */
     public OperatorContext withNodes(SitesView sites) {
-        List<Node> current =
-                sites.nodes().stream()
-                        .map(n -> new Node(n.id(), Site.ofWord(n.site()), Endpoint.parse(n.rest())))
-                        .filter(n -> n.site() != Site.WITNESS)
-                        .toList();
+        List<Node> current = sites.nodes().stream()
+                .map(n -> new Node(n.id(), Site.ofWord(n.site()), Endpoint.parse(n.rest())))
+                .filter(n -> n.site() != Site.WITNESS)
+                .toList();
         return new OperatorContext(file, cluster, name, operator, identity, clusterDir, current);
     }
 
     /** Rewrites the context file atomically. */
     public void save() throws IOException {
         JsonView old = Json.parse(TextFiles.decode(InputFiles.read(file))).view();
-        String text =
-                print(
-                        cluster,
-                        name,
-                        operator,
-                        old.string("identity"),
-                        old.string("clusterDir"),
-                        nodes);
+        String text = print(cluster, name, operator, old.string("identity"), old.string("clusterDir"), nodes);
         UserPrincipal owner = Files.getOwner(file);
         DurableFile.write(file, text.getBytes(StandardCharsets.UTF_8));
         Files.setOwner(file, owner); // keep the owner when run under sudo
     }
 
     static String print(
-            UUID cluster,
-            String name,
-            String operator,
-            String identity,
-            String clusterDir,
-            List<Node> nodes) {
+            UUID cluster, String name, String operator, String identity, String clusterDir, List<Node> nodes) {
         List<Json> list = new ArrayList<>();
         for (Node node : nodes) {
-            list.add(
-                    Json.object()
-                            .put("id", node.id())
-                            .put("site", node.site().word())
-                            .put("rest", node.rest().toString())
-                            .build());
+            list.add(Json.object()
+                    .put("id", node.id())
+                    .put("site", node.site().word())
+                    .put("rest", node.rest().toString())
+                    .build());
         }
         return Json.object()
                         .put(VERSION_KEY, 1)
@@ -119,8 +98,7 @@ public record OperatorContext(
     /** Reads a context file, resolving its paths against the file's folder. */
     public static OperatorContext read(Path file) throws IOException {
         OperatorContext context = parse(TextFiles.decode(InputFiles.read(file)), file);
-        LegacyIdentityDetector.requireNotLegacy(
-                context.identity(), "The operator's context " + file);
+        LegacyIdentityDetector.requireNotLegacy(context.identity(), "The operator's context " + file);
         return context;
     }
 
@@ -132,10 +110,7 @@ public record OperatorContext(
         List<Node> nodes = new ArrayList<>();
         for (JsonView node : root.list("nodes")) {
             nodes.add(
-                    new Node(
-                            node.string("id"),
-                            Site.ofWord(node.string("site")),
-                            Endpoint.parse(node.string("rest"))));
+                    new Node(node.string("id"), Site.ofWord(node.string("site")), Endpoint.parse(node.string("rest"))));
         }
         if (nodes.isEmpty()) {
             throw root.get("nodes").refuse("at least one node");

@@ -27,11 +27,7 @@ public final class OperatorFolder {
      * @throws IOException if the folder is not empty or cannot be written
      */
     public static Path create(
-            Path home,
-            OperatorContext source,
-            String operator,
-            MemberCredentials credentials,
-            Path clusterFolder)
+            Path home, OperatorContext source, String operator, MemberCredentials credentials, Path clusterFolder)
             throws IOException {
         if (ClusterFolderLayout.isOccupied(home)) {
             throw new IOException("Folder " + home + " is not empty. Name a new one with --folder");
@@ -74,11 +70,9 @@ public final class OperatorFolder {
                         "Folder %s has the context of operator %s of cluster %s. Move it away, and repeat this"
                                 .formatted(home, existing.operator(), existing.name()));
             }
-        } else if (Files.exists(identity)
-                || Files.exists(ClusterFolderLayout.memberCaFolder(home))) {
+        } else if (Files.exists(identity) || Files.exists(ClusterFolderLayout.memberCaFolder(home))) {
             throw new IOException(
-                    "Folder %s has somebody else's keys. Move them away, and repeat this"
-                            .formatted(home));
+                    "Folder %s has somebody else's keys. Move them away, and repeat this".formatted(home));
         }
         ClusterFolderLayout.createPrivateFolder(home);
         DurableFile.write(
@@ -92,13 +86,12 @@ public final class OperatorFolder {
 
     /** Creates an in-memory file system for an operator folder. The caller must close it. */
     public static FileSystem newInMemoryFileSystem(long maxBytes) {
-        return Jimfs.newFileSystem(
-                Configuration.unix().toBuilder()
-                        .setAttributeViews("basic", "owner", "posix")
-                        .setBlockSize(1024)
-                        .setMaxSize(maxBytes)
-                        .setMaxCacheSize(0)
-                        .build());
+        return Jimfs.newFileSystem(Configuration.unix().toBuilder()
+                .setAttributeViews("basic", "owner", "posix")
+                .setBlockSize(1024)
+                .setMaxSize(maxBytes)
+                .setMaxCacheSize(0)
+                .build());
     }
 
     /**
@@ -110,19 +103,13 @@ public final class OperatorFolder {
         copyFiles(source.identity(), home.resolve("identity"));
         if (Files.isDirectory(ClusterFolderLayout.memberCaFolder(source.clusterDir()))) {
             copyFiles(
-                    ClusterFolderLayout.memberCaFolder(source.clusterDir()),
-                    ClusterFolderLayout.memberCaFolder(home));
+                    ClusterFolderLayout.memberCaFolder(source.clusterDir()), ClusterFolderLayout.memberCaFolder(home));
         }
         Path context = home.resolve("context.json");
         ClusterFolderLayout.writeNewFile(
                 context,
                 OperatorContext.print(
-                        source.cluster(),
-                        source.name(),
-                        source.operator(),
-                        "identity",
-                        ".",
-                        source.nodes()));
+                        source.cluster(), source.name(), source.operator(), "identity", ".", source.nodes()));
         return context;
     }
 
@@ -130,8 +117,7 @@ public final class OperatorFolder {
         ClusterFolderLayout.createPrivateFolder(to);
         try (DirectoryStream<Path> files = Files.newDirectoryStream(from, Files::isRegularFile)) {
             for (Path file : files) {
-                DurableFile.writePrivate(
-                        to.resolve(file.getFileName().toString()), Files.readAllBytes(file));
+                DurableFile.writePrivate(to.resolve(file.getFileName().toString()), Files.readAllBytes(file));
             }
         }
     }

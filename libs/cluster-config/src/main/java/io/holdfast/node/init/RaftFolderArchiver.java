@@ -35,10 +35,7 @@ public final class RaftFolderArchiver {
             // interrupted.
             for (Path entry : entries.sorted(Comparator.reverseOrder()).toList()) {
                 if (!entry.endsWith(ARCHIVE_SUBFOLDER) && !entry.endsWith("lost+found")) {
-                    Files.move(
-                            entry,
-                            aside.resolve(raft.relativize(entry)),
-                            StandardCopyOption.ATOMIC_MOVE);
+                    Files.move(entry, aside.resolve(raft.relativize(entry)), StandardCopyOption.ATOMIC_MOVE);
                 }
             }
         }

@@ -39,10 +39,7 @@ import java.util.stream.Stream;
  * @param readers keys of these agents
  */
 public record ReadGrantInputs(
-        PieceView piece,
-        SealedPiece sealed,
-        List<PublicKey> readers,
-        List<DomainKeyResource> domains) {
+        PieceView piece, SealedPiece sealed, List<PublicKey> readers, List<DomainKeyResource> domains) {
     /**
      * Fetches the inputs from a node.
      *
@@ -56,21 +53,15 @@ public record ReadGrantInputs(
                         client.name().equals(reader) || client.id().toString().equals(reader))
                 .findFirst()
                 .filter(client -> !client.id().equals(view.client()))
-                .map(client ->
-                        new ReadGrantInputs(
-                                view,
-                                api.sealedPiece(piece),
-                                AgentPublicKey.all(client),
-                                fetchDomainKeys(api)));
+                .map(client -> new ReadGrantInputs(
+                        view, api.sealedPiece(piece), AgentPublicKey.all(client), fetchDomainKeys(api)));
     }
 
     /** Fetches the inputs for a group restore's reference backups, without readers: devices get their keys separately. */
     public static List<ReadGrantInputs> fetch(NodeApi api, List<PieceView> pieces) {
         List<DomainKeyResource> domains = fetchDomainKeys(api);
         return pieces.stream()
-                .map(view ->
-                        new ReadGrantInputs(
-                                view, api.sealedPiece(view.piece()), List.of(), domains))
+                .map(view -> new ReadGrantInputs(view, api.sealedPiece(view.piece()), List.of(), domains))
                 .toList();
     }
 
@@ -80,8 +71,9 @@ public record ReadGrantInputs(
      * @throws ApiException if the caller is not allowed to see them
      */
     public static List<DomainKeyResource> fetchDomainKeys(NodeApi api) {
-        List<DomainKeyResource> all =
-                resources(api, Resource.Type.DOMAIN_KEY).map(DomainKeyResource::of).toList();
+        List<DomainKeyResource> all = resources(api, Resource.Type.DOMAIN_KEY)
+                .map(DomainKeyResource::of)
+                .toList();
         if (all.stream().anyMatch(key -> key.slots().isEmpty())) {
             throw ApiException.forbidden(
                     "Refused: you may not open a client's backups for another client, or with the passphrase",
@@ -105,8 +97,8 @@ public record ReadGrantInputs(
         Reference root = openRoots(List.of(this), passphrase).getFirst();
         return Base64.getUrlEncoder()
                 .withoutPadding()
-                .encodeToString(
-                        ReadGrantCrypto.create(header(), root, readers, operator).toByteArray());
+                .encodeToString(ReadGrantCrypto.create(header(), root, readers, operator)
+                        .toByteArray());
     }
 
     /**
@@ -117,14 +109,12 @@ public record ReadGrantInputs(
     public SettingsDocument openSettings(Reference root) {
         try {
             byte[] frames = Base64.getDecoder().decode(Objects.toString(sealed.settings(), ""));
-            return SettingsPieceCodec.open(
-                    SettingsPiece.parseFrom(frames),
-                    header -> {
-                        if (!header.root().equals(root.id())) {
-                            throw new WrongKey("the data: it belongs to another backup");
-                        }
-                        return root;
-                    });
+            return SettingsPieceCodec.open(SettingsPiece.parseFrom(frames), header -> {
+                if (!header.root().equals(root.id())) {
+                    throw new WrongKey("the data: it belongs to another backup");
+                }
+                return root;
+            });
         } catch (IOException e) {
             throw ApiException.failed(
                     "Backup %s of %s holds no settings that can be read: %s."
@@ -147,13 +137,11 @@ public record ReadGrantInputs(
      * @param passphrase wiped here
      * @throws ApiException FAILED when the passphrase is wrong, or a piece does not open
      */
-    public static List<Reference> openRoots(List<ReadGrantInputs> pieces, char[] passphrase)
-            throws IOException {
+    public static List<Reference> openRoots(List<ReadGrantInputs> pieces, char[] passphrase) throws IOException {
         Map<UUID, PrivateKey> keysByDomain = new HashMap<>();
         try {
-            DomainKeyOpener keys =
-                    DomainKeyOpener.of(
-                            pieces.isEmpty() ? List.of() : pieces.getFirst().domains(), passphrase);
+            DomainKeyOpener keys = DomainKeyOpener.of(
+                    pieces.isEmpty() ? List.of() : pieces.getFirst().domains(), passphrase);
             List<Reference> roots = new ArrayList<>();
             for (ReadGrantInputs one : pieces) {
                 roots.add(one.openRoot(keys, keysByDomain));
@@ -165,8 +153,7 @@ public record ReadGrantInputs(
     }
 
     /** Caches recovery keys in {@code keysByDomain}, because decrypting one takes about a second. */
-    private Reference openRoot(DomainKeyOpener keys, Map<UUID, PrivateKey> keysByDomain)
-            throws IOException {
+    private Reference openRoot(DomainKeyOpener keys, Map<UUID, PrivateKey> keysByDomain) throws IOException {
         try {
             PieceHeader header = header();
             String tag = piece.optional().get(TagRule.FIELD);
@@ -198,10 +185,8 @@ public record ReadGrantInputs(
         return domains.stream()
                 .filter(key -> key.domain().equals(header.domain()))
                 .findFirst()
-                .orElseThrow(() ->
-                        ApiException.failed(
-                                "The cluster state has no key of the dedup domain of backup %s."
-                                        .formatted(piece.piece()),
-                                "The cluster state is incomplete; see: holdfast status."));
+                .orElseThrow(() -> ApiException.failed(
+                        "The cluster state has no key of the dedup domain of backup %s.".formatted(piece.piece()),
+                        "The cluster state is incomplete; see: holdfast status."));
     }
 }

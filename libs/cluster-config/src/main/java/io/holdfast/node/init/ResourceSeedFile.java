@@ -25,7 +25,9 @@ public final class ResourceSeedFile {
                         .put(VERSION_KEY, 1)
                         .put(
                                 "resources",
-                                Json.array(resources.stream().map(ResourceFormat::toJson).toList()))
+                                Json.array(resources.stream()
+                                        .map(ResourceFormat::toJson)
+                                        .toList()))
                         .build()
                         .pretty()
                 + "\n";

@@ -44,11 +44,8 @@ public final class RetiredDomainKeys {
     public static Map<UUID, List<UUID>> domainsBySuccessor(Collection<Resource> keys) {
         return keys.stream()
                 .filter(RetiredDomainKeys::isRetired)
-                .collect(
-                        Collectors.groupingBy(
-                                key -> successor(key).orElseThrow(),
-                                Collectors.mapping(
-                                        key -> DomainKeyResource.of(key).domain(),
-                                        Collectors.toList())));
+                .collect(Collectors.groupingBy(
+                        key -> successor(key).orElseThrow(),
+                        Collectors.mapping(key -> DomainKeyResource.of(key).domain(), Collectors.toList())));
     }
 }

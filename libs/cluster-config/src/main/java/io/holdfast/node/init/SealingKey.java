@@ -42,20 +42,16 @@ public final class SealingKey {
 
     /** Derives a key deterministically from an EC private key. */
     public static SealingKey of(PrivateKey key) {
-        return new SealingKey(
-                new SealingKey(((java.security.interfaces.ECPrivateKey) key).getS().toByteArray())
-                        .derive("holdfast seal 1"));
+        return new SealingKey(new SealingKey(
+                        ((java.security.interfaces.ECPrivateKey) key).getS().toByteArray())
+                .derive("holdfast seal 1"));
     }
 
     /** Derives a key from a password with Argon2id, which takes 32 MiB and a few tenths of a second. */
     public static SealingKey ofPassword(String password, String salt) {
         char[] letters = Letters.normal(password, Normalizer.Form.NFKC).toCharArray();
         return new SealingKey(
-                Argon2id.derive(
-                        letters,
-                        salt.getBytes(StandardCharsets.UTF_8),
-                        PASSWORD_HASH_COST,
-                        KEY_BYTES));
+                Argon2id.derive(letters, salt.getBytes(StandardCharsets.UTF_8), PASSWORD_HASH_COST, KEY_BYTES));
     }
 
     public static Optional<SealingKey> parse(String text) {
@@ -75,8 +71,7 @@ public final class SealingKey {
         random.nextBytes(nonce);
         byte[] all = Arrays.copyOf(nonce, NONCE_BYTES + plain.length + TAG_BYTES);
         try {
-            cipher(Cipher.ENCRYPT_MODE, purpose, nonce)
-                    .doFinal(plain, 0, plain.length, all, NONCE_BYTES);
+            cipher(Cipher.ENCRYPT_MODE, purpose, nonce).doFinal(plain, 0, plain.length, all, NONCE_BYTES);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks AES-GCM", e);
         }
@@ -86,14 +81,12 @@ public final class SealingKey {
     /** Decrypts the text; empty unless it was sealed with this key for this purpose. */
     public Optional<String> open(String purpose, String sealed) {
         try {
-            byte[] all =
-                    Base64.getUrlDecoder().decode(sealed.length() > MAX_SEALED_CHARS ? "" : sealed);
+            byte[] all = Base64.getUrlDecoder().decode(sealed.length() > MAX_SEALED_CHARS ? "" : sealed);
             if (all.length < NONCE_BYTES + TAG_BYTES) {
                 return Optional.empty();
             }
             byte[] plain =
-                    cipher(Cipher.DECRYPT_MODE, purpose, all)
-                            .doFinal(all, NONCE_BYTES, all.length - NONCE_BYTES);
+                    cipher(Cipher.DECRYPT_MODE, purpose, all).doFinal(all, NONCE_BYTES, all.length - NONCE_BYTES);
             return Optional.of(new String(plain, StandardCharsets.UTF_8));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             return Optional.empty();

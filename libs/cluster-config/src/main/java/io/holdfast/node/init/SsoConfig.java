@@ -36,12 +36,7 @@ import java.util.UUID;
  * @param authority the provider's CA certificate in PEM; if empty, the JDK's trust store is used
  */
 public record SsoConfig(
-        String issuer,
-        String client,
-        String secret,
-        String nameClaim,
-        String keyClaim,
-        String authority) {
+        String issuer, String client, String secret, String nameClaim, String keyClaim, String authority) {
 
     /** The field with the encrypted client secret, which listings omit. */
     public static final String SECRET_FIELD = "secret";
@@ -51,8 +46,7 @@ public record SsoConfig(
     public SsoConfig {
         var _ = parseHttpsUrl(issuer);
         if (client.isBlank() || nameClaim.isBlank()) {
-            throw new FormatException(
-                    "single sign-on", issuer, "a client's id, and a claim for the name");
+            throw new FormatException("single sign-on", issuer, "a client's id, and a claim for the name");
         }
         if (!authority.isEmpty()) {
             var _ = Pem.certificates(authority);
@@ -62,9 +56,7 @@ public record SsoConfig(
     public static URI parseHttpsUrl(String text) {
         try {
             URI uri = new URI(text);
-            if ("https".equals(uri.getScheme())
-                    && uri.getHost() != null
-                    && uri.getPort() <= 0xffff) {
+            if ("https".equals(uri.getScheme()) && uri.getHost() != null && uri.getPort() <= 0xffff) {
                 return uri;
             }
         } catch (URISyntaxException e) {
@@ -94,29 +86,21 @@ public record SsoConfig(
     }
 
     public Resource toResource(UUID id, boolean forPortal) {
-        Map<String, String> info =
-                Map.of(
-                        "issuer",
-                        issuer,
-                        "client",
-                        client,
-                        SECRET_FIELD,
-                        secret,
-                        "nameClaim",
-                        nameClaim,
-                        "keyClaim",
-                        keyClaim,
-                        "authority",
-                        authority);
+        Map<String, String> info = Map.of(
+                "issuer",
+                issuer,
+                "client",
+                client,
+                SECRET_FIELD,
+                secret,
+                "nameClaim",
+                nameClaim,
+                "keyClaim",
+                keyClaim,
+                "authority",
+                authority);
         return new Resource(
-                id,
-                "",
-                "",
-                resourceName(forPortal),
-                Resource.Type.SIGN_ON,
-                info,
-                Optional.empty(),
-                Map.of());
+                id, "", "", resourceName(forPortal), Resource.Type.SIGN_ON, info, Optional.empty(), Map.of());
     }
 
     /** Whether users are identified by their email address, which must be verified and is case-insensitive. */
@@ -154,40 +138,25 @@ public record SsoConfig(
 
     /** Encrypts an account so that any node can open it for this user. Drops enrolment keys, which no server may have. */
     public UserAccount sealAccount(
-            UserAccount account,
-            String ssoUser,
-            AccountSecrets secrets,
-            PublicKey nodesKey,
-            SecureRandom random) {
+            UserAccount account, String ssoUser, AccountSecrets secrets, PublicKey nodesKey, SecureRandom random) {
         SealingKey accountKey = SealingKey.random(random);
         UserAccount full =
-                account.withSealedSecrets(
-                        secrets.withoutEnrolmentKeys(), accountKey, Way.SIGN_ON, ssoUser, random);
-        return full.withFields(
-                Map.of(
-                        UserAccount.WRAPPED_KEY_FIELD,
-                        sealForNodes(
-                                nodesKey,
-                                full.keyWrapContext(providerBinding()),
-                                accountKey.print(),
-                                random)));
+                account.withSealedSecrets(secrets.withoutEnrolmentKeys(), accountKey, Way.SIGN_ON, ssoUser, random);
+        return full.withFields(Map.of(
+                UserAccount.WRAPPED_KEY_FIELD,
+                sealForNodes(nodesKey, full.keyWrapContext(providerBinding()), accountKey.print(), random)));
     }
 
     /** Encrypts an account with a key that the provider supplies in the key claim. */
     public UserAccount sealAccount(
-            UserAccount account,
-            String ssoUser,
-            AccountSecrets secrets,
-            SealingKey claimKey,
-            SecureRandom random) {
+            UserAccount account, String ssoUser, AccountSecrets secrets, SealingKey claimKey, SecureRandom random) {
         SealingKey accountKey = SealingKey.random(random);
         return account.withSealedSecrets(secrets, accountKey, Way.SIGN_ON_WITH_KEY, ssoUser, random)
                 .withWrappedKey(claimKey, providerBinding(), accountKey, random);
     }
 
     /** Decrypts the account key; empty if the account belongs to another provider or the key claim does not match. */
-    public Optional<SealingKey> unwrapAccountKey(
-            UserAccount account, String claimKey, PrivateKey nodesKey) {
+    public Optional<SealingKey> unwrapAccountKey(UserAccount account, String claimKey, PrivateKey nodesKey) {
         String purpose = account.keyWrapContext(providerBinding());
         String lock = account.field(UserAccount.WRAPPED_KEY_FIELD);
         return (account.authMethod() == Way.SIGN_ON
@@ -196,34 +165,21 @@ public record SsoConfig(
                 .flatMap(SealingKey::parse);
     }
 
-    private static String sealForNodes(
-            PublicKey nodesKey, String purpose, String text, SecureRandom random) {
+    private static String sealForNodes(PublicKey nodesKey, String purpose, String text, SecureRandom random) {
         byte[] plain = text.getBytes(StandardCharsets.UTF_8);
         if (plain.length == 0 || plain.length > KeySlot.MAX_SECRET_BYTES) {
             throw new FormatException(
-                    "secret of the client",
-                    "(hidden)",
-                    "1 to " + KeySlot.MAX_SECRET_BYTES + " bytes");
+                    "secret of the client", "(hidden)", "1 to " + KeySlot.MAX_SECRET_BYTES + " bytes");
         }
         return Base64.getEncoder()
                 .encodeToString(
-                        KeySlot.sealFor(
-                                nodesKey,
-                                KeySlot.Content.SIGN_ON_SECRET,
-                                subject(purpose),
-                                plain,
-                                random));
+                        KeySlot.sealFor(nodesKey, KeySlot.Content.SIGN_ON_SECRET, subject(purpose), plain, random));
     }
 
-    private static Optional<String> openWithNodesKey(
-            PrivateKey nodesKey, String purpose, String sealed) {
+    private static Optional<String> openWithNodesKey(PrivateKey nodesKey, String purpose, String sealed) {
         try {
-            byte[] plain =
-                    KeySlot.open(
-                            Base64.getDecoder().decode(sealed),
-                            nodesKey,
-                            KeySlot.Content.SIGN_ON_SECRET,
-                            subject(purpose));
+            byte[] plain = KeySlot.open(
+                    Base64.getDecoder().decode(sealed), nodesKey, KeySlot.Content.SIGN_ON_SECRET, subject(purpose));
             return Optional.of(new String(plain, StandardCharsets.UTF_8));
         } catch (WrongKey | IllegalArgumentException e) {
             return Optional.empty();

@@ -35,8 +35,7 @@ import java.util.function.Consumer;
  * @param recoveryKeys by the UUID of the dedup domain: its sealed recovery key, as a key slot in base64
  * @param keyring once the passphrase has been changed
  */
-public record StoreKeysFile(
-        UUID cluster, String mbr, Map<String, String> recoveryKeys, Optional<Keyring> keyring) {
+public record StoreKeysFile(UUID cluster, String mbr, Map<String, String> recoveryKeys, Optional<Keyring> keyring) {
     private static final int VERSION = 1;
     private static final int MAX_BYTES = 32 << 20;
 
@@ -52,17 +51,15 @@ public record StoreKeysFile(
      */
     public StoreKeysFile withDomainKeys(Collection<DomainKeyResource> domains, Epoch epoch) {
         Optional<Keyring> next = KeyringSlots.keyring(domains);
-        boolean isCurrent =
-                keyring.isEmpty()
-                        || next.equals(keyring)
-                        || next.filter(ring -> ring.supersedes(keyring.get(), epoch)).isPresent();
+        boolean isCurrent = keyring.isEmpty()
+                || next.equals(keyring)
+                || next.filter(ring -> ring.supersedes(keyring.get(), epoch)).isPresent();
         Map<String, String> all = new TreeMap<>(recoveryKeys);
         for (DomainKeyResource domain : domains) {
             byte[] slot = domain.slots().get(UnlockedDomainKeys.RECOVERY_SLOT);
             if (slot != null
                     && (!all.containsKey(domain.domain().toString())
-                            || (isCurrent
-                                    && (keyring.isEmpty() || KeySlot.isUnderMasterSecret(slot))))) {
+                            || (isCurrent && (keyring.isEmpty() || KeySlot.isUnderMasterSecret(slot))))) {
                 all.put(domain.domain().toString(), Base64.getEncoder().encodeToString(slot));
             }
         }
@@ -79,25 +76,24 @@ public record StoreKeysFile(
 
     /** The sealed recovery key of a domain, for {@link DomainKeyOpener#openRecoveryKey}. */
     public Optional<byte[]> recoveryKey(UUID domain) {
-        return Optional.ofNullable(recoveryKeys.get(domain.toString()))
-                .map(Base64.getDecoder()::decode);
+        return Optional.ofNullable(recoveryKeys.get(domain.toString())).map(Base64.getDecoder()::decode);
     }
 
     public byte[] bytes() {
-        String json =
-                Json.object()
-                        .put("holdfastKeys", VERSION)
-                        .put("cluster", cluster)
-                        .put("mbr", mbr)
-                        .put("keyring", keyring.map(ring -> new String(ring.bytes(), UTF_8)))
-                        .put("recoveryKeys", Json.strings(recoveryKeys))
-                        .build()
-                        .print();
+        String json = Json.object()
+                .put("holdfastKeys", VERSION)
+                .put("cluster", cluster)
+                .put("mbr", mbr)
+                .put("keyring", keyring.map(ring -> new String(ring.bytes(), UTF_8)))
+                .put("recoveryKeys", Json.strings(recoveryKeys))
+                .build()
+                .print();
         return (json + "\n" + checksumLine(json) + "\n").getBytes(UTF_8);
     }
 
     private static String checksumLine(String json) {
-        return "sha256 " + HexFormat.of().formatHex(Frame.id(json.getBytes(UTF_8)).bytes());
+        return "sha256 "
+                + HexFormat.of().formatHex(Frame.id(json.getBytes(UTF_8)).bytes());
     }
 
     /** Reads {@link #bytes}. @throws IOException when they are damaged, or of a newer version */

@@ -23,15 +23,13 @@ public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
     static final String SECRET_SLOT = "secret";
 
     /** Generates the keys of a new domain, encrypted with the passphrase, which the caller must wipe. */
-    public static DomainKeyResource create(
-            String name, UUID domain, char[] passphrase, SecureRandom random) {
+    public static DomainKeyResource create(String name, UUID domain, char[] passphrase, SecureRandom random) {
         RecoveryKey recovery = RecoveryKey.create(random);
         return create(name, domain, recovery, recovery.seal(domain, passphrase, random), random);
     }
 
     /** Generates the keys of a new domain, encrypted with the keyring's master secret. */
-    public static DomainKeyResource create(
-            String name, UUID domain, Keyring.Unlocked keyring, SecureRandom random) {
+    public static DomainKeyResource create(String name, UUID domain, Keyring.Unlocked keyring, SecureRandom random) {
         RecoveryKey recovery = RecoveryKey.create(random);
         return create(name, domain, recovery, recovery.seal(domain, keyring, random), random);
     }
@@ -66,8 +64,7 @@ public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
     }
 
     /** The resource of this domain, with its recovery key under the keyring's master secret. It must be signed afterwards. */
-    public DomainKeyResource resealed(
-            DomainKeyResource key, Keyring.Unlocked keyring, SecureRandom random) {
+    public DomainKeyResource resealed(DomainKeyResource key, Keyring.Unlocked keyring, SecureRandom random) {
         return key.withSlot(RECOVERY_SLOT, recoveryKey.seal(key.domain(), keyring, random));
     }
 
@@ -78,8 +75,7 @@ public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
     private static byte[] requireSlot(DomainKeyResource key, String name) throws IOException {
         byte[] slot = key.slots().get(name);
         if (slot == null) {
-            throw new IOException(
-                    "Domain key " + key.name() + " has no slots 'recovery' and 'secret'.");
+            throw new IOException("Domain key " + key.name() + " has no slots 'recovery' and 'secret'.");
         }
         return slot;
     }
@@ -90,10 +86,7 @@ public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
             return new UnlockedDomainKeys(
                     opened,
                     KeySlot.open(
-                            secret,
-                            opened.privateKey(),
-                            KeySlot.Content.DOMAIN_SECRET,
-                            KeySlot.subject(key.domain())));
+                            secret, opened.privateKey(), KeySlot.Content.DOMAIN_SECRET, KeySlot.subject(key.domain())));
         } catch (WrongKey e) {
             throw new IOException("Domain key " + key.name() + ": " + e.getMessage(), e);
         }

@@ -66,8 +66,7 @@ public final class UnlockedMbr implements AutoCloseable {
         if (MbrFormat.keys(TextFiles.decode(InputFiles.read(file))).isEmpty()) {
             // Where format 1 kept the root certificate: in a node's folder, and in that of init.
             for (String identity : List.of("identity", "ca/root")) {
-                LegacyIdentityDetector.requireNotLegacy(
-                        file.resolveSibling(identity), "The MBR " + file);
+                LegacyIdentityDetector.requireNotLegacy(file.resolveSibling(identity), "The MBR " + file);
             }
             throw missingKeysError(file);
         }
@@ -78,10 +77,7 @@ public final class UnlockedMbr implements AutoCloseable {
         return new IOException(
                 ("The MBR %s has no keys: it is a witness', or of version 0.1, or of format 1. Nothing was changed."
                                 + " %s A cluster of format 1 has no such keys, and this version of Holdfast can only import it. %s")
-                        .formatted(
-                                file,
-                                MbrRecoveryKeys.MISSING_KEYS_ADVICE,
-                                LegacyFormatMessage.MIGRATION_ADVICE));
+                        .formatted(file, MbrRecoveryKeys.MISSING_KEYS_ADVICE, LegacyFormatMessage.MIGRATION_ADVICE));
     }
 
     /**
@@ -90,45 +86,32 @@ public final class UnlockedMbr implements AutoCloseable {
      * @param passphrase is copied; the caller wipes its own
      * @throws IOException when the file is missing, damaged, or has no keys
      */
-    public static UnlockedMbr open(
-            Path file, char[] passphrase, InstantSource clock, SecureRandom random)
+    public static UnlockedMbr open(Path file, char[] passphrase, InstantSource clock, SecureRandom random)
             throws IOException, WrongPassphrase {
         var _ = MbrNodeBootstrap.readUnverified(file);
         return open(TextFiles.decode(InputFiles.read(file)), file, passphrase, clock, random);
     }
 
     /** Opens the text of an MBR. {@code file} is only used in error messages. */
-    public static UnlockedMbr open(
-            String text, Path file, char[] passphrase, InstantSource clock, SecureRandom random)
+    public static UnlockedMbr open(String text, Path file, char[] passphrase, InstantSource clock, SecureRandom random)
             throws IOException, WrongPassphrase {
         UUID cluster = MbrFormat.parseUnverified(text).cluster();
         Path sealed = Files.createTempDirectory("holdfast-mbr-");
         try {
-            MbrRecoveryKeys keys =
-                    MbrRecoveryKeys.fromMbrText(text).orElseThrow(() -> missingKeysError(file));
+            MbrRecoveryKeys keys = MbrRecoveryKeys.fromMbrText(text).orElseThrow(() -> missingKeysError(file));
             keys.issuer().save(sealed);
             CertificateAuthority memberCa =
-                    CertificateAuthority.open(
-                            ClusterFolderLayout.memberCaFolder(sealed), passphrase, clock, random);
+                    CertificateAuthority.open(ClusterFolderLayout.memberCaFolder(sealed), passphrase, clock, random);
             PrivateKey key =
                     keys.openClusterKey(memberCa.credentials().key(), cluster).getPrivate();
             Mbr mbr = MbrFormat.parse(text, keys.clusterPublicKey());
-            var _ =
-                    MbrFormat.parse(
-                            MbrFormat.print(mbr, key),
-                            keys.clusterPublicKey()); // checks that the keys are a pair
+            var _ = MbrFormat.parse(
+                    MbrFormat.print(mbr, key), keys.clusterPublicKey()); // checks that the keys are a pair
             if (!memberCa.cluster().equals(cluster)) {
-                throw new IOException(
-                        "The MBR %s has the issuer of another cluster, %s. Name another copy of it."
-                                .formatted(file, memberCa.cluster()));
+                throw new IOException("The MBR %s has the issuer of another cluster, %s. Name another copy of it."
+                        .formatted(file, memberCa.cluster()));
             }
-            return new UnlockedMbr(
-                    mbr,
-                    keys,
-                    memberCa,
-                    new KeyPair(keys.clusterPublicKey(), key),
-                    passphrase,
-                    clock);
+            return new UnlockedMbr(mbr, keys, memberCa, new KeyPair(keys.clusterPublicKey(), key), passphrase, clock);
         } catch (WrongKey | IllegalArgumentException e) {
             throw new IOException(
                     "The MBR %s and its keys do not match: %s. Name another copy of it."
@@ -157,14 +140,12 @@ public final class UnlockedMbr implements AutoCloseable {
     }
 
     /** Opens a dedup domain with the same passphrase, and this file's keyring. */
-    public UnlockedDomainKeys openDomain(DomainKeyResource key)
-            throws IOException, WrongPassphrase {
+    public UnlockedDomainKeys openDomain(DomainKeyResource key) throws IOException, WrongPassphrase {
         return domainKeyOpener.open(key);
     }
 
     /** Issues an in-memory identity that is valid for one hour. */
-    public TlsMaterial temporaryIdentity(String role, String id, Instant notBefore)
-            throws IOException {
+    public TlsMaterial temporaryIdentity(String role, String id, Instant notBefore) throws IOException {
         return toTlsMaterial(memberCa.enrol(role, id, notBefore, TEMPORARY_VALIDITY, List.of()));
     }
 
@@ -186,20 +167,10 @@ public final class UnlockedMbr implements AutoCloseable {
      * @return the context's file
      */
     public Path writeOperatorFolder(
-            Path home,
-            Mbr newest,
-            String name,
-            MemberCredentials credentials,
-            Map<UUID, UnlockedDomainKeys> domains)
+            Path home, Mbr newest, String name, MemberCredentials credentials, Map<UUID, UnlockedDomainKeys> domains)
             throws IOException {
-        Path context =
-                OperatorFolder.writeFiles(
-                        home,
-                        newest.name(),
-                        OperatorContext.nodesOf(newest),
-                        name,
-                        credentials,
-                        keys.issuer());
+        Path context = OperatorFolder.writeFiles(
+                home, newest.name(), OperatorContext.nodesOf(newest), name, credentials, keys.issuer());
         for (Map.Entry<UUID, UnlockedDomainKeys> domain : domains.entrySet()) {
             DomainEnrolmentKey.of(domain.getKey(), domain.getValue())
                     .save(OperatorContext.read(context).identity());

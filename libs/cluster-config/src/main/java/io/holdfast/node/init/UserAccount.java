@@ -61,15 +61,14 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
 
     private static final int MAX_PASSWORD_LENGTH = 256;
     private static final int MAX_FIELD_CHARS = 64 << 10;
-    private static final Set<String> FIELDS =
-            Set.of(
-                    CHAIN_FIELD,
-                    SECRETS_FIELD,
-                    WRAPPED_KEY_FIELD,
-                    AUTH_METHOD_FIELD,
-                    AUTH_DETAIL_FIELD,
-                    CREATED_BY_FIELD,
-                    SPENT_FIELD);
+    private static final Set<String> FIELDS = Set.of(
+            CHAIN_FIELD,
+            SECRETS_FIELD,
+            WRAPPED_KEY_FIELD,
+            AUTH_METHOD_FIELD,
+            AUTH_DETAIL_FIELD,
+            CREATED_BY_FIELD,
+            SPENT_FIELD);
 
     public UserAccount {
         fields = Map.copyOf(fields);
@@ -80,12 +79,9 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
     }
 
     /** Creates an account that has no secrets or credential yet. */
-    public static UserAccount create(
-            UUID id, String name, List<X509Certificate> chain, String createdBy) {
+    public static UserAccount create(UUID id, String name, List<X509Certificate> chain, String createdBy) {
         return new UserAccount(
-                id,
-                name,
-                Map.of(CHAIN_FIELD, Pem.text(chain), CREATED_BY_FIELD, createdBy, SPENT_FIELD, ""));
+                id, name, Map.of(CHAIN_FIELD, Pem.text(chain), CREATED_BY_FIELD, createdBy, SPENT_FIELD, ""));
     }
 
     /**
@@ -97,21 +93,16 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
         fields.forEach((key, value) -> {
             if (!FIELDS.contains(key) || value.length() > MAX_FIELD_CHARS) {
                 throw new FormatException(
-                        "field of account " + name,
-                        key,
-                        "one of " + new TreeSet<>(FIELDS) + ", of at most 64 KiB");
+                        "field of account " + name, key, "one of " + new TreeSet<>(FIELDS) + ", of at most 64 KiB");
             }
         });
         var _ = chain();
         var _ = linkExpiry();
         if ((authMethod() == Way.TOKEN) != name.startsWith(TOKEN_NAME_PREFIX)) {
             throw new FormatException(
-                    "account",
-                    name,
-                    "'" + TOKEN_NAME_PREFIX + "' before the names of tokens, and of no others");
+                    "account", name, "'" + TOKEN_NAME_PREFIX + "' before the names of tokens, and of no others");
         }
-        return new Resource(
-                id, "", "", name, Resource.Type.ACCOUNT, fields, Optional.empty(), Map.of());
+        return new Resource(id, "", "", name, Resource.Type.ACCOUNT, fields, Optional.empty(), Map.of());
     }
 
     /** Returns a field's value, or an empty string if it is absent. */
@@ -138,11 +129,8 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
         return Stream.of(Way.values())
                 .filter(way -> way.name().equals(field(AUTH_METHOD_FIELD)))
                 .findFirst()
-                .orElseThrow(() ->
-                        new FormatException(
-                                "way of account " + name,
-                                field(AUTH_METHOD_FIELD),
-                                Arrays.toString(Way.values())));
+                .orElseThrow(() -> new FormatException(
+                        "way of account " + name, field(AUTH_METHOD_FIELD), Arrays.toString(Way.values())));
     }
 
     /** Returns when the invitation link expires; empty if the account does not use one. */
@@ -151,8 +139,7 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
             return Optional.empty();
         }
         if (!field(AUTH_DETAIL_FIELD).matches("\\d{1,11}")) {
-            throw new FormatException(
-                    "end of the link of " + name, field(AUTH_DETAIL_FIELD), "seconds since 1970");
+            throw new FormatException("end of the link of " + name, field(AUTH_DETAIL_FIELD), "seconds since 1970");
         }
         return Optional.of(Instant.ofEpochSecond(Long.parseLong(field(AUTH_DETAIL_FIELD))));
     }
@@ -187,18 +174,14 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
                     .without(SPENT_FIELD)
                     .without(CHAIN_FIELD);
         }
-        return view.type().equals(Resource.Type.SIGN_ON.word())
-                ? view.without(SsoConfig.SECRET_FIELD)
-                : view;
+        return view.type().equals(Resource.Type.SIGN_ON.word()) ? view.without(SsoConfig.SECRET_FIELD) : view;
     }
 
     /** Returns why the password is too weak for this user; empty if it is acceptable. */
     public static Optional<String> passwordWeakness(String name, String password) {
-        if (password.length() < AccountView.SHORTEST_PASSWORD
-                || password.length() > MAX_PASSWORD_LENGTH) {
-            return Optional.of(
-                    "A password must have %s to %s characters."
-                            .formatted(AccountView.SHORTEST_PASSWORD, MAX_PASSWORD_LENGTH));
+        if (password.length() < AccountView.SHORTEST_PASSWORD || password.length() > MAX_PASSWORD_LENGTH) {
+            return Optional.of("A password must have %s to %s characters."
+                    .formatted(AccountView.SHORTEST_PASSWORD, MAX_PASSWORD_LENGTH));
         }
         if (password.matches("(?i)(p[a@]ssw[o0]rd|holdfast|qwerty(uiop)?)+\\d{0,8}!?")) {
             return Optional.of("That password is too common.");
@@ -226,63 +209,41 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
     public UserAccount withInvitationLink(
             AccountToken link, Instant until, AccountSecrets secrets, SecureRandom random) {
         SealingKey accountKey = SealingKey.random(random);
-        return withSealedSecrets(
-                        secrets,
-                        accountKey,
-                        Way.LINK,
-                        Long.toString(until.getEpochSecond()),
-                        random)
+        return withSealedSecrets(secrets, accountKey, Way.LINK, Long.toString(until.getEpochSecond()), random)
                 .withWrappedKey(link.secret(), "", accountKey, random);
     }
 
-    public UserAccount withApiToken(
-            AccountToken token, AccountSecrets secrets, SecureRandom random) {
+    public UserAccount withApiToken(AccountToken token, AccountSecrets secrets, SecureRandom random) {
         SealingKey accountKey = SealingKey.random(random);
         return withSealedSecrets(secrets, accountKey, Way.TOKEN, "", random)
                 .withWrappedKey(token.secret(), "", accountKey, random);
     }
 
     UserAccount withSealedSecrets(
-            AccountSecrets secrets,
-            SealingKey accountKey,
-            Way way,
-            String detail,
-            SecureRandom random) {
-        return withFields(
-                Map.of(
-                        AUTH_METHOD_FIELD,
-                        way.name(),
-                        AUTH_DETAIL_FIELD,
-                        detail,
-                        SECRETS_FIELD,
-                        accountKey.seal("wallet " + id, secrets.print(), random)));
+            AccountSecrets secrets, SealingKey accountKey, Way way, String detail, SecureRandom random) {
+        return withFields(Map.of(
+                AUTH_METHOD_FIELD,
+                way.name(),
+                AUTH_DETAIL_FIELD,
+                detail,
+                SECRETS_FIELD,
+                accountKey.seal("wallet " + id, secrets.print(), random)));
     }
 
-    UserAccount withWrappedKey(
-            SealingKey credential, String provider, SealingKey accountKey, SecureRandom random) {
+    UserAccount withWrappedKey(SealingKey credential, String provider, SealingKey accountKey, SecureRandom random) {
         return withFields(
-                Map.of(
-                        WRAPPED_KEY_FIELD,
-                        credential.seal(keyWrapContext(provider), accountKey.print(), random)));
+                Map.of(WRAPPED_KEY_FIELD, credential.seal(keyWrapContext(provider), accountKey.print(), random)));
     }
 
     /** Returns the context to which the wrapped key is bound, so that tampering with these fields makes decryption fail. */
     String keyWrapContext(String provider) {
-        return Json.strings(
-                        List.of(
-                                id.toString(),
-                                name,
-                                field(AUTH_METHOD_FIELD),
-                                field(AUTH_DETAIL_FIELD),
-                                provider))
+        return Json.strings(List.of(id.toString(), name, field(AUTH_METHOD_FIELD), field(AUTH_DETAIL_FIELD), provider))
                 .print();
     }
 
     /** Decrypts the account key; empty unless the credential is the account's password, link or token. */
     public Optional<SealingKey> unwrapAccountKey(SealingKey credential) {
-        return credential
-                .open(keyWrapContext(""), field(WRAPPED_KEY_FIELD))
-                .flatMap(SealingKey::parse);
+        return credential.open(keyWrapContext(""), field(WRAPPED_KEY_FIELD)).flatMap(SealingKey::parse);
     }
 
     /** Decrypts the account's secrets; empty if the account key is wrong or outdated. */

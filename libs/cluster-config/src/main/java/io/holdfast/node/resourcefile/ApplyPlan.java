@@ -57,8 +57,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
      * @param resource the new value with the version that it replaces; for a removal, the current value
      * @param fields the fields that change
      */
-    public record Change(
-            Verb verb, EditableResourceType kind, ResourceView resource, List<Difference> fields) {
+    public record Change(Verb verb, EditableResourceType kind, ResourceView resource, List<Difference> fields) {
         public Change {
             fields = List.copyOf(fields);
         }
@@ -99,11 +98,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
      * @throws ConfigException listing every invalid entry and dangling reference
      */
     public static ApplyPlan of(
-            String name,
-            ResourceYamlFile file,
-            List<ResourceView> current,
-            boolean prune,
-            Supplier<UUID> ids)
+            String name, ResourceYamlFile file, List<ResourceView> current, boolean prune, Supplier<UUID> ids)
             throws ConfigException {
         Map<String, ResourceView> known = new LinkedHashMap<>();
         for (ResourceView view : current) {
@@ -118,15 +113,10 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
             wanted.add(entry.kind().qualifiedName(entry.name()));
             kinds.add(entry.kind());
             try {
-                diff(
-                                entry,
-                                Optional.ofNullable(
-                                        known.get(entry.kind().qualifiedName(entry.name()))),
-                                ids)
+                diff(entry, Optional.ofNullable(known.get(entry.kind().qualifiedName(entry.name()))), ids)
                         .ifPresent(changes::add);
             } catch (FormatException e) {
-                problems.add(
-                        new ConfigException.Problem(entry.line(), String.valueOf(e.getMessage())));
+                problems.add(new ConfigException.Problem(entry.line(), String.valueOf(e.getMessage())));
             }
         }
         List<String> others = new ArrayList<>();
@@ -154,17 +144,11 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
     }
 
     /** Returns the change that makes a resource match the entry; empty if it already does. */
-    public static Optional<Change> diff(
-            Entry entry, Optional<ResourceView> known, Supplier<UUID> ids) {
+    public static Optional<Change> diff(Entry entry, Optional<ResourceView> known, Supplier<UUID> ids) {
         EditableResourceType kind = entry.kind();
         Optional<Resource> old = known.map(ResourceView::toResource).map(ResourceFields::canonical);
-        Resource next =
-                kind.toResource(
-                        known.map(ResourceView::id).orElseGet(ids),
-                        entry.name(),
-                        entry.values(),
-                        entry.comment(),
-                        old);
+        Resource next = kind.toResource(
+                known.map(ResourceView::id).orElseGet(ids), entry.name(), entry.values(), entry.comment(), old);
         if (old.isPresent() && old.get().equals(next)) {
             return Optional.empty();
         }
@@ -174,8 +158,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
         keys.addAll(before.keySet());
         List<Difference> fields = new ArrayList<>();
         for (String key : keys) {
-            fields.add(
-                    new Difference(key, before.getOrDefault(key, ""), after.getOrDefault(key, "")));
+            fields.add(new Difference(key, before.getOrDefault(key, ""), after.getOrDefault(key, "")));
         }
         fields.removeIf(d -> d.before().equals(d.after()));
         // A file from before a move must not take the client back into the shared domain unnoticed.
@@ -184,37 +167,30 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
                     kind.qualifiedName(entry.name()) + ", 'domainKey'",
                     "",
                     "'%s', which it has; or '%s', to move it there"
-                            .formatted(
-                                    before.get("domainKey"),
-                                    ClusterFolderCreator.DEFAULT_DOMAIN_KEY));
+                            .formatted(before.get("domainKey"), ClusterFolderCreator.DEFAULT_DOMAIN_KEY));
         }
         if (fields.isEmpty()) {
-            fields.add(
-                    new Difference(
-                            EditableResourceType.COMMENT_KEY,
-                            old.map(o ->
-                                            o.optional()
-                                                    .getOrDefault(
-                                                            EditableResourceType.COMMENT_KEY, ""))
-                                    .orElse(""),
-                            entry.comment()));
+            fields.add(new Difference(
+                    EditableResourceType.COMMENT_KEY,
+                    old.map(o -> o.optional().getOrDefault(EditableResourceType.COMMENT_KEY, ""))
+                            .orElse(""),
+                    entry.comment()));
         }
-        return Optional.of(
-                new Change(
-                        old.isPresent() ? Verb.CHANGE : Verb.ADD,
-                        kind,
-                        ResourceView.of(next, known.map(ResourceView::version).orElse(-1L)),
-                        fields));
+        return Optional.of(new Change(
+                old.isPresent() ? Verb.CHANGE : Verb.ADD,
+                kind,
+                ResourceView.of(next, known.map(ResourceView::version).orElse(-1L)),
+                fields));
     }
 
     /** Finds references to missing resources. The server would reject them too, but without a line number. */
     private static List<ConfigException.Problem> danglingReferences(
             ResourceYamlFile file, List<ResourceView> current, List<Change> removals) {
         Map<String, Set<String>> names = new HashMap<>();
-        current.forEach(r -> names.computeIfAbsent(r.type(), _ -> new HashSet<>()).add(r.name()));
-        removals.forEach(c ->
-                names.getOrDefault(c.resource().type(), new HashSet<>())
-                        .remove(c.resource().name()));
+        current.forEach(
+                r -> names.computeIfAbsent(r.type(), _ -> new HashSet<>()).add(r.name()));
+        removals.forEach(c -> names.getOrDefault(c.resource().type(), new HashSet<>())
+                .remove(c.resource().name()));
         for (Entry entry : file.entries()) {
             names.computeIfAbsent(entry.kind().type().word(), _ -> new HashSet<>())
                     .add(entry.name());
@@ -229,15 +205,14 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
                 String type = field.referencedType().get().word();
                 Set<String> available = names.getOrDefault(type, Set.of());
                 if (!available.contains(value)) {
-                    problems.add(
-                            new ConfigException.Problem(
-                                    entry.line(),
-                                    "%s names the %s '%s', which does not exist%s"
-                                            .formatted(
-                                                    entry.kind().qualifiedName(entry.name()),
-                                                    type,
-                                                    value,
-                                                    availableNamesHint(available))));
+                    problems.add(new ConfigException.Problem(
+                            entry.line(),
+                            "%s names the %s '%s', which does not exist%s"
+                                    .formatted(
+                                            entry.kind().qualifiedName(entry.name()),
+                                            type,
+                                            value,
+                                            availableNamesHint(available))));
                 }
             }
         }
@@ -257,17 +232,12 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
             for (String key : List.of("address", "drAddress")) {
                 String address =
                         EditableResourceType.withAgentPort(entry.values().getOrDefault(key, ""));
-                String holder =
-                        address.isEmpty() ? null : holders.putIfAbsent(address, entry.name());
+                String holder = address.isEmpty() ? null : holders.putIfAbsent(address, entry.name());
                 if (holder != null) {
-                    problems.add(
-                            new ConfigException.Problem(
-                                    entry.line(),
-                                    "%s: address %s is already used by client %s"
-                                            .formatted(
-                                                    entry.kind().qualifiedName(entry.name()),
-                                                    address,
-                                                    holder)));
+                    problems.add(new ConfigException.Problem(
+                            entry.line(),
+                            "%s: address %s is already used by client %s"
+                                    .formatted(entry.kind().qualifiedName(entry.name()), address, holder)));
                 }
             }
         }
@@ -278,10 +248,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
         return names.isEmpty()
                 ? ""
                 : "; available: "
-                        + names.stream()
-                                .sorted()
-                                .limit(8)
-                                .collect(java.util.stream.Collectors.joining(", "))
+                        + names.stream().sorted().limit(8).collect(java.util.stream.Collectors.joining(", "))
                         + (names.size() > 8 ? ", ..." : "");
     }
 }

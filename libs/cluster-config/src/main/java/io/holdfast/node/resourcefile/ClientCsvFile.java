@@ -25,8 +25,7 @@ public final class ClientCsvFile {
 
     private static final String NAME_COLUMN = "name";
     private static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
-    private static final Pattern CLIENT_NAME_PATTERN =
-            Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
+    private static final Pattern CLIENT_NAME_PATTERN = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
     private static final Pattern NON_ALPHANUMERIC = Pattern.compile("[^\\p{L}\\p{N}]");
     private static final int MAX_PROBLEMS = 100;
 
@@ -39,16 +38,18 @@ public final class ClientCsvFile {
      * @param warnings notified of each line and column that is ignored
      * @throws ConfigException with the lines that are wrong
      */
-    public static List<ResourceYamlFile.Entry> parse(
-            String file, String text, Consumer<String> warnings) throws ConfigException {
-        if (text.lines().count() + text.chars().filter(c -> SEPARATORS.contains((char) c)).count()
+    public static List<ResourceYamlFile.Entry> parse(String file, String text, Consumer<String> warnings)
+            throws ConfigException {
+        if (text.lines().count()
+                        + text.chars()
+                                .filter(c -> SEPARATORS.contains((char) c))
+                                .count()
                 > MAX_CELLS) {
             throw new ConfigException(file + " has more than " + MAX_CELLS + " cells; split it");
         }
         List<Row> rows = readRows(file, text.lines().toList(), warnings);
         if (rows.size() - 1 > ResourceYamlFile.MAX_ENTRIES) {
-            throw new ConfigException(
-                    file + " has more than " + ResourceYamlFile.MAX_ENTRIES + " clients; split it");
+            throw new ConfigException(file + " has more than " + ResourceYamlFile.MAX_ENTRIES + " clients; split it");
         }
         Row header = rows.getFirst();
         Map<String, Integer> columns = columnIndexes(file, header, warnings);
@@ -60,8 +61,7 @@ public final class ClientCsvFile {
         int nameAt = Objects.requireNonNull(columns.get(NAME_COLUMN));
         for (Row row : rows) {
             List<String> cells = row.cells();
-            boolean comment =
-                    cells.getFirst().startsWith("#") && (nameAt == 0 || cells.size() == 1);
+            boolean comment = cells.getFirst().startsWith("#") && (nameAt == 0 || cells.size() == 1);
             if (comment || cells.equals(header.cells())) {
                 continue;
             }
@@ -71,13 +71,8 @@ public final class ClientCsvFile {
             } else {
                 String name = cells.get(nameAt);
                 Integer before = lines.putIfAbsent(name, row.line());
-                entries.add(
-                        new ResourceYamlFile.Entry(
-                                EditableResourceType.CLIENT,
-                                name,
-                                rowValues(columns, cells),
-                                "",
-                                row.line()));
+                entries.add(new ResourceYamlFile.Entry(
+                        EditableResourceType.CLIENT, name, rowValues(columns, cells), "", row.line()));
                 if (!CLIENT_NAME_PATTERN.matcher(name).matches()) {
                     error = "expected a name of letters, digits, '.', '_' and '-', at most 63";
                 } else if (before != null) {
@@ -92,8 +87,7 @@ public final class ClientCsvFile {
             throw new ConfigException(file, problems);
         }
         if (entries.isEmpty()) {
-            throw new ConfigException(
-                    file, header.line(), "expected a line for each client below the columns");
+            throw new ConfigException(file, header.line(), "expected a line for each client below the columns");
         }
         return entries;
     }
@@ -107,16 +101,11 @@ public final class ClientCsvFile {
             for (char separator : SEPARATORS) {
                 if (isHeader(line, separator)) {
                     ignored.forEach(warnings);
-                    return CsvRowParser.read(
-                            file,
-                            String.join("\n", lines.subList(i, lines.size())),
-                            i + 1,
-                            separator);
+                    return CsvRowParser.read(file, String.join("\n", lines.subList(i, lines.size())), i + 1, separator);
                 }
             }
             if (!columnKey(line).matches("(sep)?") && !line.startsWith("#")) {
-                ignored.add(
-                        file + ":" + (i + 1) + ": this line is above the header and is ignored.");
+                ignored.add(file + ":" + (i + 1) + ": this line is above the header and is ignored.");
             }
         }
         throw missingHeaderError(file, 1);
@@ -129,27 +118,21 @@ public final class ClientCsvFile {
     }
 
     /** The position of each known column, by the key of its field. */
-    private static Map<String, Integer> columnIndexes(
-            String file, Row header, Consumer<String> warnings) throws ConfigException {
+    private static Map<String, Integer> columnIndexes(String file, Row header, Consumer<String> warnings)
+            throws ConfigException {
         Map<String, String> known = new HashMap<>(Map.of(NAME_COLUMN, NAME_COLUMN));
-        EditableResourceType.CLIENT
-                .fields()
-                .forEach(field -> known.put(columnKey(field.key()), field.key()));
+        EditableResourceType.CLIENT.fields().forEach(field -> known.put(columnKey(field.key()), field.key()));
         Map<String, Integer> columns = new HashMap<>();
         for (int i = 0; i < header.cells().size(); i++) {
             String title = header.cells().get(i);
-            String key =
-                    known.getOrDefault(
-                            columnKey(title), known.get(columnKey(title).replaceFirst("s$", "")));
+            String key = known.getOrDefault(
+                    columnKey(title), known.get(columnKey(title).replaceFirst("s$", "")));
             if (key == null) {
-                String column =
-                        title.isEmpty() ? (i + 1) + " has no title" : "'" + title + "' is unknown";
-                warnings.accept(
-                        "%s:%s: column %s and is ignored. For the known ones, see: holdfast client add --help"
-                                .formatted(file, header.line(), column));
+                String column = title.isEmpty() ? (i + 1) + " has no title" : "'" + title + "' is unknown";
+                warnings.accept("%s:%s: column %s and is ignored. For the known ones, see: holdfast client add --help"
+                        .formatted(file, header.line(), column));
             } else if (columns.put(key, i) != null) {
-                throw new ConfigException(
-                        file, header.line(), "column '" + title + "' appears twice");
+                throw new ConfigException(file, header.line(), "column '" + title + "' appears twice");
             }
         }
         if (!columns.containsKey(NAME_COLUMN)) {
@@ -185,7 +168,6 @@ public final class ClientCsvFile {
     }
 
     private static ConfigException missingHeaderError(String file, int line) {
-        return new ConfigException(
-                file, line, "expected a header with a column 'name', as in name,address,source");
+        return new ConfigException(file, line, "expected a header with a column 'name', as in name,address,source");
     }
 }

@@ -32,7 +32,6 @@ public final class ClientDefaults {
 
     /** Whether a file must have the field. */
     static boolean isRequired(EditableResourceType kind, ResourceField field) {
-        return field.required()
-                && !(kind == EditableResourceType.CLIENT && KEYS.contains(field.key()));
+        return field.required() && !(kind == EditableResourceType.CLIENT && KEYS.contains(field.key()));
     }
 }

@@ -25,25 +25,22 @@ final class CsvRowParser {
      *
      * @param firstLine the line of the file in which {@code text} starts
      */
-    static List<Row> read(String file, String text, int firstLine, char separator)
-            throws ConfigException {
+    static List<Row> read(String file, String text, int firstLine, char separator) throws ConfigException {
         List<Row> rows = new ArrayList<>();
         int nextLine = firstLine;
-        try (CsvReader<CsvRecord> reader =
-                CsvReader.builder()
-                        .fieldSeparator(separator)
-                        .trimWhitespacesAroundQuotes(true)
-                        .skipEmptyLines(false)
-                        .extraFieldStrategy(FieldMismatchStrategy.IGNORE)
-                        .missingFieldStrategy(FieldMismatchStrategy.IGNORE)
-                        .ofCsvRecord(text + "\n" + SENTINEL_ROW)) {
+        try (CsvReader<CsvRecord> reader = CsvReader.builder()
+                .fieldSeparator(separator)
+                .trimWhitespacesAroundQuotes(true)
+                .skipEmptyLines(false)
+                .extraFieldStrategy(FieldMismatchStrategy.IGNORE)
+                .missingFieldStrategy(FieldMismatchStrategy.IGNORE)
+                .ofCsvRecord(text + "\n" + SENTINEL_ROW)) {
             List<String> fields = List.of();
             for (CsvRecord record : reader) {
                 fields = record.getFields();
-                rows.add(
-                        new Row(
-                                nextLine,
-                                fields.stream().map(CharMatcher.whitespace()::trimFrom).toList()));
+                rows.add(new Row(
+                        nextLine,
+                        fields.stream().map(CharMatcher.whitespace()::trimFrom).toList()));
                 nextLine += 1 + CharMatcher.is('\n').countIn(String.join("", fields));
             }
             Row last = rows.removeLast();

@@ -60,10 +60,7 @@ public enum EditableResourceType {
             "gold --retention 'P35D, monthly 12' --green-at dr-data --rpo 3h --rto 1h",
             required("retention", "RETENTION", "Comma-separated retention rules, or: forever."),
             optional("retentionDr", "RETENTION", "Retention at DR. Default: the same as at local."),
-            optional(
-                    "drMayExpireFirst",
-                    BOOLEAN_LABEL,
-                    "Whether DR may expire a backup that local still keeps."),
+            optional("drMayExpireFirst", BOOLEAN_LABEL, "Whether DR may expire a backup that local still keeps."),
             optional(
                     "greenAt",
                     "LEVEL",
@@ -79,10 +76,7 @@ public enum EditableResourceType {
                     "rpo",
                     "TIME",
                     "Recovery point objective, as in 3h: clients are backed up as often as needed to meet it, in addition to their schedule."),
-            optional(
-                    "criticalRpo",
-                    "TIME",
-                    "The same for critical clients alone, if the policy has no RPO."),
+            optional("criticalRpo", "TIME", "The same for critical clients alone, if the policy has no RPO."),
             optional(
                     "rto",
                     "TIME",
@@ -111,10 +105,7 @@ public enum EditableResourceType {
                     "storages",
                     "NODES",
                     "Make its storage a pool of these nodes' storages, as in l1,l2,l4,d1,d2; a site of which none is named is unchanged. Chunks move automatically."),
-            optional(
-                    "moveRate",
-                    "SIZE",
-                    "Rebalancing rate limit per pool member, per second. Default: 50MB."),
+            optional("moveRate", "SIZE", "Rebalancing rate limit per pool member, per second. Default: 50MB."),
             optional(
                     "rebuildAfter",
                     "TIME",
@@ -125,10 +116,7 @@ public enum EditableResourceType {
             "Catalogs: the databases that list the backups.",
             "se --node l2",
             required("address", "HOST:PORT", "Where it is served, at local."),
-            optional(
-                    "combined",
-                    BOOLEAN_LABEL,
-                    "Whether it is the one at DR into which all others are replicated.")),
+            optional("combined", BOOLEAN_LABEL, "Whether it is the one at DR into which all others are replicated.")),
     REPLICATION(
             Resource.Type.REPLICATION,
             "replication",
@@ -140,10 +128,7 @@ public enum EditableResourceType {
             "links",
             "The link between the sites, named dr: rate limits for replication.",
             "dr --rate 400Mbit --office-rate 2MB --office-hours 08:00-18:00 --zone Europe/Berlin",
-            optional(
-                    "rate",
-                    "SIZE",
-                    "Per second, for all stores together, as in 50MB or 400Mbit. Default: no limit."),
+            optional("rate", "SIZE", "Per second, for all stores together, as in 50MB or 400Mbit. Default: no limit."),
             optional("officeRate", "SIZE", "The rate in office hours."),
             optional("officeHours", "HH:MM-HH:MM", "Default: 08:00-18:00."),
             optional("officeDays", "DAYS", "As in sun-thu or mon,wed. Default: mon-fri."),
@@ -189,7 +174,8 @@ public enum EditableResourceType {
                     "What is backed up: an absolute path on the client, or METHOD://NAME as postgres://orders, libvirt://web01 or disk:///dev/vg0/data. May be repeated."),
             required("owner", "OWNER", "The data owner."),
             reference("group", Resource.Type.GROUP, "Sets its schedule, policy and device."),
-            reference("catalog", Resource.Type.CATALOG, "Default: the cluster's.").asOptional(),
+            reference("catalog", Resource.Type.CATALOG, "Default: the cluster's.")
+                    .asOptional(),
             reference(
                             "domainKey",
                             Resource.Type.DOMAIN_KEY,
@@ -203,14 +189,8 @@ public enum EditableResourceType {
                     "Exclude matching paths: *.tmp anywhere, build/ a folder, /var/cache"
                             + " from a source's root or as a full path. The last match wins; !"
                             + " includes again, except inside an excluded folder. May be repeated."),
-            optional(
-                    "oneFileSystem",
-                    BOOLEAN_LABEL,
-                    "Exclude file systems that are mounted below the source."),
-            optional(
-                    "excludeCaches",
-                    BOOLEAN_LABEL,
-                    "Exclude folders that are marked as caches by a CACHEDIR.TAG."),
+            optional("oneFileSystem", BOOLEAN_LABEL, "Exclude file systems that are mounted below the source."),
+            optional("excludeCaches", BOOLEAN_LABEL, "Exclude folders that are marked as caches by a CACHEDIR.TAG."),
             optional("excludeLarger", "SIZE", "Exclude files larger than this, as in 2GB."),
             optional(
                     BackupRules.SYSTEM_KEY,
@@ -238,18 +218,12 @@ public enum EditableResourceType {
                     BOOLEAN_LABEL,
                     "Its stand-in follows each clean, protected backup, so that a recovery writes only the last difference. This trusts the client's data on that machine."),
             optional("bandwidth", "SIZE", "Bandwidth limit per second, as in 10MB."),
-            optional(
-                    "quota",
-                    "SIZE",
-                    "Upload limit over 30 days, as in 500GB; or none. Default: its policy's quota."),
+            optional("quota", "SIZE", "Upload limit over 30 days, as in 500GB; or none. Default: its policy's quota."),
             optional(
                     "tag",
                     "TEXT",
                     "For an appliance: its tag, which selects its settings in a group restore. If it reports another tag, it is neither backed up nor restored."),
-            optional(
-                    "retired",
-                    BOOLEAN_LABEL,
-                    "No longer backed up; its backups can be restored until they expire.")),
+            optional("retired", BOOLEAN_LABEL, "No longer backed up; its backups can be restored until they expire.")),
     PLAN(
             Resource.Type.PLAN,
             "plans",
@@ -296,48 +270,30 @@ public enum EditableResourceType {
             "alerts",
             "Alerts: who is notified of problems, and how.",
             "ops --via mail --to ops@example.org --from backup@example.org --smtp mail.example.org:587",
-            required(
-                    "via",
-                    "CHANNEL",
-                    "mail, webhook, slack, teams or program. The URL of a webhook is its secret."),
+            required("via", "CHANNEL", "mail, webhook, slack, teams or program. The URL of a webhook is its secret."),
             optional("to", "ADDRESS...", "Mail: a recipient. May be repeated."),
             optional("from", "ADDRESS", "Mail: its sender."),
             optional("smtp", "HOST:PORT", "Mail: the server. Each node must reach it."),
-            optional(
-                    "tls",
-                    "TLS",
-                    "Mail: starttls, implicit or none. Default: implicit at port 465, else starttls."),
+            optional("tls", "TLS", "Mail: starttls, implicit or none. Default: implicit at port 465, else starttls."),
             optional("user", "USER", "Mail: the login name. The password is its secret."),
             optional(
                     "oauthTokenUrl",
                     "URL",
                     "Mail: log in with OAuth (XOAUTH2), with tokens from this endpoint. The alert's secret is then the client secret."),
             optional("oauthClientId", "ID", "Mail: the client id for OAuth."),
-            optional(
-                    "oauthScope",
-                    "SCOPE",
-                    "Mail: the scope for OAuth. Default: that of Exchange Online."),
+            optional("oauthScope", "SCOPE", "Mail: the scope for OAuth. Default: that of Exchange Online."),
             optional(
                     "program",
                     "PROGRAM",
                     "Its name in the folder data/hooks of each node. It reads the message as JSON."),
-            optional(
-                    "severity",
-                    "SEVERITY",
-                    "Minimum severity: warning or critical. Default: warning."),
+            optional("severity", "SEVERITY", "Minimum severity: warning or critical. Default: warning."),
             optional("owner", "OWNER", "Only report this owner's clients."),
             reference("group", Resource.Type.GROUP, "Only report this group's clients.")
                     .asOptional(),
             optional("gather", "TIME", "How long to collect events into one message. Default: 1m."),
-            optional(
-                    "remind",
-                    "TIME",
-                    "Send problems again that are still open after this time; or off. Default: 1d."),
+            optional("remind", "TIME", "Send problems again that are still open after this time; or off. Default: 1d."),
             optional("report", "PERIOD", "Also send the report: daily, or weekly on Mondays."),
-            optional(
-                    "reportAt",
-                    "TIME",
-                    "When the report is sent, as in '07:00 Europe/Berlin'. Default: 07:00 UTC."),
+            optional("reportAt", "TIME", "When the report is sent, as in '07:00 Europe/Berlin'. Default: 07:00 UTC."),
             optional(
                     "ownersAt",
                     "PLACE...",
@@ -369,11 +325,7 @@ public enum EditableResourceType {
     private final List<ResourceField> fields;
 
     EditableResourceType(
-            Resource.Type type,
-            String section,
-            String description,
-            String example,
-            ResourceField... fields) {
+            Resource.Type type, String section, String description, String example, ResourceField... fields) {
         this.type = type;
         this.section = section;
         this.description = description;
@@ -420,20 +372,18 @@ public enum EditableResourceType {
         for (ResourceField field : fields) {
             String value = fieldValue(resource, field.key());
             if (!value.isEmpty()
-                    && !(field.key().equals("domainKey")
-                            && value.equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY))) {
+                    && !(field.key().equals("domainKey") && value.equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY))) {
                 values.put(field.key(), value);
             }
         }
         if (!resource.domain().isEmpty()) {
             values.put(REGION_KEY, resource.domain());
         }
-        resource.optional()
-                .forEach((key, value) -> {
-                    if (key.startsWith(STORED_NOTE_PREFIX)) {
-                        values.put(NOTE_PREFIX + key.substring(STORED_NOTE_PREFIX.length()), value);
-                    }
-                });
+        resource.optional().forEach((key, value) -> {
+            if (key.startsWith(STORED_NOTE_PREFIX)) {
+                values.put(NOTE_PREFIX + key.substring(STORED_NOTE_PREFIX.length()), value);
+            }
+        });
         return values;
     }
 
@@ -468,17 +418,11 @@ public enum EditableResourceType {
      * @throws FormatException naming the resource and the field
      */
     public Resource toResource(
-            UUID id,
-            String name,
-            Map<String, String> values,
-            String comment,
-            Optional<Resource> old) {
+            UUID id, String name, Map<String, String> values, String comment, Optional<Resource> old) {
         Map<String, String> info = new TreeMap<>();
         Map<String, String> optionalFields = new TreeMap<>();
         old.map(Resource::optional).ifPresent(optionalFields::putAll);
-        optionalFields
-                .keySet()
-                .removeIf(key -> key.startsWith(STORED_NOTE_PREFIX) || key.equals(COMMENT_KEY));
+        optionalFields.keySet().removeIf(key -> key.startsWith(STORED_NOTE_PREFIX) || key.equals(COMMENT_KEY));
         if (!comment.isEmpty()) {
             optionalFields.put(COMMENT_KEY, comment);
         }
@@ -488,17 +432,14 @@ public enum EditableResourceType {
             if (key.startsWith(NOTE_PREFIX)) {
                 optionalFields.put(STORED_NOTE_PREFIX + key.substring(NOTE_PREFIX.length()), value);
             } else if (fields.stream().anyMatch(f -> f.key().equals(key))) {
-                info.put(
-                        storedKey(key),
-                        KEYWORD_FIELDS.contains(key) ? Letters.lower(value) : value);
+                info.put(storedKey(key), KEYWORD_FIELDS.contains(key) ? Letters.lower(value) : value);
             }
         });
         String category = "";
         Optional<String> catalog = Optional.empty();
         switch (this) {
             case CLIENT -> {
-                category =
-                        parseCritical(name, info.remove("category")) ? "critical" : "non-critical";
+                category = parseCritical(name, info.remove("category")) ? "critical" : "non-critical";
                 catalog = Optional.ofNullable(info.remove("catalog"));
                 info.putIfAbsent("domainKey", ClusterFolderCreator.DEFAULT_DOMAIN_KEY);
                 info.computeIfPresent("address", (_, address) -> withAgentPort(address));
@@ -510,23 +451,14 @@ public enum EditableResourceType {
                 if (remote == null) {
                     throw new FormatException(qualifiedName(name), "", "'remote'; it is missing");
                 }
-                info.putAll(
-                        new ReplicationResource(Endpoint.parse(name), Endpoint.parse(remote))
-                                .toResource(id)
-                                .info());
+                info.putAll(new ReplicationResource(Endpoint.parse(name), Endpoint.parse(remote))
+                        .toResource(id)
+                        .info());
             }
             default -> {}
         }
-        return ResourceFields.canonical(
-                new Resource(
-                        id,
-                        set.getOrDefault(REGION_KEY, ""),
-                        category,
-                        name,
-                        type,
-                        info,
-                        catalog,
-                        optionalFields));
+        return ResourceFields.canonical(new Resource(
+                id, set.getOrDefault(REGION_KEY, ""), category, name, type, info, catalog, optionalFields));
     }
 
     /** The address with the default port, unless it has a port. */
@@ -544,10 +476,7 @@ public enum EditableResourceType {
     private boolean parseCritical(String name, @org.jspecify.annotations.Nullable String text) {
         return text != null
                 && BooleanParser.tryParse(text)
-                        .orElseThrow(() ->
-                                new FormatException(
-                                        qualifiedName(name) + ", 'critical'",
-                                        text,
-                                        "true or false"));
+                        .orElseThrow(
+                                () -> new FormatException(qualifiedName(name) + ", 'critical'", text, "true or false"));
     }
 }

@@ -31,17 +31,9 @@ final class PlanStepsYaml {
             SortedMap<String, Json> fields = new TreeMap<>();
             for (String key : PlanStep.KEYS) {
                 if (!key.equals(PlanStep.MEMBERS_KEY)) {
-                    step.text(key, key.equals("name"), "a text")
-                            .ifPresent(text -> fields.put(key, Json.of(text)));
+                    step.text(key, key.equals("name"), "a text").ifPresent(text -> fields.put(key, Json.of(text)));
                 } else if (step.isList(key)) {
-                    fields.put(
-                            key,
-                            Json.strings(
-                                    step.list(
-                                            key,
-                                            true,
-                                            "clients or sources",
-                                            text -> !text.isBlank())));
+                    fields.put(key, Json.strings(step.list(key, true, "clients or sources", text -> !text.isBlank())));
                 } else {
                     step.text(key, true, "a client, a source, or a list of them")
                             .ifPresent(text -> fields.put(key, Json.strings(List.of(text))));
@@ -55,14 +47,12 @@ final class PlanStepsYaml {
             } catch (FormatException e) {
                 // Only a timeout is reported in another form than it was written.
                 String value = Json.of(e.text()).print().strip();
-                String key =
-                        fields.entrySet().stream()
-                                .filter(field -> field.getValue().print().contains(value))
-                                .map(Map.Entry::getKey)
-                                .reduce((one, other) -> one.equals("name") ? other : one)
-                                .orElse("timeout");
-                step.addProblem(
-                        key, "'%s' is not valid; expected %s".formatted(e.text(), e.expected()));
+                String key = fields.entrySet().stream()
+                        .filter(field -> field.getValue().print().contains(value))
+                        .map(Map.Entry::getKey)
+                        .reduce((one, other) -> one.equals("name") ? other : one)
+                        .orElse("timeout");
+                step.addProblem(key, "'%s' is not valid; expected %s".formatted(e.text(), e.expected()));
             }
         }
         return String.join("\n", lines);
@@ -79,17 +69,16 @@ final class PlanStepsYaml {
                 Tag.MAP,
                 PlanStep.KEYS.stream()
                         .filter(step::has)
-                        .map(key ->
-                                new NodeTuple(
-                                        scalar(key),
-                                        key.equals(PlanStep.MEMBERS_KEY)
-                                                ? new SequenceNode(
-                                                        Tag.SEQ,
-                                                        step.list(key).stream()
-                                                                .map(item -> scalar(item.string()))
-                                                                .toList(),
-                                                        FlowStyle.BLOCK)
-                                                : scalar(step.string(key))))
+                        .map(key -> new NodeTuple(
+                                scalar(key),
+                                key.equals(PlanStep.MEMBERS_KEY)
+                                        ? new SequenceNode(
+                                                Tag.SEQ,
+                                                step.list(key).stream()
+                                                        .map(item -> scalar(item.string()))
+                                                        .toList(),
+                                                FlowStyle.BLOCK)
+                                        : scalar(step.string(key))))
                         .toList(),
                 FlowStyle.BLOCK);
     }

@@ -16,11 +16,7 @@ import java.util.Optional;
  * @param description one or two sentences
  */
 public record ResourceField(
-        String key,
-        String label,
-        boolean required,
-        Optional<Resource.Type> referencedType,
-        String description) {
+        String key, String label, boolean required, Optional<Resource.Type> referencedType, String description) {
     public static final String BOOLEAN_LABEL = "true|false";
 
     static ResourceField required(String key, String label, String description) {
@@ -33,11 +29,7 @@ public record ResourceField(
 
     static ResourceField reference(String key, Resource.Type type, String description) {
         return new ResourceField(
-                key,
-                type.word().toUpperCase(Locale.ROOT).replace('-', '_'),
-                true,
-                Optional.of(type),
-                description);
+                key, type.word().toUpperCase(Locale.ROOT).replace('-', '_'), true, Optional.of(type), description);
     }
 
     ResourceField asOptional() {

@@ -39,17 +39,13 @@ public final class ResourceFileSchema {
                             "description",
                             field.description(),
                             "type",
-                            field.isBoolean()
-                                    ? "boolean"
-                                    : field.isList() ? List.of("array", "string") : "string"));
+                            field.isBoolean() ? "boolean" : field.isList() ? List.of("array", "string") : "string"));
             if (ClientDefaults.isRequired(kind, field)) {
                 required.add(field.key());
             }
         }
         properties.put("region", Map.of("description", "Region or department.", "type", "string"));
-        properties.put(
-                "notes",
-                Map.of("description", "Free fields: a text for each name.", "type", "object"));
+        properties.put("notes", Map.of("description", "Free fields: a text for each name.", "type", "object"));
         Map<String, Object> entry = new LinkedHashMap<>();
         entry.put("type", "object");
         entry.put("properties", properties);

@@ -70,12 +70,7 @@ public record ResourceYamlFile(List<Entry> entries) {
      * @param comment the lines above it
      * @param line its line number, 1-based
      */
-    public record Entry(
-            EditableResourceType kind,
-            String name,
-            Map<String, String> values,
-            String comment,
-            int line) {
+    public record Entry(EditableResourceType kind, String name, Map<String, String> values, String comment, int line) {
         public Entry {
             values = java.util.Collections.unmodifiableMap(new LinkedHashMap<>(values));
         }
@@ -91,26 +86,22 @@ public record ResourceYamlFile(List<Entry> entries) {
         List<String> lines = text.lines().limit(YamlSection.MAX_VALUES + 1).toList();
         if (lines.size() > YamlSection.MAX_VALUES) {
             throw new ConfigException(
-                    name,
-                    lines.size(),
-                    "the file has more than " + YamlSection.MAX_VALUES + " lines; split it");
+                    name, lines.size(), "the file has more than " + YamlSection.MAX_VALUES + " lines; split it");
         }
         for (int i = 0; i < lines.size(); i++) {
             if (lines.get(i).length() > MAX_LINE_CHARS) {
-                throw new ConfigException(
-                        name, i + 1, "is longer than " + MAX_LINE_CHARS + " characters");
+                throw new ConfigException(name, i + 1, "is longer than " + MAX_LINE_CHARS + " characters");
             }
         }
         List<ConfigException.Problem> problems = new ArrayList<>();
-        YamlSection top =
-                YamlSection.read(
-                        name,
-                        text,
-                        "sections: "
-                                + Arrays.stream(EditableResourceType.values())
-                                        .map(EditableResourceType::section)
-                                        .collect(Collectors.joining(", ")),
-                        problems);
+        YamlSection top = YamlSection.read(
+                name,
+                text,
+                "sections: "
+                        + Arrays.stream(EditableResourceType.values())
+                                .map(EditableResourceType::section)
+                                .collect(Collectors.joining(", ")),
+                problems);
         List<Entry> entries = new ArrayList<>();
         for (EditableResourceType kind : EditableResourceType.values()) {
             if (!top.keys().contains(kind.section()) || skipIfEmpty(top, kind.section())) {
@@ -124,8 +115,7 @@ public record ResourceYamlFile(List<Entry> entries) {
                         "the file has more than " + MAX_ENTRIES + " resources; split it");
             }
             for (String key : section.keys()) {
-                entries.add(
-                        parseEntry(kind, section, key, commentAbove(lines, section.lineOf(key))));
+                entries.add(parseEntry(kind, section, key, commentAbove(lines, section.lineOf(key))));
             }
         }
         top.keys().stream().filter(key -> key.startsWith(IGNORED_PREFIX)).forEach(top::skip);
@@ -146,26 +136,19 @@ public record ResourceYamlFile(List<Entry> entries) {
         Map<String, ClientResource> known = new HashMap<>();
         current.stream()
                 .filter(view -> view.type().equals(Resource.Type.CLIENT.word()))
-                .forEach(
-                        client -> known.put(client.name(), ClientResource.of(client.toResource())));
+                .forEach(client -> known.put(client.name(), ClientResource.of(client.toResource())));
         List<Entry> filled = new ArrayList<>();
         for (Entry entry : entries) {
             Map<String, String> values = entry.values();
             if (entry.kind() == EditableResourceType.CLIENT) {
                 ClientResource old = known.get(entry.name());
-                values =
-                        ClientDefaults.addTo(
-                                values, entry.name(), old == null ? operator : old.owner());
+                values = ClientDefaults.addTo(values, entry.name(), old == null ? operator : old.owner());
                 if (old != null
-                        && old.domainKey()
-                                .equals(
-                                        ClientDefaults.keyOfOwner(
-                                                values.getOrDefault("owner", "")))) {
+                        && old.domainKey().equals(ClientDefaults.keyOfOwner(values.getOrDefault("owner", "")))) {
                     values.putIfAbsent("domainKey", old.domainKey());
                 }
             }
-            filled.add(
-                    new Entry(entry.kind(), entry.name(), values, entry.comment(), entry.line()));
+            filled.add(new Entry(entry.kind(), entry.name(), values, entry.comment(), entry.line()));
         }
         return new ResourceYamlFile(filled);
     }
@@ -174,7 +157,8 @@ public record ResourceYamlFile(List<Entry> entries) {
     public List<String> warnings(String file) {
         List<String> warnings = new ArrayList<>();
         for (Entry entry : entries) {
-            for (String source : entry.values().getOrDefault("source", "").lines().toList()) {
+            for (String source :
+                    entry.values().getOrDefault("source", "").lines().toList()) {
                 if (JOINED_PATHS_PATTERN.matcher(source).find()) {
                     warnings.add(
                             "%s:%s: source '%s' is read as one path. For several, use a list in YAML, or ';' between them in CSV."
@@ -187,10 +171,7 @@ public record ResourceYamlFile(List<Entry> entries) {
 
     /** Returns the comment lines directly above a line, without their {@code #}. */
     private static String commentAbove(List<String> lines, int line) {
-        int end =
-                Math.min(
-                        line - 1,
-                        lines.size()); // YAML recognizes more line breaks than String.lines()
+        int end = Math.min(line - 1, lines.size()); // YAML recognizes more line breaks than String.lines()
         int first = end;
         while (first > 0 && lines.get(first - 1).strip().startsWith("#")) {
             first--;
@@ -215,8 +196,7 @@ public record ResourceYamlFile(List<Entry> entries) {
         return false;
     }
 
-    private static Entry parseEntry(
-            EditableResourceType kind, YamlSection section, String key, String comment) {
+    private static Entry parseEntry(EditableResourceType kind, YamlSection section, String key, String comment) {
         YamlSection body = section.section(key, false);
         Map<String, String> values = new LinkedHashMap<>();
         for (ResourceField field : kind.fields()) {
@@ -230,10 +210,7 @@ public record ResourceYamlFile(List<Entry> entries) {
             if (field.isList() && body.isList(field.key())) {
                 values.put(
                         field.key(),
-                        String.join(
-                                "\n",
-                                body.list(
-                                        field.key(), false, "a list of texts", v -> !v.isBlank())));
+                        String.join("\n", body.list(field.key(), false, "a list of texts", v -> !v.isBlank())));
             } else if (!body.isBlank(field.key())) {
                 body.text(field.key(), ClientDefaults.isRequired(kind, field), field.label())
                         .ifPresent(value -> values.put(field.key(), value));
@@ -246,21 +223,18 @@ public record ResourceYamlFile(List<Entry> entries) {
             body.addProblem("source", "is missing; expected PATH..., or 'system: true'");
         }
         if (body.keys().contains("region")) {
-            body.text("region", false, "a region or department")
-                    .ifPresent(value -> values.put("region", value));
+            body.text("region", false, "a region or department").ifPresent(value -> values.put("region", value));
         }
         if (body.keys().contains("notes")) {
             YamlSection notes = body.section("notes", false);
             for (String note : notes.keys()) {
                 notes.text(note, false, "a text")
-                        .ifPresent(value ->
-                                values.put(EditableResourceType.NOTE_PREFIX + note, value));
+                        .ifPresent(value -> values.put(EditableResourceType.NOTE_PREFIX + note, value));
             }
         }
         body.reportUnknownKeys();
         if (comment.length() > MAX_COMMENT_CHARS) {
-            section.addProblem(
-                    key, "has a comment of more than " + MAX_COMMENT_CHARS + " characters");
+            section.addProblem(key, "has a comment of more than " + MAX_COMMENT_CHARS + " characters");
         }
         return new Entry(kind, key, values, comment, section.lineOf(key));
     }
@@ -273,12 +247,11 @@ public record ResourceYamlFile(List<Entry> entries) {
     public static String print(List<Resource> resources, List<String> header) {
         List<NodeTuple> sections = new ArrayList<>();
         for (EditableResourceType kind : EditableResourceType.values()) {
-            List<NodeTuple> body =
-                    resources.stream()
-                            .filter(r -> r.type() == kind.type())
-                            .sorted(Comparator.comparing(Resource::name))
-                            .map(r -> resourceNode(kind, r))
-                            .toList();
+            List<NodeTuple> body = resources.stream()
+                    .filter(r -> r.type() == kind.type())
+                    .sorted(Comparator.comparing(Resource::name))
+                    .map(r -> resourceNode(kind, r))
+                    .toList();
             if (!body.isEmpty()) {
                 ScalarNode key = scalar(kind.section(), false);
                 List<CommentLine> above = new ArrayList<>();
@@ -308,17 +281,14 @@ public record ResourceYamlFile(List<Entry> entries) {
         }
         List<NodeTuple> fields = new ArrayList<>();
         List<NodeTuple> notes = new ArrayList<>();
-        kind.fieldValues(resource)
-                .forEach((fieldKey, value) -> {
-                    if (fieldKey.startsWith(EditableResourceType.NOTE_PREFIX)) {
-                        String note = fieldKey.substring(EditableResourceType.NOTE_PREFIX.length());
-                        notes.add(new NodeTuple(scalar(note, false), scalar(value, false)));
-                    } else {
-                        fields.add(
-                                new NodeTuple(
-                                        scalar(fieldKey, false), valueNode(kind, fieldKey, value)));
-                    }
-                });
+        kind.fieldValues(resource).forEach((fieldKey, value) -> {
+            if (fieldKey.startsWith(EditableResourceType.NOTE_PREFIX)) {
+                String note = fieldKey.substring(EditableResourceType.NOTE_PREFIX.length());
+                notes.add(new NodeTuple(scalar(note, false), scalar(value, false)));
+            } else {
+                fields.add(new NodeTuple(scalar(fieldKey, false), valueNode(kind, fieldKey, value)));
+            }
+        });
         if (!notes.isEmpty()) {
             fields.add(new NodeTuple(scalar("notes", false), mapping(notes)));
         }
@@ -334,9 +304,7 @@ public record ResourceYamlFile(List<Entry> entries) {
         boolean alone = field.filter(ResourceField::required).isPresent() && !value.contains("\n");
         return field.filter(ResourceField::isList).isPresent() && !alone
                 ? new SequenceNode(
-                        Tag.SEQ,
-                        value.lines().map(v -> (Node) scalar(v, false)).toList(),
-                        FlowStyle.BLOCK)
+                        Tag.SEQ, value.lines().map(v -> (Node) scalar(v, false)).toList(), FlowStyle.BLOCK)
                 : scalar(value, field.filter(ResourceField::isBoolean).isPresent());
     }
 

@@ -22,7 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class MbrNodeBootstrapTest {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private Path cluster;
     private Mbr mbr;
 
@@ -79,7 +81,8 @@ class MbrNodeBootstrapTest {
     void theConfigurationBesideTheMbrIsTaken() throws Exception {
         Path file = yml("d1").resolveSibling("mbr.json");
         // On one machine with the addresses of both.
-        assertThat(at(host("l1"), host("d1")).load(file, Optional.empty()).node()).isEqualTo("d1");
+        assertThat(at(host("l1"), host("d1")).load(file, Optional.empty()).node())
+                .isEqualTo("d1");
     }
 
     @Test
@@ -98,9 +101,7 @@ class MbrNodeBootstrapTest {
 
     @Test
     void severalNodesOfThisMachineAreNotGuessedAt() {
-        assertThatThrownBy(() ->
-                        at(host("l1"), host("d1"))
-                                .load(cluster.resolve("mbr.json"), Optional.empty()))
+        assertThatThrownBy(() -> at(host("l1"), host("d1")).load(cluster.resolve("mbr.json"), Optional.empty()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("several nodes")
                 .hasMessageContaining("l1 (")
@@ -119,8 +120,7 @@ class MbrNodeBootstrapTest {
 
     @Test
     void anotherNodesAddressDoesNotDo() {
-        assertThatThrownBy(() ->
-                        at(host("l1")).load(cluster.resolve("mbr.json"), Optional.of(yml("d1"))))
+        assertThatThrownBy(() -> at(host("l1")).load(cluster.resolve("mbr.json"), Optional.of(yml("d1"))))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("Node d1")
                 .hasMessageContaining("cannot bind");
@@ -128,12 +128,10 @@ class MbrNodeBootstrapTest {
 
     @Test
     void aConfigurationThatTheMbrDoesNotListIsRefused() throws Exception {
-        Path changed =
-                Files.writeString(
-                        yml("d1").resolveSibling("other.yml"),
-                        Files.readString(yml("d1")).replace("node: d1", "node: d7"));
-        assertThatThrownBy(() ->
-                        at(host("d1")).load(cluster.resolve("mbr.json"), Optional.of(changed)))
+        Path changed = Files.writeString(
+                yml("d1").resolveSibling("other.yml"),
+                Files.readString(yml("d1")).replace("node: d1", "node: d7"));
+        assertThatThrownBy(() -> at(host("d1")).load(cluster.resolve("mbr.json"), Optional.of(changed)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("d7")
                 .hasMessageContaining("no such node");
@@ -161,8 +159,7 @@ class MbrNodeBootstrapTest {
     /** The addresses of the plan are loopback ones, which every Linux machine has. */
     @Test
     void thisMachineIsAskedForItsAddresses() throws Exception {
-        NodeConfig config =
-                new MbrNodeBootstrap().load(yml("l1").resolveSibling("mbr.json"), Optional.empty());
+        NodeConfig config = new MbrNodeBootstrap().load(yml("l1").resolveSibling("mbr.json"), Optional.empty());
         assertThat(config.node()).isEqualTo("l1");
     }
 }

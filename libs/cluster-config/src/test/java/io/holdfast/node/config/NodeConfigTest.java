@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 class NodeConfigTest {
     private static final Path GOLDEN = Path.of("src/test/resources/golden");
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     @BeforeEach
     void files() throws IOException {
@@ -29,13 +30,7 @@ class NodeConfigTest {
         Files.writeString(temp.resolve("password"), "p");
         for (String folder : List.of("identity", "storage-identity")) {
             Files.createDirectory(temp.resolve(folder));
-            for (String name :
-                    List.of(
-                            "ca.pem",
-                            "cert.pem",
-                            "key.pem",
-                            "cluster-key.pem",
-                            "cluster-pub.pem")) {
+            for (String name : List.of("ca.pem", "cert.pem", "key.pem", "cluster-key.pem", "cluster-pub.pem")) {
                 Files.writeString(temp.resolve(folder).resolve(name), "x");
             }
         }
@@ -45,8 +40,7 @@ class NodeConfigTest {
         return NodeConfig.load(Files.writeString(temp.resolve("node.yml"), yaml));
     }
 
-    private static final String SMALL =
-            """
+    private static final String SMALL = """
             node: d2
             site: dr
             roles: [backup-server]
@@ -62,36 +56,22 @@ class NodeConfigTest {
         NodeConfig config = load(SMALL);
         assertThat(config.site()).isEqualTo(Site.DR);
         assertThat(config.listen())
-                .isEqualTo(
-                        new NodeConfig.Listen(
-                                "127.50.4.5",
-                                8443,
-                                9871,
-                                9872,
-                                OptionalInt.empty(),
-                                OptionalInt.empty()));
+                .isEqualTo(new NodeConfig.Listen(
+                        "127.50.4.5", 8443, 9871, 9872, OptionalInt.empty(), OptionalInt.empty()));
         assertThat(config.data()).isEqualTo(temp.resolve("data"));
         assertThat(config.roleFile()).isEqualTo(temp.resolve("data/role.json"));
-        assertThat(config.raft())
-                .isEqualTo(new NodeConfig.Raft(Duration.ofMillis(500), Duration.ofMillis(1000)));
+        assertThat(config.raft()).isEqualTo(new NodeConfig.Raft(Duration.ofMillis(500), Duration.ofMillis(1000)));
         assertThat(config.replication())
-                .isEqualTo(
-                        new NodeConfig.Replication(Duration.ofSeconds(10), Duration.ofSeconds(2)));
+                .isEqualTo(new NodeConfig.Replication(Duration.ofSeconds(10), Duration.ofSeconds(2)));
         assertThat(config.collection())
-                .isEqualTo(
-                        new NodeConfig.Collection(
-                                Duration.ofHours(24),
-                                Duration.ofHours(6),
-                                Duration.ofDays(7),
-                                Duration.ofMinutes(30)));
+                .isEqualTo(new NodeConfig.Collection(
+                        Duration.ofHours(24), Duration.ofHours(6), Duration.ofDays(7), Duration.ofMinutes(30)));
         assertThat(config.catalog()).isEmpty();
     }
 
     @Test
     void everyKeyIsRead() throws Exception {
-        NodeConfig config =
-                load(
-                        """
+        NodeConfig config = load("""
                         node: l1
                         site: local
                         roles: [storage, backup-server, catalog-server]
@@ -115,19 +95,14 @@ class NodeConfigTest {
                         """);
         assertThat(config.roles()).containsExactly("backup-server", "catalog-server", "storage");
         assertThat(config.listen())
-                .isEqualTo(
-                        new NodeConfig.Listen(
-                                "::1", 1, 2, 3, OptionalInt.of(4), OptionalInt.of(5)));
+                .isEqualTo(new NodeConfig.Listen("::1", 1, 2, 3, OptionalInt.of(4), OptionalInt.of(5)));
         assertThat(config.devices()).containsExactly("127.10.11.45", "fd00::1");
         assertThat(config.streams()).hasValue(40);
         assertThat(config.data()).isEqualTo(Path.of("/var/lib/holdfast"));
         assertThat(config.seed()).contains(temp.resolve("mbr.json"));
         assertThat(config.catalog().orElseThrow().mariaDb().orElseThrow())
-                .isEqualTo(
-                        new NodeConfig.MariaDb(
-                                "jdbc:mariadb://127.0.0.1:3306/holdfast",
-                                "holdfast",
-                                temp.resolve("password")));
+                .isEqualTo(new NodeConfig.MariaDb(
+                        "jdbc:mariadb://127.0.0.1:3306/holdfast", "holdfast", temp.resolve("password")));
         assertThat(config.raft().electionMax()).isEqualTo(Duration.ofMillis(300));
         assertThat(config.replication().degradeAfter()).isEqualTo(Duration.ofSeconds(3));
     }
@@ -157,8 +132,7 @@ class NodeConfigTest {
     @Test
     void readsAFileSavedOnWindowsAndDurationsWithUnits() throws Exception {
         NodeConfig plain = load(SMALL + "collection:\n  graceSeconds: 5400\n");
-        String text =
-                ("# Büro\n" + SMALL + "collection:\n  graceSeconds: 1h30m\n").replace("\n", "\r\n");
+        String text = ("# Büro\n" + SMALL + "collection:\n  graceSeconds: 1h30m\n").replace("\n", "\r\n");
         for (Charset charset : List.of(StandardCharsets.UTF_16, StandardCharsets.ISO_8859_1)) {
             assertThat(NodeConfig.load(Files.writeString(plain.file(), text, charset)))
                     .isEqualTo(plain);

@@ -8,8 +8,7 @@ import org.junit.jupiter.api.Test;
 class NodeYamlEditorTest {
     @Test
     void aNodeThatTakesUpACatalogKeepsWhatPeopleHaveWritten() {
-        String yaml =
-                """
+        String yaml = """
                 # In rack 4.
                 node: l2
                 roles:
@@ -21,11 +20,8 @@ class NodeYamlEditorTest {
                   electionMinMillis: 500\
                 """;
 
-        assertThat(
-                        NodeYamlEditor.withCatalogServerRole(
-                                yaml, Set.of(NodeConfig.BACKUP_SERVER_ROLE), "SE", 9873))
-                .isEqualTo(
-                        """
+        assertThat(NodeYamlEditor.withCatalogServerRole(yaml, Set.of(NodeConfig.BACKUP_SERVER_ROLE), "SE", 9873))
+                .isEqualTo("""
                         # In rack 4.
                         node: l2
                         roles: [backup-server, catalog-server]

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SiteRoleFileTest {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     @Test
     void isReadBackAndReplaced() throws Exception {

@@ -42,7 +42,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterFolderCreatorTest {
     private static final Duration DAY = Duration.ofDays(1);
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private static ClusterPlan plan(String profile) {
         return new ClusterPlan(
@@ -77,30 +78,23 @@ class ClusterFolderCreatorTest {
                 assertThat(config.listen().host()).isEqualTo(node.host());
                 assertThat(config.seed().isPresent()).isEqualTo(site == Site.LOCAL);
                 assertThat(SiteRoleFile.read(config.roleFile()))
-                        .contains(
-                                new SiteRoleFile(
-                                        site == Site.LOCAL ? "ACTIVE" : "STANDBY",
-                                        Epoch.parse("1.local"),
-                                        mbr.lineage()));
-                assertThat(
-                                MbrFormat.parse(
-                                        Files.readString(config.mbr()),
-                                        ClusterFolderLayout.readPublicKey(
-                                                config.identity().resolve("cluster-pub.pem"))))
+                        .contains(new SiteRoleFile(
+                                site == Site.LOCAL ? "ACTIVE" : "STANDBY", Epoch.parse("1.local"), mbr.lineage()));
+                assertThat(MbrFormat.parse(
+                                Files.readString(config.mbr()),
+                                ClusterFolderLayout.readPublicKey(
+                                        config.identity().resolve("cluster-pub.pem"))))
                         .isEqualTo(mbr);
                 assertThat(TlsMaterial.load(config.identity()).identity())
                         .isEqualTo(new PeerIdentity(mbr.cluster(), "node", node.id()));
                 if (config.hasRole(NodeConfig.STORAGE_ROLE)) {
-                    assertThat(
-                                    TlsMaterial.load(config.storageIdentity().orElseThrow())
-                                            .identity()
-                                            .role())
+                    assertThat(TlsMaterial.load(config.storageIdentity().orElseThrow())
+                                    .identity()
+                                    .role())
                             .isEqualTo("storage");
                 }
-                assertThat(
-                                PosixFilePermissions.toString(
-                                        Files.getPosixFilePermissions(
-                                                config.identity().resolve("cluster-key.pem"))))
+                assertThat(PosixFilePermissions.toString(
+                                Files.getPosixFilePermissions(config.identity().resolve("cluster-key.pem"))))
                         .isEqualTo("rw-------");
             }
         }
@@ -119,8 +113,7 @@ class ClusterFolderCreatorTest {
         List<String> open = new ArrayList<>();
         try (Stream<Path> files = Files.walk(folder)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                if (Files.readString(file, StandardCharsets.ISO_8859_1)
-                        .contains("BEGIN PRIVATE KEY")) {
+                if (Files.readString(file, StandardCharsets.ISO_8859_1).contains("BEGIN PRIVATE KEY")) {
                     open.add(folder.relativize(file).toString());
                     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                             .as(file.toString())
@@ -129,40 +122,35 @@ class ClusterFolderCreatorTest {
             }
         }
         assertThat(open)
-                .allMatch(f ->
-                        f.matches(
-                                        "nodes/[ld][123]/(identity|storage-identity|rehearsal-identity)/.*")
-                                || f.matches("nodes/[ld][123]/issuer/key.pem")
-                                || f.equals("operator/identity/key.pem"));
+                .allMatch(f -> f.matches("nodes/[ld][123]/(identity|storage-identity|rehearsal-identity)/.*")
+                        || f.matches("nodes/[ld][123]/issuer/key.pem")
+                        || f.equals("operator/identity/key.pem"));
         TlsMaterial node = TlsMaterial.load(folder.resolve("nodes/d1/identity"));
-        CertificateAuthority issuer =
-                CertificateAuthority.load(
-                        folder.resolve("nodes/l2/issuer"),
-                        InstantSource.system(),
-                        new SecureRandom());
-        assertThat(node.verifyPeer(issuer.enrol("agent", "a", DAY, List.of()).chain()).id())
+        CertificateAuthority issuer = CertificateAuthority.load(
+                folder.resolve("nodes/l2/issuer"), InstantSource.system(), new SecureRandom());
+        assertThat(node.verifyPeer(issuer.enrol("agent", "a", DAY, List.of()).chain())
+                        .id())
                 .isEqualTo("a");
         for (String role : List.of("node", "operator", "storage")) {
-            assertThatThrownBy(
-                            () -> node.verifyPeer(issuer.enrol(role, "a", DAY, List.of()).chain()))
+            assertThatThrownBy(() -> node.verifyPeer(
+                            issuer.enrol(role, "a", DAY, List.of()).chain()))
                     .hasMessageContaining("holdfast-issuer://" + mbr.cluster() + "/agents/l2");
         }
-        CertificateAuthority members =
-                CertificateAuthority.open(
-                        ClusterFolderLayout.memberCaFolder(folder),
-                        "correct horse".toCharArray(),
-                        InstantSource.system(),
-                        new SecureRandom());
-        assertThat(node.verifyPeer(members.enrol("node", "l1", DAY, List.of()).chain()).id())
+        CertificateAuthority members = CertificateAuthority.open(
+                ClusterFolderLayout.memberCaFolder(folder),
+                "correct horse".toCharArray(),
+                InstantSource.system(),
+                new SecureRandom());
+        assertThat(node.verifyPeer(members.enrol("node", "l1", DAY, List.of()).chain())
+                        .id())
                 .isEqualTo("l1");
-        assertThat(
-                        CertificateAuthority.open(
-                                        ClusterFolderLayout.rootCaFolder(folder),
-                                        "correct horse".toCharArray(),
-                                        InstantSource.system(),
-                                        new SecureRandom())
-                                .createMemberIssuer("members", DAY)
-                                .cluster())
+        assertThat(CertificateAuthority.open(
+                                ClusterFolderLayout.rootCaFolder(folder),
+                                "correct horse".toCharArray(),
+                                InstantSource.system(),
+                                new SecureRandom())
+                        .createMemberIssuer("members", DAY)
+                        .cluster())
                 .isEqualTo(mbr.cluster());
     }
 
@@ -174,30 +162,25 @@ class ClusterFolderCreatorTest {
         TlsMaterial before = TlsMaterial.load(home.resolve("identity"));
         Instant revoked = Instant.now().truncatedTo(ChronoUnit.SECONDS);
         RevocationLookup revocations =
-                subject ->
-                        NodeCredentialIssuer.revocationSubjects("l1").contains(subject)
-                                ? Optional.of(revoked)
-                                : Optional.empty();
-        CertificateAuthority members =
-                CertificateAuthority.open(
-                        ClusterFolderLayout.memberCaFolder(folder),
-                        "correct horse".toCharArray(),
-                        InstantSource.system(),
-                        new SecureRandom());
-        assertThat(
-                        new NodeCredentialIssuer(members, revocations, InstantSource.system())
-                                .reissue(home.resolve("node.yml")))
+                subject -> NodeCredentialIssuer.revocationSubjects("l1").contains(subject)
+                        ? Optional.of(revoked)
+                        : Optional.empty();
+        CertificateAuthority members = CertificateAuthority.open(
+                ClusterFolderLayout.memberCaFolder(folder),
+                "correct horse".toCharArray(),
+                InstantSource.system(),
+                new SecureRandom());
+        assertThat(new NodeCredentialIssuer(members, revocations, InstantSource.system())
+                        .reissue(home.resolve("node.yml")))
                 .hasSize(4);
         TlsMaterial after = TlsMaterial.load(home.resolve("identity"));
         assertThat(after.identity()).isEqualTo(before.identity());
         assertThat(after.key()).isNotEqualTo(before.key());
-        assertThatThrownBy(() -> revocations.check(before.chain().get(0)))
-                .hasMessageContaining("revoked");
+        assertThatThrownBy(() -> revocations.check(before.chain().get(0))).hasMessageContaining("revoked");
         revocations.check(after.chain().get(0));
         revocations.check(
                 "issuer/l1",
-                CertificateAuthority.load(
-                                home.resolve("issuer"), InstantSource.system(), new SecureRandom())
+                CertificateAuthority.load(home.resolve("issuer"), InstantSource.system(), new SecureRandom())
                         .chain()
                         .get(0)
                         .getNotBefore()
@@ -212,42 +195,30 @@ class ClusterFolderCreatorTest {
         List<Resource> seed = ResourceSeedFile.read(folder.resolve("resources.json"));
         assertThat(seed.stream().map(r -> r.type().word()).distinct())
                 .containsExactlyInAnyOrder(
-                        "device",
-                        "catalog",
-                        "replication",
-                        "schedule",
-                        "policy",
-                        "group",
-                        "operator",
-                        "domain-key");
-        AddressResolution resolved =
-                AddressResolver.resolve(
-                        Identifier.parse(
-                                "127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe,catalog:main"
-                                        + "?/mtree/backup/x"),
-                        EndpointSiteMap.allAt(Site.DR),
-                        AddressMap.of(seed));
+                        "device", "catalog", "replication", "schedule", "policy", "group", "operator", "domain-key");
+        AddressResolution resolved = AddressResolver.resolve(
+                Identifier.parse("127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe,catalog:main" + "?/mtree/backup/x"),
+                EndpointSiteMap.allAt(Site.DR),
+                AddressMap.of(seed));
         assertThat(resolved).isInstanceOf(AddressResolution.Resolved.class);
         assertThat(((AddressResolution.Resolved) resolved).identifier().toString())
-                .isEqualTo(
-                        "127.50.4.4:3456?WRITE:IP:127.50.4.4,dedupe,catalog:main?/mtree/backup/x");
+                .isEqualTo("127.50.4.4:3456?WRITE:IP:127.50.4.4,dedupe,catalog:main?/mtree/backup/x");
     }
 
     @Test
     void aFailureLeavesNothing() {
         Path folder = temp.resolve("c");
-        ClusterPlan bad =
-                new ClusterPlan(
-                        "acme",
-                        "p2-small",
-                        List.of("127.10.11.44"),
-                        List.of("127.50.4.4"),
-                        6543,
-                        3456,
-                        "no host",
-                        "127.50.4.4",
-                        "0 1 * * *",
-                        Optional.empty());
+        ClusterPlan bad = new ClusterPlan(
+                "acme",
+                "p2-small",
+                List.of("127.10.11.44"),
+                List.of("127.50.4.4"),
+                6543,
+                3456,
+                "no host",
+                "127.50.4.4",
+                "0 1 * * *",
+                Optional.empty());
         assertThatThrownBy(() -> init().create(folder, bad, "ada", "correct horse".toCharArray()))
                 .isInstanceOf(FormatException.class);
         assertThat(folder).doesNotExist();
@@ -255,18 +226,17 @@ class ClusterFolderCreatorTest {
 
     @Test
     void aPlanSaysWhatIsWrong() {
-        assertThatThrownBy(() ->
-                        new ClusterPlan(
-                                "acme",
-                                "p2",
-                                List.of("a"),
-                                List.of("b"),
-                                1,
-                                2,
-                                "1.1.1.1",
-                                "1.1.1.2",
-                                "0 1 * * *",
-                                Optional.empty()))
+        assertThatThrownBy(() -> new ClusterPlan(
+                        "acme",
+                        "p2",
+                        List.of("a"),
+                        List.of("b"),
+                        1,
+                        2,
+                        "1.1.1.1",
+                        "1.1.1.2",
+                        "0 1 * * *",
+                        Optional.empty()))
                 .hasMessageContaining("3 hosts for profile p2");
     }
 }

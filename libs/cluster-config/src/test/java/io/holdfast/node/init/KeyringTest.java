@@ -61,17 +61,11 @@ class KeyringTest {
         UnlockedDomainKeys opened = UnlockedDomainKeys.open(main, OLD.toCharArray());
         Keyring.Unlocked first = keyring();
         mainConverted = holding(opened.resealed(main, first, RANDOM), first);
-        otherConverted =
-                KeyringSlots.sign(
-                        UnlockedDomainKeys.open(other, OLD.toCharArray())
-                                .resealed(other, first, RANDOM),
-                        members);
-        changed =
-                first.withPassphrase(
-                        Keyring.INITIAL_PASSPHRASE_NAME, NEW.toCharArray(), ADA, RANDOM);
+        otherConverted = KeyringSlots.sign(
+                UnlockedDomainKeys.open(other, OLD.toCharArray()).resealed(other, first, RANDOM), members);
+        changed = first.withPassphrase(Keyring.INITIAL_PASSPHRASE_NAME, NEW.toCharArray(), ADA, RANDOM);
         mainChanged = holding(mainConverted, changed);
-        Keyring.Unlocked second =
-                keyring().withoutPassphrase("nobody", ADA).withoutPassphrase("nobody", ADA);
+        Keyring.Unlocked second = keyring().withoutPassphrase("nobody", ADA).withoutPassphrase("nobody", ADA);
         rival = holding(opened.resealed(main, second, RANDOM), second);
     }
 
@@ -101,8 +95,7 @@ class KeyringTest {
                 key -> KeyringSlots.isSigned(key, members.root(), RevocationLookup.NONE));
     }
 
-    private static void assertOpensAll(String passphrase, DomainKeyResource... keys)
-            throws Exception {
+    private static void assertOpensAll(String passphrase, DomainKeyResource... keys) throws Exception {
         DomainKeyOpener opener = DomainKeyOpener.of(List.of(keys), passphrase.toCharArray());
         for (DomainKeyResource key : keys) {
             assertThat(opener.open(key).secret()).hasSize(32);
@@ -117,16 +110,14 @@ class KeyringTest {
         assertOpensAll(OLD, mainConverted, otherConverted);
         assertThat(refusal(mainConverted, mainChanged, otherConverted)).isEmpty();
         assertOpensAll(NEW, mainChanged, otherConverted);
-        assertThatThrownBy(() -> assertOpensAll(OLD, mainChanged))
-                .isInstanceOf(WrongPassphrase.class);
+        assertThatThrownBy(() -> assertOpensAll(OLD, mainChanged)).isInstanceOf(WrongPassphrase.class);
     }
 
     @Test
     void noWriteLeavesAKeyUnderTheOldPassphrase() {
         assertThat(refusal(mainConverted, mainChanged, other))
                 .contains("the new passphrase would not open key 'payroll'");
-        assertThat(refusal(null, other, mainChanged))
-                .contains("it was made for a passphrase that has changed since");
+        assertThat(refusal(null, other, mainChanged)).contains("it was made for a passphrase that has changed since");
     }
 
     @Test
@@ -136,14 +127,11 @@ class KeyringTest {
         assertThat(refusal(main, main.withSlot("recovery", wrong))).contains(refused);
         assertThat(refusal(main, KeyringSlots.withKeyring(main, changed.keyring())))
                 .contains(refused);
-        assertThat(refusal(mainChanged, mainChanged.withSlot("recovery", wrong))).contains(refused);
+        assertThat(refusal(mainChanged, mainChanged.withSlot("recovery", wrong)))
+                .contains(refused);
         assertThat(refusal(mainConverted, KeyringSlots.sign(mainChanged, issuer())))
                 .contains(refused);
-        assertThat(
-                        refusal(
-                                null,
-                                DomainKeyResource.of("twin", main.domain(), 1, other.slots()),
-                                main))
+        assertThat(refusal(null, DomainKeyResource.of("twin", main.domain(), 1, other.slots()), main))
                 .contains(refused);
     }
 
@@ -157,23 +145,20 @@ class KeyringTest {
 
     @Test
     void aRotatedKeyringOpensOldKeysAndTheOldOneOpensNoNewKey() throws Exception {
-        Keyring.Unlocked rotated =
-                changed.rotated("a third one".toCharArray(), sealer(), ADA, RANDOM);
-        DomainKeyResource fresh =
-                UnlockedDomainKeys.create("fresh", UUID.randomUUID(), rotated, RANDOM);
+        Keyring.Unlocked rotated = changed.rotated("a third one".toCharArray(), sealer(), ADA, RANDOM);
+        DomainKeyResource fresh = UnlockedDomainKeys.create("fresh", UUID.randomUUID(), rotated, RANDOM);
 
         assertOpensAll("a third one", holding(mainChanged, rotated), otherConverted, fresh);
-        assertThatThrownBy(() ->
-                        DomainKeyOpener.of(List.of(mainChanged), NEW.toCharArray()).open(fresh))
+        assertThatThrownBy(() -> DomainKeyOpener.of(List.of(mainChanged), NEW.toCharArray())
+                        .open(fresh))
                 .isInstanceOf(WrongPassphrase.class);
     }
 
     @Test
     void aStoreKeepsItsKeyringWhileTheLogIsAppliedAgain() throws Exception {
-        StoreKeysFile file =
-                new StoreKeysFile(CLUSTER, "", Map.of(), Optional.empty())
-                        .withDomainKeys(List.of(main, other), EPOCH)
-                        .withDomainKeys(List.of(mainChanged, otherConverted), EPOCH);
+        StoreKeysFile file = new StoreKeysFile(CLUSTER, "", Map.of(), Optional.empty())
+                .withDomainKeys(List.of(main, other), EPOCH)
+                .withDomainKeys(List.of(mainChanged, otherConverted), EPOCH);
 
         assertThat(StoreKeysFile.parse(file.bytes())).isEqualTo(file);
         assertThat(file.keyring()).contains(changed.keyring());
@@ -199,10 +184,8 @@ class KeyringTest {
         folder.updateFrom(mainConverted, EPOCH);
 
         assertThat(folder.keyring()).contains(changed.keyring());
-        assertThat(
-                        CertificateAuthority.open(
-                                        ca, NEW.toCharArray(), InstantSource.system(), RANDOM)
-                                .credentials())
+        assertThat(CertificateAuthority.open(ca, NEW.toCharArray(), InstantSource.system(), RANDOM)
+                        .credentials())
                 .isEqualTo(members.credentials());
         folder.updateFrom(mainConverted, LATER);
         assertThat(folder.keyring()).isEqualTo(KeyringSlots.keyring(mainConverted));
@@ -210,27 +193,19 @@ class KeyringTest {
 
     @Test
     void theStandardsVectorOfASignedKeyVerifies() throws IOException {
-        JsonView vector =
-                Json.parse(
-                                Files.readString(
-                                        Path.of(
-                                                System.getProperty("holdfast.sources"),
-                                                "standard/vectors.json")))
-                        .view()
-                        .optional("domainKeySignature")
-                        .orElseThrow();
+        JsonView vector = Json.parse(
+                        Files.readString(Path.of(System.getProperty("holdfast.sources"), "standard/vectors.json")))
+                .view()
+                .optional("domainKeySignature")
+                .orElseThrow();
         JsonView info = vector.optional("info").orElseThrow();
         Map<String, byte[]> slots = new TreeMap<>();
         for (String slot : List.of("keyring", "recovery", "secret", "signer", "signature")) {
             slots.put(slot, Base64.getDecoder().decode(info.string("slot." + slot)));
         }
-        DomainKeyResource key =
-                DomainKeyResource.of(vector.string("name"), info.uuid("domain"), 1, slots);
-        assertThat(
-                        KeyringSlots.isSigned(
-                                key,
-                                Pem.certificates(vector.string("root")).getFirst(),
-                                RevocationLookup.NONE))
+        DomainKeyResource key = DomainKeyResource.of(vector.string("name"), info.uuid("domain"), 1, slots);
+        assertThat(KeyringSlots.isSigned(
+                        key, Pem.certificates(vector.string("root")).getFirst(), RevocationLookup.NONE))
                 .isTrue();
     }
 }

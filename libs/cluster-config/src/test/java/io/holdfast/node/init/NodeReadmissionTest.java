@@ -25,7 +25,8 @@ class NodeReadmissionTest {
     private static final UUID ACTIVE_LINEAGE = new UUID(4, 4);
     private static final UUID OWN_LINEAGE = new UUID(3, 3);
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private NodeConfig config;
     private Path promise;
@@ -34,18 +35,17 @@ class NodeReadmissionTest {
     @BeforeEach
     void aNodeThatHasServed() throws Exception {
         Path folder = temp.resolve("c");
-        ClusterPlan plan =
-                new ClusterPlan(
-                        "acme",
-                        "p2-small",
-                        ClusterPlan.exampleHosts("p2-small", Site.LOCAL),
-                        ClusterPlan.exampleHosts("p2-small", Site.DR),
-                        6543,
-                        3456,
-                        "127.10.11.45",
-                        "127.50.4.4",
-                        "0 1 * * *",
-                        Optional.empty());
+        ClusterPlan plan = new ClusterPlan(
+                "acme",
+                "p2-small",
+                ClusterPlan.exampleHosts("p2-small", Site.LOCAL),
+                ClusterPlan.exampleHosts("p2-small", Site.DR),
+                6543,
+                3456,
+                "127.10.11.45",
+                "127.50.4.4",
+                "0 1 * * *",
+                Optional.empty());
         new ClusterFolderCreator(InstantSource.system(), new SecureRandom())
                 .create(folder, plan, "ada", "correct horse".toCharArray());
         config = NodeConfig.load(folder.resolve("nodes/d1/node.yml"));
@@ -73,8 +73,7 @@ class NodeReadmissionTest {
         Epoch sealed = Epoch.parse("5.dr");
         NodeReadmission.Done done = readmit(sealed);
         assertThat(EpochGuard.open(promise).max()).isEqualTo(sealed);
-        assertThat(SiteRoleFile.read(config.roleFile()))
-                .contains(new SiteRoleFile("FENCED", OWN, OWN_LINEAGE));
+        assertThat(SiteRoleFile.read(config.roleFile())).contains(new SiteRoleFile("FENCED", OWN, OWN_LINEAGE));
         assertThat(done.newMember()).isFalse();
         assertThat(log).hasContent("entries");
         assertThat(config.data().resolve("lost-77-promise")).hasContent("holdfast-ep");
@@ -93,12 +92,10 @@ class NodeReadmissionTest {
         Files.writeString(config.roleFile(), "{\"role\":");
         assertThat(NodeReadmission.findDamage(config)).get().asString().contains("role");
         NodeReadmission.Done done = readmit(ACTIVE);
-        assertThat(SiteRoleFile.read(config.roleFile()))
-                .contains(new SiteRoleFile("FENCED", ACTIVE, ACTIVE_LINEAGE));
+        assertThat(SiteRoleFile.read(config.roleFile())).contains(new SiteRoleFile("FENCED", ACTIVE, ACTIVE_LINEAGE));
         assertThat(done.newMember()).isTrue();
         assertThat(log).doesNotExist();
-        assertThat(config.data().resolve("lost-77-raft/lineages/current/log"))
-                .hasContent("entries");
+        assertThat(config.data().resolve("lost-77-raft/lineages/current/log")).hasContent("entries");
         assertThat(config.data().resolve("lost-77-role.json")).exists();
     }
 

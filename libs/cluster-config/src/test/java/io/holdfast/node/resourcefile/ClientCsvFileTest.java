@@ -22,21 +22,13 @@ class ClientCsvFileTest {
 
     @Test
     void readsWhatASpreadsheetWrites() throws Exception {
-        List<ResourceYamlFile.Entry> entries =
-                parse(
-                        "hosts.csv",
-                        "\uFEFFSource,Name,dr-address,critical\r\n\"/a,b; /say \"\"c\"\"\",db1,dr.example,TRUE\r\n,,,\r\n, web ,,");
+        List<ResourceYamlFile.Entry> entries = parse(
+                "hosts.csv",
+                "\uFEFFSource,Name,dr-address,critical\r\n\"/a,b; /say \"\"c\"\"\",db1,dr.example,TRUE\r\n,,,\r\n, web ,,");
 
         assertThat(entries).extracting(ResourceYamlFile.Entry::name).containsExactly("db1", "web");
         assertThat(entries.getFirst().values())
-                .isEqualTo(
-                        Map.of(
-                                "source",
-                                "/a,b\n/say \"c\"",
-                                "drAddress",
-                                "dr.example",
-                                "critical",
-                                "true"));
+                .isEqualTo(Map.of("source", "/a,b\n/say \"c\"", "drAddress", "dr.example", "critical", "true"));
         assertThat(entries.getLast().values()).isEmpty();
         assertThat(entries.getLast().line()).isEqualTo(4);
     }
@@ -45,9 +37,7 @@ class ClientCsvFileTest {
     void namesEveryLineThatIsWrong() {
         assertThatThrownBy(() -> parse("h", "name,source\na,/x\n../b,/x\na,/y\nc\n"))
                 .hasMessageContainingAll(
-                        "h:3: expected a name",
-                        "h:4: client a is already in line 2",
-                        "h:5: expected 2 cells");
+                        "h:3: expected a name", "h:4: client a is already in line 2", "h:5: expected 2 cells");
         assertThatThrownBy(() -> parse("h", "name,source,Source\na,/x,/y"))
                 .hasMessageContaining("h:1: column 'Source' appears twice");
         assertThatThrownBy(() -> parse("h", "name,source\n\na,\"/x\" y"))
@@ -63,7 +53,8 @@ class ClientCsvFileTest {
 
     @Test
     void namesWhatItIgnores() throws Exception {
-        assertThat(parse("h", "Servers, 2026\nname,Remarks,sorce\na,checked,/x")).hasSize(1);
+        assertThat(parse("h", "Servers, 2026\nname,Remarks,sorce\na,checked,/x"))
+                .hasSize(1);
         assertThat(String.join("\n", warnings))
                 .contains("h:1: this line", "h:2: column 'Remarks'", "h:2: column 'sorce'");
     }
@@ -86,10 +77,8 @@ class ClientCsvFileTest {
     void readsSemicolonsTabsAndUtf16() throws Exception {
         for (String charset : List.of("UTF-8", "UTF-16LE", "UTF-16BE")) {
             for (String separator : List.of(",", ";", "\t")) {
-                String text =
-                        "\uFEFFname|source\r\na|\"/srv/Büro;/a,b\"\r\n".replace("|", separator);
-                assertThat(saved(text, charset).getFirst().values())
-                        .isEqualTo(Map.of("source", "/srv/Büro\n/a,b"));
+                String text = "\uFEFFname|source\r\na|\"/srv/Büro;/a,b\"\r\n".replace("|", separator);
+                assertThat(saved(text, charset).getFirst().values()).isEqualTo(Map.of("source", "/srv/Büro\n/a,b"));
             }
         }
     }

@@ -18,8 +18,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ResourceYamlFileTest {
-    private static final String COMPANY =
-            """
+    private static final String COMPANY = """
             schedules:
               nightly:
                 cron: 30 1 * * *
@@ -61,37 +60,31 @@ class ResourceYamlFileTest {
                 region: North Africa
             """;
 
-    private final Supplier<UUID> ids =
-            new Supplier<>() {
-                private long next;
+    private final Supplier<UUID> ids = new Supplier<>() {
+        private long next;
 
-                @Override
-                public UUID get() {
-                    return new UUID(7, next++);
-                }
-            };
+        @Override
+        public UUID get() {
+            return new UUID(7, next++);
+        }
+    };
 
-    private final List<ResourceView> record =
-            new ArrayList<>(
-                    List.of(
-                            ResourceView.of(
-                                    new Resource(
-                                            new UUID(1, 1),
-                                            "",
-                                            "",
-                                            "main-key",
-                                            Resource.Type.DOMAIN_KEY,
-                                            Map.of("domain", new UUID(0, 1).toString()),
-                                            Optional.empty(),
-                                            Map.of()),
-                                    1)));
+    private final List<ResourceView> record = new ArrayList<>(List.of(ResourceView.of(
+            new Resource(
+                    new UUID(1, 1),
+                    "",
+                    "",
+                    "main-key",
+                    Resource.Type.DOMAIN_KEY,
+                    Map.of("domain", new UUID(0, 1).toString()),
+                    Optional.empty(),
+                    Map.of()),
+            1)));
 
     @Test
     void aBadValueOfAStepIsReportedAtItsKey() {
         for (String field : List.of("check: 99999", "start: service shop start", "timeout: 48h")) {
-            String text =
-                    "plans:\n  shop:\n    steps:\n      - name: web\n        restore: web1\n        "
-                            + field;
+            String text = "plans:\n  shop:\n    steps:\n      - name: web\n        restore: web1\n        " + field;
             assertThatThrownBy(() -> ResourceYamlFile.parse("f", text))
                     .hasMessageContaining("f:6: ")
                     .hasMessageContaining("]." + field.substring(0, field.indexOf(' ')));
@@ -120,9 +113,7 @@ class ResourceYamlFileTest {
     void whatIsPrintedSaysTheSameWhenItIsRead() throws ConfigException {
         ApplyPlan first = plan(COMPANY, false);
         assertThat(first.changes()).hasSize(7).allMatch(c -> c.verb() == Verb.ADD);
-        assertThat(first.changes().getLast().kind())
-                .as("after its group")
-                .isEqualTo(EditableResourceType.CLIENT);
+        assertThat(first.changes().getLast().kind()).as("after its group").isEqualTo(EditableResourceType.CLIENT);
         apply(first);
         assertThat(plan(COMPANY, true).isEmpty()).as("it is so now").isTrue();
         String text = printed();
@@ -149,16 +140,11 @@ class ResourceYamlFileTest {
     @Test
     void aChangeNamesItsFields() throws ConfigException {
         apply(plan(COMPANY, false));
-        ApplyPlan plan =
-                plan(
-                        COMPANY.replace("P35D, monthly 12", "P90D")
-                                .replace("    critical: true\n", ""),
-                        false);
+        ApplyPlan plan = plan(COMPANY.replace("P35D, monthly 12", "P90D").replace("    critical: true\n", ""), false);
         assertThat(plan.changes()).hasSize(2).allMatch(c -> c.verb() == Verb.CHANGE);
         assertThat(plan.changes().getFirst().fields())
                 .containsExactly(new ApplyPlan.Difference("retention", "P35D, monthly 12", "P90D"));
-        assertThat(plan.changes().getLast().fields())
-                .containsExactly(new ApplyPlan.Difference("critical", "true", ""));
+        assertThat(plan.changes().getLast().fields()).containsExactly(new ApplyPlan.Difference("critical", "true", ""));
         assertThat(plan.changes().getLast().resource().version()).isEqualTo(3);
         assertThat(plan(COMPANY.replace("Ask Mia", "Ask Tom"), false).changes())
                 .singleElement()
@@ -169,7 +155,9 @@ class ResourceYamlFileTest {
     void onlyWhatIsAskedForGoes() throws ConfigException {
         apply(plan(COMPANY, false));
         String without = COMPANY.substring(0, COMPANY.indexOf("groups:"));
-        assertThat(plan(without, true).changes()).as("types without a section stay").isEmpty();
+        assertThat(plan(without, true).changes())
+                .as("types without a section stay")
+                .isEmpty();
         String less = COMPANY.replace("  yes:\n    retention: forever\n", "");
         assertThat(plan(less, false).others()).containsExactly("policy yes");
         ApplyPlan pruned = plan(less, true);
@@ -200,15 +188,12 @@ class ResourceYamlFileTest {
         assertThat(printed()).doesNotContain("agentKey", "clientSecret");
         ApplyPlan plan = plan(COMPANY.replace("owner: finance", "owner: it"), false);
         assertThat(plan.changes().getFirst().resource().optional())
-                .containsExactly(
-                        Map.entry("agentKey.local", "k"), Map.entry("clientSecret.1", "s"));
+                .containsExactly(Map.entry("agentKey.local", "k"), Map.entry("clientSecret.1", "s"));
     }
 
     @Test
     void everyMistakeIsToldWithItsLine() {
-        assertThatThrownBy(() ->
-                        plan(
-                                """
+        assertThatThrownBy(() -> plan("""
                                 groups:
                                   sales:
                                     schedule: weekly
@@ -216,8 +201,7 @@ class ResourceYamlFileTest {
                                     device: storage
                                 client:
                                   x: 1
-                                """,
-                                false))
+                                """, false))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("f:4: groups.sales.polcy: is an unknown key")
                 .hasMessageContaining("f:2: groups.sales.policy: is missing")
@@ -230,10 +214,9 @@ class ResourceYamlFileTest {
                 .hasMessageContaining("cron");
         assertThatThrownBy(() -> plan("clients: [a", false)).hasMessageContaining("is not YAML");
         assertThatThrownBy(() -> plan("", false)).hasMessageContaining("expected sections");
-        String twin =
-                COMPANY
-                        + "  db2:\n    address: 10.2.0.1:3456\n    source: /\n    owner: it\n"
-                        + "    group: 'sales: north #1'\n";
+        String twin = COMPANY
+                + "  db2:\n    address: 10.2.0.1:3456\n    source: /\n    owner: it\n"
+                + "    group: 'sales: north #1'\n";
         assertThatThrownBy(() -> plan(twin, false))
                 .hasMessageContaining("address 10.2.0.1:3456 is already used by client db1");
     }
@@ -241,21 +224,18 @@ class ResourceYamlFileTest {
     @Test
     void aFileMovesAClientOnlyToADomainThatItNames() throws ConfigException {
         apply(plan(COMPANY, false));
-        record.add(
-                ResourceView.of(
-                        new Resource(
-                                new UUID(1, 2),
-                                "",
-                                "",
-                                "other-key",
-                                Resource.Type.DOMAIN_KEY,
-                                Map.of(),
-                                Optional.empty(),
-                                Map.of()),
-                        1));
-        String moved =
-                COMPANY.replace(
-                        "    owner: finance", "    owner: finance\n    domainKey: other-key");
+        record.add(ResourceView.of(
+                new Resource(
+                        new UUID(1, 2),
+                        "",
+                        "",
+                        "other-key",
+                        Resource.Type.DOMAIN_KEY,
+                        Map.of(),
+                        Optional.empty(),
+                        Map.of()),
+                1));
+        String moved = COMPANY.replace("    owner: finance", "    owner: finance\n    domainKey: other-key");
         ApplyPlan plan = plan(moved, false);
         assertThat(plan.changes().getFirst().fields())
                 .containsExactly(new ApplyPlan.Difference("domainKey", "", "other-key"));
@@ -264,47 +244,35 @@ class ResourceYamlFileTest {
 
         assertThatThrownBy(() -> plan(COMPANY, false))
                 .hasMessageContaining("'other-key', which it has; or 'main-key', to move it there");
-        assertThat(plan(moved.replace("other-key", "main-key"), false).changes()).hasSize(1);
+        assertThat(plan(moved.replace("other-key", "main-key"), false).changes())
+                .hasSize(1);
     }
 
     @Test
     void aMergedKeyYieldsToAnOwnOneAndToAnEarlierMerge() throws ConfigException {
-        String text =
-                """
+        String text = """
                 x-base: &base {source: [/etc], owner: it, group: all}
                 x-web: &web {<<: *base, group: web}
                 x-shop: &shop {group: shop, owner: sales, critical: true}
                 clients:
                 """
-                        + IntStream.range(0, 200)
-                                .mapToObj("  w%d: {source: /srv, <<: [*web, *shop]}\n"::formatted)
-                                .collect(Collectors.joining());
+                + IntStream.range(0, 200)
+                        .mapToObj("  w%d: {source: /srv, <<: [*web, *shop]}\n"::formatted)
+                        .collect(Collectors.joining());
         assertThat(ResourceYamlFile.parse("f", text).entries())
                 .hasSize(200)
                 .extracting(ResourceYamlFile.Entry::values)
-                .containsOnly(
-                        Map.of(
-                                "source",
-                                "/srv",
-                                "owner",
-                                "it",
-                                "group",
-                                "web",
-                                "critical",
-                                "true"));
+                .containsOnly(Map.of("source", "/srv", "owner", "it", "group", "web", "critical", "true"));
     }
 
     @Test
     void aWrongMergeIsToldWithItsLine() throws ConfigException {
         assertThatThrownBy(() ->
-                        ResourceYamlFile.parse(
-                                "f",
-                                "x-a: &a {sorce: /etc}\nclients:\n  a: {<<: *a}\n  b: {<<: a}\n"))
+                        ResourceYamlFile.parse("f", "x-a: &a {sorce: /etc}\nclients:\n  a: {<<: *a}\n  b: {<<: a}\n"))
                 .hasMessageContaining("f:1: clients.a.sorce: is an unknown key")
                 .hasMessageContaining("f:4: clients.b.<<: is a single value");
-        assertThat(
-                        ResourceYamlFile.parse("f", "clients:\n  a: &a {<<: *a, source: /etc}\n")
-                                .entries())
+        assertThat(ResourceYamlFile.parse("f", "clients:\n  a: &a {<<: *a, source: /etc}\n")
+                        .entries())
                 .as("one that merges itself")
                 .hasSize(1);
     }
@@ -318,14 +286,8 @@ class ResourceYamlFileTest {
                 .containsEntry("address", "web1:3456")
                 .containsEntry("owner", "ada")
                 .containsEntry("group", "standard");
-        assertThat(
-                        ApplyPlan.of(
-                                        "f",
-                                        file.withClientDefaults(record, "bob"),
-                                        record,
-                                        false,
-                                        ids)
-                                .changes())
+        assertThat(ApplyPlan.of("f", file.withClientDefaults(record, "bob"), record, false, ids)
+                        .changes())
                 .isEmpty();
     }
 
@@ -349,21 +311,16 @@ class ResourceYamlFileTest {
 
     private static ResourceYamlFile withSource(String source) throws ConfigException {
         return ResourceYamlFile.parse(
-                "f",
-                "clients:\n  a:\n    address: a\n    owner: x\n    group: g\n    source:\n"
-                        + source.indent(6));
+                "f", "clients:\n  a:\n    address: a\n    owner: x\n    group: g\n    source:\n" + source.indent(6));
     }
 
     @Test
     void refusesWhatYamlWouldChangeSilently() {
         for (String tagged : List.of("- ! keep.log", "- !/srv/My Files", "- !*.log")) {
-            assertThatThrownBy(() -> withSource(tagged))
-                    .hasMessageContainingAll("f:7: ", "! in quotes");
+            assertThatThrownBy(() -> withSource(tagged)).hasMessageContainingAll("f:7: ", "! in quotes");
         }
-        for (String joined :
-                List.of("/srv\n/etc", "- a.log\n  b.log", "- /srv\n  - /etc", "-/srv\n-/etc")) {
-            assertThatThrownBy(() -> withSource(joined))
-                    .hasMessageContainingAll("f:7: ", "Begin each item with '- '");
+        for (String joined : List.of("/srv\n/etc", "- a.log\n  b.log", "- /srv\n  - /etc", "-/srv\n-/etc")) {
+            assertThatThrownBy(() -> withSource(joined)).hasMessageContainingAll("f:7: ", "Begin each item with '- '");
         }
     }
 
@@ -386,10 +343,9 @@ class ResourceYamlFileTest {
 
     @Test
     void aFileThatWouldFillTheHeapIsRefused() {
-        String clients =
-                IntStream.rangeClosed(0, 50_000)
-                        .mapToObj(n -> "  c" + n + ": {}\n")
-                        .collect(Collectors.joining());
+        String clients = IntStream.rangeClosed(0, 50_000)
+                .mapToObj(n -> "  c" + n + ": {}\n")
+                .collect(Collectors.joining());
         Map.of(
                         "#\n".repeat(500_001),
                         "500000 lines; split it",
@@ -399,8 +355,7 @@ class ResourceYamlFileTest {
                         "50000 resources; split it",
                         "\nx-a: " + "a".repeat(20_000),
                         "f:2: is longer than 16384 characters")
-                .forEach((text, refusal) ->
-                        assertThatThrownBy(() -> ResourceYamlFile.parse("f", text))
-                                .hasMessageContaining(refusal));
+                .forEach((text, refusal) -> assertThatThrownBy(() -> ResourceYamlFile.parse("f", text))
+                        .hasMessageContaining(refusal));
     }
 }

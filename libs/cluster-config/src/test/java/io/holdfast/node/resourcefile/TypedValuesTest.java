@@ -14,30 +14,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Commands, files and forms all make their resources through {@link EditableResourceType#toResource}. */
 class TypedValuesTest {
     private static Map<String, String> stored(EditableResourceType kind, String key, String typed) {
-        Map<String, String> words =
-                new HashMap<>(
-                        switch (kind) {
-                            case POLICY -> Map.of("retention", "forever");
-                            case SCHEDULE -> Map.of("cron", "@daily");
-                            case ALERT ->
-                                    Map.of(
-                                            "via", "mail", "to", "a@b", "from", "a@b", "smtp",
-                                            "mail:25");
-                            default ->
-                                    Map.of(
-                                            "address", "db1:1", "source", "/etc", "owner", "x",
-                                            "group", "g");
-                        });
+        Map<String, String> words = new HashMap<>(
+                switch (kind) {
+                    case POLICY -> Map.of("retention", "forever");
+                    case SCHEDULE -> Map.of("cron", "@daily");
+                    case ALERT -> Map.of("via", "mail", "to", "a@b", "from", "a@b", "smtp", "mail:25");
+                    default -> Map.of("address", "db1:1", "source", "/etc", "owner", "x", "group", "g");
+                });
         words.put(key, typed);
-        return kind.fieldValues(
-                kind.toResource(new UUID(1, 1), "one", words, "", Optional.empty()));
+        return kind.fieldValues(kind.toResource(new UUID(1, 1), "one", words, "", Optional.empty()));
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     POLICY | retention | 30d | P30D
                     POLICY | retention | 30 days | P30D
                     POLICY | retention | P4W | P28D
@@ -75,16 +64,12 @@ class TypedValuesTest {
                     CLIENT | drAddress | db2 | db2:3456
                     ALERT | gather | 1 min 30 s | 90s
                     """)
-    void storesTheFormThatOlderNodesRead(
-            EditableResourceType kind, String key, String typed, String stored) {
+    void storesTheFormThatOlderNodesRead(EditableResourceType kind, String key, String typed, String stored) {
         assertThat(stored(kind, key, typed)).containsEntry(key, stored);
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     POLICY | retention | 6m | for months
                     POLICY | retention | 30 | P30D
                     POLICY | retention | last 30 days | a count
@@ -99,8 +84,7 @@ class TypedValuesTest {
                     CLIENT | bandwidth | 20Mb | for bits
                     CLIENT | critical | maybe | true or false
                     """)
-    void refusesWhatIsAmbiguous(
-            EditableResourceType kind, String key, String typed, String advice) {
+    void refusesWhatIsAmbiguous(EditableResourceType kind, String key, String typed, String advice) {
         assertThatThrownBy(() -> stored(kind, key, typed))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContainingAll(key, advice);

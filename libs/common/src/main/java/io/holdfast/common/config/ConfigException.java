@@ -8,10 +8,9 @@ public final class ConfigException extends Exception {
 
     /** Reports one or more problems in a file. */
     public ConfigException(String file, List<Problem> problems) {
-        super(
-                problems.stream()
-                        .map(p -> file + ":" + p.line() + ": " + p.message())
-                        .collect(Collectors.joining("\n")));
+        super(problems.stream()
+                .map(p -> file + ":" + p.line() + ": " + p.message())
+                .collect(Collectors.joining("\n")));
     }
 
     /** Reports one problem at a line of a file. */

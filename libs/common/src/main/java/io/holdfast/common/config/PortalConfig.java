@@ -23,12 +23,7 @@ import java.util.stream.Collectors;
  * @param mariaDb if present, stores the statistics instead of the embedded database
  */
 public record PortalConfig(
-        Endpoint listen,
-        Path identity,
-        Path https,
-        List<Endpoint> nodes,
-        Path data,
-        Optional<MariaDb> mariaDb) {
+        Endpoint listen, Path identity, Path https, List<Endpoint> nodes, Path data, Optional<MariaDb> mariaDb) {
     /** The property that enables the portal's beans. */
     public static final String ENABLED_PROPERTY = "holdfast.portal";
 
@@ -60,25 +55,17 @@ public record PortalConfig(
      */
     public static PortalConfig load(Path file) throws IOException, ConfigException {
         if (Files.size(file) > MAX_FILE_BYTES) {
-            throw new ConfigException(
-                    file + " is larger than any portal.yml. Name the one in the portal's folder.");
+            throw new ConfigException(file + " is larger than any portal.yml. Name the one in the portal's folder.");
         }
         List<ConfigException.Problem> problems = new ArrayList<>();
-        YamlSection root =
-                YamlSection.read(
-                        file.toString(),
-                        TextFiles.decode(InputFiles.read(file)),
-                        "listen, identity and nodes",
-                        problems);
-        Optional<Endpoint> listen =
-                root.value("listen", true, ADDRESS_FORMAT, PortalConfig::address);
+        YamlSection root = YamlSection.read(
+                file.toString(), TextFiles.decode(InputFiles.read(file)), "listen, identity and nodes", problems);
+        Optional<Endpoint> listen = root.value("listen", true, ADDRESS_FORMAT, PortalConfig::address);
         Optional<String> identity = root.text("identity", true, "a folder");
         List<String> nodes =
                 root.list("nodes", true, ADDRESS_FORMAT, text -> address(text).isPresent());
         Optional<MariaDb> mariaDb =
-                root.has("mariadb")
-                        ? mariaDb(root.section("mariadb", true), file)
-                        : Optional.empty();
+                root.has("mariadb") ? mariaDb(root.section("mariadb", true), file) : Optional.empty();
         root.reportUnknownKeys();
         if (!problems.isEmpty()) {
             throw new ConfigException(file.toString(), problems);
@@ -93,19 +80,15 @@ public record PortalConfig(
     }
 
     private static Optional<MariaDb> mariaDb(YamlSection section, Path file) {
-        Optional<String> url =
-                section.value(
-                        "url",
-                        true,
-                        "jdbc:mariadb://HOST:PORT/DATABASE",
-                        text -> Optional.of(text).filter(_ -> text.startsWith("jdbc:mariadb://")));
+        Optional<String> url = section.value(
+                "url",
+                true,
+                "jdbc:mariadb://HOST:PORT/DATABASE",
+                text -> Optional.of(text).filter(_ -> text.startsWith("jdbc:mariadb://")));
         Optional<String> user = section.text("user", true, "the database's user");
-        Optional<String> password =
-                section.text("passwordFile", true, "a file whose first line is the password");
+        Optional<String> password = section.text("passwordFile", true, "a file whose first line is the password");
         section.reportUnknownKeys();
-        return url.flatMap(u ->
-                user.flatMap(
-                        who -> password.map(p -> new MariaDb(u, who, file.resolveSibling(p)))));
+        return url.flatMap(u -> user.flatMap(who -> password.map(p -> new MariaDb(u, who, file.resolveSibling(p)))));
     }
 
     private static Optional<Endpoint> address(String text) {

@@ -60,10 +60,7 @@ public final class YamlSection {
      * @param mapping null for an absent one
      */
     public YamlSection(
-            String keyPrefix,
-            int line,
-            @Nullable MappingNode mapping,
-            List<ConfigException.Problem> problems) {
+            String keyPrefix, int line, @Nullable MappingNode mapping, List<ConfigException.Problem> problems) {
         this.keyPrefix = keyPrefix;
         this.line = line;
         this.problems = problems;
@@ -94,11 +91,9 @@ public final class YamlSection {
             Node value = tuple.getValueNode();
             Integer first = ownLines.putIfAbsent(name, lineOf(key));
             if (first != null) {
-                addProblem(
-                        lineOf(key), keyPrefix + name + ": appears twice; first in line " + first);
+                addProblem(lineOf(key), keyPrefix + name + ": appears twice; first in line " + first);
             } else if (key.getTag().equals(Tag.MERGE)) {
-                for (Node item :
-                        value instanceof SequenceNode list ? list.getValue() : List.of(value)) {
+                for (Node item : value instanceof SequenceNode list ? list.getValue() : List.of(value)) {
                     if (item instanceof MappingNode section) {
                         merged.add(section);
                     } else {
@@ -125,8 +120,7 @@ public final class YamlSection {
      * @param problems collects all further problems, which the caller must throw
      * @throws ConfigException if the text is not YAML, or not a mapping
      */
-    public static YamlSection read(
-            String file, String text, String expected, List<ConfigException.Problem> problems)
+    public static YamlSection read(String file, String text, String expected, List<ConfigException.Problem> problems)
             throws ConfigException {
         LoaderOptions options = new LoaderOptions();
         options.setCodePointLimit(Math.max(1, text.length()));
@@ -140,18 +134,12 @@ public final class YamlSection {
             int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
             String hint = syntaxHint(String.valueOf(e.getMessage()), text);
             throw new ConfigException(
-                    file,
-                    List.of(
-                            new ConfigException.Problem(
-                                    line, "is not YAML: " + e.getProblem() + hint)));
+                    file, List.of(new ConfigException.Problem(line, "is not YAML: " + e.getProblem() + hint)));
         } catch (YAMLException e) {
-            throw new ConfigException(
-                    file,
-                    List.of(new ConfigException.Problem(1, "is not YAML: " + e.getMessage())));
+            throw new ConfigException(file, List.of(new ConfigException.Problem(1, "is not YAML: " + e.getMessage())));
         }
         if (!(root instanceof MappingNode mapping)) {
-            throw new ConfigException(
-                    file, List.of(new ConfigException.Problem(1, "expected " + expected)));
+            throw new ConfigException(file, List.of(new ConfigException.Problem(1, "expected " + expected)));
         }
         return new YamlSection("", 1, mapping, problems);
     }
@@ -174,8 +162,7 @@ public final class YamlSection {
      * Refuses a document whose nodes would fill the heap, before they are made. Also refuses tags: YAML drops a leading
      * {@code !}, which would turn an exclude pattern into its opposite.
      */
-    private static void checkEvents(
-            String file, Iterable<Event> events, List<ConfigException.Problem> problems)
+    private static void checkEvents(String file, Iterable<Event> events, List<ConfigException.Problem> problems)
             throws ConfigException {
         int nodes = 0;
         for (Event event : events) {
@@ -188,11 +175,10 @@ public final class YamlSection {
             if (event instanceof ScalarEvent scalar
                     && scalar.getTag() != null
                     && scalar.getTag().startsWith("!")) {
-                problems.add(
-                        new ConfigException.Problem(
-                                scalar.getStartMark().getLine() + 1,
-                                "YAML would drop '%s' as a tag. Put what begins with ! in quotes, as in '!keep.log'"
-                                        .formatted(scalar.getTag())));
+                problems.add(new ConfigException.Problem(
+                        scalar.getStartMark().getLine() + 1,
+                        "YAML would drop '%s' as a tag. Put what begins with ! in quotes, as in '!keep.log'"
+                                .formatted(scalar.getTag())));
             }
         }
     }
@@ -220,10 +206,9 @@ public final class YamlSection {
     /** Whether a multi-line value looks like list items joined by mistake, rather than a long value wrapped by a YAML writer. */
     private static boolean isJoined(ScalarNode scalar) {
         int breaks = scalar.getEndMark().getLine() - scalar.getStartMark().getLine();
-        int width =
-                scalar.getStartMark().getColumn()
-                        + scalar.getEndMark().getIndex()
-                        - scalar.getStartMark().getIndex();
+        int width = scalar.getStartMark().getColumn()
+                + scalar.getEndMark().getIndex()
+                - scalar.getStartMark().getIndex();
         return scalar.isPlain()
                 && breaks > 0
                 && (width <= breaks * WRAP_COLUMN || scalar.getValue().contains(" /"));
@@ -299,8 +284,7 @@ public final class YamlSection {
     }
 
     /** Parses a key's value with {@code reader}. If that returns empty, records a problem naming the expected form. */
-    public <T> Optional<T> value(
-            String key, boolean required, String expected, Function<String, Optional<T>> reader) {
+    public <T> Optional<T> value(String key, boolean required, String expected, Function<String, Optional<T>> reader) {
         Optional<String> text = text(key, required, expected);
         if (text.isEmpty()) {
             return Optional.empty();
@@ -314,29 +298,21 @@ public final class YamlSection {
 
     /** A whole number in a range, or a default when the key is absent. A key in seconds also takes a duration. */
     public int number(String key, int min, int max, int defaultValue) {
-        return value(
-                        key,
-                        false,
-                        "a whole number from " + min + " to " + max,
-                        text -> {
-                            try {
-                                long number =
-                                        key.endsWith("Seconds")
-                                                ? DurationParser.parseIn(ChronoUnit.SECONDS, text)
-                                                : Long.parseLong(text);
-                                return number < min || number > max
-                                        ? Optional.empty()
-                                        : Optional.of((int) number);
-                            } catch (NumberFormatException | FormatException e) {
-                                return Optional.empty();
-                            }
-                        })
+        return value(key, false, "a whole number from " + min + " to " + max, text -> {
+                    try {
+                        long number = key.endsWith("Seconds")
+                                ? DurationParser.parseIn(ChronoUnit.SECONDS, text)
+                                : Long.parseLong(text);
+                        return number < min || number > max ? Optional.empty() : Optional.of((int) number);
+                    } catch (NumberFormatException | FormatException e) {
+                        return Optional.empty();
+                    }
+                })
                 .orElse(defaultValue);
     }
 
     /** Returns a list of strings. Each invalid item is reported at its own line. */
-    public List<String> list(
-            String key, boolean required, String expected, Function<String, Boolean> isValid) {
+    public List<String> list(String key, boolean required, String expected, Function<String, Boolean> isValid) {
         knownKeys.add(key);
         Node node = values.get(key);
         List<String> list = new ArrayList<>();
@@ -359,9 +335,7 @@ public final class YamlSection {
             if (!(item instanceof ScalarNode scalar)) {
                 addProblem(lineOf(item), name + ": is a " + kind(item) + "; expected " + expected);
             } else if (!isValid.apply(scalar.getValue())) {
-                addProblem(
-                        lineOf(item),
-                        name + ": '" + scalar.getValue() + "' is not valid; expected " + expected);
+                addProblem(lineOf(item), name + ": '" + scalar.getValue() + "' is not valid; expected " + expected);
             } else if (list.contains(scalar.getValue())) {
                 addProblem(lineOf(item), name + ": '" + scalar.getValue() + "' appears twice");
             } else {
@@ -390,8 +364,7 @@ public final class YamlSection {
     public void reportUnknownKeys() {
         for (String key : values.keySet()) {
             if (!knownKeys.contains(key)) {
-                addProblem(
-                        key, "is an unknown key; expected one of " + String.join(", ", knownKeys));
+                addProblem(key, "is an unknown key; expected one of " + String.join(", ", knownKeys));
             }
         }
     }
@@ -400,10 +373,9 @@ public final class YamlSection {
     public List<YamlSection> sections(String key) {
         knownKeys.add(key);
         List<YamlSection> sections = new ArrayList<>();
-        if (!(values.get(key) instanceof SequenceNode sequence) || sequence.getValue().isEmpty()) {
-            addProblem(
-                    key,
-                    "must be a list, each of whose items begins with '- ' and has keys and values");
+        if (!(values.get(key) instanceof SequenceNode sequence)
+                || sequence.getValue().isEmpty()) {
+            addProblem(key, "must be a list, each of whose items begins with '- ' and has keys and values");
             return sections;
         }
         int index = 0;
@@ -412,8 +384,7 @@ public final class YamlSection {
             if (item instanceof MappingNode mapping) {
                 sections.add(new YamlSection(name + ".", lineOf(item), mapping, problems));
             } else {
-                addProblem(
-                        lineOf(item), name + ": is a " + kind(item) + "; expected keys and values");
+                addProblem(lineOf(item), name + ": is a " + kind(item) + "; expected keys and values");
             }
         }
         return sections;

@@ -23,20 +23,21 @@ final class BinlogCoverageCheck {
     private BinlogCoverageCheck() {}
 
     /** Returns why the binary log cannot restore the database; empty if it can. */
-    static Optional<String> findProblem(
-            MariaDbClientRunner server, String database, JobMonitor monitor) throws IOException {
+    static Optional<String> findProblem(MariaDbClientRunner server, String database, JobMonitor monitor)
+            throws IOException {
         Optional<String> status = server.sqlIfPermitted("SHOW MASTER STATUS");
         if (status.isEmpty()) {
             return Optional.of("the backup user needs GRANT BINLOG MONITOR ON *.*");
         }
         List<String> columns = List.of(status.get().split("\t", -1));
         if (isFiltered(database, columns.get(2), columns.get(3))) {
-            return Optional.of(
-                    "binlog_do_db or binlog_ignore_db leaves this database out of the binary log");
+            return Optional.of("binlog_do_db or binlog_ignore_db leaves this database out of the binary log");
         }
         if (!logsReplication(server, monitor)
                 && (!server.sql(monitor, IS_REPLICATING_QUERY).isEmpty()
-                        || !server.sqlIfPermitted("SHOW ALL SLAVES STATUS").orElse("").isEmpty())) {
+                        || !server.sqlIfPermitted("SHOW ALL SLAVES STATUS")
+                                .orElse("")
+                                .isEmpty())) {
             return Optional.of(
                     "this replica or Galera node does not log the changes that it applies. Start it with log_slave_updates");
         }
@@ -47,18 +48,15 @@ final class BinlogCoverageCheck {
 
     /** The server ignores {@code ignoreDb} if {@code doDb} has an entry. */
     static boolean isFiltered(String database, String doDb, String ignoreDb) {
-        return doDb.isEmpty()
-                == ("," + (doDb.isEmpty() ? ignoreDb : doDb) + ",").contains("," + database + ",");
+        return doDb.isEmpty() == ("," + (doDb.isEmpty() ? ignoreDb : doDb) + ",").contains("," + database + ",");
     }
 
-    private static boolean logsReplication(MariaDbClientRunner server, JobMonitor monitor)
-            throws IOException {
+    private static boolean logsReplication(MariaDbClientRunner server, JobMonitor monitor) throws IOException {
         return server.sql(monitor, "SELECT @@log_slave_updates").equals("1");
     }
 
     /** Must be called before the dump begins. The next backup compares the position in {@link #requireNoGap}. */
-    static void recordReplicaPosition(MariaDbClientRunner server, DumpWriter dump)
-            throws IOException {
+    static void recordReplicaPosition(MariaDbClientRunner server, DumpWriter dump) throws IOException {
         if (!logsReplication(server, dump.monitor())) {
             dump.addNote(POSITION_NOTE_KEY, server.sql(dump.monitor(), REPLICA_POSITION_QUERY));
         }
@@ -66,13 +64,10 @@ final class BinlogCoverageCheck {
 
     /** Finds replication that ran only between two backups, as on a replica that is stopped for each. */
     static void requireNoGap(MariaDbClientRunner server, DumpWriter dump) throws IOException {
-        Optional<String> previous =
-                dump.previousDump().flatMap(before -> before.note(POSITION_NOTE_KEY));
+        Optional<String> previous = dump.previousDump().flatMap(before -> before.note(POSITION_NOTE_KEY));
         if ((previous.isPresent() || !logsReplication(server, dump.monitor()))
-                && !previous.orElse(NEVER_REPLICATED)
-                        .equals(server.sql(dump.monitor(), REPLICA_POSITION_QUERY))) {
-            throw new JobFailed(
-                    "the server has applied changes as a replica without log_slave_updates");
+                && !previous.orElse(NEVER_REPLICATED).equals(server.sql(dump.monitor(), REPLICA_POSITION_QUERY))) {
+            throw new JobFailed("the server has applied changes as a replica without log_slave_updates");
         }
     }
 }

@@ -98,17 +98,13 @@ final class BinlogDatabaseFilter {
             if (statementEnds.get(++number)) {
                 event.markStatementEnd();
             }
-            return isOwn(event) || isAlwaysKept(event)
-                    ? keep(event)
-                    : blank(event, matcher.redact(event.statement()));
+            return isOwn(event) || isAlwaysKept(event) ? keep(event) : blank(event, matcher.redact(event.statement()));
         }
 
         private boolean isOwn(BinlogEventHead event) throws JobFailed {
             return event.isTableMap() || event.hasRows()
                     ? ownRowEvents.get(number)
-                    : ownTransactions.get(transaction)
-                            && !event.isAnnotation()
-                            && !matcher.isOthersStatement(event);
+                    : ownTransactions.get(transaction) && !event.isAnnotation() && !matcher.isOthersStatement(event);
         }
 
         private static boolean isAlwaysKept(BinlogEventHead event) throws JobFailed {

@@ -7,11 +7,9 @@ import java.util.regex.Pattern;
 /** Decides which parts of a binary log concern one database. Backup and restore use the same rule. */
 final class BinlogDatabaseMatcher {
     /** These statements are logged with their session's database but change nothing in it. */
-    private static final Pattern TRANSACTION_CONTROL =
-            Pattern.compile("XA |SAVEPOINT |ROLLBACK|COMMIT");
+    private static final Pattern TRANSACTION_CONTROL = Pattern.compile("XA |SAVEPOINT |ROLLBACK|COMMIT");
 
-    private static final Pattern DDL_VERB =
-            Pattern.compile("(?im)^[ \\t]*+(ALTER|CREATE|DROP|RENAME|TRUNCATE)\\b");
+    private static final Pattern DDL_VERB = Pattern.compile("(?im)^[ \\t]*+(ALTER|CREATE|DROP|RENAME|TRUNCATE)\\b");
 
     /** The words between a DDL verb and the object's name. */
     private static final Pattern DDL_KEYWORDS =
@@ -20,20 +18,17 @@ final class BinlogDatabaseMatcher {
     private static final Pattern TABLE_NAME = Pattern.compile("`[^`]{1,64}`|\\w{1,64}");
 
     /** White space and comments, of which an executable one counts as its content. */
-    private static final String GAP =
-            "(?:\\s++|/\\*M?!\\d*+|/\\*.*?\\*/|(?:#|--\\s)[^\\n]*+){0,20}+";
+    private static final String GAP = "(?:\\s++|/\\*M?!\\d*+|/\\*.*?\\*/|(?:#|--\\s)[^\\n]*+){0,20}+";
 
     /** Statements about the server's accounts and links, which may have passwords. They too are logged with their session's database. */
-    private static final Pattern ACCOUNT_STATEMENT =
-            statement(
-                    "(?:(?:CREATE(?: OR REPLACE)?|ALTER|DROP|RENAME) (?:USER|ROLE|SERVER)|GRANT|REVOKE|SET (?:PASSWORD|DEFAULT ROLE))\\b");
+    private static final Pattern ACCOUNT_STATEMENT = statement(
+            "(?:(?:CREATE(?: OR REPLACE)?|ALTER|DROP|RENAME) (?:USER|ROLE|SERVER)|GRANT|REVOKE|SET (?:PASSWORD|DEFAULT ROLE))\\b");
 
     /** A definition with its object's database as the group. An ALTER that moves a table or partition may change a second one. */
-    private static final Pattern QUALIFIED_DEFINITION =
-            statement(
-                    "(?:CREATE|ALTER(?!.*\\b(?:RENAME|EXCHANGE|CONVERT)\\b))"
-                            + "(?: (?:OR REPLACE|(?:ALGORITHM|DEFINER)=\\S++|SQL SECURITY \\w++)){0,4}"
-                            + " (?:TABLE|VIEW|SEQUENCE|PROCEDURE|FUNCTION|TRIGGER|EVENT)\\b(?: IF(?: NOT)? EXISTS)? `?([\\w$-]++)`?\\.");
+    private static final Pattern QUALIFIED_DEFINITION = statement(
+            "(?:CREATE|ALTER(?!.*\\b(?:RENAME|EXCHANGE|CONVERT)\\b))"
+                    + "(?: (?:OR REPLACE|(?:ALGORITHM|DEFINER)=\\S++|SQL SECURITY \\w++)){0,4}"
+                    + " (?:TABLE|VIEW|SEQUENCE|PROCEDURE|FUNCTION|TRIGGER|EVENT)\\b(?: IF(?: NOT)? EXISTS)? `?([\\w$-]++)`?\\.");
 
     private final String rawName;
     private final Pattern qualifierPattern;
@@ -45,8 +40,7 @@ final class BinlogDatabaseMatcher {
 
     /** @param regex in which each space stands for a {@link #GAP} */
     private static Pattern statement(String regex) {
-        return Pattern.compile(
-                "(?is)" + (" (?:SET STATEMENT\\b.*?\\bFOR )?" + regex).replace(" ", GAP));
+        return Pattern.compile("(?is)" + (" (?:SET STATEMENT\\b.*?\\bFOR )?" + regex).replace(" ", GAP));
     }
 
     /** Whether the event shows that its transaction belongs to this database. */
@@ -81,14 +75,13 @@ final class BinlogDatabaseMatcher {
             return "";
         }
         Matcher table = TABLE_NAME.matcher(statement).region(name.end(), statement.length());
-        boolean direct =
-                verb.start() == 0
-                        && verb.end() < name.start()
-                        && DDL_KEYWORDS
-                                .matcher(statement)
-                                .region(verb.end(), name.start())
-                                .matches()
-                        && table.lookingAt();
+        boolean direct = verb.start() == 0
+                && verb.end() < name.start()
+                && DDL_KEYWORDS
+                        .matcher(statement)
+                        .region(verb.end(), name.start())
+                        .matches()
+                && table.lookingAt();
         return direct ? statement.substring(verb.start(1), table.end()) : verb.group(1) + " ...";
     }
 }

@@ -45,8 +45,7 @@ abstract class BinlogEditingStream extends BlockInputStream {
     @Override
     protected final byte[] nextBlock() throws IOException {
         if (unreadBytes > 0) {
-            byte[] part =
-                    in.readNBytes((int) Math.min(unreadBytes, BinlogEventHead.MAX_HEAD_BYTES));
+            byte[] part = in.readNBytes((int) Math.min(unreadBytes, BinlogEventHead.MAX_HEAD_BYTES));
             unreadBytes -= part.length;
             return blanking ? new byte[part.length] : part;
         }

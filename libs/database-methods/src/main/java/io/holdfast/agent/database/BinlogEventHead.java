@@ -37,8 +37,7 @@ final class BinlogEventHead {
     private static final int COMPRESSED_QUERY_EVENT = 165;
 
     /** Written, updated and deleted rows, in two versions, plain and compressed. */
-    private static final Set<Integer> ROWS_EVENTS =
-            Set.of(23, 24, 25, 30, 31, 32, 166, 167, 168, 169, 170, 171);
+    private static final Set<Integer> ROWS_EVENTS = Set.of(23, 24, 25, 30, 31, 32, 166, 167, 168, 169, 170, 171);
 
     /** A table map, and each event with its rows, begins with the table's number (6) and flags (2). */
     private static final int TABLE_ID_BYTES = 6;
@@ -73,7 +72,8 @@ final class BinlogEventHead {
         if (header.length < HEADER_BYTES) {
             throw new EOFException();
         }
-        long size = Integer.toUnsignedLong(ByteBuffer.wrap(header).order(LITTLE_ENDIAN).getInt(9));
+        long size = Integer.toUnsignedLong(
+                ByteBuffer.wrap(header).order(LITTLE_ENDIAN).getInt(9));
         if (size < HEADER_BYTES) {
             throw damagedLogError();
         }
@@ -82,13 +82,13 @@ final class BinlogEventHead {
         if (body.length < wanted) {
             throw new EOFException();
         }
-        byte[] head = ByteBuffer.allocate(HEADER_BYTES + wanted).put(header).put(body).array();
+        byte[] head =
+                ByteBuffer.allocate(HEADER_BYTES + wanted).put(header).put(body).array();
         return Optional.of(new BinlogEventHead(head, size));
     }
 
     static JobFailed damagedLogError() {
-        return new JobFailed(
-                "A binary log of this backup is damaged; nothing was restored. Omit --until");
+        return new JobFailed("A binary log of this backup is damaged; nothing was restored. Omit --until");
     }
 
     byte[] head() {
@@ -206,16 +206,12 @@ final class BinlogEventHead {
     }
 
     boolean isQuery() {
-        return type() == QUERY_EVENT
-                || type() == COMPRESSED_QUERY_EVENT
-                || type() == LOAD_QUERY_EVENT;
+        return type() == QUERY_EVENT || type() == COMPRESSED_QUERY_EVENT || type() == LOAD_QUERY_EVENT;
     }
 
     /** Returns the database of a table map event or of a query's session, one byte per char; otherwise empty. */
     String database() throws JobFailed {
-        return type() == TABLE_MAP_EVENT || isQuery()
-                ? text(databaseNameStart(), databaseNameEnd())
-                : "";
+        return type() == TABLE_MAP_EVENT || isQuery() ? text(databaseNameStart(), databaseNameEnd()) : "";
     }
 
     /** In a query event, the session's settings precede the database name. */

@@ -29,8 +29,7 @@ final class BinlogEventReader {
             Optional<BinlogEventHead> next = BinlogEventHead.read(in);
             if (next.isPresent()) {
                 BinlogEventHead event = next.get();
-                mayBeTruncated |=
-                        endOffset == BinlogEventHead.FIRST_EVENT_OFFSET && event.isLogInUse();
+                mayBeTruncated |= endOffset == BinlogEventHead.FIRST_EVENT_OFFSET && event.isLogInUse();
                 ByteStreams.skipFully(in, event.unreadBytes());
                 endOffset += event.size();
             }

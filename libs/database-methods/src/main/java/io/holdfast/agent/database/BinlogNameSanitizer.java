@@ -14,9 +14,8 @@ import java.util.regex.Pattern;
  */
 final class BinlogNameSanitizer implements LineFilterStream.Filter {
     private static final Pattern SAVEPOINT_PREFIX = Pattern.compile("(?i)SAVEPOINT|ROLLBACK TO");
-    private static final Pattern SAVEPOINT_STATEMENT =
-            Pattern.compile(
-                    "(SAVEPOINT|ROLLBACK TO) (?:`((?:[^`]|``)*+)`|\"((?:[^\"]|\"\")*+)\"|([\\w$\\x80-\\xff]++))\n");
+    private static final Pattern SAVEPOINT_STATEMENT = Pattern.compile(
+            "(SAVEPOINT|ROLLBACK TO) (?:`((?:[^`]|``)*+)`|\"((?:[^\"]|\"\")*+)\"|([\\w$\\x80-\\xff]++))\n");
     private static final Pattern PLAIN_VARIABLE = Pattern.compile("SET @`[\\w.$ -]*+`:=");
 
     private String previousPart = "";
@@ -37,13 +36,11 @@ final class BinlogNameSanitizer implements LineFilterStream.Filter {
         if (!whole.matches()) {
             throw unsafeNameError("savepoint");
         }
-        String name =
-                whole.group(2) != null
-                        ? whole.group(2).replace("``", "`")
-                        : whole.group(3) != null
-                                ? whole.group(3).replace("\"\"", "\"")
-                                : whole.group(4);
-        String digest = Hashing.sha256().hashString(Ascii.toLowerCase(name), ISO_8859_1).toString();
+        String name = whole.group(2) != null
+                ? whole.group(2).replace("``", "`")
+                : whole.group(3) != null ? whole.group(3).replace("\"\"", "\"") : whole.group(4);
+        String digest =
+                Hashing.sha256().hashString(Ascii.toLowerCase(name), ISO_8859_1).toString();
         return whole.group(1) + " s" + digest.substring(0, 32) + "\n";
     }
 

@@ -164,15 +164,16 @@ final class BinlogTimeFilter {
         private void warnNotReplayed(String redacted) {
             if (!log.warned && !redacted.isEmpty()) {
                 log.warned = true;
-                warnings.accept(
-                        "%s has statements that name %s and were not replayed; the first one: %.200s"
-                                .formatted(log.name, database, printable(redacted)));
+                warnings.accept("%s has statements that name %s and were not replayed; the first one: %.200s"
+                        .formatted(log.name, database, printable(redacted)));
             }
         }
     }
 
     private static String printable(String statement) {
-        return LineFilterStream.fromRaw(statement).replaceAll("[\\s\\p{Cc}]+", " ").strip();
+        return LineFilterStream.fromRaw(statement)
+                .replaceAll("[\\s\\p{Cc}]+", " ")
+                .strip();
     }
 
     /** A log file and the transactions to replay from it. */

@@ -32,22 +32,21 @@ final class DatabaseConnectionConfig {
     static final String SERVER_NAME_REGEX = "[\\w.:\\[\\]-]{1,200}";
     static final List<String> SERVER_PARAMS = List.of("server", "IP");
 
-    private static final List<String> KEYS =
-            List.of(
-                    "host",
-                    "port",
-                    "socket",
-                    "user",
-                    "password",
-                    "ca",
-                    "unverified",
-                    "shared",
-                    "programs",
-                    "run-as",
-                    "logs",
-                    "data-directory",
-                    "scratch",
-                    "scratch-server");
+    private static final List<String> KEYS = List.of(
+            "host",
+            "port",
+            "socket",
+            "user",
+            "password",
+            "ca",
+            "unverified",
+            "shared",
+            "programs",
+            "run-as",
+            "logs",
+            "data-directory",
+            "scratch",
+            "scratch-server");
 
     private final Path file;
     private final Map<String, String> settings = new HashMap<>();
@@ -58,34 +57,26 @@ final class DatabaseConnectionConfig {
         this.wrapperCommand = wrapperCommand;
     }
 
-    static DatabaseConnectionConfig of(Path home, String kind, Identifier identifier)
-            throws IOException {
+    static DatabaseConnectionConfig of(Path home, String kind, Identifier identifier) throws IOException {
         Optional<String> host = identifier.param("IP");
         if (host.isPresent() && identifier.param("server").isPresent()) {
             throw new JobFailed("Both server: and IP: choose a server. Omit one of them");
         }
         DatabaseConnectionConfig server =
-                forServer(
-                        home,
-                        kind,
-                        host.or(() -> identifier.param("server")).orElse(DEFAULT_SERVER));
-        host.ifPresent(
-                address -> server.settings.putIfAbsent("host", address.replaceAll("[\\[\\]]", "")));
+                forServer(home, kind, host.or(() -> identifier.param("server")).orElse(DEFAULT_SERVER));
+        host.ifPresent(address -> server.settings.putIfAbsent("host", address.replaceAll("[\\[\\]]", "")));
         return server;
     }
 
-    static DatabaseConnectionConfig forServer(Path home, String kind, String name)
-            throws IOException {
+    static DatabaseConnectionConfig forServer(Path home, String kind, String name) throws IOException {
         Path folder = home.resolve("databases");
         if (!name.matches(SERVER_NAME_REGEX)) {
             throw new JobFailed("'" + name + "' is not a server name");
         }
-        Path file =
-                folder.resolve(kind + (name.equals(DEFAULT_SERVER) ? "" : "@" + name) + ".conf");
+        Path file = folder.resolve(kind + (name.equals(DEFAULT_SERVER) ? "" : "@" + name) + ".conf");
         if (!name.equals(DEFAULT_SERVER) && !Files.exists(file)) {
             throw new JobFailed(
-                    "This client knows no server %s. To let it use one, describe it in %s"
-                            .formatted(name, file));
+                    "This client knows no server %s. To let it use one, describe it in %s".formatted(name, file));
         }
         DatabaseConnectionConfig server = new DatabaseConnectionConfig(file, List.of());
         server.settings.putAll(SettingsFile.read(file, folder, KEYS));
@@ -93,8 +84,7 @@ final class DatabaseConnectionConfig {
                 && !Collections.disjoint(
                         Files.getPosixFilePermissions(file),
                         Set.of(PosixFilePermission.GROUP_READ, PosixFilePermission.OTHERS_READ))) {
-            throw new JobFailed(
-                    "Others may read the password in " + file + ". Run: chmod 600 " + file);
+            throw new JobFailed("Others may read the password in " + file + ". Run: chmod 600 " + file);
         }
         return server;
     }
@@ -152,8 +142,7 @@ final class DatabaseConnectionConfig {
     private static boolean isThisMachine(String host) throws IOException {
         try {
             for (InetAddress address : InetAddress.getAllByName(host)) {
-                if (!address.isLoopbackAddress()
-                        && NetworkInterface.getByInetAddress(address) == null) {
+                if (!address.isLoopbackAddress() && NetworkInterface.getByInetAddress(address) == null) {
                     return false;
                 }
             }
@@ -178,8 +167,7 @@ final class DatabaseConnectionConfig {
                 .wrappedIn(wrapperCommand)
                 .withEnv(
                         "PATH",
-                        get("programs").map(folder -> folder + ":").orElse("")
-                                + ExternalProgram.DEFAULT_SEARCH_PATH)
+                        get("programs").map(folder -> folder + ":").orElse("") + ExternalProgram.DEFAULT_SEARCH_PATH)
                 .runAs(get("run-as").orElse(userIfRoot(defaultUser)));
     }
 

@@ -31,11 +31,10 @@ import java.util.stream.Stream;
  * @param home the agent's folder
  */
 public record DumpLoadCheck(Path home) {
-    private static final List<String> CHECKABLE_METHODS =
-            Stream.of(SourceKind.values())
-                    .filter(SourceKind::hasLoadCheck)
-                    .map(SourceKind::method)
-                    .toList();
+    private static final List<String> CHECKABLE_METHODS = Stream.of(SourceKind.values())
+            .filter(SourceKind::hasLoadCheck)
+            .map(SourceKind::method)
+            .toList();
     private static final Duration WATCH_INTERVAL = Duration.ofMillis(200);
     private static final int MAX_MESSAGE_CHARS = 600;
 
@@ -45,24 +44,16 @@ public record DumpLoadCheck(Path home) {
      * @param restored the folder where the whole backup was restored and verified
      * @param fromOtherClient such a backup's manifests are not read in this process (ADR 40)
      */
-    public List<DumpCheck> run(
-            PieceReader piece, Path restored, boolean fromOtherClient, JobMonitor job)
+    public List<DumpCheck> run(PieceReader piece, Path restored, boolean fromOtherClient, JobMonitor job)
             throws IOException {
         List<DumpCheck> checks = new ArrayList<>();
         String root = piece.header().record().dataPiece();
         for (String source :
-                Source.isNamed(root)
-                        ? List.of(root)
-                        : root.equals("/") ? sourcesIn(restored) : List.<String>of()) {
+                Source.isNamed(root) ? List.of(root) : root.equals("/") ? sourcesIn(restored) : List.<String>of()) {
             if (CHECKABLE_METHODS.stream().anyMatch(method -> source.startsWith(method + "://"))) {
-                DumpCheck.Builder check =
-                        fromOtherClient
-                                ? bytesOnlyResult("It is another client's backup")
-                                : check(
-                                        piece,
-                                        Source.parse(source),
-                                        source.equals(root) ? "" : Source.path(source),
-                                        job);
+                DumpCheck.Builder check = fromOtherClient
+                        ? bytesOnlyResult("It is another client's backup")
+                        : check(piece, Source.parse(source), source.equals(root) ? "" : Source.path(source), job);
                 checks.add(check.setSource(source).build());
             }
         }
@@ -78,8 +69,7 @@ public record DumpLoadCheck(Path home) {
                     dumps.limit(ClientResource.MOST_SOURCES)
                             .sorted()
                             .forEach(dump ->
-                                    Source.at("/" + restored.relativize(dump))
-                                            .ifPresent(sources::add));
+                                    Source.at("/" + restored.relativize(dump)).ifPresent(sources::add));
                 }
             }
         }
@@ -103,8 +93,8 @@ public record DumpLoadCheck(Path home) {
      *
      * @throws JobFailed if this machine cannot run a scratch server for it, which says nothing about the dump
      */
-    DumpCheck.Builder loadIntoScratchServer(
-            PieceReader piece, Source source, String path, JobMonitor job) throws IOException {
+    DumpCheck.Builder loadIntoScratchServer(PieceReader piece, Source source, String path, JobMonitor job)
+            throws IOException {
         // A separate monitor keeps the scratch server's warnings, such as missing roles, out of the
         // job.
         JobMonitor monitor = new JobMonitor((_, _, _) -> {});
@@ -118,13 +108,11 @@ public record DumpLoadCheck(Path home) {
                 throw new JobFailed("Only an agent that runs as root can confine a scratch server");
             }
             StoredDump stored = StoredDump.forScratchServer(piece, path, monitor);
-            try (ScratchFolder folder =
-                            new ScratchFolder(server, ExternalProgram.of("sh"), monitor);
+            try (ScratchFolder folder = new ScratchFolder(server, ExternalProgram.of("sh"), monitor);
                     ScratchSandbox sandbox = new ScratchSandbox(server, folder, monitor)) {
-                Thread watch =
-                        Thread.ofVirtual()
-                                .name("scratch-watch")
-                                .start(() -> watchLoad(folder, job, monitor, stopReason));
+                Thread watch = Thread.ofVirtual()
+                        .name("scratch-watch")
+                        .start(() -> watchLoad(folder, job, monitor, stopReason));
                 try {
                     return load(ScratchServerLauncher.start(sandbox, source, stored));
                 } finally {
@@ -142,8 +130,7 @@ public record DumpLoadCheck(Path home) {
         String reason;
         try {
             List<String> missing =
-                    LibvirtMethod.missingRequirements(
-                            home, StoredDump.forScratchServer(piece, path, monitor));
+                    LibvirtMethod.missingRequirements(home, StoredDump.forScratchServer(piece, path, monitor));
             if (missing.isEmpty()) {
                 return result(
                         DumpCheck.Result.HOST_FITS,
@@ -154,8 +141,7 @@ public record DumpLoadCheck(Path home) {
             reason = ErrorText.of(e);
         }
         return result(
-                DumpCheck.Result.BYTES_ONLY,
-                "the disks were read, but this host could not start the guest: " + reason);
+                DumpCheck.Result.BYTES_ONLY, "the disks were read, but this host could not start the guest: " + reason);
     }
 
     /** Returns the settings of the source's server, or else of the default server, which may be all that a stand-in has. */
@@ -165,20 +151,15 @@ public record DumpLoadCheck(Path home) {
         try {
             return isBase
                     ? DatabaseConnectionConfig.forServer(home, kind, source.what())
-                    : DatabaseConnectionConfig.of(
-                            home, kind, source.identifier(Endpoint.of("localhost", 1), "READ"));
+                    : DatabaseConnectionConfig.of(home, kind, source.identifier(Endpoint.of("localhost", 1), "READ"));
         } catch (JobFailed unknown) {
-            return DatabaseConnectionConfig.forServer(
-                    home, kind, DatabaseConnectionConfig.DEFAULT_SERVER);
+            return DatabaseConnectionConfig.forServer(home, kind, DatabaseConnectionConfig.DEFAULT_SERVER);
         }
     }
 
     /** Stops a load when its job is cancelled, and before it fills the disk. */
     private static void watchLoad(
-            ScratchFolder folder,
-            JobMonitor job,
-            JobMonitor load,
-            AtomicReference<String> stopReason) {
+            ScratchFolder folder, JobMonitor job, JobMonitor load, AtomicReference<String> stopReason) {
         try {
             while (!job.isCancelled()) {
                 folder.requireSpace();
@@ -206,8 +187,7 @@ public record DumpLoadCheck(Path home) {
                 loader.load(true);
                 return result(
                         DumpCheck.Result.LOADED_IN_PART,
-                        "loaded into a scratch server only with skip-failed. Without it: "
-                                + reason);
+                        "loaded into a scratch server only with skip-failed. Without it: " + reason);
             } catch (JobFailed e) {
                 reason = String.valueOf(e.getMessage());
             }
@@ -216,14 +196,10 @@ public record DumpLoadCheck(Path home) {
     }
 
     private static DumpCheck.Builder bytesOnlyResult(String reason) {
-        return result(
-                DumpCheck.Result.BYTES_ONLY,
-                "the dump was read, but it was not loaded into a server. " + reason);
+        return result(DumpCheck.Result.BYTES_ONLY, "the dump was read, but it was not loaded into a server. " + reason);
     }
 
     private static DumpCheck.Builder result(DumpCheck.Result result, String text) {
-        return DumpCheck.newBuilder()
-                .setResult(result)
-                .setText(LogSanitizer.of(text, MAX_MESSAGE_CHARS));
+        return DumpCheck.newBuilder().setResult(result).setText(LogSanitizer.of(text, MAX_MESSAGE_CHARS));
     }
 }

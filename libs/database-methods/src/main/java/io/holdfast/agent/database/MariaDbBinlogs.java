@@ -33,13 +33,9 @@ import java.util.regex.Pattern;
  */
 record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     private static final String FILE_NAME_REGEX = "(\\w[\\w.-]{0,150})";
-    private static final Pattern DUMP_POSITION_PATTERN =
-            Pattern.compile(
-                    "\n-- CHANGE MASTER TO MASTER_LOG_FILE='"
-                            + FILE_NAME_REGEX
-                            + "', MASTER_LOG_POS=(\\d{1,18});");
-    private static final Pattern POSITION_PATTERN =
-            Pattern.compile(FILE_NAME_REGEX + ",(\\d{1,18}),(\\p{XDigit}+)");
+    private static final Pattern DUMP_POSITION_PATTERN = Pattern.compile(
+            "\n-- CHANGE MASTER TO MASTER_LOG_FILE='" + FILE_NAME_REGEX + "', MASTER_LOG_POS=(\\d{1,18});");
+    private static final Pattern POSITION_PATTERN = Pattern.compile(FILE_NAME_REGEX + ",(\\d{1,18}),(\\p{XDigit}+)");
 
     /** The magic number, then time, type and server of the first event. */
     private static final int FINGERPRINT_BYTES = 13;
@@ -48,30 +44,26 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
 
     /** Matches assignments of the original GTID, which a replayed transaction must not reuse: it is new to this server's log. */
     private static final Pattern GTID_ASSIGNMENT =
-            Pattern.compile(
-                    "/\\*M?!100001 SET @@session\\.(gtid_seq_no|gtid_domain_id|server_id)=");
+            Pattern.compile("/\\*M?!100001 SET @@session\\.(gtid_seq_no|gtid_domain_id|server_id)=");
 
     /** Returns the server's logs if they can be replayed; otherwise logs the reason to the job. */
-    static Optional<MariaDbBinlogs> of(
-            MariaDbClientRunner server, String database, JobMonitor monitor) throws IOException {
+    static Optional<MariaDbBinlogs> of(MariaDbClientRunner server, String database, JobMonitor monitor)
+            throws IOException {
         if (server.server().get("logs").filter("no"::equals).isPresent()) {
             return Optional.empty();
         }
         String why = "they are kept only of a MariaDB server on this machine";
         if (!server.isMySql() && server.server().get("host").isEmpty()) {
-            String[] settings =
-                    server.sql(
-                                    monitor,
-                                    "SELECT @@log_bin, @@binlog_format, @@encrypt_binlog, @@log_bin_basename")
-                            .split("\t", -1);
+            String[] settings = server.sql(
+                            monitor, "SELECT @@log_bin, @@binlog_format, @@encrypt_binlog, @@log_bin_basename")
+                    .split("\t", -1);
             Path folder = Path.of(settings[3]).getParent();
             if (!List.of(settings).subList(0, 3).equals(List.of("1", "ROW", "0"))) {
                 why = "that needs log_bin, binlog_format = ROW, and no encrypt_binlog";
             } else if (folder == null || !Files.isReadable(folder)) {
                 why = "this agent cannot read " + folder;
             } else {
-                Optional<String> problem =
-                        BinlogCoverageCheck.findProblem(server, database, monitor);
+                Optional<String> problem = BinlogCoverageCheck.findProblem(server, database, monitor);
                 if (problem.isEmpty()) {
                     return Optional.of(new MariaDbBinlogs(server, folder));
                 }
@@ -95,8 +87,7 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         try {
             return Files.newInputStream(folder.resolve(name), LinkOption.NOFOLLOW_LINKS);
         } catch (NoSuchFileException e) {
-            throw new JobFailed(
-                    "the binary log " + name + " is gone. Keep logs until the next backup");
+            throw new JobFailed("the binary log " + name + " is gone. Keep logs until the next backup");
         }
     }
 
@@ -118,12 +109,11 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
             throw new JobFailed("that backup came from another server, or its logs were reset");
         }
         BinlogCoverageCheck.requireNoGap(server, logs);
-        List<String[]> files =
-                server.sql(logs.monitor(), "SHOW BINARY LOGS")
-                        .lines()
-                        .map(line -> line.split("\t", -1))
-                        .dropWhile(file -> !file[0].equals(from.group(1)))
-                        .toList();
+        List<String[]> files = server.sql(logs.monitor(), "SHOW BINARY LOGS")
+                .lines()
+                .map(line -> line.split("\t", -1))
+                .dropWhile(file -> !file[0].equals(from.group(1)))
+                .toList();
         if (files.isEmpty()) {
             throw new JobFailed("the server no longer lists its log " + from.group(1));
         }
@@ -134,8 +124,7 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         }
     }
 
-    private void addFile(BinlogDatabaseMatcher database, String name, long size, DumpWriter logs)
-            throws IOException {
+    private void addFile(BinlogDatabaseMatcher database, String name, long size, DumpWriter logs) throws IOException {
         try (InputStream first = new BufferedInputStream(ByteStreams.limit(open(name), size));
                 InputStream again = new BufferedInputStream(open(name))) {
             BinlogDatabaseFilter own;
@@ -144,8 +133,7 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
             } catch (EOFException | JobFailed e) {
                 throw new JobFailed("the binary log " + name + " is damaged");
             }
-            if (Files.size(folder.resolve(name)) < size
-                    || logs.add(name, own.filter(again)) != own.size()) {
+            if (Files.size(folder.resolve(name)) < size || logs.add(name, own.filter(again)) != own.size()) {
                 throw new JobFailed("the binary log " + name + " is shorter than its server says");
             }
         }
@@ -171,8 +159,9 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         }
         BinlogTimeFilter timeFilter = new BinlogTimeFilter(original, until, monitor::warn);
         List<BinlogTimeFilter.Log> scanned = new ArrayList<>();
-        for (String name :
-                logs.names().stream().sorted(Comparator.comparingInt(String::length)).toList()) {
+        for (String name : logs.names().stream()
+                .sorted(Comparator.comparingInt(String::length))
+                .toList()) {
             if (timeFilter.isTargetReached()) {
                 break;
             }
@@ -183,24 +172,19 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         }
         scanned.removeIf(BinlogTimeFilter.Log::isEmpty);
         if (scanned.isEmpty()) {
-            monitor.say(
-                    "logs",
-                    "they hold no change of this database between the earlier dump and " + until);
+            monitor.say("logs", "they hold no change of this database between the earlier dump and " + until);
         }
-        server.sql(
-                monitor, "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + loader.tempAccount());
-        ExternalProgram decoder =
-                server.server()
-                        .program("mariadb-binlog", "nobody")
-                        .mayStopReading()
-                        .and("--no-defaults", "--rewrite-db=" + original + "->" + copy);
+        server.sql(monitor, "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + loader.tempAccount());
+        ExternalProgram decoder = server.server()
+                .program("mariadb-binlog", "nobody")
+                .mayStopReading()
+                .and("--no-defaults", "--rewrite-db=" + original + "->" + copy);
         for (BinlogTimeFilter.Log log : scanned) {
             // MariaDB 10.11 filters events before renaming the database. The second pass serves
             // decoders that filter afterwards.
             for (String chosen : List.of(original, copy)) {
-                try (InputStream statements =
-                        decoder.and("--database=" + chosen, "-")
-                                .openOutput(monitor, log.filter(logs.open(log.name())))) {
+                try (InputStream statements = decoder.and("--database=" + chosen, "-")
+                        .openOutput(monitor, log.filter(logs.open(log.name())))) {
                     loader.client(copy).run(monitor, sanitizeForReplay(statements));
                 }
             }
@@ -208,10 +192,8 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     }
 
     private static InputStream sanitizeForReplay(InputStream decoded) {
-        return MariaDbEventDisabler.filterLog(
-                new LineFilterStream(
-                        new LineFilterStream(decoded, new BinlogNameSanitizer()),
-                        (part, begins) ->
-                                begins && GTID_ASSIGNMENT.matcher(part).lookingAt() ? "" : part));
+        return MariaDbEventDisabler.filterLog(new LineFilterStream(
+                new LineFilterStream(decoded, new BinlogNameSanitizer()),
+                (part, begins) -> begins && GTID_ASSIGNMENT.matcher(part).lookingAt() ? "" : part));
     }
 }

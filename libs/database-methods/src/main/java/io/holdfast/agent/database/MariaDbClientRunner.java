@@ -22,43 +22,34 @@ import java.util.regex.Pattern;
  * @param tempUser a user to log in as instead of the configured one; empty for none
  * @param password the password of {@code tempUser}
  */
-record MariaDbClientRunner(
-        DatabaseConnectionConfig server, boolean isMySql, String tempUser, String password) {
-    static final List<String> SYSTEM_DATABASES =
-            List.of("mysql", "sys", "information_schema", "performance_schema");
+record MariaDbClientRunner(DatabaseConnectionConfig server, boolean isMySql, String tempUser, String password) {
+    static final List<String> SYSTEM_DATABASES = List.of("mysql", "sys", "information_schema", "performance_schema");
 
     /** A short row takes twenty times its bytes in memory. */
     private static final int MAX_ROWS = 250_000;
 
-    private static final Pattern ACCESS_DENIED_ERROR =
-            Pattern.compile("ERROR (1044|1142|1143|1227) ");
+    private static final Pattern ACCESS_DENIED_ERROR = Pattern.compile("ERROR (1044|1142|1143|1227) ");
 
     private ExternalProgram program(String name) {
         // A my.cnf might say 'force', and so go on after an error.
-        ExternalProgram program =
-                server.program(name, "")
-                        .and(
-                                "--no-defaults",
-                                "--default-character-set=utf8mb4",
-                                "--max-allowed-packet=1G");
+        ExternalProgram program = server.program(name, "")
+                .and("--no-defaults", "--default-character-set=utf8mb4", "--max-allowed-packet=1G");
         for (String key : List.of("host", "port", "socket")) {
-            program =
-                    program.and(
-                            server.get(key).map(value -> "--" + key + "=" + value).stream()
-                                    .toList());
+            program = program.and(server.get(key).map(value -> "--" + key + "=" + value).stream()
+                    .toList());
         }
         if (server.get("ca").isPresent()) {
-            program =
-                    program.and(
-                            "--ssl-ca=" + server.get("ca").get(),
-                            isMySql ? "--ssl-mode=VERIFY_IDENTITY" : "--ssl-verify-server-cert");
+            program = program.and(
+                    "--ssl-ca=" + server.get("ca").get(),
+                    isMySql ? "--ssl-mode=VERIFY_IDENTITY" : "--ssl-verify-server-cert");
         }
         if (!tempUser.isEmpty()) {
             return program.and("--user=" + tempUser)
                     .withEnv("MYSQL_PWD", password)
                     .runAs(DatabaseConnectionConfig.userIfRoot("nobody"));
         }
-        program = program.and(server.get("user").map(user -> "--user=" + user).stream().toList());
+        program = program.and(
+                server.get("user").map(user -> "--user=" + user).stream().toList());
         return server.get("password").isPresent()
                 ? program.withEnv("MYSQL_PWD", server.get("password").get())
                 : program;
@@ -99,14 +90,12 @@ record MariaDbClientRunner(
     }
 
     /** Runs a query and decodes its columns, which must all be {@code HEX(...)} so that any name survives. */
-    List<List<String>> queryRows(JobMonitor monitor, String database, String query)
-            throws IOException {
+    List<List<String>> queryRows(JobMonitor monitor, String database, String query) throws IOException {
         List<List<String>> rows = new ArrayList<>();
         String answer = sql(monitor, database, query);
         if (answer.lines().count() > MAX_ROWS) {
-            throw new JobFailed(
-                    "Database %s has more than %d columns, views or events, which exceeds the agent's limit"
-                            .formatted(database, MAX_ROWS));
+            throw new JobFailed("Database %s has more than %d columns, views or events, which exceeds the agent's limit"
+                    .formatted(database, MAX_ROWS));
         }
         for (String line : answer.lines().toList()) {
             List<String> row = new ArrayList<>();
@@ -126,9 +115,8 @@ record MariaDbClientRunner(
         byte[] bytes = HexFormat.of().parseHex(hex);
         String text = new String(bytes, UTF_8);
         if (!Arrays.equals(bytes, text.getBytes(UTF_8))) {
-            throw new JobFailed(
-                    "The server has a name that is not UTF-8, which Holdfast does not support: "
-                            + LogSanitizer.of(text, 200));
+            throw new JobFailed("The server has a name that is not UTF-8, which Holdfast does not support: "
+                    + LogSanitizer.of(text, 200));
         }
         return text;
     }
@@ -139,8 +127,7 @@ record MariaDbClientRunner(
     }
 
     List<String> userDatabases(JobMonitor monitor) throws IOException {
-        return queryNames(monitor, "", "SELECT HEX(schema_name) FROM information_schema.schemata")
-                .stream()
+        return queryNames(monitor, "", "SELECT HEX(schema_name) FROM information_schema.schemata").stream()
                 .filter(name -> !SYSTEM_DATABASES.contains(name))
                 .toList();
     }
@@ -173,12 +160,10 @@ record MariaDbClientRunner(
 
     /** Returns the quoted accounts with SELECT and EXECUTE on a database; none if this user cannot read the grants. */
     List<String> readerAccounts(JobMonitor monitor, String database) throws IOException {
-        String query =
-                """
+        String query = """
                 SELECT DISTINCT HEX(CONCAT(user, '@', host)) FROM mysql.db d JOIN mysql.user USING (user, host)
                 WHERE d.select_priv = 'Y' AND d.execute_priv = 'Y' AND user NOT IN ('', 'PUBLIC') AND _utf8 x'%s' LIKE d.db\
-                """
-                        .formatted(HexFormat.of().formatHex(database.getBytes(UTF_8)));
+                """.formatted(HexFormat.of().formatHex(database.getBytes(UTF_8)));
         return sqlIfPermitted(query).isEmpty()
                 ? List.of()
                 : queryNames(monitor, "", query).stream()
@@ -195,7 +180,9 @@ record MariaDbClientRunner(
         return "'%s'@'%s'"
                 .formatted(
                         tempUser,
-                        server.get("host").filter(host -> !host.equals("localhost")).isPresent()
+                        server.get("host")
+                                        .filter(host -> !host.equals("localhost"))
+                                        .isPresent()
                                 ? "%"
                                 : "localhost");
     }
@@ -206,16 +193,11 @@ record MariaDbClientRunner(
     }
 
     /** Creates a user with all privileges on one database only. */
-    void createUser(MariaDbClientRunner user, String database, JobMonitor monitor)
-            throws IOException {
+    void createUser(MariaDbClientRunner user, String database, JobMonitor monitor) throws IOException {
         sql(
                 monitor,
                 "CREATE USER %s IDENTIFIED BY '%s'; GRANT ALL ON %s.* TO %s"
-                        .formatted(
-                                user.tempAccount(),
-                                user.password(),
-                                grantPattern(database),
-                                user.tempAccount()));
+                        .formatted(user.tempAccount(), user.password(), grantPattern(database), user.tempAccount()));
     }
 
     static String quoteIdentifier(String name) {
@@ -225,17 +207,14 @@ record MariaDbClientRunner(
     /** The reverse of {@link #quoteIdentifier}, also for ANSI quotes. A bare name stays. */
     static String unquoteIdentifier(String name) {
         String quote = name.substring(0, 1);
-        return "`\"".contains(quote)
-                ? name.substring(1, name.length() - 1).replace(quote + quote, quote)
-                : name;
+        return "`\"".contains(quote) ? name.substring(1, name.length() - 1).replace(quote + quote, quote) : name;
     }
 
     /** Quotes {@code user@host} for a statement. A role has no host. */
     static String quotedAccount(String account) {
         int at = account.lastIndexOf('@');
         String host = account.substring(at + 1);
-        return quoteIdentifier(account.substring(0, at))
-                + (host.isEmpty() ? "" : "@" + quoteIdentifier(host));
+        return quoteIdentifier(account.substring(0, at)) + (host.isEmpty() ? "" : "@" + quoteIdentifier(host));
     }
 
     /** Omits the password. */

@@ -16,26 +16,20 @@ import java.util.stream.Stream;
  * @param databaseCollation the database's collation when the object was created; empty for a view
  * @param create the {@linkplain LineFilterStream#toRaw raw} statement
  */
-record MariaDbCodeDefinition(
-        MariaDbObject object, String settings, String databaseCollation, String create) {
+record MariaDbCodeDefinition(MariaDbObject object, String settings, String databaseCollation, String create) {
     private static final Pattern ESCAPE = Pattern.compile("\\\\(.)");
 
-    static MariaDbCodeDefinition ofView(
-            String name, String charset, String collation, String create) {
+    static MariaDbCodeDefinition ofView(String name, String charset, String collation, String create) {
         return new MariaDbCodeDefinition(
-                new MariaDbObject(Kind.VIEW, name),
-                settings("", "+00:00", charset, collation),
-                "",
-                create);
+                new MariaDbObject(Kind.VIEW, name), settings("", "+00:00", charset, collation), "", create);
     }
 
     /** Parses a row of {@code SHOW CREATE}; empty where the server hides the statement from this user. */
     static Optional<MariaDbCodeDefinition> parse(MariaDbObject object, String row) {
-        Iterator<String> columns =
-                Stream.of(row.split("\t", -1))
-                        .skip(1)
-                        .map(MariaDbCodeDefinition::unescape)
-                        .iterator();
+        Iterator<String> columns = Stream.of(row.split("\t", -1))
+                .skip(1)
+                .map(MariaDbCodeDefinition::unescape)
+                .iterator();
         boolean view = object.kind() == Kind.VIEW;
         String mode = view ? "" : columns.next();
         String zone = object.kind() == Kind.EVENT ? columns.next() : "+00:00";
@@ -43,9 +37,7 @@ record MariaDbCodeDefinition(
         String settings = settings(mode, zone, columns.next(), columns.next());
         return create.equals("NULL")
                 ? Optional.empty()
-                : Optional.of(
-                        new MariaDbCodeDefinition(
-                                object, settings, view ? "" : columns.next(), create));
+                : Optional.of(new MariaDbCodeDefinition(object, settings, view ? "" : columns.next(), create));
     }
 
     private static String settings(String mode, String zone, String charset, String collation) {
@@ -55,10 +47,8 @@ record MariaDbCodeDefinition(
 
     private static String unescape(String column) {
         return ESCAPE.matcher(column)
-                .replaceAll(escape ->
-                        Matcher.quoteReplacement(
-                                Character.toString(
-                                        MariaDbRowDumper.unescape(escape.group(1).charAt(0)))));
+                .replaceAll(escape -> Matcher.quoteReplacement(Character.toString(
+                        MariaDbRowDumper.unescape(escape.group(1).charAt(0)))));
     }
 
     Kind kind() {
@@ -73,9 +63,7 @@ record MariaDbCodeDefinition(
     String createScript(String collation) {
         // Random, so that no body contains it. The client takes at most 15 characters.
         String delimiter = "~" + UUID.randomUUID().toString().substring(24);
-        String script =
-                "SET %s;\nDELIMITER %s\n%s\n%2$s\nDELIMITER ;"
-                        .formatted(settings, delimiter, create);
+        String script = "SET %s;\nDELIMITER %s\n%s\n%2$s\nDELIMITER ;".formatted(settings, delimiter, create);
         return databaseCollation.isEmpty() || databaseCollation.equals(collation)
                 ? script
                 : "ALTER DATABASE COLLATE '%s';\n%s\nALTER DATABASE COLLATE '%s';"

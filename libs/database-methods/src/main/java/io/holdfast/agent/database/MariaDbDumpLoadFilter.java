@@ -18,17 +18,13 @@ import java.util.regex.Pattern;
  */
 final class MariaDbDumpLoadFilter implements LineFilterStream.Filter {
     private static final int MAX_VIEW_BYTES = 64 << 20;
-    private static final String NAME_REGEX =
-            "(?<name>`(?:[^`]|``)++`|\"(?:[^\"]|\"\")++\"|[\\w$\\x80-\\xff]++)";
-    private static final Pattern TABLE_STATEMENT =
-            Pattern.compile(
-                    "(?:INSERT INTO |CREATE (?:TABLE|SEQUENCE) |/\\*!40000 ALTER TABLE |(?:DO|SELECT) SETVAL\\()"
-                            + NAME_REGEX);
-    private static final Pattern CODE_STATEMENT =
-            Pattern.compile(
-                    "(?is)(?:/\\*!\\d+ )?(?:CREATE|DROP)\\b.{0,800}?(?<= )(?<kind>FUNCTION|PROCEDURE|PACKAGE BODY|PACKAGE|TRIGGER|EVENT|VIEW)\\s+(?:IF (?:NOT )?EXISTS )?"
-                            + NAME_REGEX
-                            + "?");
+    private static final String NAME_REGEX = "(?<name>`(?:[^`]|``)++`|\"(?:[^\"]|\"\")++\"|[\\w$\\x80-\\xff]++)";
+    private static final Pattern TABLE_STATEMENT = Pattern.compile(
+            "(?:INSERT INTO |CREATE (?:TABLE|SEQUENCE) |/\\*!40000 ALTER TABLE |(?:DO|SELECT) SETVAL\\()" + NAME_REGEX);
+    private static final Pattern CODE_STATEMENT = Pattern.compile(
+            "(?is)(?:/\\*!\\d+ )?(?:CREATE|DROP)\\b.{0,800}?(?<= )(?<kind>FUNCTION|PROCEDURE|PACKAGE BODY|PACKAGE|TRIGGER|EVENT|VIEW)\\s+(?:IF (?:NOT )?EXISTS )?"
+                    + NAME_REGEX
+                    + "?");
     private static final Pattern VIEW_SETTING =
             Pattern.compile("/\\*!50001 SET (character_set_client|collation_connection) += (\\w+)");
 
@@ -57,8 +53,7 @@ final class MariaDbDumpLoadFilter implements LineFilterStream.Filter {
     public synchronized String apply(String part, boolean startsLine) throws JobFailed {
         tail = lastCharacters(tail + lastCharacters(part));
         boolean starts = startsLine && !inStatement;
-        if (!pendingView.isEmpty()
-                || (starts && !inStoredCode && part.startsWith("/*!50001 CREATE ALGORITHM"))) {
+        if (!pendingView.isEmpty() || (starts && !inStoredCode && part.startsWith("/*!50001 CREATE ALGORITHM"))) {
             bufferView(part);
             return "";
         }
@@ -97,14 +92,13 @@ final class MariaDbDumpLoadFilter implements LineFilterStream.Filter {
         pendingView.append(part);
         if (tail.equals("*/;\n")) {
             String create = pendingView.substring(0, pendingView.length() - 2);
-            views.add(
-                    MariaDbCodeDefinition.ofView(
-                            objectOf(create)
-                                    .orElseThrow(MariaDbDumpLoadFilter::unreadableViewsError)
-                                    .name(),
-                            viewSettings.getOrDefault("character_set_client", "utf8mb4"),
-                            viewSettings.getOrDefault("collation_connection", "utf8mb4_general_ci"),
-                            create));
+            views.add(MariaDbCodeDefinition.ofView(
+                    objectOf(create)
+                            .orElseThrow(MariaDbDumpLoadFilter::unreadableViewsError)
+                            .name(),
+                    viewSettings.getOrDefault("character_set_client", "utf8mb4"),
+                    viewSettings.getOrDefault("collation_connection", "utf8mb4_general_ci"),
+                    create));
             pendingView.setLength(0);
         }
     }
@@ -128,8 +122,6 @@ final class MariaDbDumpLoadFilter implements LineFilterStream.Filter {
     private static String name(Matcher found) {
         String name = found.group("name");
         // A trigger is dumped as it was typed, perhaps with its name on a later line.
-        return name == null
-                ? "of unknown name"
-                : MariaDbClientRunner.unquoteIdentifier(LineFilterStream.fromRaw(name));
+        return name == null ? "of unknown name" : MariaDbClientRunner.unquoteIdentifier(LineFilterStream.fromRaw(name));
     }
 }

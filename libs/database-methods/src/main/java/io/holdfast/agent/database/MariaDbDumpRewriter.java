@@ -13,8 +13,7 @@ public final class MariaDbDumpRewriter implements LineFilterStream.Filter {
     private static final String NAME_REGEX = "`(?:[^`]|``){1,200}+`";
     private static final Pattern INSERT_PREFIX =
             Pattern.compile("INSERT INTO " + NAME_REGEX + " (?:\\([^()']*+\\) )?VALUES ");
-    private static final Pattern ALTER_DATABASE =
-            Pattern.compile("^ALTER DATABASE " + NAME_REGEX + " ");
+    private static final Pattern ALTER_DATABASE = Pattern.compile("^ALTER DATABASE " + NAME_REGEX + " ");
     private static final Pattern TRIGGER_BODY = Pattern.compile("(?i)\\bEACH\\s+ROW\\b");
 
     private final Pattern qualifier;
@@ -37,11 +36,8 @@ public final class MariaDbDumpRewriter implements LineFilterStream.Filter {
     /** Returns a pattern that matches {@code database.} before a table name, in a {@link LineFilterStream} line. */
     static Pattern qualifierPattern(String database) {
         String name = LineFilterStream.toRaw(database);
-        return Pattern.compile(
-                "(?<![\\w$.`'\"@-])(?:%s|\"%2$s\"|%2$s)\\."
-                        .formatted(
-                                Pattern.quote(MariaDbClientRunner.quoteIdentifier(name)),
-                                Pattern.quote(name)));
+        return Pattern.compile("(?<![\\w$.`'\"@-])(?:%s|\"%2$s\"|%2$s)\\."
+                .formatted(Pattern.quote(MariaDbClientRunner.quoteIdentifier(name)), Pattern.quote(name)));
     }
 
     @Override
@@ -50,13 +46,9 @@ public final class MariaDbDumpRewriter implements LineFilterStream.Filter {
         if (!startsLine || inStoredCode || !part.endsWith(");\n") || !row.lookingAt()) {
             return flushBatch() + (startsLine ? removeDatabaseName(part) : part);
         }
-        String before =
-                row.group().equals(batchPrefix) && batch.length() < MAX_BATCH_BYTES
-                        ? ""
-                        : flushBatch();
+        String before = row.group().equals(batchPrefix) && batch.length() < MAX_BATCH_BYTES ? "" : flushBatch();
         batchPrefix = row.group();
-        batch.append(batch.isEmpty() ? batchPrefix : ",")
-                .append(part, row.end(), part.length() - 2);
+        batch.append(batch.isEmpty() ? batchPrefix : ",").append(part, row.end(), part.length() - 2);
         return before;
     }
 
@@ -77,8 +69,7 @@ public final class MariaDbDumpRewriter implements LineFilterStream.Filter {
             Matcher body = TRIGGER_BODY.matcher(result);
             inTriggerHead = !body.find();
             int end = inTriggerHead ? result.length() : body.start();
-            return qualifier.matcher(result.substring(0, end)).replaceAll("")
-                    + result.substring(end);
+            return qualifier.matcher(result.substring(0, end)).replaceAll("") + result.substring(end);
         }
         return !inStoredCode && (line.startsWith("  `") || line.startsWith("/*!50001 VIEW"))
                 ? sequenceCall.matcher(result).replaceAll("$1(")

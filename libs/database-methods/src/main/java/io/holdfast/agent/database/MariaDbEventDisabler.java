@@ -14,24 +14,22 @@ public final class MariaDbEventDisabler implements LineFilterStream.Filter {
     private static final int MAX_BUFFERED_BYTES = 1 << 18;
 
     /** Whitespace and comments. The content of a versioned comment counts as SQL, as it does for the server. */
-    private static final String GAP_REGEX =
-            "(?:\\s|/\\*M?!\\d*+|\\*/|/\\*.*?(?:\\*/|\\z)|(?:#|--(?=\\s))[^\\n]*+)*+";
+    private static final String GAP_REGEX = "(?:\\s|/\\*M?!\\d*+|\\*/|/\\*.*?(?:\\*/|\\z)|(?:#|--(?=\\s))[^\\n]*+)*+";
 
     private static final String WORD_REGEX =
             "(?:[\\w$\\x80-\\xff]++|`(?:[^`]|``)*+`?|\"(?:[^\"]|\"\")*+\"?|'(?:[^'\\\\]|\\\\.|'')*+'?)";
 
     /** Matches an event statement up to its optional status. Each space stands for a {@link #GAP_REGEX}. */
-    private static final Pattern EVENT_HEAD =
-            Pattern.compile(
-                    (" (?:(?<create>CREATE)|ALTER)\\b (?:OR REPLACE )?"
-                                    + "(?:DEFINER = <word> (?:@(?:[\\w.$-]++|<word>)|\\( \\))? )?"
-                                    + "EVENT\\b (?:IF\\b NOT EXISTS\\b )?<name>"
-                                    + "(?: (?:RENAME\\b TO\\b <name>|(?!(?:ENABLE|DISABLE|COMMENT|DO)\\b)(?:<word>|.)))*+"
-                                    + " (?<status>ENABLE|DISABLE(?<parked> ON (?:SLAVE|REPLICA))?|)")
-                            .replace("<name>", "<word>(?: \\. <word>)?+")
-                            .replace(" ", GAP_REGEX)
-                            .replace("<word>", WORD_REGEX),
-                    Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
+    private static final Pattern EVENT_HEAD = Pattern.compile(
+            (" (?:(?<create>CREATE)|ALTER)\\b (?:OR REPLACE )?"
+                            + "(?:DEFINER = <word> (?:@(?:[\\w.$-]++|<word>)|\\( \\))? )?"
+                            + "EVENT\\b (?:IF\\b NOT EXISTS\\b )?<name>"
+                            + "(?: (?:RENAME\\b TO\\b <name>|(?!(?:ENABLE|DISABLE|COMMENT|DO)\\b)(?:<word>|.)))*+"
+                            + " (?<status>ENABLE|DISABLE(?<parked> ON (?:SLAVE|REPLICA))?|)")
+                    .replace("<name>", "<word>(?: \\. <word>)?+")
+                    .replace(" ", GAP_REGEX)
+                    .replace("<word>", WORD_REGEX),
+            Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
     private final Change change;
     private final String statementPrefix;
@@ -64,8 +62,7 @@ public final class MariaDbEventDisabler implements LineFilterStream.Filter {
     }
 
     public static InputStream filterDump(InputStream dump, Change change) {
-        return new LineFilterStream(
-                dump, new MariaDbEventDisabler(change, "/*!50106 CREATE", ";;\n"));
+        return new LineFilterStream(dump, new MariaDbEventDisabler(change, "/*!50106 CREATE", ";;\n"));
     }
 
     /** Parks the events in a decoded binary log, whose statements are not normalized. */
@@ -76,8 +73,7 @@ public final class MariaDbEventDisabler implements LineFilterStream.Filter {
     @Override
     public String apply(String part, boolean startsLine) {
         boolean ends = part.isEmpty() || part.endsWith(statementSuffix);
-        if (passingThrough
-                || (buffered.isEmpty() && !(startsLine && part.startsWith(statementPrefix)))) {
+        if (passingThrough || (buffered.isEmpty() && !(startsLine && part.startsWith(statementPrefix)))) {
             passingThrough &= !ends;
             return part;
         }
@@ -97,8 +93,7 @@ public final class MariaDbEventDisabler implements LineFilterStream.Filter {
             return statement;
         }
         String oldStatus = head.group("status").toUpperCase(Locale.ROOT);
-        boolean enabled =
-                oldStatus.equals("ENABLE") || (oldStatus.isEmpty() && head.group("create") != null);
+        boolean enabled = oldStatus.equals("ENABLE") || (oldStatus.isEmpty() && head.group("create") != null);
         if (!enabled && head.group("parked") == null) {
             return statement;
         }

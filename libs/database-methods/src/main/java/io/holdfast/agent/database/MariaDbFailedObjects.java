@@ -26,10 +26,7 @@ final class MariaDbFailedObjects {
         if (!skipFailed && !failures.isEmpty()) {
             throw new JobFailed(
                     "Nothing was restored into database %s: cannot create %s. Remove the cause, or add ?%s to the target to restore the rest"
-                            .formatted(
-                                    target,
-                                    NameListFormat.abbreviate(descriptions()),
-                                    RestoreUndoLog.SKIP_FAILED));
+                            .formatted(target, NameListFormat.abbreviate(descriptions()), RestoreUndoLog.SKIP_FAILED));
         }
     }
 

@@ -15,9 +15,8 @@ import java.util.stream.Stream;
 /** The privileges of a session and its active roles, from the output of {@code SHOW GRANTS}. */
 final class MariaDbGrants {
     private static final Pattern GRANT_LINE =
-            Pattern.compile(
-                    "(GRANT|REVOKE) (.+?) ON (\\*|NAME)\\.(\\*|NAME) (?:TO|FROM) (NAME|\\S+)"
-                            .replace("NAME", "`(?:[^`]|``)*+`"));
+            Pattern.compile("(GRANT|REVOKE) (.+?) ON (\\*|NAME)\\.(\\*|NAME) (?:TO|FROM) (NAME|\\S+)"
+                    .replace("NAME", "`(?:[^`]|``)*+`"));
     private static final Pattern LIKE_PART = Pattern.compile("\\\\?(.)");
     private static final String WILDCARD = "*";
 
@@ -36,12 +35,11 @@ final class MariaDbGrants {
             Matcher parts = GRANT_LINE.matcher(line);
             if (parts.lookingAt()) {
                 (parts.group(1).equals("GRANT") ? grants : revokes)
-                        .add(
-                                new Grant(
-                                        new HashSet<>(List.of(parts.group(2).split(", ?", -1))),
-                                        parts.group(3),
-                                        parts.group(4),
-                                        parts.group(5)));
+                        .add(new Grant(
+                                new HashSet<>(List.of(parts.group(2).split(", ?", -1))),
+                                parts.group(3),
+                                parts.group(4),
+                                parts.group(5)));
             }
         }
     }
@@ -95,19 +93,15 @@ final class MariaDbGrants {
 
     private static Stream<Grant> filterByTarget(List<Grant> all, String database, String table) {
         return all.stream()
-                .filter(grant -> grant.database().equals(database) && grant.table().equals(table));
+                .filter(grant ->
+                        grant.database().equals(database) && grant.table().equals(table));
     }
 
     private static boolean matchesLike(String name, String pattern) {
-        return name.matches(
-                LIKE_PART
-                        .matcher(pattern)
-                        .replaceAll(part ->
-                                switch (part.group()) {
-                                    case "%" -> ".*";
-                                    case "_" -> ".";
-                                    default ->
-                                            Matcher.quoteReplacement(Pattern.quote(part.group(1)));
-                                }));
+        return name.matches(LIKE_PART.matcher(pattern).replaceAll(part -> switch (part.group()) {
+            case "%" -> ".*";
+            case "_" -> ".";
+            default -> Matcher.quoteReplacement(Pattern.quote(part.group(1)));
+        }));
     }
 }

@@ -19,11 +19,9 @@ final class MariaDbLogsOnlyBackup {
     private Optional<String> warning = Optional.empty();
 
     /** @throws JobFailed the dump's failure, if there are no logs to store either */
-    void storeLogs(MariaDbClientRunner server, String database, DumpWriter dump, JobFailed failure)
-            throws IOException {
+    void storeLogs(MariaDbClientRunner server, String database, DumpWriter dump, JobFailed failure) throws IOException {
         Optional<MariaDbBinlogs> logs = MariaDbBinlogs.of(server, database, dump.monitor());
-        StoredDump before =
-                dump.previousDump().filter(_ -> logs.isPresent()).orElseThrow(() -> failure);
+        StoredDump before = dump.previousDump().filter(_ -> logs.isPresent()).orElseThrow(() -> failure);
         String position = before.note(PitrLogs.POSITION_KEY).orElseThrow(() -> failure);
         PitrLogs.recordEndTime(dump, () -> server.sql(dump.monitor(), "SELECT UNIX_TIMESTAMP()"));
         DumpWriter earlier = dump.folder("before");
@@ -34,10 +32,7 @@ final class MariaDbLogsOnlyBackup {
             throw failure;
         }
         earlier.reuseStreams(before);
-        warning =
-                Optional.of(
-                        "This backup has no new dump, only logs for --until. "
-                                + failure.getMessage());
+        warning = Optional.of("This backup has no new dump, only logs for --until. " + failure.getMessage());
         warning.ifPresent(dump.monitor()::warn);
     }
 

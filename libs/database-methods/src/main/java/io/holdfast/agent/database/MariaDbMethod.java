@@ -32,15 +32,13 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     private static final String BROKEN_VIEWS_FILE = "broken-views.sql";
     private static final int HEAD_BYTES = 1 << 14;
 
-    private static final String NON_TRANSACTIONAL_QUERY =
-            """
+    private static final String NON_TRANSACTIONAL_QUERY = """
             SELECT HEX(table_name) FROM information_schema.tables t JOIN information_schema.engines e ON t.engine = e.engine
             WHERE table_schema = DATABASE() AND e.transactions <> 'YES' LIMIT 1\
             """;
 
     /** The server lists no columns of a view that it cannot open. */
-    private static final String BROKEN_VIEWS_QUERY =
-            """
+    private static final String BROKEN_VIEWS_QUERY = """
             SELECT HEX(table_name), HEX(view_definition) FROM information_schema.views WHERE table_schema = DATABASE()
             AND BINARY table_name NOT IN (SELECT table_name FROM information_schema.columns WHERE table_schema = DATABASE())\
             """;
@@ -61,8 +59,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     @Override
     public Transfer source(Backup backup) {
         MariaDbLogsOnlyBackup fallback = new MariaDbLogsOnlyBackup();
-        return fallback.wrap(
-                StreamMethod.transfer(backup, dumper(backup.input(), Optional.of(fallback))));
+        return fallback.wrap(StreamMethod.transfer(backup, dumper(backup.input(), Optional.of(fallback))));
     }
 
     @Override
@@ -75,8 +72,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         String database = database(input);
         return dump -> {
             MariaDbClientRunner server = server(input);
-            MariaDbVisibilityCheck visibility =
-                    MariaDbVisibilityCheck.of(server, database, dump.monitor());
+            MariaDbVisibilityCheck visibility = MariaDbVisibilityCheck.of(server, database, dump.monitor());
             try {
                 visibility.check(server, dump);
                 dump(server, database, dump);
@@ -85,10 +81,8 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 if (!isBrokenView(e) || server.isMySql()) {
                     throw failure;
                 }
-                fallback.orElseThrow(() ->
-                                new JobFailed(
-                                        failure.getMessage()
-                                                + ". To fetch its logs for --until, back it up alone, with --source"))
+                fallback.orElseThrow(() -> new JobFailed(failure.getMessage()
+                                + ". To fetch its logs for --until, back it up alone, with --source"))
                         .storeLogs(server, database, dump, failure);
             }
         };
@@ -133,9 +127,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             ServerIdentity.requireOtherServer(
                     stored, server.server(), () -> ServerIdentity.of(server, stored.monitor()));
             for (UUID killed : stored.killedRestores(home, output)) {
-                server.sql(
-                        stored.monitor(),
-                        "DROP DATABASE IF EXISTS " + RestoreUndoLog.temporaryName("new", killed));
+                server.sql(stored.monitor(), "DROP DATABASE IF EXISTS " + RestoreUndoLog.temporaryName("new", killed));
                 server.sql(
                         stored.monitor(),
                         "DROP USER IF EXISTS "
@@ -152,22 +144,19 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     private MariaDbClientRunner server(Identifier identifier) throws IOException {
         DatabaseConnectionConfig server = DatabaseConnectionConfig.of(home, name, identifier);
         server.requireVerified();
-        return MariaDbPassword.resolve(
-                new MariaDbClientRunner(server, name.equals("mysql"), "", ""));
+        return MariaDbPassword.resolve(new MariaDbClientRunner(server, name.equals("mysql"), "", ""));
     }
 
     private String database(Identifier identifier) {
         Optional<String> correction = DatabaseNames.correction(name, identifier.location());
         if (correction.isPresent()) {
             throw RpcErrors.refused(
-                    "Refused " + identifier + ": its location is not a database name",
-                    correction.get());
+                    "Refused " + identifier + ": its location is not a database name", correction.get());
         }
         return identifier.location();
     }
 
-    private static void dump(MariaDbClientRunner server, String database, DumpWriter dump)
-            throws IOException {
+    private static void dump(MariaDbClientRunner server, String database, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         dump.addNote("name", database);
         ServerIdentity.of(server, monitor).noteIn(dump);
@@ -179,27 +168,20 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         List<String> unsafe = server.queryNames(monitor, database, NON_TRANSACTIONAL_QUERY);
         if (!unsafe.isEmpty()) {
             monitor.say(
-                    database,
-                    "writers wait for the dump: table %s has no transactions"
-                            .formatted(unsafe.getFirst()));
+                    database, "writers wait for the dump: table %s has no transactions".formatted(unsafe.getFirst()));
         }
         boolean lockTables = !unsafe.isEmpty();
-        String position =
-                storeDump(
-                        openDump(
-                                server,
-                                server.dumpCommand()
-                                        .and(
-                                                dump.isUndoCopy()
-                                                        ? setBrokenViewsAside(
-                                                                server, database, dump)
-                                                        : List.of()),
-                                database,
-                                lockTables,
-                                logs.isPresent(),
-                                monitor),
-                        logs,
-                        dump);
+        String position = storeDump(
+                openDump(
+                        server,
+                        server.dumpCommand()
+                                .and(dump.isUndoCopy() ? setBrokenViewsAside(server, database, dump) : List.of()),
+                        database,
+                        lockTables,
+                        logs.isPresent(),
+                        monitor),
+                logs,
+                dump);
         if (logs.isEmpty()) {
             return;
         }
@@ -214,17 +196,14 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
      * A dropped table is the usual reason for a restore, and breaks its views. No server would load those, so the undo copy has only
      * their text. Returns the dump program's options that omit them.
      */
-    private static List<String> setBrokenViewsAside(
-            MariaDbClientRunner server, String database, DumpWriter dump) throws IOException {
+    private static List<String> setBrokenViewsAside(MariaDbClientRunner server, String database, DumpWriter dump)
+            throws IOException {
         List<String> options = new ArrayList<>();
         StringBuilder text = new StringBuilder();
         for (List<String> view : server.queryRows(dump.monitor(), database, BROKEN_VIEWS_QUERY)) {
             options.add("--ignore-table=" + database + "." + view.getFirst());
-            text.append(
-                    "CREATE VIEW %s AS %s;\n"
-                            .formatted(
-                                    MariaDbClientRunner.quoteIdentifier(view.getFirst()),
-                                    view.getLast()));
+            text.append("CREATE VIEW %s AS %s;\n"
+                    .formatted(MariaDbClientRunner.quoteIdentifier(view.getFirst()), view.getLast()));
             dump.monitor()
                     .say(
                             database,
@@ -242,13 +221,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
      *
      * @return the dump's binary log position
      */
-    private static String storeDump(
-            InputStream statements, Optional<MariaDbBinlogs> logs, DumpWriter dump)
+    private static String storeDump(InputStream statements, Optional<MariaDbBinlogs> logs, DumpWriter dump)
             throws IOException {
         try (InputStream in = new BufferedInputStream(statements)) {
             in.mark(HEAD_BYTES);
-            String position =
-                    logs.isEmpty() ? "" : logs.get().parsePosition(in.readNBytes(HEAD_BYTES));
+            String position = logs.isEmpty() ? "" : logs.get().parsePosition(in.readNBytes(HEAD_BYTES));
             in.reset();
             dump.add(DUMP_FILE, MariaDbPacketLimit.measure(in, dump));
             return position;
@@ -268,8 +245,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         if (wouldLockServer || MariaDbTable.mayBeInexact(server, database, monitor)) {
             List<MariaDbTable> tables = MariaDbTable.listAll(server, database, monitor);
             if (wouldLockServer || tables.stream().anyMatch(MariaDbTable::isInexact)) {
-                return MariaDbRowDumper.open(
-                        server, program, database, tables, lockTables, monitor);
+                return MariaDbRowDumper.open(server, program, database, tables, lockTables, monitor);
             }
         }
         return program.and(

@@ -39,9 +39,7 @@ record MariaDbObject(Kind kind, String name) {
                 .formatted(
                         kind.isPackage() ? "ORACLE" : "",
                         LineFilterStream.toRaw(
-                                template.formatted(
-                                        kind.keyword(),
-                                        MariaDbClientRunner.quoteIdentifier(name))));
+                                template.formatted(kind.keyword(), MariaDbClientRunner.quoteIdentifier(name))));
     }
 
     String dropStatement() {

@@ -60,27 +60,18 @@ final class MariaDbPacketLimit {
      * @param replaysLogs whether binary logs follow, whose longest statement is unknown
      */
     static void raiseIfNeeded(
-            MariaDbClientRunner server,
-            StoredDump dump,
-            long size,
-            boolean replaysLogs,
-            RestoreUndoLog undoLog)
+            MariaDbClientRunner server, StoredDump dump, long size, boolean replaysLogs, RestoreUndoLog undoLog)
             throws IOException {
-        Optional<Long> longest =
-                dump.note(LONGEST_LINE_KEY)
-                        .filter(text -> text.matches("\\d{1,18}"))
-                        .map(Long::valueOf);
-        long limit =
-                Long.parseLong(server.sql(dump.monitor(), "SELECT @@global.max_allowed_packet"));
+        Optional<Long> longest = dump.note(LONGEST_LINE_KEY)
+                .filter(text -> text.matches("\\d{1,18}"))
+                .map(Long::valueOf);
+        long limit = Long.parseLong(server.sql(dump.monitor(), "SELECT @@global.max_allowed_packet"));
         boolean fits = longest.orElse(size) + PROTOCOL_OVERHEAD_BYTES <= limit;
         if (limit == MAX_PACKET_BYTES || (fits && !replaysLogs)) {
             return;
         }
         JobMonitor monitor = dump.monitor();
-        if (server.sqlIfPermitted(
-                        dump.dryRun()
-                                ? SET_LIMIT_SQL + "@@global.max_allowed_packet"
-                                : RAISE_LIMIT_SQL)
+        if (server.sqlIfPermitted(dump.dryRun() ? SET_LIMIT_SQL + "@@global.max_allowed_packet" : RAISE_LIMIT_SQL)
                 .isEmpty()) {
             if (!fits && longest.isPresent()) {
                 throw new JobFailed(
@@ -89,10 +80,8 @@ final class MariaDbPacketLimit {
             }
         } else if (!dump.dryRun()) {
             undoLog.onClose(
-                    "A max_allowed_packet of 1 GiB",
-                    uncancellable -> server.sql(uncancellable, SET_LIMIT_SQL + limit));
-            monitor.say(
-                    "max_allowed_packet", "is raised from " + limit + " while the restore runs");
+                    "A max_allowed_packet of 1 GiB", uncancellable -> server.sql(uncancellable, SET_LIMIT_SQL + limit));
+            monitor.say("max_allowed_packet", "is raised from " + limit + " while the restore runs");
         }
     }
 }

@@ -18,13 +18,10 @@ final class MariaDbPassword {
         if (!quoted.matches()) {
             return literal;
         }
-        String password =
-                ESCAPE.matcher(quoted.group(2))
-                        .replaceAll(escape ->
-                                Matcher.quoteReplacement(escape.group().translateEscapes()));
+        String password = ESCAPE.matcher(quoted.group(2))
+                .replaceAll(escape -> Matcher.quoteReplacement(escape.group().translateEscapes()));
         MariaDbClientRunner unquoted =
-                new MariaDbClientRunner(
-                        literal.server().with("password", password), literal.isMySql(), "", "");
+                new MariaDbClientRunner(literal.server().with("password", password), literal.isMySql(), "", "");
         try {
             var _ = unquoted.sqlIfPermitted("DO 0");
             return unquoted;

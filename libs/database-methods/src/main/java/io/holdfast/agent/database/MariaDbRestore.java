@@ -36,11 +36,7 @@ final class MariaDbRestore {
     private final MariaDbRestoreWarnings caveats;
     private final MariaDbFailedObjects failures;
 
-    MariaDbRestore(
-            MariaDbClientRunner server,
-            Identifier output,
-            StoredDump dump,
-            RestoreUndoLog undoLog) {
+    MariaDbRestore(MariaDbClientRunner server, Identifier output, StoredDump dump, RestoreUndoLog undoLog) {
         this.server = server;
         this.output = output;
         this.dump = dump;
@@ -68,75 +64,59 @@ final class MariaDbRestore {
                     "This backup has only logs; nothing was restored. Name a time with --until, or an earlier backup");
         }
         String collation = RestoreUndoLog.requireSafeNote(base, "collation");
-        String original =
-                base.note("name")
-                        .filter(DatabaseNames::isMariaDb)
-                        .orElseThrow(
-                                () -> new JobFailed("This backup is not a dump of this method"));
-        MariaDbPacketLimit.raiseIfNeeded(
-                server, base, base.size(MariaDbMethod.DUMP_FILE), until.isPresent(), undoLog);
+        String original = base.note("name")
+                .filter(DatabaseNames::isMariaDb)
+                .orElseThrow(() -> new JobFailed("This backup is not a dump of this method"));
+        MariaDbPacketLimit.raiseIfNeeded(server, base, base.size(MariaDbMethod.DUMP_FILE), until.isPresent(), undoLog);
         List<String> hidden = MariaDbVisibilityCheck.hiddenKinds(base);
-        NameListFormat.warn(
-                monitor, "This backup may lack what its user could not see: %s", hidden);
-        String summary =
-                RestoreUndoLog.outcomeMessage(dump, exists, what)
-                        + until.map(moment -> " as it was before " + moment).orElse("");
+        NameListFormat.warn(monitor, "This backup may lack what its user could not see: %s", hidden);
+        String summary = RestoreUndoLog.outcomeMessage(dump, exists, what)
+                + until.map(moment -> " as it was before " + moment).orElse("");
         if (dump.dryRun()) {
             return summary;
         }
         createDatabase(stagingDatabase, collation);
-        SharedServerGuard.requireNoOtherDatabases(
-                dump, output, server::userDatabases, stagingDatabase);
+        SharedServerGuard.requireNoOtherDatabases(dump, output, server::userDatabases, stagingDatabase);
         List<MariaDbCodeDefinition> views = load(base, original);
         if (until.isPresent()) {
             views = replayLogs(base, original, until.get(), views);
         }
         boolean renamed = !target.equals(original);
-        List<MariaDbCodeDefinition> code =
-                codeForTarget(views, renamed ? Change.DISABLE : Change.WAKE);
-        String more =
-                (renamed ? caveats.disabledEvents() + caveats.omitReferencesTo(original, code) : "")
-                        + caveats.warnOfMissingDefiners();
+        List<MariaDbCodeDefinition> code = codeForTarget(views, renamed ? Change.DISABLE : Change.WAKE);
+        String more = (renamed ? caveats.disabledEvents() + caveats.omitReferencesTo(original, code) : "")
+                + caveats.warnOfMissingDefiners();
         if (!exists) {
             createDatabase(target, collation);
         } else if (!hidden.isEmpty()) {
             code.addAll(liveObjectsToKeep(hidden, code));
         }
-        new MariaDbStagingSwap(server, undoLog, target, stagingDatabase, monitor)
-                .replace(code, failures);
+        new MariaDbStagingSwap(server, undoLog, target, stagingDatabase, monitor).replace(code, failures);
         return summary
                 + reportSkipped()
                 + more
-                + new MariaDbRestoreWarnings(server, target, undoLog.uncancellableMonitor())
-                        .viewsThatNeedGrants();
+                + new MariaDbRestoreWarnings(server, target, undoLog.uncancellableMonitor()).viewsThatNeedGrants();
     }
 
     private void createDatabase(String database, String collation) throws IOException {
         server.sql(
                 undoLog.uncancellableMonitor(),
                 "CREATE DATABASE " + quoteIdentifier(database) + " COLLATE '" + collation + "'");
-        undoLog.onFailure(
-                "Database " + database,
-                uncancellable -> {
-                    try {
-                        // DROP DATABASE would leave the grants that creating a routine has made.
-                        MariaDbStoredCodeDao code =
-                                new MariaDbStoredCodeDao(server, database, uncancellable);
-                        code.drop(code.list());
-                    } finally {
-                        server.sql(uncancellable, "DROP DATABASE " + quoteIdentifier(database));
-                    }
-                });
+        undoLog.onFailure("Database " + database, uncancellable -> {
+            try {
+                // DROP DATABASE would leave the grants that creating a routine has made.
+                MariaDbStoredCodeDao code = new MariaDbStoredCodeDao(server, database, uncancellable);
+                code.drop(code.list());
+            } finally {
+                server.sql(uncancellable, "DROP DATABASE " + quoteIdentifier(database));
+            }
+        });
     }
 
     /** Loads the dump into the staging database, and returns its views. */
     private List<MariaDbCodeDefinition> load(StoredDump base, String original) throws IOException {
         MariaDbDumpLoadFilter loadFilter = new MariaDbDumpLoadFilter();
-        InputStream script =
-                MariaDbDumpRewriter.of(
-                        MariaDbEventDisabler.filterDump(
-                                base.open(MariaDbMethod.DUMP_FILE), Change.PARK),
-                        original);
+        InputStream script = MariaDbDumpRewriter.of(
+                MariaDbEventDisabler.filterDump(base.open(MariaDbMethod.DUMP_FILE), Change.PARK), original);
         new MariaDbScriptRunner(server, stagingDatabase, monitor)
                 .run(
                         new LineFilterStream(script, loadFilter),
@@ -145,67 +125,56 @@ final class MariaDbRestore {
                         _ -> {});
 
         Set<String> tables = new HashSet<>(server.tables(monitor, stagingDatabase));
-        List<MariaDbObject> incomplete =
-                failures.objects().stream().filter(object -> object.kind() == Kind.TABLE).toList();
+        List<MariaDbObject> incomplete = failures.objects().stream()
+                .filter(object -> object.kind() == Kind.TABLE)
+                .toList();
         staged.drop(incomplete);
         if (!incomplete.isEmpty() && server.tables(monitor, stagingDatabase).isEmpty()) {
-            throw new JobFailed(
-                    "Nothing was restored, because no table can be created: "
-                            + NameListFormat.abbreviate(failures.descriptions()));
+            throw new JobFailed("Nothing was restored, because no table can be created: "
+                    + NameListFormat.abbreviate(failures.descriptions()));
         }
         incomplete.forEach(table -> tables.add(table.name()));
         loadFilter.views().forEach(view -> tables.add(view.object().name()));
-        List<MariaDbCodeDefinition> views =
-                loadFilter.views().stream()
-                        .map(view ->
-                                view.mapStatement(sql ->
-                                        MariaDbViewRewriter.renameDatabase(
-                                                sql, original, stagingDatabase, tables)))
-                        .toList();
+        List<MariaDbCodeDefinition> views = loadFilter.views().stream()
+                .map(view -> view.mapStatement(
+                        sql -> MariaDbViewRewriter.renameDatabase(sql, original, stagingDatabase, tables)))
+                .toList();
         staged.create(views, failures);
         return views;
     }
 
     private void handleFailure(Optional<MariaDbObject> object, Failure failure) throws JobFailed {
         if (object.isEmpty() || !failure.isStatementError()) {
-            throw new JobFailed(
-                    "Nothing was restored: loading %s failed with %s%s"
-                            .formatted(
-                                    object.map(MariaDbObject::toString).orElse("the dump"),
-                                    failure,
-                                    PACKET_ERRORS.contains(failure.code())
-                                            ? ". If the server still runs, a row may be too long for it. Run: "
-                                                    + MariaDbPacketLimit.RAISE_LIMIT_SQL
-                                            : ""));
+            throw new JobFailed("Nothing was restored: loading %s failed with %s%s"
+                    .formatted(
+                            object.map(MariaDbObject::toString).orElse("the dump"),
+                            failure,
+                            PACKET_ERRORS.contains(failure.code())
+                                    ? ". If the server still runs, a row may be too long for it. Run: "
+                                            + MariaDbPacketLimit.RAISE_LIMIT_SQL
+                                    : ""));
         }
         failures.add(Map.of(object.get(), failure));
     }
 
     /** Replays the binary logs and returns the resulting views. */
     private List<MariaDbCodeDefinition> replayLogs(
-            StoredDump base, String original, Instant until, List<MariaDbCodeDefinition> dumped)
-            throws IOException {
+            StoredDump base, String original, Instant until, List<MariaDbCodeDefinition> dumped) throws IOException {
         try (RestoreUndoLog replayUndo = new RestoreUndoLog(dump)) {
             MariaDbClientRunner loader = server.asUser(replayUndo.temporaryName("guest"));
             replayUndo.onClose(
                     "User " + loader.tempAccount(),
-                    uncancellable ->
-                            server.sql(
-                                    uncancellable, "DROP USER IF EXISTS " + loader.tempAccount()));
+                    uncancellable -> server.sql(uncancellable, "DROP USER IF EXISTS " + loader.tempAccount()));
             server.createUser(loader, stagingDatabase, replayUndo.uncancellableMonitor());
             // The logs can create a view on another view only if the latter's definer can read the
             // staging database.
             for (String reader : server.readerAccounts(monitor, original)) {
                 String privilege =
-                        "SELECT, EXECUTE ON %s.*"
-                                .formatted(MariaDbClientRunner.grantPattern(stagingDatabase));
-                server.sql(
-                        replayUndo.uncancellableMonitor(), "GRANT " + privilege + " TO " + reader);
+                        "SELECT, EXECUTE ON %s.*".formatted(MariaDbClientRunner.grantPattern(stagingDatabase));
+                server.sql(replayUndo.uncancellableMonitor(), "GRANT " + privilege + " TO " + reader);
                 replayUndo.onClose(
                         "A grant to " + reader,
-                        uncancellable ->
-                                server.sql(
-                                        uncancellable, "REVOKE " + privilege + " FROM " + reader));
+                        uncancellable -> server.sql(uncancellable, "REVOKE " + privilege + " FROM " + reader));
             }
             List<MariaDbCodeDefinition> before = stagedViews();
             MariaDbBinlogs.replay(server, loader, base, original, stagingDatabase, until);
@@ -215,27 +184,25 @@ final class MariaDbRestore {
     }
 
     private List<MariaDbCodeDefinition> stagedViews() throws IOException {
-        return staged.read(staged.list().stream().filter(one -> one.kind() == Kind.VIEW).toList())
+        return staged.read(staged.list().stream()
+                        .filter(one -> one.kind() == Kind.VIEW)
+                        .toList())
                 .definitions();
     }
 
     /** MariaDB prints a view that it cannot open inexactly ({@code ORDER BY 1} is lost), so an unchanged view keeps the dump's text. */
     private List<MariaDbCodeDefinition> viewsAfterLogs(
-            List<MariaDbCodeDefinition> dumped, List<MariaDbCodeDefinition> before)
-            throws IOException {
+            List<MariaDbCodeDefinition> dumped, List<MariaDbCodeDefinition> before) throws IOException {
         List<String> invalid = caveats.invalidViews();
         List<MariaDbCodeDefinition> views = new ArrayList<>();
         for (MariaDbCodeDefinition view : stagedViews()) {
-            Optional<MariaDbCodeDefinition> unchanged =
-                    dumped.stream()
-                            .filter(one ->
-                                    one.object().equals(view.object()) && before.contains(view))
-                            .findAny();
+            Optional<MariaDbCodeDefinition> unchanged = dumped.stream()
+                    .filter(one -> one.object().equals(view.object()) && before.contains(view))
+                    .findAny();
             if (unchanged.isEmpty() && invalid.contains(view.object().name())) {
-                monitor.warn(
-                        "Check the GROUP BY and ORDER BY of "
-                                + view.object()
-                                + ": the logs changed it, and the server could not open it to print it exactly");
+                monitor.warn("Check the GROUP BY and ORDER BY of "
+                        + view.object()
+                        + ": the logs changed it, and the server could not open it to print it exactly");
             }
             views.add(unchanged.orElse(view));
         }
@@ -246,8 +213,8 @@ final class MariaDbRestore {
      * Returns the staging database's stored code, rewritten for the target. {@code known} definitions are not read back from
      * the server.
      */
-    private List<MariaDbCodeDefinition> codeForTarget(
-            List<MariaDbCodeDefinition> known, Change events) throws IOException {
+    private List<MariaDbCodeDefinition> codeForTarget(List<MariaDbCodeDefinition> known, Change events)
+            throws IOException {
         List<MariaDbObject> unknown = new ArrayList<>(staged.list());
         List<MariaDbCodeDefinition> code = new ArrayList<>();
         for (MariaDbCodeDefinition one : known) {
@@ -258,19 +225,15 @@ final class MariaDbRestore {
         MariaDbStoredCodeDao.Read read = staged.read(unknown);
         failures.add(read.failures());
         code.addAll(read.definitions());
-        code.replaceAll(one ->
-                one.mapStatement(sql ->
-                        one.kind() == Kind.EVENT
-                                ? MariaDbEventDisabler.rewriteStatus(sql, events)
-                                : sql.replace(
-                                        quoteIdentifier(stagingDatabase),
-                                        LineFilterStream.toRaw(quoteIdentifier(target)))));
+        code.replaceAll(one -> one.mapStatement(sql -> one.kind() == Kind.EVENT
+                ? MariaDbEventDisabler.rewriteStatus(sql, events)
+                : sql.replace(quoteIdentifier(stagingDatabase), LineFilterStream.toRaw(quoteIdentifier(target)))));
         return code;
     }
 
     /** Returns the target's objects that may have been hidden from the backup user, which a restore must not remove. */
-    private List<MariaDbCodeDefinition> liveObjectsToKeep(
-            List<String> hidden, List<MariaDbCodeDefinition> restored) throws IOException {
+    private List<MariaDbCodeDefinition> liveObjectsToKeep(List<String> hidden, List<MariaDbCodeDefinition> restored)
+            throws IOException {
         List<String> tables = new ArrayList<>(server.tables(monitor, target));
         tables.removeAll(server.tables(monitor, stagingDatabase));
         if (hidden.contains(MariaDbVisibilityCheck.TABLES) && !tables.isEmpty()) {
@@ -281,14 +244,12 @@ final class MariaDbRestore {
         MariaDbStoredCodeDao live = new MariaDbStoredCodeDao(server, target, monitor);
         List<MariaDbObject> kept = new ArrayList<>(live.list());
         restored.forEach(one -> kept.remove(one.object()));
-        kept.removeIf(object ->
-                !switch (object.kind()) {
-                    case TABLE, VIEW -> hidden.contains(MariaDbVisibilityCheck.TABLES);
-                    case TRIGGER -> hidden.contains(MariaDbVisibilityCheck.TRIGGERS);
-                    case FUNCTION, PROCEDURE, PACKAGE, PACKAGE_BODY ->
-                            hidden.contains(MariaDbVisibilityCheck.ROUTINES);
-                    case EVENT -> false;
-                });
+        kept.removeIf(object -> !switch (object.kind()) {
+            case TABLE, VIEW -> hidden.contains(MariaDbVisibilityCheck.TABLES);
+            case TRIGGER -> hidden.contains(MariaDbVisibilityCheck.TRIGGERS);
+            case FUNCTION, PROCEDURE, PACKAGE, PACKAGE_BODY -> hidden.contains(MariaDbVisibilityCheck.ROUTINES);
+            case EVENT -> false;
+        });
         MariaDbStoredCodeDao.Read read = live.read(kept);
         failures.add(read.failures());
         NameListFormat.warn(
@@ -299,9 +260,9 @@ final class MariaDbRestore {
     }
 
     private String reportSkipped() {
-        failures.descriptions()
-                .forEach(one -> monitor.warn("Skipped, because it cannot be created: " + one));
-        List<String> names = failures.objects().stream().map(MariaDbObject::toString).toList();
+        failures.descriptions().forEach(one -> monitor.warn("Skipped, because it cannot be created: " + one));
+        List<String> names =
+                failures.objects().stream().map(MariaDbObject::toString).toList();
         return names.isEmpty() ? "" : ", without " + NameListFormat.abbreviate(names);
     }
 }

@@ -16,8 +16,7 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
     private static final String EVENTS_QUERY =
             "SELECT HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE() ORDER BY event_name";
 
-    private static final String MATCHING_CODE_QUERY =
-            """
+    private static final String MATCHING_CODE_QUERY = """
             SELECT HEX(kind), HEX(name) FROM (
               SELECT 'TRIGGER' AS kind, trigger_name AS name, action_statement AS body FROM information_schema.triggers WHERE trigger_schema = DATABASE()
               UNION ALL SELECT 'VIEW', table_name, view_definition FROM information_schema.views WHERE table_schema = DATABASE()
@@ -26,16 +25,14 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
             ) AS bodies WHERE CONVERT(body USING utf8mb4) REGEXP CONVERT(x'<hex>' USING utf8mb4) ORDER BY kind, name\
             """;
 
-    private static final String DEFINERS_QUERY =
-            """
+    private static final String DEFINERS_QUERY = """
             SELECT HEX(definer) FROM information_schema.triggers WHERE trigger_schema = DATABASE()
             UNION SELECT HEX(definer) FROM information_schema.views WHERE table_schema = DATABASE() AND security_type = 'DEFINER'
             UNION SELECT HEX(definer) FROM information_schema.events WHERE event_schema = DATABASE() AND definer NOT LIKE 'holdfast_guest_%'
             UNION SELECT HEX(definer) FROM information_schema.routines WHERE routine_schema = DATABASE() AND security_type = 'DEFINER'\
             """;
 
-    private static final String ACCOUNTS_QUERY =
-            "SELECT HEX(CONCAT(user, '@', host)) FROM mysql.user";
+    private static final String ACCOUNTS_QUERY = "SELECT HEX(CONCAT(user, '@', host)) FROM mysql.user";
 
     /**
      * Warns about definers that the server lacks.
@@ -43,16 +40,12 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
      * @return a suffix for the outcome message, or ""
      */
     String warnOfMissingDefiners() throws IOException {
-        List<String> definers =
-                new ArrayList<>(server.queryNames(monitor, database, DEFINERS_QUERY));
+        List<String> definers = new ArrayList<>(server.queryNames(monitor, database, DEFINERS_QUERY));
         if (definers.isEmpty()) {
             return "";
         }
         if (server.sqlIfPermitted(ACCOUNTS_QUERY).isEmpty()) {
-            monitor.say(
-                    "definers",
-                    "not checked without SELECT on mysql.user: "
-                            + NameListFormat.abbreviate(definers));
+            monitor.say("definers", "not checked without SELECT on mysql.user: " + NameListFormat.abbreviate(definers));
             return "";
         }
         definers.removeAll(server.queryNames(monitor, "", ACCOUNTS_QUERY));
@@ -63,15 +56,15 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
 
     /** The views that the server cannot open, as when their definer has no privileges in the database. */
     List<String> invalidViews() throws IOException {
-        List<String> views =
-                server.queryNames(
-                        monitor,
-                        database,
-                        "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'VIEW' ORDER BY 1");
+        List<String> views = server.queryNames(
+                monitor,
+                database,
+                "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'VIEW' ORDER BY 1");
         // Preparing checks the definer's privileges, and runs nothing.
         var runner = new MariaDbScriptRunner(server, database, monitor);
-        return List.copyOf(
-                runner.runEach(views, MariaDbRestoreWarnings::probeSql).failures().keySet());
+        return List.copyOf(runner.runEach(views, MariaDbRestoreWarnings::probeSql)
+                .failures()
+                .keySet());
     }
 
     private static String probeSql(String view) {
@@ -87,9 +80,7 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
                     ? ""
                     : ". These views work once their definers have privileges in this database: "
                             + NameListFormat.abbreviate(views)
-                            + (server.isMySql()
-                                    ? ". If mysqldump then refuses one, create it again"
-                                    : "");
+                            + (server.isMySql() ? ". If mysqldump then refuses one, create it again" : "");
         } catch (IOException e) {
             return ". Its views were not checked: " + e.getMessage();
         }
@@ -111,25 +102,16 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
      * @return a suffix for the outcome message, or ""
      */
     String omitReferencesTo(String original, List<MariaDbCodeDefinition> code) throws IOException {
-        String qualifier =
-                "(^|[^\\w$.`\"])[`\"]?"
-                        + Pattern.quote(original.replace("`", "``"))
-                        + "[`\"]?\\s*\\.";
+        String qualifier = "(^|[^\\w$.`\"])[`\"]?" + Pattern.quote(original.replace("`", "``")) + "[`\"]?\\s*\\.";
         List<MariaDbObject> referring =
-                server
-                        .queryRows(
-                                monitor,
-                                database,
-                                MATCHING_CODE_QUERY.replace("<hex>", hex(qualifier)))
-                        .stream()
+                server.queryRows(monitor, database, MATCHING_CODE_QUERY.replace("<hex>", hex(qualifier))).stream()
                         .map(row -> new MariaDbObject(Kind.of(row.getFirst()), row.getLast()))
                         .toList();
         boolean isBeside = !referring.isEmpty() && server.userDatabases(monitor).contains(original);
-        List<MariaDbObject> omitted =
-                referring.stream()
-                        .filter(one ->
-                                isBeside && (one.kind() == Kind.TRIGGER || one.kind().isRoutine()))
-                        .toList();
+        List<MariaDbObject> omitted = referring.stream()
+                .filter(one ->
+                        isBeside && (one.kind() == Kind.TRIGGER || one.kind().isRoutine()))
+                .toList();
         code.removeIf(one -> omitted.contains(one.object()));
         String name = original.replace("%", "%%");
         return warn(

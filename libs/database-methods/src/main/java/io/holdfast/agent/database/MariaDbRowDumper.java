@@ -33,14 +33,12 @@ final class MariaDbRowDumper extends BlockInputStream {
     private static final String TABLE_END_MARKER = "end";
     private static final String SNAPSHOT_MARKER = "begun";
 
-    private static final String SESSION_SETUP =
-            """
+    private static final String SESSION_SETUP = """
             SET time_zone = '+00:00', sql_mode = '', sql_select_limit = 18446744073709551615, sql_big_selects = 1, net_write_timeout = 86400;
             SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ;
             """;
 
-    private static final String ROWS_PREAMBLE =
-            """
+    private static final String ROWS_PREAMBLE = """
             SET NAMES utf8mb4;
             SET time_zone = '+00:00', sql_mode = 'NO_AUTO_VALUE_ON_ZERO', unique_checks = 0, foreign_key_checks = 0, autocommit = 0;
             """;
@@ -64,8 +62,9 @@ final class MariaDbRowDumper extends BlockInputStream {
     MariaDbRowDumper(InputStream clientOutput, List<MariaDbTable> tables) {
         this.clientOutput = clientOutput;
         this.tables = tables;
-        this.insertPrefixes =
-                tables.stream().map(one -> LineFilterStream.toRaw(one.insertPrefix())).toList();
+        this.insertPrefixes = tables.stream()
+                .map(one -> LineFilterStream.toRaw(one.insertPrefix()))
+                .toList();
     }
 
     /**
@@ -82,15 +81,14 @@ final class MariaDbRowDumper extends BlockInputStream {
             JobMonitor monitor)
             throws IOException {
 
-        MariaDbRowDumper rows =
-                new MariaDbRowDumper(
-                        server.client(database)
-                                .and("--quick", "--unbuffered")
-                                .openOutput(
-                                        monitor,
-                                        new ByteArrayInputStream(
-                                                script(tables, lockTables).getBytes(UTF_8))),
-                        tables);
+        MariaDbRowDumper rows = new MariaDbRowDumper(
+                server.client(database)
+                        .and("--quick", "--unbuffered")
+                        .openOutput(
+                                monitor,
+                                new ByteArrayInputStream(
+                                        script(tables, lockTables).getBytes(UTF_8))),
+                tables);
         try {
             rows.out.append(rows.readLogPosition());
             // Dumped after the snapshot began, so that no sequence lags behind the rows.
@@ -101,8 +99,7 @@ final class MariaDbRowDumper extends BlockInputStream {
             rows.trailer = "SET autocommit = 1;\n" + definitions(after, database, monitor);
             if (!MariaDbTable.listAll(server, database, monitor).equals(tables)) {
                 throw new JobFailed(
-                        "The tables of %s were changed as its dump began. Back up again"
-                                .formatted(database));
+                        "The tables of %s were changed as its dump began. Back up again".formatted(database));
             }
         } catch (IOException | RuntimeException e) {
             rows.close();
@@ -118,30 +115,24 @@ final class MariaDbRowDumper extends BlockInputStream {
         return rows;
     }
 
-    private static String definitions(ExternalProgram dumper, String database, JobMonitor monitor)
-            throws IOException {
+    private static String definitions(ExternalProgram dumper, String database, JobMonitor monitor) throws IOException {
         return new String(dumper.and("--", database).runForBytes(monitor, ""), ISO_8859_1);
     }
 
     private static String script(List<MariaDbTable> tables, boolean lockTables) {
         StringBuilder script = new StringBuilder(SESSION_SETUP);
-        script.append(
-                "/*M!100100 SET max_statement_time = 0 */; /*!50708 SET max_execution_time = 0 */;\n");
+        script.append("/*M!100100 SET max_statement_time = 0 */; /*!50708 SET max_execution_time = 0 */;\n");
         script.append(
                 lockTables && !tables.isEmpty()
                         ? tables.stream()
-                                .map(one ->
-                                        MariaDbClientRunner.quoteIdentifier(one.name()) + " READ")
+                                .map(one -> MariaDbClientRunner.quoteIdentifier(one.name()) + " READ")
                                 .collect(Collectors.joining(", ", "LOCK TABLES ", ";\n"))
                         : "START TRANSACTION WITH CONSISTENT SNAPSHOT; SAVEPOINT s;\n");
-        script.append(
-                "SHOW STATUS LIKE 'Binlog_snapshot_%'; SELECT '" + SNAPSHOT_MARKER + "', 0;\n");
+        script.append("SHOW STATUS LIKE 'Binlog_snapshot_%'; SELECT '" + SNAPSHOT_MARKER + "', 0;\n");
         for (MariaDbTable one : tables) {
             script.append(
-                    "%s;\nSELECT '%s', @@error_count;\n"
-                            .formatted(one.selectQuery(ROW_MARKER), TABLE_END_MARKER));
-            script.append(
-                    lockTables ? "" : "ROLLBACK TO SAVEPOINT s;\n"); // releases the metadata lock
+                    "%s;\nSELECT '%s', @@error_count;\n".formatted(one.selectQuery(ROW_MARKER), TABLE_END_MARKER));
+            script.append(lockTables ? "" : "ROLLBACK TO SAVEPOINT s;\n"); // releases the metadata lock
         }
         return script.toString();
     }
@@ -187,8 +178,8 @@ final class MariaDbRowDumper extends BlockInputStream {
         }
         // The client may mistake an error in the middle of a table for its end.
         if (!kind.equals(TABLE_END_MARKER) || !readField().equals("0")) {
-            throw new JobFailed(
-                    "The server did not return all rows of table " + tables.get(tableIndex).name());
+            throw new JobFailed("The server did not return all rows of table "
+                    + tables.get(tableIndex).name());
         }
         out.append("COMMIT;\n");
         tableIndex++;

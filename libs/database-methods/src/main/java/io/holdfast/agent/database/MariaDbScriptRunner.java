@@ -29,16 +29,12 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
     static final String SESSION_SETUP = "SET lock_wait_timeout = 60, foreign_key_checks = 0;\n";
 
     private static final int MAX_LINE_BYTES = 16 << 20;
-    private static final Pattern ERROR_PATTERN =
-            Pattern.compile(
-                    "ERROR(?: (\\d{1,5})(?: \\(\\w+\\))?)?(?: at line (\\d{1,18}))?: (.{0,500})",
-                    Pattern.DOTALL);
+    private static final Pattern ERROR_PATTERN = Pattern.compile(
+            "ERROR(?: (\\d{1,5})(?: \\(\\w+\\))?)?(?: at line (\\d{1,18}))?: (.{0,500})", Pattern.DOTALL);
 
     /** Full disk, no memory, shutdown, packet limit, lock timeout, deadlock, read-only server, killed or timed-out statement. */
     private static final Set<Integer> SERVER_ERRORS =
-            Set.of(
-                    3, 1021, 1026, 1114, 1197, 1037, 1041, 1053, 1153, 1205, 1206, 1213, 1290, 1836,
-                    1317, 1927, 1969);
+            Set.of(3, 1021, 1026, 1114, 1197, 1037, 1041, 1053, 1153, 1205, 1206, 1213, 1290, 1836, 1317, 1927, 1969);
 
     /** An error printed by the client; code and line are 0 if it gives none. */
     record Failure(int code, long line, String message) {
@@ -91,9 +87,7 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
                     failures::add,
                     result.rows()::add);
         } catch (JobFailed e) {
-            throw failures.isEmpty()
-                    ? e
-                    : new JobFailed(e.getMessage() + ": " + failures.getLast());
+            throw failures.isEmpty() ? e : new JobFailed(e.getMessage() + ": " + failures.getLast());
         }
         for (Failure failure : failures) {
             Map.Entry<Long, T> item = byLine.floorEntry(failure.line());
@@ -108,36 +102,28 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
     }
 
     /** @param force whether the client continues after an error */
-    void run(InputStream script, boolean force, Handler handler, Consumer<String> rows)
-            throws IOException {
-        ExternalProgram client =
-                server.client(database).and("--unbuffered", "--force=" + (force ? 1 : 0));
-        try (InputStream out =
-                new BufferedInputStream(client.mergingErrors().openOutput(monitor, script))) {
+    void run(InputStream script, boolean force, Handler handler, Consumer<String> rows) throws IOException {
+        ExternalProgram client = server.client(database).and("--unbuffered", "--force=" + (force ? 1 : 0));
+        try (InputStream out = new BufferedInputStream(client.mergingErrors().openOutput(monitor, script))) {
             StringBuilder line = new StringBuilder();
             for (int b = out.read(); b >= 0; b = out.read()) {
                 if (b == '\n') {
                     dispatch(line.toString(), handler, rows);
                     line.setLength(0);
                 } else if (line.append((char) b).length() > MAX_LINE_BYTES) {
-                    throw new JobFailed(
-                            "The database's client program printed a line of more than 16 MiB");
+                    throw new JobFailed("The database's client program printed a line of more than 16 MiB");
                 }
             }
         }
     }
 
-    private static void dispatch(String line, Handler handler, Consumer<String> rows)
-            throws JobFailed {
-        Matcher error =
-                ERROR_PATTERN.matcher(
-                        ProgramOutput.withhold(line, new MariaDbErrorFilter().apply(line)));
+    private static void dispatch(String line, Handler handler, Consumer<String> rows) throws JobFailed {
+        Matcher error = ERROR_PATTERN.matcher(ProgramOutput.withhold(line, new MariaDbErrorFilter().apply(line)));
         if (error.lookingAt()) {
-            handler.onFailure(
-                    new Failure(
-                            Integer.parseInt(Objects.requireNonNullElse(error.group(1), "0")),
-                            Long.parseLong(Objects.requireNonNullElse(error.group(2), "0")),
-                            LineFilterStream.fromRaw(error.group(3))));
+            handler.onFailure(new Failure(
+                    Integer.parseInt(Objects.requireNonNullElse(error.group(1), "0")),
+                    Long.parseLong(Objects.requireNonNullElse(error.group(2), "0")),
+                    LineFilterStream.fromRaw(error.group(3))));
         } else if (line.contains("\t")) {
             rows.accept(line);
         }

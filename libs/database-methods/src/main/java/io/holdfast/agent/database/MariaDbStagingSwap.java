@@ -23,8 +23,7 @@ import java.util.stream.Stream;
  */
 final class MariaDbStagingSwap {
     /** Names are compared as bytes: two databases may differ in case alone. */
-    private static final String INBOUND_KEYS_QUERY =
-            """
+    private static final String INBOUND_KEYS_QUERY = """
             SELECT HEX(CONCAT(constraint_schema, '.', table_name, ' (', constraint_name, ') to ', referenced_table_name))
             FROM information_schema.referential_constraints
             WHERE HEX(unique_constraint_schema) = HEX(DATABASE()) AND HEX(constraint_schema) <> HEX(DATABASE())
@@ -66,8 +65,7 @@ final class MariaDbStagingSwap {
     }
 
     /** Refuses a database that other databases reference by foreign keys, because the keys would follow the renamed old tables. */
-    static void requireReplaceable(MariaDbClientRunner server, String target, JobMonitor monitor)
-            throws IOException {
+    static void requireReplaceable(MariaDbClientRunner server, String target, JobMonitor monitor) throws IOException {
         List<String> keys = server.queryNames(monitor, target, INBOUND_KEYS_QUERY);
         if (!keys.isEmpty()) {
             throw new JobFailed(
@@ -77,8 +75,7 @@ final class MariaDbStagingSwap {
     }
 
     /** Moves the staged tables into the target, creates the stored code, commits the restore and schedules the cleanup. */
-    void replace(List<MariaDbCodeDefinition> code, MariaDbFailedObjects failures)
-            throws IOException {
+    void replace(List<MariaDbCodeDefinition> code, MariaDbFailedObjects failures) throws IOException {
         MariaDbStoredCodeDao live = new MariaDbStoredCodeDao(server, target, uncancellable);
         List<MariaDbObject> dropped = new ArrayList<>(live.list());
         MariaDbStoredCodeDao.Read oldCode = live.read(dropped);
@@ -88,8 +85,7 @@ final class MariaDbStagingSwap {
         List<MariaDbCodeDefinition> added = new ArrayList<>(code);
         for (MariaDbCodeDefinition one : oldCode.definitions()) {
             // An unchanged routine stays, and so keeps the grants on it.
-            if ((one.kind() == Kind.FUNCTION || one.kind() == Kind.PROCEDURE)
-                    && added.remove(one)) {
+            if ((one.kind() == Kind.FUNCTION || one.kind() == Kind.PROCEDURE) && added.remove(one)) {
                 dropped.remove(one.object());
             }
         }
@@ -113,8 +109,7 @@ final class MariaDbStagingSwap {
 
         server.sql(uncancellable, "CREATE DATABASE " + oldDatabase);
         undoLog.onFailure(
-                "Database " + oldDatabase + ", with the tables that " + target + " had,",
-                _ -> dropOldIfEmpty());
+                "Database " + oldDatabase + ", with the tables that " + target + " had,", _ -> dropOldIfEmpty());
         undoLog.onFailure(
                 "Database " + target + ", without some of its triggers, routines or events,",
                 _ -> recreateOldCode(live, oldCode));
@@ -128,11 +123,9 @@ final class MariaDbStagingSwap {
         live.create(added, failures);
 
         undoLog.commit();
+        undoLog.onClose("Each replaced view, now " + oldDatabase + "_N,", _ -> live.drop(viewsAside));
         undoLog.onClose(
-                "Each replaced view, now " + oldDatabase + "_N,", _ -> live.drop(viewsAside));
-        undoLog.onClose(
-                "Database " + stagingDatabase,
-                _ -> server.sql(uncancellable, "DROP DATABASE " + stagingDatabase));
+                "Database " + stagingDatabase, _ -> server.sql(uncancellable, "DROP DATABASE " + stagingDatabase));
         undoLog.onClose(
                 "The replaced database, now " + oldDatabase + ",",
                 _ -> server.sql(uncancellable, "DROP DATABASE " + oldDatabase));
@@ -149,14 +142,12 @@ final class MariaDbStagingSwap {
     }
 
     private Set<String> unreadableTables(List<Move> tables) throws IOException {
-        return runAndCollectFailures(tables, table -> "SELECT 1 FROM " + table.from() + " LIMIT 0")
-                .stream()
+        return runAndCollectFailures(tables, table -> "SELECT 1 FROM " + table.from() + " LIMIT 0").stream()
                 .map(Move::name)
                 .collect(Collectors.toCollection(HashSet::new));
     }
 
-    private Set<Move> runAndCollectFailures(List<Move> moves, Function<Move, String> statement)
-            throws IOException {
+    private Set<Move> runAndCollectFailures(List<Move> moves, Function<Move, String> statement) throws IOException {
         return new MariaDbScriptRunner(server, target, uncancellable)
                 .runEach(moves, move -> LineFilterStream.toRaw(statement.apply(move)) + ";")
                 .failures()
@@ -173,15 +164,13 @@ final class MariaDbStagingSwap {
                 moveBackOnFailure(List.of(one));
             } else {
                 monitor.warn(
-                        "The replaced %s is too damaged to be set aside, and is dropped at once"
-                                .formatted(one.from()));
+                        "The replaced %s is too damaged to be set aside, and is dropped at once".formatted(one.from()));
                 // Where the .frm file is damaged, the first DROP TABLE removes only that, and the
                 // second one the data.
                 new MariaDbStoredCodeDao(server, target, uncancellable)
-                        .drop(
-                                Stream.of(Kind.VIEW, Kind.TABLE, Kind.TABLE)
-                                        .map(kind -> new MariaDbObject(kind, one.name()))
-                                        .toList());
+                        .drop(Stream.of(Kind.VIEW, Kind.TABLE, Kind.TABLE)
+                                .map(kind -> new MariaDbObject(kind, one.name()))
+                                .toList());
             }
         }
         move(in.stream().filter(late).toList());
@@ -201,8 +190,7 @@ final class MariaDbStagingSwap {
     }
 
     private void rename(Stream<Move> moves) throws IOException {
-        executeInTarget(
-                "RENAME TABLE " + moves.map(Move::clause).collect(Collectors.joining(", ")));
+        executeInTarget("RENAME TABLE " + moves.map(Move::clause).collect(Collectors.joining(", ")));
     }
 
     private void executeInTarget(String statements) throws IOException {
@@ -211,18 +199,13 @@ final class MariaDbStagingSwap {
 
     private void adoptCollation() throws IOException {
         String was = server.collation(uncancellable, target);
-        executeInTarget(
-                "ALTER DATABASE COLLATE '"
-                        + server.collation(uncancellable, stagingDatabase)
-                        + "'");
+        executeInTarget("ALTER DATABASE COLLATE '" + server.collation(uncancellable, stagingDatabase) + "'");
         undoLog.onFailure(
-                "The backup's collation in " + target,
-                _ -> executeInTarget("ALTER DATABASE COLLATE '" + was + "'"));
+                "The backup's collation in " + target, _ -> executeInTarget("ALTER DATABASE COLLATE '" + was + "'"));
     }
 
     /** Recreates the dropped objects of the original database. */
-    private void recreateOldCode(MariaDbStoredCodeDao live, MariaDbStoredCodeDao.Read oldCode)
-            throws IOException {
+    private void recreateOldCode(MariaDbStoredCodeDao live, MariaDbStoredCodeDao.Read oldCode) throws IOException {
         Set<MariaDbObject> present = Set.copyOf(live.list());
         MariaDbFailedObjects lost = new MariaDbFailedObjects(target, true);
         lost.add(Maps.filterKeys(oldCode.failures(), object -> !present.contains(object)));
@@ -258,25 +241,20 @@ final class MariaDbStagingSwap {
         if (defaults.isEmpty()) {
             return;
         }
-        List<String> sequences =
-                server.queryNames(
-                        uncancellable,
-                        target,
-                        "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'SEQUENCE'");
+        List<String> sequences = server.queryNames(
+                uncancellable,
+                target,
+                "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'SEQUENCE'");
         List<String> steps = new ArrayList<>();
-        sequences.forEach(name ->
-                steps.add("CREATE SEQUENCE " + stagingDatabase + "." + quoteIdentifier(name)));
+        sequences.forEach(name -> steps.add("CREATE SEQUENCE " + stagingDatabase + "." + quoteIdentifier(name)));
         for (List<String> column : defaults) {
-            steps.add(
-                    "ALTER TABLE %s ALTER %s SET DEFAULT (%s)"
-                            .formatted(
-                                    quoteIdentifier(column.get(0)),
-                                    quoteIdentifier(column.get(1)),
-                                    column.get(2)
-                                            .replace(quoteIdentifier(stagingDatabase) + ".", "")));
+            steps.add("ALTER TABLE %s ALTER %s SET DEFAULT (%s)"
+                    .formatted(
+                            quoteIdentifier(column.get(0)),
+                            quoteIdentifier(column.get(1)),
+                            column.get(2).replace(quoteIdentifier(stagingDatabase) + ".", "")));
         }
-        sequences.forEach(name ->
-                steps.add("DROP SEQUENCE " + stagingDatabase + "." + quoteIdentifier(name)));
+        sequences.forEach(name -> steps.add("DROP SEQUENCE " + stagingDatabase + "." + quoteIdentifier(name)));
         executeInTarget("SET system_versioning_alter_history = KEEP; " + String.join("; ", steps));
     }
 }

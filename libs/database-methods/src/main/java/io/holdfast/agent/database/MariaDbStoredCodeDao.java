@@ -17,16 +17,14 @@ import java.util.function.UnaryOperator;
 
 /** Lists, reads, creates and drops the <em>code</em> of one database: its views, routines, triggers and events. */
 record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMonitor monitor) {
-    private static final String OBJECTS_QUERY =
-            """
+    private static final String OBJECTS_QUERY = """
             SELECT HEX('TRIGGER'), HEX(trigger_name) FROM information_schema.triggers WHERE trigger_schema = DATABASE() ORDER BY action_order;
             SELECT HEX('VIEW'), HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'VIEW';
             SELECT HEX('EVENT'), HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE();
             SELECT HEX(CONCAT(routine_type)), HEX(routine_name) FROM information_schema.routines WHERE HEX(routine_schema) = HEX(DATABASE())\
             """;
 
-    private static final String DEFINER_FUNCTIONS_QUERY =
-            """
+    private static final String DEFINER_FUNCTIONS_QUERY = """
             SELECT HEX(routine_name) FROM information_schema.routines
             WHERE HEX(routine_schema) = HEX(DATABASE()) AND routine_type = 'FUNCTION' AND security_type = 'DEFINER'\
             """;
@@ -47,20 +45,18 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
     }
 
     Read read(List<MariaDbObject> objects) throws IOException {
-        var result =
-                scriptRunner()
-                        .runEach(
-                                objects,
-                                object ->
-                                        object.statement(
-                                                "SET character_set_results = binary, sql_quote_show_create = 1; SHOW CREATE %s %s"));
+        var result = scriptRunner()
+                .runEach(
+                        objects,
+                        object -> object.statement(
+                                "SET character_set_results = binary, sql_quote_show_create = 1; SHOW CREATE %s %s"));
         Read read = new Read(new ArrayList<>(), result.failures());
-        List<MariaDbObject> shown =
-                objects.stream().filter(object -> !read.failures().containsKey(object)).toList();
+        List<MariaDbObject> shown = objects.stream()
+                .filter(object -> !read.failures().containsKey(object))
+                .toList();
         if (shown.size() != result.rows().size()) {
             throw new JobFailed(
-                    "The database's client program did not print one definition for each object of "
-                            + database);
+                    "The database's client program did not print one definition for each object of " + database);
         }
         for (int i = 0; i < shown.size(); i++) {
             MariaDbObject object = shown.get(i);
@@ -81,8 +77,7 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
     }
 
     /** Creates the objects kind by kind, events last, so that no event starts if an earlier step fails. */
-    void create(List<MariaDbCodeDefinition> definitions, MariaDbFailedObjects failures)
-            throws IOException {
+    void create(List<MariaDbCodeDefinition> definitions, MariaDbFailedObjects failures) throws IOException {
         UnaryOperator<String> unchanged = sql -> sql;
         failures.add(createEach(filterByKind(definitions, Kind::isRoutine), unchanged));
         failures.add(createViews(filterByKind(definitions, Kind.VIEW::equals)));
@@ -90,8 +85,7 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
         failures.add(createEach(filterByKind(definitions, Kind.EVENT::equals), unchanged));
     }
 
-    private static List<MariaDbCodeDefinition> filterByKind(
-            List<MariaDbCodeDefinition> all, Predicate<Kind> kind) {
+    private static List<MariaDbCodeDefinition> filterByKind(List<MariaDbCodeDefinition> all, Predicate<Kind> kind) {
         return all.stream().filter(one -> kind.test(one.kind())).toList();
     }
 
@@ -99,8 +93,7 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
      * The server refuses a view on a view or function whose definer is missing or has no privileges in this database. So all of
      * them are first made {@code SQL SECURITY INVOKER}, and get their own setting only after everything that uses them.
      */
-    private Map<MariaDbObject, Failure> createViews(List<MariaDbCodeDefinition> views)
-            throws IOException {
+    private Map<MariaDbObject, Failure> createViews(List<MariaDbCodeDefinition> views) throws IOException {
         if (views.isEmpty()) {
             return Map.of();
         }
@@ -109,10 +102,7 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
             setSecurity(functions, "INVOKER");
             List<MariaDbCodeDefinition> created = new ArrayList<>();
             Map<MariaDbObject, Failure> failures = createAsInvoker(views, created);
-            failures.putAll(
-                    createEach(
-                            created.reversed(),
-                            sql -> sql.replaceFirst("CREATE", "CREATE OR REPLACE")));
+            failures.putAll(createEach(created.reversed(), sql -> sql.replaceFirst("CREATE", "CREATE OR REPLACE")));
             drop(List.copyOf(failures.keySet()));
             return failures;
         } finally {
@@ -122,12 +112,9 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
 
     /** Tries the failed views again while any succeeds, which puts {@code created} in dependency order. */
     private Map<MariaDbObject, Failure> createAsInvoker(
-            List<MariaDbCodeDefinition> views, List<MariaDbCodeDefinition> created)
-            throws IOException {
+            List<MariaDbCodeDefinition> views, List<MariaDbCodeDefinition> created) throws IOException {
         Map<MariaDbObject, Failure> failures =
-                createEach(
-                        views,
-                        sql -> sql.replaceFirst(" SQL SECURITY \\w+ ", " SQL SECURITY INVOKER "));
+                createEach(views, sql -> sql.replaceFirst(" SQL SECURITY \\w+ ", " SQL SECURITY INVOKER "));
         List<MariaDbCodeDefinition> failed = new ArrayList<>();
         views.forEach(view -> (failures.containsKey(view.object()) ? failed : created).add(view));
         return failed.size() == views.size() ? failures : createAsInvoker(failed, created);
@@ -135,21 +122,14 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
 
     private void setSecurity(List<String> functions, String security) throws IOException {
         if (!functions.isEmpty()) {
-            List<String> statements =
-                    functions.stream()
-                            .map(name ->
-                                    "ALTER FUNCTION %s SQL SECURITY %s"
-                                            .formatted(quoteIdentifier(name), security))
-                            .toList();
-            server.sql(
-                    monitor,
-                    database,
-                    MariaDbScriptRunner.SESSION_SETUP + String.join(";\n", statements));
+            List<String> statements = functions.stream()
+                    .map(name -> "ALTER FUNCTION %s SQL SECURITY %s".formatted(quoteIdentifier(name), security))
+                    .toList();
+            server.sql(monitor, database, MariaDbScriptRunner.SESSION_SETUP + String.join(";\n", statements));
         }
     }
 
-    private Map<MariaDbObject, Failure> createEach(
-            List<MariaDbCodeDefinition> definitions, UnaryOperator<String> edit)
+    private Map<MariaDbObject, Failure> createEach(List<MariaDbCodeDefinition> definitions, UnaryOperator<String> edit)
             throws IOException {
         Map<MariaDbObject, Failure> failures = new LinkedHashMap<>();
         if (!definitions.isEmpty()) {

@@ -8,10 +8,9 @@ import java.util.regex.Pattern;
 /** Points a view's definition, as the server prints it, at another database. */
 final class MariaDbViewRewriter {
     /** A string literal, or a name of up to three parts with what precedes a table or follows a function. */
-    private static final Pattern TOKEN =
-            Pattern.compile(
-                    "(?s)'(?:[^'\\\\]|\\\\.)*+'|(?<from>(?:from|join) \\(*+)?(?<first>NAME)(?:\\.(?<second>NAME)(?<more>\\.NAME|\\()?)?"
-                            .replace("NAME", "`(?:[^`]|``)*+`"));
+    private static final Pattern TOKEN = Pattern.compile(
+            "(?s)'(?:[^'\\\\]|\\\\.)*+'|(?<from>(?:from|join) \\(*+)?(?<first>NAME)(?:\\.(?<second>NAME)(?<more>\\.NAME|\\()?)?"
+                    .replace("NAME", "`(?:[^`]|``)*+`"));
 
     private MariaDbViewRewriter() {}
 
@@ -22,15 +21,12 @@ final class MariaDbViewRewriter {
     static String renameDatabase(String create, String from, String to, Set<String> tables) {
         String old = LineFilterStream.toRaw(MariaDbClientRunner.quoteIdentifier(from));
         return TOKEN.matcher(create)
-                .replaceAll(token ->
-                        Matcher.quoteReplacement(
-                                old.equals(token.group("first"))
-                                                && startsWithDatabase(token, tables)
-                                        ? create.substring(token.start(), token.start("first"))
-                                                + LineFilterStream.toRaw(
-                                                        MariaDbClientRunner.quoteIdentifier(to))
-                                                + create.substring(token.end("first"), token.end())
-                                        : token.group()));
+                .replaceAll(token -> Matcher.quoteReplacement(
+                        old.equals(token.group("first")) && startsWithDatabase(token, tables)
+                                ? create.substring(token.start(), token.start("first"))
+                                        + LineFilterStream.toRaw(MariaDbClientRunner.quoteIdentifier(to))
+                                        + create.substring(token.end("first"), token.end())
+                                : token.group()));
     }
 
     private static boolean startsWithDatabase(MatchResult name, Set<String> tables) {
@@ -38,8 +34,6 @@ final class MariaDbViewRewriter {
         return name.group("more") != null
                 || (name.group("from") != null
                         && second != null
-                        && tables.contains(
-                                MariaDbClientRunner.unquoteIdentifier(
-                                        LineFilterStream.fromRaw(second))));
+                        && tables.contains(MariaDbClientRunner.unquoteIdentifier(LineFilterStream.fromRaw(second))));
     }
 }

@@ -15,28 +15,23 @@ import java.util.stream.Stream;
  * @param account the user, quoted for SQL
  * @param onMariaDb whether the server is MariaDB, whichever programs reach it
  */
-record MariaDbVisibilityCheck(
-        String account, boolean onMariaDb, String database, MariaDbGrants grants) {
+record MariaDbVisibilityCheck(String account, boolean onMariaDb, String database, MariaDbGrants grants) {
     static final String TABLES = "tables";
     static final String TRIGGERS = "triggers";
     static final String ROUTINES = "routines";
 
     private static final String HIDDEN_KINDS_KEY = "may-lack";
 
-    static MariaDbVisibilityCheck of(
-            MariaDbClientRunner server, String database, JobMonitor monitor) throws IOException {
-        List<String> session =
-                server.queryRows(monitor, "", "SELECT HEX(CURRENT_USER()), HEX(VERSION())")
-                        .getFirst();
+    static MariaDbVisibilityCheck of(MariaDbClientRunner server, String database, JobMonitor monitor)
+            throws IOException {
+        List<String> session = server.queryRows(monitor, "", "SELECT HEX(CURRENT_USER()), HEX(VERSION())")
+                .getFirst();
         String user = session.getFirst();
-        String shown =
-                user.startsWith("skip-grants user@") || user.equals("@")
-                        ? "GRANT ALL PRIVILEGES ON *.* TO anybody"
-                        : server.client("")
-                                .and("--raw")
-                                .runForText(
-                                        monitor,
-                                        "SET sql_mode = '', sql_quote_show_create = 1; SHOW GRANTS;\n");
+        String shown = user.startsWith("skip-grants user@") || user.equals("@")
+                ? "GRANT ALL PRIVILEGES ON *.* TO anybody"
+                : server.client("")
+                        .and("--raw")
+                        .runForText(monitor, "SET sql_mode = '', sql_quote_show_create = 1; SHOW GRANTS;\n");
         return new MariaDbVisibilityCheck(
                 MariaDbClientRunner.quotedAccount(user),
                 session.getLast().contains("MariaDB"),
@@ -61,13 +56,8 @@ record MariaDbVisibilityCheck(
         if (!hidden.isEmpty()) {
             dump.addNote(HIDDEN_KINDS_KEY, String.join(",", hidden));
             dump.monitor()
-                    .warn(
-                            "The backup of database %s may lack %s: the server hides them from %s. %s"
-                                    .formatted(
-                                            database,
-                                            String.join(" and ", hidden),
-                                            account,
-                                            grantAdvice()));
+                    .warn("The backup of database %s may lack %s: the server hides them from %s. %s"
+                            .formatted(database, String.join(" and ", hidden), account, grantAdvice()));
         }
     }
 
@@ -79,16 +69,9 @@ record MariaDbVisibilityCheck(
     }
 
     private boolean canListRoutines() {
-        return Stream.of(
-                                "EXECUTE",
-                                "ALTER ROUTINE",
-                                "CREATE ROUTINE",
-                                "SHOW CREATE ROUTINE",
-                                "SHOW_ROUTINE")
+        return Stream.of("EXECUTE", "ALTER ROUTINE", "CREATE ROUTINE", "SHOW CREATE ROUTINE", "SHOW_ROUTINE")
                         .anyMatch(privilege -> grants.hasOnDatabase(privilege, database))
-                || (onMariaDb
-                        ? grants.hasOnTable("SELECT", "mysql", "proc")
-                        : grants.hasGlobal("SELECT", database));
+                || (onMariaDb ? grants.hasOnTable("SELECT", "mysql", "proc") : grants.hasGlobal("SELECT", database));
     }
 
     /** Returns advice with the GRANT statements that this user needs for a dump. */

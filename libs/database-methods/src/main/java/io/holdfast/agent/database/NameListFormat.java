@@ -33,7 +33,6 @@ final class NameListFormat {
     }
 
     private static Stream<String> lines(String format, List<String> names) {
-        return Lists.partition(names, NAMES_PER_LINE).stream()
-                .map(part -> format.formatted(abbreviate(part)));
+        return Lists.partition(names, NAMES_PER_LINE).stream().map(part -> format.formatted(abbreviate(part)));
     }
 }

@@ -39,24 +39,18 @@ final class PgBaseBackup {
 
     private PgBaseBackup() {}
 
-    static void backUp(String name, DatabaseConnectionConfig server, DumpWriter dump)
-            throws IOException {
+    static void backUp(String name, DatabaseConnectionConfig server, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
-        PgClientRunner postgres =
-                PgClientRunner.connect(server, monitor, PgClientRunner.MAINTENANCE_DATABASES);
+        PgClientRunner postgres = PgClientRunner.connect(server, monitor, PgClientRunner.MAINTENANCE_DATABASES);
         Optional<Path> archive =
-                dump.shipsWal() && server.get("logs").isEmpty()
-                        ? Optional.empty()
-                        : walArchive(postgres, monitor);
-        String position =
-                archive.isEmpty()
-                        ? ""
-                        : postgres.sql(
-                                monitor,
-                                FORCE_COMMIT_SQL
-                                        + "SELECT system_identifier || ',' || pg_walfile_name(pg_current_wal_lsn()) FROM pg_control_system()");
-        Optional<PgWalSlot> slot =
-                dump.shipsWal() ? prepareShipping(postgres, dump) : Optional.empty();
+                dump.shipsWal() && server.get("logs").isEmpty() ? Optional.empty() : walArchive(postgres, monitor);
+        String position = archive.isEmpty()
+                ? ""
+                : postgres.sql(
+                        monitor,
+                        FORCE_COMMIT_SQL
+                                + "SELECT system_identifier || ',' || pg_walfile_name(pg_current_wal_lsn()) FROM pg_control_system()");
+        Optional<PgWalSlot> slot = dump.shipsWal() ? prepareShipping(postgres, dump) : Optional.empty();
         List<String> tablespaces = tablespaceStreams(postgres, monitor);
         if (slot.isPresent()) {
             copyForShipping(postgres, slot.get(), tablespaces, dump);
@@ -65,33 +59,24 @@ final class PgBaseBackup {
         }
         // The list decides which archives are stored.
         if (!tablespaces.equals(tablespaceStreams(postgres, monitor))) {
-            throw new JobFailed(
-                    "A tablespace was created or dropped during the backup. Run it again");
+            throw new JobFailed("A tablespace was created or dropped during the backup. Run it again");
         }
         dump.addNote(PgDumpArchive.SERVER_VERSION_KEY, postgres.version().toString());
         PgServerFolder.note(name, postgres, dump);
         PgRestoredConfig.reportRestore(postgres, monitor);
         PgExternalConfigFiles.backUp(postgres, dump);
         PgDatabaseCheck.recordLocales(postgres, dump);
-        PitrLogs.Clock clock =
-                () -> postgres.sql(monitor, "SELECT floor(extract(epoch FROM clock_timestamp()))");
+        PitrLogs.Clock clock = () -> postgres.sql(monitor, "SELECT floor(extract(epoch FROM clock_timestamp()))");
         if (slot.isPresent()) {
             PitrLogs.recordEndTime(dump, clock);
         }
         if (archive.isPresent()) {
-            PitrLogs.add(
-                    dump,
-                    position,
-                    clock,
-                    (from, logs) -> {
-                        if (!dump.previousDump()
-                                .orElseThrow()
-                                .names()
-                                .containsAll(tablespaceStreams(postgres, monitor))) {
-                            throw new JobFailed("a tablespace was created in between");
-                        }
-                        addWal(postgres, archive.get(), from, logs);
-                    });
+            PitrLogs.add(dump, position, clock, (from, logs) -> {
+                if (!dump.previousDump().orElseThrow().names().containsAll(tablespaceStreams(postgres, monitor))) {
+                    throw new JobFailed("a tablespace was created in between");
+                }
+                addWal(postgres, archive.get(), from, logs);
+            });
         }
     }
 
@@ -100,8 +85,7 @@ final class PgBaseBackup {
      *
      * @return empty, with a warning, on failure
      */
-    private static Optional<PgWalSlot> prepareShipping(PgClientRunner postgres, DumpWriter dump)
-            throws IOException {
+    private static Optional<PgWalSlot> prepareShipping(PgClientRunner postgres, DumpWriter dump) throws IOException {
         try {
             PgWalSlot slot = PgWalSlot.forClient(postgres, dump.client(), dump.monitor());
             slot.createIfAbsent(postgres, dump.monitor());
@@ -113,8 +97,7 @@ final class PgBaseBackup {
     }
 
     /** Returns the folder of archived WAL; empty, with the reason logged, if this backup cannot include any. */
-    private static Optional<Path> walArchive(PgClientRunner postgres, JobMonitor monitor)
-            throws IOException {
+    private static Optional<Path> walArchive(PgClientRunner postgres, JobMonitor monitor) throws IOException {
         Path settings = postgres.server().file();
         Optional<Path> archive = postgres.server().get("logs").map(Path::of);
         if (archive.isEmpty()) {
@@ -133,8 +116,7 @@ final class PgBaseBackup {
         return Optional.empty();
     }
 
-    private static List<String> tablespaceStreams(PgClientRunner postgres, JobMonitor monitor)
-            throws IOException {
+    private static List<String> tablespaceStreams(PgClientRunner postgres, JobMonitor monitor) throws IOException {
         return postgres.sql(
                         monitor,
                         "SELECT oid || '.tar' FROM pg_tablespace WHERE spcname NOT IN ('pg_default', 'pg_global') ORDER BY oid")
@@ -143,25 +125,15 @@ final class PgBaseBackup {
     }
 
     private static void copy(
-            PgClientRunner postgres,
-            List<String> tablespaces,
-            Optional<PgBaseWalStream> wal,
-            DumpWriter dump)
+            PgClientRunner postgres, List<String> tablespaces, Optional<PgBaseWalStream> wal, DumpWriter dump)
             throws IOException {
         JobMonitor monitor = dump.monitor();
         ExternalProgram tool = postgres.programs("pg_basebackup").getFirst();
-        ExternalProgram backup =
-                postgres.withConnection(tool, postgres.maintenance())
-                        .withEnv("PGOPTIONS", "-c client_min_messages=warning")
-                        .and("--format=tar", "--checkpoint=fast")
-                        .and(
-                                wal.filter(PgBaseWalStream::suppliesWal).isPresent()
-                                        ? "-Xnone"
-                                        : "-Xfetch")
-                        .and(
-                                PgVersion.of(tool, monitor).atLeast(13)
-                                        ? List.of("--no-manifest", "--no-sync")
-                                        : List.of());
+        ExternalProgram backup = postgres.withConnection(tool, postgres.maintenance())
+                .withEnv("PGOPTIONS", "-c client_min_messages=warning")
+                .and("--format=tar", "--checkpoint=fast")
+                .and(wal.filter(PgBaseWalStream::suppliesWal).isPresent() ? "-Xnone" : "-Xfetch")
+                .and(PgVersion.of(tool, monitor).atLeast(13) ? List.of("--no-manifest", "--no-sync") : List.of());
         if (tablespaces.isEmpty()) {
             addDataFolder(BASE_ARCHIVE, backup.and("--pgdata=-"), wal, dump);
         } else {
@@ -170,8 +142,7 @@ final class PgBaseBackup {
     }
 
     private static void addDataFolder(
-            String name, ExternalProgram archive, Optional<PgBaseWalStream> wal, DumpWriter dump)
-            throws IOException {
+            String name, ExternalProgram archive, Optional<PgBaseWalStream> wal, DumpWriter dump) throws IOException {
         if (wal.isPresent()) {
             wal.get().add(name, archive);
         } else {
@@ -181,8 +152,7 @@ final class PgBaseBackup {
 
     /** Falls back to a plain copy if the WAL receiver cannot run, for example for lack of scratch space or WAL senders. */
     private static void copyForShipping(
-            PgClientRunner postgres, PgWalSlot slot, List<String> tablespaces, DumpWriter dump)
-            throws IOException {
+            PgClientRunner postgres, PgWalSlot slot, List<String> tablespaces, DumpWriter dump) throws IOException {
         PgWalRange start = PgWalRange.current(postgres, dump.monitor());
         PgWalFingerprint end;
         try (PgBaseWalStream wal = new PgBaseWalStream(postgres, slot, start, dump)) {
@@ -190,10 +160,7 @@ final class PgBaseBackup {
             copy(postgres, tablespaces, Optional.of(wal), dump);
             end = wal.backupEnd();
         } catch (JobFailed e) {
-            dump.monitor()
-                    .warn(
-                            "The copy begins again, and no shipped WAL will build on it. "
-                                    + e.getMessage());
+            dump.monitor().warn("The copy begins again, and no shipped WAL will build on it. " + e.getMessage());
             copyUnderTemporarySlot(postgres, tablespaces, dump);
             return;
         }
@@ -202,14 +169,13 @@ final class PgBaseBackup {
     }
 
     /** The WAL that makes the copy consistent is fetched at its end: a slot keeps it until then. */
-    private static void copyUnderTemporarySlot(
-            PgClientRunner postgres, List<String> tablespaces, DumpWriter dump) throws IOException {
+    private static void copyUnderTemporarySlot(PgClientRunner postgres, List<String> tablespaces, DumpWriter dump)
+            throws IOException {
         try (RunningProgram slot = postgres.psql(postgres.maintenance()).start(dump.monitor())) {
             if (postgres.version().atLeast(10)) {
-                slot.send(
-                        "SELECT 1 FROM pg_create_physical_replication_slot('holdfast_"
-                                + dump.job().toString().substring(24)
-                                + "', true, true);\n");
+                slot.send("SELECT 1 FROM pg_create_physical_replication_slot('holdfast_"
+                        + dump.job().toString().substring(24)
+                        + "', true, true);\n");
                 var _ = slot.readLine();
             }
             copy(postgres, tablespaces, Optional.empty(), dump);
@@ -226,9 +192,8 @@ final class PgBaseBackup {
             DumpWriter dump)
             throws IOException {
         JobMonitor monitor = dump.monitor();
-        try (ScratchFolder folder =
-                        new ScratchFolder(
-                                postgres.server(), postgres.programs("sh").getLast(), monitor);
+        try (ScratchFolder folder = new ScratchFolder(
+                        postgres.server(), postgres.programs("sh").getLast(), monitor);
                 RunningProgram copying = backup.and("--pgdata=" + folder.path()).start(monitor)) {
             monitor.say("tablespaces", "the server is copied to " + folder.path() + " first");
             while (copying.isAlive()) {
@@ -247,16 +212,14 @@ final class PgBaseBackup {
         }
     }
 
-    private static void addWal(
-            PgClientRunner postgres, Path archive, String position, DumpWriter logs)
+    private static void addWal(PgClientRunner postgres, Path archive, String position, DumpWriter logs)
             throws IOException {
         JobMonitor monitor = logs.monitor();
-        String[] now =
-                postgres.sql(
-                                monitor,
-                                FORCE_COMMIT_SQL
-                                        + "SELECT system_identifier, pg_walfile_name(pg_switch_wal()), bytes_per_wal_segment FROM pg_control_system(), pg_control_init()")
-                        .split("\\|", -1);
+        String[] now = postgres.sql(
+                        monitor,
+                        FORCE_COMMIT_SQL
+                                + "SELECT system_identifier, pg_walfile_name(pg_switch_wal()), bytes_per_wal_segment FROM pg_control_system(), pg_control_init()")
+                .split("\\|", -1);
         String last = now[1];
         long segmentBytes = Long.parseLong(now[2]);
         if (!position.matches(now[0] + "," + last.substring(0, 8) + "[0-9A-F]{16}")) {
@@ -264,8 +227,7 @@ final class PgBaseBackup {
         }
         for (int i = 0; archive.resolve(last).toFile().length() != segmentBytes; i++) {
             if (i == MAX_ARCHIVE_POLLS) {
-                throw new JobFailed(
-                        "the server does not archive its WAL to " + archive + ", uncompressed");
+                throw new JobFailed("the server does not archive its WAL to " + archive + ", uncompressed");
             }
             PitrLogs.sleep(POLL_INTERVAL, monitor);
         }
@@ -273,26 +235,18 @@ final class PgBaseBackup {
         for (long n = segmentNumber(position.split(",", -1)[1], segmentsPerLogId);
                 n <= segmentNumber(last, segmentsPerLogId);
                 n++) {
-            String name =
-                    "%s%08X%08X"
-                            .formatted(
-                                    last.substring(0, 8),
-                                    n / segmentsPerLogId,
-                                    n % segmentsPerLogId);
+            String name = "%s%08X%08X".formatted(last.substring(0, 8), n / segmentsPerLogId, n % segmentsPerLogId);
             if (archive.resolve(name).toFile().length() != segmentBytes) {
                 throw new JobFailed(
-                        "%s lacks the segment %s. Keep WAL there until the next backup"
-                                .formatted(archive, name));
+                        "%s lacks the segment %s. Keep WAL there until the next backup".formatted(archive, name));
             }
-            try (InputStream in =
-                    Files.newInputStream(archive.resolve(name), LinkOption.NOFOLLOW_LINKS)) {
+            try (InputStream in = Files.newInputStream(archive.resolve(name), LinkOption.NOFOLLOW_LINKS)) {
                 logs.add(name, in);
             }
         }
     }
 
     private static long segmentNumber(String segment, long segmentsPerLogId) {
-        return Long.parseLong(segment, 8, 16, 16) * segmentsPerLogId
-                + Long.parseLong(segment, 16, 24, 16);
+        return Long.parseLong(segment, 8, 16, 16) * segmentsPerLogId + Long.parseLong(segment, 16, 24, 16);
     }
 }

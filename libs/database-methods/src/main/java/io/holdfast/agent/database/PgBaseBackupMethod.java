@@ -22,8 +22,7 @@ import java.util.Optional;
  * @param home the agent's folder
  */
 record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
-    private static final String UNTRUSTED_MESSAGE =
-            "A data folder holds commands that its server runs";
+    private static final String UNTRUSTED_MESSAGE = "A data folder holds commands that its server runs";
 
     @Override
     public String name() {
@@ -39,21 +38,15 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
     public Parameters targetParameters() {
         return StreamMethod.restoreParameters(
                 List.of(RestoreUndoLog.SKIP_FAILED, Flag.WARM.word()),
-                List.of(
-                        "server",
-                        PitrLogs.UNTIL_PARAM,
-                        PgBaseRestore.TABLESPACES_PARAM,
-                        PgBaseRestore.PRELOAD_PARAM));
+                List.of("server", PitrLogs.UNTIL_PARAM, PgBaseRestore.TABLESPACES_PARAM, PgBaseRestore.PRELOAD_PARAM));
     }
 
     @Override
     public Dumper dump(Identifier input) {
-        return dump ->
-                PgBaseBackup.backUp(
-                        input.location(),
-                        DatabaseConnectionConfig.forServer(
-                                home, PgClientRunner.KIND, input.location()),
-                        dump);
+        return dump -> PgBaseBackup.backUp(
+                input.location(),
+                DatabaseConnectionConfig.forServer(home, PgClientRunner.KIND, input.location()),
+                dump);
     }
 
     @Override
@@ -64,32 +57,24 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
         }
         var _ = PitrLogs.targetTime(output);
         if (output.param("server").isPresent()) {
-            throw RpcErrors.refused(
-                    "Refused output " + output + ": it names two servers", "Omit server:");
+            throw RpcErrors.refused("Refused output " + output + ": it names two servers", "Omit server:");
         }
-        if (Flag.WARM.isIn(output) && output.param(PgBaseRestore.TABLESPACES_PARAM).isPresent()) {
+        if (Flag.WARM.isIn(output)
+                && output.param(PgBaseRestore.TABLESPACES_PARAM).isPresent()) {
             throw RpcErrors.refused(
-                    "Refused output "
-                            + output
-                            + ": a warm copy keeps its tablespaces in its data folder",
+                    "Refused output " + output + ": a warm copy keeps its tablespaces in its data folder",
                     "Omit tablespaces:");
         }
-        return StreamMethod.transfer(
-                restore,
-                stored -> {
-                    stored.requireTrusted(UNTRUSTED_MESSAGE);
-                    try (WarmCopy record =
-                            WarmCopy.open(
-                                    home, name() + "://" + output.location(), stored.monitor())) {
-                        Optional<UndoFolder> undone = stored.undoneRestore(home);
-                        if (undone.isPresent()) {
-                            return new PgFormerFolder(home, output.location())
-                                    .bringBack(undone.get(), stored, record);
-                        }
-                        return new PgInPlaceRestore(home, output, restore.piece(), stored, record)
-                                .run();
-                    }
-                });
+        return StreamMethod.transfer(restore, stored -> {
+            stored.requireTrusted(UNTRUSTED_MESSAGE);
+            try (WarmCopy record = WarmCopy.open(home, name() + "://" + output.location(), stored.monitor())) {
+                Optional<UndoFolder> undone = stored.undoneRestore(home);
+                if (undone.isPresent()) {
+                    return new PgFormerFolder(home, output.location()).bringBack(undone.get(), stored, record);
+                }
+                return new PgInPlaceRestore(home, output, restore.piece(), stored, record).run();
+            }
+        });
     }
 
     @Override

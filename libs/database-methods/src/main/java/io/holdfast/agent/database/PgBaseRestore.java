@@ -41,8 +41,7 @@ final class PgBaseRestore {
     private Optional<PgWalScan> logs = Optional.empty();
     private @Nullable PgRecovery recovery;
 
-    PgBaseRestore(DatabaseConnectionConfig server, Identifier output, StoredDump stored, Path path)
-            throws IOException {
+    PgBaseRestore(DatabaseConnectionConfig server, Identifier output, StoredDump stored, Path path) throws IOException {
         this.staysWarm = Flag.WARM.isIn(output);
         this.output = output;
         this.stored = stored;
@@ -50,11 +49,9 @@ final class PgBaseRestore {
         this.base = PitrLogs.baseDump(stored, until);
         this.hasShippedWal = stored.folder(PgWalShipper.BASE_FOLDER).isPresent();
         this.folder = new PgDataFolder(server, path, stored.monitor());
-        this.tablespaces =
-                folder.path().resolve(output.param(TABLESPACES_PARAM).orElse(TABLESPACES_PARAM));
+        this.tablespaces = folder.path().resolve(output.param(TABLESPACES_PARAM).orElse(TABLESPACES_PARAM));
         this.hasTablespaces = base.names().contains(PgBaseBackup.BASE_WITH_TABLESPACES);
-        this.archiveName =
-                hasTablespaces ? PgBaseBackup.BASE_WITH_TABLESPACES : PgBaseBackup.BASE_ARCHIVE;
+        this.archiveName = hasTablespaces ? PgBaseBackup.BASE_WITH_TABLESPACES : PgBaseBackup.BASE_ARCHIVE;
     }
 
     /** @return the outcome message */
@@ -78,8 +75,7 @@ final class PgBaseRestore {
 
     /** Reads the WAL that is to be replayed, and fails unless it continues the base backup. Writes nothing. */
     void checkWal() throws IOException {
-        backupStart =
-                PgWalScan.backupStart(base.peek(archiveName).readNBytes(PgWalScan.LABEL_BYTES));
+        backupStart = PgWalScan.backupStart(base.peek(archiveName).readNBytes(PgWalScan.LABEL_BYTES));
         logs = hasShippedWal || until.isPresent() ? Optional.of(scanLogs()) : Optional.empty();
         Optional<PgWalFingerprint> notedEnd =
                 PgWalFingerprint.backupEndsOf(base).stream().findFirst();
@@ -88,9 +84,8 @@ final class PgBaseRestore {
         } else if (logs.isPresent() && stored.dryRun()) {
             // A real restore checks this after unpacking, so as to read the archive only once.
             PgWalScan baseWal = new PgWalScan(backupStart, Instant.MAX);
-            baseWal.read(
-                    tar().and("--to-stdout", "--wildcards", "pg_wal/" + "[0-9A-F]".repeat(24))
-                            .openOutput(stored.monitor(), base.peek(archiveName)));
+            baseWal.read(tar().and("--to-stdout", "--wildcards", "pg_wal/" + "[0-9A-F]".repeat(24))
+                    .openOutput(stored.monitor(), base.peek(archiveName)));
             requireSameHistory(baseWal.backupEnd());
         }
     }
@@ -108,7 +103,9 @@ final class PgBaseRestore {
                                         ? " with all of its stored WAL, which reaches at least to "
                                                 + PitrLogs.endTime(stored)
                                         : "")
-                + lastTransaction.map(time -> " (last transaction: " + time + ")").orElse("")
+                + lastTransaction
+                        .map(time -> " (last transaction: " + time + ")")
+                        .orElse("")
                 + (hasTablespaces ? ", with its tablespaces in " + tablespaces : "");
     }
 
@@ -127,12 +124,8 @@ final class PgBaseRestore {
         Path tablespaceDisk = requireNewFolder(tablespaces);
         long tablespaceBytes = bytes() - base.size(archiveName);
         boolean isOneDisk =
-                Files.getAttribute(dataDisk, "unix:dev")
-                        .equals(Files.getAttribute(tablespaceDisk, "unix:dev"));
-        FreeSpaceCheck.require(
-                dataDisk,
-                base.size(archiveName) + (isOneDisk ? tablespaceBytes : 0),
-                stored.monitor());
+                Files.getAttribute(dataDisk, "unix:dev").equals(Files.getAttribute(tablespaceDisk, "unix:dev"));
+        FreeSpaceCheck.require(dataDisk, base.size(archiveName) + (isOneDisk ? tablespaceBytes : 0), stored.monitor());
         FreeSpaceCheck.require(tablespaceDisk, isOneDisk ? 0 : tablespaceBytes, stored.monitor());
     }
 
@@ -148,9 +141,7 @@ final class PgBaseRestore {
         }
         refuseUnlessSkipped(
                 PgDatabaseCheck.missingLocales(folder, base).stream()
-                        .map(locale ->
-                                "A database needs the locale %s, which this machine lacks"
-                                        .formatted(locale))
+                        .map(locale -> "A database needs the locale %s, which this machine lacks".formatted(locale))
                         .toList(),
                 "Install the locale");
     }
@@ -162,8 +153,7 @@ final class PgBaseRestore {
             existing = Objects.requireNonNull(existing.getParent());
         }
         if (!Files.isDirectory(existing)) {
-            throw JobFailed.refusal(
-                    existing + " is not a folder; nothing was restored. Name a new one");
+            throw JobFailed.refusal(existing + " is not a folder; nothing was restored. Name a new one");
         }
         PgServerFolder.refuseNewFileSystem(path);
         try (Stream<Path> entries = existing.equals(path) ? Files.list(path) : Stream.empty()) {
@@ -192,12 +182,8 @@ final class PgBaseRestore {
 
     private void refuseUnlessSkipped(List<String> failures, String advice) throws JobFailed {
         if (!failures.isEmpty() && !output.has(RestoreUndoLog.SKIP_FAILED)) {
-            throw new JobFailed(
-                    "%s; nothing was restored. %s, or add '?%s' to the target to get the other databases"
-                            .formatted(
-                                    String.join(". ", failures),
-                                    advice,
-                                    RestoreUndoLog.SKIP_FAILED));
+            throw new JobFailed("%s; nothing was restored. %s, or add '?%s' to the target to get the other databases"
+                    .formatted(String.join(". ", failures), advice, RestoreUndoLog.SKIP_FAILED));
         }
         failures.forEach(stored.monitor()::warn);
     }
@@ -220,9 +206,8 @@ final class PgBaseRestore {
         if (until.isPresent() && until.get().isBefore(held.notBefore())) {
             throw new JobFailed("It was past " + until.get());
         }
-        JobFailed unrelated =
-                new JobFailed(
-                        "This backup does not continue it: it is older, of another history, or lacks WAL in between");
+        JobFailed unrelated = new JobFailed(
+                "This backup does not continue it: it is older, of another history, or lacks WAL in between");
         PgWalPosition position = held.target().orElseThrow(() -> unrelated);
         PgWalFingerprint fingerprint = position.fingerprint();
         if (!hasShippedWal) {
@@ -234,17 +219,13 @@ final class PgBaseRestore {
         PgWalScan scan = begin(new PgWalScan(position, until.orElse(Instant.MAX)));
         try (PgWalExtractor wal = new PgWalExtractor(stored)) {
             // Another timeline has other names. The parser must begin at the segment's start.
-            Path segment =
-                    folder.walFolder().resolve(wal.range().segmentFileName(fingerprint.from()));
+            Path segment = folder.walFolder().resolve(wal.range().segmentFileName(fingerprint.from()));
             if (!Files.exists(segment) || !wal.has(fingerprint.from())) {
                 throw unrelated;
             }
-            scan.read(
-                    folder.tool("head")
-                            .and(
-                                    "--bytes=" + fingerprint.from() % wal.range().segmentBytes(),
-                                    segment.toString())
-                            .openOutput(stored.monitor(), InputStream.nullInputStream()));
+            scan.read(folder.tool("head")
+                    .and("--bytes=" + fingerprint.from() % wal.range().segmentBytes(), segment.toString())
+                    .openOutput(stored.monitor(), InputStream.nullInputStream()));
             wal.scan(scan, fingerprint.from());
         }
         if (scan.origin().isEmpty() || scan.fault().isPresent()) {
@@ -258,7 +239,9 @@ final class PgBaseRestore {
         stored.monitor().phase("restore");
         try (PgWalExtractor wal = new PgWalExtractor(stored)) {
             wal.extract(
-                    folder, scan.backupEnd().orElseThrow().to(), scan.target().orElseThrow().end());
+                    folder,
+                    scan.backupEnd().orElseThrow().to(),
+                    scan.target().orElseThrow().end());
         }
         createTablespaces(scan.newTablespaces(scan.target()));
     }
@@ -284,8 +267,8 @@ final class PgBaseRestore {
                             .formatted(
                                     scan.fault().get(),
                                     scan.lastTransaction()
-                                            .map(time ->
-                                                    "It is whole until "
+                                            .map(
+                                                    time -> "It is whole until "
                                                             + time.truncatedTo(ChronoUnit.SECONDS)
                                                             + "; give that as --until, or omit --until for the newest base backup")
                                             .orElse("Omit --until for the newest base backup")));
@@ -338,15 +321,12 @@ final class PgBaseRestore {
         baseWal.read(folder.readWal());
         requireSameHistory(baseWal.backupEnd());
         requireExtension(baseWal.needsExtension());
-        PgReplayGoal goal =
-                new PgReplayGoal(
-                        staysWarm ? baseWal.origin() : Optional.empty(),
-                        folder.readControlData(folder.version()).limits().max(baseWal.limits()),
-                        baseWal.needsExtension(),
-                        Optional.empty(),
-                        base.note(PitrLogs.END_TIME_KEY).isPresent()
-                                ? PitrLogs.endTime(base)
-                                : Instant.now());
+        PgReplayGoal goal = new PgReplayGoal(
+                staysWarm ? baseWal.origin() : Optional.empty(),
+                folder.readControlData(folder.version()).limits().max(baseWal.limits()),
+                baseWal.needsExtension(),
+                Optional.empty(),
+                base.note(PitrLogs.END_TIME_KEY).isPresent() ? PitrLogs.endTime(base) : Instant.now());
         if (logs.isPresent()) {
             goal = goal.extendedBy(logs.get(), PitrLogs.endTime(stored));
             extractLogs(goal.target().orElseThrow().end());
@@ -361,8 +341,7 @@ final class PgBaseRestore {
         if (!tablespaces.normalize().startsWith(folder.path().normalize())) {
             createUndoably(tablespaces, undo);
         }
-        base.pipeTo(
-                archiveName, tar().and("--directory=" + folder.path(), PgStartGuard.TAR_OPTION));
+        base.pipeTo(archiveName, tar().and("--directory=" + folder.path(), PgStartGuard.TAR_OPTION));
         // With this file, the server would link the original's tablespaces.
         folder.run("rm", "--force", folder.path().resolve("tablespace_map"));
         for (String oid : tablespaceOids()) {
@@ -377,8 +356,7 @@ final class PgBaseRestore {
         undo.onFailure(
                 "Folder " + path,
                 uncancellable ->
-                        folder.withMonitor(uncancellable)
-                                .run("find", path + "/", "-mindepth", depth, "-delete"));
+                        folder.withMonitor(uncancellable).run("find", path + "/", "-mindepth", depth, "-delete"));
     }
 
     private Path linkTablespace(String oid) throws IOException {
@@ -398,12 +376,7 @@ final class PgBaseRestore {
             Path location = linkTablespace(record.tablespace());
             long catalog = control.number("Catalog version number");
             folder.createFolder(location.resolve("PG_" + version + "_" + catalog));
-            folder.run(
-                    "sync",
-                    location,
-                    tablespaces,
-                    folder.path().resolve("pg_tblspc"),
-                    folder.path());
+            folder.run("sync", location, tablespaces, folder.path().resolve("pg_tblspc"), folder.path());
         }
     }
 
@@ -437,11 +410,7 @@ final class PgBaseRestore {
 
     /** Makes all that {@link #unpack} has written durable. */
     void syncAll() throws IOException {
-        folder.run(
-                "sync",
-                "--file-system",
-                folder.path(),
-                hasTablespaces ? tablespaces : folder.path());
+        folder.run("sync", "--file-system", folder.path(), hasTablespaces ? tablespaces : folder.path());
     }
 
     /** Says whether the folder has unlogged tables. That walks all of it. */
@@ -462,13 +431,9 @@ final class PgBaseRestore {
     String configure(PgReplayGoal goal, PgRestoredConfig.Role role) throws IOException {
         PgVersion version = folder.version();
         List<String> required = recovery(goal).requiredSettings();
-        String configured =
-                PgRestoredConfig.write(
-                                folder, base, role, required, recovery(goal).hasSubscriptions())
-                        + PgRestoredConfig.check(
-                                folder,
-                                PgProgramLocator.best(folder.server(), "postgres", version),
-                                required);
+        String configured = PgRestoredConfig.write(
+                        folder, base, role, required, recovery(goal).hasSubscriptions())
+                + PgRestoredConfig.check(folder, PgProgramLocator.best(folder.server(), "postgres", version), required);
         hasTablespaces |= !folder.tablespaceLinks().isEmpty();
         return (hasTablespaces
                         ? ". If you move the tablespaces, also with the data folder, correct the links in pg_tblspc"

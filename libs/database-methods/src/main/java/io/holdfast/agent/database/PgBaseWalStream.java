@@ -26,8 +26,7 @@ final class PgBaseWalStream implements AutoCloseable {
     private static final int BLOCK_BYTES = 1 << 16;
 
     /** A copy without WAL ends only when the server has archived that WAL, if it archives any. */
-    private static final String ARCHIVER_HEALTHY_QUERY =
-            """
+    private static final String ARCHIVER_HEALTHY_QUERY = """
             SELECT current_setting('archive_mode') = 'off' OR (last_archived_time > coalesce(last_failed_time, '-infinity')
               AND concat(current_setting('archive_command'), current_setting('archive_library', true)) <> '') FROM pg_stat_archiver\
             """;
@@ -42,8 +41,7 @@ final class PgBaseWalStream implements AutoCloseable {
     private Optional<PgWalFingerprint> backupEnd = Optional.empty();
 
     /** @param start the WAL position before the copy */
-    PgBaseWalStream(PgClientRunner postgres, PgWalSlot slot, PgWalRange start, DumpWriter dump)
-            throws IOException {
+    PgBaseWalStream(PgClientRunner postgres, PgWalSlot slot, PgWalRange start, DumpWriter dump) throws IOException {
         this.postgres = postgres;
         this.slot = slot;
         this.dump = dump;
@@ -107,18 +105,13 @@ final class PgBaseWalStream implements AutoCloseable {
     }
 
     private InputStream archiveOf(List<String> segments) throws IOException {
-        String names =
-                String.join("\n", segments)
-                        + (start.timeline() > 1
-                                ? "\n" + PgWalRange.historyFile(start.timeline())
-                                : "");
+        String names = String.join("\n", segments)
+                + (start.timeline() > 1 ? "\n" + PgWalRange.historyFile(start.timeline()) : "");
         return postgres.programs("tar")
                 .getLast()
                 .inFolder(receiver.folder())
                 .and("--create", "--file=-", "--transform=s,^,pg_wal/,", "--files-from=-")
-                .openOutput(
-                        dump.monitor(),
-                        new ByteArrayInputStream(names.getBytes(StandardCharsets.UTF_8)));
+                .openOutput(dump.monitor(), new ByteArrayInputStream(names.getBytes(StandardCharsets.UTF_8)));
     }
 
     /** The copy, with the archive of the WAL in place of its trailer, so that any tar reads both. */

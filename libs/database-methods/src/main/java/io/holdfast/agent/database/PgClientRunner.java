@@ -29,25 +29,22 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
     /** The base name of the settings file. */
     static final String KIND = "postgres";
 
-    private static final Map<String, String> ENV_BY_SETTING =
-            Map.of(
-                    "host", "PGHOST",
-                    "port", "PGPORT",
-                    "user", "PGUSER",
-                    "password", "PGPASSWORD",
-                    "ca", "PGSSLROOTCERT");
+    private static final Map<String, String> ENV_BY_SETTING = Map.of(
+            "host", "PGHOST",
+            "port", "PGPORT",
+            "user", "PGUSER",
+            "password", "PGPASSWORD",
+            "ca", "PGSSLROOTCERT");
 
     /** Connects through the first database that accepts this user; any of them may be dropped, closed or damaged. */
-    static PgClientRunner connect(
-            DatabaseConnectionConfig server, JobMonitor monitor, List<String> databases)
+    static PgClientRunner connect(DatabaseConnectionConfig server, JobMonitor monitor, List<String> databases)
             throws IOException {
         server.requireVerified();
         List<JobFailed> failures = new ArrayList<>();
         for (String database : databases) {
             try {
                 String version =
-                        new PgClientRunner(server, new PgVersion(10, 0), database)
-                                .sql(monitor, "SHOW server_version");
+                        new PgClientRunner(server, new PgVersion(10, 0), database).sql(monitor, "SHOW server_version");
                 return new PgClientRunner(server, PgVersion.parse(version), database);
             } catch (JobFailed e) {
                 failures.add(e);
@@ -71,20 +68,18 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
      * connection string.
      */
     ExternalProgram withConnection(ExternalProgram client, String database) {
-        ExternalProgram program =
-                client.withEnv("PGDATABASE", database)
-                        .withEnv("PGAPPNAME", "holdfast")
-                        .withEnv("PGCONNECT_TIMEOUT", "30")
-                        .withEnv(
-                                "PGSSLMODE",
-                                server.get("ca").isPresent() ? "verify-full" : "prefer")
-                        .and("--no-password");
+        ExternalProgram program = client.withEnv("PGDATABASE", database)
+                .withEnv("PGAPPNAME", "holdfast")
+                .withEnv("PGCONNECT_TIMEOUT", "30")
+                .withEnv("PGSSLMODE", server.get("ca").isPresent() ? "verify-full" : "prefer")
+                .and("--no-password");
         if (server.get("socket").isPresent()) {
             program = program.withEnv("PGHOST", server.get("socket").get());
         }
         for (Map.Entry<String, String> variable : ENV_BY_SETTING.entrySet()) {
             if (server.get(variable.getKey()).isPresent()) {
-                program = program.withEnv(variable.getValue(), server.get(variable.getKey()).get());
+                program = program.withEnv(
+                        variable.getValue(), server.get(variable.getKey()).get());
             }
         }
         return program;
@@ -94,12 +89,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
     ExternalProgram psql(String database) throws IOException {
         return client("psql", database)
                 .withEnv("PGCLIENTENCODING", "UTF8")
-                .and(
-                        "--no-psqlrc",
-                        "--quiet",
-                        "--no-align",
-                        "--tuples-only",
-                        "--set=ON_ERROR_STOP=1");
+                .and("--no-psqlrc", "--quiet", "--no-align", "--tuples-only", "--set=ON_ERROR_STOP=1");
     }
 
     /** Runs statements in the maintenance database. */
@@ -121,24 +111,24 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
      *
      * @param variables {@code psql} variables, such as {@code ON_ERROR_STOP=0}
      */
-    List<String> runCollectingErrors(
-            JobMonitor monitor, InputStream statements, String... variables) throws IOException {
-        ExternalProgram psql =
-                psql(maintenance)
-                        .mergingErrors()
-                        .and("--set=VERBOSITY=terse")
-                        .and(Stream.of(variables).map(variable -> "--set=" + variable).toList());
+    List<String> runCollectingErrors(JobMonitor monitor, InputStream statements, String... variables)
+            throws IOException {
+        ExternalProgram psql = psql(maintenance)
+                .mergingErrors()
+                .and("--set=VERBOSITY=terse")
+                .and(Stream.of(variables).map(variable -> "--set=" + variable).toList());
         List<String> errors = new ArrayList<>();
         ProgramOutput messages = new ProgramOutput(errors::add);
         InputStream quiet = scriptStream("SET client_min_messages = error");
-        try (InputStream output =
-                psql.openOutput(monitor, new SequenceInputStream(quiet, statements))) {
+        try (InputStream output = psql.openOutput(monitor, new SequenceInputStream(quiet, statements))) {
             messages.read(output);
         } catch (JobFailed e) {
             throw new JobFailed(e.getMessage() + ": " + messages.lastLine());
         }
         // Drop libpq's connection warnings, such as those after a C library upgrade.
-        return errors.stream().filter(line -> !line.matches("(WARNING|DETAIL|HINT):.*")).toList();
+        return errors.stream()
+                .filter(line -> !line.matches("(WARNING|DETAIL|HINT):.*"))
+                .toList();
     }
 
     boolean isSuperuser(JobMonitor monitor) throws IOException {

@@ -25,12 +25,10 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
     /** The output of {@code pg_controldata}. */
     record Control(String text) {
         long number(String label) throws JobFailed {
-            Matcher line =
-                    Pattern.compile("(?m)^" + Pattern.quote(label) + ": +(\\d{1,18})$")
-                            .matcher(text);
+            Matcher line = Pattern.compile("(?m)^" + Pattern.quote(label) + ": +(\\d{1,18})$")
+                    .matcher(text);
             if (!line.find()) {
-                throw new JobFailed(
-                        "pg_controldata does not print '" + label + "' of the restored server");
+                throw new JobFailed("pg_controldata does not print '" + label + "' of the restored server");
             }
             return Long.parseLong(line.group(1));
         }
@@ -81,10 +79,9 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
     }
 
     Control readControlData(PgVersion version) throws IOException {
-        return new Control(
-                PgProgramLocator.best(server, "pg_controldata", version)
-                        .and("-D", path.toString())
-                        .runForText(monitor, ""));
+        return new Control(PgProgramLocator.best(server, "pg_controldata", version)
+                .and("-D", path.toString())
+                .runForText(monitor, ""));
     }
 
     /** The folder of the WAL, which had another name before version 10. */
@@ -116,14 +113,12 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
 
     /** Returns all {@link #segments} concatenated. */
     InputStream readWal() throws IOException {
-        String files =
-                segments().values().stream()
-                        .map(name -> walFolder().resolve(name) + "\0")
-                        .collect(Collectors.joining());
+        String files = segments().values().stream()
+                .map(name -> walFolder().resolve(name) + "\0")
+                .collect(Collectors.joining());
         return tool("xargs")
                 .and("--null", "cat")
-                .openOutput(
-                        monitor, new ByteArrayInputStream(files.getBytes(StandardCharsets.UTF_8)));
+                .openOutput(monitor, new ByteArrayInputStream(files.getBytes(StandardCharsets.UTF_8)));
     }
 
     /** Rewrites a record of the folder's WAL so that the server skips it. */
@@ -131,10 +126,7 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
         String number = PgWalRange.segmentNumber(record.kindPosition(), segmentBytes);
         String segment = Objects.requireNonNull(segments().get(number));
         writer(walFolder().resolve(segment))
-                .and(
-                        "conv=notrunc,fsync",
-                        "oflag=seek_bytes",
-                        "seek=" + record.kindPosition() % segmentBytes)
+                .and("conv=notrunc,fsync", "oflag=seek_bytes", "seek=" + record.kindPosition() % segmentBytes)
                 .run(monitor, new ByteArrayInputStream(record.asNoOp()));
     }
 }

@@ -11,8 +11,7 @@ import java.util.List;
 /** Creates, replaces and drops a database from outside, so that none of this depends on its health. */
 record PgDatabaseAdmin(PgClientRunner postgres, String name) {
     /** Autovacuum's sessions may be beyond this user's rights; the server ends those itself. */
-    private static final String END_SESSIONS_SQL =
-            """
+    private static final String END_SESSIONS_SQL = """
             DECLARE other int; BEGIN
               PERFORM pg_stat_clear_snapshot();
               FOR other IN SELECT pid FROM pg_stat_activity WHERE datname = $name LOOP
@@ -22,8 +21,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
             """;
 
     /** One transaction. A rename bars new sessions while it waits for the old ones; one may slip in just before. */
-    private static final String SWAP_SQL =
-            """
+    private static final String SWAP_SQL = """
             SET lock_timeout = '60s';
             DO $$ BEGIN
               FOR try IN 1..5 LOOP
@@ -40,8 +38,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
             """;
 
     /** Clears the template flag first, because a template cannot be dropped. */
-    private static final String DROP_SQL =
-            """
+    private static final String DROP_SQL = """
             DO $$ BEGIN
               IF EXISTS (SELECT FROM pg_database WHERE datname = $name AND datistemplate) THEN
                 EXECUTE format('ALTER DATABASE %I IS_TEMPLATE false', $name);
@@ -51,8 +48,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
             DROP DATABASE IF EXISTS
             """;
 
-    private static final String MISSING_PRIVILEGES_QUERY =
-            """
+    private static final String MISSING_PRIVILEGES_QUERY = """
             SELECT statement FROM pg_roles, LATERAL (
               SELECT format('ALTER ROLE %I CREATEDB', rolname) WHERE NOT rolcreatedb
               UNION ALL SELECT format('ALTER ROLE %I CREATEROLE', rolname) WHERE $createsRoles AND NOT rolcreaterole
@@ -61,15 +57,13 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
             WHERE rolname = current_user AND NOT rolsuper\
             """;
 
-    private static final String BLOCKERS_QUERY =
-            """
+    private static final String BLOCKERS_QUERY = """
             SELECT format('SELECT pg_drop_replication_slot(%L)', slot_name) FROM pg_replication_slots WHERE database = $name
             UNION ALL SELECT format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = $name\
             """;
 
     private String expand(String template) {
-        return template.replace("$endSessions", END_SESSIONS_SQL)
-                .replace("$name", PgClientRunner.textExpression(name));
+        return template.replace("$endSessions", END_SESSIONS_SQL).replace("$name", PgClientRunner.textExpression(name));
     }
 
     private List<String> queryRows(JobMonitor monitor, String query) throws IOException {
@@ -77,7 +71,8 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
     }
 
     boolean exists(JobMonitor monitor) throws IOException {
-        return !queryRows(monitor, "SELECT 1 FROM pg_database WHERE datname = $name").isEmpty();
+        return !queryRows(monitor, "SELECT 1 FROM pg_database WHERE datname = $name")
+                .isEmpty();
     }
 
     List<String> subscriptions(JobMonitor monitor) throws IOException {
@@ -95,18 +90,14 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
                     "Nothing was restored: this server is a standby. Restore on its primary, or promote it first");
         }
         List<String> rights =
-                queryRows(
-                        monitor,
-                        MISSING_PRIVILEGES_QUERY.replace(
-                                "$createsRoles", Boolean.toString(createsRoles)));
+                queryRows(monitor, MISSING_PRIVILEGES_QUERY.replace("$createsRoles", Boolean.toString(createsRoles)));
         if (!rights.isEmpty()) {
             throw new JobFailed(
                     "Nothing was restored: the user in %s lacks privileges. Name an administrator there, or run: %s"
                             .formatted(postgres.server().file(), String.join("; ", rights)));
         }
         List<String> attached = new ArrayList<>(queryRows(monitor, BLOCKERS_QUERY));
-        subscriptions(monitor)
-                .forEach(subscription -> attached.add("DROP SUBSCRIPTION " + subscription));
+        subscriptions(monitor).forEach(subscription -> attached.add("DROP SUBSCRIPTION " + subscription));
         if (!attached.isEmpty()) {
             throw JobFailed.refusal(
                     "Nothing was restored: database %s has subscriptions, logical replication slots or prepared transactions, which would stay with the replaced one. Restore under another name with --target, or first run in it: %s"
@@ -131,8 +122,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
     void renameTo(JobMonitor monitor, PgDatabaseAdmin target) throws IOException {
         postgres.sql(
                 monitor,
-                "ALTER DATABASE %s RENAME TO %s"
-                        .formatted(quoteIdentifier(name), quoteIdentifier(target.name())));
+                "ALTER DATABASE %s RENAME TO %s".formatted(quoteIdentifier(name), quoteIdentifier(target.name())));
     }
 
     /**
@@ -141,9 +131,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
      */
     void swap(JobMonitor monitor, PgDatabaseAdmin staging, PgDatabaseAdmin old) throws IOException {
         try {
-            postgres.sql(
-                    monitor,
-                    expand(SWAP_SQL.replace("$old", old.name()).replace("$new", staging.name())));
+            postgres.sql(monitor, expand(SWAP_SQL.replace("$old", old.name()).replace("$new", staging.name())));
         } catch (JobFailed e) {
             throw new JobFailed(
                     "Database %s cannot be replaced. Stop the programs that use it, or restore under another name with --target. %s"

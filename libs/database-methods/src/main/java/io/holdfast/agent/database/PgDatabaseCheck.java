@@ -25,8 +25,7 @@ final class PgDatabaseCheck {
     private static final Pattern ROW = Pattern.compile("hex = \"([0-9a-f]+)\"");
 
     /** Appends the database's name to a command. The name comes as octal escapes, because it need not be UTF-8. */
-    private static final String APPEND_DATABASE_SCRIPT =
-            "name=$(printf \"$1\"x); shift; exec \"$@\" -- \"${name%x}\"";
+    private static final String APPEND_DATABASE_SCRIPT = "name=$(printf \"$1\"x); shift; exec \"$@\" -- \"${name%x}\"";
 
     private final PgDataFolder folder;
     private final List<String> command;
@@ -40,9 +39,7 @@ final class PgDatabaseCheck {
     /** Records the locales, and logs what the backup cannot restore. */
     static void recordLocales(PgClientRunner postgres, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
-        monitor.say(
-                "pg_basebackup",
-                "the rows of unlogged tables, if there are any, are not in a base backup");
+        monitor.say("pg_basebackup", "the rows of unlogged tables, if there are any, are not in a base backup");
         dump.addNote(
                 LOCALES_KEY,
                 postgres.sql(
@@ -54,10 +51,9 @@ final class PgDatabaseCheck {
                         .collect(Collectors.joining(",")));
         postgres.sql(monitor, "SELECT datname FROM pg_database WHERE datconnlimit = -2")
                 .lines()
-                .forEach(name ->
-                        monitor.warn(
-                                "Database %s is invalid, because its DROP DATABASE has not ended. Drop it again; a restore of this backup needs '%s'"
-                                        .formatted(name, RestoreUndoLog.SKIP_FAILED)));
+                .forEach(name -> monitor.warn(
+                        "Database %s is invalid, because its DROP DATABASE has not ended. Drop it again; a restore of this backup needs '%s'"
+                                .formatted(name, RestoreUndoLog.SKIP_FAILED)));
     }
 
     /** The locales of a base backup that this machine lacks; none if it cannot tell. */
@@ -85,39 +81,29 @@ final class PgDatabaseCheck {
     /** Returns a message for each database that allows connections but does not open. */
     List<String> failures() throws IOException {
         List<String> unlisted = new ArrayList<>();
-        Optional<String> rows =
-                queryShared(
-                        "SELECT encode(namesend(datname), 'hex') AS hex FROM pg_database WHERE datallowconn",
-                        unlisted);
+        Optional<String> rows = queryShared(
+                "SELECT encode(namesend(datname), 'hex') AS hex FROM pg_database WHERE datallowconn", unlisted);
         if (rows.isEmpty()) {
             return unlisted;
         }
         List<String> failures = new ArrayList<>();
         for (MatchResult row : ROW.matcher(rows.get()).results().toList()) {
-            var _ =
-                    query(
-                            HexFormat.of().parseHex(row.group(1)),
-                            "SELECT count(*) FROM pg_class",
-                            failures);
+            var _ = query(HexFormat.of().parseHex(row.group(1)), "SELECT count(*) FROM pg_class", failures);
         }
         return failures;
     }
 
     /** Whether a database has an enabled subscription; also if that cannot be read. */
     boolean hasSubscriptions() throws IOException {
-        return queryShared(
-                        "SELECT '00' AS hex FROM pg_subscription WHERE subenabled LIMIT 1",
-                        new ArrayList<>())
+        return queryShared("SELECT '00' AS hex FROM pg_subscription WHERE subenabled LIMIT 1", new ArrayList<>())
                 .map(rows -> ROW.matcher(rows).find())
                 .orElse(true);
     }
 
     /** Reads a catalog that all databases share, in the first of them that opens. */
-    private Optional<String> queryShared(String statement, List<String> failures)
-            throws IOException {
+    private Optional<String> queryShared(String statement, List<String> failures) throws IOException {
         for (String database : List.of("template1", "template0", "postgres")) {
-            Optional<String> rows =
-                    query(database.getBytes(StandardCharsets.UTF_8), statement, failures);
+            Optional<String> rows = query(database.getBytes(StandardCharsets.UTF_8), statement, failures);
             if (rows.isPresent()) {
                 return rows;
             }
@@ -125,8 +111,7 @@ final class PgDatabaseCheck {
         return Optional.empty();
     }
 
-    private Optional<String> query(byte[] database, String statement, List<String> failures)
-            throws IOException {
+    private Optional<String> query(byte[] database, String statement, List<String> failures) throws IOException {
         folder.monitor().checkCancelled();
         StringBuilder escaped = new StringBuilder();
         for (byte value : database) {
@@ -134,24 +119,17 @@ final class PgDatabaseCheck {
         }
         List<String> errors = new CopyOnWriteArrayList<>();
         try {
-            return Optional.of(
-                    folder.tool("sh")
-                            .and("-c", APPEND_DATABASE_SCRIPT, "sh", escaped.toString())
-                            .and(command)
-                            .runForText(
-                                    new JobMonitor((_, _, line) -> errors.add(line)),
-                                    statement + "\n"));
+            return Optional.of(folder.tool("sh")
+                    .and("-c", APPEND_DATABASE_SCRIPT, "sh", escaped.toString())
+                    .and(command)
+                    .runForText(new JobMonitor((_, _, line) -> errors.add(line)), statement + "\n"));
         } catch (JobFailed e) {
-            failures.add(
-                    "Database %s does not open (%s)"
-                            .formatted(
-                                    new String(database, StandardCharsets.UTF_8),
-                                    errors.isEmpty()
-                                            ? e.getMessage()
-                                            : String.join(
-                                                    " ",
-                                                    errors.subList(
-                                                            0, Math.min(2, errors.size())))));
+            failures.add("Database %s does not open (%s)"
+                    .formatted(
+                            new String(database, StandardCharsets.UTF_8),
+                            errors.isEmpty()
+                                    ? e.getMessage()
+                                    : String.join(" ", errors.subList(0, Math.min(2, errors.size())))));
             return Optional.empty();
         }
     }

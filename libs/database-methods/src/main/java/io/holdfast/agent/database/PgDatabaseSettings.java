@@ -25,13 +25,11 @@ final class PgDatabaseSettings {
     /** Holds the options of {@code CREATE DATABASE}. Backups of release 0.2 have only the {@link #LEGACY_NOTE_KEYS}. */
     private static final String DEFINITION_FILE = "database.json";
 
-    private static final List<String> LEGACY_NOTE_KEYS =
-            List.of("encoding", "collate", "ctype", "icu");
+    private static final List<String> LEGACY_NOTE_KEYS = List.of("encoding", "collate", "ctype", "icu");
     private static final int MAX_DEFINITION_BYTES = 1 << 20;
 
     /** Reads the columns through JSON, because they differ by version. */
-    private static final String DEFINITION_QUERY =
-            """
+    private static final String DEFINITION_QUERY = """
             SELECT json_strip_nulls(json_build_object(
               'encoding', pg_encoding_to_char(encoding), 'collate', datcollate, 'ctype', datctype,
               'icu', CASE j->>'datlocprovider' WHEN 'i' THEN coalesce(j->>'daticulocale', j->>'datlocale') END,
@@ -45,8 +43,7 @@ final class PgDatabaseSettings {
             """;
 
     /** The SQL for the {@code value} of a setting called {@code name}. */
-    private static final String SETTING_VALUE =
-            """
+    private static final String SETTING_VALUE = """
             CASE WHEN name !~ '^(search_path|temp_tablespaces|.*_preload_libraries)$' THEN quote_literal(value)
               ELSE (SELECT coalesce(string_agg(quote_literal(coalesce(replace(m[1], '""', '"'),
                   CASE WHEN name ~ 'libraries' THEN m[2] ELSE lower(m[2]) END)), ', '), quote_literal(''))
@@ -57,8 +54,7 @@ final class PgDatabaseSettings {
     private static final String SETTING_SIZE_FILTER =
             "(setrole IN (0, datdba) OR octet_length(setconfig::text) <= 65536)";
 
-    private static final String SKIPPED_ROLES_QUERY =
-            """
+    private static final String SKIPPED_ROLES_QUERY = """
             SELECT quote_ident(pg_get_userbyid(setrole)) FROM pg_db_role_setting, pg_database d
             WHERE setdatabase = d.oid AND datname = $name AND NOT $kept\
             """;
@@ -67,8 +63,7 @@ final class PgDatabaseSettings {
      * Generates the script. The database's owner controls the settings, so every list element is quoted. A role's setting may
      * be impossible to apply again; {@code psql} then prints the error and continues.
      */
-    private static final String PROPERTY_STATEMENTS =
-            """
+    private static final String PROPERTY_STATEMENTS = """
             SELECT statement FROM pg_database d, LATERAL (
               SELECT 1, format('ALTER DATABASE :"db" OWNER TO %I;', pg_get_userbyid(datdba))
               UNION ALL SELECT 2, format('ALTER DATABASE :"db" CONNECTION LIMIT %s IS_TEMPLATE %s;', datconnlimit, datistemplate::text)
@@ -111,24 +106,20 @@ final class PgDatabaseSettings {
                 .replace("$name", PgClientRunner.textExpression(database));
     }
 
-    static void backUp(PgClientRunner postgres, String database, DumpWriter dump)
-            throws IOException {
+    static void backUp(PgClientRunner postgres, String database, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
-        JsonView definition =
-                new PgClientRunner(postgres.server(), postgres.version(), database)
-                        .queryJson(monitor, DEFINITION_QUERY);
+        JsonView definition = new PgClientRunner(postgres.server(), postgres.version(), database)
+                .queryJson(monitor, DEFINITION_QUERY);
         dump.add(DEFINITION_FILE, definition.value().print().getBytes(UTF_8));
-        for (String role :
-                postgres.sql(monitor, expandQuery(SKIPPED_ROLES_QUERY, database))
-                        .lines()
-                        .toList()) {
+        for (String role : postgres.sql(monitor, expandQuery(SKIPPED_ROLES_QUERY, database))
+                .lines()
+                .toList()) {
             monitor.lacks(
                     "The settings of role %s are skipped: they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
                             .formatted(role, role, quoteIdentifier(database)));
         }
         // Streamed: the database's owner chooses how long its settings are.
-        try (InputStream script =
-                postgres.streamSql(monitor, expandQuery(PROPERTY_STATEMENTS, database))) {
+        try (InputStream script = postgres.streamSql(monitor, expandQuery(PROPERTY_STATEMENTS, database))) {
             dump.add(SCRIPT_FILE, script);
         }
     }
@@ -158,10 +149,7 @@ final class PgDatabaseSettings {
 
     /** Always stated where the server knows providers: else the database would take the template's, and sort differently. */
     private String localeProviderClause(PgVersion server) throws JobFailed {
-        int needed =
-                definition.has("builtin")
-                        ? 17
-                        : definition.has("icuRules") ? 16 : definition.has("icu") ? 15 : 0;
+        int needed = definition.has("builtin") ? 17 : definition.has("icuRules") ? 16 : definition.has("icu") ? 15 : 0;
         if (!server.atLeast(needed)) {
             throw new JobFailed(
                     "Nothing was restored: this server is PostgreSQL %s, and the database's collation needs %d or later. Restore it on such a server"
@@ -180,19 +168,19 @@ final class PgDatabaseSettings {
     /** Returns the backup's tablespace or, if it is unknown or missing, that of the database being replaced. */
     private Optional<String> tablespace(PgClientRunner postgres, String target) throws IOException {
         JobMonitor monitor = stored.monitor();
-        List<String> existing =
-                postgres.sql(monitor, "SELECT spcname FROM pg_tablespace").lines().toList();
+        List<String> existing = postgres.sql(monitor, "SELECT spcname FROM pg_tablespace")
+                .lines()
+                .toList();
         for (JsonView used :
                 definition.optional("tablespaces").map(JsonView::list).orElse(List.of())) {
             if (!existing.contains(used.string())) {
                 monitor.warn(missingTablespaceWarning(used.string()));
             }
         }
-        String replaced =
-                postgres.sql(
-                        monitor,
-                        "SELECT spcname FROM pg_tablespace t, pg_database WHERE t.oid = dattablespace AND datname = "
-                                + PgClientRunner.textExpression(target));
+        String replaced = postgres.sql(
+                monitor,
+                "SELECT spcname FROM pg_tablespace t, pg_database WHERE t.oid = dattablespace AND datname = "
+                        + PgClientRunner.textExpression(target));
         // Naming the default tablespace requires a privilege that few users have.
         return get("tablespace")
                 .filter(existing::contains)
@@ -214,15 +202,12 @@ final class PgDatabaseSettings {
                             stored.open(SCRIPT_FILE),
                             "db=" + database,
                             "ON_ERROR_STOP=" + !skipFailed)
-                    .forEach(why ->
-                            stored.monitor()
-                                    .warn("A privilege or setting is not restored: " + why));
+                    .forEach(why -> stored.monitor().warn("A privilege or setting is not restored: " + why));
         } catch (JobFailed e) {
             throw skipFailed
                     ? e
                     : PgDumpArchive.objectFailure(
-                            "A privilege or setting of the database",
-                            String.valueOf(e.getMessage()));
+                            "A privilege or setting of the database", String.valueOf(e.getMessage()));
         }
     }
 }

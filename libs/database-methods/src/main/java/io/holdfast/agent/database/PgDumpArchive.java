@@ -26,20 +26,16 @@ final class PgDumpArchive {
 
     private static final String DUMP_VERSION_KEY = "pg_dump-version";
     private static final String ARCHIVE_FILE = "dump.pgdump";
-    private static final Pattern SUBSCRIPTION_ENTRY =
-            Pattern.compile("\\d+; \\d+ \\d+ SUBSCRIPTION - (.*) \\S*");
-    private static final Pattern NO_TABLESPACE =
-            Pattern.compile("could not set \"?default_tablespace\"? to (.*?): ");
+    private static final Pattern SUBSCRIPTION_ENTRY = Pattern.compile("\\d+; \\d+ \\d+ SUBSCRIPTION - (.*) \\S*");
+    private static final Pattern NO_TABLESPACE = Pattern.compile("could not set \"?default_tablespace\"? to (.*?): ");
 
     /** Errors that lose no data: timeouts unknown to an older server, and objects that a new database already has. */
-    private static final Pattern HARMLESS_ERROR =
-            Pattern.compile(
-                    "Command was: (SET \\w+_timeout = 0;$|CREATE SCHEMA public;$|COMMENT ON EXTENSION |COMMENT ON SCHEMA public IS 'standard public schema';$)");
+    private static final Pattern HARMLESS_ERROR = Pattern.compile(
+            "Command was: (SET \\w+_timeout = 0;$|CREATE SCHEMA public;$|COMMENT ON EXTENSION |COMMENT ON SCHEMA public IS 'standard public schema';$)");
 
     /** Errors of the server rather than of one object. They are never skipped. */
-    private static final Pattern SERVER_FAILURE =
-            Pattern.compile(
-                    "no connection to the server|server closed the connection|FATAL:|PANIC:|No space left on device|out of memory");
+    private static final Pattern SERVER_FAILURE = Pattern.compile(
+            "no connection to the server|server closed the connection|FATAL:|PANIC:|No space left on device|out of memory");
 
     private final PgClientRunner postgres;
     private final StoredDump stored;
@@ -47,18 +43,14 @@ final class PgDumpArchive {
     private final List<String> subscriptions;
 
     private PgDumpArchive(
-            PgClientRunner postgres,
-            StoredDump stored,
-            ExternalProgram pgRestore,
-            List<String> subscriptions) {
+            PgClientRunner postgres, StoredDump stored, ExternalProgram pgRestore, List<String> subscriptions) {
         this.postgres = postgres;
         this.stored = stored;
         this.pgRestore = pgRestore;
         this.subscriptions = subscriptions;
     }
 
-    static void backUp(PgClientRunner postgres, String database, DumpWriter dump)
-            throws IOException {
+    static void backUp(PgClientRunner postgres, String database, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         ExternalProgram pgDump = postgres.programs("pg_dump").getFirst();
         PgVersion version = PgVersion.of(pgDump, monitor);
@@ -72,7 +64,10 @@ final class PgDumpArchive {
         if (version.compareTo(postgres.version()) > 0) {
             monitor.warn(
                     "pg_dump %1$s is newer than the server, so a restore needs pg_restore %1$s or later. Install the client programs of PostgreSQL %2$s, or name their folder as 'programs' in %3$s"
-                            .formatted(version, postgres.version(), postgres.server().file()));
+                            .formatted(
+                                    version,
+                                    postgres.version(),
+                                    postgres.server().file()));
         }
         if (!postgres.isSuperuser(monitor)) {
             NameListFormat.warnMissing(
@@ -88,19 +83,13 @@ final class PgDumpArchive {
         for (ExternalProgram candidate : postgres.programs("pg_restore")) {
             List<String> subscriptions = new ArrayList<>();
             try (InputStream contents =
-                    candidate
-                            .and("--list")
-                            .mayStopReading()
-                            .openOutput(stored.monitor(), stored.peek(ARCHIVE_FILE))) {
-                new ProgramOutput(_ -> {})
-                        .read(
-                                contents,
-                                line -> {
-                                    Matcher subscription = SUBSCRIPTION_ENTRY.matcher(line);
-                                    if (subscription.matches()) {
-                                        subscriptions.add(subscription.group(1));
-                                    }
-                                });
+                    candidate.and("--list").mayStopReading().openOutput(stored.monitor(), stored.peek(ARCHIVE_FILE))) {
+                new ProgramOutput(_ -> {}).read(contents, line -> {
+                    Matcher subscription = SUBSCRIPTION_ENTRY.matcher(line);
+                    if (subscription.matches()) {
+                        subscriptions.add(subscription.group(1));
+                    }
+                });
                 return new PgDumpArchive(postgres, stored, candidate, subscriptions);
             } catch (JobFailed e) {
                 failures.add(e);
@@ -125,60 +114,45 @@ final class PgDumpArchive {
      *
      * @return the objects that were left out; none unless {@code skipFailed}
      */
-    List<String> load(String database, PgDatabaseSettings properties, boolean skipFailed)
-            throws IOException {
+    List<String> load(String database, PgDatabaseSettings properties, boolean skipFailed) throws IOException {
         JobMonitor monitor = stored.monitor();
         Set<String> skipped = new LinkedHashSet<>();
         Set<String> tablespaces = new HashSet<>();
         List<JobFailed> fatal = new ArrayList<>();
-        PgRestoreErrorParser messages =
-                new PgRestoreErrorParser((object, error, shown) -> {
-                    Matcher tablespace = NO_TABLESPACE.matcher(error);
-                    if (SERVER_FAILURE.matcher(error).find()) {
-                        fatal.add(serverFailure(shown.get()));
-                    } else if (tablespace.lookingAt()) {
-                        if (!properties.listsTablespaces()
-                                && tablespaces.add(tablespace.group(1))) {
-                            monitor.warn(
-                                    PgDatabaseSettings.missingTablespaceWarning(
-                                            tablespace.group(1)));
-                        }
-                    } else if (!HARMLESS_ERROR.matcher(error).find()) {
-                        if (object.isEmpty() || !skipFailed) {
-                            fatal.add(
-                                    object.isEmpty()
-                                            ? serverFailure(shown.get())
-                                            : objectFailure(object, shown.get()));
-                        } else if (skipped.add(object)) {
-                            monitor.warn(
-                                    object + " is not restored, or only in part: " + shown.get());
-                        }
-                    }
-                    if (!fatal.isEmpty()) {
-                        throw fatal.getFirst();
-                    }
-                });
-        ExternalProgram program =
-                postgres.withConnection(pgRestore, database)
-                        .and("--verbose", "--dbname=" + database)
-                        .mergingErrors();
+        PgRestoreErrorParser messages = new PgRestoreErrorParser((object, error, shown) -> {
+            Matcher tablespace = NO_TABLESPACE.matcher(error);
+            if (SERVER_FAILURE.matcher(error).find()) {
+                fatal.add(serverFailure(shown.get()));
+            } else if (tablespace.lookingAt()) {
+                if (!properties.listsTablespaces() && tablespaces.add(tablespace.group(1))) {
+                    monitor.warn(PgDatabaseSettings.missingTablespaceWarning(tablespace.group(1)));
+                }
+            } else if (!HARMLESS_ERROR.matcher(error).find()) {
+                if (object.isEmpty() || !skipFailed) {
+                    fatal.add(object.isEmpty() ? serverFailure(shown.get()) : objectFailure(object, shown.get()));
+                } else if (skipped.add(object)) {
+                    monitor.warn(object + " is not restored, or only in part: " + shown.get());
+                }
+            }
+            if (!fatal.isEmpty()) {
+                throw fatal.getFirst();
+            }
+        });
+        ExternalProgram program = postgres.withConnection(pgRestore, database)
+                .and("--verbose", "--dbname=" + database)
+                .mergingErrors();
         try (InputStream output = program.openOutput(monitor, stored.open(ARCHIVE_FILE))) {
             new ProgramOutput(_ -> {}).read(output, messages);
         } catch (JobFailed e) {
             // The exit code is 1 after any error, also a harmless one.
             if (!messages.allErrorsHandled()) {
-                throw fatal.isEmpty()
-                        ? serverFailure(e.getMessage() + ": " + messages.lastError())
-                        : e;
+                throw fatal.isEmpty() ? serverFailure(e.getMessage() + ": " + messages.lastError()) : e;
             }
         }
         postgres.psql(database)
                 .and("--set=VERBOSITY=terse")
-                .filteringErrors(() ->
-                        line -> PgErrorFilter.apply(line.replaceFirst("^psql:<stdin>:\\d+: ", "")))
-                .runForText(
-                        monitor,
-                        "SET statement_timeout = 0; SET client_min_messages = error; ANALYZE;");
+                .filteringErrors(() -> line -> PgErrorFilter.apply(line.replaceFirst("^psql:<stdin>:\\d+: ", "")))
+                .runForText(monitor, "SET statement_timeout = 0; SET client_min_messages = error; ANALYZE;");
         return List.copyOf(skipped);
     }
 

@@ -20,8 +20,7 @@ final class PgExternalConfigFiles {
     static final String STREAM_PREFIX = "config-";
 
     /** Name and content of the three main files, and then of those that {@code config_file} includes. OFFSET keeps the planner from testing other settings as files. */
-    private static final String FILES_QUERY =
-            """
+    private static final String FILES_QUERY = """
             SELECT encode(convert_to(regexp_replace(path, '.*/', ''), 'UTF8'), 'hex'), encode(pg_read_binary_file(path), 'hex')
             FROM (SELECT setting AS path, 0 AS rank FROM pg_settings WHERE name IN ('config_file', 'hba_file', 'ident_file')
               UNION SELECT sourcefile, 1 FROM pg_file_settings WHERE sourcefile <> current_setting('config_file') OFFSET 0) AS files
@@ -35,9 +34,7 @@ final class PgExternalConfigFiles {
     static void backUp(PgClientRunner postgres, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         if (!postgres.isSuperuser(monitor)) {
-            monitor.say(
-                    "configuration",
-                    "files outside the data folder are not kept: only a superuser may read them");
+            monitor.say("configuration", "files outside the data folder are not kept: only a superuser may read them");
             return;
         }
         String files;
@@ -52,10 +49,9 @@ final class PgExternalConfigFiles {
         Set<String> taken = new HashSet<>();
         for (String line : files.lines().toList()) {
             String[] file = line.split("\\|", -1);
-            String plain =
-                    "%.200s"
-                            .formatted(new String(HexFormat.of().parseHex(file[0]), UTF_8))
-                            .replaceAll("[^\\w.-]", "_");
+            String plain = "%.200s"
+                    .formatted(new String(HexFormat.of().parseHex(file[0]), UTF_8))
+                    .replaceAll("[^\\w.-]", "_");
             String name = plain;
             for (int n = 2; !taken.add(name); n++) {
                 name = plain + "." + n;

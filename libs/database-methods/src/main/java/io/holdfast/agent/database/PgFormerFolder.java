@@ -43,22 +43,18 @@ record PgFormerFolder(Path home, String server) {
         return kept;
     }
 
-    private PgServerFolder folderAt(Map<String, String> aside, String key, JobMonitor monitor)
-            throws IOException {
-        return new PgServerFolder(
-                new PgDataFolder(
-                        DatabaseConnectionConfig.forServer(home, PgClientRunner.KIND, server),
-                        Path.of(Objects.requireNonNull(aside.get(key))),
-                        monitor));
+    private PgServerFolder folderAt(Map<String, String> aside, String key, JobMonitor monitor) throws IOException {
+        return new PgServerFolder(new PgDataFolder(
+                DatabaseConnectionConfig.forServer(home, PgClientRunner.KIND, server),
+                Path.of(Objects.requireNonNull(aside.get(key))),
+                monitor));
     }
 
     /** Moves the former folder back, and keeps the present one in the same way. */
     String bringBack(UndoFolder undone, StoredDump stored, WarmCopy record) throws IOException {
-        Map<String, String> aside =
-                undone.aside()
-                        .orElseThrow(() ->
-                                JobFailed.refusal(
-                                        "This machine no longer keeps the data folder that the restore has replaced"));
+        Map<String, String> aside = undone.aside()
+                .orElseThrow(() -> JobFailed.refusal(
+                        "This machine no longer keeps the data folder that the restore has replaced"));
         PgServerFolder folder = folderAt(aside, FOLDER, stored.monitor());
         PgServerFolder former = folderAt(aside, KEPT, stored.monitor());
         if (!former.hasData()) {
@@ -68,8 +64,7 @@ record PgFormerFolder(Path home, String server) {
         }
         for (PgServerFolder one : List.of(folder, former)) {
             if (one.isInService()) {
-                throw JobFailed.refusal(
-                        "A server runs in " + one.path() + "; nothing was changed. Stop it first");
+                throw JobFailed.refusal("A server runs in " + one.path() + "; nothing was changed. Stop it first");
             }
         }
         PgServerFolder next = folder.hasData() ? reserve(folder, stored) : null;
@@ -85,8 +80,7 @@ record PgFormerFolder(Path home, String server) {
                 .formatted(folder.path(), stored.dryRun() ? "would get" : "has");
     }
 
-    static void discard(Path home, Map<String, String> aside, JobMonitor monitor)
-            throws IOException {
+    static void discard(Path home, Map<String, String> aside, JobMonitor monitor) throws IOException {
         new PgFormerFolder(home, aside.getOrDefault(SERVER, ""))
                 .folderAt(aside, KEPT, monitor)
                 .discard();

@@ -53,19 +53,16 @@ final class PgInPlaceRestore {
     private final Map<String, String> notes;
     private final String token;
 
-    PgInPlaceRestore(Path home, Identifier output, UUID piece, StoredDump stored, WarmCopy record)
-            throws IOException {
+    PgInPlaceRestore(Path home, Identifier output, UUID piece, StoredDump stored, WarmCopy record) throws IOException {
         Optional<Instant> until = PitrLogs.targetTime(output);
-        this.server =
-                DatabaseConnectionConfig.forServer(home, PgClientRunner.KIND, output.location());
+        this.server = DatabaseConnectionConfig.forServer(home, PgClientRunner.KIND, output.location());
         this.output = output;
         this.stored = stored;
         this.piece = piece;
         this.record = record;
         this.staysWarm = Flag.WARM.isIn(output);
         this.order = piece + until.map(moment -> "@" + moment).orElse("");
-        this.folder =
-                PgServerFolder.locate(output.location(), server, PitrLogs.baseDump(stored, until));
+        this.folder = PgServerFolder.locate(output.location(), server, PitrLogs.baseDump(stored, until));
         this.staging = folder.sibling(".holdfast-new");
         this.replaced = folder.sibling(".holdfast-replaced");
         this.former = new PgFormerFolder(home, output.location());
@@ -88,8 +85,7 @@ final class PgInPlaceRestore {
             throw staysWarm
                     ? WarmCopy.inUse(foreign.get())
                     : JobFailed.refusal(
-                            foreign.get()
-                                    + "; nothing was restored. Add --overwrite to move that folder aside");
+                            foreign.get() + "; nothing was restored. Add --overwrite to move that folder aside");
         }
         PgBaseRestore restore = restoreInto(folder);
         if (staysWarm
@@ -122,20 +118,16 @@ final class PgInPlaceRestore {
             return Optional.of(folder.path() + " has data that is not a warm copy");
         }
         boolean wasPromoted =
-                PgReplayGoal.of(notes).isPresent()
-                        && !notes.containsKey(PROMOTING_NOTE)
-                        && !isInRecovery();
+                PgReplayGoal.of(notes).isPresent() && !notes.containsKey(PROMOTING_NOTE) && !isInRecovery();
         if (!new PgStartGuard(folder.data()).isPlaced(token) || wasPromoted) {
-            return Optional.of(
-                    "Somebody else has started or replaced the warm copy in " + folder.path());
+            return Optional.of("Somebody else has started or replaced the warm copy in " + folder.path());
         }
         String idleSince = notes.get(IDLE_NOTE);
         return idleSince == null
                 ? Optional.empty()
                 : folder.changedSince(Instant.parse(idleSince), staysWarm)
                         .map(file ->
-                                "Somebody else has written to %s in the warm copy %s"
-                                        .formatted(file, folder.path()));
+                                "Somebody else has written to %s in the warm copy %s".formatted(file, folder.path()));
     }
 
     private boolean isInRecovery() {
@@ -150,13 +142,11 @@ final class PgInPlaceRestore {
                             "%s is a link to %s, which a restore leaves alone. The restored server has its WAL in the data folder: move it before the start"
                                     .formatted(wal, Files.readSymbolicLink(wal)));
         }
-        boolean fitsBeside = restoreInto(folder).bytes() < folder.path().toFile().getUsableSpace();
-        if (stored.mayClearTarget()
-                && !stored.isUndoable()
-                && !(fitsBeside && folder.isMovable())) {
+        boolean fitsBeside =
+                restoreInto(folder).bytes() < folder.path().toFile().getUsableSpace();
+        if (stored.mayClearTarget() && !stored.isUndoable() && !(fitsBeside && folder.isMovable())) {
             return build(folder, Optional.empty())
-                    + ". The folder's former content %s deleted"
-                            .formatted(stored.dryRun() ? "would be" : "is");
+                    + ". The folder's former content %s deleted".formatted(stored.dryRun() ? "would be" : "is");
         }
         if (!folder.isMovable()) {
             throw JobFailed.refusal(
@@ -176,25 +166,18 @@ final class PgInPlaceRestore {
         } catch (JobFailed e) {
             long freeBytes = folder.path().toFile().getUsableSpace();
             if (freeBytes < FULL_DISK_BYTES) {
-                throw new JobFailed(
-                        "The warm copy in %s was not updated, and its disk is full. Free up space. %s"
-                                .formatted(folder.path(), e.getMessage()));
+                throw new JobFailed("The warm copy in %s was not updated, and its disk is full. Free up space. %s"
+                        .formatted(folder.path(), e.getMessage()));
             }
-            String whole =
-                    ". The whole backup %s read, because the warm copy could not be used. %s"
-                            .formatted(stored.dryRun() ? "would be" : "was", e.getMessage());
+            String whole = ". The whole backup %s read, because the warm copy could not be used. %s"
+                    .formatted(stored.dryRun() ? "would be" : "was", e.getMessage());
             boolean keepsCopyMeanwhile =
-                    PgReplayGoal.of(notes).isPresent()
-                            && folder.isMovable()
-                            && restore.bytes() < freeBytes;
-            return (keepsCopyMeanwhile
-                            ? build(staging, Optional.of(replaced))
-                            : build(folder, Optional.empty()))
+                    PgReplayGoal.of(notes).isPresent() && folder.isMovable() && restore.bytes() < freeBytes;
+            return (keepsCopyMeanwhile ? build(staging, Optional.of(replaced)) : build(folder, Optional.empty()))
                     + whole;
         }
         String reuse =
-                ". Only the WAL that the warm copy lacked %s read"
-                        .formatted(stored.dryRun() ? "would be" : "was");
+                ". Only the WAL that the warm copy lacked %s read".formatted(stored.dryRun() ? "would be" : "was");
         if (stored.dryRun()) {
             return summary(restore, goal.lastTransaction()) + reuse;
         }
@@ -210,17 +193,14 @@ final class PgInPlaceRestore {
      * @throws JobFailed if it cannot get there
      */
     private PgReplayGoal update(PgBaseRestore restore) throws IOException {
-        PgReplayGoal held =
-                PgReplayGoal.of(notes)
-                        .filter(_ -> isInRecovery())
-                        .orElseThrow(() -> new JobFailed("An interrupted restore had left it"));
+        PgReplayGoal held = PgReplayGoal.of(notes)
+                .filter(_ -> isInRecovery())
+                .orElseThrow(() -> new JobFailed("An interrupted restore had left it"));
         if (output.param(PgBaseRestore.TABLESPACES_PARAM).isPresent()) {
             throw new JobFailed("Its tablespaces are in its data folder");
         }
-        Optional<PgWalScan> news =
-                order.equals(notes.get(ORDER_NOTE)) ? Optional.empty() : restore.scanAfter(held);
-        PgReplayGoal goal =
-                news.isPresent() ? held.extendedBy(news.get(), PitrLogs.endTime(stored)) : held;
+        Optional<PgWalScan> news = order.equals(notes.get(ORDER_NOTE)) ? Optional.empty() : restore.scanAfter(held);
+        PgReplayGoal goal = news.isPresent() ? held.extendedBy(news.get(), PitrLogs.endTime(stored)) : held;
         restore.requireExtension(goal.needsExtension());
         if (stored.dryRun() || staysWarm && notes.containsKey(IDLE_NOTE) && goal.equals(held)) {
             return goal;
@@ -303,8 +283,7 @@ final class PgInPlaceRestore {
         staging.moveTo(folder);
     }
 
-    private String finish(PgBaseRestore restore, PgReplayGoal goal, String unloggedNote)
-            throws IOException {
+    private String finish(PgBaseRestore restore, PgReplayGoal goal, String unloggedNote) throws IOException {
         String next = "";
         if (staysWarm) {
             setGoal(goal);
@@ -312,18 +291,14 @@ final class PgInPlaceRestore {
             notes.putIfAbsent(IDLE_NOTE, Instant.now().toString());
             save(true);
         } else {
-            next =
-                    ", and stopped"
-                            + unloggedNote
-                            + restore.configure(goal, PgRestoredConfig.Role.SERVER);
+            next = ", and stopped" + unloggedNote + restore.configure(goal, PgRestoredConfig.Role.SERVER);
             record.forget();
         }
         replaced.discard();
         return summary(restore, goal.lastTransaction()) + next;
     }
 
-    private String summary(PgBaseRestore restore, Optional<Instant> lastTransaction)
-            throws IOException {
+    private String summary(PgBaseRestore restore, Optional<Instant> lastTransaction) throws IOException {
         return restore.summary(staysWarm ? "The warm copy" : "The server", lastTransaction);
     }
 

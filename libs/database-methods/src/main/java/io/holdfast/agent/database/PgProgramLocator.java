@@ -14,31 +14,21 @@ import java.util.TreeMap;
 final class PgProgramLocator {
     /** Maps a parent folder to the glob of its per-version folders, for Debian, Red Hat and SUSE. */
     private static final Map<String, String> INSTALL_LOCATIONS =
-            Map.of(
-                    "usr/lib/postgresql",
-                    "[1-9]*",
-                    "usr",
-                    "pgsql-[1-9]*",
-                    "usr/lib",
-                    "postgresql[1-9]*");
+            Map.of("usr/lib/postgresql", "[1-9]*", "usr", "pgsql-[1-9]*", "usr/lib", "postgresql[1-9]*");
 
     private PgProgramLocator() {}
 
     /** Returns the candidates in order of preference: the configured folder, this version, later versions, then the PATH. */
     static List<ExternalProgram> candidates(
-            DatabaseConnectionConfig server, String name, PgVersion version, String defaultUser)
-            throws IOException {
+            DatabaseConnectionConfig server, String name, PgVersion version, String defaultUser) throws IOException {
         List<ExternalProgram> found = new ArrayList<>();
         List<Path> folders =
                 new ArrayList<>(server.get("programs").map(Path::of).stream().toList());
         folders.addAll(installedFolders(Path.of("/"), version));
         for (Path folder : folders) {
             if (Files.isExecutable(folder.resolve(name))) {
-                found.add(
-                        server.program(name, defaultUser)
-                                .withEnv(
-                                        "PATH",
-                                        folder + ":" + ExternalProgram.DEFAULT_SEARCH_PATH));
+                found.add(server.program(name, defaultUser)
+                        .withEnv("PATH", folder + ":" + ExternalProgram.DEFAULT_SEARCH_PATH));
             }
         }
         found.add(server.program(name, defaultUser));
@@ -46,8 +36,7 @@ final class PgProgramLocator {
     }
 
     /** The best candidate, run as the server's own user. */
-    static ExternalProgram best(DatabaseConnectionConfig server, String name, PgVersion version)
-            throws IOException {
+    static ExternalProgram best(DatabaseConnectionConfig server, String name, PgVersion version) throws IOException {
         return candidates(server, name, version, PgClientRunner.KIND).getFirst();
     }
 
@@ -57,12 +46,9 @@ final class PgProgramLocator {
         for (Map.Entry<String, String> place : INSTALL_LOCATIONS.entrySet()) {
             Path parent = root.resolve(place.getKey());
             if (Files.isDirectory(parent)) {
-                try (DirectoryStream<Path> children =
-                        Files.newDirectoryStream(parent, place.getValue())) {
+                try (DirectoryStream<Path> children = Files.newDirectoryStream(parent, place.getValue())) {
                     for (Path child : children) {
-                        folders.put(
-                                PgVersion.parse(parent.relativize(child).toString()),
-                                child.resolve("bin"));
+                        folders.put(PgVersion.parse(parent.relativize(child).toString()), child.resolve("bin"));
                     }
                 }
             }

@@ -45,20 +45,18 @@ final class PgRecovery {
     private static final int MAX_ORIGINS = 2_000;
 
     /** Keeps the temporary server off the network and disables its background work. */
-    private static final List<String> ISOLATION_SETTINGS =
-            List.of(
-                    MARK,
-                    "config_file=/dev/null",
-                    "ident_file=/dev/null",
-                    "listen_addresses=",
-                    "port=5432",
-                    "hot_standby=off",
-                    "autovacuum=off",
-                    "lc_messages=C");
+    private static final List<String> ISOLATION_SETTINGS = List.of(
+            MARK,
+            "config_file=/dev/null",
+            "ident_file=/dev/null",
+            "listen_addresses=",
+            "port=5432",
+            "hot_standby=off",
+            "autovacuum=off",
+            "lc_messages=C");
 
     /** A line of a timeline's history file: the parent timeline, and the position at which it was left. */
-    private static final Pattern HISTORY_LINE =
-            Pattern.compile("(?m)^\\d+\\t(" + PgWalRange.LSN_REGEX + ")\\t");
+    private static final Pattern HISTORY_LINE = Pattern.compile("(?m)^\\d+\\t(" + PgWalRange.LSN_REGEX + ")\\t");
 
     private final PgDataFolder folder;
     private final PgVersion version;
@@ -68,8 +66,7 @@ final class PgRecovery {
     private final Optional<String> preload;
 
     /** @param preload the library of an extension that the replay needs */
-    PgRecovery(PgDataFolder folder, PgServerLimits limits, Optional<String> preload)
-            throws IOException {
+    PgRecovery(PgDataFolder folder, PgServerLimits limits, Optional<String> preload) throws IOException {
         this.folder = folder;
         this.version = folder.version();
         this.monitor = folder.monitor();
@@ -80,8 +77,7 @@ final class PgRecovery {
     }
 
     /** The server program. Only the major version that wrote a data folder can open it. */
-    static ExternalProgram serverProgram(
-            DatabaseConnectionConfig server, PgVersion version, JobMonitor monitor)
+    static ExternalProgram serverProgram(DatabaseConnectionConfig server, PgVersion version, JobMonitor monitor)
             throws IOException {
         ExternalProgram postgres = PgProgramLocator.best(server, "postgres", version);
         String found;
@@ -121,8 +117,7 @@ final class PgRecovery {
         settings.addAll(requiredSettings);
         settings.add("data_directory=" + folder.path());
         settings.add(
-                (version.atLeast(18) ? "max_active_replication_origins=" : "max_replication_slots=")
-                        + MAX_ORIGINS);
+                (version.atLeast(18) ? "max_active_replication_origins=" : "max_replication_slots=") + MAX_ORIGINS);
         if (version.atLeast(10)) {
             settings.addAll(List.of("max_worker_processes=0", "max_logical_replication_workers=0"));
         }
@@ -144,13 +139,12 @@ final class PgRecovery {
             folder.write(signalFile(), "");
             return;
         }
-        List<String> recovery =
-                List.of(
-                        "recovery_target_action=shutdown",
-                        targetSetting(target.get()),
-                        "recovery_target_timeline=current",
-                        "restore_command=false",
-                        "wal_recycle=off");
+        List<String> recovery = List.of(
+                "recovery_target_action=shutdown",
+                targetSetting(target.get()),
+                "recovery_target_timeline=current",
+                "restore_command=false",
+                "wal_recycle=off");
         folder.run("rm", "--force", folder.path().resolve(STANDBY_SIGNAL_FILE));
         try (RunningProgram running = start(recovery, createSocketFolder(undo))) {
             while (running.isAlive()) {
@@ -171,16 +165,11 @@ final class PgRecovery {
      */
     void promote(Optional<PgWalPosition> target, RestoreUndoLog undo) throws IOException {
         PgDataFolder.Control control = folder.readControlData(version);
-        long parent =
-                Math.max(
-                        control.number("Latest checkpoint's TimeLineID"),
-                        control.number("Min recovery ending loc's timeline"));
+        long parent = Math.max(
+                control.number("Latest checkpoint's TimeLineID"), control.number("Min recovery ending loc's timeline"));
         long decoy = writeDecoyHistory(parent);
         List<String> recovery =
-                new ArrayList<>(
-                        List.of(
-                                "recovery_target_action=promote",
-                                "recovery_target_timeline=" + decoy));
+                new ArrayList<>(List.of("recovery_target_action=promote", "recovery_target_timeline=" + decoy));
         target.map(PgRecovery::targetSetting).ifPresent(recovery::add);
         // Only a standby needs no restore_command, which would run for each skipped timeline.
         if (version.atLeast(12)) {
@@ -190,17 +179,13 @@ final class PgRecovery {
             recovery.add("standby_mode=on");
         }
         String socketFolder = createSocketFolder(undo);
-        ExternalProgram pgCtl =
-                PgProgramLocator.best(folder.server(), "pg_ctl", version)
-                        .and("-W", "-D", folder.path().toString());
+        ExternalProgram pgCtl = PgProgramLocator.best(folder.server(), "pg_ctl", version)
+                .and("-W", "-D", folder.path().toString());
         try (RunningProgram running = start(recovery, socketFolder)) {
-            for (long polls = 1;
-                    Files.exists(signalFile()) || !acceptsConnections(socketFolder);
-                    polls++) {
+            for (long polls = 1; Files.exists(signalFile()) || !acceptsConnections(socketFolder); polls++) {
                 if (!running.isAlive()) {
                     running.finish();
-                    throw new JobFailed(
-                            "The server has stopped before it had recovered; the job's log says why");
+                    throw new JobFailed("The server has stopped before it had recovered; the job's log says why");
                 }
                 if (polls % POLLS_PER_PROMOTION_REQUEST == 0) {
                     requestPromotion(pgCtl);
@@ -212,18 +197,13 @@ final class PgRecovery {
         }
         long timeline = folder.readControlData(version).number("Latest checkpoint's TimeLineID");
         folder.run(
-                "sed",
-                "--in-place",
-                "\\,%s,d; s/^%d\\t/%d\\t/".formatted(NEVER, decoy, parent),
-                historyFile(timeline));
+                "sed", "--in-place", "\\,%s,d; s/^%d\\t/%d\\t/".formatted(NEVER, decoy, parent), historyFile(timeline));
         folder.run("rm", "--force", historyFile(decoy), folder.path().resolve("promote"));
         folder.run("sync", historyFile(timeline), folder.walFolder());
         // The private server archives nothing, and no archive's WAL can be replayed without this
         // file.
         folder.run(
-                "touch",
-                folder.walFolder()
-                        .resolve("archive_status/" + PgWalRange.historyFile(timeline) + ".ready"));
+                "touch", folder.walFolder().resolve("archive_status/" + PgWalRange.historyFile(timeline) + ".ready"));
         if (target.isPresent()) {
             requireReached(target.get(), timeline);
         }
@@ -246,12 +226,8 @@ final class PgRecovery {
      * segments in an archive. Returns a random timeline to use as the target, which the replay never enters.
      */
     private long writeDecoyHistory(long parent) throws IOException {
-        long decoy =
-                parent + new SecureRandom().nextInt(MIN_SKIPPED_TIMELINES, MAX_SKIPPED_TIMELINES);
-        String ancestors =
-                Files.exists(historyFile(parent))
-                        ? folder.run("cat", historyFile(parent)) + "\n"
-                        : "";
+        long decoy = parent + new SecureRandom().nextInt(MIN_SKIPPED_TIMELINES, MAX_SKIPPED_TIMELINES);
+        String ancestors = Files.exists(historyFile(parent)) ? folder.run("cat", historyFile(parent)) + "\n" : "";
         folder.write(historyFile(decoy), ancestors + parent + "\t" + NEVER + "\t\n");
         return decoy;
     }
@@ -279,15 +255,10 @@ final class PgRecovery {
     }
 
     private PgDatabaseCheck databaseCheck() throws IOException {
-        List<String> single =
-                new ArrayList<>(List.of(postgres.executable().toString(), "--single"));
+        List<String> single = new ArrayList<>(List.of(postgres.executable().toString(), "--single"));
         List<String> settings = commonSettings();
         settings.addAll(
-                List.of(
-                        "exit_on_error=on",
-                        "log_min_messages=fatal",
-                        "log_line_prefix=",
-                        "search_path=pg_catalog"));
+                List.of("exit_on_error=on", "log_min_messages=fatal", "log_line_prefix=", "search_path=pg_catalog"));
         single.addAll(arguments(settings));
         return new PgDatabaseCheck(folder, single);
     }
@@ -301,18 +272,15 @@ final class PgRecovery {
 
     /** The new timeline's history file records where the replay ended. */
     private void requireReached(PgWalPosition target, long timeline) throws IOException {
-        long reached =
-                HISTORY_LINE
-                        .matcher(folder.run("cat", historyFile(timeline)))
-                        .results()
-                        .map(branch -> PgWalRange.parseLsn(branch.group(1)))
-                        .reduce(0L, (_, later) -> later);
+        long reached = HISTORY_LINE
+                .matcher(folder.run("cat", historyFile(timeline)))
+                .results()
+                .map(branch -> PgWalRange.parseLsn(branch.group(1)))
+                .reduce(0L, (_, later) -> later);
         if (reached != target.end()) {
             throw new JobFailed(
                     "The server has replayed the WAL up to %s instead of %s; nothing was restored. The job's log says why"
-                            .formatted(
-                                    PgWalRange.formatLsn(reached),
-                                    PgWalRange.formatLsn(target.end())));
+                            .formatted(PgWalRange.formatLsn(reached), PgWalRange.formatLsn(target.end())));
         }
     }
 
@@ -321,8 +289,7 @@ final class PgRecovery {
         String socketFolder = folder.run("mktemp", "--directory");
         undo.onClose(
                 "Folder " + socketFolder,
-                uncancellable ->
-                        folder.withMonitor(uncancellable).run("rm", "--recursive", socketFolder));
+                uncancellable -> folder.withMonitor(uncancellable).run("rm", "--recursive", socketFolder));
         return socketFolder;
     }
 
@@ -340,7 +307,8 @@ final class PgRecovery {
         if (version.atLeast(12)) {
             settings.addAll(recovery);
         } else {
-            recovery.forEach(setting -> content.append(setting.replace("=", "='")).append("'\n"));
+            recovery.forEach(
+                    setting -> content.append(setting.replace("=", "='")).append("'\n"));
         }
         folder.write(signalFile(), content.toString());
         return postgres.and(arguments(settings)).start(monitor);

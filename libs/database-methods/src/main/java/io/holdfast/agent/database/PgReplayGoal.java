@@ -22,15 +22,14 @@ record PgReplayGoal(
     /** The reverse of {@link #notes}; empty if they have no goal. */
     static Optional<PgReplayGoal> of(Map<String, String> notes) {
         return Optional.ofNullable(notes.get("limits"))
-                .map(limits ->
-                        new PgReplayGoal(
-                                PgWalPosition.parse(notes.getOrDefault("target", "")),
-                                PgServerLimits.parse(limits),
-                                Boolean.parseBoolean(notes.get("needs-extension")),
-                                Optional.ofNullable(notes.get("last-transaction"))
-                                        .filter(time -> !time.isEmpty())
-                                        .map(Instant::parse),
-                                Instant.parse(notes.getOrDefault("not-before", ""))));
+                .map(limits -> new PgReplayGoal(
+                        PgWalPosition.parse(notes.getOrDefault("target", "")),
+                        PgServerLimits.parse(limits),
+                        Boolean.parseBoolean(notes.get("needs-extension")),
+                        Optional.ofNullable(notes.get("last-transaction"))
+                                .filter(time -> !time.isEmpty())
+                                .map(Instant::parse),
+                        Instant.parse(notes.getOrDefault("not-before", ""))));
     }
 
     Map<String, String> notes() {

@@ -12,18 +12,13 @@ import java.util.regex.Pattern;
  */
 final class PgRestoreErrorParser implements ProgramOutput.Listener {
     private static final String LINE_PREFIX = "pg_restore: ";
-    private static final Pattern TOC_ENTRY_LINE =
-            Pattern.compile(
-                    LINE_PREFIX
-                            + "(?:\\[archiver(?: \\(db\\))?] Error )?from TOC entry \\d+; \\d+ \\d+ (.*) \\S*");
-    private static final Pattern ERROR_LINE =
-            Pattern.compile(
-                    LINE_PREFIX
-                            + "(?:error:|\\[archiver(?: \\(db\\))?](?! Error while)) (?:could not execute query: )?(.*)",
-                    Pattern.DOTALL);
+    private static final Pattern TOC_ENTRY_LINE = Pattern.compile(
+            LINE_PREFIX + "(?:\\[archiver(?: \\(db\\))?] Error )?from TOC entry \\d+; \\d+ \\d+ (.*) \\S*");
+    private static final Pattern ERROR_LINE = Pattern.compile(
+            LINE_PREFIX + "(?:error:|\\[archiver(?: \\(db\\))?](?! Error while)) (?:could not execute query: )?(.*)",
+            Pattern.DOTALL);
     private static final Pattern SUMMARY_LINE =
-            Pattern.compile(
-                    "(?:" + LINE_PREFIX + "warning|WARNING): errors ignored on restore: (\\d+)");
+            Pattern.compile("(?:" + LINE_PREFIX + "warning|WARNING): errors ignored on restore: (\\d+)");
     private static final String FIRST_ROWS_LINE = LINE_PREFIX + "processing data for table ";
 
     /** What follows is the statement, which may have a password. */
@@ -83,8 +78,7 @@ final class PgRestoreErrorParser implements ProgramOutput.Listener {
     String lastError() {
         String whole = error.toString();
         String message = whole.split(COMMAND_INTRO, 2)[0];
-        return ProgramOutput.withhold(
-                whole, hasRows && !whole.isEmpty() ? PgErrorFilter.apply(message) : message);
+        return ProgramOutput.withhold(whole, hasRows && !whole.isEmpty() ? PgErrorFilter.apply(message) : message);
     }
 
     /** Whether {@code pg_restore} reached the archive's end, and the handler has seen every error that it counted. */

@@ -52,13 +52,10 @@ final class PgRestoredConfig {
      * @return a suffix for the outcome message
      */
     static String write(
-            PgDataFolder folder,
-            StoredDump base,
-            Role role,
-            List<String> requiredSettings,
-            boolean hasSubscriptions)
+            PgDataFolder folder, StoredDump base, Role role, List<String> requiredSettings, boolean hasSubscriptions)
             throws IOException {
-        String port = role == Role.COPY ? SPARE_PORT : folder.server().get("port").orElse("5432");
+        String port =
+                role == Role.COPY ? SPARE_PORT : folder.server().get("port").orElse("5432");
         String summary = addFiles(folder, base, port, requiredSettings);
         List<String> overrides = new ArrayList<>();
         if (role == Role.COPY) {
@@ -79,8 +76,7 @@ final class PgRestoredConfig {
         return summary;
     }
 
-    private static String addFiles(
-            PgDataFolder folder, StoredDump base, String port, List<String> requiredSettings)
+    private static String addFiles(PgDataFolder folder, StoredDump base, String port, List<String> requiredSettings)
             throws IOException {
         List<String> settings = new ArrayList<>(List.of("port = " + port));
         requiredSettings.forEach(setting -> settings.add(setting.replace("=", " = ")));
@@ -88,8 +84,7 @@ final class PgRestoredConfig {
         if (writeIfAbsent(folder, "postgresql.conf", String.join("\n", settings) + "\n")) {
             summary += ". Its postgresql.conf is new, and says only " + String.join(", ", settings);
         }
-        if (writeIfAbsent(
-                folder, "pg_hba.conf", "local all all peer\nlocal replication all peer\n")) {
+        if (writeIfAbsent(folder, "pg_hba.conf", "local all all peer\nlocal replication all peer\n")) {
             summary += ". Its pg_hba.conf is new, and lets in local users only";
         }
         writeIfAbsent(folder, "pg_ident.conf", "");
@@ -121,8 +116,7 @@ final class PgRestoredConfig {
      * @param requiredSettings as {@code name=value}
      * @return a suffix for the outcome message
      */
-    static String check(
-            PgDataFolder folder, ExternalProgram postgres, List<String> requiredSettings)
+    static String check(PgDataFolder folder, ExternalProgram postgres, List<String> requiredSettings)
             throws IOException {
         try {
             String used = setting(folder, postgres, "data_directory");
@@ -143,16 +137,14 @@ final class PgRestoredConfig {
             return raiseSettings(folder, postgres, requiredSettings);
         } catch (JobFailed e) {
             folder.monitor()
-                    .warn(
-                            "The restored configuration does not work here. Correct it before you start the server. "
-                                    + e.getMessage());
+                    .warn("The restored configuration does not work here. Correct it before you start the server. "
+                            + e.getMessage());
             return "";
         }
     }
 
     /** The configuration is that of the base backup, and the replayed WAL may be of a server that was started with more. */
-    private static String raiseSettings(
-            PgDataFolder folder, ExternalProgram postgres, List<String> requiredSettings)
+    private static String raiseSettings(PgDataFolder folder, ExternalProgram postgres, List<String> requiredSettings)
             throws IOException {
         List<String> raised = new ArrayList<>();
         for (String required : requiredSettings) {
@@ -169,25 +161,18 @@ final class PgRestoredConfig {
         folder.writer(folder.path().resolve(PgStartGuard.FILE))
                 .and("oflag=append", "conv=notrunc,fsync")
                 .runForText(folder.monitor(), String.join("\n", raised) + "\n");
-        return ". Its data needs "
-                + String.join(", ", raised)
-                + ", which postgresql.auto.conf now says";
+        return ". Its data needs " + String.join(", ", raised) + ", which postgresql.auto.conf now says";
     }
 
-    private static String setting(PgDataFolder folder, ExternalProgram postgres, String name)
-            throws IOException {
-        return postgres.and("-D", folder.path().toString(), "-C", name)
-                .runForText(folder.monitor(), "");
+    private static String setting(PgDataFolder folder, ExternalProgram postgres, String name) throws IOException {
+        return postgres.and("-D", folder.path().toString(), "-C", name).runForText(folder.monitor(), "");
     }
 
     /** Returns whether the file was written. */
-    private static boolean writeIfAbsent(PgDataFolder folder, String name, String content)
-            throws IOException {
+    private static boolean writeIfAbsent(PgDataFolder folder, String name, String content) throws IOException {
         boolean missing = !Files.exists(folder.path().resolve(name));
         if (missing) {
-            folder.writer(folder.path().resolve(name))
-                    .and("conv=fsync")
-                    .runForText(folder.monitor(), content);
+            folder.writer(folder.path().resolve(name)).and("conv=fsync").runForText(folder.monitor(), content);
         }
         return missing;
     }

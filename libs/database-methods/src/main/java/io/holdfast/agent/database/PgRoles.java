@@ -27,8 +27,7 @@ final class PgRoles {
      * The server records no dependency on its first user, whose oid is 10. Each attribute has a statement of its own, since an
      * administrator may be allowed to set only some.
      */
-    private static final String ROLES_QUERY =
-            """
+    private static final String ROLES_QUERY = """
             WITH RECURSIVE users(oid) AS (
               SELECT r.oid FROM pg_roles r, pg_database d
               WHERE datname = $name AND (r.oid IN (10, datdba) OR rolname IN ('pg_read_all_data', 'pg_write_all_data')
@@ -59,8 +58,7 @@ final class PgRoles {
             FROM pg_roles r WHERE oid IN (SELECT oid FROM needed) AND (oid >= 16384 OR rolname !~ '^pg_')\
             """;
 
-    private static final String EXISTING_ROLES_QUERY =
-            """
+    private static final String EXISTING_ROLES_QUERY = """
             SELECT json_object_agg(rolname, ARRAY(SELECT pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = r.oid)) FROM pg_roles r\
             """;
 
@@ -90,11 +88,8 @@ final class PgRoles {
         }
     }
 
-    static void backUp(PgClientRunner postgres, String database, DumpWriter dump)
-            throws IOException {
-        JsonView roles =
-                postgres.queryJson(
-                        dump.monitor(), PgDatabaseSettings.expandQuery(ROLES_QUERY, database));
+    static void backUp(PgClientRunner postgres, String database, DumpWriter dump) throws IOException {
+        JsonView roles = postgres.queryJson(dump.monitor(), PgDatabaseSettings.expandQuery(ROLES_QUERY, database));
         dump.add(DETAILS_FILE, roles.value().print().getBytes(UTF_8));
         NameListFormat.warnMissing(
                 dump.monitor(),
@@ -111,22 +106,16 @@ final class PgRoles {
             missingRoles.add(quoteIdentifier(name));
             role.list("statements").forEach(statement -> statements.add(statement.string()));
             String passwordHint =
-                    ", but without a password. To set one: ALTER ROLE %s PASSWORD '...'"
-                            .formatted(quoteIfNeeded(name));
+                    ", but without a password. To set one: ALTER ROLE %s PASSWORD '...'".formatted(quoteIfNeeded(name));
             warnings.add(
                     "Role %s is missing on this server: the restore creates it with its attributes, memberships and settings%s"
-                            .formatted(
-                                    quoteIfNeeded(name), role.bool("login") ? passwordHint : ""));
+                            .formatted(quoteIfNeeded(name), role.bool("login") ? passwordHint : ""));
         }
         for (JsonView membership : role.list("groups")) {
             String group = membership.string("name");
             if (!existing.has(name) || !existing.has(group)) {
-                statements.add(
-                        "GRANT %s TO %s%s"
-                                .formatted(
-                                        quoteIdentifier(group),
-                                        quoteIdentifier(name),
-                                        grantOptions(membership)));
+                statements.add("GRANT %s TO %s%s"
+                        .formatted(quoteIdentifier(group), quoteIdentifier(name), grantOptions(membership)));
             } else if (existing.list(name).stream()
                     .noneMatch(held -> held.string().equals(group))) {
                 // It may have been revoked on purpose.
@@ -140,10 +129,7 @@ final class PgRoles {
     private String grantOptions(JsonView membership) {
         if (membership.has("inherit") && postgres.version().atLeast(16)) {
             return " WITH ADMIN %s, INHERIT %s, SET %s"
-                    .formatted(
-                            membership.bool("admin"),
-                            membership.bool("inherit"),
-                            membership.bool("set"));
+                    .formatted(membership.bool("admin"), membership.bool("inherit"), membership.bool("set"));
         }
         return membership.bool("admin") ? " WITH ADMIN OPTION" : "";
     }
@@ -169,9 +155,7 @@ final class PgRoles {
                     undoLog.uncancellableMonitor(),
                     "BEGIN; CREATE ROLE "
                             + String.join("; CREATE ROLE ", missingRoles)
-                            + (postgres.isSuperuser(monitor)
-                                    ? ""
-                                    : "; GRANT " + all + " TO CURRENT_USER")
+                            + (postgres.isSuperuser(monitor) ? "" : "; GRANT " + all + " TO CURRENT_USER")
                             + "; COMMIT");
             undoLog.onFailure(
                     "Role " + NameListFormat.abbreviate(missingRoles),
@@ -179,12 +163,8 @@ final class PgRoles {
         }
         if (!statements.isEmpty()) {
             byte[] script = (String.join(";\n", statements) + ";\n").getBytes(UTF_8);
-            List<String> errors =
-                    postgres.runCollectingErrors(
-                            monitor,
-                            new ByteArrayInputStream(script),
-                            "ON_ERROR_STOP=0",
-                            "ECHO=errors");
+            List<String> errors = postgres.runCollectingErrors(
+                    monitor, new ByteArrayInputStream(script), "ON_ERROR_STOP=0", "ECHO=errors");
             if (!errors.isEmpty()) {
                 warnings.add(
                         "Some attributes, memberships or settings of roles are not restored. Run these statements as a superuser: "

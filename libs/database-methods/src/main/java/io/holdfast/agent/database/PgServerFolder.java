@@ -27,20 +27,11 @@ record PgServerFolder(PgDataFolder data) {
 
     /** What a start changes before {@link PgStartGuard} ends it. */
     private static final List<String> START_TRACES =
-            List.of(
-                    "postmaster.*",
-                    "current_logfiles",
-                    "*log",
-                    "pg_dynshmem",
-                    "pg_notify",
-                    "pg_stat_tmp");
+            List.of("postmaster.*", "current_logfiles", "*log", "pg_dynshmem", "pg_notify", "pg_stat_tmp");
 
     /** Notes the server's name and folder, if the account may read that. */
     static void note(String name, PgClientRunner postgres, DumpWriter dump) throws IOException {
-        String path =
-                postgres.sql(
-                        dump.monitor(),
-                        "SELECT setting FROM pg_settings WHERE name = 'data_directory'");
+        String path = postgres.sql(dump.monitor(), "SELECT setting FROM pg_settings WHERE name = 'data_directory'");
         String note = URLEncoder.encode(name + path, StandardCharsets.UTF_8);
         if (!path.isEmpty() && note.length() <= MAX_NOTE_CHARS) {
             dump.addNote(KEY, note);
@@ -48,29 +39,22 @@ record PgServerFolder(PgDataFolder data) {
     }
 
     /** Returns the folder that the server's settings name, or else the one that it had when the base backup was made. */
-    static PgServerFolder locate(String name, DatabaseConnectionConfig server, StoredDump base)
-            throws IOException {
-        Optional<String> noted =
-                base.note(KEY)
-                        .filter(note -> note.matches("([^%]|%[0-9A-F]{2})+"))
-                        .map(note -> URLDecoder.decode(note, StandardCharsets.UTF_8))
-                        .filter(note -> note.startsWith(name + "/"))
-                        .map(note -> note.substring(name.length()));
-        boolean isLocal =
-                server.get("host").orElse("localhost").matches("localhost|127\\.[\\d.]+|::1|/.*");
-        String text =
-                server.get(KEY)
-                        .or(() -> noted.filter(_ -> isLocal))
-                        .orElseThrow(() ->
-                                JobFailed.refusal(
-                                        "The data folder of server %s is not known, because %s; nothing was restored. Name it as '%s' in %s"
-                                                .formatted(
-                                                        name,
-                                                        isLocal
-                                                                ? "this backup does not note it"
-                                                                : "its host is another machine",
-                                                        KEY,
-                                                        server.file())));
+    static PgServerFolder locate(String name, DatabaseConnectionConfig server, StoredDump base) throws IOException {
+        Optional<String> noted = base.note(KEY)
+                .filter(note -> note.matches("([^%]|%[0-9A-F]{2})+"))
+                .map(note -> URLDecoder.decode(note, StandardCharsets.UTF_8))
+                .filter(note -> note.startsWith(name + "/"))
+                .map(note -> note.substring(name.length()));
+        boolean isLocal = server.get("host").orElse("localhost").matches("localhost|127\\.[\\d.]+|::1|/.*");
+        String text = server.get(KEY)
+                .or(() -> noted.filter(_ -> isLocal))
+                .orElseThrow(() -> JobFailed.refusal(
+                        "The data folder of server %s is not known, because %s; nothing was restored. Name it as '%s' in %s"
+                                .formatted(
+                                        name,
+                                        isLocal ? "this backup does not note it" : "its host is another machine",
+                                        KEY,
+                                        server.file())));
         if (!text.matches("/\\P{Cntrl}+") || Path.of(text).normalize().getNameCount() == 0) {
             throw JobFailed.refusal(
                     "'%s' is not the absolute path of a data folder; nothing was restored. Name one as '%s' in %s"
@@ -78,8 +62,7 @@ record PgServerFolder(PgDataFolder data) {
         }
         Path path = Path.of(text).normalize();
         return new PgServerFolder(
-                new PgDataFolder(
-                        server, Files.exists(path) ? path.toRealPath() : path, base.monitor()));
+                new PgDataFolder(server, Files.exists(path) ? path.toRealPath() : path, base.monitor()));
     }
 
     Path path() {
@@ -87,8 +70,7 @@ record PgServerFolder(PgDataFolder data) {
     }
 
     PgServerFolder sibling(String suffix) {
-        return new PgServerFolder(
-                new PgDataFolder(data.server(), Path.of(path() + suffix), data.monitor()));
+        return new PgServerFolder(new PgDataFolder(data.server(), Path.of(path() + suffix), data.monitor()));
     }
 
     /** The server's user can neither read nor remove {@code lost+found}, so the next base backup would fail. */
@@ -136,8 +118,7 @@ record PgServerFolder(PgDataFolder data) {
             } catch (NoSuchFileException ended) {
                 // It has ended meanwhile.
             } catch (IOException hidden) {
-                if (process.isAlive()
-                        && data.run("head", "--lines=1", lock).equals("" + process.pid())) {
+                if (process.isAlive() && data.run("head", "--lines=1", lock).equals("" + process.pid())) {
                     found.add(process.pid());
                 }
             }
@@ -157,8 +138,7 @@ record PgServerFolder(PgDataFolder data) {
     boolean isInService() throws IOException {
         List<Long> processes = serverProcesses();
         return !processes.isEmpty()
-                && processes.stream()
-                        .noneMatch(pid -> readProc(pid, "cmdline").contains(PgRecovery.MARK));
+                && processes.stream().noneMatch(pid -> readProc(pid, "cmdline").contains(PgRecovery.MARK));
     }
 
     /** Stops the private server that a killed agent has left. */
@@ -185,14 +165,9 @@ record PgServerFolder(PgDataFolder data) {
     Optional<String> changedSince(Instant time, boolean deep) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("-L", ".", "-mindepth", "1"));
         arguments.addAll(deep ? List.of() : List.of("-maxdepth", "2"));
-        START_TRACES.forEach(
-                name -> arguments.addAll(List.of("-path", "./" + name, "-prune", "-o")));
+        START_TRACES.forEach(name -> arguments.addAll(List.of("-path", "./" + name, "-prune", "-o")));
         arguments.addAll(List.of("-newerct", time.toString(), "-printf", "%P", "-quit"));
-        return Optional.of(
-                        data.tool("find")
-                                .inFolder(path())
-                                .and(arguments)
-                                .runForText(data.monitor(), ""))
+        return Optional.of(data.tool("find").inFolder(path()).and(arguments).runForText(data.monitor(), ""))
                 .filter(name -> !name.isEmpty());
     }
 
@@ -200,13 +175,7 @@ record PgServerFolder(PgDataFolder data) {
     boolean isMovable() throws IOException {
         Path parent = Objects.requireNonNull(path().getParent());
         return Files.getAttribute(path(), "unix:dev").equals(Files.getAttribute(parent, "unix:dev"))
-                && data.run(
-                                "sh",
-                                "-c",
-                                "test -O \"$1\" -a -w \"$2\" || echo no",
-                                "sh",
-                                path(),
-                                parent)
+                && data.run("sh", "-c", "test -O \"$1\" -a -w \"$2\" || echo no", "sh", path(), parent)
                         .isEmpty();
     }
 
@@ -235,8 +204,7 @@ record PgServerFolder(PgDataFolder data) {
     /** Deletes a folder that a restore has made for its own work, if it exists. */
     void discard() throws IOException {
         if (isInService()) {
-            throw JobFailed.refusal(
-                    "A server runs in " + path() + ", where a restore does its own work. Stop it");
+            throw JobFailed.refusal("A server runs in " + path() + ", where a restore does its own work. Stop it");
         }
         if (Files.exists(path())) {
             stopPrivateServer();

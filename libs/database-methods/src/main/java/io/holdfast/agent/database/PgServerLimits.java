@@ -4,11 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The settings that a server needs to keep the prepared transactions and commit timestamps of a restored folder. */
-record PgServerLimits(
-        int connections,
-        int preparedTransactions,
-        int locksPerTransaction,
-        boolean commitTimestamps) {
+record PgServerLimits(int connections, int preparedTransactions, int locksPerTransaction, boolean commitTimestamps) {
     static final PgServerLimits DEFAULTS = new PgServerLimits(100, 0, 64, false);
 
     /** The reverse of {@link #text}. */
@@ -22,13 +18,7 @@ record PgServerLimits(
     }
 
     String text() {
-        return connections
-                + ","
-                + preparedTransactions
-                + ","
-                + locksPerTransaction
-                + ","
-                + commitTimestamps;
+        return connections + "," + preparedTransactions + "," + locksPerTransaction + "," + commitTimestamps;
     }
 
     PgServerLimits max(PgServerLimits other) {

@@ -15,8 +15,7 @@ record PgStartGuard(PgDataFolder folder) {
     private static final String ASIDE_SUFFIX = ".holdfast";
 
     /** The option of {@code tar} that unpacks the original under its other name. */
-    static final String TAR_OPTION =
-            "--transform=s,^\\(\\./\\)\\?postgresql\\.auto\\.conf$,&" + ASIDE_SUFFIX + ",";
+    static final String TAR_OPTION = "--transform=s,^\\(\\./\\)\\?postgresql\\.auto\\.conf$,&" + ASIDE_SUFFIX + ",";
 
     /** A server ends before it touches any data, and prints this path. The private server overrides it. */
     private static final String SETTING =
@@ -30,10 +29,7 @@ record PgStartGuard(PgDataFolder folder) {
 
     boolean isPlaced(String token) throws IOException {
         return Files.isRegularFile(file())
-                && folder.run("head", "--bytes=1024", file())
-                        .lines()
-                        .toList()
-                        .equals(List.of("# " + token, SETTING));
+                && folder.run("head", "--bytes=1024", file()).lines().toList().equals(List.of("# " + token, SETTING));
     }
 
     /** Puts the original back, with more lines. */

@@ -24,16 +24,11 @@ record PgVersion(int first, int second) implements Comparable<PgVersion> {
         }
         int first = Integer.parseInt(number.group(1));
         return Optional.of(
-                new PgVersion(
-                        first,
-                        first < 10 && number.group(2) != null
-                                ? Integer.parseInt(number.group(2))
-                                : 0));
+                new PgVersion(first, first < 10 && number.group(2) != null ? Integer.parseInt(number.group(2)) : 0));
     }
 
     static PgVersion parse(String text) throws JobFailed {
-        return find(text)
-                .orElseThrow(() -> new JobFailed("'" + text + "' is not a version of PostgreSQL"));
+        return find(text).orElseThrow(() -> new JobFailed("'" + text + "' is not a version of PostgreSQL"));
     }
 
     /** Returns the version that the program reports. */
@@ -47,9 +42,7 @@ record PgVersion(int first, int second) implements Comparable<PgVersion> {
 
     @Override
     public int compareTo(PgVersion other) {
-        return first == other.first
-                ? Integer.compare(second, other.second)
-                : Integer.compare(first, other.first);
+        return first == other.first ? Integer.compare(second, other.second) : Integer.compare(first, other.first);
     }
 
     @Override

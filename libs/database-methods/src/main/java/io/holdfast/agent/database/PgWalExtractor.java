@@ -17,19 +17,16 @@ final class PgWalExtractor implements AutoCloseable {
 
     private interface FileVisitor {
         /** @param skipped how many bytes the file has before {@code from} */
-        void visit(StoredDump group, String name, long skipped, long from, long to)
-                throws IOException;
+        void visit(StoredDump group, String name, long skipped, long from, long to) throws IOException;
     }
 
     PgWalExtractor(StoredDump shipped) throws JobFailed {
         this.shipped = shipped;
-        this.range =
-                PgWalRange.of(shipped).orElseThrow(() -> incompleteWalError("it has no range"));
+        this.range = PgWalRange.of(shipped).orElseThrow(() -> incompleteWalError("it has no range"));
     }
 
     private static JobFailed incompleteWalError(String reason) {
-        return new JobFailed(
-                "The WAL of this backup is incomplete: " + reason + ". Choose another backup");
+        return new JobFailed("The WAL of this backup is incomplete: " + reason + ". Choose another backup");
     }
 
     PgWalRange range() {
@@ -38,33 +35,24 @@ final class PgWalExtractor implements AutoCloseable {
 
     /** Whether the WAL has this position. It may begin before its range: what a job has stored is kept as a whole. */
     boolean has(long position) throws IOException {
-        List<String> jobs =
-                shipped.folder(PgWalShipper.WAL_FOLDER)
-                        .map(StoredDump::folderNames)
-                        .orElse(List.of());
-        return !jobs.isEmpty()
-                && PgWalRange.parseFileName(jobs.getFirst()) <= position
-                && position < range.to();
+        List<String> jobs = shipped.folder(PgWalShipper.WAL_FOLDER)
+                .map(StoredDump::folderNames)
+                .orElse(List.of());
+        return !jobs.isEmpty() && PgWalRange.parseFileName(jobs.getFirst()) <= position && position < range.to();
     }
 
     /** Scans the WAL from a position on. */
     void scan(PgWalScan scan, long startLsn) throws IOException {
-        var _ =
-                visit(
-                        startLsn,
-                        range.to(),
-                        (group, name, skipped, _, _) -> scan.read(skip(group.peek(name), skipped)));
+        var _ = visit(startLsn, range.to(), (group, name, skipped, _, _) -> scan.read(skip(group.peek(name), skipped)));
         scan.finish();
     }
 
     /** Writes the WAL durably from one position at least up to another. What the folder has before the first stays. */
     void extract(PgDataFolder folder, long startLsn, long endLsn) throws IOException {
-        long end =
-                visit(
-                        startLsn,
-                        Math.min(endLsn, range.to()),
-                        (group, name, skipped, from, to) ->
-                                append(folder, skip(group.open(name), skipped), from, to));
+        long end = visit(
+                startLsn,
+                Math.min(endLsn, range.to()),
+                (group, name, skipped, from, to) -> append(folder, skip(group.open(name), skipped), from, to));
         if (segmentWriter != null) {
             segmentWriter.finish();
         }
@@ -86,9 +74,7 @@ final class PgWalExtractor implements AutoCloseable {
             return start;
         }
         long position = start;
-        StoredDump jobs =
-                shipped.folder(PgWalShipper.WAL_FOLDER)
-                        .orElseThrow(() -> incompleteWalError("it has none"));
+        StoredDump jobs = shipped.folder(PgWalShipper.WAL_FOLDER).orElseThrow(() -> incompleteWalError("it has none"));
         for (String job : foldersFrom(jobs, start)) {
             StoredDump groups = jobs.folder(job).orElseThrow();
             for (String groupName : foldersFrom(groups, start)) {
@@ -100,8 +86,7 @@ final class PgWalExtractor implements AutoCloseable {
                         continue;
                     }
                     boolean spansStart = position == start && from >= 0 && from < start;
-                    if (from != position && !spansStart
-                            || to > Math.min(range.to(), range.segmentEnd(from))) {
+                    if (from != position && !spansStart || to > Math.min(range.to(), range.segmentEnd(from))) {
                         throw incompleteWalError("it lacks " + PgWalRange.formatLsn(position));
                     }
                     visitor.visit(group, name, position - from, position, to);
@@ -119,24 +104,18 @@ final class PgWalExtractor implements AutoCloseable {
     private static List<String> foldersFrom(StoredDump parent, long position) {
         List<String> names = parent.folderNames();
         int first = 0;
-        while (first + 1 < names.size()
-                && PgWalRange.parseFileName(names.get(first + 1)) <= position) {
+        while (first + 1 < names.size() && PgWalRange.parseFileName(names.get(first + 1)) <= position) {
             first++;
         }
         return names.subList(first, names.size());
     }
 
-    private void append(PgDataFolder folder, InputStream bytes, long from, long to)
-            throws IOException {
+    private void append(PgDataFolder folder, InputStream bytes, long from, long to) throws IOException {
         RunningProgram file = segmentWriter;
         if (file == null) {
-            file =
-                    folder.writer(folder.walFolder().resolve(range.segmentFileName(from)))
-                            .and(
-                                    "conv=notrunc,fsync",
-                                    "oflag=seek_bytes",
-                                    "seek=" + from % range.segmentBytes())
-                            .start(shipped.monitor());
+            file = folder.writer(folder.walFolder().resolve(range.segmentFileName(from)))
+                    .and("conv=notrunc,fsync", "oflag=seek_bytes", "seek=" + from % range.segmentBytes())
+                    .start(shipped.monitor());
             segmentWriter = file;
         }
         bytes.transferTo(file.stdin());

@@ -19,8 +19,7 @@ record PgWalFingerprint(long from, long to, String digest) {
     /** The note with the fingerprint at the end of the shipped WAL. */
     static final String TAIL_KEY = "wal-tail";
 
-    private static final Pattern TEXT_PATTERN =
-            Pattern.compile("(\\d{1,18}),(\\d{1,18}),([0-9a-f]{32})");
+    private static final Pattern TEXT_PATTERN = Pattern.compile("(\\d{1,18}),(\\d{1,18}),([0-9a-f]{32})");
 
     static Optional<PgWalFingerprint> tailOf(StoredDump wal) {
         return wal.note(TAIL_KEY).flatMap(PgWalFingerprint::parse);
@@ -37,11 +36,8 @@ record PgWalFingerprint(long from, long to, String digest) {
     static Optional<PgWalFingerprint> parse(String text) {
         return Optional.of(TEXT_PATTERN.matcher(text))
                 .filter(Matcher::matches)
-                .map(parts ->
-                        new PgWalFingerprint(
-                                Long.parseLong(parts.group(1)),
-                                Long.parseLong(parts.group(2)),
-                                parts.group(3)))
+                .map(parts -> new PgWalFingerprint(
+                        Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2)), parts.group(3)))
                 .filter(parsed -> parsed.from <= parsed.to);
     }
 

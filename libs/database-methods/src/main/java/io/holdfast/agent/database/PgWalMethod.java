@@ -42,12 +42,10 @@ record PgWalMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Dumper dump(Identifier input) {
-        return dump ->
-                PgWalShipper.ship(
-                        DatabaseConnectionConfig.forServer(
-                                home, PgClientRunner.KIND, input.location()),
-                        Source.place(input),
-                        dump);
+        return dump -> PgWalShipper.ship(
+                DatabaseConnectionConfig.forServer(home, PgClientRunner.KIND, input.location()),
+                Source.place(input),
+                dump);
     }
 
     @Override

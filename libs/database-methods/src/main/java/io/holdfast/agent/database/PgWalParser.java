@@ -96,8 +96,7 @@ final class PgWalParser extends OutputStream {
     /** Completes the last record if it lacks only zeros, which {@link PgWalReceiver#drain} leaves out. */
     void finish() throws IOException {
         int missing = record.getInt(0) - recordBytesRead;
-        if (recordBytesRead >= PgWalRecord.HEADER_BYTES
-                && missing <= alignedPosition(pageBytes) - position) {
+        if (recordBytesRead >= PgWalRecord.HEADER_BYTES && missing <= alignedPosition(pageBytes) - position) {
             try {
                 write(new byte[missing]);
             } catch (InvalidWal incomplete) {
@@ -116,8 +115,7 @@ final class PgWalParser extends OutputStream {
         }
         // A header holds the checksum of its whole record, also of an incomplete one.
         digest.update(recordBytes, 0, Math.min(recordBytesRead, PgWalRecord.HEADER_BYTES));
-        return new PgWalFingerprint(
-                digestStart, position, HexFormat.of().formatHex(digest.digest(), 0, 16));
+        return new PgWalFingerprint(digestStart, position, HexFormat.of().formatHex(digest.digest(), 0, 16));
     }
 
     private long alignedPosition(long unit) {
@@ -125,9 +123,7 @@ final class PgWalParser extends OutputStream {
     }
 
     private long pageHeaderBytesLeft() {
-        return Math.max(
-                SEGMENT_HEADER_BYTES - position % segmentBytes,
-                PAGE_HEADER_BYTES - position % pageBytes);
+        return Math.max(SEGMENT_HEADER_BYTES - position % segmentBytes, PAGE_HEADER_BYTES - position % pageBytes);
     }
 
     private int readPageHeader(byte[] bytes, int at, int available) throws InvalidWal {
@@ -162,10 +158,7 @@ final class PgWalParser extends OutputStream {
         }
         require(address == position - pageHeader.position(), "a page of another position");
         require(
-                continued
-                        == (recordBytesRead > 0
-                                ? record.getInt(0) - recordBytesRead
-                                : leadingBytes),
+                continued == (recordBytesRead > 0 ? record.getInt(0) - recordBytesRead : leadingBytes),
                 "a page that does not continue the one before");
         pageHeader.clear();
         return count;
@@ -180,12 +173,8 @@ final class PgWalParser extends OutputStream {
             kindPosition = position;
         }
         boolean inHeader = recordBytesRead < PgWalRecord.HEADER_BYTES;
-        int count =
-                Math.min(
-                        available,
-                        inHeader
-                                ? ALIGNMENT - recordBytesRead % ALIGNMENT
-                                : record.getInt(0) - recordBytesRead);
+        int count = Math.min(
+                available, inHeader ? ALIGNMENT - recordBytesRead % ALIGNMENT : record.getInt(0) - recordBytesRead);
         record.put(bytes, at, Math.min(count, record.remaining()));
         if (!inHeader) {
             checksum.update(bytes, at, count);
@@ -198,8 +187,7 @@ final class PgWalParser extends OutputStream {
             require(
                     previousStart < 0 || record.getLong(8) == previousStart,
                     "a record that does not follow the one before");
-        } else if (recordBytesRead >= PgWalRecord.HEADER_BYTES
-                && recordBytesRead == record.getInt(0)) {
+        } else if (recordBytesRead >= PgWalRecord.HEADER_BYTES && recordBytesRead == record.getInt(0)) {
             endRecord();
         }
         return count;
@@ -220,12 +208,8 @@ final class PgWalParser extends OutputStream {
         recordBytesRead = 0;
         paddingEnd = alignedPosition(kind == PgWalRecord.Kind.SWITCH ? segmentBytes : ALIGNMENT);
         if (kind != PgWalRecord.Kind.OTHER) {
-            listener.accept(
-                    new PgWalRecord(
-                            recordStart,
-                            kindPosition,
-                            paddingEnd,
-                            Arrays.copyOf(recordBytes, record.position())));
+            listener.accept(new PgWalRecord(
+                    recordStart, kindPosition, paddingEnd, Arrays.copyOf(recordBytes, record.position())));
         }
     }
 

@@ -16,8 +16,7 @@ record PgWalPosition(long start, long end, PgWalFingerprint fingerprint) {
         String[] fields = text.split(",", 3);
         return PgWalFingerprint.parse(fields[2])
                 .map(fingerprint ->
-                        new PgWalPosition(
-                                Long.parseLong(fields[0]), Long.parseLong(fields[1]), fingerprint));
+                        new PgWalPosition(Long.parseLong(fields[0]), Long.parseLong(fields[1]), fingerprint));
     }
 
     String text() {

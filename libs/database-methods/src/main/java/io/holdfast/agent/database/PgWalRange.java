@@ -17,8 +17,7 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
     static final String NOTE_KEY = "wal-range";
 
     /** Yields the server's current segment, in the format of {@link #parse}. */
-    private static final String CURRENT_SEGMENT_QUERY =
-            """
+    private static final String CURRENT_SEGMENT_QUERY = """
             SELECT concat_ws(',', system_identifier, ('x' || left(pg_walfile_name(lsn), 8))::bit(32)::bigint, size, at - at % size, at - at % size)
             FROM pg_control_system(), (SELECT bytes_per_wal_segment AS size FROM pg_control_init()) i,
                  (SELECT lsn, (lsn - '0/0')::bigint AS at FROM pg_current_wal_flush_lsn() lsn) l\
@@ -41,13 +40,12 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
             return Optional.empty();
         }
         String[] fields = text.split(",", -1);
-        PgWalRange range =
-                new PgWalRange(
-                        fields[0],
-                        Long.parseLong(fields[1]),
-                        Long.parseLong(fields[2]),
-                        Long.parseLong(fields[3]),
-                        Long.parseLong(fields[4]));
+        PgWalRange range = new PgWalRange(
+                fields[0],
+                Long.parseLong(fields[1]),
+                Long.parseLong(fields[2]),
+                Long.parseLong(fields[3]),
+                Long.parseLong(fields[4]));
         return Optional.of(range)
                 .filter(r -> Long.bitCount(r.segmentBytes) == 1 && r.segmentBytes <= 1 << 30)
                 .filter(r -> r.from % r.segmentBytes == 0 && r.from <= r.to);
@@ -63,8 +61,7 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
 
     /** Returns the empty range at the start of the segment that contains the position. */
     PgWalRange beginningAt(long position) {
-        return new PgWalRange(
-                system, timeline, segmentBytes, segmentStart(position), segmentStart(position));
+        return new PgWalRange(system, timeline, segmentBytes, segmentStart(position), segmentStart(position));
     }
 
     String segmentFileName(long position) {

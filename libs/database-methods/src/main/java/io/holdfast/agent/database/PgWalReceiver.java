@@ -48,8 +48,7 @@ final class PgWalReceiver implements AutoCloseable {
     record Moment(Instant time, long flushed) {}
 
     /** @param wal the range already stored; receiving resumes at its end */
-    PgWalReceiver(PgClientRunner postgres, PgWalRange wal, UUID job, JobMonitor monitor)
-            throws IOException {
+    PgWalReceiver(PgClientRunner postgres, PgWalRange wal, UUID job, JobMonitor monitor) throws IOException {
         this.postgres = postgres;
         this.wal = wal;
         this.monitor = monitor;
@@ -63,11 +62,8 @@ final class PgWalReceiver implements AutoCloseable {
     String queryLine(String statement) throws IOException {
         if (session == null) {
             session = postgres.psql(postgres.maintenance()).start(monitor);
-            session.send(
-                    "SET search_path = pg_catalog; SET statement_timeout = 0;"
-                            + (postgres.version().atLeast(14)
-                                    ? " SET idle_session_timeout = 0;\n"
-                                    : "\n"));
+            session.send("SET search_path = pg_catalog; SET statement_timeout = 0;"
+                    + (postgres.version().atLeast(14) ? " SET idle_session_timeout = 0;\n" : "\n"));
         }
         session.send(statement + ";\n");
         return session.readLine();
@@ -90,12 +86,11 @@ final class PgWalReceiver implements AutoCloseable {
             receiver = start(storedLsn);
         }
         folder.requireSpace();
-        String[] now =
-                queryLine(
-                                ("SELECT floor(extract(epoch FROM statement_timestamp())), pg_current_wal_flush_lsn() - '0/0',"
-                                                + " (SELECT coalesce(max(write_lsn - '0/0'), 0) FROM pg_stat_replication WHERE application_name = '%s')")
-                                        .formatted(applicationName))
-                        .split("\\|", -1);
+        String[] now = queryLine(
+                        ("SELECT floor(extract(epoch FROM statement_timestamp())), pg_current_wal_flush_lsn() - '0/0',"
+                                        + " (SELECT coalesce(max(write_lsn - '0/0'), 0) FROM pg_stat_replication WHERE application_name = '%s')")
+                                .formatted(applicationName))
+                .split("\\|", -1);
         receivedLsn = Math.max(receivedLsn, Long.parseLong(now[2]));
         return new Moment(Instant.ofEpochSecond(Long.parseLong(now[0])), Long.parseLong(now[1]));
     }
@@ -106,8 +101,7 @@ final class PgWalReceiver implements AutoCloseable {
         var _ = poll(storedLsn);
         while (receivedLsn <= storedLsn) {
             if (System.nanoTime() - began > STALL_TIMEOUT.toNanos()) {
-                throw new JobFailed(
-                        "No WAL has arrived for " + STALL_TIMEOUT.toMinutes() + " minutes");
+                throw new JobFailed("No WAL has arrived for " + STALL_TIMEOUT.toMinutes() + " minutes");
             }
             PitrLogs.sleep(POLL_INTERVAL, monitor);
             var _ = poll(storedLsn);
@@ -169,11 +163,7 @@ final class PgWalReceiver implements AutoCloseable {
                 .runForText(monitor, "");
         return postgres.client("pg_receivewal", postgres.maintenance())
                 .withEnv("PGAPPNAME", applicationName)
-                .and(
-                        "--no-sync",
-                        "--status-interval=1",
-                        "--no-loop",
-                        "--directory=" + folder.path())
+                .and("--no-sync", "--status-interval=1", "--no-loop", "--directory=" + folder.path())
                 .start(monitor);
     }
 
@@ -185,9 +175,7 @@ final class PgWalReceiver implements AutoCloseable {
     InputStream open(long from, long to) throws IOException {
         InputStream in;
         try {
-            in =
-                    Files.newInputStream(
-                            Path.of(segmentFile(from) + PARTIAL_SUFFIX), LinkOption.NOFOLLOW_LINKS);
+            in = Files.newInputStream(Path.of(segmentFile(from) + PARTIAL_SUFFIX), LinkOption.NOFOLLOW_LINKS);
         } catch (NoSuchFileException complete) {
             in = Files.newInputStream(segmentFile(from), LinkOption.NOFOLLOW_LINKS);
         }
@@ -200,8 +188,7 @@ final class PgWalReceiver implements AutoCloseable {
         try (Stream<Path> files = Files.list(folder.path())) {
             for (Path file : files.toList()) {
                 String name = String.valueOf(file.getFileName());
-                if (name.matches("[0-9A-F]{24}")
-                        && name.compareTo(wal.segmentFileName(position)) < 0) {
+                if (name.matches("[0-9A-F]{24}") && name.compareTo(wal.segmentFileName(position)) < 0) {
                     Files.delete(file);
                 }
             }
@@ -210,8 +197,7 @@ final class PgWalReceiver implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        Stream.concat(Stream.ofNullable(receiver), Stream.ofNullable(session))
-                .forEach(RunningProgram::close);
+        Stream.concat(Stream.ofNullable(receiver), Stream.ofNullable(session)).forEach(RunningProgram::close);
         folder.close();
     }
 }

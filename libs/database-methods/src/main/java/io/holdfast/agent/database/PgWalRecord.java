@@ -59,19 +59,19 @@ final class PgWalRecord {
         int manager = header[KIND_OFFSET + 1] & 0xff;
         return switch (manager) {
             case XLOG_MANAGER ->
-                    switch (info) {
-                        case 0x00, 0x10 -> Kind.CHECKPOINT;
-                        case 0x40 -> Kind.SWITCH;
-                        case 0x50 -> Kind.BACKUP_END;
-                        case 0x60 -> Kind.PARAMETER_CHANGE;
-                        default -> Kind.OTHER;
-                    };
+                switch (info) {
+                    case 0x00, 0x10 -> Kind.CHECKPOINT;
+                    case 0x40 -> Kind.SWITCH;
+                    case 0x50 -> Kind.BACKUP_END;
+                    case 0x60 -> Kind.PARAMETER_CHANGE;
+                    default -> Kind.OTHER;
+                };
             case TRANSACTION_MANAGER ->
-                    switch (info & 0x70) {
-                        case 0x00, 0x20, 0x30, 0x40 -> Kind.TRANSACTION_END;
-                        case 0x10 -> Kind.PREPARE;
-                        default -> Kind.OTHER;
-                    };
+                switch (info & 0x70) {
+                    case 0x00, 0x20, 0x30, 0x40 -> Kind.TRANSACTION_END;
+                    case 0x10 -> Kind.PREPARE;
+                    default -> Kind.OTHER;
+                };
             case TABLESPACE_MANAGER -> info == 0 ? Kind.TABLESPACE_CREATE : Kind.OTHER;
             default -> manager >= FIRST_EXTENSION_MANAGER ? Kind.EXTENSION : Kind.OTHER;
         };
@@ -102,9 +102,7 @@ final class PgWalRecord {
 
     /** When a transaction ended or was prepared. */
     Instant time() {
-        return EPOCH.plus(
-                data().getLong(kind() == Kind.PREPARE ? PREPARE_TIME_OFFSET : 0),
-                ChronoUnit.MICROS);
+        return EPOCH.plus(data().getLong(kind() == Kind.PREPARE ? PREPARE_TIME_OFFSET : 0), ChronoUnit.MICROS);
     }
 
     /** For a backup-end record, returns the position at which the base backup began. */
@@ -122,10 +120,7 @@ final class PgWalRecord {
         ByteBuffer data = data();
         int size = data.limit();
         return new PgServerLimits(
-                data.getInt(0),
-                data.getInt(size - 16),
-                data.getInt(size - 12),
-                data.get(size - 3) != 0);
+                data.getInt(0), data.getInt(size - 16), data.getInt(size - 12), data.get(size - 3) != 0);
     }
 
     /** Whether a parameter change sets {@code wal_level = minimal}, under which the WAL lacks data. */
@@ -141,9 +136,7 @@ final class PgWalRecord {
         CRC32C checksum = new CRC32C();
         checksum.update(changed, HEADER_BYTES, changed.length - HEADER_BYTES);
         checksum.update(changed, 0, CHECKSUM_OFFSET);
-        ByteBuffer.wrap(changed)
-                .order(ByteOrder.LITTLE_ENDIAN)
-                .putInt(CHECKSUM_OFFSET, (int) checksum.getValue());
+        ByteBuffer.wrap(changed).order(ByteOrder.LITTLE_ENDIAN).putInt(CHECKSUM_OFFSET, (int) checksum.getValue());
         return Arrays.copyOfRange(changed, KIND_OFFSET, HEADER_BYTES);
     }
 

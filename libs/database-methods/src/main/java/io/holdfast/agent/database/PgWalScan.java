@@ -17,8 +17,7 @@ final class PgWalScan {
     /** The backup label is the first file of a base backup's archive, and its first line lies within these bytes. */
     static final int LABEL_BYTES = 1024;
 
-    private static final Pattern LABEL_PATTERN =
-            Pattern.compile("START WAL LOCATION: (" + PgWalRange.LSN_REGEX + ")");
+    private static final Pattern LABEL_PATTERN = Pattern.compile("START WAL LOCATION: (" + PgWalRange.LSN_REGEX + ")");
 
     /** Recognises the record from which on a replay may stop. */
     private final BiPredicate<PgWalRecord, PgWalFingerprint> isOrigin;
@@ -42,21 +41,15 @@ final class PgWalScan {
         this(
                 backupStart,
                 until,
-                (record, _) ->
-                        record.kind() == PgWalRecord.Kind.BACKUP_END
-                                && record.backupStart() == backupStart);
+                (record, _) -> record.kind() == PgWalRecord.Kind.BACKUP_END && record.backupStart() == backupStart);
     }
 
     /** A scan of the WAL after a record that was replayed earlier. */
     PgWalScan(PgWalPosition replayed, Instant until) {
-        this(
-                replayed.start(),
-                until,
-                (_, fingerprint) -> fingerprint.equals(replayed.fingerprint()));
+        this(replayed.start(), until, (_, fingerprint) -> fingerprint.equals(replayed.fingerprint()));
     }
 
-    private PgWalScan(
-            long firstLsn, Instant until, BiPredicate<PgWalRecord, PgWalFingerprint> isOrigin) {
+    private PgWalScan(long firstLsn, Instant until, BiPredicate<PgWalRecord, PgWalFingerprint> isOrigin) {
         this.firstLsn = firstLsn;
         this.until = until;
         this.isOrigin = isOrigin;
@@ -71,8 +64,7 @@ final class PgWalScan {
     static long backupStart(byte[] archive) throws JobFailed {
         Matcher label = LABEL_PATTERN.matcher(new String(archive, StandardCharsets.ISO_8859_1));
         if (!label.find()) {
-            throw new JobFailed(
-                    "The base backup does not begin with a backup label, so pg_basebackup has not made it");
+            throw new JobFailed("The base backup does not begin with a backup label, so pg_basebackup has not made it");
         }
         return PgWalRange.parseLsn(label.group(1));
     }
@@ -170,7 +162,8 @@ final class PgWalScan {
     /** The records that create a tablespace before a target; all of them without one. */
     List<PgWalRecord> newTablespaces(Optional<PgWalPosition> before) {
         return newTablespaces.stream()
-                .filter(record -> before.isEmpty() || record.start() < before.get().start())
+                .filter(record ->
+                        before.isEmpty() || record.start() < before.get().start())
                 .toList();
     }
 

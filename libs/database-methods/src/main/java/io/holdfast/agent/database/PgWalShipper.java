@@ -65,12 +65,7 @@ final class PgWalShipper {
     private String groupFolder = "";
     private int fileCount;
 
-    private PgWalShipper(
-            DumpWriter dump,
-            PgWalSlot slot,
-            PgWalRange wal,
-            PgWalFingerprint tail,
-            Instant baseEndTime) {
+    private PgWalShipper(DumpWriter dump, PgWalSlot slot, PgWalRange wal, PgWalFingerprint tail, Instant baseEndTime) {
         this.dump = dump;
         this.monitor = dump.monitor();
         this.slot = slot;
@@ -83,55 +78,48 @@ final class PgWalShipper {
     }
 
     /** @param source for example {@code pgwal://main} */
-    static void ship(DatabaseConnectionConfig server, String source, DumpWriter dump)
-            throws IOException {
+    static void ship(DatabaseConnectionConfig server, String source, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
-        PgClientRunner postgres =
-                PgClientRunner.connect(server, monitor, PgClientRunner.MAINTENANCE_DATABASES);
+        PgClientRunner postgres = PgClientRunner.connect(server, monitor, PgClientRunner.MAINTENANCE_DATABASES);
         PgWalSlot slot = PgWalSlot.forClient(postgres, dump.client(), monitor);
         Optional<StoredDump> earlier = dump.previousDump();
         StoredDump base = newestBase(source, earlier, dump);
         PgWalRange wal = PgWalRange.of(base).orElseThrow();
         requireSameTimeline(wal, PgWalRange.current(postgres, monitor), monitor);
-        PgWalFingerprint baseEnd =
-                PgWalFingerprint.backupEndsOf(base).stream()
-                        .findFirst()
-                        .orElseThrow(() ->
-                                requestBaseBackup(
-                                        "The last base backup is of release 0.3, which cannot show that the WAL continues it",
-                                        monitor));
+        PgWalFingerprint baseEnd = PgWalFingerprint.backupEndsOf(base).stream()
+                .findFirst()
+                .orElseThrow(() -> requestBaseBackup(
+                        "The last base backup is of release 0.3, which cannot show that the WAL continues it",
+                        monitor));
         if (!slot.exists()) {
             warnOfLostSlot(slot, monitor);
             slot.createIfAbsent(postgres, monitor);
         }
         dump.reuseFolder(BASE_FOLDER, base);
         dump.addNote(PgDumpArchive.SERVER_VERSION_KEY, postgres.version().toString());
-        Optional<PgWalFingerprint> earlierTail =
-                earlier.filter(stored -> PgWalFingerprint.backupEndsOf(stored).contains(baseEnd))
-                        .flatMap(PgWalFingerprint::tailOf);
+        Optional<PgWalFingerprint> earlierTail = earlier.filter(
+                        stored -> PgWalFingerprint.backupEndsOf(stored).contains(baseEnd))
+                .flatMap(PgWalFingerprint::tailOf);
         if (earlierTail.isPresent()) {
             carryOverWal(earlier.orElseThrow(), wal.from(), dump);
             wal = wal.withEnd(earlierTail.get().to());
         }
-        new PgWalShipper(dump, slot, wal, earlierTail.orElse(baseEnd), PitrLogs.endTime(base))
-                .run(postgres);
+        new PgWalShipper(dump, slot, wal, earlierTail.orElse(baseEnd), PitrLogs.endTime(base)).run(postgres);
     }
 
-    private static StoredDump newestBase(
-            String source, Optional<StoredDump> earlier, DumpWriter dump) throws IOException {
+    private static StoredDump newestBase(String source, Optional<StoredDump> earlier, DumpWriter dump)
+            throws IOException {
         Optional<StoredDump> base = dump.latestDump(WalSource.baseOf(source));
         if (base.flatMap(PgWalRange::of).isEmpty() && earlier.isPresent()) {
             base = earlier.get().folder(BASE_FOLDER);
         }
         return base.filter(found -> PgWalRange.of(found).isPresent())
-                .orElseThrow(() ->
-                        requestBaseBackup(
-                                "This machine has no base backup that was made for shipping and with its current keys",
-                                dump.monitor()));
+                .orElseThrow(() -> requestBaseBackup(
+                        "This machine has no base backup that was made for shipping and with its current keys",
+                        dump.monitor()));
     }
 
-    private static void requireSameTimeline(PgWalRange base, PgWalRange now, JobMonitor monitor)
-            throws JobFailed {
+    private static void requireSameTimeline(PgWalRange base, PgWalRange now, JobMonitor monitor) throws JobFailed {
         if (!base.system().equals(now.system())) {
             // It may be an empty replacement for a lost server, so do not request a base backup
             // automatically.
@@ -139,8 +127,7 @@ final class PgWalShipper {
                     "This is not the server of the last base backup: it was reinitialised, or upgraded. If it has the right data, back up this client");
         }
         if (base.timeline() != now.timeline() || base.segmentBytes() != now.segmentBytes()) {
-            throw requestBaseBackup(
-                    "The server was restored or promoted, and has another timeline", monitor);
+            throw requestBaseBackup("The server was restored or promoted, and has another timeline", monitor);
         }
     }
 
@@ -156,8 +143,7 @@ final class PgWalShipper {
     }
 
     /** Carries over an earlier piece's WAL from the given position on. */
-    private static void carryOverWal(StoredDump earlier, long from, DumpWriter dump)
-            throws IOException {
+    private static void carryOverWal(StoredDump earlier, long from, DumpWriter dump) throws IOException {
         StoredDump jobs = earlier.folder(WAL_FOLDER).orElseThrow();
         List<String> names = jobs.folderNames();
         for (int i = 0; i < names.size(); i++) {
@@ -172,8 +158,7 @@ final class PgWalShipper {
     }
 
     private void run(PgClientRunner postgres) throws IOException {
-        try (PgWalReceiver receiver =
-                new PgWalReceiver(postgres, wal.beginningAt(position), dump.job(), monitor)) {
+        try (PgWalReceiver receiver = new PgWalReceiver(postgres, wal.beginningAt(position), dump.job(), monitor)) {
             try {
                 requireSameHistory(receiver);
                 follow(receiver);
@@ -252,9 +237,7 @@ final class PgWalShipper {
     private void readUntil(PgWalReceiver receiver, long goal) throws IOException {
         while (position < goal) {
             receiver.awaitMore(position);
-            read(
-                    receiver,
-                    Math.min(Math.min(goal, receiver.receivedLsn()), wal.segmentEnd(position)));
+            read(receiver, Math.min(Math.min(goal, receiver.receivedLsn()), wal.segmentEnd(position)));
         }
     }
 
@@ -276,10 +259,8 @@ final class PgWalShipper {
     private void inspect(PgWalRecord record) throws PgWalParser.InvalidWal {
         if (record.kind() == PgWalRecord.Kind.BACKUP_END) {
             pendingBackupEnds.add(parser.fingerprint());
-        } else if (record.kind() == PgWalRecord.Kind.PARAMETER_CHANGE
-                && record.setsMinimalLevel()) {
-            throw new PgWalParser.InvalidWal(
-                    "a time with wal_level = minimal, which cannot be replayed");
+        } else if (record.kind() == PgWalRecord.Kind.PARAMETER_CHANGE && record.setsMinimalLevel()) {
+            throw new PgWalParser.InvalidWal("a time with wal_level = minimal, which cannot be replayed");
         }
     }
 

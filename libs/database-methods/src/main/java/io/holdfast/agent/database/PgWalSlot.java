@@ -17,24 +17,21 @@ record PgWalSlot(String name, long limitBytes, boolean exists) {
             "ALTER SYSTEM SET max_slot_wal_keep_size = '10GB'; SELECT pg_reload_conf();";
 
     /** The client's slot. @throws JobFailed if this server cannot ship its WAL */
-    static PgWalSlot forClient(PgClientRunner postgres, UUID client, JobMonitor monitor)
-            throws IOException {
+    static PgWalSlot forClient(PgClientRunner postgres, UUID client, JobMonitor monitor) throws IOException {
         if (!postgres.version().atLeast(13) || postgres.isStandby(monitor)) {
             throw new JobFailed("WAL is shipped only from a primary of PostgreSQL 13 or later");
         }
         String name = "holdfast_wal_" + client.toString().substring(24);
-        String[] columns =
-                postgres.sql(
-                                monitor,
-                                ("SELECT setting, pg_has_role('pg_read_all_stats', 'usage'), (SELECT count(*) FROM pg_replication_slots WHERE slot_name = '%s'"
-                                                + " AND restart_lsn IS NOT NULL AND wal_status <> 'lost') FROM pg_settings WHERE name = 'max_slot_wal_keep_size'")
-                                        .formatted(name))
-                        .split("\\|", -1);
+        String[] columns = postgres.sql(
+                        monitor,
+                        ("SELECT setting, pg_has_role('pg_read_all_stats', 'usage'), (SELECT count(*) FROM pg_replication_slots WHERE slot_name = '%s'"
+                                        + " AND restart_lsn IS NOT NULL AND wal_status <> 'lost') FROM pg_settings WHERE name = 'max_slot_wal_keep_size'")
+                                .formatted(name))
+                .split("\\|", -1);
         long megabytes = Long.parseLong(columns[0]);
         boolean exists = columns[2].equals("1");
         if (!columns[1].equals("t")) {
-            throw new JobFailed(
-                    "The database account cannot see how much WAL has arrived. Grant it pg_read_all_stats");
+            throw new JobFailed("The database account cannot see how much WAL has arrived. Grant it pg_read_all_stats");
         }
         if (megabytes < 0) {
             String why =
@@ -59,8 +56,7 @@ record PgWalSlot(String name, long limitBytes, boolean exists) {
     }
 
     /** Whether the slot retains the segment that contains the position. */
-    boolean retains(PgWalRange wal, long position, PgClientRunner postgres, JobMonitor monitor)
-            throws IOException {
+    boolean retains(PgWalRange wal, long position, PgClientRunner postgres, JobMonitor monitor) throws IOException {
         return postgres.sql(
                         monitor,
                         "SELECT restart_lsn < '%s' FROM pg_replication_slots WHERE slot_name = '%s' AND wal_status <> 'lost'"
@@ -70,12 +66,10 @@ record PgWalSlot(String name, long limitBytes, boolean exists) {
 
     /** Returns SQL that creates the slot if it is missing or lost. It prints one line: 1 if it did, else 0. */
     String renewSql() {
-        return withAdvisoryLock(
-                """
+        return withAdvisoryLock("""
                 SELECT count(pg_drop_replication_slot(slot_name)) FROM pg_replication_slots WHERE slot_name = '%1$s' AND (restart_lsn IS NULL OR wal_status = 'lost') \\gset
                 SELECT count(pg_create_physical_replication_slot('%1$s', true)) WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '%1$s')\
-                """
-                        .formatted(name));
+                """.formatted(name));
     }
 
     /** Returns SQL that releases the WAL before a position. It prints one line. */
@@ -87,7 +81,6 @@ record PgWalSlot(String name, long limitBytes, boolean exists) {
 
     /** A base backup and a WAL job both maintain the slot, and PostgreSQL fails the second of two concurrent users. */
     private String withAdvisoryLock(String statements) {
-        return "BEGIN; SELECT pg_advisory_xact_lock(hashtext('%s')) \\gset\n%s; COMMIT"
-                .formatted(name, statements);
+        return "BEGIN; SELECT pg_advisory_xact_lock(hashtext('%s')) \\gset\n%s; COMMIT".formatted(name, statements);
     }
 }

@@ -54,10 +54,7 @@ final class PitrLogs {
         Optional<StoredDump> before = dump.previousDump();
         Optional<String> from = before.flatMap(earlier -> earlier.note(POSITION_KEY));
         if (from.isEmpty()) {
-            dump.monitor()
-                    .say(
-                            "logs",
-                            "the next backup will allow point-in-time restore back to this one");
+            dump.monitor().say("logs", "the next backup will allow point-in-time restore back to this one");
             return;
         }
         try {
@@ -95,8 +92,7 @@ final class PitrLogs {
             return output.param(UNTIL_PARAM).map(Instant::parse);
         } catch (DateTimeParseException e) {
             throw RpcErrors.refused(
-                    "Refused output " + output + ": 'until' is not a valid time",
-                    "Write until:2026-12-19T14:30:00Z");
+                    "Refused output " + output + ": 'until' is not a valid time", "Write until:2026-12-19T14:30:00Z");
         }
     }
 
@@ -110,29 +106,24 @@ final class PitrLogs {
         if (until.isEmpty()) {
             return ofShipped.orElse(stored);
         }
-        StoredDump before =
-                (ofShipped.isPresent() ? ofShipped : stored.folder(BEFORE_FOLDER))
-                        .orElseThrow(() ->
-                                JobFailed.refusal(
-                                        "This backup has no logs; nothing was restored. It is the first one, or its job's log says why. Omit --until, and choose a backup with --at"));
+        StoredDump before = (ofShipped.isPresent() ? ofShipped : stored.folder(BEFORE_FOLDER))
+                .orElseThrow(
+                        () -> JobFailed.refusal(
+                                "This backup has no logs; nothing was restored. It is the first one, or its job's log says why. Omit --until, and choose a backup with --at"));
         Instant first = endTime(before);
         Instant last = endTime(stored);
         if (until.get().isBefore(first) || until.get().isAfter(last)) {
             throw JobFailed.refusal(
                     "This backup covers the time from %s to %s, and not %s; nothing was restored. Name the id of %s backup"
                             .formatted(
-                                    first,
-                                    last,
-                                    until.get(),
-                                    until.get().isBefore(first) ? "an earlier" : "a later"));
+                                    first, last, until.get(), until.get().isBefore(first) ? "an earlier" : "a later"));
         }
         return before;
     }
 
     /** Returns the logs that follow a {@link #baseDump} chosen for a target time. */
     static StoredDump logsAfter(StoredDump base) throws IOException {
-        return base.folder(LOGS_FOLDER)
-                .orElseThrow(() -> new JobFailed("This backup lacks its logs"));
+        return base.folder(LOGS_FOLDER).orElseThrow(() -> new JobFailed("This backup lacks its logs"));
     }
 
     static Instant endTime(StoredDump dump) throws JobFailed {

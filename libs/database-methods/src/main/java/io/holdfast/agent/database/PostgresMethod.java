@@ -51,8 +51,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         var _ = database(output);
         if (output.param(PitrLogs.UNTIL_PARAM).isPresent()) {
             throw RpcErrors.refused(
-                    "Refused output %s: PostgreSQL keeps logs of a whole server, not of one database"
-                            .formatted(output),
+                    "Refused output %s: PostgreSQL keeps logs of a whole server, not of one database".formatted(output),
                     "Choose a backup with --at. For point-in-time restores, back up the source pgbase://main");
         }
         return stored -> {
@@ -61,19 +60,13 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
             ServerIdentity.requireOtherServer(
                     stored,
                     server,
-                    () ->
-                            ServerIdentity.of(
-                                    PgClientRunner.connect(
-                                            server,
-                                            stored.monitor(),
-                                            PgClientRunner.MAINTENANCE_DATABASES),
-                                    stored.monitor()));
+                    () -> ServerIdentity.of(
+                            PgClientRunner.connect(server, stored.monitor(), PgClientRunner.MAINTENANCE_DATABASES),
+                            stored.monitor()));
             for (UUID killed : stored.killedRestores(home, output)) {
                 PgClientRunner postgres =
-                        PgClientRunner.connect(
-                                server, stored.monitor(), PgClientRunner.MAINTENANCE_DATABASES);
-                PgDatabaseAdmin staging =
-                        new PgDatabaseAdmin(postgres, RestoreUndoLog.temporaryName("new", killed));
+                        PgClientRunner.connect(server, stored.monitor(), PgClientRunner.MAINTENANCE_DATABASES);
+                PgDatabaseAdmin staging = new PgDatabaseAdmin(postgres, RestoreUndoLog.temporaryName("new", killed));
                 if (staging.exists(stored.monitor())) {
                     staging.discard(stored.monitor());
                 }
@@ -92,13 +85,11 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         return name;
     }
 
-    private static void dump(DatabaseConnectionConfig server, String database, DumpWriter dump)
-            throws IOException {
-        PgClientRunner postgres =
-                PgClientRunner.connect(
-                        server,
-                        dump.monitor(),
-                        Stream.of(database, PgClientRunner.KIND).distinct().toList());
+    private static void dump(DatabaseConnectionConfig server, String database, DumpWriter dump) throws IOException {
+        PgClientRunner postgres = PgClientRunner.connect(
+                server,
+                dump.monitor(),
+                Stream.of(database, PgClientRunner.KIND).distinct().toList());
         if (!new PgDatabaseAdmin(postgres, database).exists(dump.monitor())) {
             throw new JobFailed("There is no database " + database + " on this PostgreSQL server");
         }
@@ -109,19 +100,17 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
     }
 
     /** Loads the dump into a staging database, then renames it to the target. */
-    static String load(DatabaseConnectionConfig server, Identifier output, StoredDump stored)
-            throws IOException {
+    static String load(DatabaseConnectionConfig server, Identifier output, StoredDump stored) throws IOException {
         String name = database(output);
         String what = "Database " + name;
         JobMonitor monitor = stored.monitor();
         // A session cannot rename its own database.
-        PgClientRunner postgres =
-                PgClientRunner.connect(
-                        server,
-                        monitor,
-                        PgClientRunner.MAINTENANCE_DATABASES.stream()
-                                .filter(other -> !other.equals(name))
-                                .toList());
+        PgClientRunner postgres = PgClientRunner.connect(
+                server,
+                monitor,
+                PgClientRunner.MAINTENANCE_DATABASES.stream()
+                        .filter(other -> !other.equals(name))
+                        .toList());
         SharedServerGuard.requireNoOtherDatabases(stored, output, postgres::databases);
         PgDatabaseAdmin target = new PgDatabaseAdmin(postgres, name);
         PgDatabaseSettings properties = new PgDatabaseSettings(stored);
@@ -143,8 +132,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
             roles.create(undoLog);
             undoLog.onFailure("Database " + staging.name(), staging::discard);
             staging.create(undoLog.uncancellableMonitor(), options);
-            SharedServerGuard.requireNoOtherDatabases(
-                    stored, output, postgres::databases, staging.name());
+            SharedServerGuard.requireNoOtherDatabases(stored, output, postgres::databases, staging.name());
             boolean skipFailed = output.has(RestoreUndoLog.SKIP_FAILED);
             List<String> skipped = archive.load(staging.name(), properties, skipFailed);
             properties.apply(postgres, staging.name(), skipFailed);
@@ -164,8 +152,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                         "The replaced database is kept as %1$s, for what was skipped. When you no longer need it: DROP DATABASE %1$s"
                                 .formatted(old.name()));
             }
-            return summary
-                    + (skipped.isEmpty() ? "" : ", without " + NameListFormat.abbreviate(skipped));
+            return summary + (skipped.isEmpty() ? "" : ", without " + NameListFormat.abbreviate(skipped));
         }
     }
 }

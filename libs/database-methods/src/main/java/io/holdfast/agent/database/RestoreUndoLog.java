@@ -42,9 +42,8 @@ final class RestoreUndoLog implements AutoCloseable {
      */
     static void checkOverwrite(StoredDump dump, boolean exists, String subject) throws JobFailed {
         if (exists && !dump.overwrite()) {
-            throw JobFailed.refusal(
-                    subject
-                            + " exists; nothing was restored. Name another one with --target, or replace it with --overwrite");
+            throw JobFailed.refusal(subject
+                    + " exists; nothing was restored. Name another one with --target, or replace it with --overwrite");
         }
         if (exists) {
             dump.requireSaved();
@@ -52,19 +51,15 @@ final class RestoreUndoLog implements AutoCloseable {
     }
 
     static String outcomeMessage(StoredDump dump, boolean exists, String subject) {
-        return subject
-                + (dump.dryRun() ? " would be " : " is ")
-                + (exists ? "replaced" : "restored");
+        return subject + (dump.dryRun() ? " would be " : " is ") + (exists ? "replaced" : "restored");
     }
 
     /** Returns a note of the dump, checked to be safe for use in a command. */
     static String requireSafeNote(StoredDump dump, String key) throws JobFailed {
         return dump.note(key)
                 .filter(value -> value.matches("[\\w.@=;-]{1,100}"))
-                .orElseThrow(() ->
-                        new JobFailed(
-                                "This backup does not say its %s: it is not a dump of this method"
-                                        .formatted(key)));
+                .orElseThrow(() -> new JobFailed(
+                        "This backup does not say its %s: it is not a dump of this method".formatted(key)));
     }
 
     static String randomPassword() {

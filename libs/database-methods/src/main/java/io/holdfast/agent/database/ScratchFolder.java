@@ -12,8 +12,7 @@ import java.nio.file.Path;
 final class ScratchFolder implements AutoCloseable {
     static final String PARENT_FOLDER_KEY = "scratch";
 
-    private static final String SCRIPT =
-            """
+    private static final String SCRIPT = """
             trap '' TERM INT HUP
             folder=$(mktemp -d "$1/holdfast-scratch-XXXXXXXX") || exit
             echo "$folder"
@@ -26,12 +25,10 @@ final class ScratchFolder implements AutoCloseable {
     private final Path path;
 
     /** @param sh the shell, as the user who is to own the folder */
-    ScratchFolder(DatabaseConnectionConfig server, ExternalProgram sh, JobMonitor monitor)
-            throws IOException {
+    ScratchFolder(DatabaseConnectionConfig server, ExternalProgram sh, JobMonitor monitor) throws IOException {
         this.server = server;
-        this.shell =
-                sh.and("-c", SCRIPT, "sh", server.get(PARENT_FOLDER_KEY).orElse("/var/tmp"))
-                        .start(RestoreUndoLog.uncancellableMonitor(monitor));
+        this.shell = sh.and("-c", SCRIPT, "sh", server.get(PARENT_FOLDER_KEY).orElse("/var/tmp"))
+                .start(RestoreUndoLog.uncancellableMonitor(monitor));
         this.path = Path.of(shell.readLine());
     }
 
@@ -42,9 +39,8 @@ final class ScratchFolder implements AutoCloseable {
     /** @throws JobFailed if the disk's free space has fallen to its reserve */
     void requireSpace() throws IOException {
         if (RestoreSpaceBudget.reserveCheck(path).isFull(0)) {
-            throw new JobFailed(
-                    "There is not enough free space in %s. Name a folder on a larger disk as '%s' in %s"
-                            .formatted(path.getParent(), PARENT_FOLDER_KEY, server.file()));
+            throw new JobFailed("There is not enough free space in %s. Name a folder on a larger disk as '%s' in %s"
+                    .formatted(path.getParent(), PARENT_FOLDER_KEY, server.file()));
         }
     }
 

@@ -17,8 +17,7 @@ final class ScratchSandbox implements AutoCloseable {
     private static final String SANDBOX_UID = "65530";
 
     /** The first process of the namespaces. Arguments: scratch folder, user, further folders of programs. */
-    private static final String INIT_SCRIPT =
-            """
+    private static final String INIT_SCRIPT = """
             umask 022
             read -r pid _ </proc/self/stat
             root=$1/root work=$1/work user=$2
@@ -44,55 +43,50 @@ final class ScratchSandbox implements AutoCloseable {
     private final Path workFolder;
 
     /** @param configured the real server, of which only the programs are used */
-    ScratchSandbox(DatabaseConnectionConfig configured, ScratchFolder folder, JobMonitor monitor)
-            throws IOException {
+    ScratchSandbox(DatabaseConnectionConfig configured, ScratchFolder folder, JobMonitor monitor) throws IOException {
         // The installation around the programs, with their libraries; never the whole file system.
-        List<String> installation =
-                configured
-                        .get("programs")
-                        .map(programs -> Path.of(programs).normalize())
-                        .filter(programs -> programs.getNameCount() > 1)
-                        .map(programs -> String.valueOf(programs.getParent()))
-                        .stream()
-                        .toList();
+        List<String> installation = configured
+                .get("programs")
+                .map(programs -> Path.of(programs).normalize())
+                .filter(programs -> programs.getNameCount() > 1)
+                .map(programs -> String.valueOf(programs.getParent()))
+                .stream()
+                .toList();
         String nsenter = ExternalProgram.of("nsenter").executable().toString();
         String setpriv = ExternalProgram.of("setpriv").executable().toString();
         workFolder = folder.path().resolve("work");
-        initProcess =
-                ExternalProgram.of(
-                                "unshare",
-                                "--fork",
-                                "--pid",
-                                "--mount",
-                                "--net",
-                                "--ipc",
-                                "sh",
-                                "-ec",
-                                INIT_SCRIPT,
-                                "sh",
-                                folder.path().toString(),
-                                SANDBOX_UID)
-                        .and(installation)
-                        .start(RestoreUndoLog.uncancellableMonitor(monitor));
-        server =
-                configured.sandboxed(
-                        List.of(
-                                nsenter,
-                                "--target=" + initProcess.readLine(),
-                                "--pid",
-                                "--mount",
-                                "--net",
-                                "--ipc",
-                                "--root",
-                                "--wd",
-                                "--",
-                                setpriv,
-                                "--reuid=" + SANDBOX_UID,
-                                "--regid=" + SANDBOX_UID,
-                                "--clear-groups",
-                                "--no-new-privs",
-                                "--",
-                                "setsid"));
+        initProcess = ExternalProgram.of(
+                        "unshare",
+                        "--fork",
+                        "--pid",
+                        "--mount",
+                        "--net",
+                        "--ipc",
+                        "sh",
+                        "-ec",
+                        INIT_SCRIPT,
+                        "sh",
+                        folder.path().toString(),
+                        SANDBOX_UID)
+                .and(installation)
+                .start(RestoreUndoLog.uncancellableMonitor(monitor));
+        server = configured.sandboxed(List.of(
+                nsenter,
+                "--target=" + initProcess.readLine(),
+                "--pid",
+                "--mount",
+                "--net",
+                "--ipc",
+                "--root",
+                "--wd",
+                "--",
+                setpriv,
+                "--reuid=" + SANDBOX_UID,
+                "--regid=" + SANDBOX_UID,
+                "--clear-groups",
+                "--no-new-privs",
+                "--",
+                "setsid"));
     }
 
     /** Returns settings that run every program inside the sandbox. */

@@ -21,10 +21,8 @@ final class ScratchServerLauncher {
     private static final int MAX_START_POLLS = 1200;
 
     /** The parameters of a tested target that say what to load, and not where. */
-    private static final Parameters LOAD_PARAMS =
-            new Parameters(
-                    List.of(RestoreUndoLog.SKIP_FAILED),
-                    List.of(PitrLogs.UNTIL_PARAM, PgBaseRestore.PRELOAD_PARAM));
+    private static final Parameters LOAD_PARAMS = new Parameters(
+            List.of(RestoreUndoLog.SKIP_FAILED), List.of(PitrLogs.UNTIL_PARAM, PgBaseRestore.PRELOAD_PARAM));
 
     private ScratchServerLauncher() {}
 
@@ -57,15 +55,12 @@ final class ScratchServerLauncher {
     }
 
     private static PgVersion dumpedVersion(StoredDump dump) throws JobFailed {
-        return PgVersion.parse(
-                dump.note(PgDumpArchive.SERVER_VERSION_KEY)
-                        .orElseThrow(() ->
-                                new JobFailed(
-                                        "The backup does not say its version of PostgreSQL; the next one will")));
+        return PgVersion.parse(dump.note(PgDumpArchive.SERVER_VERSION_KEY)
+                .orElseThrow(
+                        () -> new JobFailed("The backup does not say its version of PostgreSQL; the next one will")));
     }
 
-    private static Loader startPostgres(ScratchSandbox sandbox, Source source, StoredDump dump)
-            throws IOException {
+    private static Loader startPostgres(ScratchSandbox sandbox, Source source, StoredDump dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         DatabaseConnectionConfig server =
                 sandbox.server().with("socket", "/tmp").with("user", PgClientRunner.KIND);
@@ -76,17 +71,7 @@ final class ScratchServerLauncher {
         }
         String data = sandbox.workFolder().resolve("data").toString();
         PgProgramLocator.best(server, "initdb", version)
-                .and(
-                        "-N",
-                        "-A",
-                        "trust",
-                        "-U",
-                        PgClientRunner.KIND,
-                        "-E",
-                        "UTF8",
-                        "--locale=C",
-                        "-D",
-                        data)
+                .and("-N", "-A", "trust", "-U", PgClientRunner.KIND, "-E", "UTF8", "--locale=C", "-D", data)
                 .runForText(monitor, "");
         startAndAwait(
                 postgres.and("-D", data, "-F", "-h", "", "-k", "/tmp", "--autovacuum=off")
@@ -97,47 +82,37 @@ final class ScratchServerLauncher {
                                 "--log_min_error_statement=panic"),
                 monitor,
                 _ -> PgClientRunner.connect(server, monitor, List.of(PgClientRunner.KIND)));
-        return skipFailed ->
-                PostgresMethod.load(server, target(source, source.what(), skipFailed), dump);
+        return skipFailed -> PostgresMethod.load(server, target(source, source.what(), skipFailed), dump);
     }
 
-    private static Loader pgBaseLoader(ScratchSandbox sandbox, Source source, StoredDump dump)
-            throws IOException {
+    private static Loader pgBaseLoader(ScratchSandbox sandbox, Source source, StoredDump dump) throws IOException {
         var _ = PgRecovery.serverProgram(sandbox.server(), dumpedVersion(dump), dump.monitor());
         Path data = sandbox.workFolder().resolve("data");
-        PgBaseRestore restore =
-                new PgBaseRestore(
-                        sandbox.server(), target(source, data.toString(), false), dump, data);
+        PgBaseRestore restore = new PgBaseRestore(sandbox.server(), target(source, data.toString(), false), dump, data);
         // A missing prerequisite is not the backup's fault.
         restore.checkFolders();
         restore.checkPrograms();
         return _ -> restore.run();
     }
 
-    private static Loader startMariaDb(ScratchSandbox sandbox, Source source, StoredDump dump)
-            throws IOException {
+    private static Loader startMariaDb(ScratchSandbox sandbox, Source source, StoredDump dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         String socket = "/tmp/scratch.sock";
         DatabaseConnectionConfig server =
                 sandbox.server().with("socket", socket).with("user", "root");
         boolean isMySql = source.method().equals("mysql");
         ExternalProgram daemon = server.program(isMySql ? "mysqld" : "mariadbd", "");
-        List<String> options =
-                List.of(
-                        "--no-defaults",
-                        "--datadir=" + sandbox.workFolder().resolve("data"),
-                        "--innodb-flush-log-at-trx-commit=0");
+        List<String> options = List.of(
+                "--no-defaults",
+                "--datadir=" + sandbox.workFolder().resolve("data"),
+                "--innodb-flush-log-at-trx-commit=0");
         // On Debian, the programs with MySQL's names are MariaDB's.
         ExternalProgram install =
                 daemon.and("--version").runForText(monitor, "").contains("MariaDB")
                         ? server.program("mariadb-install-db", "")
                                 .and(options)
-                                .and(
-                                        "--auth-root-authentication-method=normal",
-                                        "--skip-test-db",
-                                        "--force")
-                        : daemon.and(options)
-                                .and("--initialize-insecure", "--secure-file-priv=/tmp");
+                                .and("--auth-root-authentication-method=normal", "--skip-test-db", "--force")
+                        : daemon.and(options).and("--initialize-insecure", "--secure-file-priv=/tmp");
         install.runForText(monitor, "");
         MariaDbClientRunner client = new MariaDbClientRunner(server, isMySql, "", "");
         startAndAwait(
@@ -152,10 +127,7 @@ final class ScratchServerLauncher {
                                 "--max-allowed-packet=1G"),
                 monitor,
                 _ -> client.sql(monitor, "DO 1"));
-        String database =
-                MariaDbClientRunner.SYSTEM_DATABASES.contains(source.what())
-                        ? "copy"
-                        : source.what();
+        String database = MariaDbClientRunner.SYSTEM_DATABASES.contains(source.what()) ? "copy" : source.what();
         return skipFailed -> {
             try (RestoreUndoLog restore = new RestoreUndoLog(dump)) {
                 Identifier target = target(source, database, skipFailed);
@@ -173,8 +145,7 @@ final class ScratchServerLauncher {
                     SqliteMethod.DATABASE_STREAM,
                     sandbox.server().program("dd", "").and("of=" + file, "bs=1M", "status=none"));
             String found =
-                    sqlite.and("-batch", "-bail", file.toString())
-                            .runForText(dump.monitor(), "PRAGMA quick_check(5);");
+                    sqlite.and("-batch", "-bail", file.toString()).runForText(dump.monitor(), "PRAGMA quick_check(5);");
             if (!found.equals("ok")) {
                 throw new JobFailed("SQLite finds the file damaged: " + found);
             }
@@ -182,8 +153,7 @@ final class ScratchServerLauncher {
     }
 
     /** Starts a server, and waits until a query succeeds. */
-    private static void startAndAwait(
-            ExternalProgram daemon, JobMonitor monitor, RestoreUndoLog.Step query)
+    private static void startAndAwait(ExternalProgram daemon, JobMonitor monitor, RestoreUndoLog.Step query)
             throws IOException {
         RunningProgram server = daemon.start(monitor);
         for (int poll = 0; ; poll++) {

@@ -72,8 +72,7 @@ record ScratchTestMethod(StreamMethod method, Path home) implements StreamMethod
         return (storage, monitor) -> {
             monitor.phase("load into a scratch server");
             try (PieceReader piece =
-                    PieceReader.open(
-                            storage, restore.key(), restore.header(), monitor::checkCancelled)) {
+                    PieceReader.open(storage, restore.key(), restore.header(), monitor::checkCancelled)) {
                 String message = test(restore, piece, monitor);
                 return Outcome.newBuilder()
                         .setState(
@@ -91,10 +90,8 @@ record ScratchTestMethod(StreamMethod method, Path home) implements StreamMethod
         String subject = "The backup for %s://%s".formatted(target.method(), target.what());
         String path = restore.order().getFrom();
         // A missing dump or moment is the order's fault, and not this machine's.
-        var _ =
-                PitrLogs.baseDump(
-                        StoredDump.forScratchServer(piece, path, monitor),
-                        PitrLogs.targetTime(restore.output()));
+        var _ = PitrLogs.baseDump(
+                StoredDump.forScratchServer(piece, path, monitor), PitrLogs.targetTime(restore.output()));
         if (restore.order().getDryRun()) {
             return subject + " would be loaded into a scratch server";
         }

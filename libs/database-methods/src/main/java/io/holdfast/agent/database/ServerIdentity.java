@@ -18,8 +18,7 @@ import java.util.Optional;
  * @param started when the server was started
  * @param address a hash of the host and port at which the agent reaches a server on another machine
  */
-record ServerIdentity(
-        String system, long timeline, String machine, String started, String address) {
+record ServerIdentity(String system, long timeline, String machine, String started, String address) {
     private static final String NOTE_KEY = "server";
 
     enum Likeness {
@@ -34,36 +33,24 @@ record ServerIdentity(
     }
 
     static ServerIdentity of(PgClientRunner postgres, JobMonitor monitor) throws IOException {
-        String[] answer =
-                postgres.sql(
-                                monitor,
-                                """
+        String[] answer = postgres.sql(monitor, """
                                 SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint, count(*) FROM pg_proc
                                 WHERE proname IN ('pg_control_system', 'pg_control_checkpoint') AND pronamespace = 11 AND has_function_privilege(oid, 'EXECUTE')\
-                                """)
-                        .split("\\|", -1);
-        String[] control =
-                (answer[1].equals("2")
-                                ? postgres.sql(
-                                        monitor,
-                                        "SELECT system_identifier, timeline_id FROM pg_control_system(), pg_control_checkpoint()")
-                                : "|0")
-                        .split("\\|", -1);
-        return new ServerIdentity(
-                control[0],
-                Long.parseLong(control[1]),
-                "",
-                answer[0],
-                addressOf(postgres.server()));
+                                """).split("\\|", -1);
+        String[] control = (answer[1].equals("2")
+                        ? postgres.sql(
+                                monitor,
+                                "SELECT system_identifier, timeline_id FROM pg_control_system(), pg_control_checkpoint()")
+                        : "|0")
+                .split("\\|", -1);
+        return new ServerIdentity(control[0], Long.parseLong(control[1]), "", answer[0], addressOf(postgres.server()));
     }
 
     static ServerIdentity of(MariaDbClientRunner client, JobMonitor monitor) throws IOException {
         // UUID_SHORT has the time of the start above a counter of 24 bits.
-        String[] answer =
-                client.sql(
-                                monitor,
-                                "SELECT HEX(CONCAT_WS(' ', @@hostname, @@port, @@datadir)), UUID_SHORT() >> 24")
-                        .split("\t", -1);
+        String[] answer = client.sql(
+                        monitor, "SELECT HEX(CONCAT_WS(' ', @@hostname, @@port, @@datadir)), UUID_SHORT() >> 24")
+                .split("\t", -1);
         return new ServerIdentity("", 0, hash(answer[0]), answer[1], addressOf(client.server()));
     }
 
@@ -78,19 +65,15 @@ record ServerIdentity(
     }
 
     void noteIn(DumpWriter dump) {
-        dump.addNote(
-                NOTE_KEY,
-                String.join(",", system, Long.toString(timeline), machine, started, address));
+        dump.addNote(NOTE_KEY, String.join(",", system, Long.toString(timeline), machine, started, address));
     }
 
     /** A dump of release 0.4 has no note, and so is of an unknown server. */
     static ServerIdentity parse(Optional<String> note) {
-        String[] fields =
-                note.filter(text -> text.matches("[^,]*,\\d{1,10}(,[^,]*){3}"))
-                        .orElse(",0,,,")
-                        .split(",", -1);
-        return new ServerIdentity(
-                fields[0], Long.parseLong(fields[1]), fields[2], fields[3], fields[4]);
+        String[] fields = note.filter(text -> text.matches("[^,]*,\\d{1,10}(,[^,]*){3}"))
+                .orElse(",0,,,")
+                .split(",", -1);
+        return new ServerIdentity(fields[0], Long.parseLong(fields[1]), fields[2], fields[3], fields[4]);
     }
 
     /** Compares the server of a dump with a target. Pure. */
@@ -104,8 +87,7 @@ record ServerIdentity(
         if (isAnonymous() || target.isAnonymous()) {
             return Likeness.UNKNOWN;
         }
-        if (!system.equals(target.system)
-                || Math.abs(timeline - target.timeline) >= PgRecovery.MIN_SKIPPED_TIMELINES) {
+        if (!system.equals(target.system) || Math.abs(timeline - target.timeline) >= PgRecovery.MIN_SKIPPED_TIMELINES) {
             return Likeness.OTHER;
         }
         boolean mayHaveRestarted = timeline == target.timeline && machine.equals(target.machine);
@@ -118,8 +100,7 @@ record ServerIdentity(
     }
 
     /** Refuses a plan's restore of the other machine's dump if the target may be the server that was dumped. */
-    static void requireOtherServer(StoredDump dump, DatabaseConnectionConfig server, Reader target)
-            throws IOException {
+    static void requireOtherServer(StoredDump dump, DatabaseConnectionConfig server, Reader target) throws IOException {
         if (!dump.isByPlan() || !dump.hasForeignOrigin()) {
             return;
         }

@@ -28,20 +28,16 @@ final class SharedServerGuard {
      *
      * @param created the databases that this restore has created
      */
-    static void requireNoOtherDatabases(
-            StoredDump dump, Identifier output, Listing databases, String... created)
+    static void requireNoOtherDatabases(StoredDump dump, Identifier output, Listing databases, String... created)
             throws IOException {
         if (!dump.hasForeignOrigin() || output.has(SHARED_FLAG)) {
             return;
         }
-        List<String> others =
-                databases.list(dump.monitor()).stream()
-                        .filter(name ->
-                                !name.equals(output.location())
-                                        && !List.of(created).contains(name)
-                                        && !dump.isOwnSource(name))
-                        .sorted()
-                        .toList();
+        List<String> others = databases.list(dump.monitor()).stream()
+                .filter(name ->
+                        !name.equals(output.location()) && !List.of(created).contains(name) && !dump.isOwnSource(name))
+                .sorted()
+                .toList();
         if (!others.isEmpty()) {
             throw JobFailed.refusal(
                     ("Nothing was restored: this server has other databases (%s). If the dump is malicious,"

@@ -37,11 +37,9 @@ final class SqliteFileCheck {
     static void requireSelfContained(Path database) throws IOException {
         Path folder = database.resolveSibling("");
         Path real = folder.toRealPath().resolve(database.getFileName());
-        if (Stream.iterate(folder, Objects::nonNull, Path::getParent)
-                .anyMatch(Files::isSymbolicLink)) {
+        if (Stream.iterate(folder, Objects::nonNull, Path::getParent).anyMatch(Files::isSymbolicLink)) {
             throw new JobFailed(
-                    "%s leads through a symlink to %s. Use that path if it is intended"
-                            .formatted(database, real));
+                    "%s leads through a symlink to %s. Use that path if it is intended".formatted(database, real));
         }
         for (String suffix : List.of("", "-wal", "-shm", JOURNAL_SUFFIX)) {
             Path file = Path.of(database + suffix);
@@ -49,20 +47,15 @@ final class SqliteFileCheck {
                 if (!Files.readAttributes(file, BasicFileAttributes.class, NOFOLLOW_LINKS)
                         .isRegularFile()) {
                     throw new JobFailed(
-                            file
-                                    + " is a symlink, or not a regular file. Name the real database, or move that away");
+                            file + " is a symlink, or not a regular file. Name the real database, or move that away");
                 }
                 // A journal that is hard-linked to its database would change during playback.
-                if (!suffix.isEmpty()
-                        && (int) Files.getAttribute(file, "unix:nlink", NOFOLLOW_LINKS) > 1) {
+                if (!suffix.isEmpty() && (int) Files.getAttribute(file, "unix:nlink", NOFOLLOW_LINKS) > 1) {
                     throw new JobFailed(
-                            file
-                                    + " has a hard link, which SQLite logs never have. Replace it with a copy");
+                            file + " has a hard link, which SQLite logs never have. Replace it with a copy");
                 }
                 if (suffix.equals(JOURNAL_SUFFIX) && namesAnotherFile(file)) {
-                    throw new JobFailed(
-                            file
-                                    + " is forged: SQLite would delete the file that it names. Move it away");
+                    throw new JobFailed(file + " is forged: SQLite would delete the file that it names. Move it away");
                 }
             } catch (NoSuchFileException e) {
                 // These files need not exist.
@@ -83,7 +76,6 @@ final class SqliteFileCheck {
         int length = tail.getInt(end);
         return length < 0
                 || length > end
-                || !new String(tail.array(), end - length, length, ISO_8859_1)
-                        .matches("[^\\x00]+-mj[0-9A-F]{9}");
+                || !new String(tail.array(), end - length, length, ISO_8859_1).matches("[^\\x00]+-mj[0-9A-F]{9}");
     }
 }

@@ -19,8 +19,7 @@ final class SqliteFileOwner {
     private static final String NAME_REGEX = "\\w[\\w.@$-]{0,99}";
 
     /** Does not match root, which needs no ownership to use a file. */
-    private static final Pattern NOTE_PATTERN =
-            Pattern.compile("([1-9]\\d{0,9}),(" + NAME_REGEX + ")");
+    private static final Pattern NOTE_PATTERN = Pattern.compile("([1-9]\\d{0,9}),(" + NAME_REGEX + ")");
 
     private SqliteFileOwner() {}
 

@@ -80,14 +80,14 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         return stored -> {
             if (!Files.isDirectory(file.resolveSibling(""))) {
                 throw JobFailed.refusal(
-                        "There is no folder %s; nothing was restored. Create it first"
-                                .formatted(file.getParent()));
+                        "There is no folder %s; nothing was restored. Create it first".formatted(file.getParent()));
             }
             Place place = locate(file);
             for (UUID killed : stored.killedRestores(home, output)) {
                 removeFresh(
                         place,
-                        file.resolveSibling(RestoreUndoLog.temporaryName("new", killed)).toString(),
+                        file.resolveSibling(RestoreUndoLog.temporaryName("new", killed))
+                                .toString(),
                         stored.monitor());
             }
             return load(place, stored);
@@ -98,8 +98,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         Optional<String> correction = DatabaseNames.correction("sqlite", identifier.location());
         if (correction.isPresent()) {
             throw RpcErrors.refused(
-                    "Refused " + identifier + ": its location is not an absolute path of a file",
-                    correction.get());
+                    "Refused " + identifier + ": its location is not an absolute path of a file", correction.get());
         }
         return Path.of(identifier.location());
     }
@@ -125,8 +124,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         ExternalProgram safeSqlite(JobMonitor monitor) throws IOException {
             Matcher version =
                     VERSION_PATTERN.matcher(tool("sqlite3", "-version").runForText(monitor, ""));
-            int minor =
-                    version.lookingAt() ? Integer.parseInt(version.group(1)) : Integer.MAX_VALUE;
+            int minor = version.lookingAt() ? Integer.parseInt(version.group(1)) : Integer.MAX_VALUE;
             if (minor < 31) {
                 throw new JobFailed(
                         "sqlite3 is version %s, and 3.31 or later is needed. Install one, and name its folder as 'programs' in %s"
@@ -140,8 +138,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
     private Place locate(Path named) throws IOException {
         SqliteFileCheck.requireSelfContained(named);
         return new Place(
-                DatabaseConnectionConfig.forServer(
-                        home, name(), DatabaseConnectionConfig.DEFAULT_SERVER),
+                DatabaseConnectionConfig.forServer(home, name(), DatabaseConnectionConfig.DEFAULT_SERVER),
                 named,
                 firstNonRootOwner(named));
     }
@@ -151,8 +148,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         for (Path name : path) {
             at = at.resolve(name);
             if (Files.exists(at, LinkOption.NOFOLLOW_LINKS)
-                    && Files.getAttribute(at, "unix:uid", LinkOption.NOFOLLOW_LINKS)
-                            instanceof Integer uid
+                    && Files.getAttribute(at, "unix:uid", LinkOption.NOFOLLOW_LINKS) instanceof Integer uid
                     && uid != 0) {
                 return Integer.toUnsignedString(uid);
             }
@@ -170,23 +166,16 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             var _ = reader.readLine();
             reader.send("PRAGMA journal_mode;\n");
             if (reader.readLine().equals("wal")) {
-                ExternalProgram header =
-                        place.tool("head", "-c", "" + WAL_HEADER_BYTES, file + WAL_SUFFIX);
+                ExternalProgram header = place.tool("head", "-c", "" + WAL_HEADER_BYTES, file + WAL_SUFFIX);
                 byte[] before = header.runForBytes(monitor, "");
                 dump.add(DATABASE_STREAM + WAL_SUFFIX, place.tool("cat", file + WAL_SUFFIX));
-                if (before.length < WAL_HEADER_BYTES
-                        || !Arrays.equals(before, header.runForBytes(monitor, ""))) {
+                if (before.length < WAL_HEADER_BYTES || !Arrays.equals(before, header.runForBytes(monitor, ""))) {
                     dump.remove(DATABASE_STREAM + WAL_SUFFIX);
                 }
             } else {
-                monitor.say(
-                        file,
-                        "writers wait for the backup; with PRAGMA journal_mode = WAL they would not");
+                monitor.say(file, "writers wait for the backup; with PRAGMA journal_mode = WAL they would not");
             }
-            dump.addNote(
-                    "mode",
-                    Integer.toOctalString(
-                            (int) Files.getAttribute(place.file(), "unix:mode") & 0666));
+            dump.addNote("mode", Integer.toOctalString((int) Files.getAttribute(place.file(), "unix:mode") & 0666));
             SqliteFileOwner.recordOwner(place.file(), dump);
             dump.add(DATABASE_STREAM, place.tool("cat", file));
             reader.send("COMMIT;\n");
@@ -202,10 +191,9 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         RestoreUndoLog.checkOverwrite(stored, exists, what);
         for (String log : List.of(WAL_SUFFIX, "-journal")) {
             if (!exists && Files.exists(Path.of(file + log))) {
-                throw new JobFailed(
-                        file
-                                + log
-                                + " is left over from another database, and would be replayed into this one. Move it away");
+                throw new JobFailed(file
+                        + log
+                        + " is left over from another database, and would be replayed into this one. Move it away");
             }
         }
         var _ = stored.size(DATABASE_STREAM);
@@ -221,25 +209,22 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                 if (stored.names().contains(DATABASE_STREAM + suffix)) {
                     place.run(monitor, "install", "-m", "600", "/dev/null", fresh + suffix);
                     stored.pipeTo(
-                            DATABASE_STREAM + suffix,
-                            place.tool("dd", "of=" + fresh + suffix, "bs=1M", "status=none"));
+                            DATABASE_STREAM + suffix, place.tool("dd", "of=" + fresh + suffix, "bs=1M", "status=none"));
                 }
             }
             ExternalProgram opened = sqlite.and(fresh);
             opened.runForText(monitor, HARDENING_SQL + "PRAGMA wal_checkpoint(TRUNCATE);\n");
             if (stored.isUntrusted()) {
-                monitor.say(
-                        file, "is not checked: a check would run code from its untrusted schema");
+                monitor.say(file, "is not checked: a check would run code from its untrusted schema");
             } else {
                 quickCheck(opened, monitor);
             }
             if (exists) {
                 replace(place, folder, undoLog, monitor);
             } else {
-                String mode =
-                        stored.note("mode")
-                                .filter(bits -> !stored.isUntrusted() && bits.matches("[0246]{3}"))
-                                .orElse("600");
+                String mode = stored.note("mode")
+                        .filter(bits -> !stored.isUntrusted() && bits.matches("[0246]{3}"))
+                        .orElse("600");
                 place.run(monitor, "chmod", mode, fresh);
                 if (!stored.isUntrusted()) {
                     SqliteFileOwner.restore(stored, place.tool("chown"), fresh);
@@ -252,13 +237,11 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         }
     }
 
-    private static void removeFresh(Place place, String fresh, JobMonitor monitor)
-            throws IOException {
+    private static void removeFresh(Place place, String fresh, JobMonitor monitor) throws IOException {
         place.run(monitor, "rm", "-f", fresh, fresh + WAL_SUFFIX, fresh + "-shm");
     }
 
-    private static void replace(
-            Place place, Path folder, RestoreUndoLog undoLog, JobMonitor monitor)
+    private static void replace(Place place, Path folder, RestoreUndoLog undoLog, JobMonitor monitor)
             throws IOException {
         try {
             // SQLite's .restore is one transaction, so programs that have the file open keep
@@ -269,19 +252,16 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                     .inFolder(folder)
                     .runForText(monitor, HARDENING_SQL + BUSY_TIMEOUT_COMMAND + restore);
         } catch (JobFailed e) {
-            if (!String.valueOf(e.getMessage())
-                    .matches("(?s).*(not a database|malformed|unsupported file format).*")) {
+            if (!String.valueOf(e.getMessage()).matches("(?s).*(not a database|malformed|unsupported file format).*")) {
                 throw e;
             }
             replaceFile(place, folder, undoLog);
-            monitor.warn(
-                    place.file()
-                            + " was too damaged to be opened, so it is a new file now. Restart the programs that use it");
+            monitor.warn(place.file()
+                    + " was too damaged to be opened, so it is a new file now. Restart the programs that use it");
         }
     }
 
-    private static void replaceFile(Place place, Path folder, RestoreUndoLog undoLog)
-            throws IOException {
+    private static void replaceFile(Place place, Path folder, RestoreUndoLog undoLog) throws IOException {
         JobMonitor uncancellable = undoLog.uncancellableMonitor();
         String file = place.file().toString();
         String fresh = folder.resolve(undoLog.temporaryName("new")).toString();
@@ -290,19 +270,16 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         place.run(uncancellable, "chmod", "--reference=" + file, fresh);
         place.run(uncancellable, "sync", fresh);
         // The old file's logs would be replayed into the new one.
-        List<String> logs =
-                Stream.of(WAL_SUFFIX, "-shm", "-journal")
-                        .filter(log -> Files.exists(Path.of(file + log)))
-                        .toList();
+        List<String> logs = Stream.of(WAL_SUFFIX, "-shm", "-journal")
+                .filter(log -> Files.exists(Path.of(file + log)))
+                .toList();
         for (String log : logs) {
             place.run(uncancellable, "mv", "-T", file + log, old + log);
-            undoLog.onFailure(
-                    old + log, _ -> place.run(uncancellable, "mv", "-T", old + log, file + log));
+            undoLog.onFailure(old + log, _ -> place.run(uncancellable, "mv", "-T", old + log, file + log));
         }
         place.run(uncancellable, "mv", "-T", fresh, file);
         undoLog.commit();
-        logs.forEach(log ->
-                undoLog.onClose(old + log, _ -> place.run(uncancellable, "rm", "-f", old + log)));
+        logs.forEach(log -> undoLog.onClose(old + log, _ -> place.run(uncancellable, "rm", "-f", old + log)));
         place.run(uncancellable, "sync", folder.toString());
     }
 
@@ -313,19 +290,14 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
     private static void quickCheck(ExternalProgram opened, JobMonitor monitor) throws IOException {
         String result;
         try {
-            result =
-                    opened.runForText(
-                                    monitor,
-                                    HARDENING_SQL
-                                            + "PRAGMA ignore_check_constraints = ON; PRAGMA quick_check(1);\n")
-                            .replaceFirst("^\\d+\n", "");
+            result = opened.runForText(
+                            monitor, HARDENING_SQL + "PRAGMA ignore_check_constraints = ON; PRAGMA quick_check(1);\n")
+                    .replaceFirst("^\\d+\n", "");
         } catch (JobFailed e) {
             result = String.valueOf(e.getMessage());
         }
         if (!result.equals("ok")) {
-            monitor.warn(
-                    "The database is as it was backed up, but does not pass quick_check: "
-                            + result);
+            monitor.warn("The database is as it was backed up, but does not pass quick_check: " + result);
         }
     }
 }

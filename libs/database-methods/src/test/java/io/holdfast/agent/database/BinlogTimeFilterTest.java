@@ -34,15 +34,12 @@ class BinlogTimeFilterTest {
 
     /** For each transaction that is played, the databases of its tables and statements, and a mark for all that is of XA. */
     private List<String> played(byte[] log, String database, long start) throws IOException {
-        InputStream in =
-                new BinlogTimeFilter(database, NEVER, warnings::add)
-                        .scan("bin.1", new ByteArrayInputStream(log), start)
-                        .filter(new ByteArrayInputStream(log));
+        InputStream in = new BinlogTimeFilter(database, NEVER, warnings::add)
+                .scan("bin.1", new ByteArrayInputStream(log), start)
+                .filter(new ByteArrayInputStream(log));
         in.skipNBytes(4);
         List<String> played = new ArrayList<>();
-        for (var next = BinlogEventHead.read(in);
-                next.isPresent();
-                next = BinlogEventHead.read(in)) {
+        for (var next = BinlogEventHead.read(in); next.isPresent(); next = BinlogEventHead.read(in)) {
             BinlogEventHead event = next.get();
             if (event.beginsTransaction()) {
                 played.add("");
@@ -67,7 +64,8 @@ class BinlogTimeFilterTest {
     void whatWasPreparedBeforeTheDumpCountsWhenItIsCommittedAfterIt() throws IOException {
         assertThat(played(log("xa"), "a", COMMIT_FROM)).containsExactly("a");
         assertThat(played(log("xa"), "a", COMMIT_TO)).isEmpty();
-        assertThat(played(Arrays.copyOf(log("xa"), COMMIT_FROM), "a", COMMIT_FROM)).isEmpty();
+        assertThat(played(Arrays.copyOf(log("xa"), COMMIT_FROM), "a", COMMIT_FROM))
+                .isEmpty();
     }
 
     @Test
@@ -86,8 +84,7 @@ class BinlogTimeFilterTest {
     }
 
     private static byte[] kept(byte[] log, String database) throws IOException {
-        return new BinlogDatabaseFilter(
-                        new BinlogDatabaseMatcher(database), new ByteArrayInputStream(log))
+        return new BinlogDatabaseFilter(new BinlogDatabaseMatcher(database), new ByteArrayInputStream(log))
                 .filter(new ByteArrayInputStream(log))
                 .readAllBytes();
     }
@@ -109,8 +106,7 @@ class BinlogTimeFilterTest {
         }
     }
 
-    private List<String> playedAndWarned(byte[] log, String database, long start)
-            throws IOException {
+    private List<String> playedAndWarned(byte[] log, String database, long start) throws IOException {
         warnings.clear();
         List<String> all = played(log, database, start);
         // The decoder skips other databases' tables.

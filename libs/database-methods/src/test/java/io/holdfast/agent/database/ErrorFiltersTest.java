@@ -35,10 +35,7 @@ class ErrorFiltersTest {
 
     @Test
     void aDumpPassesItsOwnMessagesButNotTheServers() {
-        assertThat(
-                        filtered(
-                                PgErrorFilter.forDump(),
-                                """
+        assertThat(filtered(PgErrorFilter.forDump(), """
                                 pg_dump: error: Dumping the contents of table "t" failed: PQgetResult() failed.
                                 pg_dump: detail: Error message from server: FEHLER:  secret
                                 KONTEXT:  secret

@@ -16,15 +16,12 @@ class MariaDbDumpRewriterTest {
     @Test
     void rowsOfOneTableAreJoinedAndTheirBytesStay() throws IOException {
         String large = "INSERT INTO `a` VALUES ('" + "é);".repeat(50_000) + "');\n";
-        assertThat(
-                        loaded(
-                                "INSERT INTO `a` VALUES ('shop.x');\nINSERT INTO `a` VALUES (2);\n"
-                                        + large
-                                        + "INSERT INTO `a` VALUES (3);\nINSERT INTO `b` VALUES (4);\n"))
-                .isEqualTo(
-                        "INSERT INTO `a` VALUES ('shop.x'),(2);\n"
-                                + large
-                                + "INSERT INTO `a` VALUES (3);\nINSERT INTO `b` VALUES (4);\n");
+        assertThat(loaded("INSERT INTO `a` VALUES ('shop.x');\nINSERT INTO `a` VALUES (2);\n"
+                        + large
+                        + "INSERT INTO `a` VALUES (3);\nINSERT INTO `b` VALUES (4);\n"))
+                .isEqualTo("INSERT INTO `a` VALUES ('shop.x'),(2);\n"
+                        + large
+                        + "INSERT INTO `a` VALUES (3);\nINSERT INTO `b` VALUES (4);\n");
     }
 
     @Test
@@ -36,8 +33,7 @@ class MariaDbDumpRewriterTest {
 
     @Test
     void theBodyOfATriggerStaysAsItIs() throws IOException {
-        String dump =
-                """
+        String dump = """
                 DELIMITER ;;
                 /*!50003 CREATE*/ /*!50017 DEFINER=`root`@`localhost`*/ /*!50003 TRIGGER %st AFTER INSERT
                 ON %sa FOR EACH ROW BEGIN DO 'shop.x';

@@ -13,10 +13,12 @@ class MariaDbGrantsTest {
     void aPrivilegeCountsAtEveryLevel() {
         assertThat(seesTriggers("GRANT ALL PRIVILEGES ON *.* TO `u`@`%` WITH GRANT OPTION"))
                 .isTrue();
-        assertThat(seesTriggers("GRANT SELECT, TRIGGER ON `my\\_shop`.* TO `u`@`%`")).isTrue();
+        assertThat(seesTriggers("GRANT SELECT, TRIGGER ON `my\\_shop`.* TO `u`@`%`"))
+                .isTrue();
         assertThat(seesTriggers("GRANT TRIGGER ON `m_\\_%`.* TO PUBLIC")).isTrue();
         assertThat(seesTriggers("GRANT TRIGGER ON `my_shop`.`t` TO 'u'@'%'")).isTrue();
-        assertThat(seesTriggers("GRANT TRIGGER ON `my_shop`.`other` TO `u`@`%`")).isFalse();
+        assertThat(seesTriggers("GRANT TRIGGER ON `my_shop`.`other` TO `u`@`%`"))
+                .isFalse();
         assertThat(seesTriggers("GRANT TRIGGER ON `my.shop`.* TO `u`@`%`")).isFalse();
     }
 
@@ -29,10 +31,7 @@ class MariaDbGrantsTest {
 
     @Test
     void aPartialRevokeTakesAGlobalPrivilegeAway() {
-        assertThat(
-                        seesTriggers(
-                                "GRANT TRIGGER ON *.* TO `u`@`%`",
-                                "REVOKE TRIGGER ON `my_shop`.* FROM `u`@`%`"))
+        assertThat(seesTriggers("GRANT TRIGGER ON *.* TO `u`@`%`", "REVOKE TRIGGER ON `my_shop`.* FROM `u`@`%`"))
                 .isFalse();
     }
 }

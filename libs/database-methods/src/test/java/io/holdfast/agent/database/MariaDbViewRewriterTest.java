@@ -15,9 +15,7 @@ class MariaDbViewRewriterTest {
                 "select 'it\\'s `shop`.`t`.`x`' AS `it's ``shop``.``f``(`, `other`.`shop`.`x` from `DB`.`t`"
             })
     void onlyNamesOfTheDatabaseChange(String view) {
-        assertThat(
-                        MariaDbViewRewriter.renameDatabase(
-                                view.replace("DB", "shop"), "shop", "$1", Set.of("shop", "t")))
+        assertThat(MariaDbViewRewriter.renameDatabase(view.replace("DB", "shop"), "shop", "$1", Set.of("shop", "t")))
                 .isEqualTo(view.replace("DB", "$1"));
     }
 }

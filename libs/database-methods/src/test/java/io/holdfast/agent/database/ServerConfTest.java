@@ -16,39 +16,31 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ServerConfTest {
     @Test
-    void readsQuotesCommentsAndUtf16ButTakesThePasswordLiterally(@TempDir Path home)
-            throws IOException {
+    void readsQuotesCommentsAndUtf16ButTakesThePasswordLiterally(@TempDir Path home) throws IOException {
         Path folder = Files.createDirectory(home.resolve("databases"));
         String text =
                 "host =\u00a0db1  # checked\r\nuser = \"a # b\" ; ours\r\nlogs = /Disk #2\r\npassword = 'grün' # x\r\n";
-        Path file =
-                Files.writeString(folder.resolve("postgres.conf"), text, StandardCharsets.UTF_16);
+        Path file = Files.writeString(folder.resolve("postgres.conf"), text, StandardCharsets.UTF_16);
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         DatabaseConnectionConfig server =
-                DatabaseConnectionConfig.forServer(
-                        home, "postgres", DatabaseConnectionConfig.DEFAULT_SERVER);
-        assertThat(
-                        Stream.of("host", "user", "logs", "password")
-                                .map(key -> server.get(key).orElseThrow()))
+                DatabaseConnectionConfig.forServer(home, "postgres", DatabaseConnectionConfig.DEFAULT_SERVER);
+        assertThat(Stream.of("host", "user", "logs", "password")
+                        .map(key -> server.get(key).orElseThrow()))
                 .containsExactly("db1", "a # b", "/Disk #2", "'grün' # x");
     }
 
     @Test
     void aServerOnAnotherMachineNeedsItsCaOrAnAcceptedRisk(@TempDir Path home) throws IOException {
-        var server =
-                DatabaseConnectionConfig.forServer(
-                        home, "postgres", DatabaseConnectionConfig.DEFAULT_SERVER);
+        var server = DatabaseConnectionConfig.forServer(home, "postgres", DatabaseConnectionConfig.DEFAULT_SERVER);
         var far = server.with("host", "192.0.2.7");
-        assertThatThrownBy(far::requireVerified)
-                .hasMessageContainingAll("'ca'", "unverified = yes");
-        for (var allowed :
-                List.of(
-                        server,
-                        server.with("host", "localhost"),
-                        server.with("host", "/run/postgresql"),
-                        far.with("ca", "ca.pem"),
-                        far.with("unverified", "yes"))) {
+        assertThatThrownBy(far::requireVerified).hasMessageContainingAll("'ca'", "unverified = yes");
+        for (var allowed : List.of(
+                server,
+                server.with("host", "localhost"),
+                server.with("host", "/run/postgresql"),
+                far.with("ca", "ca.pem"),
+                far.with("unverified", "yes"))) {
             assertThatNoException().isThrownBy(allowed::requireVerified);
         }
     }

@@ -10,10 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ServerIdentityTest {
     /** A note is: system, timeline, machine, start, address. */
     @ParameterizedTest(name = "{0}")
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     one running server                     | 7,1,,100,a  | 7,1,,100,a     | SAME
                     the same, under another name           | 7,1,,100,a  | 7,1,,100,b     | SAME
                     the same, through a local proxy        | 7,1,,100,   | 7,1,,100,      | SAME
@@ -34,11 +31,8 @@ class ServerIdentityTest {
                     another MariaDB behind one name        | ,0,m,100,a  | ,0,n,200,a     | UNKNOWN
                     another MariaDB, started with it       | ,0,m,100,a  | ,0,n,100,b     | OTHER
                     """)
-    void aTargetIsToldFromTheDumpedServer(
-            String situation, String dumped, String target, Likeness expected) {
-        assertThat(
-                        ServerIdentity.parse(Optional.of(dumped))
-                                .likeness(ServerIdentity.parse(Optional.of(target))))
+    void aTargetIsToldFromTheDumpedServer(String situation, String dumped, String target, Likeness expected) {
+        assertThat(ServerIdentity.parse(Optional.of(dumped)).likeness(ServerIdentity.parse(Optional.of(target))))
                 .as(situation)
                 .isEqualTo(expected);
     }

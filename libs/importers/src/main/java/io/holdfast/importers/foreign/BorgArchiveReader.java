@@ -23,20 +23,19 @@ import java.util.Map;
  * lists, flags and fractions of seconds.
  */
 final class BorgArchiveReader {
-    private static final Map<Integer, ManifestEntry.Type> TYPES_BY_MODE =
-            Map.of(
-                    0010000,
-                    ManifestEntry.Type.FIFO,
-                    0020000,
-                    ManifestEntry.Type.CHARACTER_DEVICE,
-                    0040000,
-                    ManifestEntry.Type.DIRECTORY,
-                    0060000,
-                    ManifestEntry.Type.BLOCK_DEVICE,
-                    0100000,
-                    ManifestEntry.Type.FILE,
-                    0120000,
-                    ManifestEntry.Type.SYMLINK);
+    private static final Map<Integer, ManifestEntry.Type> TYPES_BY_MODE = Map.of(
+            0010000,
+            ManifestEntry.Type.FIFO,
+            0020000,
+            ManifestEntry.Type.CHARACTER_DEVICE,
+            0040000,
+            ManifestEntry.Type.DIRECTORY,
+            0060000,
+            ManifestEntry.Type.BLOCK_DEVICE,
+            0100000,
+            ManifestEntry.Type.FILE,
+            0120000,
+            ManifestEntry.Type.SYMLINK);
 
     private BorgArchiveReader() {}
 
@@ -49,25 +48,22 @@ final class BorgArchiveReader {
                 if (item.has("part")) {
                     continue; // written for a checkpoint; the whole file follows
                 }
-                long size =
-                        item.path("chunks")
-                                .valueStream()
-                                .mapToLong(chunk -> chunk.path(1).asLong())
-                                .sum();
+                long size = item.path("chunks")
+                        .valueStream()
+                        .mapToLong(chunk -> chunk.path(1).asLong())
+                        .sum();
                 InputStream content = new EntryContent(contents, size);
                 emitEntry(item, content, sink);
                 ByteStreams.exhaust(content);
             }
             if (contents.read() >= 0) {
-                throw borg.failure(
-                        "the archive " + name + " has more content than its files account for");
+                throw borg.failure("the archive " + name + " has more content than its files account for");
             }
         }
     }
 
     /** Reads an archive through {@code export-tar}, for a repository that cannot be locked: {@code debug} needs the lock. */
-    static void readWithoutLock(ForeignProgram borg, String name, EntrySink sink)
-            throws IOException {
+    static void readWithoutLock(ForeignProgram borg, String name, EntrySink sink) throws IOException {
         // Unlike extract, export-tar succeeds with the zeros that a repair put in place of lost
         // chunks.
         try (JsonParser lines = borg.startJson("list", "--json-lines", location(name))) {
@@ -82,10 +78,7 @@ final class BorgArchiveReader {
                 new byte[] {'/'},
                 "the repository is read-only, so borg gives no extended attributes, ACLs, flags, fractions of seconds"
                         + " or hard links between special files; import from a writable copy to keep them");
-        TarArchive.read(
-                borg.start("export-tar", location(name), "-"),
-                "that borg exports of " + name,
-                sink);
+        TarArchive.read(borg.start("export-tar", location(name), "-"), "that borg exports of " + name, sink);
     }
 
     /** Escapes braces, which mark placeholders. */
@@ -93,8 +86,7 @@ final class BorgArchiveReader {
         return "::" + name.replace("{", "{{").replace("}", "}}");
     }
 
-    private static void emitEntry(JsonNode item, InputStream content, EntrySink sink)
-            throws IOException {
+    private static void emitEntry(JsonNode item, InputStream content, EntrySink sink) throws IOException {
         byte[] path = bytes(item.path("path"));
         byte[] source = bytes(item.path("source"));
         ManifestEntry.Type type = TYPES_BY_MODE.get(item.path("mode").asInt() & 0170000);
@@ -107,17 +99,17 @@ final class BorgArchiveReader {
             switch (type) {
                 case DIRECTORY -> sink.folder(path, attributes);
                 case FILE -> sink.file(path, attributes, content);
-                default -> sink.special(path, type, attributes, source, item.path("rdev").asLong());
+                default ->
+                    sink.special(
+                            path, type, attributes, source, item.path("rdev").asLong());
             }
         }
     }
 
-    private static FileAttributes attributes(
-            JsonNode item, byte[] path, ManifestEntry.Type type, EntrySink sink) {
+    private static FileAttributes attributes(JsonNode item, byte[] path, ManifestEntry.Type type, EntrySink sink) {
         ForeignXattrs xattrs = new ForeignXattrs(path, sink);
         item.path("xattrs")
-                .forEachEntry((name, value) ->
-                        xattrs.add(new String(name.getBytes(UTF_8), ISO_8859_1), bytes(value)));
+                .forEachEntry((name, value) -> xattrs.add(new String(name.getBytes(UTF_8), ISO_8859_1), bytes(value)));
         xattrs.addAcl("access", text(item.path("acl_access")));
         xattrs.addAcl("default", text(item.path("acl_default")));
         if (item.has("acl_nfs4") || item.has("acl_extended")) {
@@ -126,10 +118,7 @@ final class BorgArchiveReader {
         // No dump, immutable and append-only are 1, 2 and 4 in BSD, and 0x40, 0x10 and 0x20 in
         // Linux.
         int flags = item.path("bsdflags").asInt();
-        int kept =
-                type == ManifestEntry.Type.FILE || type == ManifestEntry.Type.DIRECTORY
-                        ? flags & 7
-                        : 0;
+        int kept = type == ManifestEntry.Type.FILE || type == ManifestEntry.Type.DIRECTORY ? flags & 7 : 0;
         if (kept != flags) {
             sink.skipped(path, "some of its BSD file flags do not exist in Linux");
         }
@@ -151,8 +140,7 @@ final class BorgArchiveReader {
         }
         byte[] bytes = bytes(value);
         Bytes.reverse(bytes);
-        BigInteger[] parts =
-                new BigInteger(bytes).divideAndRemainder(BigInteger.valueOf(1_000_000_000));
+        BigInteger[] parts = new BigInteger(bytes).divideAndRemainder(BigInteger.valueOf(1_000_000_000));
         Timestamp fraction = Timestamp.ofNanos(parts[1].longValue());
         return new Timestamp(parts[0].longValue() + fraction.seconds(), fraction.nanos());
     }
@@ -164,8 +152,6 @@ final class BorgArchiveReader {
     /** borg encodes a value that is not UTF-8 as DEL followed by hexadecimal digits. */
     private static byte[] bytes(JsonNode value) {
         String text = value.asText("");
-        return text.startsWith("\177")
-                ? HexFormat.of().parseHex(text.substring(1))
-                : text.getBytes(UTF_8);
+        return text.startsWith("\177") ? HexFormat.of().parseHex(text.substring(1)) : text.getBytes(UTF_8);
     }
 }

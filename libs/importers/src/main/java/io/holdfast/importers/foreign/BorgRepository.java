@@ -20,14 +20,13 @@ public final class BorgRepository {
      * Returns the archives, oldest first, without the checkpoints of unfinished ones. {@code environment} is added to the
      * inherited one.
      */
-    public static List<ForeignBackup> list(String repository, Map<String, String> environment)
-            throws IOException {
+    public static List<ForeignBackup> list(String repository, Map<String, String> environment) throws IOException {
         return list("borg", repository, environment);
     }
 
     /** Lists the archives with the given borg executable. */
-    public static List<ForeignBackup> list(
-            String program, String repository, Map<String, String> environment) throws IOException {
+    public static List<ForeignBackup> list(String program, String repository, Map<String, String> environment)
+            throws IOException {
         Map<String, String> variables = new HashMap<>(environment);
         variables.put("BORG_REPO", repository);
         variables.put("TZ", "UTC"); // borg prints local times without an offset
@@ -42,30 +41,25 @@ public final class BorgRepository {
         File folder = new File(repository);
         boolean readOnly = folder.isDirectory() && !folder.canWrite();
         String locking = readOnly ? "--bypass-lock" : "--lock-wait=30";
-        ForeignProgram borg =
-                new ForeignProgram(
-                        List.of(program, locking),
-                        variables,
-                        "the borg repository " + repository,
-                        "Check its location and passphrase with 'borg list', and answer any question that asks; if they are right, run 'borg check'.");
+        ForeignProgram borg = new ForeignProgram(
+                List.of(program, locking),
+                variables,
+                "the borg repository " + repository,
+                "Check its location and passphrase with 'borg list', and answer any question that asks; if they are right, run 'borg check'.");
         List<ForeignBackup> backups = new ArrayList<>();
-        for (JsonNode archive :
-                borg.runJson("list", "--json", "--sort-by=timestamp", "--format={hostname}")
-                        .path("archives")) {
+        for (JsonNode archive : borg.runJson("list", "--json", "--sort-by=timestamp", "--format={hostname}")
+                .path("archives")) {
             String name = archive.path("name").asText();
-            backups.add(
-                    new ForeignBackup(
-                            "borg/" + archive.path("id").asText(),
-                            name,
-                            archive.path("hostname").asText(),
-                            LocalDateTime.parse(
-                                            archive.path("time").asText(),
-                                            DateTimeFormatter.ISO_DATE_TIME)
-                                    .toInstant(ZoneOffset.UTC),
-                            List.of("/"),
-                            readOnly
-                                    ? sink -> BorgArchiveReader.readWithoutLock(borg, name, sink)
-                                    : sink -> BorgArchiveReader.read(borg, name, sink)));
+            backups.add(new ForeignBackup(
+                    "borg/" + archive.path("id").asText(),
+                    name,
+                    archive.path("hostname").asText(),
+                    LocalDateTime.parse(archive.path("time").asText(), DateTimeFormatter.ISO_DATE_TIME)
+                            .toInstant(ZoneOffset.UTC),
+                    List.of("/"),
+                    readOnly
+                            ? sink -> BorgArchiveReader.readWithoutLock(borg, name, sink)
+                            : sink -> BorgArchiveReader.read(borg, name, sink)));
         }
         return backups;
     }

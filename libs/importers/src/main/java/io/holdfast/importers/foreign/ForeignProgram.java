@@ -30,8 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param subject what it reads, for errors
  * @param advice what to do when it fails
  */
-record ForeignProgram(
-        List<String> command, Map<String, String> environment, String subject, String advice) {
+record ForeignProgram(List<String> command, Map<String, String> environment, String subject, String advice) {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int MAX_ERROR_LINES = 8;
 
@@ -67,11 +66,10 @@ record ForeignProgram(
 
     /** Like {@link #start}, with the given standard input. */
     InputStream startWithInput(InputStream input, String... arguments) throws IOException {
-        ProcessBuilder builder =
-                new ProcessBuilder(Stream.concat(command.stream(), Stream.of(arguments)).toList());
+        ProcessBuilder builder = new ProcessBuilder(
+                Stream.concat(command.stream(), Stream.of(arguments)).toList());
         // Otherwise ssh prompts on the terminal, whatever its input is.
-        builder.environment()
-                .putAll(Map.of("SSH_ASKPASS_REQUIRE", "force", "SSH_ASKPASS", "false"));
+        builder.environment().putAll(Map.of("SSH_ASKPASS_REQUIRE", "force", "SSH_ASKPASS", "false"));
         builder.environment().putAll(environment);
         try {
             return new CheckedStdout(builder.start(), input);
@@ -95,8 +93,7 @@ record ForeignProgram(
 
     private final class CheckedStdout extends BulkInputStream {
         private final Process process;
-        private final Queue<String> errors =
-                Queues.synchronizedQueue(EvictingQueue.create(MAX_ERROR_LINES));
+        private final Queue<String> errors = Queues.synchronizedQueue(EvictingQueue.create(MAX_ERROR_LINES));
         private final Thread errorReader;
 
         CheckedStdout(Process process, InputStream input) {
@@ -127,12 +124,9 @@ record ForeignProgram(
             try {
                 if (count < 0 && process.waitFor() != 0) {
                     errorReader.join(1000);
-                    throw failure(
-                            "%s exited with status %d: %s"
-                                    .formatted(
-                                            command.getFirst(),
-                                            process.exitValue(),
-                                            String.join("\n", List.copyOf(errors))));
+                    throw failure("%s exited with status %d: %s"
+                            .formatted(
+                                    command.getFirst(), process.exitValue(), String.join("\n", List.copyOf(errors))));
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

@@ -24,8 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class ForeignXattrs {
     private static final String PAX_PREFIX = "SCHILY.xattr.";
     private static final Pattern ACL_ENTRY =
-            Pattern.compile(
-                    "(user|group|mask|other):([^:]*):([r-][w-][x-])(?::(\\d+))?\\s*(?:#.*)?");
+            Pattern.compile("(user|group|mask|other):([^:]*):([r-][w-][x-])(?::(\\d+))?\\s*(?:#.*)?");
 
     private final SortedMap<String, byte[]> values = new TreeMap<>();
     private final byte[] path;
@@ -42,22 +41,18 @@ final class ForeignXattrs {
     /** Collects the attributes and ACLs in a tar entry's pax records. */
     static ForeignXattrs of(TarMember member, UnaryOperator<String> decodeName, EntrySink sink) {
         ForeignXattrs xattrs = new ForeignXattrs(member.path(), sink);
-        member.fields()
-                .forEach((key, value) -> {
-                    if (key.startsWith(PAX_PREFIX)) {
-                        xattrs.add(
-                                decodeName.apply(key.substring(PAX_PREFIX.length())),
-                                value.getBytes(ISO_8859_1));
-                    } else if (key.equals("RHT.security.selinux")) {
-                        xattrs.add("security.selinux", (value + '\0').getBytes(ISO_8859_1));
-                    } else if (key.equals("SCHILY.fflags")
-                            || key.equals("SCHILY.acl.ace")
-                            || (key.startsWith("LIBARCHIVE.xattr.")
-                                    && !member.fields()
-                                            .containsKey(key.replace("LIBARCHIVE.", "SCHILY.")))) {
-                        sink.skipped(member.path(), "its pax record " + key + " is not supported");
-                    }
-                });
+        member.fields().forEach((key, value) -> {
+            if (key.startsWith(PAX_PREFIX)) {
+                xattrs.add(decodeName.apply(key.substring(PAX_PREFIX.length())), value.getBytes(ISO_8859_1));
+            } else if (key.equals("RHT.security.selinux")) {
+                xattrs.add("security.selinux", (value + '\0').getBytes(ISO_8859_1));
+            } else if (key.equals("SCHILY.fflags")
+                    || key.equals("SCHILY.acl.ace")
+                    || (key.startsWith("LIBARCHIVE.xattr.")
+                            && !member.fields().containsKey(key.replace("LIBARCHIVE.", "SCHILY.")))) {
+                sink.skipped(member.path(), "its pax record " + key + " is not supported");
+            }
+        });
         xattrs.addAcl("access", member.text("SCHILY.acl.access"));
         xattrs.addAcl("default", member.text("SCHILY.acl.default"));
         return xattrs;
@@ -82,13 +77,12 @@ final class ForeignXattrs {
             }
             int denied = ~permissions(entry) & 7;
             boolean named = !entry.group(2).isEmpty();
-            allowedMode &=
-                    ~switch (entry.group(1)) {
-                        case "user" -> named ? (denied << 3) | denied : 0;
-                        case "group" -> named ? denied : denied << 3;
-                        case "mask" -> (denied << 3) | denied;
-                        default -> denied;
-                    };
+            allowedMode &= ~switch (entry.group(1)) {
+                case "user" -> named ? (denied << 3) | denied : 0;
+                case "group" -> named ? denied : denied << 3;
+                case "mask" -> (denied << 3) | denied;
+                default -> denied;
+            };
         }
     }
 
@@ -97,8 +91,7 @@ final class ForeignXattrs {
                 || name.contains("\0")
                 || name.length() > FileAttributes.MAX_XATTR_NAME
                 || value.length > FileAttributes.MAX_XATTR_BYTES) {
-            sink.skipped(
-                    path, "its extended attribute " + name + " is outside the limits of Linux");
+            sink.skipped(path, "its extended attribute " + name + " is outside the limits of Linux");
         } else {
             values.put(name, value);
         }
@@ -121,8 +114,7 @@ final class ForeignXattrs {
                 }
                 sink.skipped(
                         path,
-                        "its %s ACL is dropped, since it has an entry without a numeric id: %s"
-                                .formatted(kind, line));
+                        "its %s ACL is dropped, since it has an entry without a numeric id: %s".formatted(kind, line));
                 return;
             }
             entries.add(entry);
@@ -130,8 +122,7 @@ final class ForeignXattrs {
         if (kind.equals("access") && entries.size() <= 3) {
             return; // only repeats the mode
         }
-        entries.sort(
-                Comparator.comparingInt(PosixAclEntry::tag).thenComparingLong(PosixAclEntry::id));
+        entries.sort(Comparator.comparingInt(PosixAclEntry::tag).thenComparingLong(PosixAclEntry::id));
         ByteBuffer acl = ByteBuffer.allocate(4 + 8 * entries.size()).order(ByteOrder.LITTLE_ENDIAN);
         acl.putInt(2); // version
         for (PosixAclEntry entry : entries) {
@@ -148,17 +139,14 @@ final class ForeignXattrs {
             return null;
         }
         boolean named = !entry.group(2).isEmpty();
-        int tag =
-                switch (entry.group(1)) {
-                    case "user" -> named ? 0x2 : 0x1;
-                    case "group" -> named ? 0x8 : 0x4;
-                    case "mask" -> 0x10;
-                    default -> 0x20;
-                };
+        int tag = switch (entry.group(1)) {
+            case "user" -> named ? 0x2 : 0x1;
+            case "group" -> named ? 0x8 : 0x4;
+            case "mask" -> 0x10;
+            default -> 0x20;
+        };
 
-        Long id =
-                Longs.tryParse(
-                        named ? Objects.requireNonNullElse(entry.group(4), entry.group(2)) : "-1");
+        Long id = Longs.tryParse(named ? Objects.requireNonNullElse(entry.group(4), entry.group(2)) : "-1");
         return id == null ? null : new PosixAclEntry(tag, permissions(entry), id);
     }
 

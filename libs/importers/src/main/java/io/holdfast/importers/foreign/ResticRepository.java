@@ -24,30 +24,26 @@ public final class ResticRepository {
     private ResticRepository() {}
 
     /** Returns the snapshots, oldest first. {@code environment} is added to the inherited one. */
-    public static List<ForeignBackup> list(String repository, Map<String, String> environment)
-            throws IOException {
+    public static List<ForeignBackup> list(String repository, Map<String, String> environment) throws IOException {
         return list("restic", repository, environment);
     }
 
     /** Lists the snapshots with the given restic executable. */
-    public static List<ForeignBackup> list(
-            String program, String repository, Map<String, String> environment) throws IOException {
+    public static List<ForeignBackup> list(String program, String repository, Map<String, String> environment)
+            throws IOException {
         Map<String, String> variables = new HashMap<>(environment);
-        if (environment.containsKey("RESTIC_PASSWORD")
-                || environment.containsKey("RESTIC_PASSWORD_FILE")) {
+        if (environment.containsKey("RESTIC_PASSWORD") || environment.containsKey("RESTIC_PASSWORD_FILE")) {
             // Inherited values would override the given password, or conflict with it.
             variables.putIfAbsent("RESTIC_PASSWORD_FILE", "");
             variables.putIfAbsent("RESTIC_PASSWORD_COMMAND", "");
         }
-        variables.put(
-                "RESTIC_REPOSITORY", repository); // not an argument: a URL may hold a password
+        variables.put("RESTIC_REPOSITORY", repository); // not an argument: a URL may hold a password
         variables.put("RESTIC_REPOSITORY_FILE", "");
-        ForeignProgram restic =
-                new ForeignProgram(
-                        List.of(program, "--no-lock", "--quiet"),
-                        variables,
-                        "the restic repository " + repository.replaceFirst("://[^/]*@", "://"),
-                        "Check its location and password; if they are right, run 'restic check'.");
+        ForeignProgram restic = new ForeignProgram(
+                List.of(program, "--no-lock", "--quiet"),
+                variables,
+                "the restic repository " + repository.replaceFirst("://[^/]*@", "://"),
+                "Check its location and password; if they are right, run 'restic check'.");
         ResticTrees trees = new ResticTrees(restic);
         List<ForeignBackup> backups = new ArrayList<>();
         for (JsonNode snapshot : snapshots(restic)) {
@@ -56,19 +52,15 @@ public final class ResticRepository {
             // Copying, tagging and rewriting change the id and record the original; only rewriting
             // changes the tree.
             String origin =
-                    "restic/"
-                            + snapshot.path("original").asText(id).substring(0, 32)
-                            + "-"
-                            + tree.substring(0, 16);
-            backups.add(
-                    new ForeignBackup(
-                            origin,
-                            id.substring(0, 8),
-                            snapshot.path("hostname").asText(),
-                            Instant.parse(snapshot.path("time").asText()),
-                            sources(restic, snapshot),
-                            paths(snapshot),
-                            sink -> new ResticSnapshotReader(restic, trees, tree, sink).read(id)));
+                    "restic/" + snapshot.path("original").asText(id).substring(0, 32) + "-" + tree.substring(0, 16);
+            backups.add(new ForeignBackup(
+                    origin,
+                    id.substring(0, 8),
+                    snapshot.path("hostname").asText(),
+                    Instant.parse(snapshot.path("time").asText()),
+                    sources(restic, snapshot),
+                    paths(snapshot),
+                    sink -> new ResticSnapshotReader(restic, trees, tree, sink).read(id)));
         }
         backups.sort(Comparator.comparing(ForeignBackup::time));
         return backups;
@@ -78,7 +70,8 @@ public final class ResticRepository {
     private static JsonNode snapshots(ForeignProgram restic) throws IOException {
         Set<String> missing;
         try (InputStream ids = restic.start("list", "snapshots")) {
-            missing = new TreeSet<>(new String(ids.readAllBytes(), UTF_8).lines().toList());
+            missing =
+                    new TreeSet<>(new String(ids.readAllBytes(), UTF_8).lines().toList());
         }
         JsonNode snapshots = restic.runJson("snapshots", "--json");
         snapshots.forEach(snapshot -> missing.remove(snapshot.path("id").asText()));
@@ -96,15 +89,12 @@ public final class ResticRepository {
      * Returns the recorded paths if they match the tree, or else {@code /}. Recorded paths are absolute, while the tree has
      * them as typed.
      */
-    private static List<String> sources(ForeignProgram restic, JsonNode snapshot)
-            throws IOException {
+    private static List<String> sources(ForeignProgram restic, JsonNode snapshot) throws IOException {
         List<String> unknown = List.of("/");
         List<String> paths = paths(snapshot);
         Set<String> parents = new TreeSet<>();
         for (String path : paths) {
-            if (path.equals("/")
-                    || !path.startsWith("/")
-                    || path.indexOf(ResticSnapshotReader.REPLACEMENT_CHAR) >= 0) {
+            if (path.equals("/") || !path.startsWith("/") || path.indexOf(ResticSnapshotReader.REPLACEMENT_CHAR) >= 0) {
                 return unknown;
             }
             for (int slash = 0; slash >= 0; slash = path.indexOf('/', slash + 1)) {
@@ -115,11 +105,9 @@ public final class ResticRepository {
             return unknown;
         }
         Set<String> found = new HashSet<>();
-        String[] arguments =
-                Stream.concat(
-                                Stream.of("ls", "--json", snapshot.path("id").asText()),
-                                parents.stream())
-                        .toArray(String[]::new);
+        String[] arguments = Stream.concat(
+                        Stream.of("ls", "--json", snapshot.path("id").asText()), parents.stream())
+                .toArray(String[]::new);
         try (JsonParser lines = restic.startJson(arguments)) {
             while (lines.nextToken() != null) {
                 JsonNode node = lines.readValueAsTree();
@@ -129,11 +117,7 @@ public final class ResticRepository {
         List<String> sources = paths.stream().filter(found::remove).toList();
         found.removeAll(parents);
         boolean holdAll =
-                found.stream()
-                        .allMatch(path ->
-                                sources.stream().anyMatch(source -> path.startsWith(source + "/")));
-        return holdAll && !sources.isEmpty() && ImportedSources.areValidSources(sources)
-                ? sources
-                : unknown;
+                found.stream().allMatch(path -> sources.stream().anyMatch(source -> path.startsWith(source + "/")));
+        return holdAll && !sources.isEmpty() && ImportedSources.areValidSources(sources) ? sources : unknown;
     }
 }

@@ -33,16 +33,15 @@ final class ResticSnapshotReader {
     /** Replaces each byte that is not UTF-8 in restic's JSON. */
     static final char REPLACEMENT_CHAR = 0xfffd;
 
-    private static final Map<String, ManifestEntry.Type> SPECIAL_TYPES =
-            Map.of(
-                    "fifo",
-                    ManifestEntry.Type.FIFO,
-                    "socket",
-                    ManifestEntry.Type.SOCKET,
-                    "chardev",
-                    ManifestEntry.Type.CHARACTER_DEVICE,
-                    "dev",
-                    ManifestEntry.Type.BLOCK_DEVICE);
+    private static final Map<String, ManifestEntry.Type> SPECIAL_TYPES = Map.of(
+            "fifo",
+            ManifestEntry.Type.FIFO,
+            "socket",
+            ManifestEntry.Type.SOCKET,
+            "chardev",
+            ManifestEntry.Type.CHARACTER_DEVICE,
+            "dev",
+            ManifestEntry.Type.BLOCK_DEVICE);
     private static final Set<String> DUMPED_TYPES = Set.of("dir", "file", "symlink");
 
     private final ForeignProgram restic;
@@ -56,15 +55,16 @@ final class ResticSnapshotReader {
     private static final class ResticFolder {
         final String prefix;
         int index = -1;
-        @Nullable JsonNode nodes;
+
+        @Nullable
+        JsonNode nodes;
 
         ResticFolder(String prefix) {
             this.prefix = prefix;
         }
     }
 
-    ResticSnapshotReader(
-            ForeignProgram restic, ResticTrees trees, String rootTree, EntrySink sink) {
+    ResticSnapshotReader(ForeignProgram restic, ResticTrees trees, String rootTree, EntrySink sink) {
         this.restic = restic;
         this.trees = trees;
         this.rootTree = rootTree;
@@ -79,20 +79,17 @@ final class ResticSnapshotReader {
             JsonNode node;
             while ((node = ForeignProgram.nextElement(listing, "matches")) != null) {
                 String listed = node.path("path").asText();
-                parents.subList(CharMatcher.is('/').countIn(listed), parents.size()).clear();
+                parents.subList(CharMatcher.is('/').countIn(listed), parents.size())
+                        .clear();
                 parents.getLast().index++;
                 if (DUMPED_TYPES.contains(node.path("type").asText())) {
-                    if (member == null
-                            || !comparablePath(listed)
-                                    .equals(comparablePath(member.text("path")))) {
+                    if (member == null || !comparablePath(listed).equals(comparablePath(member.text("path")))) {
                         throw restic.failure("the dump of snapshot " + id + " lacks " + listed);
                     }
                     emitDumped(node, member);
                     member = tar.next();
                 } else {
-                    byte[] path =
-                            (parents.getLast().prefix + ResticTrees.name(storedNode()))
-                                    .getBytes(ISO_8859_1);
+                    byte[] path = (parents.getLast().prefix + ResticTrees.name(storedNode())).getBytes(ISO_8859_1);
                     emitSpecial(node, path);
                     if (member != null && Arrays.equals(member.path(), path)) {
                         member = tar.next(); // at the top level, it is dumped as an empty file
@@ -100,8 +97,7 @@ final class ResticSnapshotReader {
                 }
             }
             if (member != null) {
-                throw restic.failure(
-                        "the listing of snapshot " + id + " lacks " + member.text("path"));
+                throw restic.failure("the listing of snapshot " + id + " lacks " + member.text("path"));
             }
         } catch (JsonParseException e) {
             // Both commands succeed without a tree that they cannot load; find says so amid its
@@ -138,9 +134,7 @@ final class ResticSnapshotReader {
             if (raw.isTextual()) {
                 return raw.binaryValue();
             }
-            sink.skipped(
-                    link.path(),
-                    "restic has replaced the bytes of its link target that are not UTF-8");
+            sink.skipped(link.path(), "restic has replaced the bytes of its link target that are not UTF-8");
         }
         return link.bytes("linkpath");
     }
@@ -169,8 +163,8 @@ final class ResticSnapshotReader {
     private boolean tryEmitHardLink(JsonNode node, byte[] path) throws IOException {
         long inode = (node.has("inode") ? node : storedNode()).path("inode").asLong();
         // Include the mtime, since an inode may be changed or reused during a backup.
-        String key =
-                node.path("device_id").asText() + " " + inode + " " + node.path("mtime").asText();
+        String key = node.path("device_id").asText() + " " + inode + " "
+                + node.path("mtime").asText();
         byte[] existing = inode == 0 ? null : pathsByInode.putIfAbsent(key, path);
         if (existing != null) {
             sink.hardLink(path, existing);

@@ -17,12 +17,11 @@ final class ResticTrees {
     private static final Pattern ESCAPE = Pattern.compile("\\\\(x.{2}|u.{4}|U.{8}|.)");
 
     private final ForeignProgram restic;
-    private final Cache<String, JsonNode> cache =
-            CacheBuilder.newBuilder()
-                    .concurrencyLevel(1)
-                    .maximumWeight(MAX_CACHED_NODES)
-                    .weigher((String _, JsonNode nodes) -> nodes.size())
-                    .build();
+    private final Cache<String, JsonNode> cache = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumWeight(MAX_CACHED_NODES)
+            .weigher((String _, JsonNode nodes) -> nodes.size())
+            .build();
 
     ResticTrees(ForeignProgram restic) {
         this.restic = restic;
@@ -33,15 +32,8 @@ final class ResticTrees {
         JsonNode nodes = cache.getIfPresent(id);
         if (nodes == null) {
             nodes = restic.runJson("cat", "blob", id).path("nodes");
-            nodes.forEach(node ->
-                    ((ObjectNode) node)
-                            .retain(
-                                    "name",
-                                    "subtree",
-                                    "inode",
-                                    "device",
-                                    "linktarget_raw",
-                                    "extended_attributes"));
+            nodes.forEach(node -> ((ObjectNode) node)
+                    .retain("name", "subtree", "inode", "device", "linktarget_raw", "extended_attributes"));
             cache.put(id, nodes);
         }
         return nodes;

@@ -62,12 +62,7 @@ public final class TarArchive {
     public static ForeignBackup ofStream(InputStream in, Instant time) {
         String origin = "tar/" + time.toString().replaceAll("[:.+]", "-");
         return new ForeignBackup(
-                origin,
-                STANDARD_INPUT,
-                "",
-                time,
-                List.of("/"),
-                sink -> read(in, "on standard input", sink));
+                origin, STANDARD_INPUT, "", time, List.of("/"), sink -> read(in, "on standard input", sink));
     }
 
     static void read(InputStream in, String name, EntrySink sink) throws IOException {
@@ -101,15 +96,13 @@ public final class TarArchive {
         } else if (ZstdUtils.matches(start, start.length)) {
             return new ZstdInputStreamNoFinalizer(in).setLongMax(MAX_ZSTD_WINDOW_LOG);
         } else if (XZUtils.matches(start, start.length)) {
-            return new ForeignProgram(
-                            List.of("xz", "-dc"), Map.of(), "its xz data", "Test it with 'xz -t'.")
+            return new ForeignProgram(List.of("xz", "-dc"), Map.of(), "its xz data", "Test it with 'xz -t'.")
                     .startWithInput(in);
         }
         return in;
     }
 
-    private static void emitEntry(TarMember member, String name, EntrySink sink)
-            throws IOException {
+    private static void emitEntry(TarMember member, String name, EntrySink sink) throws IOException {
         byte[] path = member.path();
         byte[] none = {};
         FileAttributes attributes = withErrorContext(name, () -> attributes(member, sink));
@@ -123,40 +116,25 @@ public final class TarArchive {
                 }
             }
             case '1' -> sink.hardLink(path, member.bytes("linkpath"));
-            case '2' ->
-                    sink.special(
-                            path,
-                            ManifestEntry.Type.SYMLINK,
-                            attributes,
-                            member.bytes("linkpath"),
-                            0);
-            case '3' ->
-                    sink.special(
-                            path, ManifestEntry.Type.CHARACTER_DEVICE, attributes, none, device);
-            case '4' ->
-                    sink.special(path, ManifestEntry.Type.BLOCK_DEVICE, attributes, none, device);
+            case '2' -> sink.special(path, ManifestEntry.Type.SYMLINK, attributes, member.bytes("linkpath"), 0);
+            case '3' -> sink.special(path, ManifestEntry.Type.CHARACTER_DEVICE, attributes, none, device);
+            case '4' -> sink.special(path, ManifestEntry.Type.BLOCK_DEVICE, attributes, none, device);
             case '5', 'D' -> {
                 sink.folder(path, attributes);
                 reportUnchanged(member, name, sink);
             }
             case '6' -> sink.special(path, ManifestEntry.Type.FIFO, attributes, none, 0);
             case 'V' -> {} // the label of the archive
-            default ->
-                    sink.skipped(
-                            path, "the tar entry type '" + member.type() + "' is not supported");
+            default -> sink.skipped(path, "the tar entry type '" + member.type() + "' is not supported");
         }
     }
 
     /** A folder of an incremental archive lists its names, each ended by NUL, with N before those that were left out. */
-    private static void reportUnchanged(TarMember folder, String name, EntrySink sink)
-            throws IOException {
+    private static void reportUnchanged(TarMember folder, String name, EntrySink sink) throws IOException {
         String names =
-                folder.text("GNU.dumpdir")
-                        + new String(content(folder, name).readNBytes(1 << 24), ISO_8859_1);
+                folder.text("GNU.dumpdir") + new String(content(folder, name).readNBytes(1 << 24), ISO_8859_1);
         if (names.startsWith("N") || names.contains("\0N")) {
-            sink.skipped(
-                    folder.path(),
-                    "the archive is incremental, and lacks the unchanged files of this folder");
+            sink.skipped(folder.path(), "the archive is incremental, and lacks the unchanged files of this folder");
         }
     }
 
@@ -199,10 +177,7 @@ public final class TarArchive {
     private static IOException failure(String name, Exception cause) {
         return new IOException(
                 "Cannot read the tar archive %s: %s\nCheck with 'tar -tf' that it is one complete archive, plain or compressed with gzip, bzip2, zstd or xz."
-                        .formatted(
-                                name,
-                                Objects.requireNonNullElse(
-                                        cause.getMessage(), "the archive is truncated")),
+                        .formatted(name, Objects.requireNonNullElse(cause.getMessage(), "the archive is truncated")),
                 cause);
     }
 }

@@ -46,9 +46,6 @@ record TarMember(char type, Map<String, String> fields, InputStream content) {
     long device() {
         long major = number("SCHILY.devmajor");
         long minor = number("SCHILY.devminor");
-        return ((major & 0xfffff000L) << 32)
-                | ((major & 0xfff) << 8)
-                | ((minor & 0xffffff00L) << 12)
-                | (minor & 0xff);
+        return ((major & 0xfffff000L) << 32) | ((major & 0xfff) << 8) | ((minor & 0xffffff00L) << 12) | (minor & 0xff);
     }
 }

@@ -41,7 +41,8 @@ final class TarParser {
     }
 
     /** The next entry, or null after the last. @throws IllegalArgumentException when a number is malformed */
-    @Nullable TarMember next() throws IOException {
+    @Nullable
+    TarMember next() throws IOException {
         Map<String, String> fields = new HashMap<>();
         List<Long> extents = new ArrayList<>();
         while (true) {
@@ -59,19 +60,13 @@ final class TarParser {
                 return new TarMember(type, fields, content(header, fields, extents));
             }
             long size = number(header, 124, 12);
-            require(
-                    size >= 0 && size <= MAX_METADATA_BYTES,
-                    "an extended header of at most 16 MiB");
+            require(size >= 0 && size <= MAX_METADATA_BYTES, "an extended header of at most 16 MiB");
             byte[] data = read((int) size);
             entryEnd = in.getCount();
             switch (type) {
                 case 'L' -> fields.put("path", text(data, 0, data.length));
                 case 'K' -> fields.put("linkpath", text(data, 0, data.length));
-                default ->
-                        addPax(
-                                new String(data, ISO_8859_1),
-                                type == 'g' ? globalPaxFields : fields,
-                                extents);
+                default -> addPax(new String(data, ISO_8859_1), type == 'g' ? globalPaxFields : fields, extents);
             }
         }
     }
@@ -99,24 +94,19 @@ final class TarParser {
     }
 
     /** Each record is {@code LENGTH KEY=VALUE\n}. */
-    private void addPax(String records, Map<String, String> fields, List<Long> extents)
-            throws IOException {
+    private void addPax(String records, Map<String, String> fields, List<Long> extents) throws IOException {
         int start = 0;
         while (start < records.length()) {
             int space = records.indexOf(' ', start);
             int equals = records.indexOf('=', start);
             require(space > start && equals > space, "a pax record");
             int end = start + Integer.parseInt(records, start, space, 10);
-            require(
-                    end > equals && end <= records.length() && records.charAt(end - 1) == '\n',
-                    "a pax record");
+            require(end > equals && end <= records.length() && records.charAt(end - 1) == '\n', "a pax record");
             String key = records.substring(space + 1, equals);
             String value = records.substring(equals + 1, end - 1);
             switch (key) {
                 case "GNU.sparse.offset", "GNU.sparse.numbytes", "GNU.sparse.map" ->
-                        Splitter.on(',')
-                                .split(value)
-                                .forEach(number -> extents.add(Long.parseLong(number)));
+                    Splitter.on(',').split(value).forEach(number -> extents.add(Long.parseLong(number)));
                 case "GNU.sparse.size" -> fields.put("GNU.sparse.realsize", value);
                 default -> fields.put(key, value);
             }
@@ -124,8 +114,7 @@ final class TarParser {
         }
     }
 
-    private InputStream content(byte[] header, Map<String, String> fields, List<Long> extents)
-            throws IOException {
+    private InputStream content(byte[] header, Map<String, String> fields, List<Long> extents) throws IOException {
         byte type = header[156];
         if (type == 'S') {
             boolean more = addExtents(header, 386, 482, extents);
@@ -135,8 +124,7 @@ final class TarParser {
             fields.put("GNU.sparse.realsize", Long.toString(number(header, 483, 12)));
         }
         // Some programs give links and folders a size, though no data follows.
-        long stored =
-                type == '1' || type == '5' ? 0 : Long.parseLong(fields.getOrDefault("size", ""));
+        long stored = type == '1' || type == '5' ? 0 : Long.parseLong(fields.getOrDefault("size", ""));
         entryEnd = in.getCount() + stored;
         require(entryEnd >= in.getCount(), "a valid size");
         String realSize = fields.get("GNU.sparse.realsize");
@@ -161,9 +149,7 @@ final class TarParser {
         for (int i = 0; i < extents.size(); i += 2) {
             long offset = extents.get(i);
             long length = extents.get(i + 1);
-            require(
-                    offset >= end && length >= 0 && length <= size - offset,
-                    "a sparse map in order");
+            require(offset >= end && length >= 0 && length <= size - offset, "a sparse map in order");
             end = offset + length;
             stored += length;
         }
@@ -172,8 +158,7 @@ final class TarParser {
     }
 
     /** Adds a part of a sparse map in GNU format, and tells whether another follows. */
-    private boolean addExtents(byte[] block, int from, int to, List<Long> extents)
-            throws IOException {
+    private boolean addExtents(byte[] block, int from, int to, List<Long> extents) throws IOException {
         require(extents.size() <= MAX_SPARSE_NUMBERS, "a shorter sparse map");
         for (int at = from; at < to && block[at] != 0; at += 12) {
             extents.add(number(block, at, 12));

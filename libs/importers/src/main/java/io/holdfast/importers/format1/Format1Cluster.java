@@ -37,16 +37,13 @@ import java.util.regex.Pattern;
 
 /** A stopped cluster of format 1: the newest state of any node, and the frames of all nodes. Read-only. Not thread-safe. */
 public final class Format1Cluster implements Closeable {
-    private static final Pattern DATA_FOLDER_PATTERN =
-            Pattern.compile("(?m)^data: +(['\"]?)(.+?)\\1( +#.*| *)$");
+    private static final Pattern DATA_FOLDER_PATTERN = Pattern.compile("(?m)^data: +(['\"]?)(.+?)\\1( +#.*| *)$");
 
     /** A legal hold on one piece, or on all pieces of a client. */
-    public record Hold(
-            UUID id, Optional<UUID> piece, Optional<UUID> client, String who, String reason) {}
+    public record Hold(UUID id, Optional<UUID> piece, Optional<UUID> client, String who, String reason) {}
 
     /** A finished backup; {@code expiryMicros} is {@link Long#MAX_VALUE} for never, and may have passed. */
-    public record Backup(
-            UUID piece, UUID client, String clientName, long expiryMicros, ForeignBackup content) {}
+    public record Backup(UUID piece, UUID client, String clientName, long expiryMicros, ForeignBackup content) {}
 
     private final Set<String> warnings = new LinkedHashSet<>();
     private final Format1Packs packs = new Format1Packs(warnings::add);
@@ -58,8 +55,7 @@ public final class Format1Cluster implements Closeable {
             // Without packs, only the root certificate reveals the format: later formats allow two
             // levels of issuers.
             Path root = node.resolve("identity/ca.pem");
-            if (Files.isReadable(root)
-                    && Pem.readCertificates(root).getFirst().getBasicConstraints() == 2) {
+            if (Files.isReadable(root) && Pem.readCertificates(root).getFirst().getBasicConstraints() == 2) {
                 throw Format1Files.wrongFormatError(node);
             }
             packs.addStore(dataFolder(node).resolve("store"));
@@ -72,27 +68,23 @@ public final class Format1Cluster implements Closeable {
         if (isNode(folder)) {
             return new Format1Cluster(List.of(folder));
         }
-        List<Path> clusters =
-                isCluster(folder)
-                        ? List.of(folder)
-                        : Format1Files.list(folder, ".*").stream()
-                                .filter(Format1Cluster::isCluster)
-                                .toList();
+        List<Path> clusters = isCluster(folder)
+                ? List.of(folder)
+                : Format1Files.list(folder, ".*").stream()
+                        .filter(Format1Cluster::isCluster)
+                        .toList();
         if (clusters.size() > 1) {
-            throw new IOException(
-                    folder + " holds several clusters. Name one of " + clusters + ".");
+            throw new IOException(folder + " holds several clusters. Name one of " + clusters + ".");
         }
-        List<Path> nodes =
-                clusters.isEmpty()
-                        ? List.of()
-                        : Format1Files.list(clusters.getFirst().resolve("nodes"), ".*").stream()
-                                .filter(Files::isDirectory)
-                                .toList();
+        List<Path> nodes = clusters.isEmpty()
+                ? List.of()
+                : Format1Files.list(clusters.getFirst().resolve("nodes"), ".*").stream()
+                        .filter(Files::isDirectory)
+                        .toList();
         if (nodes.stream().noneMatch(Format1Cluster::isNode)) {
-            throw new IOException(
-                    "Found no cluster of format 1 in "
-                            + folder
-                            + ". Name the folder with nodes/, or a node's folder with node.yml, as a user who may read it.");
+            throw new IOException("Found no cluster of format 1 in "
+                    + folder
+                    + ". Name the folder with nodes/, or a node's folder with node.yml, as a user who may read it.");
         }
         return new Format1Cluster(nodes);
     }
@@ -102,24 +94,20 @@ public final class Format1Cluster implements Closeable {
     }
 
     private static boolean isNode(Path folder) {
-        return Files.exists(folder.resolve("node.yml"))
-                || Files.exists(folder.resolve("data/raft"));
+        return Files.exists(folder.resolve("node.yml")) || Files.exists(folder.resolve("data/raft"));
     }
 
     private static Path dataFolder(Path node) throws IOException {
         Path config = node.resolve("node.yml");
-        Matcher data =
-                DATA_FOLDER_PATTERN.matcher(Files.exists(config) ? Files.readString(config) : "");
+        Matcher data = DATA_FOLDER_PATTERN.matcher(Files.exists(config) ? Files.readString(config) : "");
         return node.resolve(data.find() ? data.group(2) : "data");
     }
 
-    private static Format1State newestState(List<Path> nodes, Consumer<String> warn)
-            throws IOException {
+    private static Format1State newestState(List<Path> nodes, Consumer<String> warn) throws IOException {
         for (String folder : List.of("raft/lineages", "raft/archive")) {
             List<Format1Log> logs = new ArrayList<>();
             for (Path node : nodes) {
-                for (Path lineage :
-                        Format1Files.list(dataFolder(node).resolve(folder), "[-0-9a-f]{36}.*")) {
+                for (Path lineage : Format1Files.list(dataFolder(node).resolve(folder), "[-0-9a-f]{36}.*")) {
                     logs.add(new Format1Log(lineage, warn));
                 }
             }
@@ -169,9 +157,7 @@ public final class Format1Cluster implements Closeable {
                 }
                 valid.add(resource);
             } catch (FormatException e) {
-                warnings.add(
-                        "The %s %s was skipped: %s"
-                                .formatted(old.type().word(), old.name(), e.getMessage()));
+                warnings.add("The %s %s was skipped: %s".formatted(old.type().word(), old.name(), e.getMessage()));
             }
         }
         return valid;
@@ -194,15 +180,11 @@ public final class Format1Cluster implements Closeable {
                     "The passphrase opens no key of the format 1 cluster. Give the one with which that cluster was made.");
         }
         for (String key : locked.keySet()) {
-            warnings.add(
-                    "The passphrase does not open the key of %s. Import again with its own."
-                            .formatted(key));
+            warnings.add("The passphrase does not open the key of %s. Import again with its own.".formatted(key));
         }
         return pieces().stream()
                 .filter(piece -> !state.expired.contains(piece.id()))
-                .sorted(
-                        Comparator.comparingLong(Format1Piece::timeMicros)
-                                .thenComparing(Format1Piece::id))
+                .sorted(Comparator.comparingLong(Format1Piece::timeMicros).thenComparing(Format1Piece::id))
                 .map(this::backup)
                 .toList();
     }
@@ -240,18 +222,14 @@ public final class Format1Cluster implements Closeable {
 
     private Backup backup(Format1Piece piece) {
         String source = simplifyPath("/" + piece.source());
-        ForeignBackup content =
-                new ForeignBackup(
-                        "holdfast-1/" + piece.id(),
-                        piece.id().toString(),
-                        piece.clientName(),
-                        Micros.toInstant(piece.timeMicros()),
-                        List.of(source),
-                        sink ->
-                                new Format1Manifest(packs, keys::decode, sink)
-                                        .walk(piece.header(), source));
-        return new Backup(
-                piece.id(), piece.client(), piece.clientName(), piece.expiryMicros(), content);
+        ForeignBackup content = new ForeignBackup(
+                "holdfast-1/" + piece.id(),
+                piece.id().toString(),
+                piece.clientName(),
+                Micros.toInstant(piece.timeMicros()),
+                List.of(source),
+                sink -> new Format1Manifest(packs, keys::decode, sink).walk(piece.header(), source));
+        return new Backup(piece.id(), piece.client(), piece.clientName(), piece.expiryMicros(), content);
     }
 
     /** Returns the messages so far about damaged or skipped data. Listing and reading backups may add more. */

@@ -32,8 +32,7 @@ final class Format1Files {
     static Optional<ByteString> readChecked(Path file, String magic) throws IOException {
         ByteString all = UnsafeByteOperations.unsafeWrap(Files.readAllBytes(file));
         ByteString body = all.substring(0, Math.max(0, all.size() - 32));
-        return body.startsWith(ByteString.copyFromUtf8(magic + "\0\0\0\1"))
-                        && all.endsWith(sha256(body))
+        return body.startsWith(ByteString.copyFromUtf8(magic + "\0\0\0\1")) && all.endsWith(sha256(body))
                 ? Optional.of(body)
                 : Optional.empty();
     }

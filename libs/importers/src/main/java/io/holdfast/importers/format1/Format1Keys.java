@@ -56,14 +56,10 @@ final class Format1Keys {
             throw new IOException("damaged");
         }
         try {
-            byte[] body =
-                    decrypt(secret, 32, frame, 80 + childBytes); // codec, plain length, content
+            byte[] body = decrypt(secret, 32, frame, 80 + childBytes); // codec, plain length, content
             byte[] plain = Arrays.copyOfRange(body, 5, body.length);
             if (body[0] == 1) {
-                plain =
-                        Zstd.decompress(
-                                plain,
-                                Math.clamp(ByteBuffer.wrap(body).getInt(1), 0, MAX_PLAIN_BYTES));
+                plain = Zstd.decompress(plain, Math.clamp(ByteBuffer.wrap(body).getInt(1), 0, MAX_PLAIN_BYTES));
             }
             Mac mac = Mac.getInstance("HmacSHA256");
             mac.init(new SecretKeySpec(secret, 0, 32, "HmacSHA256"));

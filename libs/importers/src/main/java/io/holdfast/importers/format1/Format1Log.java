@@ -15,10 +15,9 @@ import java.util.function.Consumer;
 
 /** Replays one node's copy of a lineage: its newest intact snapshot, then the Ratis log segments after it. */
 final class Format1Log {
-    static final Comparator<Format1Log> OLDEST_FIRST =
-            Comparator.<Format1Log>comparingLong(log -> log.state.epoch())
-                    .thenComparingLong(log -> log.term)
-                    .thenComparingLong(log -> log.index);
+    static final Comparator<Format1Log> OLDEST_FIRST = Comparator.<Format1Log>comparingLong(log -> log.state.epoch())
+            .thenComparingLong(log -> log.term)
+            .thenComparingLong(log -> log.index);
 
     private static final int SEGMENT_HEADER_BYTES = "RaftLog1".length();
 
@@ -39,8 +38,7 @@ final class Format1Log {
             }
             warn.accept("The snapshot " + file + " is damaged and was skipped.");
         }
-        for (Path file :
-                listByIndex(lineage.resolve("current"), "log_(inprogress_|\\d+-)\\d{1,18}")) {
+        for (Path file : listByIndex(lineage.resolve("current"), "log_(inprogress_|\\d+-)\\d{1,18}")) {
             byte[] segment = Files.readAllBytes(file);
             try {
                 replay(segment);
@@ -54,11 +52,8 @@ final class Format1Log {
 
     private static List<Path> listByIndex(Path folder, String regex) throws IOException {
         return Format1Files.list(folder, regex).stream()
-                .sorted(
-                        Comparator.comparingLong(file ->
-                                Long.parseLong(
-                                        String.valueOf(file.getFileName())
-                                                .replaceFirst(".*\\D", ""))))
+                .sorted(Comparator.comparingLong(file ->
+                        Long.parseLong(String.valueOf(file.getFileName()).replaceFirst(".*\\D", ""))))
                 .toList();
     }
 
@@ -77,16 +72,14 @@ final class Format1Log {
                     || !Format1Files.hasCrc(ByteBuffer.wrap(segment), at, prefix + length)) {
                 throw new IOException("a record is torn or damaged");
             }
-            Format1Message entry =
-                    Format1Message.parse(ByteString.copyFrom(segment, at + prefix, length));
+            Format1Message entry = Format1Message.parse(ByteString.copyFrom(segment, at + prefix, length));
             at += prefix + length + 4;
             if (entry.number(2) > index + 1) {
                 throw new IOException("the next entry is missing");
             }
             if (entry.number(2) == index + 1) {
                 if (entry.has(3)) { // other entries are internal to Raft
-                    state.apply(
-                            Format1Message.parseVersioned(entry.message(3).bytes(1)), index + 1);
+                    state.apply(Format1Message.parseVersioned(entry.message(3).bytes(1)), index + 1);
                 }
                 term = entry.number(1);
                 index++;

@@ -54,8 +54,7 @@ final class Format1Manifest {
 
     private void emitEntry(ByteString path, Format1Message entry) throws IOException {
         byte[] name = path.toByteArray();
-        ByteString first =
-                entry.number(11) == 0 ? null : hardLinkTargets.putIfAbsent(entry.number(11), path);
+        ByteString first = entry.number(11) == 0 ? null : hardLinkTargets.putIfAbsent(entry.number(11), path);
         if (first != null) {
             sink.hardLink(name, first.toByteArray());
             return;
@@ -75,10 +74,8 @@ final class Format1Manifest {
         }
     }
 
-    private void emitSpecial(byte[] path, ManifestEntry.Type type, Format1Message entry)
-            throws IOException {
-        sink.special(
-                path, type, attributes(entry), entry.bytes(10).toByteArray(), entry.number(12));
+    private void emitSpecial(byte[] path, ManifestEntry.Type type, Format1Message entry) throws IOException {
+        sink.special(path, type, attributes(entry), entry.bytes(10).toByteArray(), entry.number(12));
     }
 
     private static FileAttributes attributes(Format1Message entry) throws IOException {
@@ -142,10 +139,7 @@ final class Format1Manifest {
                 } else if (!nodes.isEmpty()) {
                     Format1Message node = readNode(path, nodes.pop());
                     ids = node.message(4).bytes(1);
-                    node.message(5)
-                            .messages(1)
-                            .reversed()
-                            .forEach(part -> nodes.push(part.bytes(1)));
+                    node.message(5).messages(1).reversed().forEach(part -> nodes.push(part.bytes(1)));
                 } else if (remaining != 0) {
                     throw unreadable(path, new IOException("its chunks do not add up to its size"));
                 } else {

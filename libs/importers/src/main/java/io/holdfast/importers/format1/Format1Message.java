@@ -55,9 +55,7 @@ record Format1Message(UnknownFieldSet fields) {
 
     Optional<UUID> optionalUuid(int field) {
         ByteBuffer in = bytes(field).asReadOnlyByteBuffer();
-        return in.remaining() == 16
-                ? Optional.of(new UUID(in.getLong(), in.getLong()))
-                : Optional.empty();
+        return in.remaining() == 16 ? Optional.of(new UUID(in.getLong(), in.getLong())) : Optional.empty();
     }
 
     Format1Message message(int field) throws IOException {

@@ -33,7 +33,8 @@ final class Format1Packs {
         ByteString decode(ByteString id, byte[] frame) throws IOException;
     }
 
-    private record Copy(Path pack, int offset, int length, @Nullable Copy next) {}
+    private record Copy(
+            Path pack, int offset, int length, @Nullable Copy next) {}
 
     final Set<ByteString> pieceHeaders = new LinkedHashSet<>();
     private final Map<ByteString, Copy> copies = new HashMap<>();
@@ -47,9 +48,8 @@ final class Format1Packs {
         for (Path pack : Format1Files.list(store.resolve("packs"), "\\d{10}\\.pack")) {
             try (FileChannel file = FileChannel.open(pack);
                     Arena arena = Arena.ofConfined()) {
-                ByteBuffer bytes =
-                        file.map(FileChannel.MapMode.READ_ONLY, 0, file.size(), arena)
-                                .asByteBuffer();
+                ByteBuffer bytes = file.map(FileChannel.MapMode.READ_ONLY, 0, file.size(), arena)
+                        .asByteBuffer();
                 if (Format1Files.hasCrc(bytes, 0, PACK_HEADER_BYTES - 4) && bytes.getInt(4) != 1) {
                     throw Format1Files.wrongFormatError(store);
                 }
@@ -73,12 +73,7 @@ final class Format1Packs {
         }
         ByteBuffer in = index.get().asReadOnlyByteBuffer();
         for (int at = 48; at + 76 <= in.limit(); at += 76) {
-            addFrameCopy(
-                    in.slice(at, 32),
-                    in.get(at + 72),
-                    pack,
-                    in.getInt(at + 64),
-                    in.getInt(at + 68));
+            addFrameCopy(in.slice(at, 32), in.get(at + 72), pack, in.getInt(at + 64), in.getInt(at + 68));
         }
         return true;
     }
@@ -87,12 +82,11 @@ final class Format1Packs {
         boolean damaged = false;
         for (int at = PACK_HEADER_BYTES; at < in.limit(); ) {
             int frame = at + RECORD_HEADER_BYTES;
-            int length =
-                    frame <= in.limit()
-                                    && in.getInt(at) == RECORD_MAGIC
-                                    && Format1Files.hasCrc(in, at, RECORD_HEADER_BYTES - 4)
-                            ? in.getInt(at + 4)
-                            : 0;
+            int length = frame <= in.limit()
+                            && in.getInt(at) == RECORD_MAGIC
+                            && Format1Files.hasCrc(in, at, RECORD_HEADER_BYTES - 4)
+                    ? in.getInt(at + 4)
+                    : 0;
             if (length >= MIN_FRAME_BYTES && length <= in.limit() - frame) {
                 addFrameCopy(in.slice(frame + 28, 32), in.get(frame + 5), pack, frame, length);
                 at = frame + length;
@@ -108,13 +102,7 @@ final class Format1Packs {
 
     private void addFrameCopy(ByteBuffer idBytes, int kind, Path pack, int offset, int length) {
         ByteString id = ByteString.copyFrom(idBytes);
-        copies.put(
-                id,
-                new Copy(
-                        pack,
-                        offset,
-                        Math.clamp(length, MIN_FRAME_BYTES, MAX_FRAME_BYTES),
-                        copies.get(id)));
+        copies.put(id, new Copy(pack, offset, Math.clamp(length, MIN_FRAME_BYTES, MAX_FRAME_BYTES), copies.get(id)));
         if (kind == PIECE_FRAME_KIND) {
             pieceHeaders.add(id);
         }
@@ -129,16 +117,12 @@ final class Format1Packs {
                 file.readFully(frame);
                 return decoder.decode(id, frame);
             } catch (IOException e) {
-                problem =
-                        "in %s cannot be read (%s)"
-                                .formatted(
-                                        copy.pack(),
-                                        e instanceof EOFException ? "cut short" : e.getMessage());
+                problem = "in %s cannot be read (%s)"
+                        .formatted(copy.pack(), e instanceof EOFException ? "cut short" : e.getMessage());
                 warn.accept("A frame " + problem + ".");
             }
         }
-        throw new IOException(
-                "frame " + HexFormat.of().formatHex(id.toByteArray()) + " " + problem);
+        throw new IOException("frame " + HexFormat.of().formatHex(id.toByteArray()) + " " + problem);
     }
 
     /** The PieceBody of a PIECE frame, which is not encrypted. */
@@ -147,8 +131,7 @@ final class Format1Packs {
     }
 
     private static ByteString pieceBody(ByteString id, byte[] frame) throws IOException {
-        ByteString body =
-                ByteString.copyFrom(frame).substring(Math.min(PIECE_HEADER_BYTES, frame.length));
+        ByteString body = ByteString.copyFrom(frame).substring(Math.min(PIECE_HEADER_BYTES, frame.length));
         if (!Format1Files.sha256(body).equals(id)) {
             throw new IOException("damaged");
         }

@@ -122,10 +122,9 @@ final class Format1State {
     }
 
     private static Resource resource(Format1Message fields) throws IOException {
-        Resource.Type type =
-                Enums.getIfPresent(Resource.Type.class, fields.text(5))
-                        .toJavaUtil()
-                        .orElseThrow(() -> new IOException("a resource has an unknown type"));
+        Resource.Type type = Enums.getIfPresent(Resource.Type.class, fields.text(5))
+                .toJavaUtil()
+                .orElseThrow(() -> new IOException("a resource has an unknown type"));
         return new Resource(
                 fields.uuid(1),
                 fields.text(2),
@@ -149,13 +148,10 @@ final class Format1State {
 
     private void putResource(Resource resource, long expected) {
         long version = versions.getOrDefault(resource.id(), 0L);
-        boolean conflicts =
-                resources.values().stream()
-                        .anyMatch(old ->
-                                old.id().equals(resource.id())
-                                        ? old.type() != resource.type()
-                                        : old.type() == resource.type()
-                                                && old.name().equals(resource.name()));
+        boolean conflicts = resources.values().stream()
+                .anyMatch(old -> old.id().equals(resource.id())
+                        ? old.type() != resource.type()
+                        : old.type() == resource.type() && old.name().equals(resource.name()));
         if (!conflicts && (expected == ANY_VERSION || expected == version)) {
             put(resource, version + 1);
         }
@@ -254,7 +250,6 @@ final class Format1State {
 
     private void putHold(Format1Message hold, String who, String reason) throws IOException {
         holds.putIfAbsent(
-                hold.uuid(1),
-                new Hold(hold.uuid(1), hold.optionalUuid(2), hold.optionalUuid(3), who, reason));
+                hold.uuid(1), new Hold(hold.uuid(1), hold.optionalUuid(2), hold.optionalUuid(3), who, reason));
     }
 }

@@ -15,21 +15,17 @@ class BorgRepositoryIT {
     @Test
     void readsWhatBorgWrote(@TempDir Path folder) throws IOException {
         String repository = folder + "/repository";
-        Map<String, String> environment =
-                Map.of(
-                        "BORG_REPO",
-                        repository,
-                        "BORG_PASSPHRASE",
-                        "secret",
-                        "BORG_BASE_DIR",
-                        folder + "/home",
-                        "TZ",
-                        "Asia/Tokyo");
+        Map<String, String> environment = Map.of(
+                "BORG_REPO",
+                repository,
+                "BORG_PASSPHRASE",
+                "secret",
+                "BORG_BASE_DIR",
+                folder + "/home",
+                "TZ",
+                "Asia/Tokyo");
         ForeignSample.create(folder);
-        ForeignSample.shell(
-                folder,
-                environment,
-                """
+        ForeignSample.shell(folder, environment, """
                 borg init -e repokey
                 (seq 50000; sleep 2; seq 50000) | borg create -c 1 --chunker-params fixed,65536 ::parts -
                 borg list --consider-part-files ::parts | grep borg_part
@@ -41,9 +37,7 @@ class BorgRepositoryIT {
 
         List<ForeignBackup> backups = BorgRepository.list(repository, environment);
 
-        assertThat(backups)
-                .map(ForeignBackup::name)
-                .containsExactly("first {now}", "parts", "last");
+        assertThat(backups).map(ForeignBackup::name).containsExactly("first {now}", "parts", "last");
         assertThat(backups.getFirst().time()).isEqualTo("2020-01-02T00:00:00Z");
         assertThat(backups.getFirst().host()).isNotEmpty();
         CollectedEntries read = CollectedEntries.of(backups.getFirst());
@@ -52,13 +46,11 @@ class BorgRepositoryIT {
         assertThat(read.skipped).isEmpty();
         CollectedEntries parts = CollectedEntries.of(backups.get(1));
         assertThat(parts.entries).containsOnlyKeys("stdin");
-        assertThat(parts.get("stdin").data())
-                .isEqualTo(ForeignSample.shell(folder, Map.of(), "seq 50000; seq 50000"));
+        assertThat(parts.get("stdin").data()).isEqualTo(ForeignSample.shell(folder, Map.of(), "seq 50000; seq 50000"));
         ForeignSample.verifyStops(backups.getLast());
         assertThat(ForeignSample.repositoryChecksums(folder)).isEqualTo(checksums);
         assertThatIOException()
-                .isThrownBy(() ->
-                        BorgRepository.list(repository, Map.of("BORG_BASE_DIR", folder + "/home")))
+                .isThrownBy(() -> BorgRepository.list(repository, Map.of("BORG_BASE_DIR", folder + "/home")))
                 .withMessageContainingAll(repository, "incorrect");
         assertThatIOException()
                 .isThrownBy(() -> BorgRepository.list(folder + "/none", environment))
@@ -76,9 +68,7 @@ class BorgRepositoryIT {
         CollectedEntries read = new CollectedEntries();
 
         BorgArchiveReader.readWithoutLock(
-                new ForeignProgram(List.of("borg", "--bypass-lock"), environment, "the sample", ""),
-                "first",
-                read);
+                new ForeignProgram(List.of("borg", "--bypass-lock"), environment, "the sample", ""), "first", read);
 
         assertThat(read.get("a").data()).isEqualTo("content");
         assertThat(read.get("b")).isSameAs(read.get("a"));

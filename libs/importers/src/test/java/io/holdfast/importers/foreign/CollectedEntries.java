@@ -22,8 +22,7 @@ final class CollectedEntries implements EntrySink {
     final Map<String, CollectedEntry> entries = new TreeMap<>();
     final List<String> skipped = new ArrayList<>();
 
-    record CollectedEntry(
-            ManifestEntry.Type type, FileAttributes attributes, String data, long device) {
+    record CollectedEntry(ManifestEntry.Type type, FileAttributes attributes, String data, long device) {
         Map<String, String> xattrs() {
             return Maps.transformValues(attributes.xattrs(), HexFormat.of()::formatHex);
         }
@@ -36,8 +35,7 @@ final class CollectedEntries implements EntrySink {
     }
 
     CollectedEntry get(String path) {
-        return Objects.requireNonNull(
-                entries.get(path), () -> path + " is not in " + entries.keySet());
+        return Objects.requireNonNull(entries.get(path), () -> path + " is not in " + entries.keySet());
     }
 
     @Override
@@ -46,8 +44,7 @@ final class CollectedEntries implements EntrySink {
     }
 
     @Override
-    public void file(byte[] path, FileAttributes attributes, InputStream content)
-            throws IOException {
+    public void file(byte[] path, FileAttributes attributes, InputStream content) throws IOException {
         if (key(path).endsWith("rejected")) {
             throw new IOException("The sink is full");
         }
@@ -56,14 +53,8 @@ final class CollectedEntries implements EntrySink {
 
     @Override
     public void special(
-            byte[] path,
-            ManifestEntry.Type type,
-            FileAttributes attributes,
-            byte[] linkTarget,
-            long device) {
-        entries.put(
-                key(path),
-                new CollectedEntry(type, attributes, new String(linkTarget, ISO_8859_1), device));
+            byte[] path, ManifestEntry.Type type, FileAttributes attributes, byte[] linkTarget, long device) {
+        entries.put(key(path), new CollectedEntry(type, attributes, new String(linkTarget, ISO_8859_1), device));
     }
 
     @Override

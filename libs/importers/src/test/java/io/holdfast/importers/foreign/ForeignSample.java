@@ -23,10 +23,8 @@ final class ForeignSample {
 
     private ForeignSample() {}
 
-    static String shell(Path folder, Map<String, String> environment, String script)
-            throws IOException {
-        ForeignProgram bash =
-                new ForeignProgram(List.of("bash", "-ec"), environment, "the sample", script);
+    static String shell(Path folder, Map<String, String> environment, String script) throws IOException {
+        ForeignProgram bash = new ForeignProgram(List.of("bash", "-ec"), environment, "the sample", script);
         try (InputStream output = bash.start("cd \"$0\"\n" + script, folder.toString())) {
             return new String(output.readAllBytes(), ISO_8859_1);
         }
@@ -34,10 +32,7 @@ final class ForeignSample {
 
     /** Creates it as {@code source}. Needs root, and setfattr. */
     static void create(Path folder) throws IOException {
-        shell(
-                folder,
-                Map.of("ACL", ACL),
-                """
+        shell(folder, Map.of("ACL", ACL), """
                 mkdir -p source/{folder,empty1,empty2}; cd source
                 printf content > file; ln file folder/link; : > empty
                 chown 1:4000000000 file; chmod 6751 file; chmod 1777 empty1
@@ -56,35 +51,25 @@ final class ForeignSample {
         var file = read.get(prefix + "file");
         assertThat(file.data()).isEqualTo("content");
         assertThat(file.attributes())
-                .isEqualTo(
-                        new FileAttributes(
-                                06751,
-                                1,
-                                (int) 4_000_000_000L,
-                                "daemon",
-                                "",
-                                new Timestamp(1_500_000_000, 987_654_321),
-                                0,
-                                new TreeMap<>(
-                                        Map.of(
-                                                "user.binary",
-                                                new byte[] {0, -1, 10},
-                                                "user.empty",
-                                                new byte[0]))));
+                .isEqualTo(new FileAttributes(
+                        06751,
+                        1,
+                        (int) 4_000_000_000L,
+                        "daemon",
+                        "",
+                        new Timestamp(1_500_000_000, 987_654_321),
+                        0,
+                        new TreeMap<>(Map.of("user.binary", new byte[] {0, -1, 10}, "user.empty", new byte[0]))));
         assertThat(read.get(prefix + "folder/link")).isSameAs(file);
         assertThat(read.get(prefix + "empty").data()).isEmpty();
         assertThat(read.get(prefix + "empty1").attributes().mode()).isEqualTo(01777);
-        assertThat(read.get(prefix + "folder").xattrs())
-                .isEqualTo(Map.of("system.posix_acl_access", ACL));
-        assertThat(read.get(prefix + "empty2").xattrs())
-                .isEqualTo(Map.of("system.posix_acl_default", ACL));
+        assertThat(read.get(prefix + "folder").xattrs()).isEqualTo(Map.of("system.posix_acl_access", ACL));
+        assertThat(read.get(prefix + "empty2").xattrs()).isEqualTo(Map.of("system.posix_acl_default", ACL));
         assertThat(read.get(prefix + "odd\377\n\"%s").data()).isEqualTo("odd");
         assertThat(read.get(prefix + "symlink").data()).isEqualTo("file");
         assertThat(read.get(prefix + "fifo").type()).isEqualTo(ManifestEntry.Type.FIFO);
-        assertThat(read.get(prefix + "folder/fifo\376\n\\\303\251\302\240"))
-                .isSameAs(read.get(prefix + "fifo"));
-        assertThat(read.get(prefix + "folder/char").type())
-                .isEqualTo(ManifestEntry.Type.CHARACTER_DEVICE);
+        assertThat(read.get(prefix + "folder/fifo\376\n\\\303\251\302\240")).isSameAs(read.get(prefix + "fifo"));
+        assertThat(read.get(prefix + "folder/char").type()).isEqualTo(ManifestEntry.Type.CHARACTER_DEVICE);
         assertThat(read.get(prefix + "block").type()).isEqualTo(ManifestEntry.Type.BLOCK_DEVICE);
         assertThat(read.get(prefix + "block").device()).isEqualTo(0x11032c);
         assertThat(read.entries.keySet())
@@ -99,9 +84,7 @@ final class ForeignSample {
     /** Checks that no program is left running when the sink fails on the file {@code rejected}. */
     static void verifyStops(ForeignBackup backup) {
         List<ProcessHandle> before = ProcessHandle.current().children().toList();
-        assertThatIOException()
-                .isThrownBy(() -> CollectedEntries.of(backup))
-                .withMessage("The sink is full");
+        assertThatIOException().isThrownBy(() -> CollectedEntries.of(backup)).withMessage("The sink is full");
         assertThat(ProcessHandle.current().children().toList()).isSubsetOf(before);
     }
 }

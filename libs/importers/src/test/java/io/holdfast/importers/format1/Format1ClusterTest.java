@@ -32,13 +32,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class Format1ClusterTest {
-    private static final Path SAMPLES =
-            Path.of(System.getProperty("holdfast.sources"), "ops/frozen/samples");
+    private static final Path SAMPLES = Path.of(System.getProperty("holdfast.sources"), "ops/frozen/samples");
     private static final String LINEAGE = "data/raft/lineages/109709bc-9ac3-5fdc-910c-55bd376fc896";
     private static final String LOG = LINEAGE + "/current/log_inprogress_0";
     private static final String PACK = "data/store/packs/0000000001.pack";
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
 
     @Test
     void readsEveryEntryAndChangesNothing() throws Exception {
@@ -50,19 +50,17 @@ class Format1ClusterTest {
             for (Backup backup : backups) {
                 int number = rows.size() + 1;
                 ForeignBackup content = backup.content();
-                rows.add(
-                        "%d\t%s\t%s\t%s"
-                                .formatted(
-                                        number,
-                                        backup.piece(),
-                                        backup.clientName(),
-                                        content.sources().getFirst()));
+                rows.add("%d\t%s\t%s\t%s"
+                        .formatted(
+                                number,
+                                backup.piece(),
+                                backup.clientName(),
+                                content.sources().getFirst()));
                 assertThat(content.origin()).isEqualTo("holdfast-1/" + backup.piece());
                 assertThat(Instant.EPOCH.plus(backup.expiryMicros(), ChronoUnit.MICROS))
                         .isAfter(content.time());
                 assertThat(listing(backup))
-                        .isEqualTo(
-                                Files.readAllLines(sample.resolve("expected/" + number + ".snap")));
+                        .isEqualTo(Files.readAllLines(sample.resolve("expected/" + number + ".snap")));
             }
             assertThat(rows).isEqualTo(Files.readAllLines(sample.resolve("expected/backups.tsv")));
             assertThat(cluster.warnings()).isEmpty();
@@ -87,21 +85,17 @@ class Format1ClusterTest {
     @Test
     void refusesAWrongPassphrase() throws Exception {
         try (Format1Cluster cluster = Format1Cluster.open(unpack("format-1"))) {
-            assertThatThrownBy(() -> cluster.backups("wrong".toCharArray()))
-                    .isInstanceOf(WrongPassphrase.class);
+            assertThatThrownBy(() -> cluster.backups("wrong".toCharArray())).isInstanceOf(WrongPassphrase.class);
         }
     }
 
     @Test
     void refusesOtherFolders() throws Exception {
-        assertThatThrownBy(() -> Format1Cluster.open(dir))
-                .hasMessageContaining("no cluster of format 1 in " + dir);
+        assertThatThrownBy(() -> Format1Cluster.open(dir)).hasMessageContaining("no cluster of format 1 in " + dir);
         Path later = unpack("0.2-failover").resolve("cl/nodes/l1");
-        assertThatThrownBy(() -> Format1Cluster.open(later))
-                .hasMessageContaining("l1 is not of format 1");
+        assertThatThrownBy(() -> Format1Cluster.open(later)).hasMessageContaining("l1 is not of format 1");
         Files.delete(later.resolve("identity/ca.pem"));
-        assertThatThrownBy(() -> Format1Cluster.open(later))
-                .hasMessageContaining("store is not of format 1");
+        assertThatThrownBy(() -> Format1Cluster.open(later)).hasMessageContaining("store is not of format 1");
     }
 
     @Test
@@ -110,8 +104,7 @@ class Format1ClusterTest {
         damageNoise(sample.resolve("cl/nodes/l1/" + PACK));
         try (Format1Cluster cluster = Format1Cluster.open(sample)) {
             Backup backup = cluster.backups("correct horse".toCharArray()).getLast();
-            assertThat(listing(backup))
-                    .isEqualTo(Files.readAllLines(sample.resolve("expected/3.snap")));
+            assertThat(listing(backup)).isEqualTo(Files.readAllLines(sample.resolve("expected/3.snap")));
             assertThat(cluster.warnings()).singleElement().asString().contains("l1/" + PACK);
 
             damageNoise(sample.resolve("cl/nodes/d1/" + PACK));
@@ -149,10 +142,8 @@ class Format1ClusterTest {
     }
 
     private Path unpack(String sample) throws IOException {
-        try (var tar =
-                new TarArchiveInputStream(
-                        new ZstdInputStream(
-                                Files.newInputStream(SAMPLES.resolve(sample + ".tar.zst"))))) {
+        try (var tar = new TarArchiveInputStream(
+                new ZstdInputStream(Files.newInputStream(SAMPLES.resolve(sample + ".tar.zst"))))) {
             for (var entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry()) {
                 if (entry.isDirectory()) {
                     Files.createDirectories(dir.resolve(entry.getName()));
@@ -197,8 +188,7 @@ class Format1ClusterTest {
         }
 
         @Override
-        public void file(byte[] path, FileAttributes attributes, InputStream content)
-                throws IOException {
+        public void file(byte[] path, FileAttributes attributes, InputStream content) throws IOException {
             byte[] bytes = content.readAllBytes();
             add(
                     path,
@@ -209,16 +199,11 @@ class Format1ClusterTest {
 
         @Override
         public void special(
-                byte[] path,
-                ManifestEntry.Type type,
-                FileAttributes attributes,
-                byte[] linkTarget,
-                long device) {
+                byte[] path, ManifestEntry.Type type, FileAttributes attributes, byte[] linkTarget, long device) {
             switch (type) {
                 case SYMLINK -> add(path, 0120000, attributes, " -> b'" + escape(linkTarget) + "'");
                 case FIFO -> add(path, 0010000, attributes, "");
-                case CHARACTER_DEVICE ->
-                        add(path, 0020000, attributes, " dev=" + device / 256 + ":" + device % 256);
+                case CHARACTER_DEVICE -> add(path, 0020000, attributes, " dev=" + device / 256 + ":" + device % 256);
                 default -> throw new AssertionError(type);
             }
         }
@@ -226,9 +211,7 @@ class Format1ClusterTest {
         @Override
         public void hardLink(byte[] path, byte[] existing) {
             String first = name(existing);
-            String line =
-                    lines.getOrDefault(first, "")
-                            .replaceFirst("( hard=.*)? size=", " hard=" + first + " size=");
+            String line = lines.getOrDefault(first, "").replaceFirst("( hard=.*)? size=", " hard=" + first + " size=");
             lines.put(first, line);
             lines.put(name(path), line);
         }
@@ -239,15 +222,13 @@ class Format1ClusterTest {
         }
 
         private void add(byte[] path, int type, FileAttributes of, String rest) {
-            StringBuilder line =
-                    new StringBuilder(
-                            " 0o%o %d:%d mtime=%d"
-                                    .formatted(
-                                            type | of.mode(),
-                                            Integer.toUnsignedLong(of.uid()),
-                                            Integer.toUnsignedLong(of.gid()),
-                                            of.modified().seconds() * 1_000_000_000
-                                                    + of.modified().nanos()));
+            StringBuilder line = new StringBuilder(" 0o%o %d:%d mtime=%d"
+                    .formatted(
+                            type | of.mode(),
+                            Integer.toUnsignedLong(of.uid()),
+                            Integer.toUnsignedLong(of.gid()),
+                            of.modified().seconds() * 1_000_000_000
+                                    + of.modified().nanos()));
             of.xattrs()
                     .forEach((name, value) ->
                             line.append(" " + name + "=" + HexFormat.of().formatHex(value)));

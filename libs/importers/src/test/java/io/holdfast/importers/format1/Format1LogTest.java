@@ -21,7 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 class Format1LogTest {
     private static final int EPOCH = 257;
 
-    @TempDir Path lineage;
+    @TempDir
+    Path lineage;
+
     private final List<String> warnings = new ArrayList<>();
     private ByteString segment = ByteString.copyFromUtf8("RaftLog1");
     private int index = 10;
@@ -30,25 +32,15 @@ class Format1LogTest {
     @BeforeEach
     void writeSnapshot() throws IOException {
         ByteString state =
-                message(
-                        1,
-                        1,
-                        2,
-                        EPOCH,
-                        4,
-                        message(1, group(1, "first"), 2, 3),
-                        51,
-                        message(1, id(2), 2, id(5)));
-        ByteString body =
-                ByteString.copyFrom(
-                                ByteBuffer.allocate(28)
-                                        .putInt(0x4846534e)
-                                        .putInt(1)
-                                        .putLong(1)
-                                        .putLong(9)
-                                        .putInt(state.size())
-                                        .array())
-                        .concat(state);
+                message(1, 1, 2, EPOCH, 4, message(1, group(1, "first"), 2, 3), 51, message(1, id(2), 2, id(5)));
+        ByteString body = ByteString.copyFrom(ByteBuffer.allocate(28)
+                        .putInt(0x4846534e)
+                        .putInt(1)
+                        .putLong(1)
+                        .putLong(9)
+                        .putInt(state.size())
+                        .array())
+                .concat(state);
         write("sm/snapshot.1_9", body.concat(Format1Files.sha256(body)));
     }
 
@@ -87,8 +79,7 @@ class Format1LogTest {
         index++;
         append(53, message(1, id(2)));
         assertThat(replay().holds).hasSize(1);
-        assertThat(String.join("\n", warnings))
-                .contains("snapshot.1_10 is damaged", "beyond entry 9");
+        assertThat(String.join("\n", warnings)).contains("snapshot.1_10 is damaged", "beyond entry 9");
     }
 
     private Format1State replay() throws IOException {
@@ -111,9 +102,8 @@ class Format1LogTest {
         ByteString record =
                 message(1, message(1, 1, 2, index++, 3, message(1, entry))).substring(1);
         int crc = Hashing.crc32c().hashBytes(record.toByteArray()).asInt();
-        segment =
-                segment.concat(record)
-                        .concat(ByteString.copyFrom(ByteBuffer.allocate(4).putInt(crc).array()));
+        segment = segment.concat(record)
+                .concat(ByteString.copyFrom(ByteBuffer.allocate(4).putInt(crc).array()));
     }
 
     private static ByteString group(int id, String name) {
@@ -131,9 +121,7 @@ class Format1LogTest {
             switch (numbersAndValues[i + 1]) {
                 case Integer number -> message.mergeVarintField(field, number);
                 case ByteString bytes -> message.mergeLengthDelimitedField(field, bytes);
-                case Object text ->
-                        message.mergeLengthDelimitedField(
-                                field, ByteString.copyFromUtf8(text.toString()));
+                case Object text -> message.mergeLengthDelimitedField(field, ByteString.copyFromUtf8(text.toString()));
             }
         }
         return message.build().toByteString();

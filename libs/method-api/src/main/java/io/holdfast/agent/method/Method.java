@@ -71,13 +71,7 @@ public interface Method {
      * @param key decrypts the piece
      * @param order the node's full order; in a dry run the method must change nothing
      */
-    record Restore(
-            Identifier output,
-            UUID job,
-            UUID piece,
-            ChunkId header,
-            PieceKey key,
-            RestoreOrder order) {}
+    record Restore(Identifier output, UUID job, UUID piece, ChunkId header, PieceKey key, RestoreOrder order) {}
 
     /** Moves the data of one job. */
     interface Transfer {

@@ -104,8 +104,7 @@ public final class MethodRegistry {
             if (known.takes(param)) {
                 continue;
             }
-            String name =
-                    param instanceof Identifier.Param.KeyValue(String key, String _) ? key : param.value();
+            String name = param instanceof Identifier.Param.KeyValue(String key, String _) ? key : param.value();
             // Omits the identifier, since nodes truncate an agent's messages to 300 characters.
             if (i == 0 && firstWord(identifier).isPresent()) {
                 throw RpcErrors.refused(

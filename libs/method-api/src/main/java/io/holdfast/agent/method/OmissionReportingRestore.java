@@ -24,15 +24,9 @@ public final class OmissionReportingRestore implements Method.Transfer {
     public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
         RestoreOrder order = restore.order();
         OmissionReport report;
-        try (PieceReader piece =
-                PieceReader.open(
-                        storage, restore.key(), restore.header(), monitor::checkCancelled)) {
-            report =
-                    OmissionReport.of(
-                            piece,
-                            order.getIncludeCount() > 0
-                                    ? order.getIncludeList()
-                                    : List.of(order.getFrom()));
+        try (PieceReader piece = PieceReader.open(storage, restore.key(), restore.header(), monitor::checkCancelled)) {
+            report = OmissionReport.of(
+                    piece, order.getIncludeCount() > 0 ? order.getIncludeList() : List.of(order.getFrom()));
         }
         List<String> lines = report.lines();
         lines.forEach(monitor::warn); // first, since an omission may be why the restore fails
@@ -44,11 +38,8 @@ public final class OmissionReportingRestore implements Method.Transfer {
             outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS);
         }
         return outcome.setWarnings(monitor.warnings())
-                .setMessage(
-                        (outcome.getMessage().isEmpty() ? "" : outcome.getMessage() + ". ")
-                                + lines.getFirst()
-                                + (lines.size() == 1
-                                        ? ""
-                                        : ". The job's log names " + (lines.size() - 1) + " more"));
+                .setMessage((outcome.getMessage().isEmpty() ? "" : outcome.getMessage() + ". ")
+                        + lines.getFirst()
+                        + (lines.size() == 1 ? "" : ". The job's log names " + (lines.size() - 1) + " more"));
     }
 }

@@ -37,6 +37,7 @@ public record Parameters(List<String> words, List<String> keys) {
 
     /** Returns each parameter as {@code word} or {@code key:VALUE}. */
     List<String> usageForms() {
-        return Stream.concat(words.stream(), keys.stream().map(key -> key + ":VALUE")).toList();
+        return Stream.concat(words.stream(), keys.stream().map(key -> key + ":VALUE"))
+                .toList();
     }
 }

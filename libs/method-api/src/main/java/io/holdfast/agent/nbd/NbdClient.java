@@ -55,8 +55,7 @@ public final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
     private final DataInputStream in;
     private final String name;
     private final Map<String, Integer> contextIds = new HashMap<>();
-    private final Extents dataExtents =
-            new Extents(ALLOCATION_CONTEXT, flags -> (flags & READS_AS_ZEROS) == 0);
+    private final Extents dataExtents = new Extents(ALLOCATION_CONTEXT, flags -> (flags & READS_AS_ZEROS) == 0);
     private final Extents dirtyExtents;
     private long size;
 
@@ -71,19 +70,14 @@ public final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
      * @param name the disk's name in error messages
      * @param bitmap the exported dirty bitmap; without it, or if the server lacks it, every block may have changed
      */
-    public static NbdClient connect(
-            Path socket, String export, String name, Optional<String> bitmap) throws IOException {
+    public static NbdClient connect(Path socket, String export, String name, Optional<String> bitmap)
+            throws IOException {
         Optional<String> dirty = bitmap.map("qemu:dirty-bitmap:"::concat);
         NbdClient client =
-                new NbdClient(
-                        SocketChannel.open(UnixDomainSocketAddress.of(socket)),
-                        name,
-                        dirty.orElse(""));
+                new NbdClient(SocketChannel.open(UnixDomainSocketAddress.of(socket)), name, dirty.orElse(""));
         try {
             client.negotiate(
-                    export,
-                    dirty.map(d -> List.of(ALLOCATION_CONTEXT, d))
-                            .orElse(List.of(ALLOCATION_CONTEXT)));
+                    export, dirty.map(d -> List.of(ALLOCATION_CONTEXT, d)).orElse(List.of(ALLOCATION_CONTEXT)));
             return client;
         } catch (IOException e) {
             client.channel.close();
@@ -99,8 +93,7 @@ public final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
         in.readShort();
         send(ByteBuffer.allocate(4).putInt(FIXED_NEWSTYLE_WITHOUT_PADDING).flip());
         sendOption(OPTION_STRUCTURED_REPLY, ByteBuffer.allocate(0));
-        ByteBuffer query =
-                putString(ByteBuffer.allocate(4096), export).putInt(wantedContexts.size());
+        ByteBuffer query = putString(ByteBuffer.allocate(4096), export).putInt(wantedContexts.size());
         wantedContexts.forEach(context -> putString(query, context));
         for (ByteBuffer reply : sendOption(OPTION_SET_META_CONTEXT, query)) {
             int id = reply.getInt();
@@ -122,12 +115,11 @@ public final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
     /** @return the replies before the acknowledgement */
     private List<ByteBuffer> sendOption(int option, ByteBuffer payload) throws IOException {
         payload.flip();
-        send(
-                ByteBuffer.allocate(16)
-                        .putLong(OPTION_MAGIC)
-                        .putInt(option)
-                        .putInt(payload.limit())
-                        .flip());
+        send(ByteBuffer.allocate(16)
+                .putLong(OPTION_MAGIC)
+                .putInt(option)
+                .putInt(payload.limit())
+                .flip());
         send(payload);
         List<ByteBuffer> replies = new ArrayList<>();
         while (true) {
@@ -160,14 +152,13 @@ public final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
     }
 
     private void sendRequest(int type, long offset, int length) throws IOException {
-        send(
-                ByteBuffer.allocate(28)
-                        .putInt(REQUEST_MAGIC)
-                        .putInt(type)
-                        .putLong(0)
-                        .putLong(offset)
-                        .putInt(length)
-                        .flip());
+        send(ByteBuffer.allocate(28)
+                .putInt(REQUEST_MAGIC)
+                .putInt(type)
+                .putLong(0)
+                .putLong(offset)
+                .putInt(length)
+                .flip());
     }
 
     private record Chunk(int type, ByteBuffer body) {}
@@ -233,8 +224,9 @@ public final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
         int got = 0;
         for (Chunk chunk : readReply()) {
             long at = chunk.body().getLong() - offset;
-            int count =
-                    chunk.type() == CHUNK_DATA ? chunk.body().remaining() : chunk.body().getInt();
+            int count = chunk.type() == CHUNK_DATA
+                    ? chunk.body().remaining()
+                    : chunk.body().getInt();
             if (at < 0 || count < 0 || at + count > length) {
                 throw failure("its server has sent another range than was asked for");
             }
@@ -307,8 +299,7 @@ public final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
         }
 
         private void fetch(int id, long from) throws IOException {
-            sendRequest(
-                    CMD_BLOCK_STATUS, from, (int) Math.min(MAX_STATUS_RANGE_BYTES, size - from));
+            sendRequest(CMD_BLOCK_STATUS, from, (int) Math.min(MAX_STATUS_RANGE_BYTES, size - from));
             long end = from;
             for (Chunk chunk : readReply()) {
                 if (chunk.body().getInt() == id) {

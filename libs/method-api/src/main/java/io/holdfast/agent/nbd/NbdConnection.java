@@ -77,12 +77,11 @@ final class NbdConnection implements Runnable {
     }
 
     private StoredImage negotiate() throws IOException {
-        send(
-                buffer(18)
-                        .putLong(GREETING_MAGIC)
-                        .putLong(OPTION_MAGIC)
-                        .putShort(FIXED_NEWSTYLE_WITHOUT_PADDING)
-                        .flip());
+        send(buffer(18)
+                .putLong(GREETING_MAGIC)
+                .putLong(OPTION_MAGIC)
+                .putShort(FIXED_NEWSTYLE_WITHOUT_PADDING)
+                .flip());
         in.readInt();
         boolean structured = false;
         while (true) {
@@ -185,50 +184,34 @@ final class NbdConnection implements Runnable {
                 try {
                     content = blocks.read(disk, block);
                 } catch (IOException e) {
-                    chunk(
-                            CHUNK_ERROR,
-                            true,
-                            cookie,
-                            buffer(6).putInt(EIO).putShort((short) 0),
-                            buffer(0));
+                    chunk(CHUNK_ERROR, true, cookie, buffer(6).putInt(EIO).putShort((short) 0), buffer(0));
                     return;
                 }
-                chunk(
-                        CHUNK_DATA,
-                        isLast,
-                        cookie,
-                        buffer(8).putLong(at),
-                        ByteBuffer.wrap(content, within, count));
+                chunk(CHUNK_DATA, isLast, cookie, buffer(8).putLong(at), ByteBuffer.wrap(content, within, count));
             }
             at += count;
         }
     }
 
-    private void status(StoredImage disk, long cookie, long offset, long length)
-            throws IOException {
+    private void status(StoredImage disk, long cookie, long offset, long length) throws IOException {
         int block = (int) (offset / StoredImage.BLOCK_BYTES);
         long extent = Math.min(length, StoredImage.offsetOf(disk.endOfRun(block)) - offset);
         chunk(
                 CHUNK_STATUS,
                 true,
                 cookie,
-                buffer(12)
-                        .putInt(CONTEXT_ID)
-                        .putInt((int) extent)
-                        .putInt(disk.isHole(block) ? STATUS_HOLE : 0),
+                buffer(12).putInt(CONTEXT_ID).putInt((int) extent).putInt(disk.isHole(block) ? STATUS_HOLE : 0),
                 buffer(0));
     }
 
-    private void chunk(int type, boolean isLast, long cookie, ByteBuffer fields, ByteBuffer data)
-            throws IOException {
+    private void chunk(int type, boolean isLast, long cookie, ByteBuffer fields, ByteBuffer data) throws IOException {
         fields.flip();
-        ByteBuffer header =
-                buffer(20)
-                        .putInt(STRUCTURED_MAGIC)
-                        .putShort((short) (isLast ? 1 : 0))
-                        .putShort((short) type)
-                        .putLong(cookie)
-                        .putInt(fields.remaining() + data.remaining());
+        ByteBuffer header = buffer(20)
+                .putInt(STRUCTURED_MAGIC)
+                .putShort((short) (isLast ? 1 : 0))
+                .putShort((short) type)
+                .putLong(cookie)
+                .putInt(fields.remaining() + data.remaining());
         send(header.flip(), fields, data);
     }
 

@@ -43,8 +43,7 @@ public final class NbdServer implements AutoCloseable {
      * @param user the only one beside root who may connect; empty for the agent's
      * @param progress counts the fetched bytes
      */
-    public NbdServer(
-            Path socket, OptionalInt user, Map<String, StoredImage> exports, JobMonitor progress)
+    public NbdServer(Path socket, OptionalInt user, Map<String, StoredImage> exports, JobMonitor progress)
             throws IOException {
         this.socket = socket;
         this.exports = Map.copyOf(exports);
@@ -59,8 +58,7 @@ public final class NbdServer implements AutoCloseable {
             }
         } catch (IOException e) {
             listener.close();
-            throw new IOException(
-                    "The agent cannot serve disks at " + socket + ": " + e.getMessage(), e);
+            throw new IOException("The agent cannot serve disks at " + socket + ": " + e.getMessage(), e);
         }
         this.acceptor = Thread.ofPlatform().daemon().name("nbd-accept").start(this::accept);
     }
@@ -71,11 +69,10 @@ public final class NbdServer implements AutoCloseable {
                 SocketChannel channel = listener.accept();
                 wasReached = true;
                 connections.removeIf(thread -> !thread.isAlive());
-                connections.add(
-                        Thread.ofPlatform()
-                                .daemon()
-                                .name("nbd-serve")
-                                .start(new NbdConnection(channel, exports, this::block)));
+                connections.add(Thread.ofPlatform()
+                        .daemon()
+                        .name("nbd-serve")
+                        .start(new NbdConnection(channel, exports, this::block)));
             }
         } catch (IOException e) {
             failure = e;

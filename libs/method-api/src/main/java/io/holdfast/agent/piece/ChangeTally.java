@@ -62,8 +62,7 @@ public final class ChangeTally {
     }
 
     /** Matches added ids against the sorted {@code removedIds}, marks those in {@code matched}, and counts the rest. */
-    private static long countUnmatched(
-            LongStream.Builder added, long[] removedIds, BitSet matched) {
+    private static long countUnmatched(LongStream.Builder added, long[] removedIds, BitSet matched) {
         long unmatched = 0;
         int next = 0;
         for (long id : added.build().sorted().toArray()) {

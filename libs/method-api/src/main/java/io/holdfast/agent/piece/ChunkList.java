@@ -77,8 +77,7 @@ public final class ChunkList extends AbstractList<KnownChunk> {
         byte[] fingerprint = new byte[ChunkSealer.FINGERPRINT_BYTES];
         from.get(id).get(key).get(fingerprint);
         Reference reference = Reference.of(ChunkId.of(id), key);
-        return new KnownChunk(
-                reference.withLength(withLength ? from.getInt() : 0), ByteBuffer.wrap(fingerprint));
+        return new KnownChunk(reference.withLength(withLength ? from.getInt() : 0), ByteBuffer.wrap(fingerprint));
     }
 
     /** Like {@link List#copyOf}, but returns a file-backed list itself. The list must be complete. */

@@ -46,9 +46,7 @@ public final class ChunkPipeline {
         }
         sealedBytes += length;
         Optional<CompletableFuture<ChunkSealer.Sealed>> handedOver =
-                sealedBytes > MIN_PARALLEL_BYTES
-                        ? sealers.trySeal(plain, offset, length)
-                        : Optional.empty();
+                sealedBytes > MIN_PARALLEL_BYTES ? sealers.trySeal(plain, offset, length) : Optional.empty();
         if (handedOver.isEmpty()) {
             add(uploader.queue(uploader.seal(plain, offset, length), fingerprint, length));
         } else {
@@ -65,8 +63,7 @@ public final class ChunkPipeline {
     private void append(Pending chunk) {
         pending.add(chunk);
         while (!pending.isEmpty()
-                && (pending.element().sealing().isDone()
-                        || pending.size() > 2 * sealers.size() + 1)) {
+                && (pending.element().sealing().isDone() || pending.size() > 2 * sealers.size() + 1)) {
             chunks.add(pending.remove().upload().get());
         }
     }

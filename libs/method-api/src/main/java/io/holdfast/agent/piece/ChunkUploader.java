@@ -166,7 +166,8 @@ final class ChunkUploader implements AutoCloseable {
     }
 
     /** Returns an equal chunk that is stored or queued; null if none is known. */
-    @Nullable Reference find(ByteBuffer fingerprint, PieceWriter.Earlier before) {
+    @Nullable
+    Reference find(ByteBuffer fingerprint, PieceWriter.Earlier before) {
         Reference same = before.find(fingerprint);
         return same != null ? same : shared.recentChunks.get(fingerprint);
     }
@@ -187,8 +188,7 @@ final class ChunkUploader implements AutoCloseable {
     /** Adds a chunk to the batch. Returns true if a full batch had to be sent first. */
     private boolean addToBatch(Waiting chunk) {
         synchronized (batch) {
-            boolean full =
-                    batchBytes + chunk.frame().length > BATCH_BYTES || batch.size() == BATCH_CHUNKS;
+            boolean full = batchBytes + chunk.frame().length > BATCH_BYTES || batch.size() == BATCH_CHUNKS;
             if (full) {
                 sendBatch();
             }
@@ -223,8 +223,7 @@ final class ChunkUploader implements AutoCloseable {
 
     /** Returns a folder's fingerprint; empty if it is very large. Encoded with a child count of -1, so it never equals a node's. */
     Optional<ByteBuffer> fingerprint(List<ManifestEntry> entries) {
-        return FolderEntryEncoding.of(entries)
-                .map(all -> ByteBuffer.wrap(sealer.fingerprint(all, 0, all.length)));
+        return FolderEntryEncoding.of(entries).map(all -> ByteBuffer.wrap(sealer.fingerprint(all, 0, all.length)));
     }
 
     /** Encrypts and queues a manifest node; implements {@code ManifestWriter.NodeSink}. */
@@ -294,7 +293,8 @@ final class ChunkUploader implements AutoCloseable {
 
     private void send(List<Waiting> chunks) {
         try {
-            BitSet missing = shared.storage.missing(chunks.stream().map(Waiting::id).toList());
+            BitSet missing =
+                    shared.storage.missing(chunks.stream().map(Waiting::id).toList());
             for (int i = 0; i < chunks.size(); i++) {
                 Waiting chunk = chunks.get(i);
                 if (missing.get(i)) {

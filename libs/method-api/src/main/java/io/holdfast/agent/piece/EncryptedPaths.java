@@ -29,8 +29,7 @@ public final class EncryptedPaths {
      * @param bytes holds the file's first {@code length} bytes
      */
     public void inspect(byte[] path, byte[] bytes, int length) {
-        if (EncryptionHeuristic.looksEncrypted(bytes, length)
-                && !EncryptionHeuristic.isBrotli(path, bytes, length)) {
+        if (EncryptionHeuristic.looksEncrypted(bytes, length) && !EncryptionHeuristic.isBrotli(path, bytes, length)) {
             add(path);
         }
     }

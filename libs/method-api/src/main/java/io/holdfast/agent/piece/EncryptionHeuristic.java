@@ -24,23 +24,22 @@ final class EncryptionHeuristic {
     /** Sensitive enough to detect a file of which one fortieth is random. */
     private static final int MAX_BYTES_PER_CONTROL = 400;
 
-    private static final List<byte[]> COMPRESSED_SIGNATURES =
-            Stream.of(
-                            "504b 377abcaf 52617221 213c6172 edabeedb 4d534346", // zip 7z rar deb
-                            // rpm cab
-                            "1f8b 425a68 fd377a58 28b52ffd 04224d18 5d0000", // gz bz2 xz zst lz4
-                            // lzma
-                            "4c5a4950 894c5a4f 1f9d ff060000 6d6f7a4c", // lzip lzo Z snappy mozlz4
-                            "7801 785e 789c 78da 5041434b ff744f63", // zlib, git
-                            "ffd8ff 89504e47 47494638 49492a00 4d4d002a", // jpeg png gif tiff
-                            "0000 1a45dfa3 52494646 4740 464c56 3026b275", // mp4 mkv riff ts flv
-                            // wmv
-                            "494433 fffb fff3 fff1 4f676753 664c6143", // mp3 aac ogg flac
-                            "25504446 774f46 3082 68737173", // pdf woff der squashfs
-                            "50415231 4f5243 4f626a01 5047444d50") // parquet orc avro pg_dump
-                    .flatMap(line -> Stream.of(line.split(" ")))
-                    .map(HexFormat.of()::parseHex)
-                    .toList();
+    private static final List<byte[]> COMPRESSED_SIGNATURES = Stream.of(
+                    "504b 377abcaf 52617221 213c6172 edabeedb 4d534346", // zip 7z rar deb
+                    // rpm cab
+                    "1f8b 425a68 fd377a58 28b52ffd 04224d18 5d0000", // gz bz2 xz zst lz4
+                    // lzma
+                    "4c5a4950 894c5a4f 1f9d ff060000 6d6f7a4c", // lzip lzo Z snappy mozlz4
+                    "7801 785e 789c 78da 5041434b ff744f63", // zlib, git
+                    "ffd8ff 89504e47 47494638 49492a00 4d4d002a", // jpeg png gif tiff
+                    "0000 1a45dfa3 52494646 4740 464c56 3026b275", // mp4 mkv riff ts flv
+                    // wmv
+                    "494433 fffb fff3 fff1 4f676753 664c6143", // mp3 aac ogg flac
+                    "25504446 774f46 3082 68737173", // pdf woff der squashfs
+                    "50415231 4f5243 4f626a01 5047444d50") // parquet orc avro pg_dump
+            .flatMap(line -> Stream.of(line.split(" ")))
+            .map(HexFormat.of()::parseHex)
+            .toList();
 
     private static final int MAX_BROTLI_RATIO = 100;
 
@@ -50,8 +49,7 @@ final class EncryptionHeuristic {
     static boolean looksEncrypted(byte[] bytes, int length) {
         return (hasRandomBytes(bytes, Math.min(length, HEAD_BYTES))
                         || length > HEAD_BYTES && hasRandomBytes(bytes, length))
-                && COMPRESSED_SIGNATURES.stream()
-                        .noneMatch(signature -> startsWith(bytes, length, signature));
+                && COMPRESSED_SIGNATURES.stream().noneMatch(signature -> startsWith(bytes, length, signature));
     }
 
     /**

@@ -8,11 +8,10 @@ import java.util.function.LongSupplier;
  */
 public final class HeapGuard {
     /** The guard for this JVM's heap. */
-    public static final HeapGuard HEAP =
-            new HeapGuard(
-                    Runtime.getRuntime().maxMemory(),
-                    () -> Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory(),
-                    System::gc);
+    public static final HeapGuard HEAP = new HeapGuard(
+            Runtime.getRuntime().maxMemory(),
+            () -> Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory(),
+            System::gc);
 
     private final long maxHeapBytes;
     private final LongSupplier usedBytes;

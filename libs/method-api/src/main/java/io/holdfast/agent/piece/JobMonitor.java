@@ -122,12 +122,14 @@ public final class JobMonitor {
     }
 
     void recordCheckpoint(ChunkId header) {
-        checkpoint = checkpoint.toBuilder().setCheckpoint(WireCodec.bytes(header)).build();
+        checkpoint =
+                checkpoint.toBuilder().setCheckpoint(WireCodec.bytes(header)).build();
     }
 
     /** Reports that the latest checkpoint contains every transaction committed before {@code moment}. */
     public void covers(Instant moment) {
-        checkpoint = checkpoint.toBuilder().setCoveredSecond(moment.getEpochSecond()).build();
+        checkpoint =
+                checkpoint.toBuilder().setCoveredSecond(moment.getEpochSecond()).build();
     }
 
     /** Reports that a job which ships WAL cannot go on without a new base backup. */
@@ -370,9 +372,7 @@ public final class JobMonitor {
                         + "... ("
                         + path.length
                         + " bytes) ..."
-                        + PathEscaper.of(
-                                Arrays.copyOfRange(
-                                        path, path.length - MAX_CHARS / 16, path.length));
+                        + PathEscaper.of(Arrays.copyOfRange(path, path.length - MAX_CHARS / 16, path.length));
     }
 
     /** Truncates text, since log lines are buffered in memory and a path can be a megabyte long. */

@@ -32,8 +32,7 @@ public final class OmissionRecorder {
         }
 
         Omission summary() {
-            return new Omission(
-                    path, "has omissions that only the log of the backup's job names: " + count);
+            return new Omission(path, "has omissions that only the log of the backup's job names: " + count);
         }
     }
 
@@ -46,11 +45,7 @@ public final class OmissionRecorder {
         String whole = folder + "/" + new String(path, ISO_8859_1);
         boolean tooLong = whole.length() > MAX_PATH_BYTES;
         Omission omission =
-                new Omission(
-                        tooLong
-                                ? whole.substring(0, whole.lastIndexOf('/', MAX_PATH_BYTES))
-                                : whole,
-                        reason);
+                new Omission(tooLong ? whole.substring(0, whole.lastIndexOf('/', MAX_PATH_BYTES)) : whole, reason);
         if (tooLong || listed.size() == MAX_LISTED || listedChars > MAX_CHARS) {
             overflowByFolder.merge(folder, new Overflow(omission.path(), 1), Overflow::plus);
         } else {
@@ -67,8 +62,7 @@ public final class OmissionRecorder {
 
     /** Returns the omissions sorted, so that the root of an unchanged backup does not depend on thread timing. */
     public synchronized List<Omission> list() {
-        return Stream.concat(
-                        listed.stream(), overflowByFolder.values().stream().map(Overflow::summary))
+        return Stream.concat(listed.stream(), overflowByFolder.values().stream().map(Overflow::summary))
                 .sorted(Comparator.comparing(Omission::path).thenComparing(Omission::reason))
                 .toList();
     }

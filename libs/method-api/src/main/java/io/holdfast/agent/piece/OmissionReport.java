@@ -13,13 +13,11 @@ import java.util.List;
  */
 public record OmissionReport(String root, List<Omission> omissions, int totalCount) {
     /** @param restoredPaths relative to the root, as the user typed them; empty for the whole backup */
-    public static OmissionReport of(PieceReader piece, List<String> restoredPaths)
-            throws IOException {
+    public static OmissionReport of(PieceReader piece, List<String> restoredPaths) throws IOException {
         List<Omission> all = piece.notes().omissions();
-        List<byte[]> paths =
-                restoredPaths.stream()
-                        .flatMap(path -> PathEscaper.readings(path).stream())
-                        .toList();
+        List<byte[]> paths = restoredPaths.stream()
+                .flatMap(path -> PathEscaper.readings(path).stream())
+                .toList();
         return new OmissionReport(
                 piece.header().record().root(),
                 all.stream()
@@ -31,8 +29,7 @@ public record OmissionReport(String root, List<Omission> omissions, int totalCou
     /** One sentence for each omission. */
     public List<String> lines() {
         return omissions.stream()
-                .map(one ->
-                        "The backup is incomplete at " + absolutePath(one) + ": " + one.reason())
+                .map(one -> "The backup is incomplete at " + absolutePath(one) + ": " + one.reason())
                 .toList();
     }
 

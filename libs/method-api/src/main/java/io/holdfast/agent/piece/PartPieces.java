@@ -208,18 +208,15 @@ public final class PartPieces {
     /** Starts saving part pieces in the background, with a fixed delay between them. */
     public Saving every(Duration delay) {
         CountDownLatch ended = new CountDownLatch(1);
-        Thread thread =
-                Thread.ofVirtual()
-                        .name("parts-" + job)
-                        .start(() -> {
-                            try {
-                                while (!ended.await(delay.toMillis(), TimeUnit.MILLISECONDS)) {
-                                    trySave();
-                                }
-                            } catch (InterruptedException e) {
-                                Thread.currentThread().interrupt();
-                            }
-                        });
+        Thread thread = Thread.ofVirtual().name("parts-" + job).start(() -> {
+            try {
+                while (!ended.await(delay.toMillis(), TimeUnit.MILLISECONDS)) {
+                    trySave();
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
         return () -> {
             ended.countDown();
             // Let a running save finish: interrupting it would break the session.
@@ -233,19 +230,16 @@ public final class PartPieces {
      */
     private final class Part {
         private final ManifestWriter.SentList list;
-        private final IdentityHashMap<ChunkList, Integer> checkpointedCounts =
-                new IdentityHashMap<>();
+        private final IdentityHashMap<ChunkList, Integer> checkpointedCounts = new IdentityHashMap<>();
         private boolean isEmpty = true;
 
         Part(ChunkSealer sealer) {
-            this.list =
-                    new ManifestWriter(
-                                    (plain, children) -> {
-                                        ChunkSealer.Sealed node = sealer.node(plain, children);
-                                        storage.put(node.frame());
-                                        return node.reference();
-                                    })
-                            .newSentList();
+            this.list = new ManifestWriter((plain, children) -> {
+                        ChunkSealer.Sealed node = sealer.node(plain, children);
+                        storage.put(node.frame());
+                        return node.reference();
+                    })
+                    .newSentList();
         }
 
         /** Adds a reference. Returns false, adding nothing, if its frame is not sent yet. */

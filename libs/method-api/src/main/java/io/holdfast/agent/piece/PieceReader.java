@@ -34,8 +34,7 @@ public final class PieceReader implements AutoCloseable {
     private final ManifestReader manifest;
     private @Nullable ReadAhead readAhead;
 
-    private PieceReader(
-            FrameSource storage, PieceHeader header, Reference root, Runnable checkCancelled) {
+    private PieceReader(FrameSource storage, PieceHeader header, Reference root, Runnable checkCancelled) {
         this.checkCancelled = checkCancelled;
         this.storage = storage;
         this.root = root;
@@ -50,8 +49,7 @@ public final class PieceReader implements AutoCloseable {
      * @throws StoreException.Corrupt when the frame is not that piece
      * @throws JobFailed when {@code key} does not open the piece
      */
-    public static PieceReader open(FrameSource storage, PieceKey key, ChunkId id)
-            throws IOException {
+    public static PieceReader open(FrameSource storage, PieceKey key, ChunkId id) throws IOException {
         return open(storage, key, id, () -> {});
     }
 
@@ -60,26 +58,22 @@ public final class PieceReader implements AutoCloseable {
      *
      * @param checkCancelled runs before each node of the manifest is read, and throws to end the reading
      */
-    public static PieceReader open(
-            FrameSource storage, PieceKey key, ChunkId id, Runnable checkCancelled)
+    public static PieceReader open(FrameSource storage, PieceKey key, ChunkId id, Runnable checkCancelled)
             throws IOException {
         byte[] frame = readFrame(storage, id);
         if (!Frame.id(frame).equals(id)) {
             throw new StoreException.Corrupt(
-                    "The storage answered piece header %s when asked for %s"
-                            .formatted(Frame.id(frame), id));
+                    "The storage answered piece header %s when asked for %s".formatted(Frame.id(frame), id));
         }
         return open(storage, key, PieceHeader.parse(frame), checkCancelled);
     }
 
     /** Opens a piece whose header has already been read. */
-    public static PieceReader open(
-            FrameSource storage, PieceKey key, PieceHeader header, Runnable checkCancelled)
+    public static PieceReader open(FrameSource storage, PieceKey key, PieceHeader header, Runnable checkCancelled)
             throws IOException {
         if (header.part()) {
-            throw new JobFailed(
-                    "Backup %s was interrupted and cannot be restored; choose another"
-                            .formatted(header.record().piece()));
+            throw new JobFailed("Backup %s was interrupted and cannot be restored; choose another"
+                    .formatted(header.record().piece()));
         }
         try {
             return new PieceReader(storage, header, key.open(header), checkCancelled);
@@ -132,7 +126,8 @@ public final class PieceReader implements AutoCloseable {
                 end++;
             }
             if (end > from) {
-                ManifestEntry next = find(at, Arrays.copyOfRange(path, from, end)).orElse(null);
+                ManifestEntry next =
+                        find(at, Arrays.copyOfRange(path, from, end)).orElse(null);
                 if (next == null) {
                     return Optional.empty();
                 }
@@ -163,9 +158,7 @@ public final class PieceReader implements AutoCloseable {
     }
 
     private static Reference subtreeOf(ManifestEntry folder) throws StoreException.Corrupt {
-        return folder.subtree()
-                .orElseThrow(
-                        () -> new StoreException.Corrupt("a folder of the manifest has no node"));
+        return folder.subtree().orElseThrow(() -> new StoreException.Corrupt("a folder of the manifest has no node"));
     }
 
     /** Announces a walk of the folders below {@code top}, so that they are fetched in batches. Holds up to 20 MB. */
@@ -180,10 +173,7 @@ public final class PieceReader implements AutoCloseable {
 
     /** Announces a walk of the folders that differ between two pieces. Until it ends, only one thread may use them. */
     public static void expectComparison(
-            PieceReader older,
-            @Nullable ManifestEntry before,
-            PieceReader newer,
-            @Nullable ManifestEntry after) {
+            PieceReader older, @Nullable ManifestEntry before, PieceReader newer, @Nullable ManifestEntry after) {
         List<ReadAhead.Wanted> top = new ArrayList<>(older.nodeOf(before));
         top.addAll(newer.nodeOf(after));
         ReadAhead shared = new ReadAhead(newer.decoder, top, false);
@@ -217,7 +207,9 @@ public final class PieceReader implements AutoCloseable {
     }
 
     private List<ReadAhead.Wanted> nodeOf(@Nullable ManifestEntry folder) {
-        return folder == null ? List.of() : folder.subtree().map(this::wanted).stream().toList();
+        return folder == null
+                ? List.of()
+                : folder.subtree().map(this::wanted).stream().toList();
     }
 
     private ReadAhead.Wanted wanted(Reference frame) {
@@ -244,9 +236,7 @@ public final class PieceReader implements AutoCloseable {
             frames.add(readAhead.frame(wanted(id)));
         }
         if (frames.size() < ids.size()) {
-            storage.read(
-                    ids.stream().skip(frames.size()).map(Reference::id).toList(),
-                    (_, frame) -> frames.add(frame));
+            storage.read(ids.stream().skip(frames.size()).map(Reference::id).toList(), (_, frame) -> frames.add(frame));
         }
         if (frames.size() != ids.size()) {
             throw new StoreException.Missing(
@@ -258,8 +248,7 @@ public final class PieceReader implements AutoCloseable {
     private synchronized FrameDecoder.Opened readNode(Reference id) throws IOException {
         checkCancelled.run();
         HeapGuard.HEAP.require(2L * Frame.MAX_PLAIN_BYTES);
-        return decoder.open(
-                id, readAhead == null ? readFrame(storage, id.id()) : readAhead.node(wanted(id)));
+        return decoder.open(id, readAhead == null ? readFrame(storage, id.id()) : readAhead.node(wanted(id)));
     }
 
     private static byte[] readFrame(FrameSource storage, ChunkId id) throws IOException {
@@ -277,9 +266,8 @@ public final class PieceReader implements AutoCloseable {
             case StoreException.Corrupt corrupt -> ErrorText.of(corrupt);
             case StoreException.Missing missing -> ErrorText.of(missing);
             case RemoteException.Refused refused
-                    when refused.code() == ErrorDetail.Code.NOT_FOUND
-                            || refused.code() == ErrorDetail.Code.CORRUPT ->
-                    ErrorText.of(refused);
+            when refused.code() == ErrorDetail.Code.NOT_FOUND || refused.code() == ErrorDetail.Code.CORRUPT ->
+                ErrorText.of(refused);
             default -> null;
         };
     }

@@ -80,12 +80,7 @@ public final class PieceWriter {
             TempFileFolder scratchFolder,
             int workers) {
         /** Seals each file on the thread that reads it. */
-        public Spec(
-                UUID job,
-                CatalogRecord record,
-                Chunking chunking,
-                Beside beside,
-                TempFileFolder scratchFolder) {
+        public Spec(UUID job, CatalogRecord record, Chunking chunking, Beside beside, TempFileFolder scratchFolder) {
             this(job, record, chunking, beside, scratchFolder, 1);
         }
 
@@ -112,13 +107,8 @@ public final class PieceWriter {
             var sizes = order.getChunking();
             return new Spec(
                     job,
-                    WireCodec.record(
-                            WireCodec.uuid(order.getPiece(), "backup id"), order.getFields()),
-                    new Chunking(
-                            sizes.getMin(),
-                            sizes.getAverage(),
-                            sizes.getMax(),
-                            sizes.getNormalization()));
+                    WireCodec.record(WireCodec.uuid(order.getPiece(), "backup id"), order.getFields()),
+                    new Chunking(sizes.getMin(), sizes.getAverage(), sizes.getMax(), sizes.getNormalization()));
         }
     }
 
@@ -137,7 +127,8 @@ public final class PieceWriter {
         Earlier NONE = _ -> null;
 
         /** The chunk with this fingerprint; null when it is not known. */
-        @Nullable Reference find(ByteBuffer fingerprint);
+        @Nullable
+        Reference find(ByteBuffer fingerprint);
     }
 
     /** Reads the data to back up; implemented by a method. */
@@ -160,8 +151,7 @@ public final class PieceWriter {
     public sealed interface Result {}
 
     /** The piece is durable; {@code header} is the id of its PIECE frame. */
-    public record Committed(ChunkId header, ChunkId root, long bytes, long files)
-            implements Result {}
+    public record Committed(ChunkId header, ChunkId root, long bytes, long files) implements Result {}
 
     /** The commit failed because the storage lacks these chunks. A new writer must send them again. */
     public record Lacking(List<ChunkId> chunks) implements Result {
@@ -170,12 +160,7 @@ public final class PieceWriter {
         }
     }
 
-    public PieceWriter(
-            Spec spec,
-            ClientKeys keys,
-            JobStorage storage,
-            JobMonitor monitor,
-            PartPieces.Notes notes) {
+    public PieceWriter(Spec spec, ClientKeys keys, JobStorage storage, JobMonitor monitor, PartPieces.Notes notes) {
         this.spec = spec;
         this.keys = keys;
         this.storage = storage;
@@ -285,16 +270,14 @@ public final class PieceWriter {
         return Objects.requireNonNull(e.getCause());
     }
 
-    private Result commit(CatalogRecord record, Reference root, Contents contents)
-            throws IOException {
+    private Result commit(CatalogRecord record, Reference root, Contents contents) throws IOException {
         SortedMap<String, String> optional = new TreeMap<>(record.optional());
         optional.putAll(extraCatalogFields);
         optional.putIfAbsent("job", spec.job().toString());
         optional.putIfAbsent("files", Long.toString(contents.files()));
         optional.putIfAbsent("root", root.id().toString());
         CatalogRecord complete = record.with(contents.bytes(), optional);
-        PieceHeader header =
-                PieceHeader.seal(complete, spec.job(), false, spec.chunking(), root, keys);
+        PieceHeader header = PieceHeader.seal(complete, spec.job(), false, spec.chunking(), root, keys);
         JobStorage.Committed answer = storage.commit(header.frame());
         if (!answer.missing().isEmpty()) {
             return new Lacking(answer.missing());
@@ -320,8 +303,7 @@ public final class PieceWriter {
      * mistake them for read errors. The source must let them propagate to {@link PieceWriter#write}.
      */
     public final class Lane {
-        private final ChunkUploader uploader =
-                new ChunkUploader(uploadState, new ChunkSealer(keys));
+        private final ChunkUploader uploader = new ChunkUploader(uploadState, new ChunkSealer(keys));
         private final ManifestWriter manifest = new ManifestWriter(uploader::addNode);
         private final ScratchFile scratch = new ScratchFile(spec.scratchFolder());
         private @Nullable Chunker chunker;
@@ -337,11 +319,10 @@ public final class PieceWriter {
         public void requireSize(long bytes) throws JobFailed {
             long maxBytes = MAX_CHUNKS_PER_FILE * spec.chunking().averageBytes();
             if (bytes > maxBytes) {
-                throw new JobFailed(
-                        String.format(
-                                Locale.ROOT,
-                                "it has more than %,d GiB of data, the limit for one file or dump. Split it",
-                                maxBytes >> 30));
+                throw new JobFailed(String.format(
+                        Locale.ROOT,
+                        "it has more than %,d GiB of data, the limit for one file or dump. Split it",
+                        maxBytes >> 30));
             }
         }
 
@@ -382,8 +363,7 @@ public final class PieceWriter {
          * @return the number of bytes read
          * @throws IOException if the stream fails or is too long
          */
-        public long stream(InputStream in, Earlier before, List<KnownChunk> chunks)
-                throws IOException {
+        public long stream(InputStream in, Earlier before, List<KnownChunk> chunks) throws IOException {
             InputStream source = new Counted(in);
             Chunker cutter = chunker;
             if (cutter == null) {
@@ -404,8 +384,7 @@ public final class PieceWriter {
         }
 
         /** Chunks and stores a stream, reusing earlier chunks with the same fingerprints. */
-        public long stream(
-                InputStream in, Map<ByteBuffer, Reference> before, List<KnownChunk> chunks)
+        public long stream(InputStream in, Map<ByteBuffer, Reference> before, List<KnownChunk> chunks)
                 throws IOException {
             return stream(in, before::get, chunks);
         }
@@ -421,10 +400,7 @@ public final class PieceWriter {
          * @param before the folder's nodes in a stored piece, by fingerprint; these are neither sealed nor offered again
          * @param nodes receives the current nodes, plus the top node under the fingerprint of all entries
          */
-        public Reference folder(
-                List<ManifestEntry> entries,
-                Map<ByteBuffer, Reference> before,
-                List<KnownChunk> nodes)
+        public Reference folder(List<ManifestEntry> entries, Map<ByteBuffer, Reference> before, List<KnownChunk> nodes)
                 throws IOException {
             Optional<ByteBuffer> whole = uploader.fingerprint(entries);
             Optional<Reference> same = whole.map(before::get);
@@ -432,16 +408,14 @@ public final class PieceWriter {
                 before.forEach((fingerprint, node) -> nodes.add(new KnownChunk(node, fingerprint)));
                 return same.get();
             }
-            Reference top =
-                    new ManifestWriter(
-                                    (plain, children) -> {
-                                        KnownChunk node = uploader.addNode(plain, children, before);
-                                        if (nodes.size() < MAX_REMEMBERED_NODES) {
-                                            nodes.add(node);
-                                        }
-                                        return node.reference();
-                                    })
-                            .writeDirectory(entries);
+            Reference top = new ManifestWriter((plain, children) -> {
+                        KnownChunk node = uploader.addNode(plain, children, before);
+                        if (nodes.size() < MAX_REMEMBERED_NODES) {
+                            nodes.add(node);
+                        }
+                        return node.reference();
+                    })
+                    .writeDirectory(entries);
             whole.ifPresent(fingerprint -> nodes.add(new KnownChunk(top, fingerprint)));
             return top;
         }
@@ -457,8 +431,7 @@ public final class PieceWriter {
             for (Contents other : extraContents) {
                 if (all.put(other.top().name(), other.top()) != null) {
                     monitor.leaveOut(
-                            other.top().name(),
-                            "skipped: a backup keeps its dumps under this name. Move it away");
+                            other.top().name(), "skipped: a backup keeps its dumps under this name. Move it away");
                 }
             }
             return folder(List.copyOf(all.values()));

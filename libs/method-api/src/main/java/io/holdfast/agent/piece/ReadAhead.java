@@ -76,9 +76,7 @@ final class ReadAhead {
 
         @Override
         public boolean equals(@Nullable Object other) {
-            return other instanceof Wanted that
-                    && reference.equals(that.reference)
-                    && isFrom(that.source);
+            return other instanceof Wanted that && reference.equals(that.reference) && isFrom(that.source);
         }
 
         /** Leaves out the source, whose hash may be costly. */
@@ -237,25 +235,25 @@ final class ReadAhead {
     }
 
     /** Reads the frames of a batch that one source has. */
-    private void read(Map<Wanted, Step> batch, FrameSource source, Map<Wanted, byte[]> received)
-            throws IOException {
-        List<Wanted> wanted = batch.keySet().stream().filter(w -> w.isFrom(source)).toList();
+    private void read(Map<Wanted, Step> batch, FrameSource source, Map<Wanted, byte[]> received) throws IOException {
+        List<Wanted> wanted =
+                batch.keySet().stream().filter(w -> w.isFrom(source)).toList();
         Iterator<Wanted> each = wanted.iterator();
-        long[] bytes = {received.values().stream().mapToLong(frame -> frame.length).sum()};
+        long[] bytes = {
+            received.values().stream().mapToLong(frame -> frame.length).sum()
+        };
         try {
-            source.read(
-                    wanted.stream().map(w -> w.reference().id()).toList(),
-                    (_, frame) -> {
-                        Wanted next = each.next();
-                        received.put(next, frame);
-                        if (Objects.requireNonNull(batch.get(next)).dataBytes == 0) {
-                            averageNodeBytes += (frame.length - averageNodeBytes) / 8;
-                        }
-                        bytes[0] += frame.length;
-                        if (bytes[0] > 2 * WINDOW_BYTES && each.hasNext()) {
-                            throw new WindowFull();
-                        }
-                    });
+            source.read(wanted.stream().map(w -> w.reference().id()).toList(), (_, frame) -> {
+                Wanted next = each.next();
+                received.put(next, frame);
+                if (Objects.requireNonNull(batch.get(next)).dataBytes == 0) {
+                    averageNodeBytes += (frame.length - averageNodeBytes) / 8;
+                }
+                bytes[0] += frame.length;
+                if (bytes[0] > 2 * WINDOW_BYTES && each.hasNext()) {
+                    throw new WindowFull();
+                }
+            });
             if (each.hasNext()) {
                 throw new StoreException.Missing(
                         "the storage answered no chunk " + each.next().reference());
@@ -308,13 +306,12 @@ final class ReadAhead {
             List<FolderOutline.Child> newer) {
         List<Step> found = new ArrayList<>();
         for (int i = 0, k = 0; i < older.size() || k < newer.size(); ) {
-            int order =
-                    k == newer.size()
-                            ? -1
-                            : i == older.size()
-                                    ? 1
-                                    : Arrays.compareUnsigned(
-                                            older.get(i).name(), newer.get(k).name());
+            int order = k == newer.size()
+                    ? -1
+                    : i == older.size()
+                            ? 1
+                            : Arrays.compareUnsigned(
+                                    older.get(i).name(), newer.get(k).name());
             if (order != 0) {
                 FolderOutline.Child only = order < 0 ? older.get(i++) : newer.get(k++);
                 Wanted frame = new Wanted(order < 0 ? olderSource : newerSource, only.reference());
@@ -324,12 +321,7 @@ final class ReadAhead {
             Reference before = older.get(i++).reference();
             Reference after = newer.get(k++).reference();
             if (!before.equals(after)) {
-                found.add(
-                        new Step(
-                                List.of(
-                                        new Wanted(olderSource, before),
-                                        new Wanted(newerSource, after)),
-                                0));
+                found.add(new Step(List.of(new Wanted(olderSource, before), new Wanted(newerSource, after)), 0));
             }
         }
         return found;

@@ -36,12 +36,7 @@ final class RecentChunkCache {
     synchronized void put(ByteBuffer fingerprint, Reference reference) {
         int at = slotOffset(fingerprint);
         fingerprint.get(fingerprint.position(), slots, at, ChunkSealer.FINGERPRINT_BYTES);
-        System.arraycopy(
-                reference.id().bytes(),
-                0,
-                slots,
-                at + ChunkSealer.FINGERPRINT_BYTES,
-                ChunkId.BYTES);
+        System.arraycopy(reference.id().bytes(), 0, slots, at + ChunkSealer.FINGERPRINT_BYTES, ChunkId.BYTES);
         reference.copyKeyTo(slots, at + KEY_OFFSET);
     }
 

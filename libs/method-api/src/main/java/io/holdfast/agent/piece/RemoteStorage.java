@@ -55,11 +55,9 @@ public final class RemoteStorage implements JobStorage {
      *
      * @throws RemoteException if the storage refuses or is unreachable
      */
-    public static RemoteStorage open(
-            StorageTarget client, UUID job, String identifier, Purpose purpose, Ticket ticket)
+    public static RemoteStorage open(StorageTarget client, UUID job, String identifier, Purpose purpose, Ticket ticket)
             throws RemoteException {
-        RemoteStorage storage =
-                new RemoteStorage(client, client.openSession(job, identifier, purpose, ticket));
+        RemoteStorage storage = new RemoteStorage(client, client.openSession(job, identifier, purpose, ticket));
         storage.keepAliveThread.start();
         return storage;
     }
@@ -68,11 +66,10 @@ public final class RemoteStorage implements JobStorage {
     private void keepAlive() {
         while (true) {
             try {
-                Thread.sleep(
-                        Math.clamp(
-                                session.idleTimeout().toMillis() / 3,
-                                MIN_KEEP_ALIVE_INTERVAL.toMillis(),
-                                MAX_KEEP_ALIVE_INTERVAL.toMillis()));
+                Thread.sleep(Math.clamp(
+                        session.idleTimeout().toMillis() / 3,
+                        MIN_KEEP_ALIVE_INTERVAL.toMillis(),
+                        MAX_KEEP_ALIVE_INTERVAL.toMillis()));
                 if (openReads.get() == 0) {
                     client.keepAlive(session);
                 }

@@ -122,10 +122,9 @@ public final class ScratchFile implements ChunkList.Records, AutoCloseable {
     }
 
     private ChunkUploader.Failed toJobFailure(IOException e) {
-        return new ChunkUploader.Failed(
-                new JobFailed(
-                        "A temporary file in %s cannot be used (%s); nothing was backed up. Large files and folders need space there: free some, then run the job again"
-                                .formatted(folder, ErrorText.of(e))));
+        return new ChunkUploader.Failed(new JobFailed(
+                "A temporary file in %s cannot be used (%s); nothing was backed up. Large files and folders need space there: free some, then run the job again"
+                        .formatted(folder, ErrorText.of(e))));
     }
 
     @Override

@@ -31,10 +31,9 @@ final class SealerPool implements AutoCloseable {
         this.keys = keys;
         this.size = size;
         this.permits = new Semaphore(size);
-        this.threads =
-                Executors.newFixedThreadPool(
-                        Math.max(1, size),
-                        Thread.ofPlatform().name("sealer-", 0).daemon().factory());
+        this.threads = Executors.newFixedThreadPool(
+                Math.max(1, size),
+                Thread.ofPlatform().name("sealer-", 0).daemon().factory());
     }
 
     int size() {

@@ -27,8 +27,7 @@ public final class UploadRateLimiter {
 
     public UploadRateLimiter(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
-        this.tokenBucket =
-                TokenBucketFactory.newFullBucket(BURST_NANOS, Duration.ofNanos(1), nanoClock);
+        this.tokenBucket = TokenBucketFactory.newFullBucket(BURST_NANOS, Duration.ofNanos(1), nanoClock);
         tokenBucket.tryConsumeAsMuchAsPossible();
     }
 
@@ -62,11 +61,9 @@ public final class UploadRateLimiter {
         public void put(byte[] frame) throws IOException {
             long until = nanoClock.getAsLong() + reserve(frame.length, bytesPerSecond);
             // After a cancellation, the frames of the final checkpoint are not throttled.
-            for (long left;
-                    (left = until - nanoClock.getAsLong()) > 0 && !monitor.isCancelled(); ) {
+            for (long left; (left = until - nanoClock.getAsLong()) > 0 && !monitor.isCancelled(); ) {
                 try {
-                    Thread.sleep(
-                            Math.clamp(TimeUnit.NANOSECONDS.toMillis(left), 1, MAX_SLEEP_MILLIS));
+                    Thread.sleep(Math.clamp(TimeUnit.NANOSECONDS.toMillis(left), 1, MAX_SLEEP_MILLIS));
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                     throw new java.util.concurrent.CancellationException("interrupted");

@@ -17,7 +17,8 @@ public final class AgentAllowListFiles {
     /** Whether nobody but root and this process' user may change a file or folder. */
     public static boolean isWriteProtected(Path path) throws IOException {
         PosixFileAttributes file = Files.readAttributes(path, PosixFileAttributes.class);
-        return List.of("root", System.getProperty("user.name")).contains(file.owner().getName())
+        return List.of("root", System.getProperty("user.name"))
+                        .contains(file.owner().getName())
                 && !file.permissions().contains(PosixFilePermission.GROUP_WRITE)
                 && !file.permissions().contains(PosixFilePermission.OTHERS_WRITE);
     }
@@ -35,8 +36,7 @@ public final class AgentAllowListFiles {
 
     public static void requireExecutable(Path file) throws JobFailed {
         if (!Files.isExecutable(file)) {
-            throw new JobFailed(
-                    "The program %s is not executable. Run: chmod +x %s".formatted(file, file));
+            throw new JobFailed("The program %s is not executable. Run: chmod +x %s".formatted(file, file));
         }
     }
 
@@ -58,8 +58,7 @@ public final class AgentAllowListFiles {
      *
      * @throws JobFailed when there is none, or others may change it
      */
-    public static ExternalProgram program(Path agentFolder, String name, String role)
-            throws IOException {
+    public static ExternalProgram program(Path agentFolder, String name, String role) throws IOException {
         Path top = agentFolder.resolve("exec").toAbsolutePath();
         if (name.isEmpty() || name.startsWith(".") || name.contains("/")) {
             throw new JobFailed("'" + name + "' is not the name of a folder in " + top);
@@ -67,9 +66,8 @@ public final class AgentAllowListFiles {
         Path folder = top.resolve(name);
         Path file = folder.resolve(role);
         if (!Files.isRegularFile(file)) {
-            throw new JobFailed(
-                    "There is no program %s, so this client does not allow that. To allow it, put one there"
-                            .formatted(file));
+            throw new JobFailed("There is no program %s, so this client does not allow that. To allow it, put one there"
+                    .formatted(file));
         }
         requireExecutable(file);
         requireWriteProtected(file, top);

@@ -36,12 +36,7 @@ public final class DumpWriter {
     private List<PieceWriter.Contents> treeContents = List.of();
 
     /** State shared by all folders of the source being dumped. */
-    record Context(
-            PieceWriter writer,
-            PieceWriter.Lane lane,
-            Method.Backup backup,
-            String source,
-            Earlier earlier) {
+    record Context(PieceWriter writer, PieceWriter.Lane lane, Method.Backup backup, String source, Earlier earlier) {
         long backupTimeMicros() {
             return backup.piece().record().backupTimeMicros();
         }
@@ -119,8 +114,7 @@ public final class DumpWriter {
      *
      * @param base the dump that {@link BlockSource#mayHaveChanged} refers to. If it lacks a disk of this name and size, all is read
      */
-    public void addImage(String name, BlockSource disk, Optional<StoredDump> base)
-            throws IOException {
+    public void addImage(String name, BlockSource disk, Optional<StoredDump> base) throws IOException {
         ImageWriter image = new ImageWriter(context.writer(), context.lane());
         image.write(disk, base.map(dump -> dump.files().get(name)));
         put(name, disk.size(), image.holes(), image.content());
@@ -136,10 +130,7 @@ public final class DumpWriter {
         context.writer().addTreeMethod(method);
         Optional<StoredDump> base = incremental() ? previousDump() : Optional.empty();
         if (base.isPresent() && !base.get().rootNotes().treeMethods().contains(method)) {
-            monitor()
-                    .say(
-                            method,
-                            "all files are fetched, because another version made the last backup");
+            monitor().say(method, "all files are fetched, because another version made the last backup");
             base = Optional.empty();
         }
         treeContents = new TreeWriter(context.lane(), monitor(), source, base).write(listing);
@@ -205,19 +196,15 @@ public final class DumpWriter {
 
     /** Adds the streams and notes of an earlier dump by reference, without its folders. No data is read or sent. */
     public void reuseStreams(StoredDump before) {
-        before.files()
-                .forEach((name, file) -> {
-                    // Copy the list: a part piece may need it after the earlier backup is closed.
-                    ChunkList chunks = context.lane().newList();
-                    file.content()
-                            .forEach(chunk ->
-                                    chunks.add(new KnownChunk(chunk, ImageWriter.NO_FINGERPRINT)));
-                    put(name, file.size(), List.of(), ChunkList.references(chunks));
-                });
+        before.files().forEach((name, file) -> {
+            // Copy the list: a part piece may need it after the earlier backup is closed.
+            ChunkList chunks = context.lane().newList();
+            file.content().forEach(chunk -> chunks.add(new KnownChunk(chunk, ImageWriter.NO_FINGERPRINT)));
+            put(name, file.size(), List.of(), ChunkList.references(chunks));
+        });
     }
 
-    private void put(
-            String name, long size, List<ManifestEntry.Hole> holes, List<Reference> content) {
+    private void put(String name, long size, List<ManifestEntry.Hole> holes, List<Reference> content) {
         FileAttributes attributes = attributes(0600, context.backupTimeMicros());
         streams.put(name, ManifestEntry.file(utf8(name), attributes, size, 0, holes, content, 0));
     }
@@ -231,8 +218,7 @@ public final class DumpWriter {
     PieceWriter.Contents writeNode(String name) throws IOException {
         List<PieceWriter.Contents> children = new ArrayList<>(treeContents);
         children.addAll(closedFolders.values());
-        streams.values()
-                .forEach(file -> children.add(new PieceWriter.Contents(file, file.size(), 1)));
+        streams.values().forEach(file -> children.add(new PieceWriter.Contents(file, file.size(), 1)));
         for (Map.Entry<String, DumpWriter> folder : folders.entrySet()) {
             children.add(folder.getValue().writeNode(folder.getKey()));
         }
@@ -241,19 +227,12 @@ public final class DumpWriter {
 
     /** Writes the manifest node of a folder whose children are already written. */
     static PieceWriter.Contents writeFolder(
-            PieceWriter.Lane lane,
-            String name,
-            long mtimeMicros,
-            List<PieceWriter.Contents> children)
+            PieceWriter.Lane lane, String name, long mtimeMicros, List<PieceWriter.Contents> children)
             throws IOException {
-        Reference node =
-                lane.folder(
-                        children.stream()
-                                .map(PieceWriter.Contents::top)
-                                .sorted(
-                                        Comparator.comparing(
-                                                ManifestEntry::name, Arrays::compareUnsigned))
-                                .toList());
+        Reference node = lane.folder(children.stream()
+                .map(PieceWriter.Contents::top)
+                .sorted(Comparator.comparing(ManifestEntry::name, Arrays::compareUnsigned))
+                .toList());
         return new PieceWriter.Contents(
                 ManifestEntry.directory(utf8(name), attributes(0700, mtimeMicros), node),
                 children.stream().mapToLong(PieceWriter.Contents::bytes).sum(),
@@ -264,14 +243,11 @@ public final class DumpWriter {
     static FileAttributes attributes(int mode, long mtimeMicros) {
         return attributes(
                 mode,
-                new Timestamp(
-                        Math.floorDiv(mtimeMicros, 1_000_000),
-                        Math.floorMod(mtimeMicros, 1_000_000) * 1000));
+                new Timestamp(Math.floorDiv(mtimeMicros, 1_000_000), Math.floorMod(mtimeMicros, 1_000_000) * 1000));
     }
 
     static FileAttributes attributes(int mode, Timestamp modified) {
-        return new FileAttributes(
-                mode, 0, 0, "root", "root", modified, 0, Collections.emptySortedMap());
+        return new FileAttributes(mode, 0, 0, "root", "root", modified, 0, Collections.emptySortedMap());
     }
 
     private static byte[] utf8(String name) {

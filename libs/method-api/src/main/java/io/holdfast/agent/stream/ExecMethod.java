@@ -30,8 +30,7 @@ public record ExecMethod(String name, String version, Path home) implements Stre
     private static final String STREAM_NAME = "stream";
 
     /** Excludes shell metacharacters, and a leading dash that would look like an option. */
-    private static final Pattern LOCATION_PATTERN =
-            Pattern.compile("(\\w[\\w.-]{0,99})(?:/(\\w[\\w.-]{0,127}))?");
+    private static final Pattern LOCATION_PATTERN = Pattern.compile("(\\w[\\w.-]{0,99})(?:/(\\w[\\w.-]{0,127}))?");
 
     @Override
     public Parameters sourceParameters() {
@@ -47,9 +46,8 @@ public record ExecMethod(String name, String version, Path home) implements Stre
     public Dumper dump(Identifier input) {
         Matcher location = parseLocation(input);
         return dump -> {
-            ExternalProgram program =
-                    program(input, location, "backup")
-                            .withEnv("HOLDFAST_JOB", dump.job().toString());
+            ExternalProgram program = program(input, location, "backup")
+                    .withEnv("HOLDFAST_JOB", dump.job().toString());
             if (dump.add(STREAM_NAME, program) == 0 && !dump.isUndoCopy()) {
                 throw new JobFailed(location.group(1) + "/backup has written nothing");
             }
@@ -65,11 +63,10 @@ public record ExecMethod(String name, String version, Path home) implements Stre
                 requireProgram(stored, location.group(1), role);
             }
             long bytes = stored.size(STREAM_NAME);
-            ExternalProgram program =
-                    program(output, location, role)
-                            .withEnv("HOLDFAST_JOB", stored.job().toString())
-                            .withEnv("HOLDFAST_BYTES", Long.toString(bytes))
-                            .withEnv("HOLDFAST_OVERWRITE", Boolean.toString(stored.overwrite()));
+            ExternalProgram program = program(output, location, role)
+                    .withEnv("HOLDFAST_JOB", stored.job().toString())
+                    .withEnv("HOLDFAST_BYTES", Long.toString(bytes))
+                    .withEnv("HOLDFAST_OVERWRITE", Boolean.toString(stored.overwrite()));
             if (stored.overwrite()) {
                 stored.requireSaved(); // only the program knows whether its target has data
             }
@@ -77,11 +74,7 @@ public record ExecMethod(String name, String version, Path home) implements Stre
                 stored.pipeTo(STREAM_NAME, program);
             }
             return "%s/%s %s %d bytes"
-                    .formatted(
-                            location.group(1),
-                            role,
-                            stored.dryRun() ? "would be given" : "has read",
-                            bytes);
+                    .formatted(location.group(1), role, stored.dryRun() ? "would be given" : "has read", bytes);
         };
     }
 
@@ -94,9 +87,7 @@ public record ExecMethod(String name, String version, Path home) implements Stre
     }
 
     private Matcher parseLocation(Identifier identifier) {
-        Matcher location =
-                LOCATION_PATTERN.matcher(
-                        (name.equals("exec") ? "" : name + "/") + identifier.location());
+        Matcher location = LOCATION_PATTERN.matcher((name.equals("exec") ? "" : name + "/") + identifier.location());
         if (!location.matches()) {
             throw RpcErrors.refused(
                     "Refused " + identifier + ": its location is not a plain name",
@@ -105,17 +96,14 @@ public record ExecMethod(String name, String version, Path home) implements Stre
         return location;
     }
 
-    private ExternalProgram program(Identifier identifier, Matcher location, String role)
-            throws IOException {
+    private ExternalProgram program(Identifier identifier, Matcher location, String role) throws IOException {
         ExternalProgram program = AgentAllowListFiles.program(home, location.group(1), role);
         Path list = home.resolve("exec").resolve(location.group(1)).resolve("parameters");
         List<String> allowed = AgentAllowListFiles.lines(list, list);
         Parameters genericParameters = StreamMethod.restoreParameters(List.of(), List.of());
-        for (Identifier.Param param : identifier.params().subList(1, identifier.params().size())) {
-            String word =
-                    param instanceof KeyValue(String key, String value)
-                            ? key + ":" + value
-                            : param.value();
+        for (Identifier.Param param :
+                identifier.params().subList(1, identifier.params().size())) {
+            String word = param instanceof KeyValue(String key, String value) ? key + ":" + value : param.value();
             if (identifier.method().equals("WRITE") && genericParameters.takes(param)) {
                 continue;
             }

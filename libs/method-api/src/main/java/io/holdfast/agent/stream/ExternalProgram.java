@@ -23,15 +23,13 @@ import java.util.stream.Stream;
  */
 public final class ExternalProgram {
     /** The default search path for programs. */
-    public static final String DEFAULT_SEARCH_PATH =
-            "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+    public static final String DEFAULT_SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
     private static final int MAX_OUTPUT_BYTES = 16 << 20;
 
     private final String name;
     private final List<String> command;
-    private Map<String, String> environment =
-            Map.of("PATH", DEFAULT_SEARCH_PATH, "LANG", "C.UTF-8", "TZ", "UTC");
+    private Map<String, String> environment = Map.of("PATH", DEFAULT_SEARCH_PATH, "LANG", "C.UTF-8", "TZ", "UTC");
     private Path workingDir = Path.of("/");
     private String user = "";
     private Optional<Duration> outputTimeout = Optional.empty();
@@ -146,22 +144,15 @@ public final class ExternalProgram {
     /** Starts the program. The caller must close the result. */
     public RunningProgram start(JobMonitor monitor) throws IOException {
         monitor.checkCancelled();
-        List<String> line =
-                new ArrayList<>(wrapper.isEmpty() ? switchUserCommand(monitor) : wrapper);
+        List<String> line = new ArrayList<>(wrapper.isEmpty() ? switchUserCommand(monitor) : wrapper);
         line.add(findExecutable(command.getFirst()));
         line.addAll(command.subList(1, command.size()));
         ProcessBuilder builder =
-                new ProcessBuilder(line)
-                        .directory(workingDir.toFile())
-                        .redirectErrorStream(mergesErrors);
+                new ProcessBuilder(line).directory(workingDir.toFile()).redirectErrorStream(mergesErrors);
         builder.environment().clear();
         builder.environment().putAll(environment);
         return new RunningProgram(
-                name,
-                builder.start(),
-                monitor,
-                outputTimeout.orElse(monitor.silence()),
-                errorFilters.get());
+                name, builder.start(), monitor, outputTimeout.orElse(monitor.silence()), errorFilters.get());
     }
 
     private List<String> switchUserCommand(JobMonitor monitor) throws IOException {
@@ -171,25 +162,20 @@ public final class ExternalProgram {
         List<String> ids;
         try {
             JobMonitor quiet = new JobMonitor((_, _, _) -> {});
-            ids =
-                    List.of(
-                            "--reuid=" + of("id", "-u", "--", user).runForText(quiet, ""),
-                            "--regid=" + of("id", "-g", "--", user).runForText(quiet, ""),
-                            // The setpriv of RHEL 7 takes only numbers, and lacks --init-groups.
-                            "--groups="
-                                    + of("id", "-G", "--", user)
-                                            .runForText(quiet, "")
-                                            .replace(' ', ','));
+            ids = List.of(
+                    "--reuid=" + of("id", "-u", "--", user).runForText(quiet, ""),
+                    "--regid=" + of("id", "-g", "--", user).runForText(quiet, ""),
+                    // The setpriv of RHEL 7 takes only numbers, and lacks --init-groups.
+                    "--groups="
+                            + of("id", "-G", "--", user).runForText(quiet, "").replace(' ', ','));
         } catch (JobFailed e) {
             if (!user.matches("[0-9]+")) {
-                throw new JobFailed(
-                        "There is no user '" + user + "' here, as whom " + name + " is to run");
+                throw new JobFailed("There is no user '" + user + "' here, as whom " + name + " is to run");
             }
-            ids =
-                    List.of(
-                            "--reuid=" + user,
-                            "--regid=" + user,
-                            "--clear-groups"); // a uid without an account, as in containers
+            ids = List.of(
+                    "--reuid=" + user,
+                    "--regid=" + user,
+                    "--clear-groups"); // a uid without an account, as in containers
         }
         monitor.checkCancelled();
         return Stream.of(List.of(findExecutable("setpriv")), ids, List.of("--"))
@@ -202,9 +188,7 @@ public final class ExternalProgram {
                 .map(place -> Path.of(place).resolve(program).toFile())
                 .filter(file -> file.isFile() && file.canExecute())
                 .findFirst()
-                .orElseThrow(() ->
-                        new JobFailed(
-                                "The program " + program + " is not installed on this client"))
+                .orElseThrow(() -> new JobFailed("The program " + program + " is not installed on this client"))
                 .toString();
     }
 
@@ -239,8 +223,7 @@ public final class ExternalProgram {
         try (InputStream stdout = mayStopReading().openOutput(monitor, stdin)) {
             byte[] all = stdout.readNBytes(MAX_OUTPUT_BYTES + 1);
             if (all.length > MAX_OUTPUT_BYTES) {
-                throw new JobFailed(
-                        name + " has answered more than " + MAX_OUTPUT_BYTES + " bytes");
+                throw new JobFailed(name + " has answered more than " + MAX_OUTPUT_BYTES + " bytes");
             }
             return all;
         }

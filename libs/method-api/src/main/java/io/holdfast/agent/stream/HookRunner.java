@@ -27,8 +27,7 @@ public final class HookRunner {
      * Passes a program's output on, and discards it once the agent is gone. A service that the program starts inherits its
      * stdout, and would die of SIGPIPE without a reader. The relay ends with the last writer.
      */
-    private static final List<String> RELAY_COMMAND =
-            List.of("/bin/sh", "-c", "cat 2>/dev/null; exec cat >/dev/null");
+    private static final List<String> RELAY_COMMAND = List.of("/bin/sh", "-c", "cat 2>/dev/null; exec cat >/dev/null");
 
     private final Path folder;
 
@@ -64,11 +63,7 @@ public final class HookRunner {
      * @throws IOException if the hook is missing, not allowed, fails or times out; a timeout kills it and its descendants
      */
     public void run(
-            String name,
-            Duration timeout,
-            Map<String, String> environment,
-            JobMonitor monitor,
-            boolean cancellable)
+            String name, Duration timeout, Map<String, String> environment, JobMonitor monitor, boolean cancellable)
             throws IOException {
         run(
                 name,
@@ -84,8 +79,7 @@ public final class HookRunner {
      *
      * @throws IOException if the hook is not allowed, times out or fails; a failure quotes its last output line
      */
-    public void run(String name, Duration timeout, Map<String, String> environment, byte[] input)
-            throws IOException {
+    public void run(String name, Duration timeout, Map<String, String> environment, byte[] input) throws IOException {
         run(name, timeout, environment, input, _ -> {}, () -> {});
     }
 
@@ -99,44 +93,38 @@ public final class HookRunner {
             throws IOException {
         requireAllowed(name);
         Path program = folder.resolve(name);
-        ProcessBuilder builder =
-                new ProcessBuilder(program.toString())
-                        .directory(folder.toFile())
-                        .redirectErrorStream(true);
+        ProcessBuilder builder = new ProcessBuilder(program.toString())
+                .directory(folder.toFile())
+                .redirectErrorStream(true);
         builder.environment().putAll(environment);
         requireUnixLineEnds(program);
-        List<Process> pipeline =
-                ProcessBuilder.startPipeline(List.of(builder, new ProcessBuilder(RELAY_COMMAND)));
+        List<Process> pipeline = ProcessBuilder.startPipeline(List.of(builder, new ProcessBuilder(RELAY_COMMAND)));
         Process process = pipeline.getFirst();
         Thread.ofVirtual().start(() -> writeInput(process, input));
         AtomicBoolean over = new AtomicBoolean();
-        ProgramOutput hookOutput =
-                new ProgramOutput(line -> {
-                    if (!over.get()) {
-                        lineSink.accept(line);
-                    }
-                });
+        ProgramOutput hookOutput = new ProgramOutput(line -> {
+            if (!over.get()) {
+                lineSink.accept(line);
+            }
+        });
         // Not virtual: reading a pipe would hold a carrier thread for as long as a service lives.
-        Thread reader =
-                Thread.ofPlatform()
-                        .name("hook-" + name)
-                        .daemon()
-                        .start(() -> readOutput(pipeline.getLast(), hookOutput));
+        Thread reader = Thread.ofPlatform()
+                .name("hook-" + name)
+                .daemon()
+                .start(() -> readOutput(pipeline.getLast(), hookOutput));
         long end = System.nanoTime() + timeout.toNanos();
         try {
             while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
                 watch.check();
                 if (System.nanoTime() - end > 0) {
                     throw new IOException(
-                            "Program %s was killed: it took more than %s s"
-                                    .formatted(name, timeout.toSeconds()));
+                            "Program %s was killed: it took more than %s s".formatted(name, timeout.toSeconds()));
                 }
             }
             reader.join(1_000);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException(
-                    "Program " + name + " was killed: the " + processKind + " is stopping", e);
+            throw new IOException("Program " + name + " was killed: the " + processKind + " is stopping", e);
         } finally {
             over.set(true);
             if (process.isAlive()) {
@@ -146,9 +134,7 @@ public final class HookRunner {
         }
         if (process.exitValue() != 0) {
             String reason = hookOutput.lastLine().isEmpty() ? "" : ": " + hookOutput.lastLine();
-            throw new IOException(
-                    "Program %s failed with exit code %s%s"
-                            .formatted(name, process.exitValue(), reason));
+            throw new IOException("Program %s failed with exit code %s%s".formatted(name, process.exitValue(), reason));
         }
     }
 
@@ -157,8 +143,7 @@ public final class HookRunner {
             return;
         }
         try (InputStream in = Files.newInputStream(program)) {
-            if (new String(in.readNBytes(256), StandardCharsets.ISO_8859_1)
-                    .matches("(?s)#![^\n]*\r.*")) {
+            if (new String(in.readNBytes(256), StandardCharsets.ISO_8859_1).matches("(?s)#![^\n]*\r.*")) {
                 throw new IOException(
                         "Program %s has Windows line ends (CRLF), so its #! line names no interpreter. Save it with LF line ends"
                                 .formatted(program));
@@ -187,9 +172,8 @@ public final class HookRunner {
         BackupRules.requireProgram(name);
         Path program = folder.resolve(name);
         if (!Files.isRegularFile(program)) {
-            throw new IOException(
-                    "There is no program %s in %s that this %s may run. Put it there, or correct the %s"
-                            .formatted(name, folder, processKind, resourceKind));
+            throw new IOException("There is no program %s in %s that this %s may run. Put it there, or correct the %s"
+                    .formatted(name, folder, processKind, resourceKind));
         }
         AgentAllowListFiles.requireExecutable(program);
         for (Path path : new Path[] {folder, program.toRealPath()}) {

@@ -56,8 +56,7 @@ final class ImageWriter {
         writer.parts().reading(chunks);
         try {
             Optional<StoredBlocks> stored =
-                    before.filter(entry -> isBlockAligned(entry, disk.size()))
-                            .map(StoredBlocks::new);
+                    before.filter(entry -> isBlockAligned(entry, disk.size())).map(StoredBlocks::new);
             for (long offset = 0; offset < disk.size(); offset += BLOCK_BYTES) {
                 writer.monitor().checkCancelled();
                 int length = (int) Math.min(BLOCK_BYTES, disk.size() - offset);
@@ -109,10 +108,8 @@ final class ImageWriter {
                 && entry.offset() == 0
                 && entry.content().size() == Math.ceilDiv(entry.dataBytes(), BLOCK_BYTES)
                 && entry.holes().stream()
-                        .allMatch(hole ->
-                                hole.offset() % BLOCK_BYTES == 0
-                                        && (hole.length() % BLOCK_BYTES == 0
-                                                || hole.offset() + hole.length() == size));
+                        .allMatch(hole -> hole.offset() % BLOCK_BYTES == 0
+                                && (hole.length() % BLOCK_BYTES == 0 || hole.offset() + hole.length() == size));
     }
 
     /** Walks the blocks of a stored disk. */

@@ -11,17 +11,12 @@ import java.util.List;
 import java.util.Optional;
 
 /** Takes and removes the snapshots of a job's files and dumps together, so that one pair of hooks encloses them all. */
-record JobSnapshots(
-        Method.Transfer transfer,
-        Optional<Method.FromSnapshot> files,
-        List<StreamMethod.Dumper> dumpers)
+record JobSnapshots(Method.Transfer transfer, Optional<Method.FromSnapshot> files, List<StreamMethod.Dumper> dumpers)
         implements Method.FromSnapshot {
 
     /** Returns the transfer itself if no source is read from a snapshot. */
     static Method.Transfer around(
-            Method.Transfer transfer,
-            Optional<Method.FromSnapshot> files,
-            Collection<StreamMethod.Dumper> dumpers) {
+            Method.Transfer transfer, Optional<Method.FromSnapshot> files, Collection<StreamMethod.Dumper> dumpers) {
         JobSnapshots snapshots = new JobSnapshots(transfer, files, List.copyOf(dumpers));
         return files.isEmpty() && snapshots.snapshotDumpers().isEmpty() ? transfer : snapshots;
     }

@@ -37,8 +37,7 @@ record RestoreMarker(Path file, List<UUID> killed) {
             }
         }
         Path file = folder.resolve(prefix + job);
-        DurableFile.write(
-                file, identityOf(ProcessHandle.current()).getBytes(StandardCharsets.UTF_8));
+        DurableFile.write(file, identityOf(ProcessHandle.current()).getBytes(StandardCharsets.UTF_8));
         return new RestoreMarker(file, killed);
     }
 
@@ -63,8 +62,7 @@ record RestoreMarker(Path file, List<UUID> killed) {
     void remove(boolean isComplete) throws IOException {
         String name = String.valueOf(file.getFileName());
         for (UUID job : isComplete ? killed : List.<UUID>of()) {
-            Files.deleteIfExists(
-                    file.resolveSibling(name.substring(0, name.indexOf('.') + 1) + job));
+            Files.deleteIfExists(file.resolveSibling(name.substring(0, name.indexOf('.') + 1) + job));
         }
         Files.deleteIfExists(file);
     }

@@ -8,22 +8,20 @@ import java.util.regex.Pattern;
  */
 final class RowDataFilter {
     /** What introduces a value. The rest of the line goes, since a value may contain any delimiter. */
-    private static final Pattern VALUE_PATTERN =
-            Pattern.compile(
-                    String.join(
-                            "|",
-                            "\\bKey \\(.*?\\)=",
-                            "\\bFailing row contains ",
-                            "\\bCOPY .*?, line \\d+(, column .*?)?: ",
-                            "\\binvalid input (syntax|value) for .*?: ",
-                            "\\bvalue (?=\".*\" is out of range)",
-                            "\\bvalue out of range: ",
-                            "\\bJSON data, line \\d+: ",
-                            "\\bDuplicate entry ",
-                            "\\b(Incorrect|incorrect) \\w+ value: ",
-                            "\\bsyntax to use near ",
-                            "^(INSERT|REPLACE) (IGNORE )?INTO \\S+ ",
-                            "^\\((?=-?\\d+,|'|NULL,)"));
+    private static final Pattern VALUE_PATTERN = Pattern.compile(String.join(
+            "|",
+            "\\bKey \\(.*?\\)=",
+            "\\bFailing row contains ",
+            "\\bCOPY .*?, line \\d+(, column .*?)?: ",
+            "\\binvalid input (syntax|value) for .*?: ",
+            "\\bvalue (?=\".*\" is out of range)",
+            "\\bvalue out of range: ",
+            "\\bJSON data, line \\d+: ",
+            "\\bDuplicate entry ",
+            "\\b(Incorrect|incorrect) \\w+ value: ",
+            "\\bsyntax to use near ",
+            "^(INSERT|REPLACE) (IGNORE )?INTO \\S+ ",
+            "^\\((?=-?\\d+,|'|NULL,)"));
 
     private RowDataFilter() {}
 

@@ -241,19 +241,14 @@ public final class RunningProgram implements AutoCloseable {
         }
         var _ = stderrReader.join(EXIT_TIMEOUT);
         Thread feeding = stdinWriter;
-        while (process.exitValue() == 0
-                && feeding != null
-                && !feeding.join(Duration.ofMillis(POLL_MILLIS))) {
+        while (process.exitValue() == 0 && feeding != null && !feeding.join(Duration.ofMillis(POLL_MILLIS))) {
             checkHealthy(waitStartNanos);
         }
         checkHealthy(System.nanoTime());
         if (process.exitValue() != 0) {
             String words = stderr.lastLines();
             throw new JobFailed(
-                    name
-                            + " failed with exit code "
-                            + process.exitValue()
-                            + (words.isEmpty() ? "" : ": " + words));
+                    name + " failed with exit code " + process.exitValue() + (words.isEmpty() ? "" : ": " + words));
         }
         if (inputLeftUnread) {
             throw new JobFailed(name + " exited before reading all its input");
@@ -296,7 +291,6 @@ public final class RunningProgram implements AutoCloseable {
         Linker linker = Linker.nativeLinker();
         return linker.downcallHandle(
                 linker.defaultLookup().findOrThrow("kill"),
-                FunctionDescriptor.of(
-                        ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
+                FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
     }
 }

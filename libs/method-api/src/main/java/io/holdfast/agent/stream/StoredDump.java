@@ -74,12 +74,7 @@ public final class StoredDump {
     private @Nullable RestoreMarker marker;
     private ByteString screen = ByteString.EMPTY;
 
-    private StoredDump(
-            PieceReader piece,
-            ManifestEntry folder,
-            JobMonitor monitor,
-            UUID job,
-            RestoreOrder order)
+    private StoredDump(PieceReader piece, ManifestEntry folder, JobMonitor monitor, UUID job, RestoreOrder order)
             throws IOException {
         this.piece = piece;
         this.rootEntry = folder;
@@ -93,8 +88,7 @@ public final class StoredDump {
                 if (files.size() + folders.size() == MAX_NAMES
                         || memory > MAX_HEAP_BYTES
                         || entry.name().length > MAX_NAME_BYTES) {
-                    throw new JobFailed(
-                            "This is not a dump: it has too many names, or too long ones");
+                    throw new JobFailed("This is not a dump: it has too many names, or too long ones");
                 }
                 (entry.type() == ManifestEntry.Type.DIRECTORY ? folders : files)
                         .put(new String(entry.name(), StandardCharsets.UTF_8), entry);
@@ -105,15 +99,13 @@ public final class StoredDump {
     }
 
     /** The dump at a path below the root of a piece; empty when there is no such folder. */
-    static Optional<StoredDump> find(
-            PieceReader piece, String path, JobMonitor monitor, UUID job, RestoreOrder order)
+    static Optional<StoredDump> find(PieceReader piece, String path, JobMonitor monitor, UUID job, RestoreOrder order)
             throws IOException {
         ManifestEntry root = piece.root();
         for (byte[] reading : PathEscaper.readings(path)) {
-            Optional<ManifestEntry> folder =
-                    piece.steps(root, reading)
-                            .map(steps -> steps.isEmpty() ? root : steps.getLast())
-                            .filter(entry -> entry.type() == ManifestEntry.Type.DIRECTORY);
+            Optional<ManifestEntry> folder = piece.steps(root, reading)
+                    .map(steps -> steps.isEmpty() ? root : steps.getLast())
+                    .filter(entry -> entry.type() == ManifestEntry.Type.DIRECTORY);
             if (folder.isPresent()) {
                 piece.expectWalkWithContent(folder.get());
                 return Optional.of(new StoredDump(piece, folder.get(), monitor, job, order));
@@ -123,16 +115,15 @@ public final class StoredDump {
     }
 
     /** Opens the dump at a path below a piece's root, for a test load into a temporary server. */
-    public static StoredDump forScratchServer(PieceReader piece, String path, JobMonitor monitor)
-            throws IOException {
-        RestoreOrder order =
-                RestoreOrder.newBuilder().setOverwrite(RestoreOrder.Overwrite.ALWAYS).build();
+    public static StoredDump forScratchServer(PieceReader piece, String path, JobMonitor monitor) throws IOException {
+        RestoreOrder order = RestoreOrder.newBuilder()
+                .setOverwrite(RestoreOrder.Overwrite.ALWAYS)
+                .build();
         return forCheck(piece, path, monitor, order);
     }
 
     /** Opens the dump at a path below a piece's root, for a check that trusts it as far as the order does. */
-    public static StoredDump forCheck(
-            PieceReader piece, String path, JobMonitor monitor, RestoreOrder order)
+    public static StoredDump forCheck(PieceReader piece, String path, JobMonitor monitor, RestoreOrder order)
             throws IOException {
         return find(piece, path, monitor, UUID.randomUUID(), order)
                 .orElseThrow(() -> new JobFailed("This backup has no dump at '" + path + "'"));
@@ -151,14 +142,11 @@ public final class StoredDump {
         return (storage, monitor) -> {
             monitor.phase("restore");
             try (PieceReader piece =
-                    PieceReader.open(
-                            storage, restore.key(), restore.header(), monitor::checkCancelled)) {
-                StoredDump dump =
-                        find(piece, order.getFrom(), monitor, restore.job(), order)
-                                .orElseThrow(() ->
-                                        JobFailed.refusal(
-                                                "This backup has no dump at '%s'; nothing was restored. Choose another one"
-                                                        .formatted(order.getFrom())));
+                    PieceReader.open(storage, restore.key(), restore.header(), monitor::checkCancelled)) {
+                StoredDump dump = find(piece, order.getFrom(), monitor, restore.job(), order)
+                        .orElseThrow(() -> JobFailed.refusal(
+                                "This backup has no dump at '%s'; nothing was restored. Choose another one"
+                                        .formatted(order.getFrom())));
                 Optional<String> trustHint = dump.trustHint(restore.output());
                 String done;
                 try {
@@ -180,9 +168,7 @@ public final class StoredDump {
                             .map(why -> new JobFailed(e.reason(), e.getMessage() + ". " + why))
                             .orElse(e);
                 }
-                trustHint
-                        .filter(_ -> !order.hasGrant() && !dump.needsNoTrust)
-                        .ifPresent(monitor::warn);
+                trustHint.filter(_ -> !order.hasGrant() && !dump.needsNoTrust).ifPresent(monitor::warn);
                 return Outcome.newBuilder()
                         .setState(
                                 monitor.warnings() > 0
@@ -219,13 +205,12 @@ public final class StoredDump {
         if (dryRun()) {
             return List.of();
         }
-        String target =
-                String.join(
-                        " ",
-                        Source.of(output).orElseThrow().method(),
-                        output.location(),
-                        output.param("server").orElse(""),
-                        output.param("IP").orElse(""));
+        String target = String.join(
+                " ",
+                Source.of(output).orElseThrow().method(),
+                output.location(),
+                output.param("server").orElse(""),
+                output.param("IP").orElse(""));
         RestoreMarker placed = RestoreMarker.place(home, target, job);
         marker = placed;
         return placed.killed();
@@ -236,25 +221,21 @@ public final class StoredDump {
         if (!isUntrusted()) {
             return Optional.empty();
         }
-        String why =
-                order.getRevoked()
-                        ? "Its client was revoked after this backup"
-                        : order.hasGrant()
-                                ? "The dump is another client's"
-                                : order.getElsewhere()
-                                        ? "The dump was made on another machine than the one that loads it"
-                                        : "Its database was once loaded from an untrusted dump";
+        String why = order.getRevoked()
+                ? "Its client was revoked after this backup"
+                : order.hasGrant()
+                        ? "The dump is another client's"
+                        : order.getElsewhere()
+                                ? "The dump was made on another machine than the one that loads it"
+                                : "Its database was once loaded from an untrusted dump";
         String target = Source.place(output);
-        List<String> words =
-                order.getRevoked() ? List.of("trusted", Source.THOUGH_REVOKED) : List.of("trusted");
-        String vouched =
-                target
-                        + (target.contains("?") ? "," : "?")
-                        + String.join(
-                                ",", words.stream().filter(word -> !output.has(word)).toList());
+        List<String> words = order.getRevoked() ? List.of("trusted", Source.THOUGH_REVOKED) : List.of("trusted");
+        String vouched = target
+                + (target.contains("?") ? "," : "?")
+                + String.join(
+                        ",", words.stream().filter(word -> !output.has(word)).toList());
         return Optional.of(
-                "%s. If you trust it, confirm with: --target '%s'"
-                        .formatted(why, vouched.replace("'", "%27")));
+                "%s. If you trust it, confirm with: --target '%s'".formatted(why, vouched.replace("'", "%27")));
     }
 
     public JobMonitor monitor() {
@@ -305,9 +286,8 @@ public final class StoredDump {
      */
     public void requireTrusted(String danger) throws JobFailed {
         if (isUntrusted()) {
-            throw untrustedRefusal(
-                    "Nothing was restored. %s. To read it first, restore it as files: --target /FOLDER"
-                            .formatted(danger));
+            throw untrustedRefusal("Nothing was restored. %s. To read it first, restore it as files: --target /FOLDER"
+                    .formatted(danger));
         }
     }
 
@@ -340,8 +320,7 @@ public final class StoredDump {
 
     /** Whether what the restore replaces is to outlast it. */
     public boolean isUndoable() {
-        return order.getUndo() == RestoreOrder.Undo.REQUIRED
-                || order.getUndo() == RestoreOrder.Undo.SAVED;
+        return order.getUndo() == RestoreOrder.Undo.REQUIRED || order.getUndo() == RestoreOrder.Undo.SAVED;
     }
 
     /** Whether the target's data may go before the new data is written, once {@link #requireSaved} has passed. */
@@ -372,9 +351,7 @@ public final class StoredDump {
     /** Returns a subfolder created by {@link DumpWriter#folder}. */
     public Optional<StoredDump> folder(String name) throws IOException {
         ManifestEntry folder = folders.get(name);
-        return folder == null
-                ? Optional.empty()
-                : Optional.of(new StoredDump(piece, folder, monitor, job, order));
+        return folder == null ? Optional.empty() : Optional.of(new StoredDump(piece, folder, monitor, job, order));
     }
 
     /** Returns the sorted names of the dump's subfolders. */
@@ -428,8 +405,7 @@ public final class StoredDump {
         return requirePlainFile(name, sparseFile(name));
     }
 
-    private static ManifestEntry requirePlainFile(String name, ManifestEntry file)
-            throws JobFailed {
+    private static ManifestEntry requirePlainFile(String name, ManifestEntry file) throws JobFailed {
         if (file.type() != ManifestEntry.Type.FILE
                 || file.offset() != 0
                 || !file.holes().isEmpty()) {
@@ -447,8 +423,7 @@ public final class StoredDump {
     }
 
     private static JobFailed noSuchStream(String name) {
-        return new JobFailed(
-                "This backup has no stream '" + name + "': it is not a dump of this method");
+        return new JobFailed("This backup has no stream '" + name + "': it is not a dump of this method");
     }
 
     /** The size of a disk that {@link DumpWriter#addImage} has stored. */
@@ -469,8 +444,7 @@ public final class StoredDump {
         byte[] block = new byte[ImageWriter.BLOCK_BYTES];
         Iterator<ManifestEntry.Hole> holes = image.holes().iterator();
         for (long at = 0; at < image.size(); ) {
-            ManifestEntry.Hole hole =
-                    holes.hasNext() ? holes.next() : new ManifestEntry.Hole(image.size(), 0);
+            ManifestEntry.Hole hole = holes.hasNext() ? holes.next() : new ManifestEntry.Hole(image.size(), 0);
             while (at < hole.offset()) {
                 int length = (int) Math.min(block.length, hole.offset() - at);
                 ByteStreams.readFully(data, block, 0, length);
@@ -548,15 +522,11 @@ public final class StoredDump {
             if (fetched.isEmpty() && nextChunkIndex < file.content().size()) {
                 fetch();
             }
-            byte[] chunk =
-                    fetched.isEmpty() ? null : piece.chunk(chunks.remove(), fetched.remove());
+            byte[] chunk = fetched.isEmpty() ? null : piece.chunk(chunks.remove(), fetched.remove());
             bytes += chunk == null ? 0 : chunk.length;
-            if (chunk == null
-                    ? bytes != expectedBytes
-                    : chunk.length == 0 || bytes > expectedBytes) {
+            if (chunk == null ? bytes != expectedBytes : chunk.length == 0 || bytes > expectedBytes) {
                 throw new StoreException.Corrupt(
-                        "Stream '%s' does not have the %s bytes that it says"
-                                .formatted(name, expectedBytes));
+                        "Stream '%s' does not have the %s bytes that it says".formatted(name, expectedBytes));
             }
             if (chunk != null && countsProgress) {
                 monitor.countRead(chunk.length);

@@ -106,9 +106,7 @@ public final class StoredImage {
         Map.Entry<Integer, Run> run = runOf(block);
         int first = run.getValue().firstChunk();
         try {
-            return first < 0
-                    ? Optional.empty()
-                    : Optional.of(file.content().get(first + block - run.getKey()));
+            return first < 0 ? Optional.empty() : Optional.of(file.content().get(first + block - run.getKey()));
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
         }
@@ -124,14 +122,10 @@ public final class StoredImage {
         Iterator<Reference> references = chunks.iterator();
         List<byte[]> contents = new ArrayList<>();
         for (int block : blocks) {
-            byte[] content =
-                    isHole(block)
-                            ? new byte[length(block)]
-                            : piece.chunk(references.next(), frames.next());
+            byte[] content = isHole(block) ? new byte[length(block)] : piece.chunk(references.next(), frames.next());
             if (content.length != length(block)) {
-                throw new StoreException.Corrupt(
-                        "Block %d of disk '%s' has %d bytes instead of %d"
-                                .formatted(block, name, content.length, length(block)));
+                throw new StoreException.Corrupt("Block %d of disk '%s' has %d bytes instead of %d"
+                        .formatted(block, name, content.length, length(block)));
             }
             contents.add(content);
         }

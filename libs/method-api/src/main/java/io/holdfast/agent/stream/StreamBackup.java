@@ -71,16 +71,14 @@ public final class StreamBackup {
     static Method.Transfer ofOne(Method.Backup backup, StreamMethod.Dumper dumper) {
         String source = backup.piece().record().dataPiece();
         StreamBackup one = new StreamBackup(backup, Map.of(source, dumper));
-        Method.Transfer transfer =
-                (storage, monitor) -> {
-                    PieceWriter.Source reading =
-                            writer -> {
-                                one.passes++;
-                                return one.dump(source, "", writer, writer.newLane(), storage);
-                            };
-                    return commit(backup.piece(), backup, reading, storage, monitor)
-                            .addSourceFiles(one.sizesBySource.getOrDefault(source, 0L));
-                };
+        Method.Transfer transfer = (storage, monitor) -> {
+            PieceWriter.Source reading = writer -> {
+                one.passes++;
+                return one.dump(source, "", writer, writer.newLane(), storage);
+            };
+            return commit(backup.piece(), backup, reading, storage, monitor)
+                    .addSourceFiles(one.sizesBySource.getOrDefault(source, 0L));
+        };
         return JobSnapshots.around(transfer, Optional.empty(), List.of(dumper));
     }
 
@@ -96,14 +94,10 @@ public final class StreamBackup {
                             backup.order().getSnapshot()));
         }
         List<String> sources = Source.several(backup.input());
-        if (!sources.stream()
-                        .filter(Source::isNamed)
-                        .toList()
-                        .equals(List.copyOf(dumpersBySource.keySet()))
+        if (!sources.stream().filter(Source::isNamed).toList().equals(List.copyOf(dumpersBySource.keySet()))
                 || !backup.input().location().equals("/")) {
             throw RpcErrors.refused(
-                    "Refused input " + backup.input() + ": its order names other sources",
-                    "Correct the job request");
+                    "Refused input " + backup.input() + ": its order names other sources", "Correct the job request");
         }
         StreamBackup several = new StreamBackup(backup, dumpersBySource);
         return sources.size() == dumpersBySource.size()
@@ -111,13 +105,11 @@ public final class StreamBackup {
                 : several.dumpsAndFilesTransfer(methods);
     }
 
-    private static StreamMethod.Dumper dumperFor(
-            Identifier input, MethodRegistry methods, boolean fromSnapshot) {
+    private static StreamMethod.Dumper dumperFor(Identifier input, MethodRegistry methods, boolean fromSnapshot) {
         try {
             return methods.forSource(input) instanceof StreamMethod method
                     ? (fromSnapshot ? method.dumpSnapshot(input) : method.dump(input))
-                    : failingDumper(
-                            "Its method makes a backup of its own. Let it be the only source of its client");
+                    : failingDumper("Its method makes a backup of its own. Let it be the only source of its client");
         } catch (StatusRuntimeException refusal) {
             return failingDumper(String.valueOf(RpcErrors.of(refusal).getMessage()));
         }
@@ -132,59 +124,41 @@ public final class StreamBackup {
     private PieceWriter.Spec specWithDumps() {
         PieceWriter.Spec piece = backup.piece();
         return new PieceWriter.Spec(
-                piece.job(),
-                piece.record(),
-                piece.chunking(),
-                this::dumpAll,
-                piece.scratchFolder(),
-                piece.workers());
+                piece.job(), piece.record(), piece.chunking(), this::dumpAll, piece.scratchFolder(), piece.workers());
     }
 
     private Method.Transfer dumpsOnlyTransfer() {
-        PieceWriter.Source top =
-                writer -> {
-                    if (failures.size() == dumpersBySource.size()) {
-                        throw new JobFailed(
-                                "Nothing was backed up. " + String.join(". ", failures));
-                    }
-                    FileAttributes attributes = DumpWriter.attributes(0755, backupTimeMicros());
-                    Reference node = writer.newLane().top(List.of());
-                    ManifestEntry folder = ManifestEntry.directory(new byte[0], attributes, node);
-                    return new PieceWriter.Contents(folder, 0, 0);
-                };
+        PieceWriter.Source top = writer -> {
+            if (failures.size() == dumpersBySource.size()) {
+                throw new JobFailed("Nothing was backed up. " + String.join(". ", failures));
+            }
+            FileAttributes attributes = DumpWriter.attributes(0755, backupTimeMicros());
+            Reference node = writer.newLane().top(List.of());
+            ManifestEntry folder = ManifestEntry.directory(new byte[0], attributes, node);
+            return new PieceWriter.Contents(folder, 0, 0);
+        };
         return JobSnapshots.around(
-                (storage, monitor) ->
-                        addSourceResults(commit(specWithDumps(), backup, top, storage, monitor)),
+                (storage, monitor) -> addSourceResults(commit(specWithDumps(), backup, top, storage, monitor)),
                 Optional.empty(),
                 dumpersBySource.values());
     }
 
     private Method.Transfer dumpsAndFilesTransfer(MethodRegistry methods) {
         Identifier all = backup.input();
-        List<Identifier.Param> params =
-                all.params().stream()
-                        .filter(p -> !Source.isNamed(p.value()) && !p.value().equals("/"))
-                        .toList();
+        List<Identifier.Param> params = all.params().stream()
+                .filter(p -> !Source.isNamed(p.value()) && !p.value().equals("/"))
+                .toList();
         Identifier input = new Identifier(all.endpoint(), all.method(), params, all.location());
-        Method.Transfer files =
-                methods.forSource(input)
-                        .source(
-                                new Method.Backup(
-                                        input,
-                                        specWithDumps(),
-                                        backup.keys(),
-                                        backup.incremental(),
-                                        backup.epoch(),
-                                        backup.order()));
+        Method.Transfer files = methods.forSource(input)
+                .source(new Method.Backup(
+                        input, specWithDumps(), backup.keys(), backup.incremental(), backup.epoch(), backup.order()));
         return JobSnapshots.around(
                 (storage, monitor) -> {
                     // The method for files may take snapshots unasked, which these must precede.
                     dumpersBySource.values().forEach(dumper -> dumper.prepare(monitor));
                     return addSourceResults(files.run(storage, monitor));
                 },
-                files instanceof Method.FromSnapshot snapshot
-                        ? Optional.of(snapshot)
-                        : Optional.empty(),
+                files instanceof Method.FromSnapshot snapshot ? Optional.of(snapshot) : Optional.empty(),
                 dumpersBySource.values());
     }
 
@@ -197,15 +171,11 @@ public final class StreamBackup {
             JobMonitor monitor)
             throws IOException {
         for (int pass = 0; pass < 2; pass++) {
-            PieceWriter writer =
-                    new PieceWriter(piece, backup.keys(), storage, monitor, PartPieces.Notes.NONE);
+            PieceWriter writer = new PieceWriter(piece, backup.keys(), storage, monitor, PartPieces.Notes.NONE);
             if (writer.write(source) instanceof PieceWriter.Committed done) {
                 int warnings = monitor.warnings();
                 return Outcome.newBuilder()
-                        .setState(
-                                warnings > 0
-                                        ? Outcome.State.COMPLETED_WITH_WARNINGS
-                                        : Outcome.State.COMPLETED)
+                        .setState(warnings > 0 ? Outcome.State.COMPLETED_WITH_WARNINGS : Outcome.State.COMPLETED)
                         .setMessage(warnings > 0 ? "The job's log has warnings" : "")
                         .setWarnings(warnings)
                         .setLeftOut(monitor.leftOut())
@@ -215,8 +185,7 @@ public final class StreamBackup {
                         .setFilesTotal(done.files());
             }
         }
-        throw new JobFailed(
-                "The storage lacks chunks that it was sent; check its store, then run the job again");
+        throw new JobFailed("The storage lacks chunks that it was sent; check its store, then run the job again");
     }
 
     /** Adds each source's file count or dump size to the outcome, in input order, and any failure messages. */
@@ -234,8 +203,7 @@ public final class StreamBackup {
     }
 
     /** Runs all dumps, and returns one folder per method with those that succeeded. */
-    private List<PieceWriter.Contents> dumpAll(PieceWriter writer, JobStorage storage)
-            throws IOException {
+    private List<PieceWriter.Contents> dumpAll(PieceWriter writer, JobStorage storage) throws IOException {
         passes++;
         failures.clear();
         PieceWriter.Lane lane = writer.newLane();
@@ -257,9 +225,7 @@ public final class StreamBackup {
         }
         List<PieceWriter.Contents> folders = new ArrayList<>();
         for (Map.Entry<String, List<PieceWriter.Contents>> method : byMethod.entrySet()) {
-            folders.add(
-                    DumpWriter.writeFolder(
-                            lane, method.getKey(), backupTimeMicros(), method.getValue()));
+            folders.add(DumpWriter.writeFolder(lane, method.getKey(), backupTimeMicros(), method.getValue()));
         }
         lane.flush();
         dumpedFiles = folders.stream().mapToLong(PieceWriter.Contents::files).sum();
@@ -267,18 +233,12 @@ public final class StreamBackup {
     }
 
     private PieceWriter.Contents dump(
-            String source,
-            String name,
-            PieceWriter writer,
-            PieceWriter.Lane lane,
-            JobStorage storage)
+            String source, String name, PieceWriter writer, PieceWriter.Lane lane, JobStorage storage)
             throws IOException {
         int seconds = backup.order().getRunSeconds();
         DumpWriter.Earlier earlier = wanted -> findPreviousDump(wanted, storage, writer.monitor());
-        DumpWriter dump =
-                new DumpWriter(new DumpWriter.Context(writer, lane, backup, source, earlier));
-        writer.monitor()
-                .allowSilence(seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT);
+        DumpWriter dump = new DumpWriter(new DumpWriter.Context(writer, lane, backup, source, earlier));
+        writer.monitor().allowSilence(seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT);
         writer.monitor().omissions().setBaseFolder(name.isEmpty() ? "" : Source.path(source));
         try (PartPieces.Saving _ =
                 WalSource.isWal(source) ? () -> {} : writer.parts().every(CHECKPOINT_INTERVAL)) {
@@ -293,19 +253,17 @@ public final class StreamBackup {
         }
     }
 
-    private Optional<StoredDump> findPreviousDump(
-            String source, JobStorage storage, JobMonitor monitor) throws IOException {
+    private Optional<StoredDump> findPreviousDump(String source, JobStorage storage, JobMonitor monitor)
+            throws IOException {
         if (passes > 1) {
             monitor.warn("The storage lacks chunks, so " + source + " builds on no earlier backup");
             return Optional.empty();
         }
-        List<ChunkId> pieces =
-                WireCodec.chunkIds(backup.order().getBefore(), ClientResource.MOST_SOURCES);
+        List<ChunkId> pieces = WireCodec.chunkIds(backup.order().getBefore(), ClientResource.MOST_SOURCES);
         var held = pieces.isEmpty() ? List.<ChunkId>of() : storage.knows(pieces);
         for (ChunkId id : pieces.stream().filter(held::contains).toList()) {
             try {
-                PieceReader piece =
-                        PieceReader.open(storage, header -> header.open(backup.keys()), id);
+                PieceReader piece = PieceReader.open(storage, header -> header.open(backup.keys()), id);
                 earlierPieces.add(piece);
                 if (!piece.header().domain().equals(backup.keys().domain())) {
                     continue; // building on it would keep the client in the dedup domain that it
@@ -313,13 +271,12 @@ public final class StreamBackup {
                 }
                 String root = piece.header().record().dataPiece();
                 if (root.equals(source) || root.equals("/")) {
-                    Optional<StoredDump> found =
-                            StoredDump.find(
-                                    piece,
-                                    root.equals("/") ? Source.path(source) : "",
-                                    monitor,
-                                    backup.piece().job(),
-                                    RestoreOrder.getDefaultInstance());
+                    Optional<StoredDump> found = StoredDump.find(
+                            piece,
+                            root.equals("/") ? Source.path(source) : "",
+                            monitor,
+                            backup.piece().job(),
+                            RestoreOrder.getDefaultInstance());
                     if (found.isPresent()) {
                         return found;
                     }

@@ -83,9 +83,7 @@ public interface StreamMethod extends Method {
 
     @Override
     default Transfer source(Backup backup) {
-        return transfer(
-                backup,
-                backup.order().getSnapshot() ? dumpSnapshot(backup.input()) : dump(backup.input()));
+        return transfer(backup, backup.order().getSnapshot() ? dumpSnapshot(backup.input()) : dump(backup.input()));
     }
 
     @Override

@@ -81,9 +81,7 @@ public final class TreeListing {
         if (first == null) {
             heapBytes += ITEM_OVERHEAD_BYTES + key.length;
         } else if (!first.isFolder() || !item.isFolder()) {
-            skip(
-                    path,
-                    "another file or folder has the same name, and only one is backed up. Rename one of them");
+            skip(path, "another file or folder has the same name, and only one is backed up. Rename one of them");
             // A fetch may return either duplicate, so drop size and time: it must never count as
             // unchanged.
             Item either =

@@ -39,7 +39,9 @@ public final class TreeStream extends BlockInputStream {
             while (!levels.isEmpty() && !levels.element().entries().hasNext()) {
                 levels.pop();
             }
-            return levels.isEmpty() ? END : startEntry(levels.element().entries().next());
+            return levels.isEmpty()
+                    ? END
+                    : startEntry(levels.element().entries().next());
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
         }

@@ -62,11 +62,7 @@ final class TreeWriter {
 
     private long failedFiles;
 
-    TreeWriter(
-            PieceWriter.Lane lane,
-            JobMonitor monitor,
-            TreeSource source,
-            Optional<StoredDump> previousDump) {
+    TreeWriter(PieceWriter.Lane lane, JobMonitor monitor, TreeSource source, Optional<StoredDump> previousDump) {
         this.lane = lane;
         this.monitor = monitor;
         this.source = source;
@@ -80,9 +76,7 @@ final class TreeWriter {
             int files = 0;
             long bytes = 0;
             for (Item item : listing.items()) {
-                Planned planned =
-                        new Planned(
-                                item, previousEntry(item).filter(old -> isUnchanged(item, old)));
+                Planned planned = new Planned(item, previousEntry(item).filter(old -> isUnchanged(item, old)));
                 batch.add(planned);
                 if (!item.isFolder() && !planned.needsFetch()) {
                     recordReadable(item);
@@ -107,12 +101,11 @@ final class TreeWriter {
     }
 
     private void enterPreviousFolder(Optional<ManifestEntry> folder) throws IOException {
-        previousEntries.push(
-                Iterators.peekingIterator(
-                        folder.filter(entry -> entry.type() == ManifestEntry.Type.DIRECTORY)
-                                        .isPresent()
-                                ? previousDump.orElseThrow().entries(folder.get())
-                                : Collections.<ManifestEntry>emptyIterator()));
+        previousEntries.push(Iterators.peekingIterator(
+                folder.filter(entry -> entry.type() == ManifestEntry.Type.DIRECTORY)
+                                .isPresent()
+                        ? previousDump.orElseThrow().entries(folder.get())
+                        : Collections.<ManifestEntry>emptyIterator()));
     }
 
     private Optional<ManifestEntry> previousEntry(Item item) throws IOException {
@@ -138,14 +131,15 @@ final class TreeWriter {
         return old.type() == ManifestEntry.Type.FILE
                 && (item.size() == old.size() || item.size() == TreeListing.UNKNOWN_SIZE)
                 && item.modified().equals(old.attributes().modified())
-                && item.modified().micros()
-                        < previousDump.orElseThrow().backupTimeMicros() - MTIME_ROUNDING_MICROS;
+                && item.modified().micros() < previousDump.orElseThrow().backupTimeMicros() - MTIME_ROUNDING_MICROS;
     }
 
     private void writeBatch() throws IOException {
         monitor.checkCancelled();
-        List<String> paths =
-                batch.stream().filter(Planned::needsFetch).map(one -> one.item().path()).toList();
+        List<String> paths = batch.stream()
+                .filter(Planned::needsFetch)
+                .map(one -> one.item().path())
+                .toList();
         if (!paths.isEmpty()) {
             long failedBefore = failedFiles;
             source.fetch(paths, this::storeFetched);
@@ -161,9 +155,7 @@ final class TreeWriter {
         if (smallestReadable != null) {
             source.fetch(
                     List.of(smallestReadable.path()),
-                    content ->
-                            ByteStreams.exhaust(
-                                    content.orElseThrow(TreeWriter::unreadableSourceError)));
+                    content -> ByteStreams.exhaust(content.orElseThrow(TreeWriter::unreadableSourceError)));
         }
     }
 
@@ -174,8 +166,7 @@ final class TreeWriter {
 
     private void recordReadable(Item file) {
         // Unsigned, so that an unknown size is the largest.
-        if (smallestReadable == null
-                || Long.compareUnsigned(file.size(), smallestReadable.size()) < 0) {
+        if (smallestReadable == null || Long.compareUnsigned(file.size(), smallestReadable.size()) < 0) {
             smallestReadable = file;
         }
     }
@@ -201,9 +192,7 @@ final class TreeWriter {
         closeFolders(item.depth());
         if (content.isEmpty()) {
             failedFiles++;
-            monitor.leaveOut(
-                    item.path().getBytes(StandardCharsets.UTF_8),
-                    "skipped: it could not be fetched");
+            monitor.leaveOut(item.path().getBytes(StandardCharsets.UTF_8), "skipped: it could not be fetched");
             return;
         }
         ChunkList chunks = lane.newList();
@@ -228,13 +217,12 @@ final class TreeWriter {
         List<Contents> siblings =
                 openFolders.isEmpty() ? topEntries : openFolders.element().children();
         if (siblings.size() == StoredDump.MAX_NAMES) {
-            throw new JobFailed(
-                    "The folder '%s' has more than %d names, which is the limit. Move some into subfolders"
-                            .formatted(
-                                    openFolders.isEmpty()
-                                            ? "/"
-                                            : openFolders.element().item().path(),
-                                    siblings.size()));
+            throw new JobFailed("The folder '%s' has more than %d names, which is the limit. Move some into subfolders"
+                    .formatted(
+                            openFolders.isEmpty()
+                                    ? "/"
+                                    : openFolders.element().item().path(),
+                            siblings.size()));
         }
         siblings.add(child);
     }
@@ -242,12 +230,11 @@ final class TreeWriter {
     private void closeFolders(int depth) throws IOException {
         while (openFolders.size() > depth) {
             OpenFolder folder = openFolders.pop();
-            add(
-                    DumpWriter.writeFolder(
-                            lane,
-                            new String(folder.item().name(), StandardCharsets.UTF_8),
-                            folder.item().modified().micros(),
-                            folder.children()));
+            add(DumpWriter.writeFolder(
+                    lane,
+                    new String(folder.item().name(), StandardCharsets.UTF_8),
+                    folder.item().modified().micros(),
+                    folder.children()));
         }
     }
 }

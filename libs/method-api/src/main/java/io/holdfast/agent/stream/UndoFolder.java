@@ -55,9 +55,7 @@ public record UndoFolder(Path path) {
     public Path file(String name) throws IOException {
         if (!Files.isDirectory(path)) {
             Files.createDirectories(
-                    path,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+                    path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             DurableFile.syncParent(path);
             DurableFile.syncParent(path.resolveSibling(""));
         }
@@ -68,8 +66,7 @@ public record UndoFolder(Path path) {
     public void keepAside(String method, Map<String, String> aside) throws IOException {
         Map<String, String> fields = new HashMap<>(aside);
         fields.put(METHOD_KEY, method);
-        DurableFile.write(
-                file(ASIDE_FILE), Json.strings(fields).print().getBytes(StandardCharsets.UTF_8));
+        DurableFile.write(file(ASIDE_FILE), Json.strings(fields).print().getBytes(StandardCharsets.UTF_8));
     }
 
     /** Returns what {@link #keepAside} was given. */
@@ -106,10 +103,7 @@ public record UndoFolder(Path path) {
         Map<String, String> aside = aside().orElse(Map.of());
         Optional<Method> method = methods.builtIn(aside.getOrDefault(METHOD_KEY, ""));
         if (method.isPresent()) {
-            method.get()
-                    .discardAside(
-                            aside,
-                            new JobMonitor((_, what, text) -> log.info("{}: {}", what, text)));
+            method.get().discardAside(aside, new JobMonitor((_, what, text) -> log.info("{}: {}", what, text)));
         }
         delete();
     }

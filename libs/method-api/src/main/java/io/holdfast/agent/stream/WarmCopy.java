@@ -87,18 +87,15 @@ public final class WarmCopy implements AutoCloseable {
     /** Empty if the target is not known to hold a backup. An unreadable record counts as none. */
     public Optional<State> state() throws IOException {
         try {
-            JsonView json = Json.parse(Files.readString(folder.resolve(STATE_FILE))).view();
+            JsonView json =
+                    Json.parse(Files.readString(folder.resolve(STATE_FILE))).view();
             Map<String, String> notes = new HashMap<>();
             for (String key : json.entries().keySet()) {
                 if (key.startsWith(NOTE_PREFIX)) {
                     notes.put(key.substring(NOTE_PREFIX.length()), json.string(key));
                 }
             }
-            return Optional.of(
-                    new State(
-                            json.uuid("piece"),
-                            Boolean.parseBoolean(json.string("complete")),
-                            notes));
+            return Optional.of(new State(json.uuid("piece"), Boolean.parseBoolean(json.string("complete")), notes));
         } catch (NoSuchFileException | FormatException e) {
             return Optional.empty();
         }
@@ -111,17 +108,14 @@ public final class WarmCopy implements AutoCloseable {
         fields.put("target", target);
         fields.put("piece", state.piece().toString());
         fields.put("complete", Boolean.toString(state.complete()));
-        DurableFile.write(
-                file(STATE_FILE), Json.strings(fields).print().getBytes(StandardCharsets.UTF_8));
+        DurableFile.write(file(STATE_FILE), Json.strings(fields).print().getBytes(StandardCharsets.UTF_8));
     }
 
     /** Returns the path of one of the method's own files, and creates the record's folder. */
     public Path file(String name) throws IOException {
         if (!Files.isDirectory(folder)) {
             Files.createDirectories(
-                    folder,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+                    folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             DurableFile.syncParent(folder);
             DurableFile.syncParent(folder.resolveSibling(""));
         }

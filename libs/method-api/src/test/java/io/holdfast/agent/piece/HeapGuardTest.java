@@ -9,14 +9,10 @@ class HeapGuardTest {
     private long live;
     private long garbage;
     private int collections;
-    private final HeapGuard heap =
-            new HeapGuard(
-                    1000,
-                    () -> live + garbage,
-                    () -> {
-                        garbage = 0;
-                        collections++;
-                    });
+    private final HeapGuard heap = new HeapGuard(1000, () -> live + garbage, () -> {
+        garbage = 0;
+        collections++;
+    });
 
     @Test
     void garbageEndsNoJobAndIsCollectedSeldom() throws JobFailed {

@@ -18,31 +18,22 @@ import org.junit.jupiter.api.Test;
 class RemoteStorageTest {
     private final BlockingQueue<Thread> keptAliveBy = new LinkedBlockingQueue<>();
 
-    private final StorageTarget unreachableOnceOpen =
-            (StorageTarget)
-                    Proxy.newProxyInstance(
-                            getClass().getClassLoader(),
-                            new Class<?>[] {StorageTarget.class},
-                            (_, method, _) -> {
-                                if (method.getName().equals("openSession")) {
-                                    return new StorageSession(UUID.randomUUID(), UUID.randomUUID());
-                                }
-                                if (method.getName().equals("keepAlive")) {
-                                    keptAliveBy.add(Thread.currentThread());
-                                }
-                                throw new RemoteException.Unavailable("The storage is away", null);
-                            });
+    private final StorageTarget unreachableOnceOpen = (StorageTarget) Proxy.newProxyInstance(
+            getClass().getClassLoader(), new Class<?>[] {StorageTarget.class}, (_, method, _) -> {
+                if (method.getName().equals("openSession")) {
+                    return new StorageSession(UUID.randomUUID(), UUID.randomUUID());
+                }
+                if (method.getName().equals("keepAlive")) {
+                    keptAliveBy.add(Thread.currentThread());
+                }
+                throw new RemoteException.Unavailable("The storage is away", null);
+            });
 
     @Test
     void keepsItsSessionAliveThroughFailuresUntilItIsClosed() throws Exception {
         Thread keeper;
-        try (RemoteStorage _ =
-                RemoteStorage.open(
-                        unreachableOnceOpen,
-                        UUID.randomUUID(),
-                        "",
-                        Purpose.RESTORE,
-                        Ticket.getDefaultInstance())) {
+        try (RemoteStorage _ = RemoteStorage.open(
+                unreachableOnceOpen, UUID.randomUUID(), "", Purpose.RESTORE, Ticket.getDefaultInstance())) {
             keeper = keptAliveBy.poll(1, TimeUnit.MINUTES);
             assertThat(keptAliveBy.poll(1, TimeUnit.MINUTES)).isNotNull().isSameAs(keeper);
         }

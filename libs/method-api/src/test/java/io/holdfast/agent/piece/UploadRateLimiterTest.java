@@ -46,7 +46,9 @@ class UploadRateLimiterTest {
         assertThat(waited).isEqualTo(1_000_000_000L);
         now += 60_000_000_000L;
         for (int i = 0; i < 20; i++) {
-            assertThat(pace.reserve(10_000, 1_000_000)).as("a little is made up for").isZero();
+            assertThat(pace.reserve(10_000, 1_000_000))
+                    .as("a little is made up for")
+                    .isZero();
         }
         assertThat(pace.reserve(10_000, 1_000_000)).isZero();
         assertThat(pace.reserve(10_000, 1_000_000)).isPositive();

@@ -22,7 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 class ExternalProgramTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final List<String> log = new CopyOnWriteArrayList<>();
     private final JobMonitor monitor = new JobMonitor((_, who, what) -> log.add(who + ": " + what));
 
@@ -32,12 +34,12 @@ class ExternalProgramTest {
 
     @Test
     void itHasNothingOfTheAgentsEnvironment() throws IOException {
-        assertThat(ExternalProgram.of("env").withEnv("A", "b").runForText(monitor, "").lines())
+        assertThat(ExternalProgram.of("env")
+                        .withEnv("A", "b")
+                        .runForText(monitor, "")
+                        .lines())
                 .containsExactlyInAnyOrder(
-                        "A=b",
-                        "LANG=C.UTF-8",
-                        "TZ=UTC",
-                        "PATH=" + ExternalProgram.DEFAULT_SEARCH_PATH);
+                        "A=b", "LANG=C.UTF-8", "TZ=UTC", "PATH=" + ExternalProgram.DEFAULT_SEARCH_PATH);
     }
 
     /** That of RHEL 7 knows neither names nor {@code --init-groups}. */
@@ -45,19 +47,17 @@ class ExternalProgramTest {
     void setprivGetsOnlyNumbers() throws IOException {
         Files.createSymbolicLink(dir.resolve("setpriv"), Path.of("/bin/echo"));
 
-        assertThat(
-                        shell("true")
-                                .withEnv("PATH", dir + ":" + ExternalProgram.DEFAULT_SEARCH_PATH)
-                                .runAs("nobody")
-                                .runForText(monitor, ""))
+        assertThat(shell("true")
+                        .withEnv("PATH", dir + ":" + ExternalProgram.DEFAULT_SEARCH_PATH)
+                        .runAs("nobody")
+                        .runForText(monitor, ""))
                 .matches("--reuid=\\d+ --regid=\\d+ --groups=[\\d,]+ -- .*");
     }
 
     @Test
     void whatAFailingProgramHasWrittenHasNoEnd() {
-        assertThatThrownBy(() ->
-                        shell("echo half; seq 5000 >&2; echo disk gone >&2; exit 3")
-                                .runForText(monitor, ""))
+        assertThatThrownBy(() -> shell("echo half; seq 5000 >&2; echo disk gone >&2; exit 3")
+                        .runForText(monitor, ""))
                 .hasMessage("sh failed with exit code 3: 4999 5000 disk gone");
         assertThat(log).hasSize(100).startsWith("sh: 1");
         assertThatThrownBy(() -> ExternalProgram.of("no-such").runForText(monitor, ""))
@@ -67,14 +67,12 @@ class ExternalProgramTest {
     @Test
     void aBrokenInputIsNeverTakenForAWholeOne() {
         InputStream broken =
-                new SequenceInputStream(
-                        new ByteArrayInputStream(new byte[1 << 20]),
-                        new BlockInputStream() {
-                            @Override
-                            protected byte[] nextBlock() throws IOException {
-                                throw new IOException("storage lost");
-                            }
-                        });
+                new SequenceInputStream(new ByteArrayInputStream(new byte[1 << 20]), new BlockInputStream() {
+                    @Override
+                    protected byte[] nextBlock() throws IOException {
+                        throw new IOException("storage lost");
+                    }
+                });
         assertThatThrownBy(() -> shell("cat | (cat > half; mv half whole)").run(monitor, broken))
                 .hasMessage("storage lost");
         assertThat(dir.resolve("whole")).doesNotExist();
@@ -82,26 +80,22 @@ class ExternalProgramTest {
 
     @Test
     void aProgramThatLeavesItsInputUnreadHasFailed() throws IOException {
-        assertThatThrownBy(() ->
-                        shell("true").run(monitor, new ByteArrayInputStream(new byte[1 << 20])))
+        assertThatThrownBy(() -> shell("true").run(monitor, new ByteArrayInputStream(new byte[1 << 20])))
                 .hasMessageContaining("before reading all");
         shell("true").mayStopReading().run(monitor, new ByteArrayInputStream(new byte[1 << 20]));
     }
 
     @Test
     void aSilentProgramIsEnded() {
-        assertThatThrownBy(() ->
-                        shell("sleep 600").silentFor(Duration.ofMillis(1)).runForText(monitor, ""))
+        assertThatThrownBy(
+                        () -> shell("sleep 600").silentFor(Duration.ofMillis(1)).runForText(monitor, ""))
                 .hasMessageContaining("wrote nothing for");
     }
 
     @Test
     void aCancelledJobEndsAllThatItsProgramHasStarted() throws Exception {
         try (RunningProgram running = shell("sleep 600 & printf %9d $!; wait").start(monitor)) {
-            long child =
-                    Long.parseLong(
-                            new String(running.stdout().readNBytes(9), StandardCharsets.UTF_8)
-                                    .strip());
+            long child = Long.parseLong(new String(running.stdout().readNBytes(9), StandardCharsets.UTF_8).strip());
             ProcessHandle sleeper = ProcessHandle.of(child).orElseThrow();
             monitor.cancel();
             assertThatThrownBy(running::finish).isInstanceOf(CancellationException.class);

@@ -32,8 +32,7 @@ class RowDataFilterTest {
         seen.add(output.lastLines());
         assertThat(seen)
                 .hasSize(3)
-                .allSatisfy(
-                        text -> assertThat(text).doesNotContain("secret").contains("agent's log"));
+                .allSatisfy(text -> assertThat(text).doesNotContain("secret").contains("agent's log"));
     }
 
     @Test

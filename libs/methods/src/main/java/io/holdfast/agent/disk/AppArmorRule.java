@@ -29,31 +29,23 @@ record AppArmorRule(Path folder) {
         try {
             synchronized (AppArmorRule.class) {
                 Path file = file();
-                String text =
-                        Files.exists(file)
-                                ? Files.readString(file, StandardCharsets.ISO_8859_1)
-                                : "";
+                String text = Files.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
                 if (text.contains(RULE)) {
                     return;
                 }
                 Files.createDirectories(file.resolveSibling(""));
                 DurableFile.write(
-                        file,
-                        String.join("\n", text, COMMENT, RULE, "")
-                                .getBytes(StandardCharsets.ISO_8859_1));
+                        file, String.join("\n", text, COMMENT, RULE, "").getBytes(StandardCharsets.ISO_8859_1));
                 monitor.say("AppArmor", "added to %s: %s".formatted(file, RULE));
             }
         } catch (IOException e) {
-            monitor.say(
-                    "AppArmor", "cannot add the rule '%s': %s".formatted(RULE, ErrorText.of(e)));
+            monitor.say("AppArmor", "cannot add the rule '%s': %s".formatted(RULE, ErrorText.of(e)));
         }
     }
 
     /** Newer releases of libvirt include a folder for such rules, and older ones a file for the site's own. */
     private Path file() throws IOException {
-        return Files.readString(
-                                folder.resolve("abstractions/libvirt-qemu"),
-                                StandardCharsets.ISO_8859_1)
+        return Files.readString(folder.resolve("abstractions/libvirt-qemu"), StandardCharsets.ISO_8859_1)
                         .contains("<abstractions/libvirt-qemu.d>")
                 ? folder.resolve("abstractions/libvirt-qemu.d/holdfast")
                 : folder.resolve("local/abstractions/libvirt-qemu");

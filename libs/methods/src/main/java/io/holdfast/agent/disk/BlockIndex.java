@@ -68,12 +68,7 @@ final class BlockIndex implements AutoCloseable {
     /** Whether a block is known to hold this chunk or, if there is none, zeros. */
     boolean holds(int block, Optional<ChunkId> chunk) throws IOException {
         return Arrays.equals(
-                entry(block),
-                0,
-                HALF_BYTES,
-                chunk.map(ChunkId::bytes).orElse(ZEROS),
-                0,
-                HALF_BYTES);
+                entry(block), 0, HALF_BYTES, chunk.map(ChunkId::bytes).orElse(ZEROS), 0, HALF_BYTES);
     }
 
     /** Whether a block can have this content, which is the first {@code length} bytes. */
@@ -83,13 +78,7 @@ final class BlockIndex implements AutoCloseable {
             return content[0] == 0 && Arrays.equals(content, 0, length - 1, content, 1, length);
         }
         return Arrays.equals(entry, UNKNOWN)
-                || Arrays.equals(
-                        entry,
-                        HALF_BYTES,
-                        ENTRY_BYTES,
-                        Sha256.ofPrefix(content, length),
-                        0,
-                        HALF_BYTES);
+                || Arrays.equals(entry, HALF_BYTES, ENTRY_BYTES, Sha256.ofPrefix(content, length), 0, HALF_BYTES);
     }
 
     private byte[] entry(int block) throws IOException {
@@ -120,11 +109,10 @@ final class BlockIndex implements AutoCloseable {
 
     /** Returns the entry of a block, to be {@link #put} once the block is durable. */
     static byte[] entryOf(Optional<ChunkId> chunk, byte[] content) {
-        return chunk.map(id ->
-                        ByteBuffer.allocate(ENTRY_BYTES)
-                                .put(id.bytes(), 0, HALF_BYTES)
-                                .put(Sha256.of(content), 0, HALF_BYTES)
-                                .array())
+        return chunk.map(id -> ByteBuffer.allocate(ENTRY_BYTES)
+                        .put(id.bytes(), 0, HALF_BYTES)
+                        .put(Sha256.of(content), 0, HALF_BYTES)
+                        .array())
                 .orElse(ZEROS);
     }
 

@@ -83,8 +83,7 @@ final class BootTest {
             removeAll();
             try {
                 Files.setPosixFilePermissions(
-                        Files.createDirectory(folder),
-                        PosixFilePermissions.fromString("rwx--x--x"));
+                        Files.createDirectory(folder), PosixFilePermissions.fromString("rwx--x--x"));
                 writeState(guest, state);
                 Optional<String> seen = bootOverWarmCopy(guest, overlays);
                 return seen.isPresent() ? seen.get() : bootOverBackup(guest, overlays);
@@ -95,12 +94,10 @@ final class BootTest {
     }
 
     /** @return the files for the state that the copy gets from the backup */
-    private Map<GuestStateFile, Path> isolate(GuestDefinition guest, Map<String, Path> overlays)
-            throws JobFailed {
+    private Map<GuestStateFile, Path> isolate(GuestDefinition guest, Map<String, Path> overlays) throws JobFailed {
         boolean hasNvram = GuestStateFile.NVRAM.pathFor(guest).isPresent();
         boolean hasPlainTpm =
-                GuestStateFile.TPM.pathFor(guest).isPresent()
-                        && !guest.has("devices/tpm/backend/encryption");
+                GuestStateFile.TPM.pathFor(guest).isPresent() && !guest.has("devices/tpm/backend/encryption");
         IsolatedDefinition.apply(guest, overlays, stored);
         guest.remove("name");
         guest.append(".", "<name>" + testName + "</name>");
@@ -121,16 +118,14 @@ final class BootTest {
     private void requireMemory(GuestDefinition guest) throws IOException {
         String wanted = guest.value("memory[1][@unit='KiB']").strip();
         if (!wanted.matches("\\d{1,15}")) {
-            throw JobFailed.refusal(
-                    "The definition of guest "
-                            + name
-                            + " does not give its memory in KiB, as libvirt does; it was not booted");
+            throw JobFailed.refusal("The definition of guest "
+                    + name
+                    + " does not give its memory in KiB, as libvirt does; it was not booted");
         }
-        long free =
-                Files.readAllLines(Path.of("/proc/meminfo")).stream()
-                        .filter(line -> line.startsWith("MemAvailable:"))
-                        .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
-                        .sum();
+        long free = Files.readAllLines(Path.of("/proc/meminfo")).stream()
+                .filter(line -> line.startsWith("MemAvailable:"))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+                .sum();
         if (Long.parseLong(wanted) > free) {
             throw JobFailed.refusal(
                     "Guest %s needs %d MiB of memory, and this host has %d MiB available; it was not booted. Free up memory, or test it on another host"
@@ -138,8 +133,7 @@ final class BootTest {
         }
     }
 
-    private void writeState(GuestDefinition guest, Map<GuestStateFile, Path> state)
-            throws IOException {
+    private void writeState(GuestDefinition guest, Map<GuestStateFile, Path> state) throws IOException {
         for (Map.Entry<GuestStateFile, Path> file : state.entrySet()) {
             DurableFile.writePrivate(file.getValue(), file.getKey().read(stored));
             if (file.getKey() == GuestStateFile.TPM) {
@@ -152,8 +146,7 @@ final class BootTest {
     }
 
     /** Empty unless the warm copy holds exactly this backup. Its updates wait meanwhile. */
-    private Optional<String> bootOverWarmCopy(GuestDefinition guest, Map<String, Path> overlays)
-            throws IOException {
+    private Optional<String> bootOverWarmCopy(GuestDefinition guest, Map<String, Path> overlays) throws IOException {
         String target = GuestRestore.warmTarget(name);
         if (!WarmCopy.exists(home, target)) {
             return Optional.empty();
@@ -177,14 +170,12 @@ final class BootTest {
         }
     }
 
-    private String bootOverBackup(GuestDefinition guest, Map<String, Path> overlays)
-            throws IOException {
+    private String bootOverBackup(GuestDefinition guest, Map<String, Path> overlays) throws IOException {
         Path socket = host.serverSocket(testName);
         for (String disk : overlays.keySet()) {
             createOverlay(overlays, disk, ServedDisk.of(stored, disk, socket).backing());
         }
-        try (NbdServer server =
-                ServedDisk.serveAll(host, stored, socket, new JobMonitor((_, _, _) -> {}))) {
+        try (NbdServer server = ServedDisk.serveAll(host, stored, socket, new JobMonitor((_, _, _) -> {}))) {
             try {
                 String seen = boot(guest, "its backup");
                 server.checkHealthy();
@@ -205,8 +196,7 @@ final class BootTest {
         return boot(guest, "a copy of its backup");
     }
 
-    private void createOverlay(Map<String, Path> overlays, String disk, QemuImage.Backing backing)
-            throws IOException {
+    private void createOverlay(Map<String, Path> overlays, String disk, QemuImage.Backing backing) throws IOException {
         new ImageRestorer(stored, disk + ImageRestorer.STREAM_SUFFIX)
                 .writeOverlay(Objects.requireNonNull(overlays.get(disk)), backing);
     }
@@ -221,23 +211,19 @@ final class BootTest {
             // line.
             shell.send("create --autodestroy guest.xml; echo holdfast-'created'; uri\n");
             List<String> errors = new ArrayList<>();
-            for (String line = shell.readLine();
-                    !line.contains(CREATED_MARK);
-                    line = shell.readLine()) {
+            for (String line = shell.readLine(); !line.contains(CREATED_MARK); line = shell.readLine()) {
                 if (line.startsWith("error: ")) {
                     errors.add(line);
                 }
             }
             if (!errors.isEmpty() && !host.isActive(uuid)) {
                 throw new JobFailed(
-                        "Guest %s does not start from %s: %s"
-                                .formatted(name, disks, String.join(" ", errors)));
+                        "Guest %s does not start from %s: %s".formatted(name, disks, String.join(" ", errors)));
             }
             try {
                 // Without its network, such a guest has nothing to boot from.
                 return guest.disks().isEmpty()
-                        ? "Guest %s starts, in isolation. It has no disk, so its boot is not tested"
-                                .formatted(name)
+                        ? "Guest %s starts, in isolation. It has no disk, so its boot is not tested".formatted(name)
                         : watch(disks);
             } finally {
                 takeScreenshot();
@@ -253,29 +239,22 @@ final class BootTest {
             for (int i = 0; i < PAUSES_PER_POLL; i++) {
                 LibvirtHost.pause(monitor);
             }
-            boolean answers =
-                    host.tryVirsh(
-                                    "qemu-agent-command",
-                                    uuid,
-                                    "--timeout=2",
-                                    "{\"execute\":\"guest-ping\"}")
-                            .isPresent();
+            boolean answers = host.tryVirsh("qemu-agent-command", uuid, "--timeout=2", "{\"execute\":\"guest-ping\"}")
+                    .isPresent();
             waited = Duration.ofNanos(System.nanoTime() - start);
             if (answers) {
                 return "Guest %s has booted from %s, in isolation: its guest agent answered after %d s"
                         .formatted(name, disks, waited.toSeconds());
             }
-            String end =
-                    switch (host.activity(uuid)) {
-                        case RUNNING -> "";
-                        case OFF -> "stopped";
-                        case CRASHED -> "crashed";
-                        case PAUSED, PAUSED_BY_IO_ERROR -> "was paused by QEMU";
-                    };
+            String end = switch (host.activity(uuid)) {
+                case RUNNING -> "";
+                case OFF -> "stopped";
+                case CRASHED -> "crashed";
+                case PAUSED, PAUSED_BY_IO_ERROR -> "was paused by QEMU";
+            };
             if (!end.isEmpty()) {
-                throw new JobFailed(
-                        "Guest %s %s %d s after its start from %s. Try an older backup"
-                                .formatted(name, end, waited.toSeconds(), disks));
+                throw new JobFailed("Guest %s %s %d s after its start from %s. Try an older backup"
+                        .formatted(name, end, waited.toSeconds(), disks));
             }
         } while (waited.compareTo(host.bootTimeout()) < 0);
         long read = host.bytesRead(uuid);
@@ -302,16 +281,11 @@ final class BootTest {
     }
 
     private void removeAll() throws IOException {
-        if (host.isActive(uuid)
-                && host.tryVirsh("destroy", uuid).isEmpty()
-                && host.isActive(uuid)) {
+        if (host.isActive(uuid) && host.tryVirsh("destroy", uuid).isEmpty() && host.isActive(uuid)) {
             throw new JobFailed("The test guest cannot be removed. Run: virsh destroy " + testName);
         }
         TreeRemoval.remove(folder);
-        for (Path left :
-                List.of(
-                        host.serverSocket(testName),
-                        LibvirtHost.STATE_FOLDER.resolve("swtpm", uuid))) {
+        for (Path left : List.of(host.serverSocket(testName), LibvirtHost.STATE_FOLDER.resolve("swtpm", uuid))) {
             if (Files.exists(host.toLocalPath(left))) {
                 TreeRemoval.remove(host.toLocalPath(left));
             }

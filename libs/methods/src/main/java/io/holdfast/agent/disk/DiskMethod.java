@@ -52,20 +52,15 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     }
 
     private QemuImage image(Identifier identifier) {
-        String format =
-                identifier
-                        .param(FORMAT_PARAM)
-                        .orElse(
-                                identifier.location().endsWith(".qcow2")
-                                        ? QemuImage.QCOW2
-                                        : QemuImage.RAW_FORMAT);
+        String format = identifier
+                .param(FORMAT_PARAM)
+                .orElse(identifier.location().endsWith(".qcow2") ? QemuImage.QCOW2 : QemuImage.RAW_FORMAT);
         Optional<String> correction =
                 List.of(QemuImage.RAW_FORMAT, QemuImage.QCOW2).contains(format)
                         ? DatabaseNames.correction(name(), identifier.location())
                         : Optional.of("Write format:raw or format:qcow2");
         if (correction.isPresent()) {
-            throw RpcErrors.refused(
-                    "Refused " + identifier + ": it names no disk", correction.get());
+            throw RpcErrors.refused("Refused " + identifier + ": it names no disk", correction.get());
         }
         return new QemuImage(Path.of(identifier.location()), format);
     }
@@ -117,12 +112,11 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
             }
             if (header.needsOtherFiles()) {
                 dump.monitor()
-                        .lacks(
-                                path
-                                        + " does not open without a backing file or data file, which its backup lacks. To get the whole disk, "
-                                        + (header.isQcow2()
-                                                ? "add ?format:qcow2 to the source"
-                                                : "back up its folder, or its guest as libvirt://NAME"));
+                        .lacks(path
+                                + " does not open without a backing file or data file, which its backup lacks. To get the whole disk, "
+                                + (header.isQcow2()
+                                        ? "add ?format:qcow2 to the source"
+                                        : "back up its folder, or its guest as libvirt://NAME"));
             }
             dump.addImage(STREAM_NAME, disk, Optional.empty());
         }
@@ -133,9 +127,9 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         for (Path at = path; at != null; at = at.getParent()) {
             if (Files.isSymbolicLink(at)
                     && !List.of("root", System.getProperty("user.name"))
-                            .contains(Files.getOwner(at, LinkOption.NOFOLLOW_LINKS).getName())) {
-                throw new JobFailed(
-                        at + " is a symbolic link of another user. Name the path that it leads to");
+                            .contains(Files.getOwner(at, LinkOption.NOFOLLOW_LINKS)
+                                    .getName())) {
+                throw new JobFailed(at + " is a symbolic link of another user. Name the path that it leads to");
             }
         }
     }
@@ -151,11 +145,9 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         };
     }
 
-    private static String selectStream(StoredDump stored, Optional<String> chosen)
-            throws JobFailed {
+    private static String selectStream(StoredDump stored, Optional<String> chosen) throws JobFailed {
         List<String> disks = GuestRestore.diskNames(stored);
-        Optional<String> disk =
-                chosen.or(() -> disks.stream().findFirst().filter(_ -> disks.size() == 1));
+        Optional<String> disk = chosen.or(() -> disks.stream().findFirst().filter(_ -> disks.size() == 1));
         if (disk.filter(disks::contains).isEmpty()) {
             throw JobFailed.refusal(
                     "This backup has the disks %s; nothing was restored. Choose one by adding ?disk:NAME to the target"
@@ -164,8 +156,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         return disk.get() + ImageRestorer.STREAM_SUFFIX;
     }
 
-    private String restore(
-            StoredDump stored, String stream, QemuImage image, WarmDisks warm, Identifier output)
+    private String restore(StoredDump stored, String stream, QemuImage image, WarmDisks warm, Identifier output)
             throws IOException {
         boolean follows = Flag.WARM.isIn(output);
         requireTrustedSymlinks(image.path());
@@ -175,9 +166,8 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         ImageRestorer.removeLeftovers(stored, home, output, path.resolveSibling(""));
         boolean isRaw = image.format().equals(QemuImage.RAW_FORMAT);
         if (!isRaw && (isDevice || stored.note(INNER_FORMAT_KEY).isPresent())) {
-            throw JobFailed.refusal(
-                    (isDevice ? path + " is a device" : "This backup has the bytes of a qcow2 file")
-                            + "; nothing was restored. Add ?format:raw to the target");
+            throw JobFailed.refusal((isDevice ? path + " is a device" : "This backup has the bytes of a qcow2 file")
+                    + "; nothing was restored. Add ?format:raw to the target");
         }
         if (!exists) {
             requireNewFile(path);
@@ -193,10 +183,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
                 return (follows
                                 ? "The warm copy %s %s this backup; %s"
                                 : "%s %s this backup, and is no warm copy any more; %s")
-                        .formatted(
-                                image.path(),
-                                stored.dryRun() ? "would hold" : "holds",
-                                warm.summary());
+                        .formatted(image.path(), stored.dryRun() ? "would hold" : "holds", warm.summary());
             }
         }
         if (exists && !stored.overwrite()) {
@@ -208,15 +195,11 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
             NetworkMounts.requireOwnDevice(home, image.path());
         }
         ImageRestorer restorer = new ImageRestorer(stored, stream);
-        long freedBytes =
-                exists && !isDevice && stored.mayClearTarget()
-                        ? FreeSpaceCheck.allocatedBytes(path)
-                        : 0;
+        long freedBytes = exists && !isDevice && stored.mayClearTarget() ? FreeSpaceCheck.allocatedBytes(path) : 0;
         if (isDevice) {
             restorer.requireFits(path);
         } else {
-            ImageRestorer.requireSpace(
-                    stored, List.of(stream), path.resolveSibling(""), freedBytes);
+            ImageRestorer.requireSpace(stored, List.of(stream), path.resolveSibling(""), freedBytes);
             QemuImage.requirePrograms(image.format());
         }
         try (ImageLock lock = exists ? new ImageLock(path) : null) {
@@ -242,13 +225,10 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
                         image.path(),
                         stored.dryRun() ? "would be" : "is",
                         exists ? "replaced" : "restored",
-                        stored.note(INNER_FORMAT_KEY).isPresent()
-                                ? ", with the bytes of a qcow2 file"
-                                : "");
+                        stored.note(INNER_FORMAT_KEY).isPresent() ? ", with the bytes of a qcow2 file" : "");
     }
 
-    private static void updateWarmCopy(
-            StoredDump stored, String stream, Path path, WarmDisks warm, boolean follows)
+    private static void updateWarmCopy(StoredDump stored, String stream, Path path, WarmDisks warm, boolean follows)
             throws IOException {
         stored.needsNoTrust();
         warm.requireOwn(stored.overwrite());
@@ -269,8 +249,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     private static void requireNewFile(Path path) throws IOException {
         if (Files.isSymbolicLink(path)) {
             throw JobFailed.refusal(
-                    path
-                            + " is a broken symbolic link; nothing was restored. Create what it leads to, or remove it");
+                    path + " is a broken symbolic link; nothing was restored. Create what it leads to, or remove it");
         }
         Path folder = path.resolveSibling("");
         Path nearest = folder;
@@ -279,14 +258,11 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         }
         // Other file systems below /dev, such as /dev/shm, hold ordinary files.
         Path devices = Path.of("/dev");
-        boolean isDevice =
-                nearest.toRealPath().startsWith(devices)
-                        && Files.getAttribute(nearest, "unix:dev")
-                                .equals(Files.getAttribute(devices, "unix:dev"));
+        boolean isDevice = nearest.toRealPath().startsWith(devices)
+                && Files.getAttribute(nearest, "unix:dev").equals(Files.getAttribute(devices, "unix:dev"));
         if (isDevice || !nearest.equals(folder)) {
-            throw JobFailed.refusal(
-                    "There is no %s; nothing was restored. Create it first"
-                            .formatted(isDevice ? "device " + path : "folder " + folder));
+            throw JobFailed.refusal("There is no %s; nothing was restored. Create it first"
+                    .formatted(isDevice ? "device " + path : "folder " + folder));
         }
     }
 }

@@ -41,9 +41,8 @@ record DiskUsers(Path path, Path home, JobMonitor monitor) {
     void requireUnused(ImageLock lock) throws IOException {
         Optional<Use> use = findUse(lock);
         if (use.isPresent()) {
-            throw JobFailed.refusal(
-                    "%s is %s; nothing was restored. %s"
-                            .formatted(path, use.get().state(), use.get().nextStep()));
+            throw JobFailed.refusal("%s is %s; nothing was restored. %s"
+                    .formatted(path, use.get().state(), use.get().nextStep()));
         }
     }
 
@@ -62,9 +61,8 @@ record DiskUsers(Path path, Path home, JobMonitor monitor) {
             // Guests keep running while libvirt is down. Locks reveal them on files, but not on
             // devices.
             if (BlockFile.isDevice(path)) {
-                throw new JobFailed(
-                        "Nothing was restored. Start libvirt, or correct the agent's libvirt.conf. "
-                                + unknownUsageMessage(e));
+                throw new JobFailed("Nothing was restored. Start libvirt, or correct the agent's libvirt.conf. "
+                        + unknownUsageMessage(e));
             }
             monitor.warn(unknownUsageMessage(e));
         }
@@ -100,8 +98,7 @@ record DiskUsers(Path path, Path home, JobMonitor monitor) {
         for (Map.Entry<Path, String> used : new LibvirtHost(home).disksInUse().entrySet()) {
             if (Files.exists(used.getKey())) {
                 Path other = identity(used.getKey().toRealPath());
-                if (!Files.isDirectory(used.getKey())
-                        && (own.startsWith(other) || other.startsWith(own))) {
+                if (!Files.isDirectory(used.getKey()) && (own.startsWith(other) || other.startsWith(own))) {
                     return Optional.of(used.getValue());
                 }
             }

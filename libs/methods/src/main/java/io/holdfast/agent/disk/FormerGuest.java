@@ -32,15 +32,11 @@ record FormerGuest(LibvirtHost host, UndoFolder folder, Map<String, String> note
     private static final String FILE_PREFIX = "file:";
 
     /** Records a guest before it is replaced, and ends the restore unless that is listed as an undo copy. */
-    static FormerGuest keep(LibvirtHost host, Path home, StoredDump stored, String uuid)
-            throws IOException {
-        FormerGuest former =
-                new FormerGuest(
-                        host,
-                        UndoFolder.of(home, stored.job()),
-                        Map.of(
-                                DEFINITION,
-                                host.virsh("dumpxml", uuid, "--inactive", "--security-info")));
+    static FormerGuest keep(LibvirtHost host, Path home, StoredDump stored, String uuid) throws IOException {
+        FormerGuest former = new FormerGuest(
+                host,
+                UndoFolder.of(home, stored.job()),
+                Map.of(DEFINITION, host.virsh("dumpxml", uuid, "--inactive", "--security-info")));
         // The former disks are deleted in time, which another host that shares them would not
         // survive.
         for (GuestDefinition.Disk disk : former.definition().disks()) {
@@ -69,8 +65,10 @@ record FormerGuest(LibvirtHost host, UndoFolder folder, Map<String, String> note
     /** Records that another definition has taken this one's place. A disk for which that has none is never deleted. */
     void replacedBy(GuestDefinition next, StoredDump stored) throws IOException {
         Map<String, String> more = new HashMap<>(Map.of(REPLACED, ""));
-        List<String> succeeded = next.disks().stream().map(GuestDefinition.Disk::name).toList();
-        List<Path> files = new ArrayList<>(formerTpm(stored.job().toString()).stream().toList());
+        List<String> succeeded =
+                next.disks().stream().map(GuestDefinition.Disk::name).toList();
+        List<Path> files =
+                new ArrayList<>(formerTpm(stored.job().toString()).stream().toList());
         for (GuestDefinition.Disk disk : definition().disks()) {
             if (succeeded.contains(disk.name())) {
                 pathOf(disk).ifPresent(files::add);
@@ -101,8 +99,7 @@ record FormerGuest(LibvirtHost host, UndoFolder folder, Map<String, String> note
     }
 
     /** Defines the former guest again, and keeps the present one in the same way. */
-    static String bringBack(
-            LibvirtHost host, Path home, StoredDump stored, String name, UndoFolder undone)
+    static String bringBack(LibvirtHost host, Path home, StoredDump stored, String name, UndoFolder undone)
             throws IOException {
         FormerGuest former = new FormerGuest(host, undone, undone.aside().orElse(Map.of()));
         if (!former.notes.containsKey(REPLACED)) {
@@ -113,21 +110,17 @@ record FormerGuest(LibvirtHost host, UndoFolder folder, Map<String, String> note
         Optional<String> present = host.findGuestUuid(name);
         if (present.isPresent() && host.isInUse(present.get())) {
             throw JobFailed.refusal(
-                    "Guest %s is running or saved; nothing was changed. Shut it down first"
-                            .formatted(name));
+                    "Guest %s is running or saved; nothing was changed. Shut it down first".formatted(name));
         }
         for (String key : former.notes.keySet()) {
             if (key.startsWith(FILE_PREFIX) && !Files.exists(fileOf(key))) {
-                throw JobFailed.refusal(
-                        "%s of the former guest is gone; nothing was changed"
-                                .formatted(fileOf(key)));
+                throw JobFailed.refusal("%s of the former guest is gone; nothing was changed".formatted(fileOf(key)));
             }
         }
         FormerGuest next = present.isEmpty() ? null : keep(host, home, stored, present.get());
         if (!stored.dryRun()) {
             Path xml = undone.file("guest.xml");
-            DurableFile.writePrivate(
-                    xml, former.definition().xml().getBytes(StandardCharsets.UTF_8));
+            DurableFile.writePrivate(xml, former.definition().xml().getBytes(StandardCharsets.UTF_8));
             host.virsh("define", xml.toString());
             former.bringBackTpm(stored);
             former.save(Map.of());
@@ -135,8 +128,7 @@ record FormerGuest(LibvirtHost host, UndoFolder folder, Map<String, String> note
                 next.replacedBy(former.definition(), stored);
             }
         }
-        return "Guest %s %s its former definition and disks"
-                .formatted(name, stored.dryRun() ? "would get" : "has");
+        return "Guest %s %s its former definition and disks".formatted(name, stored.dryRun() ? "would get" : "has");
     }
 
     private void bringBackTpm(StoredDump stored) throws IOException {
@@ -152,20 +144,16 @@ record FormerGuest(LibvirtHost host, UndoFolder folder, Map<String, String> note
     }
 
     /** Deletes the former guest's files, except those that were written or given to a guest since. */
-    static void discard(LibvirtHost host, Map<String, String> notes, JobMonitor monitor)
-            throws IOException {
+    static void discard(LibvirtHost host, Map<String, String> notes, JobMonitor monitor) throws IOException {
         Map<String, String> files =
-                Maps.filterKeys(
-                        notes, key -> key.startsWith(FILE_PREFIX) && Files.exists(fileOf(key)));
+                Maps.filterKeys(notes, key -> key.startsWith(FILE_PREFIX) && Files.exists(fileOf(key)));
 
         for (Map.Entry<String, String> entry : files.entrySet()) {
             Path file = fileOf(entry.getKey());
             if (!host.isOfAnyGuest(file)
                     && Files.getLastModifiedTime(file).toString().equals(entry.getValue())) {
                 Files.delete(file);
-                monitor.say(
-                        file.toString(),
-                        "deleted: the restore that replaced it can no longer be undone");
+                monitor.say(file.toString(), "deleted: the restore that replaced it can no longer be undone");
             }
         }
     }

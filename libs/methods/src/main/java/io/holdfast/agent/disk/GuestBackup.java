@@ -36,12 +36,11 @@ final class GuestBackup {
     /** Devices with data that no backup has. A source accepts that with {@code skip:ELEMENT}. */
     private record Omitted(String element, String condition, String label) {}
 
-    private static final List<Omitted> UNSUPPORTED_DEVICES =
-            List.of(
-                    new Omitted("filesystem", "", "shared folders"),
-                    new Omitted("hostdev", "", "host devices"),
-                    new Omitted("memory", "[source/path]", "persistent memory"),
-                    new Omitted("tpm", "[backend[@type!='emulator' or source]]", "TPM state"));
+    private static final List<Omitted> UNSUPPORTED_DEVICES = List.of(
+            new Omitted("filesystem", "", "shared folders"),
+            new Omitted("hostdev", "", "host devices"),
+            new Omitted("memory", "[source/path]", "persistent memory"),
+            new Omitted("tpm", "[backend[@type!='emulator' or source]]", "TPM state"));
 
     private final LibvirtHost host;
     private final GuestSightings sightings;
@@ -65,8 +64,9 @@ final class GuestBackup {
         GuestPower.awaitBoot(host, uuid, monitor);
         String xml = host.virsh("dumpxml", uuid, "--inactive", "--security-info");
         GuestDefinition live = new GuestDefinition(host.virsh("dumpxml", uuid));
-        List<GuestDefinition.Disk> disks =
-                live.disks().stream().filter(disk -> !skipped.contains(disk.name())).toList();
+        List<GuestDefinition.Disk> disks = live.disks().stream()
+                .filter(disk -> !skipped.contains(disk.name()))
+                .toList();
         reportOmissions(new GuestDefinition(xml), live, skipped);
         dump.add(DEFINITION_FILE, (xml + "\n").getBytes(StandardCharsets.UTF_8));
         if (host.hasAutostart(uuid)) {
@@ -107,30 +107,25 @@ final class GuestBackup {
         }
     }
 
-    private void reportOmissions(
-            GuestDefinition defined, GuestDefinition live, Set<String> skipped) {
-        List<String> attached = live.disks().stream().map(GuestDefinition.Disk::name).toList();
-        List<String> lost =
-                new ArrayList<>(
-                        live.values("devices/disk[source and @device!='cdrom']/target/@dev"));
+    private void reportOmissions(GuestDefinition defined, GuestDefinition live, Set<String> skipped) {
+        List<String> attached =
+                live.disks().stream().map(GuestDefinition.Disk::name).toList();
+        List<String> lost = new ArrayList<>(live.values("devices/disk[source and @device!='cdrom']/target/@dev"));
         defined.disks().forEach(disk -> lost.add(disk.name()));
         lost.removeAll(attached);
         lost.removeAll(skipped);
-        lost.forEach(disk ->
-                monitor.lacks(
-                        "Disk %s is not in this backup: it is read-only, a floppy, passed through, or not attached yet. To accept that, add ?skip:%s to the source"
-                                .formatted(disk, disk)));
+        lost.forEach(disk -> monitor.lacks(
+                "Disk %s is not in this backup: it is read-only, a floppy, passed through, or not attached yet. To accept that, add ?skip:%s to the source"
+                        .formatted(disk, disk)));
         List<String> others = new ArrayList<>(skipped);
         others.addAll(live.values("devices/disk[source and @device='cdrom']/target/@dev"));
         if (!others.isEmpty()) {
             monitor.say("libvirt", "skipped or a CD-ROM, so not in this backup: " + others);
         }
         for (Omitted device : UNSUPPORTED_DEVICES) {
-            if (live.has("devices/" + device.element() + device.condition())
-                    && !skipped.contains(device.element())) {
-                monitor.lacks(
-                        "This backup lacks the guest's %s. To accept that, add ?skip:%s to the source"
-                                .formatted(device.label(), device.element()));
+            if (live.has("devices/" + device.element() + device.condition()) && !skipped.contains(device.element())) {
+                monitor.lacks("This backup lacks the guest's %s. To accept that, add ?skip:%s to the source"
+                        .formatted(device.label(), device.element()));
             }
         }
     }
@@ -153,46 +148,37 @@ final class GuestBackup {
             image.get().read(monitor, blocks -> dump.addImage(stream, blocks, Optional.empty()));
         }
         if (host.virsh("domid", uuid).matches("\\d+")) {
-            throw new JobFailed(
-                    "The guest was started while its disks were read. Run the backup again");
+            throw new JobFailed("The guest was started while its disks were read. Run the backup again");
         }
     }
 
-    private void readRunning(
-            GuestDefinition live, List<GuestDefinition.Disk> disks, boolean trackChanges)
+    private void readRunning(GuestDefinition live, List<GuestDefinition.Disk> disks, boolean trackChanges)
             throws IOException {
         GuestSnapshot snapshot = new GuestSnapshot(host, live, disks, monitor);
         snapshot.abortLeftover();
         Optional<StoredDump> before = dump.incremental() ? dump.previousDump() : Optional.empty();
-        Function<String, Optional<String>> noted =
-                key -> before.flatMap(earlier -> earlier.note(key));
+        Function<String, Optional<String>> noted = key -> before.flatMap(earlier -> earlier.note(key));
         Map<String, QemuImage> images = trackableImages(disks);
-        Optional<String> since =
-                new GuestCheckpoints(host, uuid, images, monitor)
-                        .keepOnly(
-                                noted.apply(CHECKPOINT_KEY).filter(_ -> trackChanges),
-                                Stream.of(CHECKPOINT_KEY, PREVIOUS_CHECKPOINT_KEY)
-                                        .map(noted)
-                                        .flatMap(Optional::stream)
-                                        .toList());
+        Optional<String> since = new GuestCheckpoints(host, uuid, images, monitor)
+                .keepOnly(
+                        noted.apply(CHECKPOINT_KEY).filter(_ -> trackChanges),
+                        Stream.of(CHECKPOINT_KEY, PREVIOUS_CHECKPOINT_KEY)
+                                .map(noted)
+                                .flatMap(Optional::stream)
+                                .toList());
         Map<String, String> tracked = trackChanges ? identities(images) : Map.of();
-        Set<String> unbroken =
-                tracked.keySet().stream()
-                        .filter(disk ->
-                                since.isPresent()
-                                        && noted.apply(disk)
-                                                .equals(Optional.ofNullable(tracked.get(disk))))
-                        .collect(Collectors.toSet());
+        Set<String> unbroken = tracked.keySet().stream()
+                .filter(disk -> since.isPresent() && noted.apply(disk).equals(Optional.ofNullable(tracked.get(disk))))
+                .collect(Collectors.toSet());
         String checkpoint = GuestCheckpoints.newName();
         try (snapshot) {
             snapshot.take(checkpoint, tracked.keySet(), since.orElse(""), unbroken);
             for (GuestDefinition.Disk disk : disks) {
-                String fullReadReason =
-                        tracked.containsKey(disk.name())
-                                ? "no dirty bitmap leads from the previous backup to this one"
-                                : trackChanges
-                                        ? "only a qcow2 image of version 3 can keep a dirty bitmap"
-                                        : "the source says checkpoints:no";
+                String fullReadReason = tracked.containsKey(disk.name())
+                        ? "no dirty bitmap leads from the previous backup to this one"
+                        : trackChanges
+                                ? "only a qcow2 image of version 3 can keep a dirty bitmap"
+                                : "the source says checkpoints:no";
                 read(snapshot, disk.name(), before, fullReadReason);
             }
         }
@@ -204,26 +190,22 @@ final class GuestBackup {
     }
 
     /** @param fullReadReason logged if the snapshot has no bitmap for this disk */
-    private void read(
-            GuestSnapshot snapshot, String disk, Optional<StoredDump> before, String fullReadReason)
+    private void read(GuestSnapshot snapshot, String disk, Optional<StoredDump> before, String fullReadReason)
             throws IOException {
         String stream = disk + ImageRestorer.STREAM_SUFFIX;
         try (NbdClient blocks = snapshot.open(disk)) {
-            boolean incremental =
-                    snapshot.hasBitmap(disk)
-                            && before.flatMap(earlier -> ImageSize.of(earlier, stream))
-                                    .filter(size -> size.bytes() == blocks.size())
-                                    .isPresent();
+            boolean incremental = snapshot.hasBitmap(disk)
+                    && before.flatMap(earlier -> ImageSize.of(earlier, stream))
+                            .filter(size -> size.bytes() == blocks.size())
+                            .isPresent();
             String reason = snapshot.hasBitmap(disk) ? "its size has changed" : fullReadReason;
-            monitor.say(
-                    disk, incremental ? "only changed blocks are read" : "read in full: " + reason);
+            monitor.say(disk, incremental ? "only changed blocks are read" : "read in full: " + reason);
             dump.addImage(stream, blocks, before.filter(_ -> incremental));
         }
     }
 
     /** The images that can keep a dirty bitmap, by disk. */
-    private Map<String, QemuImage> trackableImages(List<GuestDefinition.Disk> disks)
-            throws IOException {
+    private Map<String, QemuImage> trackableImages(List<GuestDefinition.Disk> disks) throws IOException {
         Map<String, QemuImage> images = new HashMap<>();
         for (GuestDefinition.Disk disk : disks) {
             Optional<QemuImage> image = image(disk);
@@ -235,8 +217,7 @@ final class GuestBackup {
     }
 
     /** Returns an identity for each disk's image. Bitmap names cannot serve, because all images of a guest share them. */
-    private static Map<String, String> identities(Map<String, QemuImage> images)
-            throws IOException {
+    private static Map<String, String> identities(Map<String, QemuImage> images) throws IOException {
         Map<String, String> identities = new HashMap<>();
         for (Map.Entry<String, QemuImage> image : images.entrySet()) {
             Path path = image.getValue().path();

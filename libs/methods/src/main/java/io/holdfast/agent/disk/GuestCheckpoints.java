@@ -17,8 +17,7 @@ import java.util.UUID;
  *
  * @param images the images that can keep a bitmap, by disk
  */
-record GuestCheckpoints(
-        LibvirtHost host, String uuid, Map<String, QemuImage> images, JobMonitor monitor) {
+record GuestCheckpoints(LibvirtHost host, String uuid, Map<String, QemuImage> images, JobMonitor monitor) {
     private static final String NAME_PREFIX = "holdfast-";
 
     static String newName() {

@@ -31,8 +31,7 @@ import org.xml.sax.helpers.DefaultHandler;
 
 /** A guest's libvirt domain XML. Mutable, for a restore. */
 final class GuestDefinition {
-    private static final String WRITABLE_DISKS_XPATH =
-            "devices/disk[@device='disk' and source and not(readonly)]";
+    private static final String WRITABLE_DISKS_XPATH = "devices/disk[@device='disk' and source and not(readonly)]";
 
     private final Element domain;
 
@@ -42,13 +41,7 @@ final class GuestDefinition {
      * @param name its target, such as {@code vda}
      * @param path its file or device; empty for a pool's volume or a network disk
      */
-    record Disk(
-            String name,
-            String format,
-            String path,
-            String pool,
-            String volume,
-            boolean encrypted) {}
+    record Disk(String name, String format, String path, String pool, String volume, boolean encrypted) {}
 
     GuestDefinition(String xml) throws JobFailed {
         this.domain = parse(xml);
@@ -68,11 +61,8 @@ final class GuestDefinition {
 
     private static List<Node> nodes(Node from, String xpath) {
         try {
-            NodeList found =
-                    (NodeList)
-                            XPathFactory.newDefaultInstance()
-                                    .newXPath()
-                                    .evaluate(xpath, from, XPathConstants.NODESET);
+            NodeList found = (NodeList)
+                    XPathFactory.newDefaultInstance().newXPath().evaluate(xpath, from, XPathConstants.NODESET);
             return IntStream.range(0, found.getLength()).mapToObj(found::item).toList();
         } catch (XPathExpressionException e) {
             throw new IllegalArgumentException(xpath, e);
@@ -89,7 +79,10 @@ final class GuestDefinition {
     }
 
     List<String> values(String xpath) {
-        return nodes(domain, xpath).stream().map(Node::getTextContent).distinct().toList();
+        return nodes(domain, xpath).stream()
+                .map(Node::getTextContent)
+                .distinct()
+                .toList();
     }
 
     boolean has(String xpath) {
@@ -111,16 +104,15 @@ final class GuestDefinition {
 
     private List<Disk> disks(String xpath) {
         return nodes(domain, xpath).stream()
-                .map(disk ->
-                        new Disk(
-                                value(disk, "target/@dev"),
-                                Optional.of(value(disk, "driver/@type"))
-                                        .filter(type -> !type.isEmpty())
-                                        .orElse(QemuImage.RAW_FORMAT),
-                                value(disk, "source/@file | source/@dev"),
-                                value(disk, "source/@pool"),
-                                value(disk, "source/@volume"),
-                                !nodes(disk, ".//encryption").isEmpty()))
+                .map(disk -> new Disk(
+                        value(disk, "target/@dev"),
+                        Optional.of(value(disk, "driver/@type"))
+                                .filter(type -> !type.isEmpty())
+                                .orElse(QemuImage.RAW_FORMAT),
+                        value(disk, "source/@file | source/@dev"),
+                        value(disk, "source/@pool"),
+                        value(disk, "source/@volume"),
+                        !nodes(disk, ".//encryption").isEmpty()))
                 .toList();
     }
 
@@ -164,30 +156,21 @@ final class GuestDefinition {
             if (image != null) {
                 unused.remove(name);
                 if (!nodes(disk, ".//encryption").isEmpty()) {
-                    warn.accept(
-                            "Disk %s was encrypted by QEMU, and is restored without that"
-                                    .formatted(name));
+                    warn.accept("Disk %s was encrypted by QEMU, and is restored without that".formatted(name));
                 }
                 remove(disk, "source | backingStore | auth | encryption | shareable");
                 disk.setAttribute("type", "file");
                 add(disk, "source").setAttribute("file", image.toString());
                 nodes(disk, "driver/@type").forEach(type -> type.setTextContent(QemuImage.QCOW2));
             } else if (!present.contains(name)) {
-                warn.accept(
-                        "Disk %s is not in this backup, and the guest is restored without it"
-                                .formatted(name));
+                warn.accept("Disk %s is not in this backup, and the guest is restored without it".formatted(name));
                 disk.setAttribute("type", "file");
-                remove(
-                        disk,
-                        disk.getAttribute("device").equals("cdrom")
-                                ? "source | backingStore"
-                                : ".");
+                remove(disk, disk.getAttribute("device").equals("cdrom") ? "source | backingStore" : ".");
             }
         }
         unused.forEach(name ->
-                warn.accept(
-                        "Disk %s was attached only to the running guest. It is restored as %s, and not attached"
-                                .formatted(name, images.get(name))));
+                warn.accept("Disk %s was attached only to the running guest. It is restored as %s, and not attached"
+                        .formatted(name, images.get(name))));
     }
 
     /** Makes QEMU pause the guest instead of passing it an I/O error, on which its file systems would give up. */
@@ -216,9 +199,7 @@ final class GuestDefinition {
     /** Removes the child elements with other names, or of another namespace, from each element at an XPath. */
     void keepOnly(String xpath, List<String> names) {
         nodes(domain, xpath + "/*").stream()
-                .filter(child ->
-                        !names.contains(child.getNodeName())
-                                || ((Element) child).hasAttribute("xmlns"))
+                .filter(child -> !names.contains(child.getNodeName()) || ((Element) child).hasAttribute("xmlns"))
                 .forEach(child -> child.getParentNode().removeChild(child));
     }
 

@@ -65,8 +65,7 @@ public final class GuestPower {
      * @param home the agent's folder
      * @throws JobFailed if it still runs after the timeout
      */
-    public static void shutDown(Path home, String name, Duration timeout, JobMonitor monitor)
-            throws IOException {
+    public static void shutDown(Path home, String name, Duration timeout, JobMonitor monitor) throws IOException {
         LibvirtHost host = new LibvirtHost(home);
         Optional<String> defined = host.findGuestUuid(name);
         if (defined.isEmpty()) {
@@ -122,9 +121,8 @@ public final class GuestPower {
         sightings.noteRunning(uuid);
         String state = host.state(uuid);
         if (!state.equals(LibvirtHost.RUNNING)) {
-            throw new JobFailed(
-                    "Guest %s is %s instead of running. See: virsh domstate --reason '%s'"
-                            .formatted(name, state, name));
+            throw new JobFailed("Guest %s is %s instead of running. See: virsh domstate --reason '%s'"
+                    .formatted(name, state, name));
         }
         return "";
     }

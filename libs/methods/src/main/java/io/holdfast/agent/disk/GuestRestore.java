@@ -22,8 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Restores a guest into new files or its warm copy, and defines it last. All checks come before the first write, and a dry run makes them too. */
-record GuestRestore(
-        LibvirtHost host, Path home, StoredDump stored, String name, Path folder, WarmDisks warm) {
+record GuestRestore(LibvirtHost host, Path home, StoredDump stored, String name, Path folder, WarmDisks warm) {
     /** The target flag that gives the guest the host's emulator and machine type. */
     static final String ADAPT_FLAG = "adapt";
 
@@ -81,9 +80,9 @@ record GuestRestore(
         if (existing.isPresent() && host.isInUse(existing.get())) {
             throw WarmCopy.inUse("Guest " + name + " is running or saved");
         }
-        if (!stored.names().contains(GuestBackup.DEFINITION_FILE) && diskNames(stored).isEmpty()) {
-            throw JobFailed.refusal(
-                    "This backup has no disk; nothing was restored. Choose a backup of a guest");
+        if (!stored.names().contains(GuestBackup.DEFINITION_FILE)
+                && diskNames(stored).isEmpty()) {
+            throw JobFailed.refusal("This backup has no disk; nothing was restored. Choose a backup of a guest");
         }
         requireFolder(folder);
         QemuImage.requirePrograms(QemuImage.QCOW2);
@@ -104,12 +103,11 @@ record GuestRestore(
     /** The warm copy's file of each disk, or a new one where it has none in the folder. */
     private Map<String, Path> warmImages() {
         Map<String, Path> images = newImages();
-        warm.paths()
-                .forEach((disk, path) -> {
-                    if (folder.equals(path.getParent())) {
-                        images.replace(disk, path);
-                    }
-                });
+        warm.paths().forEach((disk, path) -> {
+            if (folder.equals(path.getParent())) {
+                images.replace(disk, path);
+            }
+        });
         return images;
     }
 
@@ -128,15 +126,11 @@ record GuestRestore(
         GuestDefinition guest = definition(stored);
         Optional<String> existing = host.findGuestUuid(name);
         Optional<LiveRestore> unfinished =
-                start && existing.isPresent()
-                        ? LiveRestore.find(host, stored, existing.get())
-                        : Optional.empty();
+                start && existing.isPresent() ? LiveRestore.find(host, stored, existing.get()) : Optional.empty();
         if (unfinished.isPresent()) {
             return resume(unfinished.get());
         }
-        List<String> oldImages =
-                new ArrayList<>(
-                        existing.isEmpty() ? List.of() : requireReplaceable(existing.get()));
+        List<String> oldImages = new ArrayList<>(existing.isEmpty() ? List.of() : requireReplaceable(existing.get()));
         requireFolder(folder);
         QemuImage.requirePrograms(QemuImage.QCOW2);
         DiskOrigin origin = chooseOrigin(start);
@@ -150,9 +144,7 @@ record GuestRestore(
         Optional<TpmState> tpm = planTpm(guest, state, defineGuest, start);
         Path xml = newFile("guest", ".xml");
         FormerGuest former =
-                defineGuest && existing.isPresent()
-                        ? FormerGuest.keep(host, home, stored, existing.get())
-                        : null;
+                defineGuest && existing.isPresent() ? FormerGuest.keep(host, home, stored, existing.get()) : null;
         if (!stored.dryRun()) {
             writeGuestFiles(origin, guest, images, state);
             DurableFile.writePrivate(xml, guest.xml().getBytes(StandardCharsets.UTF_8));
@@ -169,9 +161,7 @@ record GuestRestore(
             }
             if (defineGuest) {
                 new GuestSightings(host, home)
-                        .noteRestored(
-                                guest.value("uuid"),
-                                start ? GuestUse.IN_USE : isCopy ? GuestUse.UNKNOWN : use);
+                        .noteRestored(guest.value("uuid"), start ? GuestUse.IN_USE : isCopy ? GuestUse.UNKNOWN : use);
             }
             if (start) {
                 start(guest.value("uuid"), images);
@@ -185,18 +175,13 @@ record GuestRestore(
                 .formatted(
                         name,
                         stored.dryRun() ? "would be" : "is",
-                        !defineGuest
-                                ? "restored but not defined"
-                                : existing.isPresent() ? "replaced" : "restored",
+                        !defineGuest ? "restored but not defined" : existing.isPresent() ? "replaced" : "restored",
                         start ? " and started" : staysOff ? whyOff(use) : "",
                         images.isEmpty() ? "" : ", with its disks in " + folder,
-                        origin == DiskOrigin.WARM_COPY
-                                ? ". They were its warm copy; " + warm.summary()
-                                : "",
+                        origin == DiskOrigin.WARM_COPY ? ". They were its warm copy; " + warm.summary() : "",
                         oldImages.isEmpty()
                                 ? ""
-                                : ". Its former disks are kept for a week: "
-                                        + String.join(", ", oldImages),
+                                : ". Its former disks are kept for a week: " + String.join(", ", oldImages),
                         stored.dryRun() ? "" : nextStepHint(defineGuest, start, xml));
     }
 
@@ -220,26 +205,20 @@ record GuestRestore(
             return DiskOrigin.BACKUP;
         }
         for (String disk : diskNames(stored)) {
-            var _ =
-                    stored.image(
-                            disk + ImageRestorer.STREAM_SUFFIX); // refuses what cannot be served
+            var _ = stored.image(disk + ImageRestorer.STREAM_SUFFIX); // refuses what cannot be served
         }
         return DiskOrigin.SERVED_BACKUP;
     }
 
     private Optional<TpmState> planTpm(
-            GuestDefinition guest,
-            Map<GuestStateFile, Path> state,
-            boolean defineGuest,
-            boolean start)
+            GuestDefinition guest, Map<GuestStateFile, Path> state, boolean defineGuest, boolean start)
             throws JobFailed {
         Path file = state.get(GuestStateFile.TPM);
         if (file == null) {
             return Optional.empty();
         }
-        TpmState tpm =
-                new TpmState(
-                        file, host.toLocalPath(GuestStateFile.TPM.pathFor(guest).orElseThrow()));
+        TpmState tpm = new TpmState(
+                file, host.toLocalPath(GuestStateFile.TPM.pathFor(guest).orElseThrow()));
         if (defineGuest && Files.isWritable(host.toLocalPath(LibvirtHost.STATE_FOLDER))) {
             return Optional.of(tpm);
         }
@@ -275,9 +254,8 @@ record GuestRestore(
         try {
             host.virsh("start", uuid);
         } catch (JobFailed e) {
-            throw new JobFailed(
-                    "Guest %s is restored, but does not start. Correct that, and run: virsh start '%s'. %s"
-                            .formatted(name, name, ErrorText.of(e)));
+            throw new JobFailed("Guest %s is restored, but does not start. Correct that, and run: virsh start '%s'. %s"
+                    .formatted(name, name, ErrorText.of(e)));
         }
         stored.monitor().phase(RestoreSpec.GUEST_RUNNING_PHASE);
     }
@@ -289,15 +267,13 @@ record GuestRestore(
                                 ? ". Start it with: virsh start '" + name + "'"
                                 : ". Edit " + xml + ", and give it to virsh define")
                 + (stored.note(GuestBackup.AUTOSTART_KEY).isPresent()
-                        ? ". The original started with its host; for that, run: virsh autostart '%s'"
-                                .formatted(name)
+                        ? ". The original started with its host; for that, run: virsh autostart '%s'".formatted(name)
                         : "");
     }
 
     private void setIdentity(GuestDefinition guest, Optional<String> existing) throws IOException {
         Optional<String> renamed =
-                host.tryVirsh("domname", "--domain=" + guest.value("uuid"))
-                        .filter(other -> !other.equals(name));
+                host.tryVirsh("domname", "--domain=" + guest.value("uuid")).filter(other -> !other.equals(name));
         if (!guest.value("name").equals(name)) {
             guest.rename(name);
         } else if (renamed.isPresent()) {
@@ -348,8 +324,7 @@ record GuestRestore(
         return files;
     }
 
-    private void checkHost(
-            HostCompatibility compatibility, boolean adaptToHost, boolean defineGuest)
+    private void checkHost(HostCompatibility compatibility, boolean adaptToHost, boolean defineGuest)
             throws IOException {
         if (adaptToHost) {
             compatibility.adapt(stored.monitor()::warn);
@@ -365,8 +340,7 @@ record GuestRestore(
         }
         compatibility
                 .missingRequirements()
-                .forEach(what ->
-                        stored.monitor().warn("To start the guest, this host lacks " + what));
+                .forEach(what -> stored.monitor().warn("To start the guest, this host lacks " + what));
     }
 
     /** @return the files of the existing guest's disks */
@@ -379,8 +353,7 @@ record GuestRestore(
         GuestDefinition old = new GuestDefinition(host.virsh("dumpxml", uuid));
         if (host.isInUse(uuid)) {
             throw JobFailed.refusal(
-                    "Guest %s is running or saved; nothing was restored. Shut it down first"
-                            .formatted(name));
+                    "Guest %s is running or saved; nothing was restored. Shut it down first".formatted(name));
         }
         return old.disks().stream().map(disk -> disk.path() + disk.volume()).toList();
     }
@@ -395,10 +368,7 @@ record GuestRestore(
 
     /** Writes all new files, or none. */
     private void writeGuestFiles(
-            DiskOrigin origin,
-            GuestDefinition guest,
-            Map<String, Path> images,
-            Map<GuestStateFile, Path> state)
+            DiskOrigin origin, GuestDefinition guest, Map<String, Path> images, Map<GuestStateFile, Path> state)
             throws IOException {
         List<Path> undo = new ArrayList<>();
         try {

@@ -65,9 +65,7 @@ record GuestSightings(LibvirtHost host, Path home) {
         boolean disksTell = times.size() == guest.disks().size();
         Optional<Instant> logged = modified(Optional.of(host.logFile(guest.value("name"))));
         logged.ifPresent(times::add);
-        return times.stream()
-                .max(Comparator.naturalOrder())
-                .filter(_ -> disksTell || logged.isPresent());
+        return times.stream().max(Comparator.naturalOrder()).filter(_ -> disksTell || logged.isPresent());
     }
 
     private static Optional<Instant> modified(Optional<Path> file) throws IOException {
@@ -79,10 +77,7 @@ record GuestSightings(LibvirtHost host, Path home) {
     private Optional<Sighting> read(String uuid) throws IOException {
         try {
             List<String> words = List.of(Files.readString(file(uuid)).split(" ", 2));
-            return Optional.of(
-                    new Sighting(
-                            Sighting.Kind.valueOf(words.getFirst()),
-                            Instant.parse(words.getLast())));
+            return Optional.of(new Sighting(Sighting.Kind.valueOf(words.getFirst()), Instant.parse(words.getLast())));
         } catch (NoSuchFileException | IllegalArgumentException | DateTimeParseException _) {
             return Optional.empty();
         }

@@ -19,8 +19,7 @@ import java.util.stream.Collectors;
  */
 final class GuestSnapshot implements AutoCloseable {
     private static final String BITMAP_PREFIX = "holdfast-changes-";
-    static final String GUEST_AGENT_XPATH =
-            "devices/channel/target[@name='org.qemu.guest_agent.0']/@state";
+    static final String GUEST_AGENT_XPATH = "devices/channel/target[@name='org.qemu.guest_agent.0']/@state";
 
     private final LibvirtHost host;
     private final GuestDefinition guest;
@@ -31,11 +30,7 @@ final class GuestSnapshot implements AutoCloseable {
     private Set<String> incrementalDisks = Set.of();
     private boolean jobStarted;
 
-    GuestSnapshot(
-            LibvirtHost host,
-            GuestDefinition guest,
-            List<GuestDefinition.Disk> disks,
-            JobMonitor monitor)
+    GuestSnapshot(LibvirtHost host, GuestDefinition guest, List<GuestDefinition.Disk> disks, JobMonitor monitor)
             throws IOException {
         this.host = host;
         this.guest = guest;
@@ -58,16 +53,14 @@ final class GuestSnapshot implements AutoCloseable {
      * @param tracked disks that get a bitmap of the new checkpoint
      * @param wanted disks whose changes since an earlier checkpoint are to be exported
      */
-    void take(String checkpoint, Set<String> tracked, String sinceCheckpoint, Set<String> wanted)
-            throws IOException {
+    void take(String checkpoint, Set<String> tracked, String sinceCheckpoint, Set<String> wanted) throws IOException {
         boolean freezes = guest.value(GUEST_AGENT_XPATH).equals("connected") && !isPaused();
         try {
             if (freezes) {
                 freeze();
             } else {
                 monitor.say(
-                        "libvirt",
-                        "the guest is paused or has no guest agent, so the backup is only crash-consistent");
+                        "libvirt", "the guest is paused or has no guest agent, so the backup is only crash-consistent");
             }
             try {
                 begin(checkpoint, tracked, sinceCheckpoint, wanted);
@@ -94,9 +87,8 @@ final class GuestSnapshot implements AutoCloseable {
             host.virsh("domfsfreeze", uuid);
             monitor.say("libvirt", "the guest agent has frozen the file systems");
         } catch (JobFailed e) {
-            monitor.warn(
-                    "The guest's file systems were not frozen, so the backup is only crash-consistent: "
-                            + e.getMessage());
+            monitor.warn("The guest's file systems were not frozen, so the backup is only crash-consistent: "
+                    + e.getMessage());
         }
     }
 
@@ -104,14 +96,11 @@ final class GuestSnapshot implements AutoCloseable {
         try {
             host.virsh("domfsthaw", uuid);
         } catch (JobFailed e) {
-            monitor.warn(
-                    "The guest may still be frozen: %s. Run: virsh domfsthaw %s"
-                            .formatted(e.getMessage(), uuid));
+            monitor.warn("The guest may still be frozen: %s. Run: virsh domfsthaw %s".formatted(e.getMessage(), uuid));
         }
     }
 
-    private void begin(
-            String checkpoint, Set<String> tracked, String sinceCheckpoint, Set<String> wanted)
+    private void begin(String checkpoint, Set<String> tracked, String sinceCheckpoint, Set<String> wanted)
             throws IOException {
         Path xml = Files.createTempFile("holdfast-checkpoint-", ".xml");
         try {
@@ -131,34 +120,25 @@ final class GuestSnapshot implements AutoCloseable {
 
     private String checkpointXml(String name, Set<String> tracked) {
         return guest.values("devices/disk/target/@dev").stream()
-                .map(disk ->
-                        "<disk name='%s' checkpoint='%s'/>"
-                                .formatted(
-                                        escapeXml(disk), tracked.contains(disk) ? "bitmap" : "no"))
-                .collect(
-                        Collectors.joining(
-                                "",
-                                "<domaincheckpoint><name>" + name + "</name><disks>",
-                                "</disks></domaincheckpoint>"));
+                .map(disk -> "<disk name='%s' checkpoint='%s'/>"
+                        .formatted(escapeXml(disk), tracked.contains(disk) ? "bitmap" : "no"))
+                .collect(Collectors.joining(
+                        "", "<domaincheckpoint><name>" + name + "</name><disks>", "</disks></domaincheckpoint>"));
     }
 
     private String backupXml(String sinceCheckpoint, Set<String> wanted) throws IOException {
-        StringBuilder xml =
-                new StringBuilder(
-                        "<domainbackup mode='pull'><server transport='unix' socket='%s'/><disks>"
-                                .formatted(escapeXml(socket)));
+        StringBuilder xml = new StringBuilder(
+                "<domainbackup mode='pull'><server transport='unix' socket='%s'/><disks>".formatted(escapeXml(socket)));
         for (GuestDefinition.Disk disk : disks) {
             String name = escapeXml(disk.name());
-            String mode =
-                    wanted.contains(disk.name())
-                            ? "backupmode='incremental' incremental='%s' exportbitmap='%s'"
-                                    .formatted(escapeXml(sinceCheckpoint), BITMAP_PREFIX + name)
-                            : "backupmode='full'";
+            String mode = wanted.contains(disk.name())
+                    ? "backupmode='incremental' incremental='%s' exportbitmap='%s'"
+                            .formatted(escapeXml(sinceCheckpoint), BITMAP_PREFIX + name)
+                    : "backupmode='full'";
             Path scratch = scratchFile(disk);
             Files.deleteIfExists(host.toLocalPath(scratch)); // left by a host crash
-            xml.append(
-                    "<disk name='%s' type='file' %s><scratch file='%s'/></disk>"
-                            .formatted(name, mode, escapeXml(scratch)));
+            xml.append("<disk name='%s' type='file' %s><scratch file='%s'/></disk>"
+                    .formatted(name, mode, escapeXml(scratch)));
         }
         return xml.append("</disks></domainbackup>").toString();
     }

@@ -35,16 +35,11 @@ enum GuestUse {
      *
      * @param lastTrace when it may last have run, by its files; empty if they do not tell
      */
-    static GuestUse of(
-            Optional<Sighting> sighting,
-            boolean autostart,
-            Optional<Instant> lastTrace,
-            Instant now) {
+    static GuestUse of(Optional<Sighting> sighting, boolean autostart, Optional<Instant> lastTrace, Instant now) {
         Instant longAgo = now.minus(RETIRED_AFTER);
-        Instant quietSince =
-                timeOf(sighting, Sighting.Kind.RESTORED_RETIRED)
-                        .filter(longAgo::isBefore)
-                        .orElse(longAgo);
+        Instant quietSince = timeOf(sighting, Sighting.Kind.RESTORED_RETIRED)
+                .filter(longAgo::isBefore)
+                .orElse(longAgo);
         boolean isQuiet = lastTrace.filter(trace -> !trace.isAfter(quietSince)).isPresent();
         Optional<Instant> running = timeOf(sighting, Sighting.Kind.RUNNING);
         if (running.isPresent()) {
@@ -69,12 +64,11 @@ enum GuestUse {
     /** The backup of a running guest has no note, nor has any of release 0.4. */
     static GuestUse notedIn(StoredDump stored) {
         return stored.note(NOTE_KEY)
-                .map(word ->
-                        switch (word) {
-                            case "IN_USE" -> IN_USE;
-                            case "RETIRED" -> RETIRED;
-                            default -> UNKNOWN;
-                        })
+                .map(word -> switch (word) {
+                    case "IN_USE" -> IN_USE;
+                    case "RETIRED" -> RETIRED;
+                    default -> UNKNOWN;
+                })
                 .orElse(IN_USE);
     }
 

@@ -57,28 +57,19 @@ record HostCompatibility(LibvirtHost host, GuestDefinition guest) {
         if (!supports("--virttype=" + guest.value("@type"))) {
             guest.set("@type", "qemu");
             guest.remove("cpu[@mode='host-passthrough']");
-            warn.accept(
-                    "This host lacks the guest's hypervisor, so it gets slow software emulation");
+            warn.accept("This host lacks the guest's hypervisor, so it gets slow software emulation");
         }
         String machine = guest.value("os/type/@machine");
         if (!supports("--machine=" + machine)) {
-            String family =
-                    machine.contains("q35")
-                            ? "q35"
-                            : machine.replaceFirst("^(pc)-.*|-(rhel)?[\\d.]+$", "$1");
+            String family = machine.contains("q35") ? "q35" : machine.replaceFirst("^(pc)-.*|-(rhel)?[\\d.]+$", "$1");
             guest.set("os/type/@machine", family);
-            warn.accept(
-                    "The guest gets this host's machine type %s instead of %s"
-                            .formatted(family, machine));
+            warn.accept("The guest gets this host's machine type %s instead of %s".formatted(family, machine));
         }
     }
 
     private boolean supports(String... options) throws IOException {
-        List<String> arguments =
-                new ArrayList<>(
-                        List.of("domcapabilities", "--arch=" + guest.value("os/type/@arch")));
-        guest.values("devices/emulator")
-                .forEach(emulator -> arguments.add("--emulatorbin=" + emulator));
+        List<String> arguments = new ArrayList<>(List.of("domcapabilities", "--arch=" + guest.value("os/type/@arch")));
+        guest.values("devices/emulator").forEach(emulator -> arguments.add("--emulatorbin=" + emulator));
         arguments.addAll(List.of(options));
         return host.tryVirsh(arguments.toArray(String[]::new)).isPresent();
     }
@@ -86,9 +77,7 @@ record HostCompatibility(LibvirtHost host, GuestDefinition guest) {
     /** Returns what the guest needs to start and this host lacks. */
     List<String> missingRequirements() throws IOException {
         List<String> missing = new ArrayList<>();
-        if (!supports(
-                "--virttype=" + guest.value("@type"),
-                "--machine=" + guest.value("os/type/@machine"))) {
+        if (!supports("--virttype=" + guest.value("@type"), "--machine=" + guest.value("os/type/@machine"))) {
             List<String> type = guest.values("@type | os/type/@machine | devices/emulator");
             missing.add("its type of machine (%s)".formatted(String.join(", ", type)));
         }
@@ -98,9 +87,8 @@ record HostCompatibility(LibvirtHost host, GuestDefinition guest) {
                 missing.add("the active network " + network);
             }
         }
-        for (String link :
-                guest.values(
-                        "devices/interface[@type='bridge']/source/@bridge | devices/interface[@type='direct']/source/@dev")) {
+        for (String link : guest.values(
+                "devices/interface[@type='bridge']/source/@bridge | devices/interface[@type='direct']/source/@dev")) {
             if (!Files.exists(Path.of("/sys/class/net", link))) {
                 missing.add("the bridge or interface " + link);
             }
@@ -111,8 +99,7 @@ record HostCompatibility(LibvirtHost host, GuestDefinition guest) {
             }
         }
         for (String file :
-                guest.values(
-                        "os/kernel | os/initrd | os/dtb | os/loader | devices/filesystem/source/@dir")) {
+                guest.values("os/kernel | os/initrd | os/dtb | os/loader | devices/filesystem/source/@dir")) {
             if (!Files.exists(Path.of(file))) {
                 missing.add("the file " + file);
             }

@@ -42,8 +42,7 @@ final class ImageHeader {
         if (isQcow2()) {
             return bytes.getLong(QCOW2_BACKING_FILE_OFFSET) != 0
                     || (bytes.getInt(QCOW2_VERSION) >= 3
-                            && (bytes.getLong(QCOW2_INCOMPATIBLE_FEATURES) & QCOW2_EXTERNAL_DATA)
-                                    != 0);
+                            && (bytes.getLong(QCOW2_INCOMPATIBLE_FEATURES) & QCOW2_EXTERNAL_DATA) != 0);
         }
         return (text.startsWith("QED\0") && (bytes.get(QED_FEATURES) & QED_BACKING_FILE) != 0)
                 || (text.startsWith("KDMV") && text.contains("parentFileNameHint"))

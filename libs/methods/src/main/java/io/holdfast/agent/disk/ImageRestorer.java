@@ -29,18 +29,15 @@ record ImageRestorer(StoredDump stored, String stream) {
     }
 
     /** Refuses a folder that cannot take these disks as new files. */
-    static void requireSpace(StoredDump stored, List<String> streams, Path folder)
-            throws IOException {
+    static void requireSpace(StoredDump stored, List<String> streams, Path folder) throws IOException {
         requireSpace(stored, streams, folder, 0);
     }
 
     /** @param freedBytes the space of what may be deleted first */
-    static void requireSpace(StoredDump stored, List<String> streams, Path folder, long freedBytes)
-            throws IOException {
+    static void requireSpace(StoredDump stored, List<String> streams, Path folder, long freedBytes) throws IOException {
         if (!Files.isWritable(folder)) {
             throw JobFailed.refusal(
-                    "The agent cannot write to %s; nothing was restored. Name another folder"
-                            .formatted(folder));
+                    "The agent cannot write to %s; nothing was restored. Name another folder".formatted(folder));
         }
 
         FreeSpaceCheck.require(folder, dataBytes(stored, streams) - freedBytes, stored.monitor());
@@ -66,8 +63,7 @@ record ImageRestorer(StoredDump stored, String stream) {
     }
 
     /** Deletes the partial images that killed restores to this target have left in a folder. */
-    static void removeLeftovers(StoredDump stored, Path home, Identifier output, Path folder)
-            throws IOException {
+    static void removeLeftovers(StoredDump stored, Path home, Identifier output, Path folder) throws IOException {
         for (UUID killed : stored.killedRestores(home, output)) {
             Files.deleteIfExists(partialFile(killed, folder));
         }
@@ -76,8 +72,7 @@ record ImageRestorer(StoredDump stored, String stream) {
     /** A device is overwritten in place, so all that can be checked is checked first. */
     void requireFits(Path device) throws IOException {
         if (DiskUsers.isReadOnly(device)) {
-            throw JobFailed.refusal(
-                    device + " is read-only for the agent; nothing was restored. Make it writable");
+            throw JobFailed.refusal(device + " is read-only for the agent; nothing was restored. Make it writable");
         }
         try (BlockFile target = BlockFile.openForReading(device)) {
             if (target.size() < stored.imageBytes(stream)) {
@@ -97,18 +92,12 @@ record ImageRestorer(StoredDump stored, String stream) {
 
     /** Writes the image atomically. A replaced file's owner and mode are preserved. */
     void writeFile(QemuImage image) throws IOException {
-        replace(
-                image.path(),
-                partial -> writeContents(new QemuImage(partial, image.format())),
-                _ -> {});
+        replace(image.path(), partial -> writeContents(new QemuImage(partial, image.format())), _ -> {});
     }
 
     /** Like {@link #writeFile}, for an image of the disk's size that reads as zeros. */
     void writeEmptyFile(QemuImage image, Step beforeRename) throws IOException {
-        replace(
-                image.path(),
-                partial -> createEmpty(new QemuImage(partial, image.format())),
-                beforeRename);
+        replace(image.path(), partial -> createEmpty(new QemuImage(partial, image.format())), beforeRename);
     }
 
     /** Like {@link #writeFile}, for a qcow2 image that reads as its backing file. */
@@ -116,23 +105,18 @@ record ImageRestorer(StoredDump stored, String stream) {
         long size = stored.imageBytes(stream);
         replace(
                 path,
-                partial ->
-                        new QemuImage(partial, QemuImage.QCOW2)
-                                .createOverlay(size, backing, stored.monitor()),
+                partial -> new QemuImage(partial, QemuImage.QCOW2).createOverlay(size, backing, stored.monitor()),
                 _ -> {});
     }
 
     private void replace(Path path, Step write, Step beforeRename) throws IOException {
         Path partial = partialFile(stored.job(), path.resolveSibling(""));
-        Files.createFile(
-                partial,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        Files.createFile(partial, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         try {
             write.run(partial);
             if (Files.exists(path)) {
                 PosixFileAttributes old = Files.readAttributes(path, PosixFileAttributes.class);
-                PosixFileAttributeView view =
-                        Files.getFileAttributeView(partial, PosixFileAttributeView.class);
+                PosixFileAttributeView view = Files.getFileAttributeView(partial, PosixFileAttributeView.class);
                 view.setOwner(old.owner());
                 view.setGroup(old.group());
                 view.setPermissions(old.permissions());

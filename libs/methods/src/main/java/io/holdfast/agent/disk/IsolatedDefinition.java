@@ -12,17 +12,16 @@ import java.util.Map;
  */
 final class IsolatedDefinition {
     /** The children that each element keeps, parents first. Those below the others name nothing of the host. */
-    private static final List<Map.Entry<String, String>> ALLOWED =
-            List.of(
-                    Map.entry(".", "name uuid memory vcpu os features cpu clock on_reboot devices"),
-                    Map.entry("os", "type firmware loader kernel initrd dtb cmdline boot"),
-                    Map.entry("cpu", "model vendor topology feature"),
-                    Map.entry("devices", "disk controller interface tpm"),
-                    Map.entry("devices/disk", "source target boot serial wwn address blockio"),
-                    Map.entry("devices/controller", "model target master address"),
-                    Map.entry("devices/interface", "mac model address"),
-                    Map.entry("devices/tpm", "backend"),
-                    Map.entry("devices/tpm/backend", "active_pcr_banks"));
+    private static final List<Map.Entry<String, String>> ALLOWED = List.of(
+            Map.entry(".", "name uuid memory vcpu os features cpu clock on_reboot devices"),
+            Map.entry("os", "type firmware loader kernel initrd dtb cmdline boot"),
+            Map.entry("cpu", "model vendor topology feature"),
+            Map.entry("devices", "disk controller interface tpm"),
+            Map.entry("devices/disk", "source target boot serial wwn address blockio"),
+            Map.entry("devices/controller", "model target master address"),
+            Map.entry("devices/interface", "mac model address"),
+            Map.entry("devices/tpm", "backend"),
+            Map.entry("devices/tpm/backend", "active_pcr_banks"));
 
     /** Where distributions install firmware, which every user may read. */
     private static final Path PUBLIC_FOLDER = Path.of("/usr/share");
@@ -33,9 +32,8 @@ final class IsolatedDefinition {
 
     private static final String X86_DEVICES = "<video><model type='vga'/></video><panic/>";
     private static final String OTHER_DEVICES = "<video><model type='virtio'/></video>";
-    private static final String ADDED_DEVICES =
-            "<serial type='null'/><memballoon model='none'/>"
-                    + "<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>";
+    private static final String ADDED_DEVICES = "<serial type='null'/><memballoon model='none'/>"
+            + "<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>";
 
     private IsolatedDefinition() {}
 
@@ -43,16 +41,13 @@ final class IsolatedDefinition {
      * @param overlays the qcow2 file of each disk
      * @throws JobFailed if an untrusted guest boots from a file of the host
      */
-    static void apply(GuestDefinition guest, Map<String, Path> overlays, StoredDump stored)
-            throws JobFailed {
+    static void apply(GuestDefinition guest, Map<String, Path> overlays, StoredDump stored) throws JobFailed {
         guest.setDisks(overlays, List.of(), _ -> {});
         ALLOWED.forEach(element ->
                 guest.keepOnly(element.getKey(), List.of(element.getValue().split(" ", -1))));
-        guest.remove(
-                "devices/disk[not(source)] | devices/tpm[not(backend)] | devices/tpm[backend/@type!='emulator']");
+        guest.remove("devices/disk[not(source)] | devices/tpm[not(backend)] | devices/tpm[backend/@type!='emulator']");
         for (String file : guest.values("os/loader | os/kernel | os/initrd | os/dtb")) {
-            if (!file.isEmpty()
-                    && (file.contains("..") || !Path.of(file).startsWith(PUBLIC_FOLDER))) {
+            if (!file.isEmpty() && (file.contains("..") || !Path.of(file).startsWith(PUBLIC_FOLDER))) {
                 stored.requireTrusted("The guest boots from the host's file " + file);
             }
         }

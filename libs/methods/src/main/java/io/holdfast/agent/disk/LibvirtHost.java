@@ -32,8 +32,7 @@ final class LibvirtHost {
     static final String RUNNING = "running";
 
     /** The names that {@link BootTest} and {@link HostCompatibility} give. */
-    private static final Pattern TEMPORARY_GUEST =
-            Pattern.compile("holdfast-(test-[0-9a-f]{12}|check-[0-9a-f-]{36})");
+    private static final Pattern TEMPORARY_GUEST = Pattern.compile("holdfast-(test-[0-9a-f]{12}|check-[0-9a-f-]{36})");
 
     private static final String SETTINGS_FILE = "libvirt.conf";
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -57,18 +56,14 @@ final class LibvirtHost {
 
     LibvirtHost(Path home) throws IOException {
         this.settingsFile = home.resolve(SETTINGS_FILE);
-        this.settings =
-                SettingsFile.read(
-                        settingsFile,
-                        settingsFile,
-                        List.of("uri", "images", "scratch", "state", "boot-seconds"));
+        this.settings = SettingsFile.read(
+                settingsFile, settingsFile, List.of("uri", "images", "scratch", "state", "boot-seconds"));
         quietMonitor.allowSilence(Duration.ofMinutes(2));
     }
 
     /** Whether the agent has settings for libvirt, or may manage the system's QEMU guests. */
     static boolean isPresent(Path home) {
-        return Files.exists(home.resolve(SETTINGS_FILE))
-                || Files.isWritable(Path.of("/run/libvirt/qemu"));
+        return Files.exists(home.resolve(SETTINGS_FILE)) || Files.isWritable(Path.of("/run/libvirt/qemu"));
     }
 
     /** Translates a path as libvirt sees it into the agent's path. */
@@ -106,10 +101,9 @@ final class LibvirtHost {
         return virsh("list", "--all", "--uuid", "--name")
                 .lines()
                 .map(line -> line.strip().split(" +", 2))
-                .filter(words -> words.length == 2 && !TEMPORARY_GUEST.matcher(words[1]).matches())
-                .collect(
-                        Collectors.toMap(
-                                words -> words[1], words -> words[0], (first, _) -> first));
+                .filter(words ->
+                        words.length == 2 && !TEMPORARY_GUEST.matcher(words[1]).matches())
+                .collect(Collectors.toMap(words -> words[1], words -> words[0], (first, _) -> first));
     }
 
     /** The UUID of the guest of this name. {@code virsh} would take a name of digits for the id of another guest. */
@@ -124,10 +118,7 @@ final class LibvirtHost {
 
     String requireGuestUuid(String name) throws IOException {
         return findGuestUuid(name)
-                .orElseThrow(() ->
-                        new JobFailed(
-                                "This host has no guest %s. See: virsh list --all"
-                                        .formatted(name)));
+                .orElseThrow(() -> new JobFailed("This host has no guest %s. See: virsh list --all".formatted(name)));
     }
 
     /** Whether a guest has a QEMU process, as a running or paused one does. */
@@ -167,10 +158,7 @@ final class LibvirtHost {
             return Activity.OFF; // a transient guest is gone once it stops
         }
         return switch ((int) sum(stats, "state\\.state")) {
-            case 3 ->
-                    sum(stats, "state\\.reason") == 5
-                            ? Activity.PAUSED_BY_IO_ERROR
-                            : Activity.PAUSED;
+            case 3 -> sum(stats, "state\\.reason") == 5 ? Activity.PAUSED_BY_IO_ERROR : Activity.PAUSED;
             case 5 -> Activity.OFF;
             case 6 -> Activity.CRASHED;
             default -> Activity.RUNNING;
@@ -192,11 +180,8 @@ final class LibvirtHost {
 
     /** The id of the user as whom libvirt runs QEMU; empty if it does not switch users. */
     OptionalInt qemuUser() throws IOException {
-        Matcher label =
-                Pattern.compile("<baselabel [^>]*>\\+(\\d{1,9}):").matcher(virsh("capabilities"));
-        return label.find()
-                ? OptionalInt.of(Integer.parseInt(label.group(1)))
-                : OptionalInt.empty();
+        Matcher label = Pattern.compile("<baselabel [^>]*>\\+(\\d{1,9}):").matcher(virsh("capabilities"));
+        return label.find() ? OptionalInt.of(Integer.parseInt(label.group(1))) : OptionalInt.empty();
     }
 
     /** Whether libvirt confines QEMU by AppArmor. */
@@ -209,8 +194,7 @@ final class LibvirtHost {
         String seconds = settings.getOrDefault("boot-seconds", "180");
         if (!seconds.matches("[1-9]\\d{0,4}")) {
             throw new JobFailed(
-                    "'boot-seconds' in %s is '%s'. Write a number from 1 to 99999"
-                            .formatted(settingsFile, seconds));
+                    "'boot-seconds' in %s is '%s'. Write a number from 1 to 99999".formatted(settingsFile, seconds));
         }
         return Duration.ofSeconds(Integer.parseInt(seconds));
     }
@@ -221,16 +205,9 @@ final class LibvirtHost {
                         ? AppArmorRule.SOCKET_FOLDER
                         : scratchFolder()
                                 .filter(folder ->
-                                        folder.toString()
-                                                .matches(
-                                                        "/[\\w/.+-]{1,"
-                                                                + MAX_SCRATCH_PATH_CHARS
-                                                                + "}"))
+                                        folder.toString().matches("/[\\w/.+-]{1," + MAX_SCRATCH_PATH_CHARS + "}"))
                                 .orElse(STATE_FOLDER.resolve("qemu")))
-                .resolve(
-                        "holdfast-"
-                                + Sha256.hex(settingsFile + "\n" + guest).substring(0, 16)
-                                + ".sock");
+                .resolve("holdfast-" + Sha256.hex(settingsFile + "\n" + guest).substring(0, 16) + ".sock");
     }
 
     /** Waits between two polls of libvirt. */
@@ -252,10 +229,9 @@ final class LibvirtHost {
 
     /** The files and devices of running and saved guests, each with its guest's name in quotes. */
     Map<Path, String> disksInUse() throws IOException {
-        List<String> lines =
-                virsh("domstats", "--block", "--backing", "--nowait", "--list-active")
-                        .lines()
-                        .toList();
+        List<String> lines = virsh("domstats", "--block", "--backing", "--nowait", "--list-active")
+                .lines()
+                .toList();
         Map<Path, String> disks = new HashMap<>();
         for (String uuid : savedGuests()) {
             GuestDefinition saved = new GuestDefinition(virsh("dumpxml", uuid));
@@ -295,12 +271,12 @@ final class LibvirtHost {
     /** Whether any guest has this file, running or not. A volume whose pool is missing or stopped is known by its name alone. */
     boolean isOfAnyGuest(Path file) throws IOException {
         List<Path> files = new ArrayList<>(disksInUse().keySet());
-        for (String uuid : virsh("list", "--all", "--uuid").lines().map(String::strip).toList()) {
+        for (String uuid :
+                virsh("list", "--all", "--uuid").lines().map(String::strip).toList()) {
             files.addAll(filesOf(new GuestDefinition(virsh("dumpxml", uuid, "--inactive"))));
         }
         for (Path used : files) {
-            if (used.equals(file.getFileName())
-                    || (Files.exists(used) && Files.isSameFile(used, file))) {
+            if (used.equals(file.getFileName()) || (Files.exists(used) && Files.isSameFile(used, file))) {
                 return true;
             }
         }
@@ -314,10 +290,9 @@ final class LibvirtHost {
 
     /** A disk's file or device; empty for a network disk. @throws JobFailed if its pool or volume is missing */
     Optional<Path> path(GuestDefinition.Disk disk) throws IOException {
-        String path =
-                disk.volume().isEmpty()
-                        ? disk.path()
-                        : virsh("vol-path", "--pool=" + disk.pool(), "--vol=" + disk.volume());
+        String path = disk.volume().isEmpty()
+                ? disk.path()
+                : virsh("vol-path", "--pool=" + disk.pool(), "--vol=" + disk.volume());
         return Optional.of(Path.of(path)).filter(Path::isAbsolute);
     }
 
@@ -336,14 +311,12 @@ final class LibvirtHost {
         Path qemu = STATE_FOLDER.resolve("qemu");
         if (Files.isReadable(toLocalPath(qemu))) {
             try (DirectoryStream<Path> own =
-                    Files.newDirectoryStream(
-                            toLocalPath(qemu), "domain-" + guest.value("@id") + "-*")) {
+                    Files.newDirectoryStream(toLocalPath(qemu), "domain-" + guest.value("@id") + "-*")) {
                 for (Path folder : own) {
                     // Another libvirt's guest may have the same id. The folder has a shortened
                     // name.
                     String name = folder.getFileName().toString();
-                    if (("domain-" + guest.value("@id") + "-" + guest.value("name"))
-                                    .startsWith(name)
+                    if (("domain-" + guest.value("@id") + "-" + guest.value("name")).startsWith(name)
                             && Files.isWritable(folder)) {
                         return qemu.resolve(name, "holdfast.sock");
                     }
@@ -352,9 +325,8 @@ final class LibvirtHost {
         }
         return scratchFolder()
                 .orElseThrow(() ->
-                        new JobFailed(
-                                "The guest has no folder in %s. Name one that QEMU may write as 'scratch' in %s"
-                                        .formatted(toLocalPath(qemu), settingsFile)))
+                        new JobFailed("The guest has no folder in %s. Name one that QEMU may write as 'scratch' in %s"
+                                .formatted(toLocalPath(qemu), settingsFile)))
                 .resolve("holdfast-" + guest.value("uuid"));
     }
 }

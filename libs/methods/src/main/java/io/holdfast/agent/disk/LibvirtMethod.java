@@ -44,8 +44,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters sourceParameters() {
-        return new Parameters(
-                List.of(), List.of(SKIP_PARAM, CHECKPOINTS_PARAM, SourcePattern.EXCEPT_PARAM));
+        return new Parameters(List.of(), List.of(SKIP_PARAM, CHECKPOINTS_PARAM, SourcePattern.EXCEPT_PARAM));
     }
 
     @Override
@@ -63,15 +62,12 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
     private String guestName(Identifier identifier) {
         Optional<String> correction = DatabaseNames.correction(name(), identifier.location());
         if (correction.isPresent()) {
-            throw RpcErrors.refused(
-                    "Refused " + identifier + ": it names no guest", correction.get());
+            throw RpcErrors.refused("Refused " + identifier + ": it names no guest", correction.get());
         }
         if (identifier.location().equals(SourcePattern.ANY_NAME)
                 || identifier.param(SourcePattern.EXCEPT_PARAM).isPresent()) {
             throw RpcErrors.refused(
-                    "Refused "
-                            + identifier
-                            + ": '*' and 'except' are only for the source libvirt://*",
+                    "Refused " + identifier + ": '*' and 'except' are only for the source libvirt://*",
                     "Write libvirt://NAME");
         }
         return identifier.location();
@@ -98,13 +94,11 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
             return failPattern(new SourcePattern(Source.of(input).orElseThrow()));
         }
         String name = guestName(input);
-        Set<String> skipped =
-                input.params().stream()
-                        .filter(param ->
-                                param instanceof Identifier.Param.KeyValue pair
-                                        && pair.key().equals(SKIP_PARAM))
-                        .map(Identifier.Param::value)
-                        .collect(Collectors.toSet());
+        Set<String> skipped = input.params().stream()
+                .filter(param -> param instanceof Identifier.Param.KeyValue pair
+                        && pair.key().equals(SKIP_PARAM))
+                .map(Identifier.Param::value)
+                .collect(Collectors.toSet());
         String checkpoints = input.param(CHECKPOINTS_PARAM).orElse("yes");
         if (!List.of("yes", "no").contains(checkpoints)) {
             throw RpcErrors.refused(
@@ -115,8 +109,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
             LibvirtHost host = new LibvirtHost(home);
             String uuid = host.requireGuestUuid(name);
             if (!BUSY_GUESTS.add(uuid)) {
-                throw new JobFailed(
-                        "Another job is backing up guest " + name + ". Wait until it finishes");
+                throw new JobFailed("Another job is backing up guest " + name + ". Wait until it finishes");
             }
             try {
                 new GuestBackup(host, home, uuid, dump).run(skipped, checkpoints.equals("yes"));
@@ -135,28 +128,19 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                     "Refused " + output + ": its folder is not an absolute path",
                     "Write libvirt://NAME?folder:/srv/images");
         }
-        List<String> modes =
-                Stream.of(
-                                Flag.WARM.word(),
-                                Flag.START.word(),
-                                Flag.TEST.word(),
-                                GuestRestore.NO_DEFINE_FLAG)
-                        .filter(output::has)
-                        .toList();
+        List<String> modes = Stream.of(
+                        Flag.WARM.word(), Flag.START.word(), Flag.TEST.word(), GuestRestore.NO_DEFINE_FLAG)
+                .filter(output::has)
+                .toList();
         if (modes.size() > 1) {
             throw RpcErrors.refused(
-                    "Refused "
-                            + output
-                            + ": "
-                            + String.join(" and ", modes)
-                            + " cannot be combined",
+                    "Refused " + output + ": " + String.join(" and ", modes) + " cannot be combined",
                     "Keep one of them");
         }
         return stored -> restore(stored, name, folder.map(Path::of), output);
     }
 
-    private String restore(
-            StoredDump stored, String name, Optional<Path> chosenFolder, Identifier output)
+    private String restore(StoredDump stored, String name, Optional<Path> chosenFolder, Identifier output)
             throws IOException {
         LibvirtHost host = new LibvirtHost(home);
         if (Flag.TEST.isIn(output)) {
@@ -168,16 +152,13 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
             if (undone.isPresent()) {
                 return FormerGuest.bringBack(host, home, stored, name, undone.get());
             }
-            Path folder =
-                    chosenFolder
-                            .or(() ->
-                                    warm.paths().values().stream()
-                                            .map(image -> image.resolveSibling(""))
-                                            .filter(Files::isDirectory)
-                                            .findFirst())
-                            .orElse(host.imageFolder());
-            stored.monitor()
-                    .checkTarget(folder.toAbsolutePath() + "/" + name); // no subfolder is written
+            Path folder = chosenFolder
+                    .or(() -> warm.paths().values().stream()
+                            .map(image -> image.resolveSibling(""))
+                            .filter(Files::isDirectory)
+                            .findFirst())
+                    .orElse(host.imageFolder());
+            stored.monitor().checkTarget(folder.toAbsolutePath() + "/" + name); // no subfolder is written
             ImageRestorer.removeLeftovers(stored, home, output, folder);
             GuestRestore restore = new GuestRestore(host, home, stored, name, folder, warm);
             return Flag.WARM.isIn(output) ? restore.follow() : restore.run(output);
@@ -200,8 +181,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
     }
 
     /** Returns what this host lacks to start a backed-up guest. Used by rehearsals and restore tests. */
-    public static List<String> missingRequirements(Path home, StoredDump stored)
-            throws IOException {
+    public static List<String> missingRequirements(Path home, StoredDump stored) throws IOException {
         LibvirtHost host = new LibvirtHost(home);
         host.virsh("version");
         GuestDefinition guest = GuestRestore.definition(stored);

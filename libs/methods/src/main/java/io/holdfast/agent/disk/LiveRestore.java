@@ -36,8 +36,7 @@ final class LiveRestore {
 
     private record Overlay(String disk, Path file, ServedDisk backing) {}
 
-    private LiveRestore(
-            LibvirtHost host, StoredDump stored, GuestDefinition guest, List<Overlay> overlays) {
+    private LiveRestore(LibvirtHost host, StoredDump stored, GuestDefinition guest, List<Overlay> overlays) {
         this.host = host;
         this.stored = stored;
         this.monitor = stored.monitor();
@@ -52,29 +51,24 @@ final class LiveRestore {
      *
      * @throws JobFailed if it is that of another backup
      */
-    static Optional<LiveRestore> find(LibvirtHost host, StoredDump stored, String uuid)
-            throws IOException {
-        GuestDefinition guest =
-                new GuestDefinition(host.virsh("dumpxml", uuid, "--inactive", "--security-info"));
+    static Optional<LiveRestore> find(LibvirtHost host, StoredDump stored, String uuid) throws IOException {
+        GuestDefinition guest = new GuestDefinition(host.virsh("dumpxml", uuid, "--inactive", "--security-info"));
         List<Overlay> overlays = new ArrayList<>();
         for (GuestDefinition.Disk disk : guest.disks()) {
             if (disk.format().equals(QemuImage.QCOW2)) {
                 Path file = Path.of(disk.path());
-                ServedDisk.below(file)
-                        .ifPresent(
-                                backing -> overlays.add(new Overlay(disk.name(), file, backing)));
+                ServedDisk.below(file).ifPresent(backing -> overlays.add(new Overlay(disk.name(), file, backing)));
             }
         }
         for (Overlay overlay : overlays) {
             if (!overlay.backing().piece().equals(stored.pieceId())) {
                 throw JobFailed.refusal(
                         "Guest %s was started from backup %s, which is not fully copied; nothing was restored. Restore that backup with --start to keep the guest's writes, or undefine the guest"
-                                .formatted(guest.value("name"), overlay.backing().piece()));
+                                .formatted(
+                                        guest.value("name"), overlay.backing().piece()));
             }
         }
-        return overlays.isEmpty()
-                ? Optional.empty()
-                : Optional.of(new LiveRestore(host, stored, guest, overlays));
+        return overlays.isEmpty() ? Optional.empty() : Optional.of(new LiveRestore(host, stored, guest, overlays));
     }
 
     /**
@@ -85,8 +79,7 @@ final class LiveRestore {
      */
     boolean run(boolean isNew) throws IOException {
         try (NbdServer server =
-                ServedDisk.serveAll(
-                        host, stored, overlays.getFirst().backing().socket(), monitor)) {
+                ServedDisk.serveAll(host, stored, overlays.getFirst().backing().socket(), monitor)) {
             if (!host.isActive(uuid)) {
                 // Applies to this run only; the stored definition keeps its own policy.
                 guest.pauseOnDiskErrors();
@@ -169,8 +162,7 @@ final class LiveRestore {
             }
         }
         LibvirtHost.Activity activity = host.activity(uuid);
-        if (activity == LibvirtHost.Activity.RUNNING
-                || activity == LibvirtHost.Activity.PAUSED_BY_IO_ERROR) {
+        if (activity == LibvirtHost.Activity.RUNNING || activity == LibvirtHost.Activity.PAUSED_BY_IO_ERROR) {
             // One virsh, which does all of it even if the agent is killed. Only the last result
             // counts.
             host.virsh("resume %1$s; suspend %1$s; resume %1$s".formatted(uuid));

@@ -60,11 +60,7 @@ record QemuImage(Path path, String format) {
 
     /** The names of the dirty bitmaps that are stored in a qcow2 file. */
     List<String> bitmaps(JobMonitor monitor) throws IOException {
-        return formatDetails(monitor)
-                .optional("bitmaps")
-                .map(JsonView::list)
-                .orElse(List.of())
-                .stream()
+        return formatDetails(monitor).optional("bitmaps").map(JsonView::list).orElse(List.of()).stream()
                 .map(bitmap -> bitmap.string("name"))
                 .toList();
     }
@@ -101,23 +97,19 @@ record QemuImage(Path path, String format) {
     }
 
     void write(JobMonitor monitor, Use action) throws IOException {
-        serve(
-                List.of("--cache=writeback"),
-                monitor,
-                disk -> {
-                    action.accept(disk);
-                    disk.flush();
-                });
+        serve(List.of("--cache=writeback"), monitor, disk -> {
+            action.accept(disk);
+            disk.flush();
+        });
     }
 
     private void serve(List<String> options, JobMonitor monitor, Use action) throws IOException {
         Path folder = Files.createTempDirectory("holdfast-nbd-");
         Path socket = folder.resolve("socket");
-        try (RunningProgram server =
-                ExternalProgram.of("qemu-nbd", "--format=" + format, "--socket=" + socket)
-                        .and(options)
-                        .and(path.toString())
-                        .start(monitor)) {
+        try (RunningProgram server = ExternalProgram.of("qemu-nbd", "--format=" + format, "--socket=" + socket)
+                .and(options)
+                .and(path.toString())
+                .start(monitor)) {
             try (NbdClient disk = connect(server, socket, monitor)) {
                 action.accept(disk);
             }
@@ -128,8 +120,7 @@ record QemuImage(Path path, String format) {
         }
     }
 
-    private NbdClient connect(RunningProgram server, Path socket, JobMonitor monitor)
-            throws IOException {
+    private NbdClient connect(RunningProgram server, Path socket, JobMonitor monitor) throws IOException {
         while (server.isAlive()) {
             monitor.checkCancelled();
             try {

@@ -26,8 +26,7 @@ final class Screenshot {
 
     private static final String PNG_SIGNATURE = "\211PNG\r\n\032\n";
     private static final byte[] PNG_RGB_FORMAT = {8, 2, 0, 0, 0};
-    private static final Pattern PPM_HEADER =
-            Pattern.compile("P6\\s(\\d{1,5}) (\\d{1,5})\\s255\\s");
+    private static final Pattern PPM_HEADER = Pattern.compile("P6\\s(\\d{1,5}) (\\d{1,5})\\s255\\s");
 
     private final int width;
     private final int height;
@@ -65,9 +64,7 @@ final class Screenshot {
         if (!header.lookingAt()) {
             throw new IOException("It is neither a PNG nor a PPM");
         }
-        Screenshot picture =
-                new Screenshot(
-                        Integer.parseInt(header.group(1)), Integer.parseInt(header.group(2)));
+        Screenshot picture = new Screenshot(Integer.parseInt(header.group(1)), Integer.parseInt(header.group(2)));
         streamFrom(bytes, header.end()).readFully(picture.pixels);
         return picture;
     }
@@ -96,9 +93,7 @@ final class Screenshot {
             }
         }
         try (DataInputStream rows =
-                new DataInputStream(
-                        new InflaterInputStream(
-                                new ByteArrayInputStream(compressed.toByteArray())))) {
+                new DataInputStream(new InflaterInputStream(new ByteArrayInputStream(compressed.toByteArray())))) {
             picture.readRows(rows, pixelBytes);
         }
         return picture;
@@ -111,13 +106,8 @@ final class Screenshot {
             byte[] row = new byte[above.length];
             rows.readFully(row, pixelBytes, pixelBytes * width);
             for (int i = pixelBytes; i < row.length; i++) {
-                row[i] +=
-                        (byte)
-                                predict(
-                                        filter,
-                                        row[i - pixelBytes] & 0xff,
-                                        above[i] & 0xff,
-                                        above[i - pixelBytes] & 0xff);
+                row[i] += (byte)
+                        predict(filter, row[i - pixelBytes] & 0xff, above[i] & 0xff, above[i - pixelBytes] & 0xff);
             }
             for (int x = 0; x < width; x++) {
                 System.arraycopy(row, pixelBytes * (x + 1), pixels, 3 * (y * width + x), 3);
@@ -143,21 +133,14 @@ final class Screenshot {
 
     /** Also drops the low bits of each colour, which compress worst. */
     private Screenshot scaledDown(int factor) throws IOException {
-        Screenshot small =
-                new Screenshot(Math.ceilDiv(width, factor), Math.ceilDiv(height, factor));
+        Screenshot small = new Screenshot(Math.ceilDiv(width, factor), Math.ceilDiv(height, factor));
         for (int i = 0; i < small.pixels.length; i++) {
             int left = i / 3 % small.width * factor;
             int top = i / 3 / small.width * factor;
             int sum = 0;
             for (int y = top; y < top + factor; y++) {
                 for (int x = left; x < left + factor; x++) {
-                    sum +=
-                            pixels[
-                                            3
-                                                            * (Math.min(y, height - 1) * width
-                                                                    + Math.min(x, width - 1))
-                                                    + i % 3]
-                                    & 0xff;
+                    sum += pixels[3 * (Math.min(y, height - 1) * width + Math.min(x, width - 1)) + i % 3] & 0xff;
                 }
             }
             small.pixels[i] = (byte) ((sum / (factor * factor) >> 4) * 0x11);
@@ -175,25 +158,23 @@ final class Screenshot {
         }
         ByteArrayOutputStream png = new ByteArrayOutputStream();
         png.write(PNG_SIGNATURE.getBytes(ISO_8859_1));
-        png.write(
-                chunk(
-                        "IHDR",
-                        ByteBuffer.allocate(13)
-                                .putInt(width)
-                                .putInt(height)
-                                .put(PNG_RGB_FORMAT)
-                                .array()));
+        png.write(chunk(
+                "IHDR",
+                ByteBuffer.allocate(13)
+                        .putInt(width)
+                        .putInt(height)
+                        .put(PNG_RGB_FORMAT)
+                        .array()));
         png.write(chunk("IDAT", compressed.toByteArray()));
         png.write(chunk("IEND", new byte[0]));
         return png.toByteArray();
     }
 
     private static byte[] chunk(String type, byte[] data) {
-        ByteBuffer chunk =
-                ByteBuffer.allocate(12 + data.length)
-                        .putInt(data.length)
-                        .put(type.getBytes(ISO_8859_1))
-                        .put(data);
+        ByteBuffer chunk = ByteBuffer.allocate(12 + data.length)
+                .putInt(data.length)
+                .put(type.getBytes(ISO_8859_1))
+                .put(data);
         CRC32 checksum = new CRC32();
         checksum.update(chunk.array(), 4, 4 + data.length);
         return chunk.putInt((int) checksum.getValue()).array();

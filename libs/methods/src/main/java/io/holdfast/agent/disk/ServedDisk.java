@@ -26,13 +26,11 @@ record ServedDisk(UUID piece, int number, Path socket) {
     static final String UNREACHED =
             "the guest does not start from its backup, as under SELinux, so its disks are written first: ";
 
-    private static final Pattern URI_FORM =
-            Pattern.compile(
-                    "nbd\\+unix:///(\\w{8}(?:-\\w{4}){3}-\\w{12})\\.(\\d{1,5})\\?socket=(/.*/holdfast-\\w+\\.sock)");
+    private static final Pattern URI_FORM = Pattern.compile(
+            "nbd\\+unix:///(\\w{8}(?:-\\w{4}){3}-\\w{12})\\.(\\d{1,5})\\?socket=(/.*/holdfast-\\w+\\.sock)");
 
     static ServedDisk of(StoredDump stored, String disk, Path socket) {
-        return new ServedDisk(
-                stored.pieceId(), GuestRestore.diskNames(stored).indexOf(disk), socket);
+        return new ServedDisk(stored.pieceId(), GuestRestore.diskNames(stored).indexOf(disk), socket);
     }
 
     /** Returns the disk that a qcow2 file still depends on. */
@@ -43,11 +41,8 @@ record ServedDisk(UUID piece, int number, Path socket) {
         try (BlockFile file = BlockFile.openForReading(overlay)) {
             return Optional.of(URI_FORM.matcher(new ImageHeader(file).backingFile()))
                     .filter(uri -> uri.matches())
-                    .map(uri ->
-                            new ServedDisk(
-                                    UUID.fromString(uri.group(1)),
-                                    Integer.parseInt(uri.group(2)),
-                                    Path.of(uri.group(3))));
+                    .map(uri -> new ServedDisk(
+                            UUID.fromString(uri.group(1)), Integer.parseInt(uri.group(2)), Path.of(uri.group(3))));
         }
     }
 
@@ -72,7 +67,6 @@ record ServedDisk(UUID piece, int number, Path socket) {
     }
 
     QemuImage.Backing backing() {
-        return new QemuImage.Backing(
-                "nbd+unix:///" + export() + "?socket=" + socket, QemuImage.RAW_FORMAT);
+        return new QemuImage.Backing("nbd+unix:///" + export() + "?socket=" + socket, QemuImage.RAW_FORMAT);
     }
 }

@@ -41,9 +41,7 @@ public record SystemVolumes(Path home, BackupOrder order) {
             return true;
         }
         for (String disk : sources(SourceKind.DISK)) {
-            if (Files.exists(volume)
-                    && Files.exists(Path.of(disk))
-                    && Files.isSameFile(volume, Path.of(disk))) {
+            if (Files.exists(volume) && Files.exists(Path.of(disk)) && Files.isSameFile(volume, Path.of(disk))) {
                 return true;
             }
         }

@@ -16,8 +16,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 record TpmState(Path restored, Path target) {
     /** Returns the instruction for doing {@link #install} by hand. */
     String instruction() {
-        return "Before you start the guest, move its TPM state %s to %s"
-                .formatted(restored, target);
+        return "Before you start the guest, move its TPM state %s to %s".formatted(restored, target);
     }
 
     /** Moves the state file to its target. A former state is kept, since the former disks may need it. */
@@ -40,8 +39,7 @@ record TpmState(Path restored, Path target) {
     private static void createFolder(Path path) throws IOException {
         if (!Files.isDirectory(path)) {
             createFolder(path.resolveSibling(""));
-            Files.setPosixFilePermissions(
-                    Files.createDirectory(path), PosixFilePermissions.fromString("rwx--x--x"));
+            Files.setPosixFilePermissions(Files.createDirectory(path), PosixFilePermissions.fromString("rwx--x--x"));
             DurableFile.syncParent(path);
         }
     }

@@ -30,9 +30,8 @@ final class VolumeSnapshotDumper implements StreamMethod.SnapshotDumper {
         try {
             snapshot = snapshots.take(volume.path(), monitor);
         } catch (IOException e) {
-            throw new JobFailed(
-                    "No snapshot can be taken of %s, so nothing was backed up: %s"
-                            .formatted(volume.path(), e.getMessage()));
+            throw new JobFailed("No snapshot can be taken of %s, so nothing was backed up: %s"
+                    .formatted(volume.path(), e.getMessage()));
         }
     }
 

@@ -76,13 +76,7 @@ final class WarmDisk {
      *
      * @param note present only if its index exists
      */
-    WarmDisk(
-            StoredDump stored,
-            String stream,
-            QemuImage target,
-            Optional<WarmDiskNote> note,
-            Path indexFile,
-            Path home)
+    WarmDisk(StoredDump stored, String stream, QemuImage target, Optional<WarmDiskNote> note, Path indexFile, Path home)
             throws IOException {
         this.stored = stored;
         this.monitor = stored.monitor();
@@ -94,32 +88,25 @@ final class WarmDisk {
         boolean exists = Files.exists(target.path());
         this.isDevice = exists && BlockFile.isDevice(target.path());
         this.inspectedStamp = WarmDiskNote.stampOf(target.path());
-        this.use =
-                exists
-                        ? new DiskUsers(target.path().toRealPath(), home, monitor).findUse()
-                        : Optional.empty();
+        this.use = exists ? new DiskUsers(target.path().toRealPath(), home, monitor).findUse() : Optional.empty();
         if (!exists) {
             this.condition = Condition.ABSENT;
         } else if (use.isPresent()) {
             this.condition = Condition.USED;
         } else {
-            this.condition =
-                    note.isPresent() && isIntact(note.get()) ? Condition.INTACT : Condition.FOREIGN;
+            this.condition = note.isPresent() && isIntact(note.get()) ? Condition.INTACT : Condition.FOREIGN;
         }
         findChangedBlocks();
     }
 
     private boolean isIntact(WarmDiskNote noted) throws IOException {
-        if (!noted.image().format().equals(target.format())
-                || noted.inode() != WarmDiskNote.inodeOf(target.path())) {
+        if (!noted.image().format().equals(target.format()) || noted.inode() != WarmDiskNote.inodeOf(target.path())) {
             return false;
         }
         if (!noted.stamp().isEmpty()) {
             return noted.stamp().equals(inspectedStamp);
         }
-        monitor.say(
-                stream,
-                "reading " + target.path() + " to find out whether others have written to it");
+        monitor.say(stream, "reading " + target.path() + " to find out whether others have written to it");
         BitSet differing = new BitSet();
         if (isRaw()) {
             try (BlockFile disk = BlockFile.openForReading(target.path())) {
@@ -139,9 +126,7 @@ final class WarmDisk {
         }
         byte[] content = new byte[StoredImage.BLOCK_BYTES];
         try (BlockIndex index = new BlockIndex(indexFile)) {
-            for (int block = 0;
-                    block < StoredImage.blocksOf(bytes) && differing.isEmpty();
-                    block++) {
+            for (int block = 0; block < StoredImage.blocksOf(bytes) && differing.isEmpty(); block++) {
                 monitor.checkCancelled();
                 long offset = StoredImage.offsetOf(block);
                 int length = (int) Math.min(content.length, bytes - offset);
@@ -224,15 +209,12 @@ final class WarmDisk {
             resetIndex();
             notes.save(unfinishedNote(target.path()));
         } else {
-            new ImageRestorer(stored, stream)
-                    .writeEmptyFile(
-                            target,
-                            empty -> {
-                                // In this order, a crash leaves either no file or a recorded one.
-                                Files.deleteIfExists(target.path());
-                                resetIndex();
-                                notes.save(unfinishedNote(empty));
-                            });
+            new ImageRestorer(stored, stream).writeEmptyFile(target, empty -> {
+                // In this order, a crash leaves either no file or a recorded one.
+                Files.deleteIfExists(target.path());
+                resetIndex();
+                notes.save(unfinishedNote(empty));
+            });
         }
         WarmDiskNote unfinished = unfinishedNote(target.path());
         try {
@@ -265,8 +247,7 @@ final class WarmDisk {
         if (!isDevice) {
             Path path = target.path();
             FileTime written = Files.getLastModifiedTime(path);
-            Files.setLastModifiedTime(
-                    path, FileTime.from(written.toInstant().minus(TIME_GRANULARITY)));
+            Files.setLastModifiedTime(path, FileTime.from(written.toInstant().minus(TIME_GRANULARITY)));
             try (FileChannel file = FileChannel.open(path)) {
                 file.force(true);
             }
@@ -307,8 +288,7 @@ final class WarmDisk {
         }
     }
 
-    private static void commit(Map<Integer, byte[]> entries, Flushable disk, BlockIndex index)
-            throws IOException {
+    private static void commit(Map<Integer, byte[]> entries, Flushable disk, BlockIndex index) throws IOException {
         disk.flush();
         for (Map.Entry<Integer, byte[]> entry : entries.entrySet()) {
             index.put(entry.getKey(), entry.getValue());

@@ -23,13 +23,12 @@ record WarmDiskNote(QemuImage image, long inode, long bytes, String content, Str
         if (!words.matches()) {
             return Optional.empty();
         }
-        return Optional.of(
-                new WarmDiskNote(
-                        new QemuImage(Path.of(words.group(6)), words.group(1)),
-                        Long.parseLong(words.group(2)),
-                        Long.parseLong(words.group(3)),
-                        words.group(4),
-                        words.group(5)));
+        return Optional.of(new WarmDiskNote(
+                new QemuImage(Path.of(words.group(6)), words.group(1)),
+                Long.parseLong(words.group(2)),
+                Long.parseLong(words.group(3)),
+                words.group(4),
+                words.group(5)));
     }
 
     String encode() {
@@ -49,9 +48,7 @@ record WarmDiskNote(QemuImage image, long inode, long bytes, String content, Str
 
     /** Whether the file is known to be as the last update has left it. */
     boolean isUntouched() throws IOException {
-        return !stamp.isEmpty()
-                && stamp.equals(stampOf(image.path()))
-                && inode == inodeOf(image.path());
+        return !stamp.isEmpty() && stamp.equals(stampOf(image.path())) && inode == inodeOf(image.path());
     }
 
     /** 0 for a device, whose node is created anew at each boot. */
@@ -61,8 +58,6 @@ record WarmDiskNote(QemuImage image, long inode, long bytes, String content, Str
 
     /** Leaves out the time of the last status change, because libvirt changes the owner of each image that a guest reads. */
     static String stampOf(Path path) throws IOException {
-        return Files.isRegularFile(path)
-                ? Files.size(path) + "@" + Files.getLastModifiedTime(path)
-                : "";
+        return Files.isRegularFile(path) ? Files.size(path) + "@" + Files.getLastModifiedTime(path) : "";
     }
 }

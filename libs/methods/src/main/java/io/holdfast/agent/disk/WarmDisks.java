@@ -35,8 +35,7 @@ final class WarmDisks implements AutoCloseable {
             this.wasComplete = state.filter(WarmCopy.State::complete).isPresent();
             state.map(WarmCopy.State::notes)
                     .orElse(Map.of())
-                    .forEach((disk, text) ->
-                            WarmDiskNote.parse(text).ifPresent(note -> notes.put(disk, note)));
+                    .forEach((disk, text) -> WarmDiskNote.parse(text).ifPresent(note -> notes.put(disk, note)));
         } catch (IOException | RuntimeException e) {
             record.close();
             throw e;
@@ -58,17 +57,10 @@ final class WarmDisks implements AutoCloseable {
     void inspect(String disk, String stream, QemuImage target) throws IOException {
         Path index = indexFile(disk);
         WarmDiskNote note = notes.get(disk);
-        boolean hasIndex =
-                note != null && BlockIndex.exists(index, StoredImage.blocksOf(note.bytes()));
+        boolean hasIndex = note != null && BlockIndex.exists(index, StoredImage.blocksOf(note.bytes()));
         disks.put(
                 disk,
-                new WarmDisk(
-                        stored,
-                        stream,
-                        target,
-                        Optional.ofNullable(note).filter(_ -> hasIndex),
-                        index,
-                        home));
+                new WarmDisk(stored, stream, target, Optional.ofNullable(note).filter(_ -> hasIndex), index, home));
     }
 
     private Path indexFile(String disk) {
@@ -76,7 +68,9 @@ final class WarmDisks implements AutoCloseable {
     }
 
     private Optional<WarmDisk> find(WarmDisk.Condition condition) {
-        return disks.values().stream().filter(disk -> disk.condition() == condition).findFirst();
+        return disks.values().stream()
+                .filter(disk -> disk.condition() == condition)
+                .findFirst();
     }
 
     /** Whether a restore can build on the inspected disks. */
@@ -98,9 +92,8 @@ final class WarmDisks implements AutoCloseable {
 
     /** Refuses disks that are in use and, unless they may be overwritten, those with somebody else's data. */
     void requireOwn(boolean overwrite) throws IOException {
-        Optional<WarmDisk> other =
-                find(WarmDisk.Condition.USED)
-                        .or(() -> find(WarmDisk.Condition.FOREIGN).filter(_ -> !overwrite));
+        Optional<WarmDisk> other = find(WarmDisk.Condition.USED)
+                .or(() -> find(WarmDisk.Condition.FOREIGN).filter(_ -> !overwrite));
         if (other.isPresent()) {
             throw WarmCopy.inUse(other.get().finding());
         }
@@ -111,26 +104,23 @@ final class WarmDisks implements AutoCloseable {
 
     /** The inspected disks that have somebody else's data. */
     Set<String> foreignDisks() {
-        return Set.copyOf(
-                Maps.filterValues(disks, disk -> disk.condition() == WarmDisk.Condition.FOREIGN)
-                        .keySet());
+        return Set.copyOf(Maps.filterValues(disks, disk -> disk.condition() == WarmDisk.Condition.FOREIGN)
+                .keySet());
     }
 
     /** Refuses a folder that cannot take those disks that become new files. */
     void requireSpace(Path folder) throws IOException {
-        List<WarmDisk> anew = disks.values().stream().filter(WarmDisk::startsAnew).toList();
+        List<WarmDisk> anew =
+                disks.values().stream().filter(WarmDisk::startsAnew).toList();
         if (!anew.isEmpty()) {
             ImageRestorer.requireSpace(stored, List.of(), folder);
             long needed = 0;
             for (WarmDisk disk : anew) {
                 // The old file is deleted first.
-                boolean mayGo =
-                        disk.condition() == WarmDisk.Condition.INTACT
-                                || (disk.condition() == WarmDisk.Condition.FOREIGN
-                                        && stored.mayClearTarget());
-                needed +=
-                        disk.bytesToWrite()
-                                - (mayGo ? FreeSpaceCheck.allocatedBytes(disk.target().path()) : 0);
+                boolean mayGo = disk.condition() == WarmDisk.Condition.INTACT
+                        || (disk.condition() == WarmDisk.Condition.FOREIGN && stored.mayClearTarget());
+                needed += disk.bytesToWrite()
+                        - (mayGo ? FreeSpaceCheck.allocatedBytes(disk.target().path()) : 0);
             }
             FreeSpaceCheck.require(folder, needed, stored.monitor());
         }
@@ -140,7 +130,9 @@ final class WarmDisks implements AutoCloseable {
     String summary() {
         return "%d bytes %s written"
                 .formatted(
-                        disks.values().stream().mapToLong(WarmDisk::bytesToWrite).sum(),
+                        disks.values().stream()
+                                .mapToLong(WarmDisk::bytesToWrite)
+                                .sum(),
                         stored.dryRun() ? "would be" : "were");
     }
 
@@ -149,7 +141,8 @@ final class WarmDisks implements AutoCloseable {
         var _ = record.file("."); // creates the folder of the indexes
         for (Map.Entry<String, WarmDiskNote> old : Map.copyOf(notes).entrySet()) {
             WarmDisk disk = disks.get(old.getKey());
-            if (disk == null || !disk.target().path().equals(old.getValue().image().path())) {
+            if (disk == null
+                    || !disk.target().path().equals(old.getValue().image().path())) {
                 remove(old.getValue());
             }
             if (disk == null) {
@@ -158,11 +151,10 @@ final class WarmDisks implements AutoCloseable {
             }
         }
         for (Map.Entry<String, WarmDisk> disk : disks.entrySet()) {
-            disk.getValue()
-                    .update(note -> {
-                        notes.put(disk.getKey(), note);
-                        save(false);
-                    });
+            disk.getValue().update(note -> {
+                notes.put(disk.getKey(), note);
+                save(false);
+            });
         }
         save(true);
     }
@@ -190,7 +182,9 @@ final class WarmDisks implements AutoCloseable {
     private void remove(WarmDiskNote note) throws IOException {
         Path path = note.image().path();
         if (note.isUntouched()
-                && new DiskUsers(path.toRealPath(), home, stored.monitor()).findUse().isEmpty()) {
+                && new DiskUsers(path.toRealPath(), home, stored.monitor())
+                        .findUse()
+                        .isEmpty()) {
             Files.delete(path);
         } else if (Files.isRegularFile(path)) {
             stored.monitor()

@@ -39,29 +39,21 @@ final class AttributeWriter {
         }
         boolean strips = stripPrivileges && entry.type() == ManifestEntry.Type.FILE;
         // Reverse order sets user.* first: these need a permission that the ACLs may remove.
-        ownerMapper
-                .xattrs(attributes)
-                .reversed()
-                .forEach((name, value) -> {
-                    if (!FileScanner.NETWORK_ACLS.contains(name)
-                            && (!strips || !name.equals(PrivilegedFileCounts.CAPABILITY_XATTR))) {
-                        setXattr(fd, path, name, value);
-                    }
-                });
+        ownerMapper.xattrs(attributes).reversed().forEach((name, value) -> {
+            if (!FileScanner.NETWORK_ACLS.contains(name)
+                    && (!strips || !name.equals(PrivilegedFileCounts.CAPABILITY_XATTR))) {
+                setXattr(fd, path, name, value);
+            }
+        });
         if (entry.type() != ManifestEntry.Type.SYMLINK) {
-            Posix.fchmod(
-                    fd,
-                    attributes.mode() & ~(strips ? PrivilegedFileCounts.SET_UID_OR_GID : 0),
-                    path);
+            Posix.fchmod(fd, attributes.mode() & ~(strips ? PrivilegedFileCounts.SET_UID_OR_GID : 0), path);
         }
         // After the mode: chmod rewrites an NFSv4 ACL.
-        attributes
-                .xattrs()
-                .forEach((name, value) -> {
-                    if (FileScanner.NETWORK_ACLS.contains(name)) {
-                        setXattr(fd, path, name, value);
-                    }
-                });
+        attributes.xattrs().forEach((name, value) -> {
+            if (FileScanner.NETWORK_ACLS.contains(name)) {
+                setXattr(fd, path, name, value);
+            }
+        });
         Posix.futimens(fd, attributes.modified(), path);
     }
 
@@ -91,8 +83,7 @@ final class AttributeWriter {
     }
 
     /** Removes the ACLs that the backup does not have. */
-    private static void dropAcls(int fd, byte[] path, FileAttributes attributes)
-            throws Posix.Failure {
+    private static void dropAcls(int fd, byte[] path, FileAttributes attributes) throws Posix.Failure {
         if (!attributes.xattrs().containsKey(FileScanner.DEFAULT_ACL)) {
             Posix.fremovexattr(fd, FileScanner.DEFAULT_ACL, path);
         }
@@ -114,6 +105,9 @@ final class AttributeWriter {
         ByteBuffer acl = ByteBuffer.allocate(28).order(ByteOrder.LITTLE_ENDIAN).putInt(2);
         acl.putShort((short) 0x01).putShort((short) (mode >> 6 & 7)).putInt(-1);
         acl.putShort((short) 0x04).putShort((short) (mode >> 3 & 7)).putInt(-1);
-        return acl.putShort((short) 0x20).putShort((short) (mode & 7)).putInt(-1).array();
+        return acl.putShort((short) 0x20)
+                .putShort((short) (mode & 7))
+                .putInt(-1)
+                .array();
     }
 }

@@ -217,22 +217,11 @@ public final class BackupJob {
     }
 
     /** @throws IllegalArgumentException if an exclude pattern is invalid */
-    public BackupJob(
-            Spec spec,
-            ClientKeys keys,
-            JobStorage storage,
-            JobMonitor monitor,
-            InstantSource clock) {
+    public BackupJob(Spec spec, ClientKeys keys, JobStorage storage, JobMonitor monitor, InstantSource clock) {
         this(spec, keys, storage, monitor, clock, Hook.NONE);
     }
 
-    BackupJob(
-            Spec spec,
-            ClientKeys keys,
-            JobStorage storage,
-            JobMonitor monitor,
-            InstantSource clock,
-            Hook hook) {
+    BackupJob(Spec spec, ClientKeys keys, JobStorage storage, JobMonitor monitor, InstantSource clock, Hook hook) {
         this.spec = spec;
         this.keys = keys;
         this.storage = storage;
@@ -266,50 +255,34 @@ public final class BackupJob {
     private Result run(Path source, SnapshotView view, Selection selection) throws IOException {
         monitor.session(storage);
         Files.createDirectories(spec.cacheFolder()); // people delete caches
-        FileCache.Key cacheKey =
-                new FileCache.Key(
-                        keys.domain(), keys.epoch(), spec.chunking(), PathBytes.of(source));
+        FileCache.Key cacheKey = new FileCache.Key(keys.domain(), keys.epoch(), spec.chunking(), PathBytes.of(source));
         Path cacheFile = spec.cacheFolder().resolve(cacheName(cacheKey));
         Path partFile = cacheFile.resolveSibling(cacheFile.getFileName() + ".part");
         Path summaryFile = cacheFile.resolveSibling(cacheFile.getFileName() + ".summary");
-        PieceWriter.Spec piece =
-                new PieceWriter.Spec(
-                        spec.job(),
-                        spec.record(),
-                        spec.chunking(),
-                        spec.beside(),
-                        new TempFileFolder(spec.cacheFolder()),
-                        spec.workers());
+        PieceWriter.Spec piece = new PieceWriter.Spec(
+                spec.job(),
+                spec.record(),
+                spec.chunking(),
+                spec.beside(),
+                new TempFileFolder(spec.cacheFolder()),
+                spec.workers());
         Set<ChunkId> lostChunks = new HashSet<>();
         for (int pass = 1; pass <= MAX_PASSES; pass++) {
-            try (FileCacheLookup known =
-                            pass < MAX_PASSES
-                                    ? FileCacheLookup.open(
-                                            List.of(partFile, cacheFile), cacheKey, storage)
-                                    : FileCacheLookup.NONE;
+            try (FileCacheLookup known = pass < MAX_PASSES
+                            ? FileCacheLookup.open(List.of(partFile, cacheFile), cacheKey, storage)
+                            : FileCacheLookup.NONE;
                     FileCache.Writer newCache = new FileCache.Writer(cacheFile, cacheKey);
                     TreeSummary.Writer summary = new TreeSummary.Writer(summaryFile)) {
                 FileCacheWriter cacheWriter = new FileCacheWriter(newCache, partFile);
-                Pass walk =
-                        new Pass(
-                                spec,
-                                source,
-                                storage.incarnation(),
-                                view,
-                                lostChunks,
-                                monitor,
-                                clock,
-                                selection,
-                                hook);
-                BackupTreeReader tree =
-                        new BackupTreeReader(walk, scanner, known, cacheWriter, summary);
+                Pass walk = new Pass(
+                        spec, source, storage.incarnation(), view, lostChunks, monitor, clock, selection, hook);
+                BackupTreeReader tree = new BackupTreeReader(walk, scanner, known, cacheWriter, summary);
                 switch (new PieceWriter(piece, keys, storage, monitor, cacheWriter).write(tree)) {
                     case PieceWriter.Committed done -> {
                         commitCache(newCache, cacheFile, done.header());
                         Files.deleteIfExists(partFile);
                         // The summary lacks the entries of the sources beside the files.
-                        if (!summary.isEmpty()
-                                && spec.beside().equals(PieceWriter.Beside.NOTHING)) {
+                        if (!summary.isEmpty() && spec.beside().equals(PieceWriter.Beside.NOTHING)) {
                             commitSummary(summary, summaryFile, done.header(), known);
                         }
                         return tree.result(done, storage.incarnation());
@@ -334,8 +307,7 @@ public final class BackupJob {
     }
 
     /** Replaces the last backup's summary, and counts the changes since. A usable file cache shows that key and chunking are the same. */
-    private void commitSummary(
-            TreeSummary.Writer summary, Path file, ChunkId piece, FileCacheLookup known) {
+    private void commitSummary(TreeSummary.Writer summary, Path file, ChunkId piece, FileCacheLookup known) {
         try (TreeSummary older = TreeSummary.openIfIntact(file).orElse(null)) {
             summary.commit(piece);
             if (older != null && known.isOfBackup(older.piece())) {
@@ -353,11 +325,10 @@ public final class BackupJob {
     /** Names one cache file per source and dedup domain. */
     private static String cacheName(FileCache.Key key) {
         MessageDigest digest = Sha256.newDigest();
-        digest.update(
-                ByteBuffer.allocate(16)
-                        .putLong(key.domain().getMostSignificantBits())
-                        .putLong(key.domain().getLeastSignificantBits())
-                        .array());
+        digest.update(ByteBuffer.allocate(16)
+                .putLong(key.domain().getMostSignificantBits())
+                .putLong(key.domain().getLeastSignificantBits())
+                .array());
         digest.update(key.source());
         return HexFormat.of().formatHex(digest.digest(), 0, 16) + ".files";
     }

@@ -22,25 +22,18 @@ final class BackupScope {
 
     /** @param top the path in the backup that corresponds to the target */
     BackupScope(RootNotes notes, byte[] top) throws JobFailed {
-        Exclusions exclusions =
-                notes.exclusions().orElse(new Exclusions(List.of(), false, 0, List.of()));
+        Exclusions exclusions = notes.exclusions().orElse(new Exclusions(List.of(), false, 0, List.of()));
         this.top = top;
         this.isKnown = notes.exclusions().isPresent();
         try {
-            this.scanner =
-                    new FileScanner(
-                            new FileScanner.Rules(
-                                    exclusions.patterns(),
-                                    false,
-                                    exclusions.caches(),
-                                    exclusions.largerThan()));
+            this.scanner = new FileScanner(
+                    new FileScanner.Rules(exclusions.patterns(), false, exclusions.caches(), exclusions.largerThan()));
         } catch (IllegalArgumentException e) {
             throw new JobFailed("The backup's " + e.getMessage() + "; nothing was restored");
         }
-        this.leftOut =
-                Stream.concat(notes.omissions().stream(), exclusions.skipped().stream())
-                        .map(Omission::path)
-                        .collect(Collectors.toSet());
+        this.leftOut = Stream.concat(notes.omissions().stream(), exclusions.skipped().stream())
+                .map(Omission::path)
+                .collect(Collectors.toSet());
     }
 
     /** False for imports and for backups from before 0.4, which do not record what they excluded. */

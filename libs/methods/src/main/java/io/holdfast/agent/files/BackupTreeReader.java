@@ -131,10 +131,8 @@ final class BackupTreeReader implements PieceWriter.Source {
         this.cacheWriter = cacheWriter;
         this.summary = summary;
         this.local = LocalFileSystems.of(spec);
-        this.sources =
-                new IncludeFilter(
-                        spec.sources().stream().map(RestoreFolderManager::utf8).toList(),
-                        local::contains);
+        this.sources = new IncludeFilter(
+                spec.sources().stream().map(RestoreFolderManager::utf8).toList(), local::contains);
         this.counts = new SourceFileCounts(sources, spec.sources().size());
         this.mounts = new MountPointTracker(spec.source(), spec.mounted());
         this.heapBudget = new FolderHeapBudget(hook::spareBytes, hook.measureStepBytes());
@@ -149,12 +147,9 @@ final class BackupTreeReader implements PieceWriter.Source {
         FileScanner.Stat stat = scanner.stat(Posix.AT_FDCWD, path);
         boolean folder = stat.type() == ManifestEntry.Type.DIRECTORY;
         sourceIsMountPoint = folder && isMountPoint(PathBytes.of(source));
-        sourceFolderFd =
-                folder
-                        ? openSource(path, Posix.O_DIRECTORY)
-                        : openSource(
-                                RestoreFolderManager.parent(path),
-                                Posix.O_DIRECTORY | Posix.O_PATH);
+        sourceFolderFd = folder
+                ? openSource(path, Posix.O_DIRECTORY)
+                : openSource(RestoreFolderManager.parent(path), Posix.O_DIRECTORY | Posix.O_PATH);
         try {
             for (int i = 0; i < Math.max(1, spec.workers()); i++) {
                 workers.add(new Worker(writer));
@@ -171,18 +166,13 @@ final class BackupTreeReader implements PieceWriter.Source {
             }
             ManifestEntry entry = rootEntry;
             if (entry == null) {
-                throw new JobFailed(
-                        "Source " + source + " could not be read; nothing was backed up");
+                throw new JobFailed("Source " + source + " could not be read; nothing was backed up");
             }
             FileScanner.Rules rules = spec.rules();
             // What a selection lacks may well have existed, so no exact restore must remove it.
             if (pass.selection().equals(BackupJob.Selection.ALL)) {
                 writer.setExclusions(
-                        new Exclusions(
-                                rules.exclude(),
-                                rules.excludeCaches(),
-                                rules.excludeLarger(),
-                                skipped.list()));
+                        new Exclusions(rules.exclude(), rules.excludeCaches(), rules.excludeLarger(), skipped.list()));
             }
             return new PieceWriter.Contents(entry, sourceBytes.sum(), fileCount.sum());
         } finally {
@@ -210,8 +200,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             return view.open(folder, flags);
         } catch (Posix.Failure e) {
             throw new JobFailed(
-                    "Source %s cannot be read (%s); nothing was backed up"
-                            .formatted(source, FileScanner.reason(e)));
+                    "Source %s cannot be read (%s); nothing was backed up".formatted(source, FileScanner.reason(e)));
         }
     }
 
@@ -229,9 +218,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             monitor.info(
                     ROOT_PATH,
                     excludedCount.sum()
-                            + (excludedCount.sum() == 1
-                                    ? " file or folder was"
-                                    : " files and folders were")
+                            + (excludedCount.sum() == 1 ? " file or folder was" : " files and folders were")
                             + " excluded by the client's settings");
         }
     }
@@ -277,9 +264,7 @@ final class BackupTreeReader implements PieceWriter.Source {
         long more = FolderHeapBudget.extraBytes(entry);
         if (more > 0) {
             if (!heapBudget.hasCapacity(folder)) {
-                monitor.leaveOut(
-                        PathBytes.join(folder.path(), entry.name()),
-                        "skipped: " + NO_MEMORY_MESSAGE);
+                monitor.leaveOut(PathBytes.join(folder.path(), entry.name()), "skipped: " + NO_MEMORY_MESSAGE);
                 return false;
             }
             heapBudget.add(folder, more);
@@ -338,17 +323,15 @@ final class BackupTreeReader implements PieceWriter.Source {
                 if (!list(folder, path, listing)) {
                     return;
                 }
-                Predicate<byte[]> wanted =
-                        nameFilter(folder, path, listing)
-                                .and(name -> pass.selection().includes(path, name));
+                Predicate<byte[]> wanted = nameFilter(folder, path, listing)
+                        .and(name -> pass.selection().includes(path, name));
                 names = sliceIfLarge(folder, Iterators.filter(listing.sorted(), wanted::test));
             }
             processEntries(folder, path, names);
         }
 
         /** @return false when the folder has vanished */
-        private boolean list(FolderInProgress folder, byte[] path, FolderListing listing)
-                throws IOException {
+        private boolean list(FolderInProgress folder, byte[] path, FolderListing listing) throws IOException {
             try {
                 listing.read(scanner, open(path), path);
             } catch (NoSuchFileException e) {
@@ -360,19 +343,17 @@ final class BackupTreeReader implements PieceWriter.Source {
                 return false;
             } catch (FileSystemException | Posix.Failure e) {
                 if (folder.parent == null) {
-                    throw new JobFailed(
-                            "Source %s cannot be read (%s); nothing was backed up"
-                                    .formatted(source, FileScanner.reason(e)));
+                    throw new JobFailed("Source %s cannot be read (%s); nothing was backed up"
+                            .formatted(source, FileScanner.reason(e)));
                 }
-                monitor.leaveOut(
-                        path, "cannot be read, kept as empty folder: " + FileScanner.reason(e));
+                monitor.leaveOut(path, "cannot be read, kept as empty folder: " + FileScanner.reason(e));
             }
             return true;
         }
 
         /** Logs anything unusual about a listed folder, and returns a filter for the names to back up. */
-        private Predicate<byte[]> nameFilter(
-                FolderInProgress folder, byte[] path, FolderListing listing) throws IOException {
+        private Predicate<byte[]> nameFilter(FolderInProgress folder, byte[] path, FolderListing listing)
+                throws IOException {
             if (listing.isEmpty() && sources.isIncludePath(path)) {
                 counts.markEmpty(path);
                 monitor.warning(path, "this source is an empty folder: is it not mounted?");
@@ -386,11 +367,8 @@ final class BackupTreeReader implements PieceWriter.Source {
                         "is the folder of a database that runs or has crashed, so its copy may not start. Exclude it and add the database as a source, or use snapshots: holdfast client set CLIENT --snapshot");
             }
             FolderInProgress parent = folder.parent;
-            boolean mounted =
-                    folder.stat.mountRoot()
-                            || (parent == null
-                                    ? sourceIsMountPoint
-                                    : parent.stat.device() != folder.stat.device());
+            boolean mounted = folder.stat.mountRoot()
+                    || (parent == null ? sourceIsMountPoint : parent.stat.device() != folder.stat.device());
             if (sources.includes(path) && mounts.visit(path, mounted, listing.isEmpty())) {
                 monitor.lacks(
                         path,
@@ -411,8 +389,7 @@ final class BackupTreeReader implements PieceWriter.Source {
         }
 
         /** Returns a small folder's names. A large folder is queued as slices instead, and the result is empty. */
-        private List<byte[]> sliceIfLarge(FolderInProgress folder, Iterator<byte[]> sorted)
-                throws JobFailed {
+        private List<byte[]> sliceIfLarge(FolderInProgress folder, Iterator<byte[]> sorted) throws JobFailed {
             List<byte[]> first = Lists.newArrayList(Iterators.limit(sorted, hook.sliceThreshold()));
             if (!sorted.hasNext()) {
                 return List.copyOf(first);
@@ -423,12 +400,8 @@ final class BackupTreeReader implements PieceWriter.Source {
             ScratchFile file = new ScratchFile(new TempFileFolder(spec.cacheFolder()));
             sortedNames.put(folder, file);
             List<LargeFolderSlicer.Slice> slices =
-                    LargeFolderSlicer.split(
-                            Iterators.concat(first.iterator(), sorted),
-                            hook.sliceThreshold(),
-                            file);
-            heapBudget.add(
-                    folder, file.memory() + (long) LargeFolderSlicer.SLICE_BYTES * slices.size());
+                    LargeFolderSlicer.split(Iterators.concat(first.iterator(), sorted), hook.sliceThreshold(), file);
+            heapBudget.add(folder, file.memory() + (long) LargeFolderSlicer.SLICE_BYTES * slices.size());
             if (!heapBudget.checkCapacity(folder)) {
                 monitor.leaveOut(folder.path(), "kept as empty folder: " + NO_MEMORY_MESSAGE);
                 return List.of();
@@ -437,8 +410,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             return List.of();
         }
 
-        private void processEntries(FolderInProgress folder, byte[] path, List<byte[]> found)
-                throws IOException {
+        private void processEntries(FolderInProgress folder, byte[] path, List<byte[]> found) throws IOException {
             Map<FileCache.Name, FileCache.CachedFile> cached =
                     found.isEmpty() ? Map.of() : cache.cachedFiles(folder.cachePath());
             folder.previousNodes = lostChunks.isEmpty() ? cached.get(FileCache.NODES_ENTRY) : null;
@@ -451,8 +423,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                     monitor.leaveOut(
                             path,
                             "%d of the %d files and folders in it are skipped: %s"
-                                    .formatted(
-                                            found.size() - done, found.size(), NO_MEMORY_MESSAGE));
+                                    .formatted(found.size() - done, found.size(), NO_MEMORY_MESSAGE));
                     break;
                 }
                 heapBudget.add(folder, ENTRY_BYTES + name.length);
@@ -472,10 +443,7 @@ final class BackupTreeReader implements PieceWriter.Source {
         }
 
         private void processEntry(
-                FolderInProgress folder,
-                byte[] path,
-                byte[] name,
-                Map<FileCache.Name, FileCache.CachedFile> cached)
+                FolderInProgress folder, byte[] path, byte[] name, Map<FileCache.Name, FileCache.CachedFile> cached)
                 throws IOException {
             byte[] relative = PathBytes.join(path, name);
             if (!sources.includes(relative) && !sources.leadsToInclude(relative)) {
@@ -497,8 +465,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                 return;
             }
             try {
-                FileScanner.Stat stat =
-                        view.stat(relative, folder.stat, scanner.stat(open(path), name));
+                FileScanner.Stat stat = view.stat(relative, folder.stat, scanner.stat(open(path), name));
                 if (BtrfsSnapshotManager.isSnapshotFolder(name, stat)) {
                     skip(relative, "skipped: agents keep their snapshots here");
                     return;
@@ -514,8 +481,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                         }
                     }
                     case SOCKET -> monitor.info(relative, "a socket, skipped");
-                    case SYMLINK, FIFO, CHARACTER_DEVICE, BLOCK_DEVICE ->
-                            processSpecialFile(folder, name, stat);
+                    case SYMLINK, FIFO, CHARACTER_DEVICE, BLOCK_DEVICE -> processSpecialFile(folder, name, stat);
                 }
                 if (stat.type() != ManifestEntry.Type.FILE
                         && stat.type() != ManifestEntry.Type.DIRECTORY
@@ -542,15 +508,10 @@ final class BackupTreeReader implements PieceWriter.Source {
             }
         }
 
-        private void processSubfolder(
-                FolderInProgress folder, byte[] relative, byte[] name, FileScanner.Stat stat)
+        private void processSubfolder(FolderInProgress folder, byte[] relative, byte[] name, FileScanner.Stat stat)
                 throws IOException {
             FolderInProgress below =
-                    new FolderInProgress(
-                            folder,
-                            folder.treePath.child(name),
-                            stat,
-                            counts.sourceOf(folder, name));
+                    new FolderInProgress(folder, folder.treePath.child(name), stat, counts.sourceOf(folder, name));
             if (below.treePath.depth() > RestoreJob.MAX_DEPTH) {
                 monitor.leaveOut(
                         relative,
@@ -558,8 +519,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                                 .formatted(RestoreJob.MAX_DEPTH));
                 return;
             }
-            String barrier =
-                    sources.leadsToInclude(relative) ? "" : skipReason(folder, below, relative);
+            String barrier = sources.leadsToInclude(relative) ? "" : skipReason(folder, below, relative);
             folder.pendingCount.incrementAndGet();
             if (!barrier.isEmpty()) {
                 skip(relative, barrier);
@@ -569,8 +529,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             queue.offer(below);
         }
 
-        private String skipReason(FolderInProgress parent, FolderInProgress folder, byte[] path)
-                throws IOException {
+        private String skipReason(FolderInProgress parent, FolderInProgress folder, byte[] path) throws IOException {
             String reason = local.skipReason(path);
             if (!reason.isEmpty() && !sources.isInIncludePath(path)) {
                 return reason;
@@ -586,19 +545,15 @@ final class BackupTreeReader implements PieceWriter.Source {
                 throws IOException {
             ManifestEntry.Type type = stat.type();
             int at = open(folder);
-            byte[] target =
-                    type == ManifestEntry.Type.SYMLINK ? Posix.readlinkat(at, name) : ROOT_PATH;
-            boolean device =
-                    type == ManifestEntry.Type.CHARACTER_DEVICE
-                            || type == ManifestEntry.Type.BLOCK_DEVICE;
-            ManifestEntry entry =
-                    ManifestEntry.special(
-                            name,
-                            type,
-                            attributes(folder, name, stat, 0, false),
-                            target,
-                            stat.links() > 1 ? hardLinks.track(stat).number : 0,
-                            device ? stat.special() : 0);
+            byte[] target = type == ManifestEntry.Type.SYMLINK ? Posix.readlinkat(at, name) : ROOT_PATH;
+            boolean device = type == ManifestEntry.Type.CHARACTER_DEVICE || type == ManifestEntry.Type.BLOCK_DEVICE;
+            ManifestEntry entry = ManifestEntry.special(
+                    name,
+                    type,
+                    attributes(folder, name, stat, 0, false),
+                    target,
+                    stat.links() > 1 ? hardLinks.track(stat).number : 0,
+                    device ? stat.special() : 0);
             if (addEntry(folder, entry)) {
                 countFile(folder, name);
             }
@@ -609,15 +564,9 @@ final class BackupTreeReader implements PieceWriter.Source {
                 byte[] name,
                 FileScanner.Stat stat,
                 Map<FileCache.Name, FileCache.CachedFile> cached) {
-            FileCache.CachedFile before =
-                    cached.isEmpty() ? null : cached.get(new FileCache.Name(name));
+            FileCache.CachedFile before = cached.isEmpty() ? null : cached.get(new FileCache.Name(name));
             FileToRead file =
-                    new FileToRead(
-                            folder,
-                            name,
-                            stat,
-                            stat.links() > 1 ? hardLinks.track(stat) : null,
-                            before);
+                    new FileToRead(folder, name, stat, stat.links() > 1 ? hardLinks.track(stat) : null, before);
             if (!SmallFileBundler.canBundle(stat)) {
                 reuseOrQueue(List.of(file));
                 return;
@@ -665,7 +614,8 @@ final class BackupTreeReader implements PieceWriter.Source {
         }
 
         private boolean hasAllChunks(FileCache.CachedFile file) {
-            return file.content().stream().noneMatch(c -> lostChunks.contains(c.reference().id()));
+            return file.content().stream()
+                    .noneMatch(c -> lostChunks.contains(c.reference().id()));
         }
 
         @Override
@@ -692,9 +642,8 @@ final class BackupTreeReader implements PieceWriter.Source {
                 }
             }
             if (content == null) {
-                content =
-                        reader.read(task.folder(), task.name(), task.path(), task.before())
-                                .orElse(null);
+                content = reader.read(task.folder(), task.name(), task.path(), task.before())
+                        .orElse(null);
                 if (content != null && (inode == null || inode.offer(content))) {
                     sourceBytes.add(content.size());
                 }
@@ -711,8 +660,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             }
         }
 
-        private void completeFile(FileToRead task, @Nullable FileReadResult content)
-                throws IOException {
+        private void completeFile(FileToRead task, @Nullable FileReadResult content) throws IOException {
             if (content != null) {
                 addFile(task, content);
                 parts.entered(content.chunks());
@@ -728,12 +676,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                         FolderHeapBudget.extraContentBytes(
                                 content.chunks().size(), content.holes().size()));
             }
-            addFile(
-                    file.folder(),
-                    file.name(),
-                    file.name(),
-                    inode == null ? 0 : inode.number,
-                    content);
+            addFile(file.folder(), file.name(), file.name(), inode == null ? 0 : inode.number, content);
         }
 
         /**
@@ -742,28 +685,17 @@ final class BackupTreeReader implements PieceWriter.Source {
          * @param name the name in the folder
          * @param entry the name in the piece
          */
-        void addFile(
-                FolderInProgress folder,
-                byte[] name,
-                byte[] entry,
-                int inode,
-                FileReadResult content) {
+        void addFile(FolderInProgress folder, byte[] name, byte[] entry, int inode, FileReadResult content) {
             FileScanner.Stat stat = content.stat();
-            ManifestEntry file =
-                    ManifestEntry.file(
-                                    entry,
-                                    attributes(
-                                            folder,
-                                            name,
-                                            stat,
-                                            content.flags(),
-                                            content.noXattrs()),
-                                    content.size(),
-                                    inode,
-                                    content.holes(),
-                                    ChunkList.references(content.chunks()),
-                                    content.place().offset())
-                            .withDigest(content.digest());
+            ManifestEntry file = ManifestEntry.file(
+                            entry,
+                            attributes(folder, name, stat, content.flags(), content.noXattrs()),
+                            content.size(),
+                            inode,
+                            content.holes(),
+                            ChunkList.references(content.chunks()),
+                            content.place().offset())
+                    .withDigest(content.digest());
             if (!addEntry(folder, file)) {
                 return;
             }
@@ -775,11 +707,7 @@ final class BackupTreeReader implements PieceWriter.Source {
 
         /** Returns a file's metadata. Reads extended attributes unless the file is known to have none. */
         private FileAttributes attributes(
-                FolderInProgress folder,
-                byte[] name,
-                FileScanner.Stat stat,
-                int flags,
-                boolean noXattrs) {
+                FolderInProgress folder, byte[] name, FileScanner.Stat stat, int flags, boolean noXattrs) {
             SortedMap<String, byte[]> xattrs = Collections.emptySortedMap();
             int at = sourceFolderFd;
             try {
@@ -819,8 +747,8 @@ final class BackupTreeReader implements PieceWriter.Source {
             } else if (folder.slice == null) {
                 var _ = addEntry(parent, entryOf(folder, node));
             } else if (!entries.isEmpty()) {
-                parent.add(
-                        new ManifestWriter.Slice(node, entries.size(), entries.getFirst().name()));
+                parent.add(new ManifestWriter.Slice(
+                        node, entries.size(), entries.getFirst().name()));
             }
         }
 
@@ -837,10 +765,9 @@ final class BackupTreeReader implements PieceWriter.Source {
             } catch (IOException e) {
                 // Unreadable or vanished, which was already reported.
             }
-            FileAttributes attributes =
-                    parent == null || view.isJoint(path)
-                            ? attributes(folder, ROOT_PATH, folder.stat, flags, noXattrs)
-                            : attributes(parent, name, folder.stat, flags, noXattrs);
+            FileAttributes attributes = parent == null || view.isJoint(path)
+                    ? attributes(folder, ROOT_PATH, folder.stat, flags, noXattrs)
+                    : attributes(parent, name, folder.stat, flags, noXattrs);
             return ManifestEntry.directory(name, attributes, node);
         }
     }

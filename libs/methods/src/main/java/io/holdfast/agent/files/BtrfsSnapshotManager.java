@@ -61,9 +61,8 @@ final class BtrfsSnapshotManager {
      */
     synchronized int take(UUID job, int subvolumeFd, Path mount) throws IOException {
         if (!BtrfsIoctls.canRemoveSnapshots(subvolumeFd)) {
-            throw new IOException(
-                    "this agent lacks the capability CAP_SYS_ADMIN. Run it as root, and keep that"
-                            + " capability in CapabilityBoundingSet of its systemd unit");
+            throw new IOException("this agent lacks the capability CAP_SYS_ADMIN. Run it as root, and keep that"
+                    + " capability in CapabilityBoundingSet of its systemd unit");
         }
         runningJobs.add(job.toString());
         recordMount(journalFolder.resolve(job.toString()), mount);
@@ -83,13 +82,12 @@ final class BtrfsSnapshotManager {
     private static String explain(Posix.Failure e, Path mount) {
         return switch (e.errno()) {
             case BtrfsIoctls.EROFS ->
-                    "%s is read-only for this agent. Mount it for writing, or name it in ReadWritePaths of the agent's systemd unit"
-                            .formatted(mount);
+                "%s is read-only for this agent. Mount it for writing, or name it in ReadWritePaths of the agent's systemd unit"
+                        .formatted(mount);
             case Posix.EPERM, Posix.EACCES ->
-                    "this agent may not create a snapshot in %s. It needs the capabilities CAP_FOWNER and CAP_DAC_OVERRIDE"
-                            .formatted(mount.resolve(SNAPSHOT_FOLDER));
-            case BtrfsIoctls.ETXTBSY ->
-                    "its subvolume has an active swap file. Give that a subvolume of its own";
+                "this agent may not create a snapshot in %s. It needs the capabilities CAP_FOWNER and CAP_DAC_OVERRIDE"
+                        .formatted(mount.resolve(SNAPSHOT_FOLDER));
+            case BtrfsIoctls.ETXTBSY -> "its subvolume has an active swap file. Give that a subvolume of its own";
             default -> "btrfs at " + mount + " answers: " + e.reason();
         };
     }
@@ -107,8 +105,7 @@ final class BtrfsSnapshotManager {
             int folder = openPrivateFolder(mountFd, FOLDER_NAME);
             if (folder < 0) {
                 throw new IOException(
-                        mount.resolve(SNAPSHOT_FOLDER)
-                                + " is not a folder that root alone can reach. Move it away");
+                        mount.resolve(SNAPSHOT_FOLDER) + " is not a folder that root alone can reach. Move it away");
             }
             return folder;
         } finally {

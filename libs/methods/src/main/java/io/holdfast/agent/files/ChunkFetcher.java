@@ -59,23 +59,18 @@ final class ChunkFetcher implements AutoCloseable {
      * Like {@link #fetch}, but spares the storage from hashing what is verified here anyway. From the first wrong chunk on, the
      * storage is asked to verify, so that it repairs or reports the damage.
      */
-    void fetchOptimistically(List<Reference> chunks, boolean inParallel, Sink sink)
-            throws IOException {
+    void fetchOptimistically(List<Reference> chunks, boolean inParallel, Sink sink) throws IOException {
         int[] delivered = {0};
         try {
-            fetch(
-                    storage::readUnverified,
-                    chunks,
-                    inParallel,
-                    chunk -> {
-                        try {
-                            var _ = chunk.decoded();
-                        } catch (StoreException.Corrupt e) {
-                            throw new Suspect();
-                        }
-                        delivered[0]++;
-                        sink.accept(chunk);
-                    });
+            fetch(storage::readUnverified, chunks, inParallel, chunk -> {
+                try {
+                    var _ = chunk.decoded();
+                } catch (StoreException.Corrupt e) {
+                    throw new Suspect();
+                }
+                delivered[0]++;
+                sink.accept(chunk);
+            });
         } catch (Suspect e) {
             fetch(chunks.subList(delivered[0], chunks.size()), inParallel, sink);
         }
@@ -86,20 +81,17 @@ final class ChunkFetcher implements AutoCloseable {
         fetch(storage, chunks, inParallel, sink);
     }
 
-    private void fetch(FrameSource source, List<Reference> chunks, boolean inParallel, Sink sink)
-            throws IOException {
+    private void fetch(FrameSource source, List<Reference> chunks, boolean inParallel, Sink sink) throws IOException {
         Iterator<Reference> each = chunks.iterator();
         try {
-            source.read(
-                    chunks.stream().map(Reference::id).toList(),
-                    (_, frame) -> {
-                        FrameDecoder helper = inParallel ? awaitDecoder(sink) : null;
-                        if (helper == null) {
-                            sink.accept(new Undecoded(each.next(), frame));
-                        } else {
-                            inFlight.add(new Decoding(helper, each.next(), frame));
-                        }
-                    });
+            source.read(chunks.stream().map(Reference::id).toList(), (_, frame) -> {
+                FrameDecoder helper = inParallel ? awaitDecoder(sink) : null;
+                if (helper == null) {
+                    sink.accept(new Undecoded(each.next(), frame));
+                } else {
+                    inFlight.add(new Decoding(helper, each.next(), frame));
+                }
+            });
         } finally {
             while (!inFlight.isEmpty()) {
                 deliverOldest(sink);

@@ -13,8 +13,7 @@ import java.util.regex.Pattern;
 /** Keeps Holdfast's chunk stores out of backups: a store that holds a backup of itself doubles each time. */
 final class ChunkStoreExclusion {
     private static final byte[] MARKER = "STORE".getBytes(UTF_8);
-    private static final Pattern MARKER_TEXT =
-            Pattern.compile("holdfastStore \\d+\nincarnation (\\S+)\n");
+    private static final Pattern MARKER_TEXT = Pattern.compile("holdfastStore \\d+\nincarnation (\\S+)\n");
     private static final Set<String> STORE_ENTRIES =
             Set.of("STORE", "LOCK", "RECORD", "RECORD.before", "KEYS", "packs", "index", "nodes");
 
@@ -29,8 +28,7 @@ final class ChunkStoreExclusion {
      *
      * @param isSource whether the folder is a source or an ancestor of one
      */
-    static Predicate<byte[]> nameFilter(
-            BackupJob.Pass pass, FolderHandles folders, byte[] path, boolean isSource) {
+    static Predicate<byte[]> nameFilter(BackupJob.Pass pass, FolderHandles folders, byte[] path, boolean isSource) {
         Optional<String> store = readIncarnation(folders, path);
         boolean receives = store.equals(Optional.of(pass.store().toString()));
         if (store.isEmpty() || (isSource && !receives)) {
@@ -59,9 +57,7 @@ final class ChunkStoreExclusion {
             Matcher text = MARKER_TEXT.matcher(new String(marker.data().readNBytes(100), UTF_8));
             // In a shared folder, one user must not hide the files of another.
             int owner = Posix.stat(folders.open(path), "packs".getBytes(UTF_8)).uid();
-            return text.matches() && marker.stat().uid() == owner
-                    ? Optional.of(text.group(1))
-                    : Optional.empty();
+            return text.matches() && marker.stat().uid() == owner ? Optional.of(text.group(1)) : Optional.empty();
         } catch (IOException e) {
             return Optional.empty(); // the folder is backed up like any other
         }

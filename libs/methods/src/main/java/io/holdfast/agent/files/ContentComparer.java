@@ -36,7 +36,7 @@ final class ContentComparer implements AutoCloseable {
                 case FILE -> isSameFile(entry, folderFd, name);
                 case SYMLINK -> Arrays.equals(entry.linkTarget(), Posix.readlinkat(folderFd, name));
                 case CHARACTER_DEVICE, BLOCK_DEVICE ->
-                        entry.device() == Posix.stat(folderFd, name).special();
+                    entry.device() == Posix.stat(folderFd, name).special();
                 case DIRECTORY, FIFO, SOCKET -> true;
             };
         } catch (IOException | UncheckedIOException e) {
@@ -68,8 +68,7 @@ final class ContentComparer implements AutoCloseable {
         for (Reference chunk : chunks) {
             monitor.checkCancelled();
             if (!chunker.next(chunk.length())
-                    || !encoder.matches(
-                            chunk, chunker.buffer(), chunker.offset(), chunker.length())) {
+                    || !encoder.matches(chunk, chunker.buffer(), chunker.offset(), chunker.length())) {
                 return false;
             }
         }

@@ -36,12 +36,9 @@ record CreatedFiles(UndoFolder folder) {
         if (!isKnown()) {
             return;
         }
-        try (DataInputStream list =
-                        new DataInputStream(
-                                new BufferedInputStream(
-                                        Files.newInputStream(folder.path().resolve(FILE))));
-                ExternalSorter folders =
-                        new ExternalSorter(folder.path(), ExternalSorter.MEMORY_BYTES);
+        try (DataInputStream list = new DataInputStream(new BufferedInputStream(
+                        Files.newInputStream(folder.path().resolve(FILE))));
+                ExternalSorter folders = new ExternalSorter(folder.path(), ExternalSorter.MEMORY_BYTES);
                 FolderHandles handles = new FolderHandles(targetFd)) {
             for (int isFolder = list.read(); isFolder >= 0; isFolder = list.read()) {
                 byte[] path = list.readNBytes(list.readInt());
@@ -49,17 +46,12 @@ record CreatedFiles(UndoFolder folder) {
                     visit(handles, path, false, visitor);
                 } else if (path.length < Character.MAX_VALUE - Integer.BYTES) {
                     // The longest path sorts first.
-                    folders.add(
-                            Bytes.concat(Ints.toByteArray(Integer.MAX_VALUE - path.length), path));
+                    folders.add(Bytes.concat(Ints.toByteArray(Integer.MAX_VALUE - path.length), path));
                 }
             }
             for (Iterator<byte[]> each = folders.sorted(); each.hasNext(); ) {
                 byte[] sorted = each.next();
-                visit(
-                        handles,
-                        Arrays.copyOfRange(sorted, Integer.BYTES, sorted.length),
-                        true,
-                        visitor);
+                visit(handles, Arrays.copyOfRange(sorted, Integer.BYTES, sorted.length), true, visitor);
             }
         }
     }

@@ -49,9 +49,7 @@ final class EarlierChunks implements PieceWriter.Earlier {
 
     /** @param lostChunks chunks that the storage has lost, which are never returned */
     static PieceWriter.Earlier of(FileCache.@Nullable CachedFile before, Set<ChunkId> lostChunks) {
-        return before == null
-                ? PieceWriter.Earlier.NONE
-                : new EarlierChunks(before.content(), lostChunks);
+        return before == null ? PieceWriter.Earlier.NONE : new EarlierChunks(before.content(), lostChunks);
     }
 
     @Override
@@ -73,8 +71,7 @@ final class EarlierChunks implements PieceWriter.Earlier {
     private void moveWindow(int start) {
         window.clear();
         windowStart = start;
-        Iterator<KnownChunk> each =
-                chunks instanceof ChunkList list ? list.from(start) : chunks.listIterator(start);
+        Iterator<KnownChunk> each = chunks instanceof ChunkList list ? list.from(start) : chunks.listIterator(start);
         for (int i = 0; i < WINDOW_CHUNKS && each.hasNext(); i++) {
             KnownChunk chunk = each.next();
             // The first of equal chunks: a run of zeros must not pull the window ahead.

@@ -21,8 +21,7 @@ final class EmptyTargetCheck {
      *
      * @throws JobFailed if the target has conflicting files
      */
-    static void check(int targetFd, RestoreJob.Spec spec, PieceReader piece, RestoreRoot root)
-            throws IOException {
+    static void check(int targetFd, RestoreJob.Spec spec, PieceReader piece, RestoreRoot root) throws IOException {
         rejectFolderIntoParent(targetFd, spec, piece, root);
         if (spec.overwrite() != Overwrite.REFUSE || Posix.isEmpty(targetFd, spec.target())) {
             return;
@@ -50,8 +49,7 @@ final class EmptyTargetCheck {
      * A user who restores {@code /etc/motd} into {@code /etc} expects a file. A compromised client could make it a folder, and so
      * write arbitrary files into {@code /etc}.
      */
-    private static void rejectFolderIntoParent(
-            int targetFd, RestoreJob.Spec spec, PieceReader piece, RestoreRoot root)
+    private static void rejectFolderIntoParent(int targetFd, RestoreJob.Spec spec, PieceReader piece, RestoreRoot root)
             throws IOException {
         String path = RestoreRoot.startPath(piece.header().record(), spec);
         String above = RestoreRoot.normalize(path.substring(0, path.lastIndexOf('/') + 1));
@@ -89,8 +87,7 @@ final class EmptyTargetCheck {
         }
     }
 
-    private static boolean sharesName(int targetFd, PieceReader piece, ManifestEntry folder)
-            throws IOException {
+    private static boolean sharesName(int targetFd, PieceReader piece, ManifestEntry folder) throws IOException {
         try {
             for (ManifestEntry entry : piece.entries(folder)) {
                 if (exists(entry.name(), targetFd)) {
@@ -104,8 +101,7 @@ final class EmptyTargetCheck {
     }
 
     /** Checks each name separately: restoring a crafted piece may have left more names than fit in the heap. */
-    private static void requireAbsent(byte[] name, int targetFd, RestoreJob.Spec spec)
-            throws IOException {
+    private static void requireAbsent(byte[] name, int targetFd, RestoreJob.Spec spec) throws IOException {
         if (exists(name, targetFd)) {
             throw refusal(spec, "has '" + PathBytes.text(name) + "' already");
         }

@@ -74,8 +74,7 @@ final class ExpendableFiles implements AutoCloseable {
         return index.has(path, stat)
                 || journal.has(path, stat)
                 || (isInterrupted
-                        && new String(path, StandardCharsets.ISO_8859_1)
-                                .endsWith(FileContentWriter.DAMAGED_SUFFIX));
+                        && new String(path, StandardCharsets.ISO_8859_1).endsWith(FileContentWriter.DAMAGED_SUFFIX));
     }
 
     /** Whether the file looks like the entry after an interrupted update, whose journal a power loss may have cut. */

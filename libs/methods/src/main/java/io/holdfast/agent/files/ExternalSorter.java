@@ -54,10 +54,8 @@ final class ExternalSorter implements AutoCloseable {
         }
         spillRun();
         int bufferBytes = memoryBytes / runs.size();
-        return distinct(
-                Iterators.mergeSorted(
-                        runs.stream().map(stored -> stored.iterator(bufferBytes)).toList(),
-                        Arrays::compareUnsigned));
+        return distinct(Iterators.mergeSorted(
+                runs.stream().map(stored -> stored.iterator(bufferBytes)).toList(), Arrays::compareUnsigned));
     }
 
     private static Iterator<byte[]> distinct(Iterator<byte[]> sorted) {

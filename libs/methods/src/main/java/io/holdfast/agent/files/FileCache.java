@@ -157,17 +157,7 @@ public final class FileCache implements Closeable {
         /** A folder's own entry. */
         static CachedFile ofNodes(List<KnownChunk> nodes) {
             return new CachedFile(
-                    NODES_ENTRY.bytes(),
-                    0,
-                    0,
-                    0,
-                    0,
-                    0,
-                    0,
-                    false,
-                    List.of(),
-                    nodes,
-                    SmallFileBundler.Place.NONE);
+                    NODES_ENTRY.bytes(), 0, 0, 0, 0, 0, 0, false, List.of(), nodes, SmallFileBundler.Place.NONE);
         }
 
         /** Whether a file with these attributes is unchanged. The device number is ignored, because a remount may change it. */
@@ -180,8 +170,7 @@ public final class FileCache implements Closeable {
     }
 
     /** Indexes an entry's chunks by fingerprint, except lost ones. For short lists only. */
-    static Map<ByteBuffer, Reference> byFingerprint(
-            @Nullable CachedFile before, Set<ChunkId> lostChunks) {
+    static Map<ByteBuffer, Reference> byFingerprint(@Nullable CachedFile before, Set<ChunkId> lostChunks) {
         if (before == null) {
             return Map.of();
         }
@@ -248,8 +237,7 @@ public final class FileCache implements Closeable {
         if (tail.getLong() != magic || indexOffset < 0 || indexOffset > size - TRAILER_BYTES - 8) {
             throw new Unusable(path, "damaged (end of the file)");
         }
-        FileCacheIndex index =
-                new FileCacheIndex(records(file), indexOffset, size - TRAILER_BYTES - indexOffset);
+        FileCacheIndex index = new FileCacheIndex(records(file), indexOffset, size - TRAILER_BYTES - indexOffset);
         return new FileCache(file, index, ChunkId.of(end, 0, ChunkId.BYTES), magic);
     }
 
@@ -295,8 +283,7 @@ public final class FileCache implements Closeable {
         }
     }
 
-    private void readBlock(long offset, byte[] folder, Map<Name, CachedFile> into)
-            throws IOException {
+    private void readBlock(long offset, byte[] folder, Map<Name, CachedFile> into) throws IOException {
         ByteBuffer head = readBuffer(file, offset, 8);
         int length = head.getInt();
         int crc = head.getInt();
@@ -325,10 +312,9 @@ public final class FileCache implements Closeable {
             long inode = payload.getLong();
             long digest = payload.getLong();
             int flags = payload.getInt();
-            SmallFileBundler.Place place =
-                    magic != MAGIC_WITHOUT_BUNDLES
-                            ? new SmallFileBundler.Place(payload.getChar(), payload.getChar())
-                            : SmallFileBundler.Place.NONE;
+            SmallFileBundler.Place place = magic != MAGIC_WITHOUT_BUNDLES
+                    ? new SmallFileBundler.Place(payload.getChar(), payload.getChar())
+                    : SmallFileBundler.Place.NONE;
             int holeCount = payload.getInt();
             if (holeCount < 0 || holeCount > payload.remaining() / 16) {
                 throw new IOException("damaged block of the file cache (holes)");
@@ -397,15 +383,12 @@ public final class FileCache implements Closeable {
         return bytes;
     }
 
-    private static ByteBuffer readBuffer(FileChannel file, long offset, int length)
-            throws IOException {
+    private static ByteBuffer readBuffer(FileChannel file, long offset, int length) throws IOException {
         return ByteBuffer.wrap(read(file, offset, length));
     }
 
     private static byte[] read(FileChannel file, long offset, int length) throws IOException {
-        if (offset < 0
-                || length < 0
-                || length > SMALL_READ_BYTES && offset + length > file.size()) {
+        if (offset < 0 || length < 0 || length > SMALL_READ_BYTES && offset + length > file.size()) {
             throw new IOException("the file is too short");
         }
         byte[] bytes = new byte[length];
@@ -453,24 +436,22 @@ public final class FileCache implements Closeable {
         public Writer(Path path, Key key) throws IOException {
             this(path);
             byte[] keyBytes = key.encoded();
-            write(
-                    ByteBuffer.allocate(16 + keyBytes.length)
-                            .putLong(MAGIC)
-                            .putInt(keyBytes.length)
-                            .put(keyBytes)
-                            .putInt(crc(keyBytes))
-                            .array());
+            write(ByteBuffer.allocate(16 + keyBytes.length)
+                    .putLong(MAGIC)
+                    .putInt(keyBytes.length)
+                    .put(keyBytes)
+                    .putInt(crc(keyBytes))
+                    .array());
         }
 
         private Writer(Path path) throws IOException {
             this.path = path;
             this.temporary = path.resolveSibling(path.getFileName() + ".new");
-            this.file =
-                    FileChannel.open(
-                            temporary,
-                            StandardOpenOption.CREATE,
-                            StandardOpenOption.TRUNCATE_EXISTING,
-                            StandardOpenOption.WRITE);
+            this.file = FileChannel.open(
+                    temporary,
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.TRUNCATE_EXISTING,
+                    StandardOpenOption.WRITE);
             this.out = new BufferedOutputStream(Channels.newOutputStream(file), 1 << 16);
             this.index = new FileCacheIndex.Builder(path.toAbsolutePath().resolveSibling(""));
         }
@@ -493,12 +474,11 @@ public final class FileCache implements Closeable {
         private void writeBlock(byte[] folder, List<CachedFile> files) throws IOException {
             long length = 8L + folder.length;
             for (CachedFile known : files) {
-                length += FILE_ENTRY_BYTES + known.name().length + 16L * known.holes().size();
+                length += FILE_ENTRY_BYTES
+                        + known.name().length
+                        + 16L * known.holes().size();
                 int chunks = known.content().size();
-                length +=
-                        chunks > ChunkList.FEW
-                                ? LIST_POINTER_BYTES
-                                : ChunkList.RECORD_BYTES * chunks;
+                length += chunks > ChunkList.FEW ? LIST_POINTER_BYTES : ChunkList.RECORD_BYTES * chunks;
             }
             if (length > TARGET_BLOCK_BYTES && files.size() > 1) {
                 writeBlock(folder, files.subList(0, files.size() / 2));
@@ -516,7 +496,10 @@ public final class FileCache implements Closeable {
             byte[] payload = data.array();
             synchronized (this) {
                 index.add(hash(folder), position);
-                write(ByteBuffer.allocate(8).putInt(payload.length).putInt(crc(payload)).array());
+                write(ByteBuffer.allocate(8)
+                        .putInt(payload.length)
+                        .putInt(crc(payload))
+                        .array());
                 write(payload);
             }
         }
@@ -525,11 +508,9 @@ public final class FileCache implements Closeable {
             data.putShort((short) known.name().length).put(known.name());
             data.putLong(known.size()).putLong(known.mtimeNanos()).putLong(known.ctimeNanos());
             data.putLong(known.inode()).putLong(known.digest());
-            data.putInt(
-                    known.noXattrs()
-                            ? known.flags() | NO_XATTRS_FLAG
-                            : known.flags() & ~NO_XATTRS_FLAG);
-            data.putChar((char) known.place().offset()).putChar((char) known.place().total());
+            data.putInt(known.noXattrs() ? known.flags() | NO_XATTRS_FLAG : known.flags() & ~NO_XATTRS_FLAG);
+            data.putChar((char) known.place().offset())
+                    .putChar((char) known.place().total());
             data.putInt(known.holes().size());
             for (Hole hole : known.holes()) {
                 data.putLong(hole.offset()).putLong(hole.length());
@@ -543,8 +524,7 @@ public final class FileCache implements Closeable {
         }
 
         /** Writes a list, and puts its offset and checksum into a block. */
-        private synchronized void writeChunkList(List<KnownChunk> chunks, ByteBuffer block)
-                throws IOException {
+        private synchronized void writeChunkList(List<KnownChunk> chunks, ByteBuffer block) throws IOException {
             block.putLong(position);
             CRC32C crc = new CRC32C();
             ByteBuffer record = ByteBuffer.allocate(ChunkList.RECORD_BYTES);
@@ -572,8 +552,7 @@ public final class FileCache implements Closeable {
          * @param blocks the block count when the part piece was begun; later blocks are not indexed in the copy
          * @param unfinished the files of incomplete folders, by path
          */
-        public synchronized void saveCopy(
-                Path to, ChunkId piece, int blocks, Map<Name, List<CachedFile>> unfinished)
+        public synchronized void saveCopy(Path to, ChunkId piece, int blocks, Map<Name, List<CachedFile>> unfinished)
                 throws IOException {
             out.flush();
             try (Writer copy = new Writer(to)) {
@@ -598,12 +577,11 @@ public final class FileCache implements Closeable {
          */
         public synchronized void commit(ChunkId piece) throws IOException {
             index.writeTo(out);
-            out.write(
-                    ByteBuffer.allocate(TRAILER_BYTES)
-                            .put(piece.bytes())
-                            .putLong(position)
-                            .putLong(MAGIC)
-                            .array());
+            out.write(ByteBuffer.allocate(TRAILER_BYTES)
+                    .put(piece.bytes())
+                    .putLong(position)
+                    .putLong(MAGIC)
+                    .array());
             out.flush();
             file.force(true);
             file.close();

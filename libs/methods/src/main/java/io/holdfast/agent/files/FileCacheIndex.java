@@ -67,9 +67,7 @@ final class FileCacheIndex {
 
     private ByteBuffer readPage(int page) throws IOException {
         int first = page * PAGE_ENTRIES;
-        return read(
-                entriesOffset + (long) ENTRY_BYTES * first,
-                ENTRY_BYTES * Math.min(PAGE_ENTRIES, count - first));
+        return read(entriesOffset + (long) ENTRY_BYTES * first, ENTRY_BYTES * Math.min(PAGE_ENTRIES, count - first));
     }
 
     private ByteBuffer read(long position, int length) throws IOException {
@@ -91,11 +89,10 @@ final class FileCacheIndex {
 
         void add(long hash, long offset) {
             // Hashes are in signed order, and the sorter's is unsigned.
-            add(
-                    ByteBuffer.allocate(ENTRY_BYTES)
-                            .putLong(hash ^ Long.MIN_VALUE)
-                            .putLong(offset)
-                            .array());
+            add(ByteBuffer.allocate(ENTRY_BYTES)
+                    .putLong(hash ^ Long.MIN_VALUE)
+                    .putLong(offset)
+                    .array());
         }
 
         private void add(byte[] entry) {
@@ -121,8 +118,7 @@ final class FileCacheIndex {
             byte[] head = ByteBuffer.allocate(Integer.BYTES).putInt(count).array();
             crc.update(head);
             out.write(head);
-            try (ExternalSorter sorter =
-                    new ExternalSorter(scratchFolder, ExternalSorter.MEMORY_BYTES)) {
+            try (ExternalSorter sorter = new ExternalSorter(scratchFolder, ExternalSorter.MEMORY_BYTES)) {
                 addedEntries().forEach(sorter::add);
                 for (Iterator<byte[]> each = sorter.sorted(); each.hasNext(); ) {
                     byte[] entry = each.next().clone();
@@ -131,7 +127,9 @@ final class FileCacheIndex {
                     out.write(entry);
                 }
             }
-            out.write(ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()).array());
+            out.write(ByteBuffer.allocate(Integer.BYTES)
+                    .putInt((int) crc.getValue())
+                    .array());
         }
 
         @Override

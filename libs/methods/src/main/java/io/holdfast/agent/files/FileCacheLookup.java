@@ -38,8 +38,7 @@ final class FileCacheLookup implements AutoCloseable {
      *
      * @param files newest first; the last belongs to a complete backup
      */
-    static FileCacheLookup open(List<Path> files, FileCache.Key key, JobStorage storage)
-            throws IOException {
+    static FileCacheLookup open(List<Path> files, FileCache.Key key, JobStorage storage) throws IOException {
         List<FileCache> found = new ArrayList<>();
         FileCache completeCache = null;
         for (Path file : files) {

@@ -39,8 +39,7 @@ final class FileCacheWriter implements PartPieces.Notes {
     }
 
     /** Called when a folder's manifest node has been created. */
-    void onFolderFinished(FolderInProgress folder, ChunkId node, Predicate<ChunkId> unsent)
-            throws IOException {
+    void onFolderFinished(FolderInProgress folder, ChunkId node, Predicate<ChunkId> unsent) throws IOException {
         if (unsent.test(node)) {
             synchronized (this) {
                 awaitingSend.add(new Finished(folder, node));
@@ -78,8 +77,8 @@ final class FileCacheWriter implements PartPieces.Notes {
         Map<FileCache.Name, List<FileCache.CachedFile>> known = new HashMap<>();
         for (FolderInProgress folder : unfinished) {
             List<FileCache.CachedFile> inFolder = folder.cacheEntriesSoFar();
-            inFolder.removeIf(file ->
-                    file.content().stream().anyMatch(chunk -> unsent.test(chunk.reference().id())));
+            inFolder.removeIf(file -> file.content().stream()
+                    .anyMatch(chunk -> unsent.test(chunk.reference().id())));
             byte[] path = inFolder.isEmpty() ? new byte[0] : folder.cachePath();
             if (!inFolder.isEmpty() && path.length <= FileCache.MAX_PATH_BYTES) {
                 known.put(new FileCache.Name(path), inFolder);

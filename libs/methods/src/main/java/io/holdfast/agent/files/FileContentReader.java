@@ -44,15 +44,10 @@ final class FileContentReader {
     private final PieceWriter.Lane lane;
     private final PartPieces parts;
     private final byte[] smallBuffer;
-    private final byte[] bundleBuffer =
-            new byte[SmallFileBundler.MAX_FILES * SmallFileBundler.MAX_FILE_BYTES];
+    private final byte[] bundleBuffer = new byte[SmallFileBundler.MAX_FILES * SmallFileBundler.MAX_FILE_BYTES];
 
     FileContentReader(
-            BackupJob.Pass pass,
-            FileScanner scanner,
-            FolderHandles folders,
-            PieceWriter.Lane lane,
-            PartPieces parts) {
+            BackupJob.Pass pass, FileScanner scanner, FolderHandles folders, PieceWriter.Lane lane, PartPieces parts) {
         this.source = pass.source();
         this.lostChunks = pass.lostChunks();
         this.monitor = pass.monitor();
@@ -67,10 +62,7 @@ final class FileContentReader {
 
     /** Reads a file; logs and returns empty if it vanished or is unreadable. */
     Optional<FileReadResult> read(
-            FolderInProgress folder,
-            byte[] name,
-            byte[] relative,
-            FileCache.@Nullable CachedFile known)
+            FolderInProgress folder, byte[] name, byte[] relative, FileCache.@Nullable CachedFile known)
             throws IOException {
         return read(folder, name, relative, EarlierChunks.of(known, lostChunks), false);
     }
@@ -85,8 +77,7 @@ final class FileContentReader {
             if (before != null && before.content().size() == 1) {
                 earlierChunks.putAll(FileCache.byFingerprint(before, lostChunks));
             }
-            Optional<FileReadResult> content =
-                    read(file.folder(), file.name(), file.path(), earlierChunks::get, true);
+            Optional<FileReadResult> content = read(file.folder(), file.name(), file.path(), earlierChunks::get, true);
             read.add(content);
             int size = content.map(FileContentReader::pendingBytes).orElse(0);
             System.arraycopy(smallBuffer, 0, bundleBuffer, total, size);
@@ -113,11 +104,7 @@ final class FileContentReader {
 
     /** @param bundled whether the bytes of a tiny file are left in {@link #smallBuffer}, and get no chunk */
     private Optional<FileReadResult> read(
-            FolderInProgress folder,
-            byte[] name,
-            byte[] relative,
-            PieceWriter.Earlier earlierChunks,
-            boolean bundled)
+            FolderInProgress folder, byte[] name, byte[] relative, PieceWriter.Earlier earlierChunks, boolean bundled)
             throws IOException {
         Path path = PathBytes.child(source, relative);
         for (int attempt = 1; ; attempt++) {
@@ -130,34 +117,27 @@ final class FileContentReader {
                     if (before.size() > smallBuffer.length) {
                         parts.reading(chunks);
                     }
-                    OpenFile.Data read =
-                            readContent(file, relative, earlierChunks, chunks, bundled);
+                    OpenFile.Data read = readContent(file, relative, earlierChunks, chunks, bundled);
                     hook.afterRead(path);
                     int flags = file.flags();
                     boolean noXattrs = file.hasNoXattrs();
                     FileScanner.Stat after = file.statNow();
-                    boolean unchanged =
-                            before.isUnchanged(after) && read.position() == after.size();
+                    boolean unchanged = before.isUnchanged(after) && read.position() == after.size();
                     if (unchanged || attempt == 2) {
                         if (!unchanged) {
-                            monitor.lacks(
-                                    relative,
-                                    "changed while it was read, twice; kept as it was read");
+                            monitor.lacks(relative, "changed while it was read, twice; kept as it was read");
                         }
-                        boolean settled =
-                                unchanged
-                                        && before.ctimeNanos() < nowNanos - CTIME_GRANULARITY_NANOS;
-                        return Optional.of(
-                                new FileReadResult(
-                                        after,
-                                        flags,
-                                        noXattrs,
-                                        read.position(),
-                                        read.holes(),
-                                        chunks,
-                                        SmallFileBundler.Place.NONE,
-                                        digest(before, read),
-                                        settled));
+                        boolean settled = unchanged && before.ctimeNanos() < nowNanos - CTIME_GRANULARITY_NANOS;
+                        return Optional.of(new FileReadResult(
+                                after,
+                                flags,
+                                noXattrs,
+                                read.position(),
+                                read.holes(),
+                                chunks,
+                                SmallFileBundler.Place.NONE,
+                                digest(before, read),
+                                settled));
                     }
                 }
             } catch (NoSuchFileException e) {
@@ -178,8 +158,7 @@ final class FileContentReader {
             try {
                 return scanner.openFile(FileScanner.open(folders, folder.path()), name);
             } catch (Posix.Failure e) {
-                if (e.errno() != Posix.EAGAIN
-                        || System.nanoTime() - start > LEASE_BREAK_TIMEOUT.toNanos()) {
+                if (e.errno() != Posix.EAGAIN || System.nanoTime() - start > LEASE_BREAK_TIMEOUT.toNanos()) {
                     throw e;
                 }
                 monitor.checkCancelled();
@@ -191,8 +170,7 @@ final class FileContentReader {
     /** The digest of a tiny file that was just read into {@link #smallBuffer}; 0 for others. */
     private long digest(FileScanner.Stat stat, OpenFile.Data read) {
         long size = stat.size();
-        boolean tiny =
-                size > 0 && size <= SmallFileBundler.MAX_FILE_BYTES && size < smallBuffer.length;
+        boolean tiny = size > 0 && size <= SmallFileBundler.MAX_FILE_BYTES && size < smallBuffer.length;
         return tiny && read.position() == size && read.holes().isEmpty()
                 ? ManifestEntry.digestOf(smallBuffer, (int) size)
                 : 0;
@@ -200,25 +178,20 @@ final class FileContentReader {
 
     /** Reads the file's data, skipping holes. */
     private OpenFile.Data readContent(
-            OpenFile file,
-            byte[] path,
-            PieceWriter.Earlier before,
-            List<KnownChunk> chunks,
-            boolean bundled)
+            OpenFile file, byte[] path, PieceWriter.Earlier before, List<KnownChunk> chunks, boolean bundled)
             throws IOException {
         OpenFile.Data in = file.data();
         lane.requireSize(in.expectedBytes());
         boolean inspects = monitor.encryptedPaths().isEnabled();
-        if (inspects
-                || file.stat().size() < smallBuffer.length
-                || in.expectedBytes() < smallBuffer.length) {
+        if (inspects || file.stat().size() < smallBuffer.length || in.expectedBytes() < smallBuffer.length) {
             int size = in.readNBytes(smallBuffer, 0, smallBuffer.length);
             if (inspects) {
                 monitor.encryptedPaths().inspect(path, smallBuffer, size);
             }
             if (size < smallBuffer.length) {
-                boolean waits =
-                        bundled && size <= SmallFileBundler.MAX_FILE_BYTES && in.holes().isEmpty();
+                boolean waits = bundled
+                        && size <= SmallFileBundler.MAX_FILE_BYTES
+                        && in.holes().isEmpty();
                 if (size > 0 && !waits) {
                     chunks.add(lane.small(smallBuffer, size, before));
                 }

@@ -117,9 +117,7 @@ final class FileContentWriter implements AutoCloseable {
             while (f < withContent.size() && wanted.size() < MAX_CHUNKS_PER_FETCH) {
                 List<Reference> content = withContent.get(f).entry().content();
                 try {
-                    if (!wanted.isEmpty()
-                            && sharesChunk(
-                                    withContent.get(f), withContent.get(Math.max(0, f - 1)))) {
+                    if (!wanted.isEmpty() && sharesChunk(withContent.get(f), withContent.get(Math.max(0, f - 1)))) {
                         wanted.add(wanted.removeLast().withOneMoreFile());
                         f++;
                         continue;
@@ -127,8 +125,7 @@ final class FileContentWriter implements AutoCloseable {
                     wanted.add(new PendingChunk(content.get(c), f, c, 1));
                 } catch (UncheckedIOException e) {
                     if (wanted.isEmpty()) {
-                        handleDamagedList(
-                                withContent.get(f), c, Objects.requireNonNull(e.getCause()));
+                        handleDamagedList(withContent.get(f), c, Objects.requireNonNull(e.getCause()));
                         f++;
                         c = 0;
                         continue;
@@ -143,18 +140,17 @@ final class FileContentWriter implements AutoCloseable {
             }
             int[] done = {0};
             try {
-                List<Reference> chunks = wanted.stream().map(PendingChunk::chunk).toList();
-                boolean inParallel =
-                        withContent.size() == 1
-                                && wanted.size() > 1
-                                && hasLargeChunks(withContent.getFirst().entry());
-                ChunkFetcher.Sink sink =
-                        chunk -> {
-                            PendingChunk one = wanted.get(done[0]++);
-                            for (int i = 0; i < one.files(); i++) {
-                                writeChunk(withContent.get(one.file() + i), one.index(), chunk);
-                            }
-                        };
+                List<Reference> chunks =
+                        wanted.stream().map(PendingChunk::chunk).toList();
+                boolean inParallel = withContent.size() == 1
+                        && wanted.size() > 1
+                        && hasLargeChunks(withContent.getFirst().entry());
+                ChunkFetcher.Sink sink = chunk -> {
+                    PendingChunk one = wanted.get(done[0]++);
+                    for (int i = 0; i < one.files(); i++) {
+                        writeChunk(withContent.get(one.file() + i), one.index(), chunk);
+                    }
+                };
                 // An optimistic fetch decodes even the chunks of a file that has failed.
                 if (monitor.errors() == 0) {
                     fetcher.fetchOptimistically(chunks, inParallel, sink);
@@ -197,8 +193,7 @@ final class FileContentWriter implements AutoCloseable {
     }
 
     /** Handles a chunk list that is damaged from index {@code chunk} on. */
-    private void handleDamagedList(FileToRestore file, int chunk, IOException e)
-            throws IOException {
+    private void handleDamagedList(FileToRestore file, int chunk, IOException e) throws IOException {
         String damage = PieceReader.damage(e);
         if (damage == null) {
             throw e;
@@ -210,8 +205,7 @@ final class FileContentWriter implements AutoCloseable {
     }
 
     /** A failure that affects only this file is logged, not thrown. */
-    private void writeChunk(FileToRestore file, int index, ChunkFetcher.Chunk chunk)
-            throws IOException {
+    private void writeChunk(FileToRestore file, int index, ChunkFetcher.Chunk chunk) throws IOException {
         monitor.checkCancelled();
         monitor.checkBytes();
         if (index == 0 && !beginFile(file)) {
@@ -258,12 +252,11 @@ final class FileContentWriter implements AutoCloseable {
         byte[] path = file.path();
         try {
             RestoreFolderManager.Place place = folders.stage(path, true);
-            int fd =
-                    Posix.openat(
-                            place.folder(),
-                            place.name(),
-                            Posix.O_WRONLY | Posix.O_CREAT | Posix.O_EXCL | Posix.O_NOFOLLOW,
-                            0600);
+            int fd = Posix.openat(
+                    place.folder(),
+                    place.name(),
+                    Posix.O_WRONLY | Posix.O_CREAT | Posix.O_EXCL | Posix.O_NOFOLLOW,
+                    0600);
             try {
                 // Some flags can be set on empty files alone.
                 flagWriter.applyImmediate(fd, path, file.entry());
@@ -301,8 +294,7 @@ final class FileContentWriter implements AutoCloseable {
         while (from < to) {
             int length = (int) Math.min(to - from, output.bytesUntilHole());
             if (!hole) {
-                length =
-                        Posix.pwrite(output.fd, plain, from, length, output.position, entry.name());
+                length = Posix.pwrite(output.fd, plain, from, length, output.position, entry.name());
             }
             output.position += length;
             from += length;
@@ -320,10 +312,7 @@ final class FileContentWriter implements AutoCloseable {
         ManifestEntry entry = file.entry();
         byte[] path = file.path();
         if (output.dataBytes != entry.dataBytes()) {
-            handleDamage(
-                    file,
-                    "its chunks hold %s bytes instead of %s"
-                            .formatted(output.dataBytes, entry.dataBytes()));
+            handleDamage(file, "its chunks hold %s bytes instead of %s".formatted(output.dataBytes, entry.dataBytes()));
             return;
         }
         try {
@@ -365,17 +354,13 @@ final class FileContentWriter implements AutoCloseable {
         String kept = "nothing of it is kept";
         if (output != null && output.task == file) {
             byte[] aside =
-                    Bytes.concat(
-                            RestoreFolderManager.fileName(file.path()),
-                            RestoreFolderManager.utf8(DAMAGED_SUFFIX));
+                    Bytes.concat(RestoreFolderManager.fileName(file.path()), RestoreFolderManager.utf8(DAMAGED_SUFFIX));
             try {
                 int folder = folders.open(RestoreFolderManager.parent(file.path()));
                 if (output.position > 0 && PathBytes.isSafeName(aside)) {
                     Posix.ftruncate(output.fd, output.position, aside);
                     Posix.renameat(output.place.folder(), output.place.name(), folder, aside);
-                    kept =
-                            "its first %s bytes are in %s"
-                                    .formatted(output.position, PathBytes.text(aside));
+                    kept = "its first %s bytes are in %s".formatted(output.position, PathBytes.text(aside));
                 } else {
                     Posix.unlinkat(output.place.folder(), output.place.name(), false);
                 }

@@ -72,7 +72,10 @@ final class FileFlagWriter {
     /** Sets and clears the flags that do not interfere with the rest of the restore. */
     void applyImmediate(int fd, byte[] path, ManifestEntry entry) throws Posix.Failure {
         setFlags(
-                fd, path, entry.attributes().flags() & ~DEFERRED_FLAGS, entry.attributes().flags());
+                fd,
+                path,
+                entry.attributes().flags() & ~DEFERRED_FLAGS,
+                entry.attributes().flags());
     }
 
     static boolean hasDeferredFlags(ManifestEntry entry) {
@@ -118,15 +121,13 @@ final class FileFlagWriter {
             try {
                 int folder = folders.open(RestoreFolderManager.parent(one.path()));
                 byte[] name = RestoreFolderManager.fileName(one.path());
-                int fd =
-                        Posix.openat(
-                                folder,
-                                name.length == 0 ? RestoreFolderManager.utf8(".") : name,
-                                Posix.O_RDONLY | Posix.O_NONBLOCK | Posix.O_NOFOLLOW,
-                                0);
+                int fd = Posix.openat(
+                        folder,
+                        name.length == 0 ? RestoreFolderManager.utf8(".") : name,
+                        Posix.O_RDONLY | Posix.O_NONBLOCK | Posix.O_NOFOLLOW,
+                        0);
                 try {
-                    if (context.verifySameFile(
-                            one.path(), one.stat(), Posix.fstat(fd, one.path()))) {
+                    if (context.verifySameFile(one.path(), one.stat(), Posix.fstat(fd, one.path()))) {
                         setFlags(fd, one.path(), one.flags(), DEFERRED_FLAGS);
                     }
                 } finally {
@@ -166,8 +167,7 @@ final class FileFlagWriter {
                 }
             }
             if (!lost.isEmpty()) {
-                monitor.warning(
-                        path, "flags " + lost + " (chattr) not restored: " + all.getMessage());
+                monitor.warning(path, "flags " + lost + " (chattr) not restored: " + all.getMessage());
             }
         }
     }

@@ -34,8 +34,7 @@ record FileReadResult(
     }
 
     FileReadResult inBundle(KnownChunk bundle, SmallFileBundler.Place at) {
-        return new FileReadResult(
-                stat, flags, noXattrs, size, holes, List.of(bundle), at, digest, cacheable);
+        return new FileReadResult(stat, flags, noXattrs, size, holes, List.of(bundle), at, digest, cacheable);
     }
 
     /** @param seesAllXattrs whether the agent can see extended attributes of every namespace */

@@ -59,13 +59,8 @@ public class FileScanner {
     static final String SELINUX_LABEL = "security.selinux";
 
     /** The ACLs of NFSv4 mounts, and those that Samba keeps. */
-    static final Set<String> NETWORK_ACLS =
-            Set.of(
-                    "system.nfs4_acl",
-                    "system.nfs4_acl_xdr",
-                    "security.NTACL",
-                    "security.nfs4acl_ndr",
-                    "security.nfs4acl_xdr");
+    static final Set<String> NETWORK_ACLS = Set.of(
+            "system.nfs4_acl", "system.nfs4_acl_xdr", "security.NTACL", "security.nfs4acl_ndr", "security.nfs4acl_xdr");
 
     private static final int MAX_SKIPPED_XATTR_NAMES = 20;
 
@@ -73,29 +68,28 @@ public class FileScanner {
     private static final int MAX_CACHED_OWNERS = 50_000;
 
     private static final int MAX_XATTR_BYTES = 1 << 20;
-    private static final Set<String> KERNEL_FILE_SYSTEMS =
-            Set.of(
-                    "proc",
-                    "sysfs",
-                    "cgroup",
-                    "cgroup2",
-                    "devpts",
-                    "devtmpfs",
-                    "debugfs",
-                    "tracefs",
-                    "securityfs",
-                    "pstore",
-                    "bpf",
-                    "configfs",
-                    "fusectl",
-                    "hugetlbfs",
-                    "mqueue",
-                    "binfmt_misc",
-                    "efivarfs",
-                    "autofs",
-                    "rpc_pipefs",
-                    "selinuxfs",
-                    "nsfs");
+    private static final Set<String> KERNEL_FILE_SYSTEMS = Set.of(
+            "proc",
+            "sysfs",
+            "cgroup",
+            "cgroup2",
+            "devpts",
+            "devtmpfs",
+            "debugfs",
+            "tracefs",
+            "securityfs",
+            "pstore",
+            "bpf",
+            "configfs",
+            "fusectl",
+            "hugetlbfs",
+            "mqueue",
+            "binfmt_misc",
+            "efivarfs",
+            "autofs",
+            "rpc_pipefs",
+            "selinuxfs",
+            "nsfs");
 
     private static final byte[] EMPTY_PATH = {};
     static final byte[] CACHE_TAG = RestoreFolderManager.utf8("CACHEDIR.TAG");
@@ -116,11 +110,7 @@ public class FileScanner {
      * @param exclude glob patterns, as described for this class
      * @param excludeLarger the size in bytes above which files are excluded; 0 for no limit
      */
-    public record Rules(
-            List<String> exclude,
-            boolean oneFileSystem,
-            boolean excludeCaches,
-            long excludeLarger) {
+    public record Rules(List<String> exclude, boolean oneFileSystem, boolean excludeCaches, long excludeLarger) {
         public Rules {
             exclude = List.copyOf(exclude);
         }
@@ -136,11 +126,9 @@ public class FileScanner {
      * @param nameOnly whether it matches the file name instead of the path
      * @param excludes false if it re-includes its matches
      */
-    private record Rule(
-            String text, Pattern glob, boolean nameOnly, boolean foldersOnly, boolean excludes) {
+    private record Rule(String text, Pattern glob, boolean nameOnly, boolean foldersOnly, boolean excludes) {
         boolean matches(String relative) {
-            return glob.matcher(
-                            nameOnly ? relative.substring(relative.lastIndexOf('/') + 1) : relative)
+            return glob.matcher(nameOnly ? relative.substring(relative.lastIndexOf('/') + 1) : relative)
                     .matches();
         }
     }
@@ -158,13 +146,10 @@ public class FileScanner {
             }
             try {
                 boolean nameOnly = trimmed.indexOf('/') < 0;
-                patterns.add(
-                        new Rule(
-                                pattern, glob(trimmed), nameOnly, pattern.endsWith("/"), excludes));
+                patterns.add(new Rule(pattern, glob(trimmed), nameOnly, pattern.endsWith("/"), excludes));
             } catch (PatternSyntaxException e) {
                 throw new IllegalArgumentException(
-                        "exclude pattern '" + pattern + "' is not a glob: " + e.getDescription(),
-                        e);
+                        "exclude pattern '" + pattern + "' is not a glob: " + e.getDescription(), e);
             }
         }
     }
@@ -208,8 +193,7 @@ public class FileScanner {
                 case Posix.S_IFSOCK -> ManifestEntry.Type.SOCKET;
                 case Posix.S_IFCHR -> ManifestEntry.Type.CHARACTER_DEVICE;
                 case Posix.S_IFBLK -> ManifestEntry.Type.BLOCK_DEVICE;
-                default ->
-                        throw new IOException("unknown file type " + Integer.toOctalString(mode));
+                default -> throw new IOException("unknown file type " + Integer.toOctalString(mode));
             };
         }
 
@@ -228,18 +212,7 @@ public class FileScanner {
 
         Stat withMountRoot(boolean isMountRoot) {
             return new Stat(
-                    mode,
-                    uid,
-                    gid,
-                    size,
-                    modified,
-                    changed,
-                    inode,
-                    device,
-                    special,
-                    links,
-                    blocks,
-                    isMountRoot);
+                    mode, uid, gid, size, modified, changed, inode, device, special, links, blocks, isMountRoot);
         }
 
         boolean isSparse() {
@@ -338,17 +311,14 @@ public class FileScanner {
             monitor.info(
                     EMPTY_PATH,
                     "exclude patterns that matched nothing: "
-                            + unmatchedPatterns.stream()
-                                    .sorted()
-                                    .collect(Collectors.joining("', '", "'", "'")));
+                            + unmatchedPatterns.stream().sorted().collect(Collectors.joining("', '", "'", "'")));
         }
         if (!skippedXattrs.isEmpty()) {
             monitor.info(
                     EMPTY_PATH,
                     "extended attributes that are not backed up, with their number of files: "
                             + skippedXattrs.entrySet().stream()
-                                    .map(skipped ->
-                                            skipped.getKey() + " (" + skipped.getValue() + ")")
+                                    .map(skipped -> skipped.getKey() + " (" + skipped.getValue() + ")")
                                     .collect(Collectors.joining(", ")));
             skippedXattrs.clear();
         }
@@ -394,8 +364,7 @@ public class FileScanner {
                 : "";
     }
 
-    FileAttributes attributes(
-            int folderFd, byte[] name, Stat stat, int flags, SortedMap<String, byte[]> xattrs) {
+    FileAttributes attributes(int folderFd, byte[] name, Stat stat, int flags, SortedMap<String, byte[]> xattrs) {
         return new FileAttributes(
                 stat.mode() & 07777,
                 stat.uid(),
@@ -429,9 +398,7 @@ public class FileScanner {
                 }
                 found.put(attribute, value);
             } else {
-                boolean named =
-                        skippedXattrs.size() < MAX_SKIPPED_XATTR_NAMES
-                                || skippedXattrs.containsKey(attribute);
+                boolean named = skippedXattrs.size() < MAX_SKIPPED_XATTR_NAMES || skippedXattrs.containsKey(attribute);
                 skippedXattrs.merge(named ? attribute : "others", 1L, Long::sum);
             }
         }
@@ -455,12 +422,7 @@ public class FileScanner {
 
     /** Name of a user or group, from any file that it owns; empty when it has none. */
     private static String ownerName(
-            Map<Integer, String> cache,
-            int id,
-            int folderFd,
-            byte[] file,
-            String idAttribute,
-            String nameAttribute) {
+            Map<Integer, String> cache, int id, int folderFd, byte[] file, String idAttribute, String nameAttribute) {
         String name = cache.get(id);
         if (name == null) {
             name = ownerName(id, path(folderFd, file), idAttribute, nameAttribute);
@@ -476,23 +438,16 @@ public class FileScanner {
     }
 
     /** Returns null if the file has just vanished or changed its owner. */
-    private static @Nullable String ownerName(
-            int id, Path file, String idAttribute, String nameAttribute) {
+    private static @Nullable String ownerName(int id, Path file, String idAttribute, String nameAttribute) {
         try {
             Map<String, Object> at =
-                    Files.readAttributes(
-                            file,
-                            "unix:" + idAttribute + "," + nameAttribute,
-                            LinkOption.NOFOLLOW_LINKS);
+                    Files.readAttributes(file, "unix:" + idAttribute + "," + nameAttribute, LinkOption.NOFOLLOW_LINKS);
             if (!(at.get(idAttribute) instanceof Integer found) || found != id) {
                 return null;
             }
-            String name =
-                    at.get(nameAttribute) instanceof Principal principal ? principal.getName() : "";
+            String name = at.get(nameAttribute) instanceof Principal principal ? principal.getName() : "";
             // The JDK returns the numeric id if there is no name.
-            return name.equals(Integer.toString(id)) || name.equals(Integer.toUnsignedString(id))
-                    ? ""
-                    : name;
+            return name.equals(Integer.toString(id)) || name.equals(Integer.toUnsignedString(id)) ? "" : name;
         } catch (IOException e) {
             return null;
         }

@@ -54,9 +54,7 @@ public final class FilesMethod implements Method {
         this.cacheFolder = cacheFolder;
         this.workers = workers;
         this.clock = clock;
-        this.snapshots =
-                new OptionalSnapshots(
-                        cacheFolder.resolveSibling(""), SnapshotViewBuilder::buildIfPossible);
+        this.snapshots = new OptionalSnapshots(cacheFolder.resolveSibling(""), SnapshotViewBuilder::buildIfPossible);
     }
 
     @Override
@@ -71,8 +69,7 @@ public final class FilesMethod implements Method {
 
     @Override
     public Parameters sourceParameters() {
-        return new Parameters(
-                List.of(ONE_FILE_SYSTEM_FLAG, Source.LOCAL_FILE_SYSTEMS), List.of(SOURCE_PARAM));
+        return new Parameters(List.of(ONE_FILE_SYSTEM_FLAG, Source.LOCAL_FILE_SYSTEMS), List.of(SOURCE_PARAM));
     }
 
     @Override
@@ -98,14 +95,8 @@ public final class FilesMethod implements Method {
         Optional<UndoFolder> undo = undoFolder(backup.order().getUndoOf());
         return (storage, monitor) -> {
             if (undo.isEmpty() && backup.order().getSnapshotIfPossible()) {
-                return outcome(
-                        snapshots.run(
-                                spec,
-                                clock,
-                                monitor,
-                                seen ->
-                                        new BackupJob(
-                                                spec, backup.keys(), storage, monitor, seen)));
+                return outcome(snapshots.run(
+                        spec, clock, monitor, seen -> new BackupJob(spec, backup.keys(), storage, monitor, seen)));
             }
             BackupJob job = new BackupJob(spec, backup.keys(), storage, monitor, clock);
             if (undo.isEmpty()) {
@@ -146,17 +137,15 @@ public final class FilesMethod implements Method {
                     "Refused input " + input + ": its location is not an absolute path",
                     "Correct the client's source path");
         }
-        FileScanner.Rules rules =
-                new FileScanner.Rules(
-                        order.getExcludeList(),
-                        input.has(ONE_FILE_SYSTEM_FLAG),
-                        order.getExcludeCaches(),
-                        order.getExcludeLarger());
+        FileScanner.Rules rules = new FileScanner.Rules(
+                order.getExcludeList(),
+                input.has(ONE_FILE_SYSTEM_FLAG),
+                order.getExcludeCaches(),
+                order.getExcludeLarger());
         try {
             new FileScanner(rules).hasExcludePatterns();
         } catch (IllegalArgumentException e) {
-            throw RpcErrors.refused(
-                    "Refused job " + id + ": " + e.getMessage(), "Correct the pattern");
+            throw RpcErrors.refused("Refused job " + id + ": " + e.getMessage(), "Correct the pattern");
         }
         return new BackupJob.Spec(
                 id,
@@ -201,35 +190,31 @@ public final class FilesMethod implements Method {
         String target = order.getTarget().isEmpty() ? output.location() : order.getTarget();
         if (!output.location().isEmpty() && !target.equals(output.location())) {
             throw RpcErrors.refused(
-                    "Refused job %s: its target %s is not the location of its output %s"
-                            .formatted(id, target, output),
+                    "Refused job %s: its target %s is not the location of its output %s".formatted(id, target, output),
                     "Correct the job request");
         }
         if (!target.startsWith("/") || target.indexOf('\0') >= 0) {
             throw RpcErrors.refused(
-                    "Refused target '" + target + "': it is not an absolute path",
-                    "Name an absolute path");
+                    "Refused target '" + target + "': it is not an absolute path", "Name an absolute path");
         }
         Overwrite overwrite = overwriteMode(order);
         TargetSync.Mode mode = syncMode(output, overwrite);
         return (storage, monitor) -> {
-            String folder =
-                    Flag.IN_PLACE.isIn(output) && isSingleFile(restore, storage)
-                            ? RestoreRoot.normalize(target.replaceFirst("[^/]+/*$", ""))
-                            : target;
-            RestoreJob.Spec spec =
-                    new RestoreJob.Spec(
-                            id,
-                            restore.piece(),
-                            restore.header(),
-                            folder.getBytes(StandardCharsets.UTF_8),
-                            order.getFrom(),
-                            order.getIncludeList(),
-                            mode.isWarm() ? Overwrite.CHANGED : overwrite,
-                            Flag.NUMERIC_OWNERS.isIn(output),
-                            Flag.UNPRIVILEGED.isIn(output),
-                            isForeign(order),
-                            workers);
+            String folder = Flag.IN_PLACE.isIn(output) && isSingleFile(restore, storage)
+                    ? RestoreRoot.normalize(target.replaceFirst("[^/]+/*$", ""))
+                    : target;
+            RestoreJob.Spec spec = new RestoreJob.Spec(
+                    id,
+                    restore.piece(),
+                    restore.header(),
+                    folder.getBytes(StandardCharsets.UTF_8),
+                    order.getFrom(),
+                    order.getIncludeList(),
+                    mode.isWarm() ? Overwrite.CHANGED : overwrite,
+                    Flag.NUMERIC_OWNERS.isIn(output),
+                    Flag.UNPRIVILEGED.isIn(output),
+                    isForeign(order),
+                    workers);
             // The folder for owners' copies is an administrator's choice, and nothing else is
             // restored above it.
             if (spec.foreign() && output.param("copy").isEmpty()) {
@@ -237,33 +222,21 @@ public final class FilesMethod implements Method {
             }
             Path home = home();
             String name = RestoreRoot.normalize(target);
-            boolean isForUndo =
-                    spec.overwrite().replaces()
-                            && order.getUndo() != RestoreOrder.Undo.UNDO_UNSPECIFIED;
-            TargetSync.Options sync =
-                    mode != TargetSync.Mode.ADD || isForUndo || WarmCopy.exists(home, name)
-                            ? new TargetSync.Options(
-                                    mode,
-                                    home,
-                                    name,
-                                    order.getUndo(),
-                                    undoFolder(order.getUndoes()).map(CreatedFiles::new))
-                            : null;
+            boolean isForUndo = spec.overwrite().replaces() && order.getUndo() != RestoreOrder.Undo.UNDO_UNSPECIFIED;
+            TargetSync.Options sync = mode != TargetSync.Mode.ADD || isForUndo || WarmCopy.exists(home, name)
+                    ? new TargetSync.Options(
+                            mode,
+                            home,
+                            name,
+                            order.getUndo(),
+                            undoFolder(order.getUndoes()).map(CreatedFiles::new))
+                    : null;
             if (order.getDryRun()) {
-                RestorePreview.Result seen =
-                        new RestorePreview(
-                                        spec,
-                                        restore.key(),
-                                        storage,
-                                        monitor,
-                                        sync,
-                                        RestorePreview.Changes.IGNORED)
-                                .run();
+                RestorePreview.Result seen = new RestorePreview(
+                                spec, restore.key(), storage, monitor, sync, RestorePreview.Changes.IGNORED)
+                        .run();
                 return withCautions(
-                        outcome(seen, folder, monitor.warnings()),
-                        order,
-                        seen.privileged(),
-                        seen.symlinkNotice());
+                        outcome(seen, folder, monitor.warnings()), order, seen.privileged(), seen.symlinkNotice());
             }
             if (sync != null
                     && isForUndo
@@ -283,18 +256,13 @@ public final class FilesMethod implements Method {
                 }
             }
             return withCautions(
-                    withChanges(outcome(done), done.changes()),
-                    order,
-                    done.privileged(),
-                    done.symlinkNotice());
+                    withChanges(outcome(done), done.changes()), order, done.privileged(), done.symlinkNotice());
         };
     }
 
     private static TargetSync.Mode syncMode(Identifier output, Overwrite overwrite) {
         if (Flag.WARM.isIn(output)) {
-            return overwrite == Overwrite.ALWAYS
-                    ? TargetSync.Mode.WARM_OVERWRITE
-                    : TargetSync.Mode.WARM;
+            return overwrite == Overwrite.ALWAYS ? TargetSync.Mode.WARM_OVERWRITE : TargetSync.Mode.WARM;
         }
         if (!Flag.DELETE.isIn(output)) {
             return TargetSync.Mode.ADD;
@@ -313,10 +281,7 @@ public final class FilesMethod implements Method {
     private static Outcome.Builder withChanges(Outcome.Builder outcome, String changes) {
         return changes.isEmpty()
                 ? outcome
-                : outcome.setMessage(
-                        outcome.getMessage().isEmpty()
-                                ? changes
-                                : outcome.getMessage() + ". " + changes);
+                : outcome.setMessage(outcome.getMessage().isEmpty() ? changes : outcome.getMessage() + ". " + changes);
     }
 
     private static boolean isForeign(RestoreOrder order) {
@@ -325,15 +290,9 @@ public final class FilesMethod implements Method {
 
     /** Appends cautions for the operator to the message. They are not warnings, because the restore did what was ordered. */
     private static Outcome.Builder withCautions(
-            Outcome.Builder outcome,
-            RestoreOrder order,
-            PrivilegedFileCounts privileged,
-            String symlinkNotice) {
+            Outcome.Builder outcome, RestoreOrder order, PrivilegedFileCounts privileged, String symlinkNotice) {
         return outcome.setMessage(
-                Stream.of(
-                                outcome.getMessage(),
-                                isForeign(order) ? privileged.caution() : "",
-                                symlinkNotice)
+                Stream.of(outcome.getMessage(), isForeign(order) ? privileged.caution() : "", symlinkNotice)
                         .filter(sentence -> !sentence.isEmpty())
                         .collect(Collectors.joining(". ")));
     }
@@ -341,33 +300,30 @@ public final class FilesMethod implements Method {
     private static Overwrite overwriteMode(RestoreOrder order) {
         if (order.getOverwrite() == RestoreOrder.Overwrite.UNRECOGNIZED) {
             throw RpcErrors.refused(
-                    "This agent does not support the restore's overwrite mode",
-                    "Install its newest version");
+                    "This agent does not support the restore's overwrite mode", "Install its newest version");
         }
         return Overwrite.valueOf(order.getOverwrite().name());
     }
 
     static Outcome.Builder outcome(BackupJob.Result result) {
-        Outcome.Builder outcome =
-                Outcome.newBuilder()
-                        .setState(Outcome.State.COMPLETED)
-                        .setPieceHeader(WireCodec.bytes(result.pieceHeader()))
-                        .setRoot(WireCodec.bytes(result.root()))
-                        .setSourceBytes(result.sourceBytes())
-                        .setFilesTotal(result.files())
-                        .setFilesUnchanged(result.unchanged())
-                        .setLeftOut(result.leftOut())
-                        .addAllSourceFiles(result.sourceFiles())
-                        .addAllMounted(result.mounted())
-                        .addAllUnmounted(result.unmounted())
-                        .addAllHalfRestored(result.halfRestored())
-                        .setWarnings(result.warnings());
+        Outcome.Builder outcome = Outcome.newBuilder()
+                .setState(Outcome.State.COMPLETED)
+                .setPieceHeader(WireCodec.bytes(result.pieceHeader()))
+                .setRoot(WireCodec.bytes(result.root()))
+                .setSourceBytes(result.sourceBytes())
+                .setFilesTotal(result.files())
+                .setFilesUnchanged(result.unchanged())
+                .setLeftOut(result.leftOut())
+                .addAllSourceFiles(result.sourceFiles())
+                .addAllMounted(result.mounted())
+                .addAllUnmounted(result.unmounted())
+                .addAllHalfRestored(result.halfRestored())
+                .setWarnings(result.warnings());
         if (result.warnings() > 0) {
             outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)
-                    .setMessage(
-                            result.warnings()
-                                    + (result.warnings() == 1 ? " warning" : " warnings")
-                                    + "; the job's log names each file");
+                    .setMessage(result.warnings()
+                            + (result.warnings() == 1 ? " warning" : " warnings")
+                            + "; the job's log names each file");
         }
         return outcome;
     }
@@ -376,58 +332,48 @@ public final class FilesMethod implements Method {
     private static String freeSpaceMessage(String target) {
         for (File at = new File(target); at != null; at = at.getParentFile()) {
             if (at.getTotalSpace() > 0) {
-                return String.format(
-                        Locale.ROOT, ". %,d bytes are free there", at.getUsableSpace());
+                return String.format(Locale.ROOT, ". %,d bytes are free there", at.getUsableSpace());
             }
         }
         return "";
     }
 
-    private static Outcome.Builder outcome(
-            RestorePreview.Result result, String target, int warnings) {
+    private static Outcome.Builder outcome(RestorePreview.Result result, String target, int warnings) {
         return Outcome.newBuilder()
                 .setState(
                         result.errors() > 0
                                 ? Outcome.State.FAILED
-                                : warnings > 0
-                                        ? Outcome.State.COMPLETED_WITH_WARNINGS
-                                        : Outcome.State.COMPLETED)
+                                : warnings > 0 ? Outcome.State.COMPLETED_WITH_WARNINGS : Outcome.State.COMPLETED)
                 .setWarnings(warnings)
-                .setMessage(
-                        result.summary()
-                                + freeSpaceMessage(target)
-                                + (result.errors() > 0
-                                        ? ". " + result.errors() + " could not; the log names each"
-                                        : ""))
+                .setMessage(result.summary()
+                        + freeSpaceMessage(target)
+                        + (result.errors() > 0 ? ". " + result.errors() + " could not; the log names each" : ""))
                 .setFilesTotal(result.created() + result.replaced())
                 .setFilesUnchanged(result.kept());
     }
 
     private static Outcome.Builder outcome(RestoreJob.Result result) {
-        Outcome.Builder outcome =
-                Outcome.newBuilder()
-                        .setState(Outcome.State.COMPLETED)
-                        .setFilesUnchanged(result.kept())
-                        .setSourceBytes(result.bytes())
-                        .setFilesTotal(result.files())
-                        .setWarnings(result.warnings())
-                        .setFirstByteMillis(result.firstByteMillis());
+        Outcome.Builder outcome = Outcome.newBuilder()
+                .setState(Outcome.State.COMPLETED)
+                .setFilesUnchanged(result.kept())
+                .setSourceBytes(result.bytes())
+                .setFilesTotal(result.files())
+                .setWarnings(result.warnings())
+                .setFirstByteMillis(result.firstByteMillis());
         if (result.errors() > 0) {
             return outcome.setState(Outcome.State.FAILED)
-                    .setMessage(
-                            ("%s%s not restored, or only in part; the job's log names each. %s files are restored."
-                                            + " No file was replaced by an incomplete one. Remove the cause and restore those paths again, or take them from another backup")
-                                    .formatted(
-                                            result.errors(),
-                                            result.errors() == 1 ? " path was" : " paths were",
-                                            result.files()));
+                    .setMessage(("%s%s not restored, or only in part; the job's log names each. %s files are restored."
+                                    + " No file was replaced by an incomplete one. Remove the cause and restore those paths again, or take them from another backup")
+                            .formatted(
+                                    result.errors(),
+                                    result.errors() == 1 ? " path was" : " paths were",
+                                    result.files()));
         }
         if (result.warnings() > 0) {
             return outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)
-                    .setMessage(
-                            result.warnings()
-                                    + (result.warnings() == 1 ? " warning" : " warnings")
-                                    + " in the job's log");
+                    .setMessage(result.warnings()
+                            + (result.warnings() == 1 ? " warning" : " warnings")
+                            + " in the job's log");
         }
         return outcome;
     }

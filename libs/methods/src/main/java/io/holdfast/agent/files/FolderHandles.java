@@ -39,16 +39,10 @@ class FolderHandles implements AutoCloseable {
                 to++;
             }
             if (depth == names.size()
-                    || !Arrays.equals(
-                            names.get(depth), 0, names.get(depth).length, relative, from, to)) {
+                    || !Arrays.equals(names.get(depth), 0, names.get(depth).length, relative, from, to)) {
                 byte[] name = Arrays.copyOfRange(relative, from, to);
                 truncate(depth);
-                int fd =
-                        view.open(
-                                depth == 0 ? rootFd : descriptors.get(depth - 1),
-                                name,
-                                relative,
-                                to);
+                int fd = view.open(depth == 0 ? rootFd : descriptors.get(depth - 1), name, relative, to);
                 names.add(name);
                 descriptors.add(fd);
             }

@@ -37,9 +37,8 @@ final class FolderHeapBudget {
 
     /** Returns an entry's heap use beyond that of a plain entry. */
     static long extraBytes(ManifestEntry entry) {
-        long bytes =
-                entry.linkTarget().length
-                        + extraContentBytes(entry.content().size(), entry.holes().size());
+        long bytes = entry.linkTarget().length
+                + extraContentBytes(entry.content().size(), entry.holes().size());
         for (Map.Entry<String, byte[]> xattr : entry.attributes().xattrs().entrySet()) {
             bytes += XATTR_BYTES + xattr.getKey().length() + xattr.getValue().length;
         }
@@ -73,8 +72,7 @@ final class FolderHeapBudget {
     synchronized boolean hasCapacity(FolderInProgress folder) {
         if (Math.abs(usedBytes - usedAtMeasurement) > stepBytes) {
             usedAtMeasurement = usedBytes;
-            spareAtMeasurement =
-                    spareHeap.applyAsLong(usedBytes / FREE_HEAP_FACTOR + 2 * stepBytes);
+            spareAtMeasurement = spareHeap.applyAsLong(usedBytes / FREE_HEAP_FACTOR + 2 * stepBytes);
         }
         return folder.ancestorHeapBytes + folder.heapBytes
                 <= FREE_HEAP_FACTOR * (spareAtMeasurement - (usedBytes - usedAtMeasurement));

@@ -25,8 +25,7 @@ import org.jspecify.annotations.Nullable;
 /** A folder, or a {@link LargeFolderSlicer} slice of one, whose entries a backup is still reading. */
 final class FolderInProgress implements PartPieces.Unfinished {
     private static final FileAttributes NO_ATTRIBUTES =
-            new FileAttributes(
-                    0, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
+            new FileAttributes(0, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
 
     final @Nullable FolderInProgress parent;
     final TreePath treePath;
@@ -54,11 +53,7 @@ final class FolderInProgress implements PartPieces.Unfinished {
     /** Where the {@link TreeSummary} has the subfolders or slices, by their manifest nodes. */
     private final Map<ChunkId, Long> summaryOffsets = new ConcurrentHashMap<>();
 
-    FolderInProgress(
-            @Nullable FolderInProgress parent,
-            TreePath treePath,
-            FileScanner.Stat stat,
-            int sourceIndex) {
+    FolderInProgress(@Nullable FolderInProgress parent, TreePath treePath, FileScanner.Stat stat, int sourceIndex) {
         this(parent, treePath, stat, sourceIndex, null);
     }
 
@@ -97,16 +92,14 @@ final class FolderInProgress implements PartPieces.Unfinished {
     /** Writes the folder's manifest node, and caches it for the next backup. */
     Reference writeNode(PieceWriter.Lane lane, List<ManifestEntry> sorted) throws IOException {
         if (!slices.isEmpty()) {
-            slices.sort(
-                    Comparator.comparing(ManifestWriter.Slice::firstName, Arrays::compareUnsigned));
+            slices.sort(Comparator.comparing(ManifestWriter.Slice::firstName, Arrays::compareUnsigned));
             return lane.joined(slices);
         }
         if (parent == null) {
             return lane.top(sorted);
         }
         List<KnownChunk> nodes = new ArrayList<>(1);
-        Reference node =
-                lane.folder(sorted, FileCache.byFingerprint(previousNodes, Set.of()), nodes);
+        Reference node = lane.folder(sorted, FileCache.byFingerprint(previousNodes, Set.of()), nodes);
         if (!sorted.isEmpty()) {
             addCacheEntry(FileCache.CachedFile.ofNodes(nodes));
         }
@@ -115,10 +108,7 @@ final class FolderInProgress implements PartPieces.Unfinished {
 
     void summarize(TreeSummary.Writer summary, Reference node, List<ManifestEntry> sorted) {
         long offset =
-                summary.add(
-                        sorted,
-                        !slices.isEmpty(),
-                        child -> Objects.requireNonNull(summaryOffsets.get(child)));
+                summary.add(sorted, !slices.isEmpty(), child -> Objects.requireNonNull(summaryOffsets.get(child)));
         if (parent != null) {
             parent.summaryOffsets.put(node.id(), offset);
         }
@@ -130,9 +120,7 @@ final class FolderInProgress implements PartPieces.Unfinished {
 
     /** Returns the folder's key in the {@link FileCache}. A slice's key contains a NUL, so it matches no real path. */
     byte[] cachePath() {
-        return slice == null
-                ? path()
-                : PathBytes.join(PathBytes.join(path(), new byte[1]), slice.firstName());
+        return slice == null ? path() : PathBytes.join(PathBytes.join(path(), new byte[1]), slice.firstName());
     }
 
     @Override

@@ -13,9 +13,7 @@ import java.util.Locale;
 final class FolderListing implements AutoCloseable {
     /** Files that PostgreSQL, and MariaDB and MySQL, have in their data folder only until they are shut down. */
     private static final List<byte[]> RUNNING_DATABASE_MARKERS =
-            List.of(
-                    RestoreFolderManager.utf8("postmaster.pid"),
-                    RestoreFolderManager.utf8("ibtmp1"));
+            List.of(RestoreFolderManager.utf8("postmaster.pid"), RestoreFolderManager.utf8("ibtmp1"));
 
     private final ExternalSorter sorter;
     private final JobMonitor monitor;

@@ -19,11 +19,9 @@ public final class FreeSpaceCheck {
     public static void require(Path folder, long bytes, JobMonitor monitor) throws IOException {
         long free = folder.toFile().getFreeSpace();
         if (bytes > free) {
-            String shortage =
-                    "%s has %d bytes free, and the data takes %d".formatted(folder, free, bytes);
+            String shortage = "%s has %d bytes free, and the data takes %d".formatted(folder, free, bytes);
             if (FIXED_SIZE_FILE_SYSTEMS.contains(Files.getFileStore(folder).type())) {
-                throw JobFailed.refusal(
-                        shortage + "; nothing was restored. Free up space, or name another folder");
+                throw JobFailed.refusal(shortage + "; nothing was restored. Free up space, or name another folder");
             }
             monitor.warn(shortage + ". It fits only if that file system compresses or grows");
         }

@@ -12,20 +12,19 @@ import java.util.regex.PatternSyntaxException;
  * @see <a href="https://git-scm.com/docs/gitignore">gitignore</a>
  */
 final class Glob {
-    private static final Map<String, String> POSIX_CLASSES =
-            Map.ofEntries(
-                    Map.entry("alnum", "\\p{Alnum}"),
-                    Map.entry("alpha", "\\p{Alpha}"),
-                    Map.entry("blank", "\\p{Blank}"),
-                    Map.entry("cntrl", "\\p{Cntrl}"),
-                    Map.entry("digit", "\\p{Digit}"),
-                    Map.entry("graph", "\\p{Graph}"),
-                    Map.entry("lower", "\\p{Lower}"),
-                    Map.entry("print", "\\p{Print}"),
-                    Map.entry("punct", "\\p{Punct}"),
-                    Map.entry("space", "\\s"),
-                    Map.entry("upper", "\\p{Upper}"),
-                    Map.entry("xdigit", "\\p{XDigit}"));
+    private static final Map<String, String> POSIX_CLASSES = Map.ofEntries(
+            Map.entry("alnum", "\\p{Alnum}"),
+            Map.entry("alpha", "\\p{Alpha}"),
+            Map.entry("blank", "\\p{Blank}"),
+            Map.entry("cntrl", "\\p{Cntrl}"),
+            Map.entry("digit", "\\p{Digit}"),
+            Map.entry("graph", "\\p{Graph}"),
+            Map.entry("lower", "\\p{Lower}"),
+            Map.entry("print", "\\p{Print}"),
+            Map.entry("punct", "\\p{Punct}"),
+            Map.entry("space", "\\s"),
+            Map.entry("upper", "\\p{Upper}"),
+            Map.entry("xdigit", "\\p{XDigit}"));
 
     private final String glob;
     private final StringBuilder regex = new StringBuilder();
@@ -100,8 +99,7 @@ final class Glob {
             }
             if (codePoint == '[' && glob.startsWith(":", position)) {
                 int end = glob.indexOf(":]", position);
-                String known =
-                        end < 0 ? null : POSIX_CLASSES.get(glob.substring(position + 1, end));
+                String known = end < 0 ? null : POSIX_CLASSES.get(glob.substring(position + 1, end));
                 if (known == null) {
                     throw new PatternSyntaxException(
                             "no such class; there are "

@@ -27,7 +27,8 @@ final class HardLinkIndex {
     }
 
     /** Returns the inode's first name, or null if this is the first, which is recorded unless the index is full. */
-    @Nullable TreePath putIfAbsent(int inode, TreePath name) {
+    @Nullable
+    TreePath putIfAbsent(int inode, TreePath name) {
         TreePath first = firstNamesByInode.get(inode);
         if (first == null && !isFull()) {
             firstNamesByInode.put(inode, name);
@@ -37,7 +38,8 @@ final class HardLinkIndex {
         return first;
     }
 
-    @Nullable TreePath firstName(int inode) {
+    @Nullable
+    TreePath firstName(int inode) {
         return firstNamesByInode.get(inode);
     }
 

@@ -25,10 +25,7 @@ final class HardLinkRestorer {
     }
 
     HardLinkRestorer(
-            SharedRestoreContext context,
-            int targetFd,
-            HardLinkIndex firstNames,
-            SourceAncestorPaths ancestorPaths) {
+            SharedRestoreContext context, int targetFd, HardLinkIndex firstNames, SourceAncestorPaths ancestorPaths) {
         this.ancestorPaths = ancestorPaths;
         this.context = context;
         this.monitor = context.monitor();
@@ -64,28 +61,25 @@ final class HardLinkRestorer {
                 monitor.checkCancelled();
                 TreePath firstName = firstNames.firstName(link.inode());
                 if (firstName == null || context.isFailedInode(link.inode())) {
-                    monitor.error(
-                            link.path(),
-                            "not restored: the target of this hard link was not restored");
+                    monitor.error(link.path(), "not restored: the target of this hard link was not restored");
                     continue;
                 }
                 byte[] first = firstName.bytes();
                 try {
                     int source = from.open(RestoreFolderManager.parent(first));
                     if (ancestorPaths.forbidsSymlink(link.path())
-                            && (Posix.stat(source, RestoreFolderManager.fileName(first)).mode()
+                            && (Posix.stat(source, RestoreFolderManager.fileName(first))
+                                                    .mode()
                                             & Posix.S_IFMT)
                                     == Posix.S_IFLNK) {
-                        monitor.error(
-                                link.path(), "refused: " + SourceAncestorPaths.SYMLINK_REFUSAL);
+                        monitor.error(link.path(), "refused: " + SourceAncestorPaths.SYMLINK_REFUSAL);
                         continue;
                     }
                     int folder = folders.open(RestoreFolderManager.parent(link.path()));
                     byte[] name = RestoreFolderManager.fileName(link.path());
                     if (context.spec().overwrite().replaces()) {
                         byte[] temporary = context.temporaryName();
-                        Posix.linkat(
-                                source, RestoreFolderManager.fileName(first), folder, temporary);
+                        Posix.linkat(source, RestoreFolderManager.fileName(first), folder, temporary);
                         replace(folder, temporary, name);
                     } else {
                         Posix.linkat(source, RestoreFolderManager.fileName(first), folder, name);

@@ -54,8 +54,7 @@ final class HardLinkTracker {
         long slot = slotOf(number);
         while (number == 0
                 || get(table, slot, NUMBER_FIELD) != 0
-                        && (get(table, slot, DEVICE_FIELD) != device
-                                || get(table, slot, INODE_FIELD) != inode)) {
+                        && (get(table, slot, DEVICE_FIELD) != device || get(table, slot, INODE_FIELD) != inode)) {
             // Jump far: file systems number inodes alike, so the next number is probably taken,
             // too.
             number = number * 1_103_515_245 + 12_345 & Integer.MAX_VALUE;
@@ -114,10 +113,7 @@ final class HardLinkTracker {
         size = 0;
         for (long slot = 0; slot < slots / 2; slot++) {
             if (get(old, slot, NUMBER_FIELD) != 0) {
-                put(
-                        get(old, slot, NUMBER_FIELD),
-                        get(old, slot, DEVICE_FIELD),
-                        get(old, slot, INODE_FIELD));
+                put(get(old, slot, NUMBER_FIELD), get(old, slot, DEVICE_FIELD), get(old, slot, INODE_FIELD));
             }
         }
     }

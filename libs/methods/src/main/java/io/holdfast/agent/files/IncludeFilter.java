@@ -45,8 +45,8 @@ final class IncludeFilter {
         this(resolvePaths(include, piece, top));
     }
 
-    private static List<byte[]> resolvePaths(
-            List<String> include, PieceReader piece, ManifestEntry top) throws IOException {
+    private static List<byte[]> resolvePaths(List<String> include, PieceReader piece, ManifestEntry top)
+            throws IOException {
         List<byte[]> includes = new ArrayList<>();
         for (String path : include) {
             List<byte[]> readings = PathEscaper.readings(path.replaceAll("^/+|/+$", ""));
@@ -98,9 +98,7 @@ final class IncludeFilter {
             return toWanted;
         }
         return bounds.stream().anyMatch(bound -> isAtOrBelow(bound, path))
-                && (toWanted
-                        || includesEverything()
-                        || includes.stream().anyMatch(want -> isAtOrBelow(path, want)));
+                && (toWanted || includesEverything() || includes.stream().anyMatch(want -> isAtOrBelow(path, want)));
     }
 
     /** Whether the path is an include path or a bound itself. */

@@ -17,7 +17,8 @@ final class KeptAside {
     private KeptAside() {}
 
     static byte[] pathFor(byte[] path, UUID job) {
-        return Bytes.concat(path, RestoreFolderManager.utf8(SUFFIX + job.toString().substring(24)));
+        return Bytes.concat(
+                path, RestoreFolderManager.utf8(SUFFIX + job.toString().substring(24)));
     }
 
     static boolean matches(byte[] path) {

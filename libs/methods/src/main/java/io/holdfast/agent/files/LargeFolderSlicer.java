@@ -39,9 +39,8 @@ final class LargeFolderSlicer {
         List<byte[]> slice = new ArrayList<>();
         while (names.hasNext()) {
             byte[] name = names.next();
-            boolean begins =
-                    slices.size() < MAX_SHORT_SLICES
-                            && ((ManifestWriter.hash(name) >>> 32) & (maxSliceNames / 8 - 1)) == 0;
+            boolean begins = slices.size() < MAX_SHORT_SLICES
+                    && ((ManifestWriter.hash(name) >>> 32) & (maxSliceNames / 8 - 1)) == 0;
             if (slice.size() == maxSliceNames || begins && !slice.isEmpty()) {
                 slices.add(new Slice(slice.getFirst(), StoredStrings.append(file, slice)));
                 slice.clear();

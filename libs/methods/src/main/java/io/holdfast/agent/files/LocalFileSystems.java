@@ -26,10 +26,8 @@ final class LocalFileSystems {
         LocalFileSystems local = new LocalFileSystems(true);
         for (Path point : mounts.mountPointsBelow(Path.of("/"))) {
             mounts.whyNotLocal(point)
-                    .ifPresent(reason ->
-                            local.reasonsByPoint.put(
-                                    text(PathBytes.of(point)).substring(1),
-                                    reason + "; kept as empty folder"));
+                    .ifPresent(reason -> local.reasonsByPoint.put(
+                            text(PathBytes.of(point)).substring(1), reason + "; kept as empty folder"));
         }
         // Restored as plain files, snapper's snapshots would share no blocks, and fill the disk.
         for (Path point : mounts.localMountPoints()) {

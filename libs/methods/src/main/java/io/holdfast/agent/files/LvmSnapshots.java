@@ -91,12 +91,10 @@ public final class LvmSnapshots {
 
     private Path take(String device, JobMonitor monitor) throws IOException {
         String[] numbers = device.split(":", 2);
-        List<String> found =
-                report(
-                        "vg_name,lv_name,pool_lv,segtype,lv_size,vg_free",
-                        "--select",
-                        "lv_kernel_major=%s && lv_kernel_minor=%s"
-                                .formatted(numbers[0], numbers[1]));
+        List<String> found = report(
+                "vg_name,lv_name,pool_lv,segtype,lv_size,vg_free",
+                "--select",
+                "lv_kernel_major=%s && lv_kernel_minor=%s".formatted(numbers[0], numbers[1]));
         if (found.isEmpty()) {
             throw new IOException("LVM does not list its device " + device);
         }
@@ -104,15 +102,10 @@ public final class LvmSnapshots {
         String group = volume[0];
         String name = prefix + "-" + taken.size();
         boolean isThin = volume[3].equals("thin");
-        Taken next =
-                new Taken(
-                        group + "/" + volume[1],
-                        group + "/" + name,
-                        isThin ? group + "/" + volume[2] : "");
+        Taken next = new Taken(group + "/" + volume[1], group + "/" + name, isThin ? group + "/" + volume[2] : "");
         long mib = sizeMib(Long.parseLong(volume[4]) / MIB, Long.parseLong(volume[5]) / MIB);
         if (!isThin && mib < MIN_MIB) {
-            throw new IOException(
-                    "volume group %s has no free space for a snapshot. Extend it".formatted(group));
+            throw new IOException("volume group %s has no free space for a snapshot. Extend it".formatted(group));
         }
         if (isThin && sparesFullPools && isNearlyFull(next.pool())) {
             throw new IOException("thin pool %s is nearly full".formatted(next.pool()));
@@ -125,19 +118,16 @@ public final class LvmSnapshots {
         }
         // A thin snapshot keeps its flag to skip activation, so that no boot mounts it by its
         // origin's UUID.
-        run(
-                change("lvcreate")
-                        .and("--snapshot", "--name", name)
-                        .and(isThin ? "--ignoreactivationskip" : "--size=" + mib + "m")
-                        .and(next.origin()));
+        run(change("lvcreate")
+                .and("--snapshot", "--name", name)
+                .and(isThin ? "--ignoreactivationskip" : "--size=" + mib + "m")
+                .and(next.origin()));
         taken.add(next);
         monitor.say(
                 "LVM",
                 "took a snapshot of "
                         + next.origin()
-                        + (isThin
-                                ? " in its thin pool"
-                                : " with up to " + mib + " MiB for changes"));
+                        + (isThin ? " in its thin pool" : " with up to " + mib + " MiB for changes"));
         return Path.of("/dev", next.snapshot());
     }
 
@@ -166,9 +156,8 @@ public final class LvmSnapshots {
         Path point = Files.createDirectories(mountPoint());
         // XFS refuses a second file system with the same UUID.
         String options = "ro,nosuid,nodev,noexec" + (mount.type().equals("xfs") ? ",nouuid" : "");
-        run(
-                ExternalProgram.of("mount", "-n", "-t", mount.type(), "-o", options)
-                        .and(device.toString(), point.toString()));
+        run(ExternalProgram.of("mount", "-n", "-t", mount.type(), "-o", options)
+                .and(device.toString(), point.toString()));
         try {
             return Posix.openat(Posix.AT_FDCWD, PathBytes.of(point), Posix.O_DIRECTORY, 0);
         } finally {
@@ -195,7 +184,8 @@ public final class LvmSnapshots {
         for (Taken one : taken) {
             boolean isThin = !one.pool().isEmpty();
             // See lv_attr in lvs(8): the fifth letter is the state, and the ninth the health.
-            String attributes = report("lv_attr", isThin ? one.pool() : one.snapshot()).getFirst();
+            String attributes =
+                    report("lv_attr", isThin ? one.pool() : one.snapshot()).getFirst();
             if (isThin && "FDM".indexOf(attributes.charAt(8)) >= 0) {
                 throw new JobFailed(
                         "Thin pool %s has overflowed or failed while the snapshot of %s was read, so nothing of it was backed up. Extend or repair the pool"

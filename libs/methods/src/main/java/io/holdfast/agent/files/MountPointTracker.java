@@ -47,9 +47,7 @@ final class MountPointTracker {
     /** Returns the printable absolute form of a path below the source. */
     String absolute(byte[] path) {
         String top = PathBytes.text(source);
-        return path.length == 0
-                ? top
-                : (top.endsWith("/") ? top : top + "/") + PathBytes.text(path);
+        return path.length == 0 ? top : (top.endsWith("/") ? top : top + "/") + PathBytes.text(path);
     }
 
     /** Returns the non-empty mount points, as sorted absolute paths. */

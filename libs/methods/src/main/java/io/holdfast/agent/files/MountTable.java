@@ -20,8 +20,7 @@ import java.util.regex.Pattern;
 /** A snapshot of the kernel's mount table. Immutable. */
 public final class MountTable {
     private static final Pattern ESCAPE = Pattern.compile("\\\\([0-3][0-7]{2})");
-    private static final List<String> READ_ONLY_IMAGES =
-            List.of("squashfs", "iso9660", "udf", "erofs");
+    private static final List<String> READ_ONLY_IMAGES = List.of("squashfs", "iso9660", "udf", "erofs");
 
     /** In the kernel's order. */
     private final Map<Path, Mount> mountsByPoint = new LinkedHashMap<>();
@@ -51,8 +50,7 @@ public final class MountTable {
 
     /** The table as it is now. */
     public static MountTable read() throws IOException {
-        return parse(
-                Files.readString(Path.of("/proc/self/mountinfo"), StandardCharsets.ISO_8859_1));
+        return parse(Files.readString(Path.of("/proc/self/mountinfo"), StandardCharsets.ISO_8859_1));
     }
 
     /** Has systemd mount what it mounts on demand. While idle, such a disk is not in the table. */
@@ -68,8 +66,7 @@ public final class MountTable {
 
     List<Path> idleAutomounts() {
         return mountsByPoint.values().stream()
-                .filter(mount ->
-                        mount.type().equals("autofs") && mount.source().equals("systemd-1"))
+                .filter(mount -> mount.type().equals("autofs") && mount.source().equals("systemd-1"))
                 .map(Mount::point)
                 .filter(point -> !point.startsWith("/proc"))
                 .toList();
@@ -103,26 +100,22 @@ public final class MountTable {
         for (String line : List.of(text.split("\n", 0))) {
             List<String> words = Arrays.asList(line.split(" ", -1));
             int dash = words.indexOf("-");
-            Mount mount =
-                    new Mount(
-                            words.get(2),
-                            unescape(words.get(3)),
-                            unescape(words.get(4)),
-                            words.get(dash + 1),
-                            words.get(dash + 2));
+            Mount mount = new Mount(
+                    words.get(2),
+                    unescape(words.get(3)),
+                    unescape(words.get(4)),
+                    words.get(dash + 1),
+                    words.get(dash + 2));
             table.mountsByPoint.put(mount.point(), mount);
         }
         return table;
     }
 
     private static Path unescape(String word) {
-        String path =
-                ESCAPE.matcher(word)
-                        .replaceAll(escape ->
-                                Matcher.quoteReplacement(
-                                        Character.toString(Integer.parseInt(escape.group(1), 8))));
-        return PathBytes.path(
-                (path.startsWith("/") ? path : "/" + path).getBytes(StandardCharsets.ISO_8859_1));
+        String path = ESCAPE.matcher(word)
+                .replaceAll(
+                        escape -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(escape.group(1), 8))));
+        return PathBytes.path((path.startsWith("/") ? path : "/" + path).getBytes(StandardCharsets.ISO_8859_1));
     }
 
     /** The mount point of the file system that a path without symlinks is on. */

@@ -39,18 +39,16 @@ record MountableVolume(Path home, String name, String device, String type, List<
         return readAll(home).stream()
                 .filter(volume -> volume.name().equals(name))
                 .findFirst()
-                .orElseThrow(() ->
-                        new JobFailed(
-                                "This client has no volume %s. To allow it, write the line '%s WHAT TYPE OPTIONS' into %s"
-                                        .formatted(name, name, home.resolve("volumes"))));
+                .orElseThrow(() -> new JobFailed(
+                        "This client has no volume %s. To allow it, write the line '%s WHAT TYPE OPTIONS' into %s"
+                                .formatted(name, name, home.resolve("volumes"))));
     }
 
     private static List<MountableVolume> readAll(Path home) throws IOException {
         Path file = home.resolve("volumes");
-        List<String[]> lines =
-                AgentAllowListFiles.lines(file, file).stream()
-                        .map(line -> line.split("\\s+", -1))
-                        .toList();
+        List<String[]> lines = AgentAllowListFiles.lines(file, file).stream()
+                .map(line -> line.split("\\s+", -1))
+                .toList();
         if (lines.stream().anyMatch(words -> words.length != 4)) {
             throw new JobFailed(file + " has a line that is not NAME WHAT TYPE OPTIONS");
         }
@@ -81,16 +79,13 @@ record MountableVolume(Path home, String name, String device, String type, List<
     }
 
     private String id() {
-        return UUID.nameUUIDFromBytes(
-                        (home.toAbsolutePath() + "\n" + name).getBytes(StandardCharsets.UTF_8))
+        return UUID.nameUUIDFromBytes((home.toAbsolutePath() + "\n" + name).getBytes(StandardCharsets.UTF_8))
                 .toString();
     }
 
     /** Waits until no other job, in any of the agent's processes, uses this volume. */
     Lease acquire(JobMonitor monitor) throws IOException {
-        Closeable lock =
-                MountPointLocks.take(
-                        home.resolve("volume-" + id() + ".lock"), monitor::checkCancelled);
+        Closeable lock = MountPointLocks.take(home.resolve("volume-" + id() + ".lock"), monitor::checkCancelled);
         Lease lease = new Lease(this, lock, monitor);
         try {
             lease.cleanUp();
@@ -143,12 +138,8 @@ record MountableVolume(Path home, String name, String device, String type, List<
             }
             Files.createDirectories(
                     volume.mountPoint(),
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
-            String options =
-                    String.join(",", volume.options())
-                            + ",nosuid,nodev,noexec,"
-                            + (writable ? "rw" : "ro");
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+            String options = String.join(",", volume.options()) + ",nosuid,nodev,noexec," + (writable ? "rw" : "ro");
             ExternalProgram.of("mount", "-t", volume.type(), "-o", options)
                     .and("--", volume.device(), volume.mountPoint().toString())
                     .silentFor(COMMAND_TIMEOUT)
@@ -158,7 +149,8 @@ record MountableVolume(Path home, String name, String device, String type, List<
         private void cleanUp() throws IOException {
             // An unmounted folder is empty and can be deleted. A stale mount's existence is
             // unknown, hence notExists.
-            if (!Files.notExists(volume.mountPoint()) && !volume.mountPoint().toFile().delete()) {
+            if (!Files.notExists(volume.mountPoint())
+                    && !volume.mountPoint().toFile().delete()) {
                 ExternalProgram.of("umount", "--lazy", volume.mountPoint().toString())
                         .silentFor(COMMAND_TIMEOUT)
                         .run(uncancellable, InputStream.nullInputStream());
@@ -171,11 +163,7 @@ record MountableVolume(Path home, String name, String device, String type, List<
                 } catch (JobFailed e) {
                     throw new JobFailed(
                             "Snapshot %s of volume %s is not removed: %s. The next job tries again, unless you remove %s"
-                                    .formatted(
-                                            location,
-                                            volume.name(),
-                                            e.getMessage(),
-                                            snapshotMarker));
+                                    .formatted(location, volume.name(), e.getMessage(), snapshotMarker));
                 }
                 Files.delete(snapshotMarker);
             }

@@ -26,18 +26,12 @@ public final class NetworkMounts {
     private static final int SIGNATURE_BYTES = 1 << 20;
 
     /** With cluster file systems, and autofs, whose real type is not known before it is used. */
-    private static final Set<String> SHARED_TYPES =
-            Set.of(
-                    "afs", "autofs", "beegfs", "ceph", "cifs", "fuse", "gfs2", "gpfs", "lustre",
-                    "nfs", "nfs4", "ocfs2", "pvfs2", "smb3");
+    private static final Set<String> SHARED_TYPES = Set.of(
+            "afs", "autofs", "beegfs", "ceph", "cifs", "fuse", "gfs2", "gpfs", "lustre", "nfs", "nfs4", "ocfs2",
+            "pvfs2", "smb3");
 
     private static final Set<String> LOCAL_FUSE_TYPES =
-            Set.of(
-                    "fuse.bindfs",
-                    "fuse.encfs",
-                    "fuse.fuse-overlayfs",
-                    "fuse.gocryptfs",
-                    "fuse.mergerfs");
+            Set.of("fuse.bindfs", "fuse.encfs", "fuse.fuse-overlayfs", "fuse.gocryptfs", "fuse.mergerfs");
 
     private NetworkMounts() {}
 
@@ -52,8 +46,7 @@ public final class NetworkMounts {
             throw refusal(
                     found.get().point() + " is the network mount", found.get().source(), file);
         }
-        Optional<String> disk =
-                firstUnconfirmedDisk(table, new NetworkDisks(Path.of("/sys")), target, confirmed);
+        Optional<String> disk = firstUnconfirmedDisk(table, new NetworkDisks(Path.of("/sys")), target, confirmed);
         if (disk.isPresent()) {
             throw refusal(target + " is on the network disk", disk.get(), file);
         }
@@ -63,8 +56,7 @@ public final class NetworkMounts {
     public static void requireOwnDevice(Path home, Path device) throws IOException {
         Path file = home.resolve(FILE_NAME);
         if (!confirmedIn(file).contains(device.toString()) && !beginsBlank(device)) {
-            throw refusal(
-                    "There is data that may be the other machine's on", device.toString(), file);
+            throw refusal("There is data that may be the other machine's on", device.toString(), file);
         }
     }
 
@@ -77,14 +69,16 @@ public final class NetworkMounts {
 
     private static List<String> confirmedIn(Path file) throws IOException {
         return Files.exists(file)
-                ? TextFiles.decode(Files.readAllBytes(file)).lines().map(String::strip).toList()
+                ? TextFiles.decode(Files.readAllBytes(file))
+                        .lines()
+                        .map(String::strip)
+                        .toList()
                 : List.of();
     }
 
     /** The target itself if it is a device, or the source of a mount. A machine that boots from a SAN has that disk to itself. */
     static Optional<String> firstUnconfirmedDisk(
-            MountTable table, NetworkDisks disks, Path target, List<String> confirmed)
-            throws IOException {
+            MountTable table, NetworkDisks disks, Path target, List<String> confirmed) throws IOException {
         Map<String, Set<Path>> devices = new LinkedHashMap<>();
         if (Files.exists(target)) {
             devices.put(target.toString(), disks.of(LvmSnapshots.deviceNumber(target)));
@@ -107,8 +101,7 @@ public final class NetworkMounts {
                         .formatted(what, source, file));
     }
 
-    static Optional<MountTable.Mount> firstUnconfirmed(
-            MountTable table, Path target, List<String> confirmed) {
+    static Optional<MountTable.Mount> firstUnconfirmed(MountTable table, Path target, List<String> confirmed) {
         return mounts(table, target)
                 .filter(mount -> isShared(mount.type()) && !confirmed.contains(mount.source()))
                 .findFirst();
@@ -121,8 +114,7 @@ public final class NetworkMounts {
     }
 
     private static boolean isShared(String type) {
-        return SHARED_TYPES.contains(type)
-                || (type.startsWith("fuse.") && !LOCAL_FUSE_TYPES.contains(type));
+        return SHARED_TYPES.contains(type) || (type.startsWith("fuse.") && !LOCAL_FUSE_TYPES.contains(type));
     }
 
     /** The real path of what may not exist yet. */

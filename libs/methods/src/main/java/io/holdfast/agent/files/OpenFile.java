@@ -35,17 +35,11 @@ final class OpenFile implements AutoCloseable {
      */
     static OpenFile open(int folderFd, byte[] name) throws IOException {
         try {
-            int fd =
-                    Posix.openat(
-                            folderFd,
-                            name,
-                            Posix.O_RDONLY | Posix.O_NONBLOCK | Posix.O_NOFOLLOW,
-                            0);
+            int fd = Posix.openat(folderFd, name, Posix.O_RDONLY | Posix.O_NONBLOCK | Posix.O_NOFOLLOW, 0);
             try {
                 FileScanner.Stat stat = Posix.fstat(fd, name);
                 if (stat.type() != ManifestEntry.Type.FILE) {
-                    throw new FileSystemException(
-                            PathBytes.text(name), null, "it is no longer a file");
+                    throw new FileSystemException(PathBytes.text(name), null, "it is no longer a file");
                 }
                 return new OpenFile(fd, name, stat);
             } catch (IOException e) {
@@ -110,8 +104,7 @@ final class OpenFile implements AutoCloseable {
         byte[] buffer = new byte[(int) Math.min(end - at, SyscallBuffer.CONTENT_BYTES)];
         while (at < end) {
             checkCancelled.run();
-            int count =
-                    Posix.pread(fd, buffer, 0, (int) Math.min(buffer.length, end - at), at, name);
+            int count = Posix.pread(fd, buffer, 0, (int) Math.min(buffer.length, end - at), at, name);
             if (count == 0 || !FileContentWriter.isZero(buffer, 0, count)) {
                 return false;
             }

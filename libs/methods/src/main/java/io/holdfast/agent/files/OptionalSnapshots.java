@@ -43,10 +43,7 @@ final class OptionalSnapshots {
 
     /** @param jobs makes the job, for the clock that tells when its files were seen */
     BackupJob.Result run(
-            BackupJob.Spec spec,
-            InstantSource clock,
-            JobMonitor monitor,
-            Function<InstantSource, BackupJob> jobs)
+            BackupJob.Spec spec, InstantSource clock, JobMonitor monitor, Function<InstantSource, BackupJob> jobs)
             throws IOException {
         Path source = BackupJob.resolveSource(spec, monitor);
         LvmSnapshots volumes = new LvmSnapshots(journalFolder).sparingFullPools();

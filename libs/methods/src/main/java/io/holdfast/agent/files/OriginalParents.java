@@ -26,8 +26,7 @@ final class OriginalParents {
     /** Must be made before the target is. */
     OriginalParents(PieceReader piece, RestoreRoot start, byte[] target) throws IOException {
         this.target = target;
-        Parent at =
-                new Parent(RestoreFolderManager.utf8(piece.header().record().root()), piece.root());
+        Parent at = new Parent(RestoreFolderManager.utf8(piece.header().record().root()), piece.root());
         if (start.path().length > 0) {
             for (ManifestEntry step : piece.steps(piece.root(), start.path()).orElseThrow()) {
                 stored.add(at);
@@ -35,24 +34,21 @@ final class OriginalParents {
             }
         }
         this.original = at.path();
-        this.missing =
-                isInPlace()
-                        ? stored.stream()
-                                .filter(parent -> Files.notExists(PathBytes.path(parent.path())))
-                                .toList()
-                        : List.of();
+        this.missing = isInPlace()
+                ? stored.stream()
+                        .filter(parent -> Files.notExists(PathBytes.path(parent.path())))
+                        .toList()
+                : List.of();
     }
 
     private boolean isInPlace() {
-        return RestoreRoot.normalize(PathBytes.text(original))
-                .equals(RestoreRoot.normalize(PathBytes.text(target)));
+        return RestoreRoot.normalize(PathBytes.text(original)).equals(RestoreRoot.normalize(PathBytes.text(target)));
     }
 
     /** Gives the folders that a restore in place has had to make their owners and modes. */
     void restoreMissing(AttributeWriter attributes) throws IOException {
         for (Parent parent : missing) {
-            int fd =
-                    RestoreFolderManager.openTarget(parent.path(), false, new TargetSymlinkTrace());
+            int fd = RestoreFolderManager.openTarget(parent.path(), false, new TargetSymlinkTrace());
             try {
                 attributes.apply(fd, parent.path(), parent.entry(), false);
             } finally {
@@ -65,7 +61,9 @@ final class OriginalParents {
     boolean protectMoreThanTargets() {
         return !isInPlace()
                 && !hasClosedAncestor(target)
-                && (stored.stream().anyMatch(parent -> isClosed(parent.entry().attributes().mode()))
+                && (stored.stream()
+                                .anyMatch(parent ->
+                                        isClosed(parent.entry().attributes().mode()))
                         || hasClosedAncestor(original));
     }
 
@@ -73,8 +71,8 @@ final class OriginalParents {
         for (int end = 1; end < path.length - 1; end++) {
             try {
                 if (path[end] == '/'
-                        && isClosed(
-                                Posix.stat(Posix.AT_FDCWD, Arrays.copyOf(path, end + 1)).mode())) {
+                        && isClosed(Posix.stat(Posix.AT_FDCWD, Arrays.copyOf(path, end + 1))
+                                .mode())) {
                     return true;
                 }
             } catch (Posix.Failure e) {

@@ -17,25 +17,19 @@ final class OverwriteCheck {
 
     /** Compares an existing file with an entry of the same type, size and time. */
     interface Comparison {
-        boolean isSame(ManifestEntry entry, int folderFd, TreePath at, FileScanner.Stat stat)
-                throws IOException;
+        boolean isSame(ManifestEntry entry, int folderFd, TreePath at, FileScanner.Stat stat) throws IOException;
 
         /** @param sync null for a restore that only compares content */
-        static Comparison of(
-                ContentComparer comparer, @Nullable TargetSync sync, OwnerMapper owners) {
-            Comparison content =
-                    (entry, folderFd, at, _) -> comparer.hasSameContent(entry, folderFd, at.name());
+        static Comparison of(ContentComparer comparer, @Nullable TargetSync sync, OwnerMapper owners) {
+            Comparison content = (entry, folderFd, at, _) -> comparer.hasSameContent(entry, folderFd, at.name());
             return sync == null ? content : sync.comparison(content, owners);
         }
     }
 
     /** Does not follow symlinks. */
-    static FileScanner.@Nullable Stat statOrNull(FolderHandles folders, byte[] path)
-            throws Posix.Failure {
+    static FileScanner.@Nullable Stat statOrNull(FolderHandles folders, byte[] path) throws Posix.Failure {
         try {
-            return Posix.stat(
-                    folders.open(RestoreFolderManager.parent(path)),
-                    RestoreFolderManager.fileName(path));
+            return Posix.stat(folders.open(RestoreFolderManager.parent(path)), RestoreFolderManager.fileName(path));
         } catch (Posix.Failure e) {
             if (e.errno() == Posix.ENOENT) {
                 return null;
@@ -62,18 +56,13 @@ final class OverwriteCheck {
         if (existing == null || !shouldKeep(mode, backup, existing)) {
             return false;
         }
-        if (mode == Overwrite.CHANGED
-                && backup.hardlink() != 0
-                && hardLinks.firstName(backup.hardlink()) != null) {
+        if (mode == Overwrite.CHANGED && backup.hardlink() != 0 && hardLinks.firstName(backup.hardlink()) != null) {
             return false; // it looks unchanged, but may no longer be linked to the first name
         }
         boolean linkable = backup.hardlink() != 0 && isLinkable(backup, existing, owners);
         if ((linkable || mode == Overwrite.CHANGED)
                 && !comparison.isSame(
-                        backup,
-                        folders.open(RestoreFolderManager.parent(treePath.bytes())),
-                        treePath,
-                        existing)) {
+                        backup, folders.open(RestoreFolderManager.parent(treePath.bytes())), treePath, existing)) {
             return mode != Overwrite.CHANGED;
         }
         if (linkable) {
@@ -83,8 +72,7 @@ final class OverwriteCheck {
     }
 
     /** Decides by attributes alone. Returns false for a folder, so that the restore reports the conflict. */
-    static boolean shouldKeep(Overwrite mode, ManifestEntry backup, FileScanner.Stat existing)
-            throws IOException {
+    static boolean shouldKeep(Overwrite mode, ManifestEntry backup, FileScanner.Stat existing) throws IOException {
         if (existing.type() == ManifestEntry.Type.DIRECTORY) {
             return false;
         }
@@ -97,8 +85,7 @@ final class OverwriteCheck {
     }
 
     /** Whether owner, group and mode match as well, so that other names may be linked to the file. */
-    private static boolean isLinkable(
-            ManifestEntry backup, FileScanner.Stat existing, OwnerMapper owners)
+    private static boolean isLinkable(ManifestEntry backup, FileScanner.Stat existing, OwnerMapper owners)
             throws IOException {
         return looksUnchanged(backup, existing)
                 && existing.uid() == owners.uid(backup.attributes())
@@ -107,8 +94,7 @@ final class OverwriteCheck {
     }
 
     /** Compares type, modification time and, for a regular file, size. */
-    static boolean looksUnchanged(ManifestEntry backup, FileScanner.Stat existing)
-            throws IOException {
+    static boolean looksUnchanged(ManifestEntry backup, FileScanner.Stat existing) throws IOException {
         return existing.type() == backup.type()
                 && existing.modified().equals(backup.attributes().modified())
                 && (backup.type() != ManifestEntry.Type.FILE || existing.size() == backup.size());
@@ -120,11 +106,7 @@ final class OverwriteCheck {
      * @param name empty for the folder itself
      */
     static boolean hasAttributes(
-            ManifestEntry entry,
-            int folderFd,
-            byte[] name,
-            FileScanner.Stat stat,
-            OwnerMapper owners)
+            ManifestEntry entry, int folderFd, byte[] name, FileScanner.Stat stat, OwnerMapper owners)
             throws IOException {
         FileAttributes wanted = entry.attributes();
         SortedMap<String, byte[]> wantedXattrs = owners.xattrs(wanted);
@@ -133,11 +115,9 @@ final class OverwriteCheck {
             xattrs.remove(FileScanner.SELINUX_LABEL); // a new file would get one too
         }
         return (stat.mode() & 07777) == wanted.mode()
-                && (!Posix.isRoot()
-                        || (stat.uid() == owners.uid(wanted) && stat.gid() == owners.gid(wanted)))
+                && (!Posix.isRoot() || (stat.uid() == owners.uid(wanted) && stat.gid() == owners.gid(wanted)))
                 && xattrs.keySet().equals(wantedXattrs.keySet())
                 && xattrs.entrySet().stream()
-                        .allMatch(xattr ->
-                                Arrays.equals(xattr.getValue(), wantedXattrs.get(xattr.getKey())));
+                        .allMatch(xattr -> Arrays.equals(xattr.getValue(), wantedXattrs.get(xattr.getKey())));
     }
 }

@@ -62,19 +62,16 @@ final class OwnerMapper {
         }
         Owner owner = new Owner(accounts, name, number);
         int id = localId(owner);
-        boolean isSomebodyElse =
-                id == number
-                        && (!localIds.containsKey(owner)
-                                || takenNumbers.computeIfAbsent(owner, this::isNumberTaken));
+        boolean isSomebodyElse = id == number
+                && (!localIds.containsKey(owner) || takenNumbers.computeIfAbsent(owner, this::isNumberTaken));
         return isSomebodyElse ? Optional.empty() : Optional.of(id);
     }
 
     private boolean isNumberTaken(Owner owner) {
         boolean isTaken;
         try {
-            isTaken =
-                    owner.accounts().findId(owner.name()).isEmpty()
-                            && owner.accounts().findName(owner.number()).isPresent();
+            isTaken = owner.accounts().findId(owner.name()).isEmpty()
+                    && owner.accounts().findName(owner.number()).isPresent();
         } catch (Posix.Failure _) {
             isTaken = true;
         }

@@ -17,8 +17,7 @@ final class PartialFileCleanup {
 
     private static final String NAME_PREFIX = ".holdfast-";
     private static final Pattern NAME_PATTERN =
-            Pattern.compile(
-                    Pattern.quote(NAME_PREFIX) + "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-\\d+");
+            Pattern.compile(Pattern.quote(NAME_PREFIX) + "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-\\d+");
 
     private PartialFileCleanup() {}
 
@@ -27,7 +26,8 @@ final class PartialFileCleanup {
      * to a second, and a supervisor restarts an agent immediately.
      */
     private static Optional<Instant> agentStart() {
-        return ProcessHandle.of(Long.getLong(MethodHost.AGENT_PID, ProcessHandle.current().pid()))
+        return ProcessHandle.of(Long.getLong(
+                        MethodHost.AGENT_PID, ProcessHandle.current().pid()))
                 .flatMap(agent -> agent.info().startInstant())
                 .map(began -> began.plusSeconds(2));
     }
@@ -35,7 +35,9 @@ final class PartialFileCleanup {
     static boolean isTemporaryName(byte[] name) {
         return name.length > NAME_PREFIX.length()
                 && name[0] == '.'
-                && NAME_PATTERN.matcher(new String(name, StandardCharsets.ISO_8859_1)).matches();
+                && NAME_PATTERN
+                        .matcher(new String(name, StandardCharsets.ISO_8859_1))
+                        .matches();
     }
 
     static byte[] temporaryName(UUID job, long number) {
@@ -56,14 +58,9 @@ final class PartialFileCleanup {
     }
 
     /** @param recursive whether to empty temporary folders first; they nest at most one level */
-    private static void removeStale(int folderFd, byte[] path, boolean recursive)
-            throws Posix.Failure {
+    private static void removeStale(int folderFd, byte[] path, boolean recursive) throws Posix.Failure {
         for (byte[] name :
-                Posix.listMatching(
-                        folderFd,
-                        path,
-                        MAX_FILES_PER_FOLDER,
-                        PartialFileCleanup::isTemporaryName)) {
+                Posix.listMatching(folderFd, path, MAX_FILES_PER_FOLDER, PartialFileCleanup::isTemporaryName)) {
             try {
                 FileScanner.Stat found = Posix.stat(folderFd, name);
                 if (!isStale(found)) {
@@ -71,8 +68,7 @@ final class PartialFileCleanup {
                 }
                 boolean isFolder = (found.mode() & Posix.S_IFMT) == Posix.S_IFDIR;
                 if (isFolder && recursive) {
-                    int inner =
-                            Posix.openat(folderFd, name, Posix.O_DIRECTORY | Posix.O_NOFOLLOW, 0);
+                    int inner = Posix.openat(folderFd, name, Posix.O_DIRECTORY | Posix.O_NOFOLLOW, 0);
                     try {
                         removeStale(inner, name, false);
                     } finally {

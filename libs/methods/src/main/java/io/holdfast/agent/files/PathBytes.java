@@ -28,9 +28,7 @@ public final class PathBytes {
             return text.getBytes(StandardCharsets.US_ASCII);
         }
         byte[] bytes = unescape(absolute.toUri().getRawPath());
-        return bytes.length > 1 && bytes[bytes.length - 1] == '/'
-                ? Arrays.copyOf(bytes, bytes.length - 1)
-                : bytes;
+        return bytes.length > 1 && bytes[bytes.length - 1] == '/' ? Arrays.copyOf(bytes, bytes.length - 1) : bytes;
     }
 
     /**

@@ -23,9 +23,8 @@ final class PendingFsyncs {
     void add(TreePath treePath, ManifestEntry entry) {
         boolean file = entry.type() == ManifestEntry.Type.FILE;
         // Symlinks, pipes and devices cannot be opened for fsync.
-        needsSyncfs |=
-                files.size() + folders.size() == MAX_INDIVIDUAL_SYNCS
-                        || !file && entry.type() != ManifestEntry.Type.DIRECTORY;
+        needsSyncfs |= files.size() + folders.size() == MAX_INDIVIDUAL_SYNCS
+                || !file && entry.type() != ManifestEntry.Type.DIRECTORY;
         if (!needsSyncfs) {
             (file ? files : folders).add(treePath);
         }

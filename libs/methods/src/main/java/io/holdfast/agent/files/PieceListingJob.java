@@ -85,15 +85,11 @@ public final class PieceListingJob {
             if (at.type() != ManifestEntry.Type.DIRECTORY) {
                 if (name == TreePath.ROOT) {
                     String source = piece.header().record().root();
-                    name =
-                            name.child(
-                                    RestoreFolderManager.fileName(
-                                            RestoreFolderManager.utf8(source)));
+                    name = name.child(RestoreFolderManager.fileName(RestoreFolderManager.utf8(source)));
                 }
-                entries.accept(
-                        toListEntry(name, at).toBuilder()
-                                .setContentId(CONTENT_IDS.hashLong(at.contentId()).asLong())
-                                .build());
+                entries.accept(toListEntry(name, at).toBuilder()
+                        .setContentId(CONTENT_IDS.hashLong(at.contentId()).asLong())
+                        .build());
                 return;
             }
             if (recursive) {
@@ -126,19 +122,17 @@ public final class PieceListingJob {
                 }
             }
             if (closed > 0) {
-                entries.accept(
-                        ListEntry.newBuilder()
-                                .setType(CLOSED_FOLDERS_TYPE)
-                                .setSize(closed)
-                                .build());
+                entries.accept(ListEntry.newBuilder()
+                        .setType(CLOSED_FOLDERS_TYPE)
+                        .setSize(closed)
+                        .build());
             }
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
         }
     }
 
-    private static List<ManifestEntry> find(PieceReader piece, ManifestEntry root, String path)
-            throws IOException {
+    private static List<ManifestEntry> find(PieceReader piece, ManifestEntry root, String path) throws IOException {
         for (byte[] reading : PathEscaper.readings(path)) {
             Optional<List<ManifestEntry>> found = piece.steps(root, reading);
             if (found.isPresent()) {
@@ -149,15 +143,14 @@ public final class PieceListingJob {
     }
 
     private ListEntry toListEntry(TreePath path, ManifestEntry entry) {
-        String type =
-                switch (entry.type()) {
-                    case FILE -> "file";
-                    case DIRECTORY -> "directory";
-                    case SYMLINK -> "symlink";
-                    case FIFO -> "fifo";
-                    case SOCKET -> "socket";
-                    case CHARACTER_DEVICE, BLOCK_DEVICE -> "device";
-                };
+        String type = switch (entry.type()) {
+            case FILE -> "file";
+            case DIRECTORY -> "directory";
+            case SYMLINK -> "symlink";
+            case FIFO -> "fifo";
+            case SOCKET -> "socket";
+            case CHARACTER_DEVICE, BLOCK_DEVICE -> "device";
+        };
         byte[] target = entry.linkTarget();
         if (entry.hardlink() != 0) {
             TreePath first = firstNames.putIfAbsent(entry.hardlink(), path);

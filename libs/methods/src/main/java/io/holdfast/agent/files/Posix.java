@@ -94,64 +94,44 @@ final class Posix {
 
     private static final Linker LINKER = Linker.nativeLinker();
     static final MemoryLayout CALL_STATE_LAYOUT = Linker.Option.captureStateLayout();
-    private static final VarHandle ERRNO =
-            CALL_STATE_LAYOUT.varHandle(MemoryLayout.PathElement.groupElement("errno"));
+    private static final VarHandle ERRNO = CALL_STATE_LAYOUT.varHandle(MemoryLayout.PathElement.groupElement("errno"));
 
-    private static final MethodHandle OPENAT =
-            variadic("openat", 3, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT);
+    private static final MethodHandle OPENAT = variadic("openat", 3, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT);
     private static final MethodHandle CLOSE = handle("close", JAVA_INT, JAVA_INT);
-    private static final MethodHandle PREAD =
-            handle("pread", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG);
-    private static final MethodHandle PWRITE =
-            handle("pwrite", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG);
+    private static final MethodHandle PREAD = handle("pread", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG);
+    private static final MethodHandle PWRITE = handle("pwrite", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG);
     private static final MethodHandle FSYNC = handle("fsync", JAVA_INT, JAVA_INT);
-    private static final MethodHandle FLISTXATTR =
-            handle("flistxattr", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
-    private static final MethodHandle LSEEK =
-            handle("lseek", JAVA_LONG, JAVA_INT, JAVA_LONG, JAVA_INT);
-    private static final MethodHandle FTRUNCATE =
-            handle("ftruncate", JAVA_INT, JAVA_INT, JAVA_LONG);
-    private static final MethodHandle GETDENTS =
-            syscall(217, 61, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
+    private static final MethodHandle FLISTXATTR = handle("flistxattr", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
+    private static final MethodHandle LSEEK = handle("lseek", JAVA_LONG, JAVA_INT, JAVA_LONG, JAVA_INT);
+    private static final MethodHandle FTRUNCATE = handle("ftruncate", JAVA_INT, JAVA_INT, JAVA_LONG);
+    private static final MethodHandle GETDENTS = syscall(217, 61, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
     private static final MethodHandle STATX =
             syscall(332, 291, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, ADDRESS);
-    private static final MethodHandle NEWFSTATAT =
-            syscall(262, 79, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
-    private static final MethodHandle IOCTL =
-            variadic("ioctl", 2, JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
-    private static final MethodHandle FCNTL =
-            variadic("fcntl", 2, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
-    private static final MethodHandle MKDIRAT =
-            handle("mkdirat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
-    private static final MethodHandle SYMLINKAT =
-            handle("symlinkat", JAVA_INT, ADDRESS, JAVA_INT, ADDRESS);
+    private static final MethodHandle NEWFSTATAT = syscall(262, 79, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
+    private static final MethodHandle IOCTL = variadic("ioctl", 2, JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
+    private static final MethodHandle FCNTL = variadic("fcntl", 2, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
+    private static final MethodHandle MKDIRAT = handle("mkdirat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+    private static final MethodHandle SYMLINKAT = handle("symlinkat", JAVA_INT, ADDRESS, JAVA_INT, ADDRESS);
     private static final MethodHandle LINKAT =
             handle("linkat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, ADDRESS, JAVA_INT);
-    private static final MethodHandle MKNODAT =
-            syscall(259, 33, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, JAVA_LONG);
-    private static final MethodHandle RENAMEAT =
-            handle("renameat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, ADDRESS);
+    private static final MethodHandle MKNODAT = syscall(259, 33, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, JAVA_LONG);
+    private static final MethodHandle RENAMEAT = handle("renameat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, ADDRESS);
     private static final MethodHandle RENAMEAT2 =
             syscall(316, 276, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, ADDRESS, JAVA_INT);
-    private static final MethodHandle UNLINKAT =
-            handle("unlinkat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+    private static final MethodHandle UNLINKAT = handle("unlinkat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
     private static final MethodHandle FCHOWNAT =
             handle("fchownat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, JAVA_INT);
     private static final MethodHandle CHMOD = handle("chmod", JAVA_INT, ADDRESS, JAVA_INT);
     private static final MethodHandle FCHMOD = handle("fchmod", JAVA_INT, JAVA_INT, JAVA_INT);
     private static final MethodHandle FUTIMENS = handle("futimens", JAVA_INT, JAVA_INT, ADDRESS);
-    private static final MethodHandle UTIMENSAT =
-            handle("utimensat", JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
+    private static final MethodHandle UTIMENSAT = handle("utimensat", JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
     private static final MethodHandle FSETXATTR =
             handle("fsetxattr", JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, JAVA_LONG, JAVA_INT);
     private static final MethodHandle SETXATTR =
             handle("setxattr", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG, JAVA_INT);
-    private static final MethodHandle FREMOVEXATTR =
-            handle("fremovexattr", JAVA_INT, JAVA_INT, ADDRESS);
-    private static final MethodHandle LLISTXATTR =
-            handle("llistxattr", JAVA_LONG, ADDRESS, ADDRESS, JAVA_LONG);
-    private static final MethodHandle LGETXATTR =
-            handle("lgetxattr", JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG);
+    private static final MethodHandle FREMOVEXATTR = handle("fremovexattr", JAVA_INT, JAVA_INT, ADDRESS);
+    private static final MethodHandle LLISTXATTR = handle("llistxattr", JAVA_LONG, ADDRESS, ADDRESS, JAVA_LONG);
+    private static final MethodHandle LGETXATTR = handle("lgetxattr", JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG);
     private static final MethodHandle READLINKAT =
             handle("readlinkat", JAVA_LONG, JAVA_INT, ADDRESS, ADDRESS, JAVA_LONG);
     private static final MethodHandle STATVFS = handle("statvfs", JAVA_INT, ADDRESS, ADDRESS);
@@ -199,8 +179,7 @@ final class Posix {
     }
 
     /** For callers that fill the buffer before the call or read it afterwards. */
-    private static long call(String name, byte[] path, SyscallBuffer arena, Call call)
-            throws Failure {
+    private static long call(String name, byte[] path, SyscallBuffer arena, Call call) throws Failure {
         try {
             MemorySegment state = arena.callState();
             long result = call.invoke(arena, state);
@@ -217,18 +196,8 @@ final class Posix {
 
     /** Opens; the caller closes. {@code O_CLOEXEC} is added. */
     static int openat(int folderFd, byte[] name, int flags, int mode) throws Failure {
-        return (int)
-                call(
-                        "open",
-                        name,
-                        (arena, state) ->
-                                (int)
-                                        OPENAT.invokeExact(
-                                                state,
-                                                folderFd,
-                                                cString(arena, name),
-                                                flags | O_CLOEXEC,
-                                                mode));
+        return (int) call("open", name, (arena, state) ->
+                (int) OPENAT.invokeExact(state, folderFd, cString(arena, name), flags | O_CLOEXEC, mode));
     }
 
     static void close(int fd) {
@@ -245,39 +214,24 @@ final class Posix {
     }
 
     /** Reads at most {@code length} bytes from a position; 0 at the end. */
-    static int pread(int fd, byte[] into, int offset, int length, long position, byte[] path)
-            throws Failure {
+    static int pread(int fd, byte[] into, int offset, int length, long position, byte[] path) throws Failure {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment content = memory.content();
         long wanted = Math.min(length, SyscallBuffer.CONTENT_BYTES);
-        int count =
-                (int)
-                        call(
-                                "read",
-                                path,
-                                memory,
-                                (arena, state) ->
-                                        (long)
-                                                PREAD.invokeExact(
-                                                        state, fd, content, wanted, position));
+        int count = (int) call(
+                "read", path, memory, (arena, state) -> (long) PREAD.invokeExact(state, fd, content, wanted, position));
         MemorySegment.copy(content, JAVA_BYTE, 0, into, offset, count);
         return count;
     }
 
     /** Writes at most {@code length} bytes at a position, and returns the count. */
-    static int pwrite(int fd, byte[] from, int offset, int length, long position, byte[] path)
-            throws Failure {
+    static int pwrite(int fd, byte[] from, int offset, int length, long position, byte[] path) throws Failure {
         int some = Math.min(length, SyscallBuffer.CONTENT_BYTES);
-        return (int)
-                call(
-                        "write",
-                        path,
-                        (arena, state) -> {
-                            MemorySegment content = arena.content();
-                            MemorySegment.copy(from, offset, content, JAVA_BYTE, 0, some);
-                            return (long)
-                                    PWRITE.invokeExact(state, fd, content, (long) some, position);
-                        });
+        return (int) call("write", path, (arena, state) -> {
+            MemorySegment content = arena.content();
+            MemorySegment.copy(from, offset, content, JAVA_BYTE, 0, some);
+            return (long) PWRITE.invokeExact(state, fd, content, (long) some, position);
+        });
     }
 
     /** Returns the next data offset at or after {@code position}; {@code end} if there is none. */
@@ -290,8 +244,7 @@ final class Posix {
         return seek(fd, position, end, SEEK_HOLE, path);
     }
 
-    private static long seek(int fd, long position, long end, int whence, byte[] path)
-            throws Failure {
+    private static long seek(int fd, long position, long end, int whence, byte[] path) throws Failure {
         try {
             return Math.min(end, seek(fd, position, whence, path));
         } catch (Failure e) {
@@ -303,10 +256,7 @@ final class Posix {
     }
 
     private static long seek(int fd, long position, int whence, byte[] path) throws Failure {
-        return call(
-                "seek",
-                path,
-                (arena, state) -> (long) LSEEK.invokeExact(state, fd, position, whence));
+        return call("seek", path, (arena, state) -> (long) LSEEK.invokeExact(state, fd, position, whence));
     }
 
     static void ftruncate(int fd, long size, byte[] path) throws Failure {
@@ -321,13 +271,10 @@ final class Posix {
     static List<byte[]> list(int folderFd, byte[] path) throws Failure {
         List<byte[]> names = new ArrayList<>();
         long[] capacity = {Runtime.getRuntime().maxMemory() / 2};
-        forEachName(
-                folderFd,
-                path,
-                name -> {
-                    capacity[0] -= ExternalSorter.OBJECT_BYTES + name.length;
-                    return capacity[0] >= 0 && names.add(name);
-                });
+        forEachName(folderFd, path, name -> {
+            capacity[0] -= ExternalSorter.OBJECT_BYTES + name.length;
+            return capacity[0] >= 0 && names.add(name);
+        });
         if (capacity[0] < 0) {
             throw new Failure("take the names of all files in memory in", path, ENOMEM);
         }
@@ -335,13 +282,9 @@ final class Posix {
     }
 
     /** Returns up to {@code limit} matching names, so it is safe on a folder of any size. The filter must make no system call. */
-    static List<byte[]> listMatching(int folderFd, byte[] path, int limit, Predicate<byte[]> filter)
-            throws Failure {
+    static List<byte[]> listMatching(int folderFd, byte[] path, int limit, Predicate<byte[]> filter) throws Failure {
         List<byte[]> names = new ArrayList<>();
-        forEachName(
-                folderFd,
-                path,
-                name -> !filter.test(name) || names.add(name) && names.size() < limit);
+        forEachName(folderFd, path, name -> !filter.test(name) || names.add(name) && names.size() < limit);
         return names;
     }
 
@@ -361,15 +304,8 @@ final class Posix {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment entries = memory.content();
         while (true) {
-            long size =
-                    call(
-                            "list",
-                            path,
-                            memory,
-                            (arena, state) ->
-                                    (long)
-                                            GETDENTS.invokeExact(
-                                                    state, folderFd, entries, (long) DIRENT_BYTES));
+            long size = call("list", path, memory, (arena, state) ->
+                    (long) GETDENTS.invokeExact(state, folderFd, entries, (long) DIRENT_BYTES));
             if (size == 0) {
                 return;
             }
@@ -406,16 +342,11 @@ final class Posix {
     static ByteBuffer statvfs(byte[] path) throws Failure {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment found = memory.allocate(STATVFS_BYTES, 8);
-        call(
-                "statvfs",
-                path,
-                memory,
-                (arena, state) -> (int) STATVFS.invokeExact(state, cString(arena, path), found));
+        call("statvfs", path, memory, (arena, state) -> (int) STATVFS.invokeExact(state, cString(arena, path), found));
         return memory.copyOf(found, STATVFS_BYTES);
     }
 
-    private static FileScanner.Stat stat(int folderFd, byte[] name, int flags, byte[] path)
-            throws Failure {
+    private static FileScanner.Stat stat(int folderFd, byte[] name, int flags, byte[] path) throws Failure {
         if (lacksStatx) {
             return fstatat(folderFd, name, flags, path);
         }
@@ -431,18 +362,11 @@ final class Posix {
         }
     }
 
-    private static FileScanner.Stat fstatat(int folderFd, byte[] name, int flags, byte[] path)
-            throws Failure {
+    private static FileScanner.Stat fstatat(int folderFd, byte[] name, int flags, byte[] path) throws Failure {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment found = memory.allocate(STAT_BYTES, 8);
-        call(
-                "stat",
-                path,
-                memory,
-                (arena, state) ->
-                        (int)
-                                NEWFSTATAT.invokeExact(
-                                        state, folderFd, cString(arena, name), found, flags));
+        call("stat", path, memory, (arena, state) ->
+                (int) NEWFSTATAT.invokeExact(state, folderFd, cString(arena, name), found, flags));
         ByteBuffer stat = memory.copyOf(found, STAT_BYTES);
         return new FileScanner.Stat(
                 stat.getInt(IS_ARM64 ? 16 : 24),
@@ -459,23 +383,11 @@ final class Posix {
                 false);
     }
 
-    private static FileScanner.Stat statx(int folderFd, byte[] name, int flags, byte[] path)
-            throws Failure {
+    private static FileScanner.Stat statx(int folderFd, byte[] name, int flags, byte[] path) throws Failure {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment found = memory.allocate(STATX_BYTES, 8);
-        call(
-                "stat",
-                path,
-                memory,
-                (arena, state) ->
-                        (int)
-                                STATX.invokeExact(
-                                        state,
-                                        folderFd,
-                                        cString(arena, name),
-                                        flags,
-                                        STATX_BASIC_STATS,
-                                        found));
+        call("stat", path, memory, (arena, state) ->
+                (int) STATX.invokeExact(state, folderFd, cString(arena, name), flags, STATX_BASIC_STATS, found));
         ByteBuffer statx = memory.copyOf(found, STATX_BYTES);
         return new FileScanner.Stat(
                 statx.getChar(28),
@@ -494,10 +406,7 @@ final class Posix {
 
     /** A device number as {@code mknod} takes it. */
     private static long makedev(int major, int minor) {
-        return (major & 0xfffff000L) << 32
-                | (major & 0xfffL) << 8
-                | (minor & 0xffffff00L) << 12
-                | minor & 0xffL;
+        return (major & 0xfffff000L) << 32 | (major & 0xfffL) << 8 | (minor & 0xffffff00L) << 12 | minor & 0xffL;
     }
 
     /** Returns the inode flags, including those that {@code chattr} sets; 0 if unavailable. */
@@ -514,66 +423,34 @@ final class Posix {
     }
 
     static void fcntl(int fd, int command, MemorySegment argument, byte[] path) throws Failure {
-        call(
-                "fcntl",
-                path,
-                (arena, state) -> (int) FCNTL.invokeExact(state, fd, command, argument));
+        call("fcntl", path, (arena, state) -> (int) FCNTL.invokeExact(state, fd, command, argument));
     }
 
     static void ioctl(int fd, long request, MemorySegment argument, byte[] path) throws Failure {
-        call(
-                "flags of",
-                path,
-                (arena, state) -> (int) IOCTL.invokeExact(state, fd, request, argument));
+        call("flags of", path, (arena, state) -> (int) IOCTL.invokeExact(state, fd, request, argument));
     }
 
     /** Runs an ioctl whose argument points to an int, and returns that int's new value. */
     private static int ioctl(int fd, long request, int number, byte[] path) throws Failure {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment argument = memory.allocateFrom(JAVA_LONG, Integer.toUnsignedLong(number));
-        call(
-                "flags of",
-                path,
-                memory,
-                (arena, state) -> (int) IOCTL.invokeExact(state, fd, request, argument));
+        call("flags of", path, memory, (arena, state) -> (int) IOCTL.invokeExact(state, fd, request, argument));
         return argument.get(JAVA_INT, 0);
     }
 
     static void mkdirat(int folderFd, byte[] name, int mode) throws Failure {
-        call(
-                "mkdir",
-                name,
-                (arena, state) ->
-                        (int) MKDIRAT.invokeExact(state, folderFd, cString(arena, name), mode));
+        call("mkdir", name, (arena, state) -> (int) MKDIRAT.invokeExact(state, folderFd, cString(arena, name), mode));
     }
 
     static void symlinkat(byte[] target, int folderFd, byte[] name) throws Failure {
-        call(
-                "symlink",
-                name,
-                (arena, state) ->
-                        (int)
-                                SYMLINKAT.invokeExact(
-                                        state,
-                                        cString(arena, target),
-                                        folderFd,
-                                        cString(arena, name)));
+        call("symlink", name, (arena, state) ->
+                (int) SYMLINKAT.invokeExact(state, cString(arena, target), folderFd, cString(arena, name)));
     }
 
     /** Makes a hard link; a symlink is linked itself, never what it points to. */
     static void linkat(int fromFd, byte[] from, int toFd, byte[] to) throws Failure {
-        call(
-                "link",
-                to,
-                (arena, state) ->
-                        (int)
-                                LINKAT.invokeExact(
-                                        state,
-                                        fromFd,
-                                        cString(arena, from),
-                                        toFd,
-                                        cString(arena, to),
-                                        0));
+        call("link", to, (arena, state) ->
+                (int) LINKAT.invokeExact(state, fromFd, cString(arena, from), toFd, cString(arena, to), 0));
     }
 
     /**
@@ -582,28 +459,14 @@ final class Posix {
      * @param mode type and permissions
      */
     static void mknodat(int folderFd, byte[] name, int mode, long device) throws Failure {
-        call(
-                "mknod",
-                name,
-                (arena, state) ->
-                        (int)
-                                MKNODAT.invokeExact(
-                                        state, folderFd, cString(arena, name), mode, device));
+        call("mknod", name, (arena, state) ->
+                (int) MKNODAT.invokeExact(state, folderFd, cString(arena, name), mode, device));
     }
 
     /** Atomically replaces an existing file. */
     static void renameat(int fromFd, byte[] from, int toFd, byte[] to) throws Failure {
-        call(
-                "rename",
-                to,
-                (arena, state) ->
-                        (int)
-                                RENAMEAT.invokeExact(
-                                        state,
-                                        fromFd,
-                                        cString(arena, from),
-                                        toFd,
-                                        cString(arena, to)));
+        call("rename", to, (arena, state) ->
+                (int) RENAMEAT.invokeExact(state, fromFd, cString(arena, from), toFd, cString(arena, to)));
     }
 
     /**
@@ -611,8 +474,7 @@ final class Posix {
      *
      * @param directory whether a folder is moved
      */
-    static void renameNoReplace(int fromFd, byte[] from, int toFd, byte[] to, boolean directory)
-            throws Failure {
+    static void renameNoReplace(int fromFd, byte[] from, int toFd, byte[] to, boolean directory) throws Failure {
         try {
             rename(fromFd, from, toFd, to, RENAME_NOREPLACE);
         } catch (Failure e) {
@@ -630,107 +492,60 @@ final class Posix {
         }
     }
 
-    private static void rename(int fromFd, byte[] from, int toFd, byte[] to, int flags)
-            throws Failure {
-        call(
-                "rename",
-                to,
-                (arena, state) ->
-                        (int)
-                                RENAMEAT2.invokeExact(
-                                        state,
-                                        fromFd,
-                                        cString(arena, from),
-                                        toFd,
-                                        cString(arena, to),
-                                        flags));
+    private static void rename(int fromFd, byte[] from, int toFd, byte[] to, int flags) throws Failure {
+        call("rename", to, (arena, state) ->
+                (int) RENAMEAT2.invokeExact(state, fromFd, cString(arena, from), toFd, cString(arena, to), flags));
     }
 
     static void unlinkat(int folderFd, byte[] name, boolean directory) throws Failure {
-        call(
-                "unlink",
-                name,
-                (arena, state) ->
-                        (int)
-                                UNLINKAT.invokeExact(
-                                        state,
-                                        folderFd,
-                                        cString(arena, name),
-                                        directory ? AT_REMOVEDIR : 0));
+        call("unlink", name, (arena, state) ->
+                (int) UNLINKAT.invokeExact(state, folderFd, cString(arena, name), directory ? AT_REMOVEDIR : 0));
     }
 
     static void fchown(int fd, int uid, int gid, byte[] path) throws Failure {
-        call(
-                "chown",
-                path,
-                (arena, state) ->
-                        (int)
-                                FCHOWNAT.invokeExact(
-                                        state,
-                                        fd,
-                                        cString(arena, EMPTY_PATH),
-                                        uid,
-                                        gid,
-                                        AT_EMPTY_PATH));
+        call("chown", path, (arena, state) ->
+                (int) FCHOWNAT.invokeExact(state, fd, cString(arena, EMPTY_PATH), uid, gid, AT_EMPTY_PATH));
     }
 
     /** Not for symlinks, which have no permissions. */
     static void fchmod(int fd, int mode, byte[] path) throws Failure {
-        call(
-                "chmod",
-                path,
-                (arena, state) -> {
-                    int result = (int) FCHMOD.invokeExact(state, fd, mode);
-                    return result < 0 && errno(state) == EBADF
-                            ? (int) CHMOD.invokeExact(state, procPathOf(arena, fd), mode)
-                            : result;
-                });
+        call("chmod", path, (arena, state) -> {
+            int result = (int) FCHMOD.invokeExact(state, fd, mode);
+            return result < 0 && errno(state) == EBADF
+                    ? (int) CHMOD.invokeExact(state, procPathOf(arena, fd), mode)
+                    : result;
+        });
     }
 
     /** Sets both the modification and the access time. */
     static void futimens(int fd, Timestamp modified, byte[] path) throws Failure {
-        call(
-                "utimens",
-                path,
-                (arena, state) -> {
-                    MemorySegment times = times(arena, modified);
-                    int result = (int) FUTIMENS.invokeExact(state, fd, times);
-                    return result < 0 && errno(state) == EBADF
-                            ? (int)
-                                    UTIMENSAT.invokeExact(
-                                            state, AT_FDCWD, procPathOf(arena, fd), times, 0)
-                            : result;
-                });
+        call("utimens", path, (arena, state) -> {
+            MemorySegment times = times(arena, modified);
+            int result = (int) FUTIMENS.invokeExact(state, fd, times);
+            return result < 0 && errno(state) == EBADF
+                    ? (int) UTIMENSAT.invokeExact(state, AT_FDCWD, procPathOf(arena, fd), times, 0)
+                    : result;
+        });
     }
 
     /** Each char of the name is one byte. */
     static void fsetxattr(int fd, String name, byte[] value, byte[] path) throws Failure {
-        call(
-                "setxattr " + name,
-                path,
-                (arena, state) -> {
-                    MemorySegment key = cString(arena, latin1(name));
-                    MemorySegment bytes = cString(arena, value);
-                    long length = value.length;
-                    int result = (int) FSETXATTR.invokeExact(state, fd, key, bytes, length, 0);
-                    return result < 0 && errno(state) == EBADF
-                            ? (int)
-                                    SETXATTR.invokeExact(
-                                            state, procPathOf(arena, fd), key, bytes, length, 0)
-                            : result;
-                });
+        call("setxattr " + name, path, (arena, state) -> {
+            MemorySegment key = cString(arena, latin1(name));
+            MemorySegment bytes = cString(arena, value);
+            long length = value.length;
+            int result = (int) FSETXATTR.invokeExact(state, fd, key, bytes, length, 0);
+            return result < 0 && errno(state) == EBADF
+                    ? (int) SETXATTR.invokeExact(state, procPathOf(arena, fd), key, bytes, length, 0)
+                    : result;
+        });
     }
 
     /** Does nothing if the attribute is absent. */
     static void fremovexattr(int fd, String name, byte[] path) throws Failure {
         try {
-            call(
-                    "removexattr " + name,
-                    path,
-                    (arena, state) ->
-                            (int)
-                                    FREMOVEXATTR.invokeExact(
-                                            state, fd, cString(arena, latin1(name))));
+            call("removexattr " + name, path, (arena, state) ->
+                    (int) FREMOVEXATTR.invokeExact(state, fd, cString(arena, latin1(name))));
         } catch (Failure e) {
             if (e.errno() != ENODATA && e.errno() != EOPNOTSUPP) {
                 throw e;
@@ -744,17 +559,13 @@ final class Posix {
      * @param path not followed if it is a symlink; see {@link #procPath}
      */
     static List<String> llistxattr(byte[] path) throws Failure {
-        return listxattr(
-                path,
-                (arena, state, list, capacity) ->
-                        (long) LLISTXATTR.invokeExact(state, cString(arena, path), list, capacity));
+        return listxattr(path, (arena, state, list, capacity) ->
+                (long) LLISTXATTR.invokeExact(state, cString(arena, path), list, capacity));
     }
 
     static List<String> flistxattr(int fd, byte[] path) throws Failure {
         return listxattr(
-                path,
-                (arena, state, list, capacity) ->
-                        (long) FLISTXATTR.invokeExact(state, fd, list, capacity));
+                path, (arena, state, list, capacity) -> (long) FLISTXATTR.invokeExact(state, fd, list, capacity));
     }
 
     private static List<String> listxattr(byte[] path, Filling filling) throws Failure {
@@ -782,38 +593,22 @@ final class Posix {
 
     /** The value of an extended attribute; {@link #ENODATA} when there is none. */
     static byte[] lgetxattr(byte[] path, String name) throws Failure {
-        return callWithGrowingBuffer(
-                "getxattr " + name,
-                path,
-                (arena, state, value, capacity) ->
-                        (long)
-                                LGETXATTR.invokeExact(
-                                        state,
-                                        cString(arena, path),
-                                        cString(arena, latin1(name)),
-                                        value,
-                                        capacity));
+        return callWithGrowingBuffer("getxattr " + name, path, (arena, state, value, capacity) -> (long)
+                LGETXATTR.invokeExact(state, cString(arena, path), cString(arena, latin1(name)), value, capacity));
     }
 
     /** A call that fills a buffer, or fails with ERANGE if it is too small. */
     private interface Filling {
-        long invoke(SyscallBuffer arena, MemorySegment state, MemorySegment buffer, long capacity)
-                throws Throwable;
+        long invoke(SyscallBuffer arena, MemorySegment state, MemorySegment buffer, long capacity) throws Throwable;
     }
 
-    private static byte[] callWithGrowingBuffer(String name, byte[] path, Filling filling)
-            throws Failure {
+    private static byte[] callWithGrowingBuffer(String name, byte[] path, Filling filling) throws Failure {
         for (int capacity = 512; ; capacity *= 16) {
             try {
                 SyscallBuffer memory = SyscallBuffer.begin();
                 MemorySegment buffer = memory.allocate(capacity);
-                long size =
-                        call(
-                                name,
-                                path,
-                                memory,
-                                (arena, state) ->
-                                        filling.invoke(arena, state, buffer, buffer.byteSize()));
+                long size = call(
+                        name, path, memory, (arena, state) -> filling.invoke(arena, state, buffer, buffer.byteSize()));
                 return buffer.asSlice(0, size).toArray(JAVA_BYTE);
             } catch (Failure e) {
                 if (e.errno() != ERANGE || capacity > 1 << 16) {
@@ -826,19 +621,8 @@ final class Posix {
     static byte[] readlinkat(int folderFd, byte[] name) throws Failure {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment target = memory.allocate(4096);
-        long size =
-                call(
-                        "readlink",
-                        name,
-                        memory,
-                        (arena, state) ->
-                                (long)
-                                        READLINKAT.invokeExact(
-                                                state,
-                                                folderFd,
-                                                cString(arena, name),
-                                                target,
-                                                4096L));
+        long size = call("readlink", name, memory, (arena, state) ->
+                (long) READLINKAT.invokeExact(state, folderFd, cString(arena, name), target, 4096L));
         return target.asSlice(0, size).toArray(JAVA_BYTE);
     }
 
@@ -883,8 +667,7 @@ final class Posix {
     @SuppressWarnings("restricted")
     private static String reason(int errno) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment text =
-                    (MemorySegment) STRERROR.invokeExact(arena.allocate(CALL_STATE_LAYOUT), errno);
+            MemorySegment text = (MemorySegment) STRERROR.invokeExact(arena.allocate(CALL_STATE_LAYOUT), errno);
             return text.reinterpret(256).getString(0);
         } catch (Throwable e) {
             throw new AssertionError(e);
@@ -922,34 +705,24 @@ final class Posix {
     }
 
     /** A system call by its number on each platform, for those that glibc 2.17 does not export. */
-    private static MethodHandle syscall(
-            long x64, long arm64, MemoryLayout result, MemoryLayout... args) {
-        FunctionDescriptor function =
-                FunctionDescriptor.of(result, args).insertArgumentLayouts(0, JAVA_LONG);
+    private static MethodHandle syscall(long x64, long arm64, MemoryLayout result, MemoryLayout... args) {
+        FunctionDescriptor function = FunctionDescriptor.of(result, args).insertArgumentLayouts(0, JAVA_LONG);
         return MethodHandles.insertArguments(
-                link("syscall", function, Linker.Option.firstVariadicArg(1)),
-                1,
-                IS_ARM64 ? arm64 : x64);
+                link("syscall", function, Linker.Option.firstVariadicArg(1)), 1, IS_ARM64 ? arm64 : x64);
     }
 
-    private static MethodHandle variadic(
-            String name, int firstVariadic, MemoryLayout result, MemoryLayout... args) {
-        return link(
-                name,
-                FunctionDescriptor.of(result, args),
-                Linker.Option.firstVariadicArg(firstVariadic));
+    private static MethodHandle variadic(String name, int firstVariadic, MemoryLayout result, MemoryLayout... args) {
+        return link(name, FunctionDescriptor.of(result, args), Linker.Option.firstVariadicArg(firstVariadic));
     }
 
     @SuppressWarnings("restricted")
-    private static MethodHandle link(
-            String name, FunctionDescriptor function, Linker.Option... options) {
+    private static MethodHandle link(String name, FunctionDescriptor function, Linker.Option... options) {
         Linker.Option[] all = Arrays.copyOf(options, options.length + 1);
         all[options.length] = Linker.Option.captureCallState("errno");
         return LINKER.downcallHandle(
                 LINKER.defaultLookup()
                         .find(name)
-                        .orElseThrow(
-                                () -> new UnsupportedOperationException("no system call " + name)),
+                        .orElseThrow(() -> new UnsupportedOperationException("no system call " + name)),
                 function,
                 all);
     }

@@ -18,19 +18,17 @@ import java.util.stream.Collectors;
 
 /** Stores the names of the users and groups in a file's POSIX ACLs, and maps their numbers by those names. Thread-safe. */
 final class PosixAcls {
-    private static final List<String> XATTRS =
-            List.of(FileScanner.ACCESS_ACL, FileScanner.DEFAULT_ACL);
+    private static final List<String> XATTRS = List.of(FileScanner.ACCESS_ACL, FileScanner.DEFAULT_ACL);
     private static final int HEADER_BYTES = 4;
     private static final int ENTRY_BYTES = 8;
     private static final short USER_TAG = 0x02;
     private static final short GROUP_TAG = 0x08;
 
     /** By {@link Entry#key}; empty for a number without a name. */
-    private final Map<String, String> names =
-            CacheBuilder.newBuilder()
-                    .maximumSize(OwnerMapper.MAX_NAMES)
-                    .<String, String>build()
-                    .asMap();
+    private final Map<String, String> names = CacheBuilder.newBuilder()
+            .maximumSize(OwnerMapper.MAX_NAMES)
+            .<String, String>build()
+            .asMap();
 
     /** Gives an account's number on this system; empty if its entries are to be left out. */
     interface Mapping {
@@ -56,14 +54,13 @@ final class PosixAcls {
         if (xattrs.isEmpty()) {
             return xattrs;
         }
-        byte[] lines =
-                XATTRS.stream()
-                        .flatMap(acl -> parse(xattrs.getOrDefault(acl, new byte[0])).stream())
-                        .filter(entry -> entry.isNamed() && !nameOf(entry).isEmpty())
-                        .map(entry -> entry.key() + "=" + nameOf(entry) + "\n")
-                        .distinct()
-                        .collect(Collectors.joining())
-                        .getBytes(UTF_8);
+        byte[] lines = XATTRS.stream()
+                .flatMap(acl -> parse(xattrs.getOrDefault(acl, new byte[0])).stream())
+                .filter(entry -> entry.isNamed() && !nameOf(entry).isEmpty())
+                .map(entry -> entry.key() + "=" + nameOf(entry) + "\n")
+                .distinct()
+                .collect(Collectors.joining())
+                .getBytes(UTF_8);
         if (lines.length == 0 || lines.length > FileAttributes.MAX_XATTR_BYTES) {
             return xattrs;
         }
@@ -73,15 +70,13 @@ final class PosixAcls {
     }
 
     private String nameOf(Entry entry) {
-        return names.computeIfAbsent(
-                entry.key(),
-                _ -> {
-                    try {
-                        return entry.accounts().findName(entry.id()).orElse("");
-                    } catch (Posix.Failure _) {
-                        return ""; // stored by number alone, like an owner
-                    }
-                });
+        return names.computeIfAbsent(entry.key(), _ -> {
+            try {
+                return entry.accounts().findName(entry.id()).orElse("");
+            } catch (Posix.Failure _) {
+                return ""; // stored by number alone, like an owner
+            }
+        });
     }
 
     /** Returns the extended attributes that a restored file gets. */
@@ -98,8 +93,7 @@ final class PosixAcls {
                 .forEach(pair -> namesByKey.put(pair[0], pair[1]));
         SortedMap<String, byte[]> xattrs = new TreeMap<>(stored);
         xattrs.remove(FileAttributes.ACL_NAMES);
-        XATTRS.forEach(name ->
-                xattrs.computeIfPresent(name, (_, acl) -> mapped(acl, namesByKey, mapping)));
+        XATTRS.forEach(name -> xattrs.computeIfPresent(name, (_, acl) -> mapped(acl, namesByKey, mapping)));
         return xattrs;
     }
 
@@ -107,21 +101,16 @@ final class PosixAcls {
         List<Entry> entries = new ArrayList<>();
         for (Entry entry : parse(acl)) {
             String name = entry.isNamed() ? namesByKey.get(entry.key()) : null;
-            (name == null
-                            ? Optional.of(entry.id())
-                            : mapping.localId(entry.accounts(), name, entry.id()))
+            (name == null ? Optional.of(entry.id()) : mapping.localId(entry.accounts(), name, entry.id()))
                     .ifPresent(id -> entries.add(new Entry(entry.tag(), entry.rights(), id)));
         }
         if (entries.equals(parse(acl))) {
             return acl;
         }
-        entries.sort(
-                Comparator.comparingInt(Entry::tag)
-                        .thenComparing(Entry::id, Integer::compareUnsigned));
-        ByteBuffer out =
-                ByteBuffer.allocate(HEADER_BYTES + entries.size() * ENTRY_BYTES)
-                        .order(ByteOrder.LITTLE_ENDIAN)
-                        .put(acl, 0, HEADER_BYTES);
+        entries.sort(Comparator.comparingInt(Entry::tag).thenComparing(Entry::id, Integer::compareUnsigned));
+        ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + entries.size() * ENTRY_BYTES)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .put(acl, 0, HEADER_BYTES);
         entries.forEach(
                 entry -> out.putShort(entry.tag()).putShort(entry.rights()).putInt(entry.id()));
         return out.array();

@@ -18,8 +18,7 @@ public record PrivilegedFileCounts(long programs, long devices) {
     /** Returns the counts with {@code entry} added, if it is privileged. */
     PrivilegedFileCounts plus(ManifestEntry entry) {
         return switch (entry.type()) {
-            case FILE ->
-                    isPrivileged(entry) ? new PrivilegedFileCounts(programs + 1, devices) : this;
+            case FILE -> isPrivileged(entry) ? new PrivilegedFileCounts(programs + 1, devices) : this;
             case CHARACTER_DEVICE, BLOCK_DEVICE -> new PrivilegedFileCounts(programs, devices + 1);
             case DIRECTORY, SYMLINK, FIFO, SOCKET -> this;
         };
@@ -37,9 +36,6 @@ public record PrivilegedFileCounts(long programs, long devices) {
         }
         return "The backup is from another machine or a revoked client, and contains %s%s with set-uid, set-gid or capabilities, and %s%s: keep users out of the target unless you trust it"
                 .formatted(
-                        programs,
-                        programs == 1 ? " file" : " files",
-                        devices,
-                        devices == 1 ? " device" : " devices");
+                        programs, programs == 1 ? " file" : " files", devices, devices == 1 ? " device" : " devices");
     }
 }

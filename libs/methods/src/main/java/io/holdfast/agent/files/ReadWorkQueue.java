@@ -69,11 +69,10 @@ final class ReadWorkQueue {
     void runWorkers(List<? extends Worker> workers) throws IOException {
         List<Thread> threads = new ArrayList<>();
         for (Worker worker : workers.subList(1, workers.size())) {
-            threads.add(
-                    Thread.ofPlatform()
-                            .name("backup-" + job + "-" + threads.size())
-                            .daemon()
-                            .start(() -> loop(worker)));
+            threads.add(Thread.ofPlatform()
+                    .name("backup-" + job + "-" + threads.size())
+                    .daemon()
+                    .start(() -> loop(worker)));
         }
         loop(workers.getFirst());
         for (Thread thread : threads) {

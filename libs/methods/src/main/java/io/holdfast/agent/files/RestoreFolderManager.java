@@ -43,34 +43,28 @@ final class RestoreFolderManager extends FolderHandles {
      * @return a descriptor, which the caller closes
      * @throws JobFailed if the path contains an untrusted symlink
      */
-    static int openTarget(byte[] path, boolean create, TargetSymlinkTrace trace)
-            throws IOException {
+    static int openTarget(byte[] path, boolean create, TargetSymlinkTrace trace) throws IOException {
         SafePathResolver resolver = new SafePathResolver(path);
         Deque<byte[]> names = resolver.remainingNames();
         boolean wasInVolume = false;
         try (resolver) {
             while (!names.isEmpty()) {
                 byte[] name = names.element();
-                FileScanner.Stat stat =
-                        create
-                                ? statOrCreate(resolver.currentFd(), name, trace)
-                                : Posix.stat(resolver.currentFd(), name);
+                FileScanner.Stat stat = create
+                        ? statOrCreate(resolver.currentFd(), name, trace)
+                        : Posix.stat(resolver.currentFd(), name);
                 names.pop();
                 wasInVolume |= trace.isInVolume();
                 boolean guarded = resolver.isTrustedUpTo(stat) && !wasInVolume;
                 if (stat.type() == ManifestEntry.Type.SYMLINK) {
-                    if (!guarded
-                            || !SymlinkPolicy.hasTrustedOwner(stat)
-                            || resolver.isAtSymlinkLimit()) {
+                    if (!guarded || !SymlinkPolicy.hasTrustedOwner(stat) || resolver.isAtSymlinkLimit()) {
                         throw JobFailed.refusal(
                                 "Target %s leads through the symlink %s of user %s%s; nothing was restored. Name the real folder"
                                         .formatted(
                                                 PathBytes.text(path),
                                                 PathBytes.text(name),
                                                 Integer.toUnsignedString(stat.uid()),
-                                                guarded
-                                                        ? ""
-                                                        : ", in a place that other users can change"));
+                                                guarded ? "" : ", in a place that other users can change"));
                     }
                     trace.follow(resolver.follow(name));
                 } else {
@@ -144,9 +138,7 @@ final class RestoreFolderManager extends FolderHandles {
         if (ours != null) {
             return new Place(ours.folder(), temporaryNames.get(), true);
         }
-        return replace
-                ? new Place(folder, temporaryNames.get(), true)
-                : new Place(folder, fileName(path), false);
+        return replace ? new Place(folder, temporaryNames.get(), true) : new Place(folder, fileName(path), false);
     }
 
     /**
@@ -154,15 +146,13 @@ final class RestoreFolderManager extends FolderHandles {
      *
      * @param replace whether to replace an existing entry instead of failing
      */
-    void publish(Place place, byte[] path, boolean replace, boolean directory)
-            throws Posix.Failure {
+    void publish(Place place, byte[] path, boolean replace, boolean directory) throws Posix.Failure {
         if (place.needsMove()) {
             int folder = open(parent(path));
             if (replace) {
                 Posix.renameat(place.folder(), place.name(), folder, fileName(path));
             } else {
-                Posix.renameNoReplace(
-                        place.folder(), place.name(), folder, fileName(path), directory);
+                Posix.renameNoReplace(place.folder(), place.name(), folder, fileName(path), directory);
             }
         }
     }
@@ -257,8 +247,7 @@ final class RestoreFolderManager extends FolderHandles {
 
     static byte[] fileName(byte[] relative) {
         byte[] parent = parent(relative);
-        return Arrays.copyOfRange(
-                relative, parent.length == 0 ? 0 : parent.length + 1, relative.length);
+        return Arrays.copyOfRange(relative, parent.length == 0 ? 0 : parent.length + 1, relative.length);
     }
 
     static byte[] utf8(String text) {

@@ -100,18 +100,7 @@ public final class RestoreJob {
                 List<String> include,
                 Overwrite overwrite,
                 int workers) {
-            this(
-                    job,
-                    piece,
-                    pieceHeader,
-                    target,
-                    "",
-                    include,
-                    overwrite,
-                    false,
-                    false,
-                    false,
-                    workers);
+            this(job, piece, pieceHeader, target, "", include, overwrite, false, false, false, workers);
         }
     }
 
@@ -170,31 +159,24 @@ public final class RestoreJob {
         monitor.phase("restore");
         PrivilegedFileCounts privileged;
         String changes = "";
-        try (PieceReader piece =
-                PieceReader.open(storage, key, spec.pieceHeader(), monitor::checkCancelled)) {
+        try (PieceReader piece = PieceReader.open(storage, key, spec.pieceHeader(), monitor::checkCancelled)) {
             UUID found = piece.header().record().piece();
             if (!found.equals(spec.piece())) {
-                throw new JobFailed(
-                        "Header %s is that of backup %s, not of %s; nothing was restored"
-                                .formatted(spec.pieceHeader(), found, spec.piece()));
+                throw new JobFailed("Header %s is that of backup %s, not of %s; nothing was restored"
+                        .formatted(spec.pieceHeader(), found, spec.piece()));
             }
             RestoreRoot start = RestoreRoot.of(piece, spec);
             OriginalParents parents = new OriginalParents(piece, start, spec.target());
             int fd = openTarget();
             try (TargetSync sync =
-                    syncOptions == null
-                            ? null
-                            : new TargetSync(syncOptions, spec, piece, start, fd, monitor)) {
+                    syncOptions == null ? null : new TargetSync(syncOptions, spec, piece, start, fd, monitor)) {
                 if (!symlinkTrace.symlinkNotice().isEmpty()) {
                     // Logged now, because a failed restore has no result to report it in.
                     monitor.info(spec.target(), symlinkTrace.symlinkNotice());
                 }
                 EmptyTargetCheck.check(fd, spec, piece, start);
-                parents.restoreMissing(
-                        new AttributeWriter(
-                                monitor,
-                                new OwnerMapper(spec.numericOwners(), monitor),
-                                spec.unprivileged()));
+                parents.restoreMissing(new AttributeWriter(
+                        monitor, new OwnerMapper(spec.numericOwners(), monitor), spec.unprivileged()));
                 boolean keepPrivate = parents.protectMoreThanTargets() && isForThisRestoreAlone(fd);
                 if (keepPrivate) {
                     Posix.fchmod(fd, OWNER_ONLY_MODE, spec.target());
@@ -206,19 +188,10 @@ public final class RestoreJob {
                     sync.begin();
                     monitor.phase("restore");
                 }
-                privileged =
-                        new RestoreTreeWriter(
-                                        context,
-                                        storage,
-                                        piece,
-                                        fd,
-                                        isBlank(fd),
-                                        start.include(),
-                                        sync)
-                                .run(start.top());
+                privileged = new RestoreTreeWriter(context, storage, piece, fd, isBlank(fd), start.include(), sync)
+                        .run(start.top());
                 if (keepPrivate) {
-                    Posix.fchmod(
-                            fd, OWNER_ONLY_MODE, spec.target()); // it has got the original's mode
+                    Posix.fchmod(fd, OWNER_ONLY_MODE, spec.target()); // it has got the original's mode
                 }
                 context.pendingFsyncs().sync(fd, spec.target(), symlinkTrace.isNew());
                 // After an error, a file that the backup lacks may be the only copy of one that it
@@ -269,22 +242,20 @@ public final class RestoreJob {
     }
 
     static JobFailed unusableTargetError(Spec spec, Posix.Failure e) {
-        String why =
-                switch (e.errno()) {
-                    case Posix.ENOTDIR, Posix.ELOOP ->
-                            " cannot be created: something on its path is not a folder; nothing was restored";
-                    case Posix.EACCES ->
-                            " may not be written by this agent; nothing was restored. Run the agent as a user with write access";
-                    default -> " cannot be used: " + e.getMessage() + "; nothing was restored";
-                };
+        String why = switch (e.errno()) {
+            case Posix.ENOTDIR, Posix.ELOOP ->
+                " cannot be created: something on its path is not a folder; nothing was restored";
+            case Posix.EACCES ->
+                " may not be written by this agent; nothing was restored. Run the agent as a user with write access";
+            default -> " cannot be used: " + e.getMessage() + "; nothing was restored";
+        };
         return JobFailed.refusal("Target " + PathBytes.text(spec.target()) + why);
     }
 
     /** Returns the name under which a single-file piece is restored. */
     static byte[] singleFileName(PieceReader piece) {
-        byte[] name =
-                RestoreFolderManager.fileName(
-                        RestoreFolderManager.utf8(piece.header().record().root()));
+        byte[] name = RestoreFolderManager.fileName(
+                RestoreFolderManager.utf8(piece.header().record().root()));
         return PathBytes.isSafeName(name) ? name : RestoreFolderManager.utf8("restored");
     }
 
@@ -293,14 +264,11 @@ public final class RestoreJob {
      * half restored.
      */
     static boolean isAllowedName(byte[] name, Spec spec) {
-        return PathBytes.isSafeName(name)
-                && !(spec.foreign() && PartialFileCleanup.isTemporaryName(name));
+        return PathBytes.isSafeName(name) && !(spec.foreign() && PartialFileCleanup.isTemporaryName(name));
     }
 
     /** Whether the target has nothing to preserve, not even its own attributes. */
     private boolean isBlank(int target) throws IOException {
-        return spec.overwrite() == Overwrite.REFUSE
-                ? symlinkTrace.isNew()
-                : Posix.isEmpty(target, spec.target());
+        return spec.overwrite() == Overwrite.REFUSE ? symlinkTrace.isNew() : Posix.isEmpty(target, spec.target());
     }
 }

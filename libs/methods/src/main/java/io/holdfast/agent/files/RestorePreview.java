@@ -38,17 +38,16 @@ public final class RestorePreview {
 
     /** Receives what the restore would do to each path below its target. */
     interface Changes {
-        Changes IGNORED =
-                new Changes() {
-                    @Override
-                    public void lose(byte[] path, boolean isOfWarmCopy) {}
+        Changes IGNORED = new Changes() {
+            @Override
+            public void lose(byte[] path, boolean isOfWarmCopy) {}
 
-                    @Override
-                    public void create(byte[] path, boolean isFolder) {}
+            @Override
+            public void create(byte[] path, boolean isFolder) {}
 
-                    @Override
-                    public void touch(byte[] path) {}
-                };
+            @Override
+            public void touch(byte[] path) {}
+        };
 
         /** A file would be replaced or removed, or a folder would be removed or get other attributes. */
         void lose(byte[] path, boolean isOfWarmCopy);
@@ -86,14 +85,11 @@ public final class RestorePreview {
                     created,
                     replaced,
                     kept,
-                    removed == 0
-                            ? ""
-                            : String.format(Locale.ROOT, "; %,d would be removed", removed));
+                    removed == 0 ? "" : String.format(Locale.ROOT, "; %,d would be removed", removed));
         }
     }
 
-    public RestorePreview(
-            RestoreJob.Spec spec, PieceKey key, FrameSource storage, JobMonitor monitor) {
+    public RestorePreview(RestoreJob.Spec spec, PieceKey key, FrameSource storage, JobMonitor monitor) {
         this(spec, key, storage, monitor, null, Changes.IGNORED);
     }
 
@@ -115,10 +111,7 @@ public final class RestorePreview {
 
     /** @param rest the folder's remaining entries; null if it has not been started */
     private record Folder(
-            TreePath at,
-            ManifestEntry entry,
-            boolean exists,
-            ManifestReader.@Nullable EntryIterator rest) {
+            TreePath at, ManifestEntry entry, boolean exists, ManifestReader.@Nullable EntryIterator rest) {
         Folder(TreePath at, ManifestEntry entry, boolean exists) {
             this(at, entry, exists, null);
         }
@@ -137,9 +130,7 @@ public final class RestorePreview {
     public Result run() throws IOException {
         monitor.phase("compare");
         int target = openTarget(spec, symlinkTrace);
-        try (PieceReader piece =
-                        PieceReader.open(
-                                storage, key, spec.pieceHeader(), monitor::checkCancelled);
+        try (PieceReader piece = PieceReader.open(storage, key, spec.pieceHeader(), monitor::checkCancelled);
                 ContentComparer comparer = new ContentComparer(piece.header(), monitor);
                 FolderHandles targetFolders = new FolderHandles(target)) {
             RestoreRoot start = RestoreRoot.of(piece, spec);
@@ -159,12 +150,7 @@ public final class RestorePreview {
                         && !include.isBounded()) {
                     previewAttributes(TreePath.ROOT, top, targetFolders);
                 }
-                previewTree(
-                        piece,
-                        new Folder(TreePath.ROOT, top, target >= 0),
-                        include,
-                        targetFolders,
-                        comparer);
+                previewTree(piece, new Folder(TreePath.ROOT, top, target >= 0), include, targetFolders, comparer);
             } else {
                 TreePath at = TreePath.ROOT.child(RestoreJob.singleFileName(piece));
                 if (include.includes(at.bytes())) {
@@ -195,8 +181,7 @@ public final class RestorePreview {
     }
 
     /** Returns -1 if the target does not exist. */
-    static int openTarget(RestoreJob.Spec spec, TargetSymlinkTrace symlinkTrace)
-            throws IOException {
+    static int openTarget(RestoreJob.Spec spec, TargetSymlinkTrace symlinkTrace) throws IOException {
         try {
             return RestoreFolderManager.openTarget(spec.target(), false, symlinkTrace);
         } catch (Posix.Failure e) {
@@ -208,14 +193,11 @@ public final class RestorePreview {
     }
 
     private void previewTree(
-            PieceReader piece,
-            Folder top,
-            IncludeFilter include,
-            FolderHandles targetFolders,
-            ContentComparer comparer)
+            PieceReader piece, Folder top, IncludeFilter include, FolderHandles targetFolders, ContentComparer comparer)
             throws IOException {
         Deque<Folder> waiting = new ArrayDeque<>();
-        SourceAncestorPaths ancestorPaths = SourceAncestorPaths.of(piece.header().record(), spec);
+        SourceAncestorPaths ancestorPaths =
+                SourceAncestorPaths.of(piece.header().record(), spec);
         long kilobytes = 0;
         piece.expectWalk(top.entry());
         waiting.push(top);
@@ -229,8 +211,7 @@ public final class RestorePreview {
                         folder.rest() == null ? piece.iterator(folder.entry()) : folder.rest();
                 while (entries.hasNext()) {
                     if (kilobytes - before >= RestoreJob.SUBFOLDER_BATCH_KB) {
-                        waiting.push(
-                                new Folder(folder.at(), folder.entry(), folder.exists(), entries));
+                        waiting.push(new Folder(folder.at(), folder.entry(), folder.exists(), entries));
                         kilobytes += waiting.element().kilobytes();
                         break;
                     }
@@ -250,16 +231,15 @@ public final class RestorePreview {
                         if (wanted && refusal.isPresent()) {
                             monitor.error(at.bytes(), "would be refused: " + refusal.get());
                         } else if (wanted) {
-                            previewFile(
-                                    at, entry, folder.exists() ? targetFolders : null, comparer);
+                            previewFile(at, entry, folder.exists() ? targetFolders : null, comparer);
                         }
                     } else if ((wanted || include.leadsToInclude(at.bytes()))
                             && !(folder.exists() && isAgentFolder(at, targetFolders))) {
-                        if (at.depth() > RestoreJob.MAX_DEPTH
-                                || kilobytes >= RestoreJob.MAX_PENDING_FOLDERS_KB) {
+                        if (at.depth() > RestoreJob.MAX_DEPTH || kilobytes >= RestoreJob.MAX_PENDING_FOLDERS_KB) {
                             throw new JobFailed(
                                     "The backup has too many folders in %s to check; name a path with --include"
-                                            .formatted(PathBytes.text(folder.at().bytes())));
+                                            .formatted(
+                                                    PathBytes.text(folder.at().bytes())));
                         }
                         boolean exists = folder.exists() && checkFolderExists(at, targetFolders);
                         if (!exists) {
@@ -283,11 +263,8 @@ public final class RestorePreview {
     }
 
     /** Reports an existing folder whose attributes would change. */
-    private void previewAttributes(TreePath at, ManifestEntry entry, FolderHandles targetFolders)
-            throws IOException {
-        if (sync == null
-                || spec.overwrite() == Overwrite.NEVER
-                || spec.overwrite() == Overwrite.OLDER) {
+    private void previewAttributes(TreePath at, ManifestEntry entry, FolderHandles targetFolders) throws IOException {
+        if (sync == null || spec.overwrite() == Overwrite.NEVER || spec.overwrite() == Overwrite.OLDER) {
             return;
         }
         int fd = targetFolders.open(at.bytes());
@@ -308,8 +285,7 @@ public final class RestorePreview {
     }
 
     private boolean isAgentFolder(TreePath at, FolderHandles targetFolders) throws IOException {
-        FileScanner.Stat found =
-                sync == null ? null : OverwriteCheck.statOrNull(targetFolders, at.bytes());
+        FileScanner.Stat found = sync == null ? null : OverwriteCheck.statOrNull(targetFolders, at.bytes());
         return sync != null && found != null && sync.isAgentFolder(at.bytes(), found);
     }
 
@@ -328,10 +304,7 @@ public final class RestorePreview {
     private boolean checkFolderExists(TreePath at, FolderHandles targetFolders) throws IOException {
         FileScanner.Stat found = OverwriteCheck.statOrNull(targetFolders, at.bytes());
         if (found != null && found.type() != ManifestEntry.Type.DIRECTORY) {
-            var _ =
-                    wouldRemove(
-                            at,
-                            "would not be restored, nor its contents: something else is in the way");
+            var _ = wouldRemove(at, "would not be restored, nor its contents: something else is in the way");
             return false;
         }
         return found != null;
@@ -339,10 +312,7 @@ public final class RestorePreview {
 
     /** @param targetFolders null if the file's parent folder does not exist */
     private void previewFile(
-            TreePath at,
-            ManifestEntry entry,
-            @Nullable FolderHandles targetFolders,
-            ContentComparer comparer)
+            TreePath at, ManifestEntry entry, @Nullable FolderHandles targetFolders, ContentComparer comparer)
             throws IOException {
         if (entry.type() == ManifestEntry.Type.SOCKET) {
             return;
@@ -356,8 +326,7 @@ public final class RestorePreview {
                         firstNames,
                         ownerMapper,
                         OverwriteCheck.Comparison.of(comparer, sync, ownerMapper))) {
-            FileScanner.Stat stays =
-                    sync == null ? null : OverwriteCheck.statOrNull(targetFolders, at.bytes());
+            FileScanner.Stat stays = sync == null ? null : OverwriteCheck.statOrNull(targetFolders, at.bytes());
             if (stays != null && (stays.links() > 1 || entry.hardlink() != 0)) {
                 changes.touch(at.bytes());
             }
@@ -365,16 +334,13 @@ public final class RestorePreview {
             monitor.countUnchanged();
             return;
         }
-        boolean isLink =
-                entry.hardlink() != 0 && firstNames.putIfAbsent(entry.hardlink(), at) != null;
-        FileScanner.Stat found =
-                targetFolders == null ? null : OverwriteCheck.statOrNull(targetFolders, at.bytes());
+        boolean isLink = entry.hardlink() != 0 && firstNames.putIfAbsent(entry.hardlink(), at) != null;
+        FileScanner.Stat found = targetFolders == null ? null : OverwriteCheck.statOrNull(targetFolders, at.bytes());
         if (found != null && found.type() != ManifestEntry.Type.DIRECTORY) {
             replaced++;
             changes.lose(at.bytes(), sync != null && sync.isUntouched(at.bytes(), found));
             monitor.info(at.bytes(), "would be replaced");
-        } else if (found == null
-                || wouldRemove(at, "would not be restored: a folder is in the way")) {
+        } else if (found == null || wouldRemove(at, "would not be restored: a folder is in the way")) {
             created++;
             changes.create(at.bytes(), false);
         } else {

@@ -30,10 +30,7 @@ record RestoreRoot(ManifestEntry top, byte[] path, IncludeFilter include) {
         }
         if (spec.from().isEmpty()) {
             return new RestoreRoot(
-                    root,
-                    new byte[0],
-                    new IncludeFilter(spec.include(), piece, root)
-                            .restrictTo(sources(piece, spec)));
+                    root, new byte[0], new IncludeFilter(spec.include(), piece, root).restrictTo(sources(piece, spec)));
         }
         List<ManifestEntry> steps = List.of();
         for (byte[] reading : PathEscaper.readings(spec.from())) {
@@ -48,13 +45,11 @@ record RestoreRoot(ManifestEntry top, byte[] path, IncludeFilter include) {
             return new RestoreRoot(
                     last,
                     path,
-                    new IncludeFilter(relativeIncludes(spec), piece, last)
-                            .restrictTo(sources(piece, spec)));
+                    new IncludeFilter(relativeIncludes(spec), piece, last).restrictTo(sources(piece, spec)));
         }
         // A source that is one file: it keeps its name.
         ManifestEntry folder = steps.size() == 1 ? root : steps.get(steps.size() - 2);
-        return new RestoreRoot(
-                folder, RestoreFolderManager.parent(path), new IncludeFilter(List.of(last.name())));
+        return new RestoreRoot(folder, RestoreFolderManager.parent(path), new IncludeFilter(List.of(last.name())));
     }
 
     /**
@@ -104,8 +99,7 @@ record RestoreRoot(ManifestEntry top, byte[] path, IncludeFilter include) {
                 return List.of();
             }
             if (!path.startsWith(spec.from() + "/")) {
-                throw JobFailed.refusal(
-                        path + " is not in " + spec.from() + "; nothing was restored");
+                throw JobFailed.refusal(path + " is not in " + spec.from() + "; nothing was restored");
             }
             below.add(path.substring(spec.from().length() + 1));
         }

@@ -36,10 +36,7 @@ public record RestoreSpaceBudget(long bytes, long inodes) {
                         RESERVE_BYTES,
                         block * stat.getLong(FREE_BLOCKS_OFFSET),
                         block * stat.getLong(TOTAL_BLOCKS_OFFSET)),
-                freeAboveReserve(
-                        RESERVE_INODES,
-                        stat.getLong(FREE_INODES_OFFSET),
-                        stat.getLong(TOTAL_INODES_OFFSET)));
+                freeAboveReserve(RESERVE_INODES, stat.getLong(FREE_INODES_OFFSET), stat.getLong(TOTAL_INODES_OFFSET)));
     }
 
     private static long freeAboveReserve(long reserve, long free, long total) {
@@ -48,8 +45,7 @@ public record RestoreSpaceBudget(long bytes, long inodes) {
 
     /** Stops a restore before it uses the reserve of the target's disk. The target need not exist yet. */
     public static void enforceReserve(String target, JobMonitor monitor) {
-        monitor.allowRoom(
-                Long.MAX_VALUE, reserveCheck(PathBytes.path(RestoreFolderManager.utf8(target))));
+        monitor.allowRoom(Long.MAX_VALUE, reserveCheck(PathBytes.path(RestoreFolderManager.utf8(target))));
     }
 
     /** Returns a check for whether a write would use the reserve of the target's disk. */

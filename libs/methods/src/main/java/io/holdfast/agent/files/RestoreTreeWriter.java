@@ -62,8 +62,7 @@ final class RestoreTreeWriter {
      * @param stat its status when created or found, to detect replacement
      * @param existed whether it existed before the restore
      */
-    private record CreatedFolder(
-            TreePath treePath, ManifestEntry entry, FileScanner.Stat stat, boolean existed) {
+    private record CreatedFolder(TreePath treePath, ManifestEntry entry, FileScanner.Stat stat, boolean existed) {
         int kilobytes() {
             return RestoreJob.heapKilobytes(entry);
         }
@@ -110,29 +109,23 @@ final class RestoreTreeWriter {
         this.attributeWriter = new AttributeWriter(monitor, ownerMapper, spec.unprivileged());
         this.flagWriter = new FileFlagWriter(context);
         this.decoders = new ChunkFetcher.SharedDecoders(spec.workers());
-        this.queue =
-                new RestoreWriteQueue(
+        this.queue = new RestoreWriteQueue(
+                context,
+                () -> RestoreWriteQueue.writerCount(spec.workers(), storage.readsToFillLink()),
+                () -> new FileContentWriter(
                         context,
-                        () ->
-                                RestoreWriteQueue.writerCount(
-                                        spec.workers(), storage.readsToFillLink()),
-                        () ->
-                                new FileContentWriter(
-                                        context,
-                                        new ChunkFetcher(storage, decoders),
-                                        bytes -> writeback.recordWrite(targetFd, bytes),
-                                        targetFd,
-                                        attributeWriter,
-                                        flagWriter));
+                        new ChunkFetcher(storage, decoders),
+                        bytes -> writeback.recordWrite(targetFd, bytes),
+                        targetFd,
+                        attributeWriter,
+                        flagWriter));
         this.ancestorPaths = SourceAncestorPaths.of(piece.header().record(), spec);
         this.links = new HardLinkRestorer(context, targetFd, firstNames, ancestorPaths);
-        this.keepFolderAttributes =
-                spec.overwrite() == Overwrite.NEVER || spec.overwrite() == Overwrite.OLDER;
-        this.keepRootAttributes =
-                !blank
-                        && (keepFolderAttributes
-                                || (!spec.from().isEmpty() && (sync == null || !sync.removes()))
-                                || (include.isBounded() && spec.overwrite() != Overwrite.REFUSE));
+        this.keepFolderAttributes = spec.overwrite() == Overwrite.NEVER || spec.overwrite() == Overwrite.OLDER;
+        this.keepRootAttributes = !blank
+                && (keepFolderAttributes
+                        || (!spec.from().isEmpty() && (sync == null || !sync.removes()))
+                        || (include.isBounded() && spec.overwrite() != Overwrite.REFUSE));
         this.include = include;
         this.comparer = new ContentComparer(piece.header(), monitor);
         this.comparison = OverwriteCheck.Comparison.of(comparer, sync, ownerMapper);
@@ -266,10 +259,7 @@ final class RestoreTreeWriter {
                 boolean wanted = include.includes(name);
                 TreePath treePath = folder.treePath().child(entry.name());
                 if (entry.type() == ManifestEntry.Type.DIRECTORY) {
-                    CreatedFolder made =
-                            wanted || include.leadsToInclude(name)
-                                    ? makeFolder(treePath, entry)
-                                    : null;
+                    CreatedFolder made = wanted || include.leadsToInclude(name) ? makeFolder(treePath, entry) : null;
                     if (made != null) {
                         level.subfolders.add(made);
                         addHeapUse(level, made.kilobytes());
@@ -280,9 +270,7 @@ final class RestoreTreeWriter {
                         monitor.error(name, "refused: " + refusal.get());
                         continue;
                     }
-                    if (spec.foreign()
-                            && isShared
-                            && Arrays.equals(entry.name(), FileScanner.CACHE_TAG)) {
+                    if (spec.foreign() && isShared && Arrays.equals(entry.name(), FileScanner.CACHE_TAG)) {
                         monitor.warning(
                                 name,
                                 "makes backups with --exclude-caches leave out all of this folder, also what was in it before. Remove it if that is wrong");
@@ -320,16 +308,13 @@ final class RestoreTreeWriter {
         monitor.error(path, "the list of this folder is damaged, rest skipped: " + damage);
     }
 
-    private @Nullable CreatedFolder makeFolder(TreePath treePath, ManifestEntry entry)
-            throws IOException {
+    private @Nullable CreatedFolder makeFolder(TreePath treePath, ManifestEntry entry) throws IOException {
         byte[] path = treePath.bytes();
-        if (treePath.depth() > RestoreJob.MAX_DEPTH
-                || pendingKilobytes >= RestoreJob.MAX_PENDING_FOLDERS_KB) {
-            String why =
-                    treePath.depth() > RestoreJob.MAX_DEPTH
-                            ? "it is more than " + RestoreJob.MAX_DEPTH + " folders deep"
-                            : "folders that wait to be filled take more than %s kB of memory; restore it by its path"
-                                    .formatted(RestoreJob.MAX_PENDING_FOLDERS_KB);
+        if (treePath.depth() > RestoreJob.MAX_DEPTH || pendingKilobytes >= RestoreJob.MAX_PENDING_FOLDERS_KB) {
+            String why = treePath.depth() > RestoreJob.MAX_DEPTH
+                    ? "it is more than " + RestoreJob.MAX_DEPTH + " folders deep"
+                    : "folders that wait to be filled take more than %s kB of memory; restore it by its path"
+                            .formatted(RestoreJob.MAX_PENDING_FOLDERS_KB);
             monitor.error(path, "folder not restored, nor its contents: " + why);
             return null;
         }
@@ -338,10 +323,7 @@ final class RestoreTreeWriter {
             if (sync != null && !sync.prepare(folders, treePath, entry)) {
                 return null;
             }
-            CreatedFolder folder =
-                    spec.overwrite() == Overwrite.REFUSE
-                            ? null
-                            : existingFolder(treePath, path, entry);
+            CreatedFolder folder = spec.overwrite() == Overwrite.REFUSE ? null : existingFolder(treePath, path, entry);
             return folder == null ? newFolder(treePath, path, entry) : folder;
         } catch (Posix.Failure e) {
             monitor.error(path, "folder not restored, nor its contents: " + e.getMessage());
@@ -349,8 +331,8 @@ final class RestoreTreeWriter {
         }
     }
 
-    private @Nullable CreatedFolder existingFolder(
-            TreePath treePath, byte[] path, ManifestEntry entry) throws Posix.Failure {
+    private @Nullable CreatedFolder existingFolder(TreePath treePath, byte[] path, ManifestEntry entry)
+            throws Posix.Failure {
         try {
             return new CreatedFolder(treePath, entry, Posix.fstat(folders.open(path), path), true);
         } catch (Posix.Failure e) {
@@ -361,8 +343,7 @@ final class RestoreTreeWriter {
         }
     }
 
-    private CreatedFolder newFolder(TreePath treePath, byte[] path, ManifestEntry entry)
-            throws Posix.Failure {
+    private CreatedFolder newFolder(TreePath treePath, byte[] path, ManifestEntry entry) throws Posix.Failure {
         RestoreFolderManager.Place place = folders.stage(path, false);
         Posix.mkdirat(place.folder(), place.name(), 0700);
         try {
@@ -383,9 +364,7 @@ final class RestoreTreeWriter {
         // Sync kept files, too: a killed restore may have just written them.
         context.pendingFsyncs().add(treePath, entry);
         try {
-            if (sync != null
-                    && spec.overwrite() == Overwrite.CHANGED
-                    && sync.isCurrent(folders, treePath, entry)) {
+            if (sync != null && spec.overwrite() == Overwrite.CHANGED && sync.isCurrent(folders, treePath, entry)) {
                 monitor.countUnchanged();
                 return;
             }
@@ -394,13 +373,7 @@ final class RestoreTreeWriter {
             }
             if (spec.overwrite() != Overwrite.REFUSE
                     && OverwriteCheck.shouldKeep(
-                            spec.overwrite(),
-                            entry,
-                            treePath,
-                            folders,
-                            firstNames,
-                            ownerMapper,
-                            comparison)) {
+                            spec.overwrite(), entry, treePath, folders, firstNames, ownerMapper, comparison)) {
                 monitor.countUnchanged();
                 return;
             }
@@ -426,8 +399,7 @@ final class RestoreTreeWriter {
 
     private void restoreSpecialFile(byte[] path, ManifestEntry entry) {
         boolean device =
-                entry.type() == ManifestEntry.Type.CHARACTER_DEVICE
-                        || entry.type() == ManifestEntry.Type.BLOCK_DEVICE;
+                entry.type() == ManifestEntry.Type.CHARACTER_DEVICE || entry.type() == ManifestEntry.Type.BLOCK_DEVICE;
         if (device && spec.unprivileged()) {
             context.markFailed(entry);
             monitor.info(path, "device not restored: it could open a disk of this machine");
@@ -437,9 +409,7 @@ final class RestoreTreeWriter {
             RestoreFolderManager.Place place = folders.stage(path, true);
             createSpecialFile(place, entry);
             try {
-                int fd =
-                        Posix.openat(
-                                place.folder(), place.name(), Posix.O_PATH | Posix.O_NOFOLLOW, 0);
+                int fd = Posix.openat(place.folder(), place.name(), Posix.O_PATH | Posix.O_NOFOLLOW, 0);
                 try {
                     attributeWriter.apply(fd, path, entry, false);
                 } finally {
@@ -461,15 +431,13 @@ final class RestoreTreeWriter {
         }
     }
 
-    private void createSpecialFile(RestoreFolderManager.Place place, ManifestEntry entry)
-            throws Posix.Failure {
+    private void createSpecialFile(RestoreFolderManager.Place place, ManifestEntry entry) throws Posix.Failure {
         int folder = place.folder();
         byte[] name = place.name();
         switch (entry.type()) {
             case SYMLINK -> Posix.symlinkat(entry.linkTarget(), folder, name);
             case FIFO -> Posix.mknodat(folder, name, Posix.S_IFIFO | 0600, 0);
-            case CHARACTER_DEVICE ->
-                    Posix.mknodat(folder, name, Posix.S_IFCHR | 0600, entry.device());
+            case CHARACTER_DEVICE -> Posix.mknodat(folder, name, Posix.S_IFCHR | 0600, entry.device());
             case BLOCK_DEVICE -> Posix.mknodat(folder, name, Posix.S_IFBLK | 0600, entry.device());
             case SOCKET, FILE, DIRECTORY -> throw new IllegalArgumentException("" + entry);
         }
@@ -480,11 +448,9 @@ final class RestoreTreeWriter {
             byte[] path = folder.path();
             try {
                 int fd = folders.open(path);
-                boolean stays =
-                        path.length == 0
-                                ? keepRootAttributes
-                                : folder.existed()
-                                        && (keepFolderAttributes || !include.includes(path));
+                boolean stays = path.length == 0
+                        ? keepRootAttributes
+                        : folder.existed() && (keepFolderAttributes || !include.includes(path));
                 if (!stays && context.verifySameFile(path, folder.stat(), Posix.fstat(fd, path))) {
                     attributeWriter.apply(fd, path, folder.entry(), folder.existed());
                     // Ancestors of the sources must not become immutable, since other restores may
@@ -493,8 +459,7 @@ final class RestoreTreeWriter {
                         flagWriter.applyImmediate(fd, path, folder.entry());
                         flagWriter.defer(folder.treePath(), folder.entry(), folder.stat());
                     } else if (folder.entry().attributes().flags() != 0) {
-                        monitor.info(
-                                path, "flags not restored: it is above another machine's sources");
+                        monitor.info(path, "flags not restored: it is above another machine's sources");
                     }
                 }
             } catch (Posix.Failure e) {

@@ -58,36 +58,20 @@ public final class RestoreVerifier {
     private long verifiedChunks;
 
     /** @param problems receives each difference, with its path */
-    public RestoreVerifier(
-            ClientKeys keys, FrameSource storage, JobMonitor monitor, Consumer<String> problems) {
+    public RestoreVerifier(ClientKeys keys, FrameSource storage, JobMonitor monitor, Consumer<String> problems) {
         this(keys, header -> header.open(keys), storage, monitor, problems);
     }
 
     /** Compares a piece that {@code key} opens, which may be another client's; each difference is an error in the job's log. */
     public static void logDifferences(
-            ClientKeys keys,
-            PieceKey key,
-            ChunkId pieceHeader,
-            Path target,
-            FrameSource storage,
-            JobMonitor monitor)
+            ClientKeys keys, PieceKey key, ChunkId pieceHeader, Path target, FrameSource storage, JobMonitor monitor)
             throws IOException {
-        var _ =
-                new RestoreVerifier(
-                                keys,
-                                key,
-                                storage,
-                                monitor,
-                                message -> monitor.error(new byte[0], message))
-                        .run(pieceHeader, target);
+        var _ = new RestoreVerifier(keys, key, storage, monitor, message -> monitor.error(new byte[0], message))
+                .run(pieceHeader, target);
     }
 
     private RestoreVerifier(
-            ClientKeys keys,
-            PieceKey key,
-            FrameSource storage,
-            JobMonitor monitor,
-            Consumer<String> problems) {
+            ClientKeys keys, PieceKey key, FrameSource storage, JobMonitor monitor, Consumer<String> problems) {
         this.keys = keys;
         this.key = key;
         this.storage = storage;
@@ -105,8 +89,7 @@ public final class RestoreVerifier {
     public long run(ChunkId pieceHeader, Path target) throws IOException {
         byte[] path = PathBytes.of(target);
         int fd = Posix.openat(Posix.AT_FDCWD, path, Posix.O_DIRECTORY, 0);
-        try (PieceReader piece =
-                        PieceReader.open(storage, key, pieceHeader, monitor::checkCancelled);
+        try (PieceReader piece = PieceReader.open(storage, key, pieceHeader, monitor::checkCancelled);
                 ChunkSealer sealer = new ChunkSealer(keys);
                 FolderHandles folders = new FolderHandles(fd)) {
             Chunker chunker = new Chunker(piece.header().chunking(), InputStream.nullInputStream());
@@ -116,10 +99,7 @@ public final class RestoreVerifier {
                 tree.compareFolder(top, ROOT_PATH);
             } else {
                 String source = piece.header().record().root();
-                tree.compare(
-                        top,
-                        ROOT_PATH,
-                        RestoreFolderManager.fileName(RestoreFolderManager.utf8(source)));
+                tree.compare(top, ROOT_PATH, RestoreFolderManager.fileName(RestoreFolderManager.utf8(source)));
             }
             tree.compareDeferred();
             return verifiedChunks;
@@ -131,9 +111,7 @@ public final class RestoreVerifier {
     }
 
     private boolean wasCompared(int inode) {
-        return comparedInodes.size() < MAX_TRACKED_INODES
-                ? !comparedInodes.add(inode)
-                : comparedInodes.contains(inode);
+        return comparedInodes.size() < MAX_TRACKED_INODES ? !comparedInodes.add(inode) : comparedInodes.contains(inode);
     }
 
     /** One comparison; paths are below the target. */
@@ -149,12 +127,7 @@ public final class RestoreVerifier {
 
         private long deferredBytes;
 
-        Tree(
-                PieceReader piece,
-                FolderHandles folders,
-                byte[] target,
-                Chunker chunker,
-                ChunkSealer sealer) {
+        Tree(PieceReader piece, FolderHandles folders, byte[] target, Chunker chunker, ChunkSealer sealer) {
             this.piece = piece;
             this.folders = folders;
             this.target = target;
@@ -175,11 +148,7 @@ public final class RestoreVerifier {
             final long actualCount;
             long expectedCount;
 
-            Open(
-                    byte[] path,
-                    ManifestReader.EntryIterator children,
-                    long ancestorBytes,
-                    long actualCount) {
+            Open(byte[] path, ManifestReader.EntryIterator children, long ancestorBytes, long actualCount) {
                 this.path = path;
                 this.children = children;
                 this.ancestorBytes = ancestorBytes;
@@ -198,9 +167,7 @@ public final class RestoreVerifier {
                     open.pop();
                     if (at.actualCount != at.expectedCount) {
                         reportProblem(
-                                at.path,
-                                "holds %s entries, the backup %s"
-                                        .formatted(at.actualCount, at.expectedCount));
+                                at.path, "holds %s entries, the backup %s".formatted(at.actualCount, at.expectedCount));
                     }
                     continue;
                 }
@@ -210,11 +177,7 @@ public final class RestoreVerifier {
                 }
                 at.expectedCount++;
                 if (child.type() == ManifestEntry.Type.DIRECTORY) {
-                    long held =
-                            at.ancestorBytes
-                                    + at.path.length
-                                    + at.children.memory()
-                                    + child.memory();
+                    long held = at.ancestorBytes + at.path.length + at.children.memory() + child.memory();
                     enter(child, PathBytes.join(at.path, child.name()), held, open);
                 } else {
                     compare(child, at.path, child.name());
@@ -222,8 +185,7 @@ public final class RestoreVerifier {
             }
         }
 
-        private void enter(ManifestEntry entry, byte[] path, long ancestorBytes, Deque<Open> open)
-                throws IOException {
+        private void enter(ManifestEntry entry, byte[] path, long ancestorBytes, Deque<Open> open) throws IOException {
             monitor.checkCancelled();
             if (ancestorBytes > PieceListingJob.MAX_HELD_BYTES) {
                 reportProblem(path, "is not compared: the folders above it take too much memory");
@@ -265,8 +227,7 @@ public final class RestoreVerifier {
                     && !Arrays.equals(Posix.readlinkat(at, name), entry.linkTarget())) {
                 reportProblem(path, "has a different link target");
             }
-            if (entry.type() != ManifestEntry.Type.FILE
-                    || entry.hardlink() != 0 && wasCompared(entry.hardlink())) {
+            if (entry.type() != ManifestEntry.Type.FILE || entry.hardlink() != 0 && wasCompared(entry.hardlink())) {
                 return;
             }
             if (stat.size() != entry.size()) {
@@ -281,8 +242,7 @@ public final class RestoreVerifier {
         }
 
         /** @return true also if the comparison is deferred */
-        private boolean sameContent(ManifestEntry entry, OpenFile file, byte[] path)
-                throws IOException {
+        private boolean sameContent(ManifestEntry entry, OpenFile file, byte[] path) throws IOException {
             if (entry.dataBytes() == 0) {
                 return entry.content().isEmpty();
             }
@@ -317,8 +277,7 @@ public final class RestoreVerifier {
             return !chunker.next();
         }
 
-        private void compareLater(ManifestEntry entry, OpenFile file, byte[] path)
-                throws IOException {
+        private void compareLater(ManifestEntry entry, OpenFile file, byte[] path) throws IOException {
             byte[] bytes = file.data(entry.holes()).readNBytes(Frame.MAX_PLAIN_BYTES + 1);
             deferred.computeIfAbsent(entry.content().getFirst(), _ -> new ArrayList<>())
                     .add(new Part(path, entry.offset(), bytes.length, Frame.id(bytes)));
@@ -334,20 +293,18 @@ public final class RestoreVerifier {
             }
             Iterator<Reference> each = List.copyOf(deferred.keySet()).iterator();
             try (FrameDecoder decoder = new FrameDecoder()) {
-                storage.read(
-                        deferred.keySet().stream().map(Reference::id).toList(),
-                        (_, frame) -> {
-                            monitor.checkCancelled();
-                            Reference chunk = each.next();
-                            byte[] plain = decoder.data(chunk, frame);
-                            for (Part part : Objects.requireNonNull(deferred.remove(chunk))) {
-                                if (part.isIn(plain)) {
-                                    verifiedChunks++;
-                                } else {
-                                    reportProblem(part.path(), CONTENT_MISMATCH);
-                                }
-                            }
-                        });
+                storage.read(deferred.keySet().stream().map(Reference::id).toList(), (_, frame) -> {
+                    monitor.checkCancelled();
+                    Reference chunk = each.next();
+                    byte[] plain = decoder.data(chunk, frame);
+                    for (Part part : Objects.requireNonNull(deferred.remove(chunk))) {
+                        if (part.isIn(plain)) {
+                            verifiedChunks++;
+                        } else {
+                            reportProblem(part.path(), CONTENT_MISMATCH);
+                        }
+                    }
+                });
             }
             if (each.hasNext()) {
                 throw new StoreException.Missing(
@@ -361,7 +318,8 @@ public final class RestoreVerifier {
     @SuppressWarnings("ArrayRecordComponent") // paths are bytes
     private record Part(byte[] path, int offset, int length, ChunkId hash) {
         boolean isIn(byte[] chunk) {
-            return length <= chunk.length - offset && Frame.id(chunk, offset, length).equals(hash);
+            return length <= chunk.length - offset
+                    && Frame.id(chunk, offset, length).equals(hash);
         }
     }
 

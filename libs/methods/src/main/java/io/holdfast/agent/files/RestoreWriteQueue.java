@@ -57,9 +57,7 @@ final class RestoreWriteQueue {
      * @param writerFactory creates a writer for the calling thread
      */
     RestoreWriteQueue(
-            SharedRestoreContext context,
-            IntSupplier workerCount,
-            Supplier<FileContentWriter> writerFactory) {
+            SharedRestoreContext context, IntSupplier workerCount, Supplier<FileContentWriter> writerFactory) {
         this.workerCount = workerCount;
         this.context = context;
         this.writerFactory = writerFactory;
@@ -77,11 +75,10 @@ final class RestoreWriteQueue {
     void startWorkers() {
         int count = Math.max(1, workerCount.getAsInt());
         for (int i = 0; i < count; i++) {
-            threads.add(
-                    Thread.ofPlatform()
-                            .name("restore-" + context.spec().job() + "-" + i)
-                            .daemon()
-                            .start(this::work));
+            threads.add(Thread.ofPlatform()
+                    .name("restore-" + context.spec().job() + "-" + i)
+                    .daemon()
+                    .start(this::work));
         }
     }
 

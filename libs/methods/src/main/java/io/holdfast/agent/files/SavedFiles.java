@@ -33,27 +33,21 @@ final class SavedFiles implements AutoCloseable {
             throw new JobFailed("The agent has lost the list of the files to save");
         }
         try (TargetIndex.Builder stored = new TargetIndex.Builder(folder.file(SAVED_FILE))) {
-            BackupJob.Result result =
-                    job.run(
-                            new BackupJob.Selection() {
-                                @Override
-                                public boolean includes(byte[] folder, byte[] name) {
-                                    try {
-                                        return chosen.contains(
-                                                TargetIndex.pathKey(PathBytes.join(folder, name)));
-                                    } catch (IOException e) {
-                                        throw new UncheckedIOException(e);
-                                    }
-                                }
+            BackupJob.Result result = job.run(new BackupJob.Selection() {
+                @Override
+                public boolean includes(byte[] folder, byte[] name) {
+                    try {
+                        return chosen.contains(TargetIndex.pathKey(PathBytes.join(folder, name)));
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                }
 
-                                @Override
-                                public void stored(FolderInProgress folder, ManifestEntry entry) {
-                                    stored.add(
-                                            TargetIndex.versionKey(
-                                                    PathBytes.join(folder.path(), entry.name()),
-                                                    entry));
-                                }
-                            });
+                @Override
+                public void stored(FolderInProgress folder, ManifestEntry entry) {
+                    stored.add(TargetIndex.versionKey(PathBytes.join(folder.path(), entry.name()), entry));
+                }
+            });
             stored.commit();
             return result;
         }

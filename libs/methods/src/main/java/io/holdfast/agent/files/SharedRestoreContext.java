@@ -69,13 +69,9 @@ final class SharedRestoreContext {
 
     /** Records that a file was not restored, so that nothing is hard-linked to whatever is at its path. */
     void markFailed(ManifestEntry entry) {
-        if (entry.hardlink() != 0
-                && failedInodes.add(entry.hardlink())
-                && failedInodes.size() > MAX_FAILED_INODES) {
-            fail(
-                    new JobFailed(
-                            "More than %s files with hard links could not be restored; the job's log names the first"
-                                    .formatted(MAX_FAILED_INODES)));
+        if (entry.hardlink() != 0 && failedInodes.add(entry.hardlink()) && failedInodes.size() > MAX_FAILED_INODES) {
+            fail(new JobFailed("More than %s files with hard links could not be restored; the job's log names the first"
+                    .formatted(MAX_FAILED_INODES)));
         }
     }
 

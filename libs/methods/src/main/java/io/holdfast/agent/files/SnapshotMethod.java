@@ -29,8 +29,7 @@ public final class SnapshotMethod implements Method {
      *
      * @param journalFolder a dedicated folder, which need not exist
      */
-    public SnapshotMethod(FilesMethod files, Path journalFolder, InstantSource clock)
-            throws IOException {
+    public SnapshotMethod(FilesMethod files, Path journalFolder, InstantSource clock) throws IOException {
         this.files = files;
         this.snapshots = new BtrfsSnapshotManager(journalFolder);
         this.journalFolder = journalFolder;
@@ -72,8 +71,7 @@ public final class SnapshotMethod implements Method {
     @Override
     public Transfer target(Restore restore) {
         throw RpcErrors.refused(
-                "Refused output " + restore.output() + ": nothing is restored into a snapshot",
-                "Omit 'snap'");
+                "Refused output " + restore.output() + ": nothing is restored into a snapshot", "Omit 'snap'");
     }
 
     /** One backup. */
@@ -97,11 +95,7 @@ public final class SnapshotMethod implements Method {
             // A file that was written just before may be written again with the same time stamp.
             InstantSource then = InstantSource.fixed(clock.instant());
             Path source = BackupJob.resolveSource(spec, monitor);
-            taken =
-                    new Taken(
-                            source,
-                            SnapshotViewBuilder.build(spec, source, snapshots, volumes, monitor),
-                            then);
+            taken = new Taken(source, SnapshotViewBuilder.build(spec, source, snapshots, volumes, monitor), then);
         }
 
         @Override
@@ -109,8 +103,7 @@ public final class SnapshotMethod implements Method {
             Taken from = Objects.requireNonNull(taken, "no snapshot was taken");
             try {
                 return FilesMethod.outcome(
-                        new BackupJob(spec, keys, storage, monitor, from.clock())
-                                .run(from.source(), from.view()));
+                        new BackupJob(spec, keys, storage, monitor, from.clock()).run(from.source(), from.view()));
             } catch (IOException e) {
                 volumes.requireIntact(); // names the cause of a failed read
                 throw e;

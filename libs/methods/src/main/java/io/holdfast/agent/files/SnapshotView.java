@@ -132,9 +132,7 @@ final class SnapshotView implements AutoCloseable {
      * @param path begins with the folder's path, which has {@code length} bytes
      */
     int open(int parent, byte[] name, byte[] path, int length) throws Posix.Failure {
-        return switch (jointsByPath.isEmpty()
-                ? null
-                : jointsByPath.get(ByteBuffer.wrap(path, 0, length))) {
+        return switch (jointsByPath.isEmpty() ? null : jointsByPath.get(ByteBuffer.wrap(path, 0, length))) {
             case null -> Posix.openat(parent, name, OPEN_FOLDER_FLAGS, 0);
             case Held held -> Posix.openat(held.folder(), DOT, OPEN_FOLDER_FLAGS, 0);
             case Live _ -> openLive(Arrays.copyOf(path, length));
@@ -144,11 +142,7 @@ final class SnapshotView implements AutoCloseable {
     /** Opens a folder of the live tree without following symlinks; the caller closes it. */
     int openLive(byte[] path) throws Posix.Failure {
         try (FolderHandles folders = new FolderHandles(liveFd)) {
-            return Posix.openat(
-                    folders.open(RestoreFolderManager.parent(path)),
-                    name(path),
-                    OPEN_FOLDER_FLAGS,
-                    0);
+            return Posix.openat(folders.open(RestoreFolderManager.parent(path)), name(path), OPEN_FOLDER_FLAGS, 0);
         }
     }
 
@@ -168,8 +162,7 @@ final class SnapshotView implements AutoCloseable {
      *
      * @param found the status of the entry as its parent folder lists it
      */
-    FileScanner.Stat stat(byte[] path, FileScanner.Stat parent, FileScanner.Stat found)
-            throws IOException {
+    FileScanner.Stat stat(byte[] path, FileScanner.Stat parent, FileScanner.Stat found) throws IOException {
         if (jointsByPath.isEmpty()) {
             return found;
         }
@@ -184,10 +177,8 @@ final class SnapshotView implements AutoCloseable {
                 case Live _ when !inSnapshot -> found;
                 case Live _ when (found.mode() & Posix.S_IFMT) == Posix.S_IFDIR -> statLive(path);
                 case Live _ ->
-                        throw new FileSystemException(
-                                PathBytes.text(path),
-                                null,
-                                "a file is mounted here, which no snapshot holds");
+                    throw new FileSystemException(
+                            PathBytes.text(path), null, "a file is mounted here, which no snapshot holds");
             };
         } catch (Posix.Failure e) {
             throw FileScanner.toJdkException(e, path);
@@ -204,8 +195,7 @@ final class SnapshotView implements AutoCloseable {
             return;
         }
         // Boot partitions are rarely on LVM, and change only in an upgrade.
-        boolean isExpected =
-                !isRequired || (isSystem && PathBytes.text(path).matches("boot(/efi)?|efi"));
+        boolean isExpected = !isRequired || (isSystem && PathBytes.text(path).matches("boot(/efi)?|efi"));
         BiConsumer<byte[], String> report = isExpected ? monitor::info : monitor::warning;
         report.accept(
                 path,
@@ -217,8 +207,7 @@ final class SnapshotView implements AutoCloseable {
 
     /** Whether a folder is read from a snapshot, or cannot change. */
     boolean isFrozen(FolderInProgress folder) {
-        return liveDeviceBySnapshot.containsKey(folder.stat.device())
-                || readOnlyDevices.contains(folder.stat.device());
+        return liveDeviceBySnapshot.containsKey(folder.stat.device()) || readOnlyDevices.contains(folder.stat.device());
     }
 
     @Override

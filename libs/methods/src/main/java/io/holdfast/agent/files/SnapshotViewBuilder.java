@@ -64,18 +64,16 @@ final class SnapshotViewBuilder {
         this.mounts = MountTable.read();
         boolean oneFile = !Files.isDirectory(source, LinkOption.NOFOLLOW_LINKS);
         this.base = oneFile ? source.resolveSibling("") : source;
-        List<byte[]> several = spec.sources().stream().map(RestoreFolderManager::utf8).toList();
+        List<byte[]> several =
+                spec.sources().stream().map(RestoreFolderManager::utf8).toList();
         byte[] file = oneFile ? PathBytes.name(source) : ROOT_PATH;
         this.sourcePaths = oneFile || several.isEmpty() ? List.of(file) : several;
-        this.sources =
-                new IncludeFilter(
-                        oneFile ? sourcePaths : several, LocalFileSystems.of(spec)::contains);
-        this.view =
-                new SnapshotView(
-                        SymlinkPolicy.openReal(PathBytes.of(base), Posix.O_DIRECTORY),
-                        file,
-                        volumes::requireIntact,
-                        isRequired);
+        this.sources = new IncludeFilter(oneFile ? sourcePaths : several, LocalFileSystems.of(spec)::contains);
+        this.view = new SnapshotView(
+                SymlinkPolicy.openReal(PathBytes.of(base), Posix.O_DIRECTORY),
+                file,
+                volumes::requireIntact,
+                isRequired);
     }
 
     /**
@@ -85,14 +83,9 @@ final class SnapshotViewBuilder {
      * @throws JobFailed if a source cannot be snapshotted
      */
     static SnapshotView build(
-            BackupJob.Spec spec,
-            Path source,
-            BtrfsSnapshotManager snapshots,
-            LvmSnapshots volumes,
-            JobMonitor monitor)
+            BackupJob.Spec spec, Path source, BtrfsSnapshotManager snapshots, LvmSnapshots volumes, JobMonitor monitor)
             throws IOException {
-        return new SnapshotViewBuilder(spec, source, snapshots, volumes, monitor, true)
-                .buildOrClose();
+        return new SnapshotViewBuilder(spec, source, snapshots, volumes, monitor, true).buildOrClose();
     }
 
     /** Like {@link #build}, but a source that gets no snapshot is read live. Empty if there is no snapshot to read. */
@@ -105,13 +98,11 @@ final class SnapshotViewBuilder {
         try {
             MountTable mounts = MountTable.read();
             if (!canSnapshot(mounts, source)
-                    && mounts.mountPointsBelow(source).stream()
-                            .noneMatch(point -> canSnapshot(mounts, point))) {
+                    && mounts.mountPointsBelow(source).stream().noneMatch(point -> canSnapshot(mounts, point))) {
                 return Optional.empty();
             }
             return Optional.of(
-                    new SnapshotViewBuilder(spec, source, snapshots, volumes, monitor, false)
-                            .buildOrClose());
+                    new SnapshotViewBuilder(spec, source, snapshots, volumes, monitor, false).buildOrClose());
         } catch (IOException e) {
             monitor.info(ROOT_PATH, "is read without a snapshot: " + ErrorText.of(e));
             return Optional.empty();
@@ -142,18 +133,13 @@ final class SnapshotViewBuilder {
         for (Path point : mounts.mountPointsBelow(base)) {
             byte[] whole = PathBytes.of(point);
             byte[] path = Arrays.copyOfRange(whole, from, whole.length);
-            if (!isRequired
-                    && isBackedUp(path)
-                    && canSnapshot(point.resolveSibling(""))
-                    && !Files.isDirectory(point)) {
+            if (!isRequired && isBackedUp(path) && canSnapshot(point.resolveSibling("")) && !Files.isDirectory(point)) {
                 throw new IOException("no snapshot holds the file that is mounted at " + point);
             }
             view.mapToLive(path, noSnapshotReason(point));
             pendingPaths.add(path);
         }
-        for (byte[] path = pendingPaths.pollFirst();
-                path != null;
-                path = pendingPaths.pollFirst()) {
+        for (byte[] path = pendingPaths.pollFirst(); path != null; path = pendingPaths.pollFirst()) {
             monitor.checkCancelled();
             if (isBackedUp(path) && canSnapshot(absolute(path))) {
                 examine(path);
@@ -161,8 +147,7 @@ final class SnapshotViewBuilder {
         }
         for (Map.Entry<Long, byte[]> home : sourceByDevice.entrySet()) {
             if (isRequired && !view.isFrozen(home.getKey())) {
-                throw noSnapshotError(
-                        home.getValue(), "it was moved, or is not a folder of a subvolume");
+                throw noSnapshotError(home.getValue(), "it was moved, or is not a folder of a subvolume");
             }
         }
         monitor.info(
@@ -202,9 +187,7 @@ final class SnapshotViewBuilder {
         if (path.length == 0 || sources.leadsToInclude(path)) {
             return true;
         }
-        for (byte[] at = path;
-                at.length > 0 && !sources.leadsToInclude(at);
-                at = RestoreFolderManager.parent(at)) {
+        for (byte[] at = path; at.length > 0 && !sources.leadsToInclude(at); at = RestoreFolderManager.parent(at)) {
             if (scanner.isExcluded(at, () -> true)) {
                 return false;
             }
@@ -215,8 +198,7 @@ final class SnapshotViewBuilder {
     /** Adds a folder to the view if a btrfs subvolume or a mount begins there. */
     private void examine(byte[] path) throws IOException {
         if (path.length > 0 && !sources.leadsToInclude(path) && ++examinedCount > MAX_SUBVOLUMES) {
-            view.mapToLive(
-                    path, "the source has more than " + MAX_SUBVOLUMES + " subvolumes and mounts");
+            view.mapToLive(path, "the source has more than " + MAX_SUBVOLUMES + " subvolumes and mounts");
             return;
         }
         int folder;
@@ -245,8 +227,7 @@ final class SnapshotViewBuilder {
                     mapLogicalVolume(path, stat);
                 }
             } catch (IOException e) {
-                String reason =
-                        e instanceof Posix.Failure failure ? failure.reason() : ErrorText.of(e);
+                String reason = e instanceof Posix.Failure failure ? failure.reason() : ErrorText.of(e);
                 if (source != null && (sources.leadsToInclude(path) || path.length == 0)) {
                     if (isRequired) {
                         throw noSnapshotError(source, reason);
@@ -272,13 +253,11 @@ final class SnapshotViewBuilder {
             int subvolume = Posix.openat(Posix.AT_FDCWD, PathBytes.of(at), Posix.O_DIRECTORY, 0);
             try {
                 FileScanner.Stat top = Posix.fstat(subvolume, path);
-                if (top.inode() == BtrfsIoctls.SUBVOLUME_ROOT_INODE
-                        && top.device() == live.device()) {
+                if (top.inode() == BtrfsIoctls.SUBVOLUME_ROOT_INODE && top.device() == live.device()) {
                     if (BtrfsIoctls.isReadOnly(subvolume)) {
                         view.mapToReadOnly(path, live);
                     } else {
-                        mapToSnapshot(
-                                path, live, snapshotOf(subvolume, top, mount), steps.reversed());
+                        mapToSnapshot(path, live, snapshotOf(subvolume, top, mount), steps.reversed());
                     }
                     return;
                 }
@@ -317,11 +296,9 @@ final class SnapshotViewBuilder {
         try (FolderHandles folders = new FolderHandles(snapshot)) {
             int found = folders.open(steps.stream().reduce(ROOT_PATH, PathBytes::join));
             if (Posix.fstat(found, path).inode() != live.inode()) {
-                throw new IOException(
-                        "it was moved while the snapshot was taken. Run the job again");
+                throw new IOException("it was moved while the snapshot was taken. Run the job again");
             }
-            view.mapToSnapshot(
-                    path, live, Posix.openat(found, new byte[] {'.'}, Posix.O_DIRECTORY, 0));
+            view.mapToSnapshot(path, live, Posix.openat(found, new byte[] {'.'}, Posix.O_DIRECTORY, 0));
         }
     }
 
@@ -355,8 +332,7 @@ final class SnapshotViewBuilder {
     private IOException noSnapshotError(byte[] source, String reason) {
         return !isRequired
                 ? new IOException(absolute(source) + ": " + reason)
-                : new JobFailed(
-                        "No snapshot can be taken of %s, so nothing was backed up: %s"
-                                .formatted(absolute(source), reason));
+                : new JobFailed("No snapshot can be taken of %s, so nothing was backed up: %s"
+                        .formatted(absolute(source), reason));
     }
 }

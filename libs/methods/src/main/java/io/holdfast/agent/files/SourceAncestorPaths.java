@@ -20,8 +20,7 @@ record SourceAncestorPaths(List<byte[]> root, List<byte[]> sourcePaths) {
 
     static SourceAncestorPaths of(CatalogRecord piece, RestoreJob.Spec spec) {
         return new SourceAncestorPaths(
-                relativeToTarget(List.of(piece.root()), spec),
-                relativeToTarget(RestoreRoot.allSources(piece), spec));
+                relativeToTarget(List.of(piece.root()), spec), relativeToTarget(RestoreRoot.allSources(piece), spec));
     }
 
     private static List<byte[]> relativeToTarget(List<String> sources, RestoreJob.Spec spec) {
@@ -32,8 +31,8 @@ record SourceAncestorPaths(List<byte[]> root, List<byte[]> sourcePaths) {
         return sources.stream()
                 .map(source -> TargetSymlinkTrace.normalize(RestoreFolderManager.utf8(source)))
                 .filter(source -> ClientResource.isIn(source, target))
-                .map(source ->
-                        PathEscaper.readings(RestoreRoot.relativize(source, target)).getFirst())
+                .map(source -> PathEscaper.readings(RestoreRoot.relativize(source, target))
+                        .getFirst())
                 .toList();
     }
 

@@ -18,11 +18,10 @@ record StoredStrings(ScratchFile file, long from, long to) implements Iterable<b
             if (string.length > Character.MAX_VALUE) {
                 throw new IllegalArgumentException("a string of " + string.length + " bytes");
             }
-            file.append(
-                    ByteBuffer.allocate(Character.BYTES + string.length)
-                            .putChar((char) string.length)
-                            .put(string)
-                            .array());
+            file.append(ByteBuffer.allocate(Character.BYTES + string.length)
+                    .putChar((char) string.length)
+                    .put(string)
+                    .array());
         }
         return new StoredStrings(file, from, file.size());
     }

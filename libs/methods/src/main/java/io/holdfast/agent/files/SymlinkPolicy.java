@@ -31,8 +31,7 @@ final class SymlinkPolicy {
     /** Whether no other user can have put {@code entry} into {@code folder}. */
     static boolean isTamperProof(Stat folder, Stat entry) {
         return hasTrustedOwner(folder)
-                && ((folder.mode() & OTHERS_WRITE) == 0
-                        || (folder.mode() & STICKY) != 0 && hasTrustedOwner(entry));
+                && ((folder.mode() & OTHERS_WRITE) == 0 || (folder.mode() & STICKY) != 0 && hasTrustedOwner(entry));
     }
 
     /** A symlink that another user may have put there, and its folder. */
@@ -74,8 +73,7 @@ final class SymlinkPolicy {
                 }
                 if (resolver.isAtSymlinkLimit()) {
                     throw new JobFailed(
-                            "Source %s leads through a symlink loop; nothing was backed up"
-                                    .formatted(source));
+                            "Source %s leads through a symlink loop; nothing was backed up".formatted(source));
                 }
                 if (!guarded || !hasTrustedOwner(entry)) {
                     untrustedLinks.add(new UntrustedLink(next, entry, resolver.statCurrent()));

@@ -18,8 +18,7 @@ final class SyscallBuffer implements SegmentAllocator {
     static final int CONTENT_BYTES = 256 << 10;
 
     private static final int CAPACITY_BYTES = 8 << 10;
-    private static final ThreadLocal<SyscallBuffer> PER_THREAD =
-            ThreadLocal.withInitial(SyscallBuffer::new);
+    private static final ThreadLocal<SyscallBuffer> PER_THREAD = ThreadLocal.withInitial(SyscallBuffer::new);
 
     private final MemorySegment memory = Arena.ofAuto().allocate(CAPACITY_BYTES, 16);
     private final MemorySegment callState = Arena.ofAuto().allocate(Posix.CALL_STATE_LAYOUT);

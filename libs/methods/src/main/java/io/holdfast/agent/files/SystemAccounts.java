@@ -33,16 +33,13 @@ final class SystemAccounts {
 
     /** One of the C library's reentrant lookups, with its key bound. Returns the error number. */
     private interface Lookup {
-        int call(Arena arena, MemorySegment entry, MemorySegment buffer, MemorySegment found)
-                throws Throwable;
+        int call(Arena arena, MemorySegment entry, MemorySegment buffer, MemorySegment found) throws Throwable;
     }
 
     private SystemAccounts(String kind, String nameFunction, String idFunction) {
         this.kind = kind;
-        this.byName =
-                Posix.handle(nameFunction, JAVA_INT, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG, ADDRESS);
-        this.byId =
-                Posix.handle(idFunction, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, JAVA_LONG, ADDRESS);
+        this.byName = Posix.handle(nameFunction, JAVA_INT, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG, ADDRESS);
+        this.byId = Posix.handle(idFunction, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, JAVA_LONG, ADDRESS);
     }
 
     /** {@code user} or {@code group}. */
@@ -59,15 +56,13 @@ final class SystemAccounts {
     Optional<Integer> findId(String name) throws Posix.Failure {
         return find(
                 name,
-                (arena, entry, buffer, found) ->
-                        (int)
-                                byName.invokeExact(
-                                        arena.allocate(Posix.CALL_STATE_LAYOUT),
-                                        arena.allocateFrom(name),
-                                        entry,
-                                        buffer,
-                                        buffer.byteSize(),
-                                        found),
+                (arena, entry, buffer, found) -> (int) byName.invokeExact(
+                        arena.allocate(Posix.CALL_STATE_LAYOUT),
+                        arena.allocateFrom(name),
+                        entry,
+                        buffer,
+                        buffer.byteSize(),
+                        found),
                 entry -> entry.get(JAVA_INT, ID_OFFSET));
     }
 
@@ -76,20 +71,12 @@ final class SystemAccounts {
     Optional<String> findName(int id) throws Posix.Failure {
         return find(
                 Integer.toUnsignedString(id),
-                (arena, entry, buffer, found) ->
-                        (int)
-                                byId.invokeExact(
-                                        arena.allocate(Posix.CALL_STATE_LAYOUT),
-                                        id,
-                                        entry,
-                                        buffer,
-                                        buffer.byteSize(),
-                                        found),
+                (arena, entry, buffer, found) -> (int) byId.invokeExact(
+                        arena.allocate(Posix.CALL_STATE_LAYOUT), id, entry, buffer, buffer.byteSize(), found),
                 entry -> entry.get(ADDRESS, 0).reinterpret(MAX_BUFFER_BYTES).getString(0));
     }
 
-    private <T> Optional<T> find(String key, Lookup lookup, Function<MemorySegment, T> field)
-            throws Posix.Failure {
+    private <T> Optional<T> find(String key, Lookup lookup, Function<MemorySegment, T> field) throws Posix.Failure {
         for (long bytes = 4096; ; bytes *= 4) {
             int error;
             try (Arena arena = Arena.ofConfined()) {

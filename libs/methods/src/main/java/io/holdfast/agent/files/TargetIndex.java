@@ -65,8 +65,7 @@ final class TargetIndex implements AutoCloseable {
         }
         byte[] whole = new byte[(int) file.length()];
         file.readFully(whole);
-        return (position, bytes, length) ->
-                System.arraycopy(whole, (int) position, bytes, 0, length);
+        return (position, bytes, length) -> System.arraycopy(whole, (int) position, bytes, 0, length);
     }
 
     boolean isEmpty() {
@@ -107,23 +106,19 @@ final class TargetIndex implements AutoCloseable {
 
     private static long entryHash(FileScanner.Stat stat, ManifestEntry entry) {
         FileAttributes attributes = entry.attributes();
-        Hasher hasher =
-                HASH.newHasher()
-                        .putLong(stat.ctimeNanos())
-                        .putLong(entry.contentId())
-                        .putInt(attributes.mode())
-                        .putInt(attributes.uid())
-                        .putInt(attributes.gid())
-                        .putInt(attributes.flags())
-                        .putString(
-                                attributes.user() + "\0" + attributes.group(),
-                                StandardCharsets.UTF_8);
+        Hasher hasher = HASH.newHasher()
+                .putLong(stat.ctimeNanos())
+                .putLong(entry.contentId())
+                .putInt(attributes.mode())
+                .putInt(attributes.uid())
+                .putInt(attributes.gid())
+                .putInt(attributes.flags())
+                .putString(attributes.user() + "\0" + attributes.group(), StandardCharsets.UTF_8);
         attributes
                 .xattrs()
-                .forEach((name, value) ->
-                        hasher.putString("\0" + name, StandardCharsets.UTF_8)
-                                .putInt(value.length)
-                                .putBytes(value));
+                .forEach((name, value) -> hasher.putString("\0" + name, StandardCharsets.UTF_8)
+                        .putInt(value.length)
+                        .putBytes(value));
         return hasher.hash().asLong();
     }
 
@@ -145,8 +140,7 @@ final class TargetIndex implements AutoCloseable {
         return versionKey(path, entry.type(), entry.size(), entry.attributes().modified());
     }
 
-    private static long versionKey(
-            byte[] path, ManifestEntry.Type type, long size, Timestamp modified) {
+    private static long versionKey(byte[] path, ManifestEntry.Type type, long size, Timestamp modified) {
         return HASH.newHasher()
                 .putLong(type == ManifestEntry.Type.FILE ? size : -1)
                 .putLong(modified.seconds())

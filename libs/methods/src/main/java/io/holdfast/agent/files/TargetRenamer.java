@@ -57,12 +57,10 @@ final class TargetRenamer implements TargetWalk.Visitor {
 
     /** Decides on one rename, and may note it. */
     interface Permission {
-        boolean mayRename(byte[] from, FileScanner.Stat stat, byte[] to, ManifestEntry entry)
-                throws IOException;
+        boolean mayRename(byte[] from, FileScanner.Stat stat, byte[] to, ManifestEntry entry) throws IOException;
     }
 
-    TargetRenamer(
-            RestoreJob.Spec spec, PieceReader piece, IncludeFilter include, JobMonitor monitor) {
+    TargetRenamer(RestoreJob.Spec spec, PieceReader piece, IncludeFilter include, JobMonitor monitor) {
         this.spec = spec;
         this.piece = piece;
         this.include = include;
@@ -121,9 +119,7 @@ final class TargetRenamer implements TargetWalk.Visitor {
 
     /** The free space that the restore needs while all old files stay until they are replaced; 0 if there are none. */
     long bytesNeededBesideOldFiles() {
-        return hasOldFiles
-                ? growthBytes + Math.min(replacedBytes, MAX_WRITERS * largestReplacedBytes)
-                : 0;
+        return hasOldFiles ? growthBytes + Math.min(replacedBytes, MAX_WRITERS * largestReplacedBytes) : 0;
     }
 
     /** Whether this file was renamed, and so has its entry's content and attributes. */
@@ -141,11 +137,7 @@ final class TargetRenamer implements TargetWalk.Visitor {
         private final ContentComparer comparer;
         private final Permission permission;
 
-        Renaming(
-                FolderHandles from,
-                FolderHandles to,
-                ContentComparer comparer,
-                Permission permission) {
+        Renaming(FolderHandles from, FolderHandles to, ContentComparer comparer, Permission permission) {
             this.from = from;
             this.to = to;
             this.comparer = comparer;
@@ -160,8 +152,7 @@ final class TargetRenamer implements TargetWalk.Visitor {
                 if (isWanted && !renameTo(at.bytes(), entry)) {
                     growthBytes += BLOCK_BYTES + entry.dataBytes();
                 }
-            } else if (at.depth() <= MAX_DEPTH
-                    && (isWanted || include.leadsToInclude(at.bytes()))) {
+            } else if (at.depth() <= MAX_DEPTH && (isWanted || include.leadsToInclude(at.bytes()))) {
                 for (ManifestEntry inner : piece.entries(entry)) {
                     if (RestoreJob.isAllowedName(inner.name(), spec)) {
                         visit(at.child(inner.name()), inner);
@@ -177,12 +168,11 @@ final class TargetRenamer implements TargetWalk.Visitor {
                     || entry.attributes().flags() != 0) {
                 return false;
             }
-            Iterator<byte[]> each =
-                    Iterators.limit(
-                            candidates
-                                    .get(new Version(entry.size(), entry.attributes().modified()))
-                                    .iterator(),
-                            MAX_TRIES);
+            Iterator<byte[]> each = Iterators.limit(
+                    candidates
+                            .get(new Version(entry.size(), entry.attributes().modified()))
+                            .iterator(),
+                    MAX_TRIES);
             while (each.hasNext()) {
                 byte[] old = each.next();
                 try {
@@ -219,9 +209,7 @@ final class TargetRenamer implements TargetWalk.Visitor {
                     throw e;
                 }
                 Posix.mkdirat(
-                        openOrCreate(RestoreFolderManager.parent(folder)),
-                        RestoreFolderManager.fileName(folder),
-                        0700);
+                        openOrCreate(RestoreFolderManager.parent(folder)), RestoreFolderManager.fileName(folder), 0700);
                 return to.open(folder);
             }
         }

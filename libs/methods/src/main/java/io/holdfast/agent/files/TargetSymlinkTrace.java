@@ -27,10 +27,9 @@ final class TargetSymlinkTrace {
             // The restore creates missing folders later, and reports any other error.
         }
         if (trace.followedSymlink) {
-            throw JobFailed.refusal(
-                    trace.symlinkNotice()
-                            + "; nothing was restored. The backup is from another machine or a revoked client,"
-                            + " which may have planted that link. If this place is intended, name it as the target");
+            throw JobFailed.refusal(trace.symlinkNotice()
+                    + "; nothing was restored. The backup is from another machine or a revoked client,"
+                    + " which may have planted that link. If this place is intended, name it as the target");
         }
     }
 
@@ -82,8 +81,6 @@ final class TargetSymlinkTrace {
 
     /** Returns a sentence with the target's real path; empty if no symlink was followed. */
     String symlinkNotice() {
-        return followedSymlink
-                ? "The target leads through a symlink, and is really '" + resolvedPath() + "'"
-                : "";
+        return followedSymlink ? "The target leads through a symlink, and is really '" + resolvedPath() + "'" : "";
     }
 }

@@ -72,12 +72,7 @@ final class TargetSync implements AutoCloseable {
      * @param name names the target's {@link WarmCopy}
      * @param undoes what the restore that this one takes back has created
      */
-    record Options(
-            Mode mode,
-            Path home,
-            String name,
-            RestoreOrder.Undo undo,
-            Optional<CreatedFiles> undoes) {
+    record Options(Mode mode, Path home, String name, RestoreOrder.Undo undo, Optional<CreatedFiles> undoes) {
         boolean isUndoable() {
             return undo == RestoreOrder.Undo.REQUIRED || undo == RestoreOrder.Undo.SAVED;
         }
@@ -98,9 +93,8 @@ final class TargetSync implements AutoCloseable {
         this.targetFd = targetFd;
         this.walk = new TargetWalk(piece, root, targetFd, options.home(), monitor);
         if (walk.isAgentFolder(Posix.fstat(targetFd, spec.target()))) {
-            throw JobFailed.refusal(
-                    "Target %s is this agent's own folder; nothing was restored. Name another one"
-                            .formatted(PathBytes.text(spec.target())));
+            throw JobFailed.refusal("Target %s is this agent's own folder; nothing was restored. Name another one"
+                    .formatted(PathBytes.text(spec.target())));
         }
         if (options.mode() == Mode.DELETE) {
             EmptyTargetCheck.requireCopy(targetFd, spec, piece, root);
@@ -149,43 +143,39 @@ final class TargetSync implements AutoCloseable {
         monitor.phase("compare");
         boolean[] hasEqualFiles = {false};
         boolean[] hasOtherNames = {options.mode() == Mode.ADD};
-        TargetWalk.Visitor visitor =
-                new TargetWalk.Visitor() {
-                    @Override
-                    public void inBoth(byte[] path, FileScanner.Stat stat, ManifestEntry entry)
-                            throws IOException {
-                        renamer.inBoth(path, stat, entry);
-                        if (!sparesOthers) {
-                            return;
-                        }
-                        if (!files.isWarmCopy() && OverwriteCheck.looksUnchanged(entry, stat)) {
-                            hasEqualFiles[0] = true; // the error names one that differs
-                        } else if (!files.isUntouched(path, stat)
-                                && !files.mayBeWrittenFrom(entry, stat)) {
-                            throw foreignWrite(path);
-                        }
-                    }
+        TargetWalk.Visitor visitor = new TargetWalk.Visitor() {
+            @Override
+            public void inBoth(byte[] path, FileScanner.Stat stat, ManifestEntry entry) throws IOException {
+                renamer.inBoth(path, stat, entry);
+                if (!sparesOthers) {
+                    return;
+                }
+                if (!files.isWarmCopy() && OverwriteCheck.looksUnchanged(entry, stat)) {
+                    hasEqualFiles[0] = true; // the error names one that differs
+                } else if (!files.isUntouched(path, stat) && !files.mayBeWrittenFrom(entry, stat)) {
+                    throw foreignWrite(path);
+                }
+            }
 
-                    @Override
-                    public void extra(int parentFd, byte[] path, FileScanner.Stat stat)
-                            throws IOException {
-                        hasOtherNames[0] = true;
-                        if (removes()) {
-                            requireOwn(path, stat);
-                            renamer.extra(parentFd, path, stat);
-                        }
-                    }
+            @Override
+            public void extra(int parentFd, byte[] path, FileScanner.Stat stat) throws IOException {
+                hasOtherNames[0] = true;
+                if (removes()) {
+                    requireOwn(path, stat);
+                    renamer.extra(parentFd, path, stat);
+                }
+            }
 
-                    @Override
-                    public void missing(TreePath folder, ManifestEntry entry) {
-                        renamer.missing(folder, entry);
-                    }
+            @Override
+            public void missing(TreePath folder, ManifestEntry entry) {
+                renamer.missing(folder, entry);
+            }
 
-                    @Override
-                    public void kept(byte[] path, String reason) {
-                        hasOtherNames[0] = true;
-                    }
-                };
+            @Override
+            public void kept(byte[] path, String reason) {
+                hasOtherNames[0] = true;
+            }
+        };
         if (options.mode() == Mode.ADD) {
             walk.runOverStored(visitor);
         } else {
@@ -193,16 +183,13 @@ final class TargetSync implements AutoCloseable {
         }
         hasOnlyStoredNames = sparesOthers && !hasOtherNames[0];
         if (hasEqualFiles[0]) {
-            throw WarmCopy.inUse(
-                    PathBytes.text(spec.target())
-                            + " is not a warm copy, though each of its files has the backup's size and time");
+            throw WarmCopy.inUse(PathBytes.text(spec.target())
+                    + " is not a warm copy, though each of its files has the backup's size and time");
         }
     }
 
     private void requireOwn(byte[] path, FileScanner.Stat stat) throws IOException {
-        if (sparesOthers
-                && stat.type() != ManifestEntry.Type.DIRECTORY
-                && !files.isOwn(path, stat)) {
+        if (sparesOthers && stat.type() != ManifestEntry.Type.DIRECTORY && !files.isOwn(path, stat)) {
             throw foreignWrite(path);
         }
     }
@@ -212,8 +199,7 @@ final class TargetSync implements AutoCloseable {
         return WarmCopy.inUse(
                 files.isWarmCopy()
                         ? "Somebody else has written " + file
-                        : "It is not a warm copy, and has data that the backup lacks, such as "
-                                + file);
+                        : "It is not a warm copy, and has data that the backup lacks, such as " + file);
     }
 
     private boolean mayLose(byte[] path, FileScanner.Stat stat) throws IOException {
@@ -263,8 +249,7 @@ final class TargetSync implements AutoCloseable {
         makeSpace();
     }
 
-    private boolean mayRename(byte[] from, FileScanner.Stat stat, byte[] to, ManifestEntry entry)
-            throws IOException {
+    private boolean mayRename(byte[] from, FileScanner.Stat stat, byte[] to, ManifestEntry entry) throws IOException {
         files.journal().add(to, entry);
         return mayLose(from, stat);
     }
@@ -285,29 +270,23 @@ final class TargetSync implements AutoCloseable {
             return;
         }
         try (FolderHandles folders = new FolderHandles(targetFd)) {
-            walk.runOverStored(
-                    new TargetWalk.Visitor() {
-                        @Override
-                        public void inBoth(byte[] path, FileScanner.Stat stat, ManifestEntry entry)
-                                throws IOException {
-                            if (!OverwriteCheck.shouldKeep(spec.overwrite(), entry, stat)
-                                    && mayLose(path, stat)) {
-                                removeReplaced(folders, path);
-                            }
-                        }
+            walk.runOverStored(new TargetWalk.Visitor() {
+                @Override
+                public void inBoth(byte[] path, FileScanner.Stat stat, ManifestEntry entry) throws IOException {
+                    if (!OverwriteCheck.shouldKeep(spec.overwrite(), entry, stat) && mayLose(path, stat)) {
+                        removeReplaced(folders, path);
+                    }
+                }
 
-                        @Override
-                        public void extra(int parentFd, byte[] path, FileScanner.Stat stat) {}
-                    });
+                @Override
+                public void extra(int parentFd, byte[] path, FileScanner.Stat stat) {}
+            });
         }
     }
 
     private void removeReplaced(FolderHandles folders, byte[] path) {
         try {
-            Posix.unlinkat(
-                    folders.open(RestoreFolderManager.parent(path)),
-                    RestoreFolderManager.fileName(path),
-                    false);
+            Posix.unlinkat(folders.open(RestoreFolderManager.parent(path)), RestoreFolderManager.fileName(path), false);
             replaced++;
         } catch (Posix.Failure e) {
             // The restore then fails to replace it, and says why.
@@ -316,20 +295,16 @@ final class TargetSync implements AutoCloseable {
 
     private void removeCreated(CreatedFiles created) throws IOException {
         warnIfUnknown(created);
-        created.visit(
-                targetFd,
-                (parentFd, path, stat) -> {
-                    if (stat.type() != ManifestEntry.Type.DIRECTORY
-                            || isEmptyFolder(parentFd, path)) {
-                        remove(parentFd, path, stat);
-                    }
-                });
+        created.visit(targetFd, (parentFd, path, stat) -> {
+            if (stat.type() != ManifestEntry.Type.DIRECTORY || isEmptyFolder(parentFd, path)) {
+                remove(parentFd, path, stat);
+            }
+        });
     }
 
     private void warnIfUnknown(CreatedFiles created) {
         if (!created.isKnown()) {
-            monitor.warn(
-                    "The files that the restore has added stay, because this agent no longer has their list");
+            monitor.warn("The files that the restore has added stay, because this agent no longer has their list");
         }
     }
 
@@ -373,8 +348,7 @@ final class TargetSync implements AutoCloseable {
         if (isAgentFolder(path, stat)) {
             return false;
         }
-        if ((stat.type() == ManifestEntry.Type.DIRECTORY)
-                == (entry.type() == ManifestEntry.Type.DIRECTORY)) {
+        if ((stat.type() == ManifestEntry.Type.DIRECTORY) == (entry.type() == ManifestEntry.Type.DIRECTORY)) {
             if (!files.mayBeWrittenFrom(entry, stat)) {
                 requireOwn(path, stat);
             }
@@ -438,11 +412,10 @@ final class TargetSync implements AutoCloseable {
 
     private boolean isMovable(TreePath at) throws IOException {
         Optional<byte[]> immovable = walk.findImmovable(at);
-        immovable.ifPresent(path ->
-                monitor.error(
-                        at.bytes(),
-                        "cannot be restored until you move away %s: it is a mount point, Holdfast's own, too deep, or not chosen"
-                                .formatted(PathBytes.text(path))));
+        immovable.ifPresent(path -> monitor.error(
+                at.bytes(),
+                "cannot be restored until you move away %s: it is a mount point, Holdfast's own, too deep, or not chosen"
+                        .formatted(PathBytes.text(path))));
         return immovable.isEmpty();
     }
 
@@ -458,35 +431,26 @@ final class TargetSync implements AutoCloseable {
     /** Extends a comparison of content by the index, by the survey's result and, for an exact restore, by the attributes. */
     OverwriteCheck.Comparison comparison(OverwriteCheck.Comparison content, OwnerMapper owners) {
         boolean isExact = options.mode() != Mode.ADD || options.undoes().isPresent();
-        return (entry, folderFd, at, stat) ->
-                (files.index().matches(at.bytes(), stat, entry)
-                                || (spec.overwrite() == Overwrite.CHANGED
-                                        && files.saved().isKept(at.bytes()))
-                                || ((!isExact
-                                                || OverwriteCheck.hasAttributes(
-                                                        entry, folderFd, at.name(), stat, owners))
-                                        && content.isSame(entry, folderFd, at, stat)))
-                        && (!isExact || claimInode(stat));
+        return (entry, folderFd, at, stat) -> (files.index().matches(at.bytes(), stat, entry)
+                        || (spec.overwrite() == Overwrite.CHANGED
+                                && files.saved().isKept(at.bytes()))
+                        || ((!isExact || OverwriteCheck.hasAttributes(entry, folderFd, at.name(), stat, owners))
+                                && content.isSame(entry, folderFd, at, stat)))
+                && (!isExact || claimInode(stat));
     }
 
     /** False if an earlier name keeps this file. Names that the backup links to an earlier one are never compared. */
     private boolean claimInode(FileScanner.Stat stat) {
-        return stat.links() <= 1
-                || (keptInodes.size() < MAX_KEPT_INODES && keptInodes.add(stat.inode()));
+        return stat.links() <= 1 || (keptInodes.size() < MAX_KEPT_INODES && keptInodes.add(stat.inode()));
     }
 
     /** Logs and counts what the restore would remove. */
     void preview(RestorePreview.Changes changes) throws IOException {
-        CreatedFiles.Visitor removal =
-                (_, path, stat) -> {
-                    removed++;
-                    monitor.info(path, "would be removed");
-                    changes.lose(
-                            path,
-                            stat.type() == ManifestEntry.Type.DIRECTORY
-                                    ? isWarmCopy()
-                                    : isUntouched(path, stat));
-                };
+        CreatedFiles.Visitor removal = (_, path, stat) -> {
+            removed++;
+            monitor.info(path, "would be removed");
+            changes.lose(path, stat.type() == ManifestEntry.Type.DIRECTORY ? isWarmCopy() : isUntouched(path, stat));
+        };
         if (options.undoes().isPresent()) {
             warnIfUnknown(options.undoes().get());
             options.undoes().get().visit(targetFd, removal);
@@ -507,8 +471,7 @@ final class TargetSync implements AutoCloseable {
             files.record().forget();
             return;
         }
-        try (TargetIndex.Builder next =
-                new TargetIndex.Builder(files.record().file(ExpendableFiles.INDEX_FILE))) {
+        try (TargetIndex.Builder next = new TargetIndex.Builder(files.record().file(ExpendableFiles.INDEX_FILE))) {
             removeExtras(next::add);
             syncNames();
             if (monitor.errors() == 0) {
@@ -520,15 +483,14 @@ final class TargetSync implements AutoCloseable {
 
     private void removeExtras(RestoredFiles restored) throws IOException {
         monitor.phase("remove");
-        walk.run(
-                new Removal(this::remove, restored) {
-                    @Override
-                    public void leftoverIn(int folderFd, byte[] folder) throws IOException {
-                        Timestamp folderTime = Posix.fstat(folderFd, folder).modified();
-                        PartialFileCleanup.removeStale(folderFd, folder);
-                        Posix.futimens(folderFd, folderTime, folder);
-                    }
-                });
+        walk.run(new Removal(this::remove, restored) {
+            @Override
+            public void leftoverIn(int folderFd, byte[] folder) throws IOException {
+                Timestamp folderTime = Posix.fstat(folderFd, folder).modified();
+                PartialFileCleanup.removeStale(folderFd, folder);
+                Posix.futimens(folderFd, folderTime, folder);
+            }
+        });
         warnOfLeftovers();
     }
 
@@ -562,17 +524,13 @@ final class TargetSync implements AutoCloseable {
             if (stat.type() == ManifestEntry.Type.DIRECTORY) {
                 removeLeftovers(parentFd, path);
             }
-            Posix.unlinkat(
-                    parentFd,
-                    RestoreFolderManager.fileName(path),
-                    stat.type() == ManifestEntry.Type.DIRECTORY);
+            Posix.unlinkat(parentFd, RestoreFolderManager.fileName(path), stat.type() == ManifestEntry.Type.DIRECTORY);
             removed++;
             monitor.info(path, "removed");
             Posix.futimens(parentFd, folderTime, path);
         } catch (Posix.Failure e) {
             if (!e.isGone()) {
-                monitor.error(
-                        path, "is not in the backup, and could not be removed: " + e.getMessage());
+                monitor.error(path, "is not in the backup, and could not be removed: " + e.getMessage());
             }
         }
     }
@@ -587,11 +545,7 @@ final class TargetSync implements AutoCloseable {
     }
 
     private static int openFolder(int parentFd, byte[] path) throws Posix.Failure {
-        return Posix.openat(
-                parentFd,
-                RestoreFolderManager.fileName(path),
-                Posix.O_DIRECTORY | Posix.O_NOFOLLOW,
-                0);
+        return Posix.openat(parentFd, RestoreFolderManager.fileName(path), Posix.O_DIRECTORY | Posix.O_NOFOLLOW, 0);
     }
 
     private interface RestoredFiles {
@@ -608,8 +562,7 @@ final class TargetSync implements AutoCloseable {
         }
 
         @Override
-        public void inBoth(byte[] path, FileScanner.Stat stat, ManifestEntry entry)
-                throws IOException {
+        public void inBoth(byte[] path, FileScanner.Stat stat, ManifestEntry entry) throws IOException {
             // A file that was written to since its restore stays unknown.
             if (OverwriteCheck.looksUnchanged(entry, stat)) {
                 restored.add(path, stat, entry);

@@ -37,8 +37,7 @@ final class TargetWalk implements AutoCloseable {
     /** Receives what the target has. Paths are relative to it. */
     interface Visitor {
         /** The backup has this name too, and neither has a folder there. */
-        default void inBoth(byte[] path, FileScanner.Stat stat, ManifestEntry entry)
-                throws IOException {}
+        default void inBoth(byte[] path, FileScanner.Stat stat, ManifestEntry entry) throws IOException {}
 
         /**
          * The backup lacks this. A folder comes after its contents, and only if all of them are extra.
@@ -68,8 +67,7 @@ final class TargetWalk implements AutoCloseable {
     }
 
     /** @param home the agent's folder for data, whose folder {@code cache} takes scratch files */
-    TargetWalk(PieceReader piece, RestoreRoot root, int targetFd, Path home, JobMonitor monitor)
-            throws IOException {
+    TargetWalk(PieceReader piece, RestoreRoot root, int targetFd, Path home, JobMonitor monitor) throws IOException {
         this.piece = piece;
         this.root = root;
         this.scope = new BackupScope(piece.notes(), root.path());
@@ -108,12 +106,7 @@ final class TargetWalk implements AutoCloseable {
                 piece.expectWalk(top);
                 var _ = visitContents(TreePath.ROOT, top, reach, visitor);
             } else {
-                var _ =
-                        visit(
-                                TreePath.ROOT.child(RestoreJob.singleFileName(piece)),
-                                top,
-                                reach,
-                                visitor);
+                var _ = visit(TreePath.ROOT.child(RestoreJob.singleFileName(piece)), top, reach, visitor);
             }
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
@@ -146,13 +139,10 @@ final class TargetWalk implements AutoCloseable {
             return Optional.of(path);
         }
         try (ExternalSorter names = new ExternalSorter(scratchFolder, SORT_MEMORY_BYTES)) {
-            Posix.forEachName(
-                    folders.open(path),
-                    path,
-                    name -> {
-                        names.add(name);
-                        return true;
-                    });
+            Posix.forEachName(folders.open(path), path, name -> {
+                names.add(name);
+                return true;
+            });
             for (Iterator<byte[]> each = names.sorted(); each.hasNext(); ) {
                 Optional<byte[]> found = findImmovable(at.child(each.next()));
                 if (found.isPresent()) {
@@ -164,29 +154,23 @@ final class TargetWalk implements AutoCloseable {
     }
 
     /** @return whether everything in the folder is extra */
-    private boolean visitContents(
-            TreePath folder, @Nullable ManifestEntry stored, Reach reach, Visitor visitor)
+    private boolean visitContents(TreePath folder, @Nullable ManifestEntry stored, Reach reach, Visitor visitor)
             throws IOException {
         byte[] path = folder.bytes();
         try (ExternalSorter names = new ExternalSorter(scratchFolder, SORT_MEMORY_BYTES)) {
             boolean[] hasMarker = {false};
-            Posix.forEachName(
-                    folders.open(path),
-                    path,
-                    name -> {
-                        hasMarker[0] |= ChunkStoreExclusion.isMarker(name);
-                        names.add(name);
-                        return true;
-                    });
-            boolean isExempt =
-                    (hasMarker[0] && ChunkStoreExclusion.isStore(folders, path))
-                            || scope.isExcludedCache(folders.open(path));
+            Posix.forEachName(folders.open(path), path, name -> {
+                hasMarker[0] |= ChunkStoreExclusion.isMarker(name);
+                names.add(name);
+                return true;
+            });
+            boolean isExempt = (hasMarker[0] && ChunkStoreExclusion.isStore(folders, path))
+                    || scope.isExcludedCache(folders.open(path));
             if (isExempt && reach == Reach.EXTRA) {
                 visitor.kept(path, "it is a cache or a Holdfast store");
             }
             PeekingIterator<ManifestEntry> entries =
-                    Iterators.peekingIterator(
-                            stored == null ? Collections.emptyIterator() : piece.iterator(stored));
+                    Iterators.peekingIterator(stored == null ? Collections.emptyIterator() : piece.iterator(stored));
             boolean isAllExtra = true;
             for (Iterator<byte[]> each = names.sorted(); each.hasNext(); ) {
                 byte[] name = each.next();
@@ -194,13 +178,13 @@ final class TargetWalk implements AutoCloseable {
                         && Arrays.compareUnsigned(entries.peek().name(), name) < 0) {
                     visitor.missing(folder, entries.next());
                 }
-                boolean isStored = entries.hasNext() && Arrays.equals(entries.peek().name(), name);
-                isAllExtra &=
-                        visit(
-                                folder.child(name),
-                                isStored ? entries.next() : null,
-                                isExempt ? Reach.NOTHING : reach,
-                                visitor);
+                boolean isStored =
+                        entries.hasNext() && Arrays.equals(entries.peek().name(), name);
+                isAllExtra &= visit(
+                        folder.child(name),
+                        isStored ? entries.next() : null,
+                        isExempt ? Reach.NOTHING : reach,
+                        visitor);
             }
             entries.forEachRemaining(entry -> visitor.missing(folder, entry));
             return isAllExtra;
@@ -208,8 +192,7 @@ final class TargetWalk implements AutoCloseable {
     }
 
     /** @return whether the path is extra */
-    private boolean visit(TreePath at, @Nullable ManifestEntry entry, Reach reach, Visitor visitor)
-            throws IOException {
+    private boolean visit(TreePath at, @Nullable ManifestEntry entry, Reach reach, Visitor visitor) throws IOException {
         monitor.checkCancelled();
         byte[] path = at.bytes();
         boolean isChosen = root.include().includes(path);
@@ -230,9 +213,7 @@ final class TargetWalk implements AutoCloseable {
         }
         boolean isFolder = stat.type() == ManifestEntry.Type.DIRECTORY;
         if (isFolder && at.depth() > MAX_DEPTH) {
-            monitor.warning(
-                    path,
-                    "not compared with the backup: it is more than " + MAX_DEPTH + " folders deep");
+            monitor.warning(path, "not compared with the backup: it is more than " + MAX_DEPTH + " folders deep");
             return false;
         }
         if (entry != null && isFolder == (entry.type() == ManifestEntry.Type.DIRECTORY)) {
@@ -253,9 +234,7 @@ final class TargetWalk implements AutoCloseable {
             return false;
         }
         Optional<String> reason =
-                isMountPoint(path, stat)
-                        ? Optional.of("it is a mount point")
-                        : scope.reasonToKeep(path, stat);
+                isMountPoint(path, stat) ? Optional.of("it is a mount point") : scope.reasonToKeep(path, stat);
         if (reach == Reach.BEYOND_MOUNT_POINT) {
             if (reason.isEmpty() && !PathBytes.text(at.name()).equals("lost+found")) {
                 visitor.beyondMountPoint(path);
@@ -275,9 +254,7 @@ final class TargetWalk implements AutoCloseable {
         return stat.mountRoot()
                 || (stat.type() == ManifestEntry.Type.DIRECTORY
                         && stat.device()
-                                != Posix.fstat(
-                                                folders.open(RestoreFolderManager.parent(path)),
-                                                path)
+                                != Posix.fstat(folders.open(RestoreFolderManager.parent(path)), path)
                                         .device());
     }
 

@@ -102,9 +102,7 @@ public final class TreeRemoval {
     private void removeFolder(int parent, byte[] name, int level) throws IOException {
         int folder = openWritable(parent, name);
         try {
-            for (List<byte[]> names = nextBatch(folder, name);
-                    !names.isEmpty();
-                    names = nextBatch(folder, name)) {
+            for (List<byte[]> names = nextBatch(folder, name); !names.isEmpty(); names = nextBatch(folder, name)) {
                 for (byte[] below : names) {
                     removeOrMoveUp(folder, below, level);
                 }
@@ -122,8 +120,7 @@ public final class TreeRemoval {
             removeFolder(folder, name, level + 1);
         } else {
             Posix.close(openWritable(folder, name)); // an immutable folder cannot be moved
-            byte[] next =
-                    (movedNamePrefix + "-" + ++movedCount).getBytes(StandardCharsets.US_ASCII);
+            byte[] next = (movedNamePrefix + "-" + ++movedCount).getBytes(StandardCharsets.US_ASCII);
             Posix.renameNoReplace(folder, name, rootFd, next, true);
         }
     }
@@ -174,9 +171,7 @@ public final class TreeRemoval {
             if (e.errno() != Posix.EPERM) {
                 throw e;
             }
-            int file =
-                    Posix.openat(
-                            folder, name, Posix.O_RDONLY | Posix.O_NONBLOCK | Posix.O_NOFOLLOW, 0);
+            int file = Posix.openat(folder, name, Posix.O_RDONLY | Posix.O_NONBLOCK | Posix.O_NOFOLLOW, 0);
             try {
                 clearBlockingFlags(file, name);
             } finally {

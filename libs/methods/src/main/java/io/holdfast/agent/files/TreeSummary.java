@@ -124,20 +124,18 @@ final class TreeSummary implements Closeable {
 
     private void compareNext(TreeSummary older, Deque<Level> levels, ChangeTally tally) {
         Level level = levels.element();
-        int order =
-                level.older().hasNext() && level.newer().hasNext()
-                        ? Arrays.compareUnsigned(
-                                level.older().peek().name(), level.newer().peek().name())
-                        : level.older().hasNext() ? -1 : 1;
+        int order = level.older().hasNext() && level.newer().hasNext()
+                ? Arrays.compareUnsigned(
+                        level.older().peek().name(), level.newer().peek().name())
+                : level.older().hasNext() ? -1 : 1;
         Entry before = order <= 0 ? level.older().next() : null;
         Entry after = order >= 0 ? level.newer().next() : null;
         if (before != null && after != null && before.isSame(after)) {
             return;
         }
-        byte[] path =
-                PathBytes.join(
-                        level.path(),
-                        Objects.requireNonNull(after == null ? before : after).name());
+        byte[] path = PathBytes.join(
+                level.path(),
+                Objects.requireNonNull(after == null ? before : after).name());
         Entry oldFile = before == null || before.kind() == FOLDER ? null : before;
         Entry newFile = after == null || after.kind() == FOLDER ? null : after;
         if (oldFile != null && newFile != null) {
@@ -163,8 +161,7 @@ final class TreeSummary implements Closeable {
         PeekingIterator<Entry> entries = Iterators.peekingIterator(block(offset));
         return entries.hasNext() && entries.peek().kind() == SLICE
                 ? Iterators.peekingIterator(
-                        Iterators.concat(
-                                Iterators.transform(entries, slice -> block(slice.size()))))
+                        Iterators.concat(Iterators.transform(entries, slice -> block(slice.size()))))
                 : entries;
     }
 
@@ -197,10 +194,7 @@ final class TreeSummary implements Closeable {
     }
 
     private byte[] read(long offset, int length) throws IOException {
-        if (offset < 0
-                || length < 0
-                || length > MAX_BLOCK_BYTES
-                || offset + length > file.length()) {
+        if (offset < 0 || length < 0 || length > MAX_BLOCK_BYTES || offset + length > file.length()) {
             throw new IOException("damaged (length)");
         }
         byte[] bytes = new byte[length];
@@ -255,13 +249,9 @@ final class TreeSummary implements Closeable {
                 entries.putChar((char) entry.name().length).put(entry.name());
                 if (entry.subtree().isPresent()) {
                     ChunkId node = entry.subtree().get().id();
-                    entries.put(sliced ? SLICE : FOLDER)
-                            .putLong(node.prefix())
-                            .putLong(offsetOf.applyAsLong(node));
+                    entries.put(sliced ? SLICE : FOLDER).putLong(node.prefix()).putLong(offsetOf.applyAsLong(node));
                 } else {
-                    entries.put(kindOf(entry.type()))
-                            .putLong(entry.contentId())
-                            .putLong(entry.size());
+                    entries.put(kindOf(entry.type())).putLong(entry.contentId()).putLong(entry.size());
                 }
             }
             return append(entries.array());
@@ -283,11 +273,10 @@ final class TreeSummary implements Closeable {
             lastOffset = position;
             try {
                 if (failure == null) {
-                    out.write(
-                            ByteBuffer.allocate(HEAD_BYTES)
-                                    .putInt(entries.length)
-                                    .putInt(checksum(entries, position))
-                                    .array());
+                    out.write(ByteBuffer.allocate(HEAD_BYTES)
+                            .putInt(entries.length)
+                            .putInt(checksum(entries, position))
+                            .array());
                     out.write(entries);
                 }
             } catch (IOException e) {
@@ -307,12 +296,11 @@ final class TreeSummary implements Closeable {
             if (failure != null) {
                 throw failure;
             }
-            out.write(
-                    ByteBuffer.allocate(TRAILER_BYTES)
-                            .put(piece.bytes())
-                            .putLong(lastOffset)
-                            .putLong(MAGIC)
-                            .array());
+            out.write(ByteBuffer.allocate(TRAILER_BYTES)
+                    .put(piece.bytes())
+                    .putLong(lastOffset)
+                    .putLong(MAGIC)
+                    .array());
             out.close();
             Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
         }

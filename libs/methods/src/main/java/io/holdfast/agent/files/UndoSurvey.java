@@ -41,20 +41,13 @@ final class UndoSurvey implements RestorePreview.Changes {
         }
         monitor.phase("compare");
         UndoFolder folder = UndoFolder.of(options.home(), spec.job());
-        try (TargetIndex.Builder chosen =
-                        new TargetIndex.Builder(folder.file(SavedFiles.CHOSEN_FILE));
+        try (TargetIndex.Builder chosen = new TargetIndex.Builder(folder.file(SavedFiles.CHOSEN_FILE));
                 FileOutputStream file =
                         new FileOutputStream(folder.file(CreatedFiles.FILE).toFile());
                 DataOutputStream created = new DataOutputStream(new BufferedOutputStream(file))) {
             UndoSurvey survey = new UndoSurvey(chosen, created);
             try {
-                if (new RestorePreview(
-                                        spec,
-                                        restore.key(),
-                                        storage,
-                                        monitor.silent(),
-                                        options,
-                                        survey)
+                if (new RestorePreview(spec, restore.key(), storage, monitor.silent(), options, survey)
                                 .run()
                                 .errors()
                         == 0) {
@@ -77,8 +70,7 @@ final class UndoSurvey implements RestorePreview.Changes {
     }
 
     /** False for a missing or empty target, and for a warm copy whose update refuses to overwrite the writes of others. */
-    private static boolean mayLoseAnything(
-            RestoreJob.Spec spec, TargetSync.Options options, JobMonitor monitor)
+    private static boolean mayLoseAnything(RestoreJob.Spec spec, TargetSync.Options options, JobMonitor monitor)
             throws IOException {
         try (WarmCopy record = WarmCopy.open(options.home(), options.name(), monitor)) {
             if (options.mode().sparesOthers(record.state().isPresent())) {

@@ -21,9 +21,7 @@ public final class UnmountedVolumes {
         } catch (JobFailed withoutLvm) {
             return List.of();
         }
-        return of(
-                LvmSnapshots.report("lv_path,origin,lv_kernel_major,lv_kernel_minor"),
-                usedDevices());
+        return of(LvmSnapshots.report("lv_path,origin,lv_kernel_major,lv_kernel_minor"), usedDevices());
     }
 
     /**

@@ -26,16 +26,14 @@ final class UpdateJournal implements AutoCloseable {
     /** @param isInterrupted whether the last update is unfinished */
     UpdateJournal(WarmCopy record, boolean isInterrupted) throws IOException {
         this.record = record;
-        this.earlier =
-                isInterrupted && Files.exists(record.path(FILE)) ? read(record) : TargetIndex.EMPTY;
+        this.earlier = isInterrupted && Files.exists(record.path(FILE)) ? read(record) : TargetIndex.EMPTY;
     }
 
     private static TargetIndex read(WarmCopy record) throws IOException {
         Path sorted = record.file(FILE + ".index");
         try (TargetIndex.Builder index = new TargetIndex.Builder(sorted);
                 DataInputStream keys =
-                        new DataInputStream(
-                                new BufferedInputStream(Files.newInputStream(record.path(FILE))))) {
+                        new DataInputStream(new BufferedInputStream(Files.newInputStream(record.path(FILE))))) {
             for (long left = Files.size(record.path(FILE)) / Long.BYTES; left > 0; left--) {
                 index.add(keys.readLong());
             }
@@ -51,9 +49,7 @@ final class UpdateJournal implements AutoCloseable {
 
     /** Starts to take notes, after those of the unfinished updates. */
     void begin() throws IOException {
-        FileChannel file =
-                FileChannel.open(
-                        record.file(FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel file = FileChannel.open(record.file(FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         channel = file;
         long end = earlier.isEmpty() ? 0 : file.size() - file.size() % Long.BYTES;
         file.truncate(end).position(end);
@@ -62,9 +58,7 @@ final class UpdateJournal implements AutoCloseable {
     /** Does nothing before {@link #begin}. */
     void add(byte[] path, ManifestEntry entry) throws IOException {
         if (channel != null) {
-            channel.write(
-                    ByteBuffer.allocate(Long.BYTES)
-                            .putLong(0, TargetIndex.versionKey(path, entry)));
+            channel.write(ByteBuffer.allocate(Long.BYTES).putLong(0, TargetIndex.versionKey(path, entry)));
         }
     }
 

@@ -49,11 +49,7 @@ public final class VolumeMethod implements Method {
     /** Creates the method {@code files}. The agent calls this when it loads the method from a package. */
     public VolumeMethod(MethodHost host) {
         FilesMethod own =
-                new FilesMethod(
-                        host.version(),
-                        host.dataDir().resolve("cache"),
-                        host.workers(),
-                        host.clock());
+                new FilesMethod(host.version(), host.dataDir().resolve("cache"), host.workers(), host.clock());
         this.delegate = own;
         this.files = own;
         this.home = host.dataDir();
@@ -87,9 +83,7 @@ public final class VolumeMethod implements Method {
 
     @Override
     public Parameters sourceParameters() {
-        return isSnapshotMethod()
-                ? Parameters.ANY
-                : delegate.sourceParameters().and(List.of(), VOLUME_PARAMS);
+        return isSnapshotMethod() ? Parameters.ANY : delegate.sourceParameters().and(List.of(), VOLUME_PARAMS);
     }
 
     @Override
@@ -112,8 +106,7 @@ public final class VolumeMethod implements Method {
 
     @Override
     public Transfer target(Restore restore) {
-        String name =
-                isSnapshotMethod() ? "" : volumeName(restore.output(), files.targetParameters());
+        String name = isSnapshotMethod() ? "" : volumeName(restore.output(), files.targetParameters());
         if (name.isEmpty()) {
             return delegate.target(restore);
         }
@@ -122,16 +115,15 @@ public final class VolumeMethod implements Method {
             Identifier output = atMountPoint(restore.output(), volume, files.targetParameters());
             try (MountableVolume.Lease lease = volume.acquire(monitor)) {
                 lease.mount(!restore.order().getDryRun());
-                return files.target(
-                                new Restore(
-                                        output,
-                                        restore.job(),
-                                        restore.piece(),
-                                        restore.header(),
-                                        restore.key(),
-                                        restore.order().toBuilder()
-                                                .setTarget(output.location())
-                                                .build()))
+                return files.target(new Restore(
+                                output,
+                                restore.job(),
+                                restore.piece(),
+                                restore.header(),
+                                restore.key(),
+                                restore.order().toBuilder()
+                                        .setTarget(output.location())
+                                        .build()))
                         .run(storage, monitor);
             }
         };
@@ -139,22 +131,17 @@ public final class VolumeMethod implements Method {
 
     /** The name of the volume, as {@code HOST/DISK}; empty for the client's own files. */
     private String volumeName(Identifier identifier, Parameters filesParameters) {
-        List<Param> naming =
-                identifier.params().stream()
-                        .filter(param ->
-                                !filesParameters.takes(param)
-                                        && !param.equals(Identifier.positional(name())))
-                        .toList();
+        List<Param> naming = identifier.params().stream()
+                .filter(param -> !filesParameters.takes(param) && !param.equals(Identifier.positional(name())))
+                .toList();
         if (naming.isEmpty()) {
             return "";
         }
-        boolean known =
-                naming.size() <= 2
-                        && Source.of(identifier).isPresent()
-                        && naming.stream()
-                                .allMatch(p ->
-                                        !(p instanceof Param.KeyValue(String key, String _))
-                                                || VOLUME_PARAMS.contains(key));
+        boolean known = naming.size() <= 2
+                && Source.of(identifier).isPresent()
+                && naming.stream()
+                        .allMatch(p ->
+                                !(p instanceof Param.KeyValue(String key, String _)) || VOLUME_PARAMS.contains(key));
         String location = identifier.location();
         // A snapshot's location becomes a program argument.
         if (!known
@@ -175,8 +162,7 @@ public final class VolumeMethod implements Method {
     }
 
     /** Rewrites an identifier to point below the volume's mount point. */
-    private static Identifier atMountPoint(
-            Identifier identifier, MountableVolume volume, Parameters filesParameters) {
+    private static Identifier atMountPoint(Identifier identifier, MountableVolume volume, Parameters filesParameters) {
         return new Identifier(
                 identifier.endpoint(),
                 identifier.method(),
@@ -223,19 +209,9 @@ public final class VolumeMethod implements Method {
         @Override
         public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
             Objects.requireNonNull(lease).mount(false);
-            Identifier input =
-                    atMountPoint(
-                            backup.input(),
-                            Objects.requireNonNull(volume),
-                            files.sourceParameters());
-            return files.source(
-                            new Backup(
-                                    input,
-                                    backup.piece(),
-                                    backup.keys(),
-                                    backup.incremental(),
-                                    backup.epoch(),
-                                    backup.order()))
+            Identifier input = atMountPoint(backup.input(), Objects.requireNonNull(volume), files.sourceParameters());
+            return files.source(new Backup(
+                            input, backup.piece(), backup.keys(), backup.incremental(), backup.epoch(), backup.order()))
                     .run(storage, monitor)
                     .clearMounted() // these paths are below the agent's mount point, not the source
                     .clearHalfRestored();

@@ -24,15 +24,12 @@ public final class BaselineCheck implements TreeDiff.Sink {
         this.allowAdded = allowAdded;
     }
 
-    public static boolean isUpToDate(PieceReader baseline, PieceReader current, String source)
-            throws IOException {
+    public static boolean isUpToDate(PieceReader baseline, PieceReader current, String source) throws IOException {
         Optional<ManifestEntry> before = entry(baseline, source);
         Optional<ManifestEntry> after = entry(current, source);
         // A dump's files carry the job's time, so only their content can be compared.
         boolean hasTimes = !Source.isNamed(source) || Source.parse(source).isTree();
-        if (before.isEmpty()
-                || after.isEmpty()
-                || !(hasTimes || TreeDiff.haveComparableChunks(baseline, current))) {
+        if (before.isEmpty() || after.isEmpty() || !(hasTimes || TreeDiff.haveComparableChunks(baseline, current))) {
             return false;
         }
         long baselineMicros = baseline.header().record().backupTimeMicros();
@@ -45,8 +42,7 @@ public final class BaselineCheck implements TreeDiff.Sink {
         }
     }
 
-    private static Optional<ManifestEntry> entry(PieceReader piece, String source)
-            throws IOException {
+    private static Optional<ManifestEntry> entry(PieceReader piece, String source) throws IOException {
         String root = piece.header().record().root();
         String path = Source.path(source);
         return ClientResource.isIn(path, root)
@@ -57,13 +53,12 @@ public final class BaselineCheck implements TreeDiff.Sink {
     @Override
     public void accept(TreeDiff.Change change) throws IOException {
         long modified = change.entry().attributes().modified().micros();
-        boolean isForward =
-                switch (change.kind()) {
-                    case METADATA -> true;
-                    case REMOVED, CHANGED -> false;
-                    // An older file may be one that the other machine has deleted.
-                    case ADDED -> allowAdded && modified > baselineMicros;
-                };
+        boolean isForward = switch (change.kind()) {
+            case METADATA -> true;
+            case REMOVED, CHANGED -> false;
+            // An older file may be one that the other machine has deleted.
+            case ADDED -> allowAdded && modified > baselineMicros;
+        };
         if (!isForward) {
             throw new Behind();
         }

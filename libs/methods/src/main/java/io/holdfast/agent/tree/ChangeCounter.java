@@ -28,10 +28,7 @@ public final class ChangeCounter implements TreeDiff.Sink {
      * @param mustStop ends the comparison with partial counts
      */
     public static ChangeCounts count(
-            PieceReader older,
-            PieceReader newer,
-            Predicate<byte[]> looksEncrypted,
-            BooleanSupplier mustStop)
+            PieceReader older, PieceReader newer, Predicate<byte[]> looksEncrypted, BooleanSupplier mustStop)
             throws IOException {
         ChangeCounter counter = new ChangeCounter(looksEncrypted, mustStop);
         try {

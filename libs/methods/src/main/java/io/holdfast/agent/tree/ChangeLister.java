@@ -25,11 +25,7 @@ public final class ChangeLister implements TreeDiff.Sink {
     }
 
     /** Compares the order's paths in these backups. */
-    public static void run(
-            CompareOrder order,
-            PieceReader older,
-            PieceReader newer,
-            Consumer<CompareReply> replies)
+    public static void run(CompareOrder order, PieceReader older, PieceReader newer, Consumer<CompareReply> replies)
             throws IOException {
         ManifestEntry before = older.entry(order.getOlderPath()).orElse(null);
         ManifestEntry after = newer.entry(order.getNewerPath()).orElse(null);
@@ -58,21 +54,20 @@ public final class ChangeLister implements TreeDiff.Sink {
     }
 
     private void addToTotal(String kind, long bytes) {
-        CompareReply.Builder total =
-                totalsByKind.computeIfAbsent(kind, _ -> CompareReply.newBuilder().setKind(kind));
+        CompareReply.Builder total = totalsByKind.computeIfAbsent(
+                kind, _ -> CompareReply.newBuilder().setKind(kind));
         total.setCount(total.getCount() + 1).setBytes(total.getBytes() + bytes);
     }
 
     private void sendIfOnPage(String kind, byte[] path, boolean folder, long bytes) {
         long place = changesSeen++ - order.getSkip();
         if (place >= 0 && place < order.getLimit()) {
-            replies.accept(
-                    CompareReply.newBuilder()
-                            .setKind(kind)
-                            .setPath(ByteString.copyFrom(path))
-                            .setFolder(folder)
-                            .setBytes(bytes)
-                            .build());
+            replies.accept(CompareReply.newBuilder()
+                    .setKind(kind)
+                    .setPath(ByteString.copyFrom(path))
+                    .setFolder(folder)
+                    .setBytes(bytes)
+                    .build());
         }
     }
 }

@@ -44,7 +44,8 @@ public final class FileContent {
     public FileContent(PieceReader piece, ManifestEntry file) {
         this.piece = piece;
         this.file = file;
-        this.holeBytes = file.holes().stream().mapToLong(ManifestEntry.Hole::length).toArray();
+        this.holeBytes =
+                file.holes().stream().mapToLong(ManifestEntry.Hole::length).toArray();
         Arrays.parallelPrefix(holeBytes, Long::sum);
     }
 
@@ -85,11 +86,10 @@ public final class FileContent {
     }
 
     private int firstHoleEndingAfter(long position) {
-        int found =
-                Collections.binarySearch(
-                        file.holes(),
-                        new ManifestEntry.Hole(position, 0),
-                        Comparator.comparingLong(hole -> hole.offset() + hole.length()));
+        int found = Collections.binarySearch(
+                file.holes(),
+                new ManifestEntry.Hole(position, 0),
+                Comparator.comparingLong(hole -> hole.offset() + hole.length()));
         return found >= 0 ? found + 1 : -found - 1;
     }
 
@@ -99,8 +99,7 @@ public final class FileContent {
         if (located != null) {
             decode(located.index());
             if (chunk.length != file.content().get(located.index()).length()) {
-                throw new StoreException.Corrupt(
-                        "a chunk has another length than the manifest says");
+                throw new StoreException.Corrupt("a chunk has another length than the manifest says");
             }
             return (int) (dataOffset - located.start());
         }
@@ -145,8 +144,7 @@ public final class FileContent {
     private List<byte[]> fetch(int first, int count) throws IOException {
         List<Reference> content = file.content();
         try {
-            return piece.frames(
-                    List.copyOf(content.subList(first, Math.min(content.size(), first + count))));
+            return piece.frames(List.copyOf(content.subList(first, Math.min(content.size(), first + count))));
         } catch (StoreException e) {
             if (count == 1) {
                 throw e;

@@ -48,7 +48,10 @@ public final class TreeDiff {
      */
     @SuppressWarnings("ArrayRecordComponent") // paths are bytes
     public record Change(
-            Kind kind, byte[] path, @Nullable ManifestEntry before, @Nullable ManifestEntry after) {
+            Kind kind,
+            byte[] path,
+            @Nullable ManifestEntry before,
+            @Nullable ManifestEntry after) {
         /** Returns the newer entry, or the older one if it was removed. */
         public ManifestEntry entry() {
             return Objects.requireNonNull(after == null ? before : after);
@@ -73,18 +76,13 @@ public final class TreeDiff {
             PeekingIterator<ManifestEntry> before,
             PeekingIterator<ManifestEntry> after,
             Runnable skipShared) {
-        static Level of(
-                byte[] path, Iterator<ManifestEntry> before, Iterator<ManifestEntry> after) {
-            return new Level(
-                    path,
-                    Iterators.peekingIterator(before),
-                    Iterators.peekingIterator(after),
-                    () -> {
-                        if (before instanceof ManifestReader.EntryIterator oldEntry
-                                && after instanceof ManifestReader.EntryIterator newEntry) {
-                            oldEntry.skipSharedParts(newEntry);
-                        }
-                    });
+        static Level of(byte[] path, Iterator<ManifestEntry> before, Iterator<ManifestEntry> after) {
+            return new Level(path, Iterators.peekingIterator(before), Iterators.peekingIterator(after), () -> {
+                if (before instanceof ManifestReader.EntryIterator oldEntry
+                        && after instanceof ManifestReader.EntryIterator newEntry) {
+                    oldEntry.skipSharedParts(newEntry);
+                }
+            });
         }
     }
 
@@ -114,18 +112,13 @@ public final class TreeDiff {
     }
 
     /** Compares two whole pieces without reading content. Where the manifests are inconclusive, file attributes decide. */
-    static void compareManifests(PieceReader older, PieceReader newer, Sink sink)
-            throws IOException {
+    static void compareManifests(PieceReader older, PieceReader newer, Sink sink) throws IOException {
         compareManifests(older, older.root(), newer, newer.root(), sink);
     }
 
     /** Recursively compares an entry of each piece without reading content. */
     static void compareManifests(
-            PieceReader older,
-            ManifestEntry before,
-            PieceReader newer,
-            ManifestEntry after,
-            Sink sink)
+            PieceReader older, ManifestEntry before, PieceReader newer, ManifestEntry after, Sink sink)
             throws IOException {
         PieceReader.expectComparison(older, before, newer, after);
         new TreeDiff(older, newer, sink, false).run(before, after);
@@ -143,8 +136,7 @@ public final class TreeDiff {
         new TreeDiff(piece, piece, sink, true).run(null, top);
     }
 
-    private void run(@Nullable ManifestEntry before, @Nullable ManifestEntry after)
-            throws IOException {
+    private void run(@Nullable ManifestEntry before, @Nullable ManifestEntry after) throws IOException {
         try {
             visitAll(before, after);
         } finally {
@@ -153,8 +145,7 @@ public final class TreeDiff {
         }
     }
 
-    private void visitAll(@Nullable ManifestEntry before, @Nullable ManifestEntry after)
-            throws IOException {
+    private void visitAll(@Nullable ManifestEntry before, @Nullable ManifestEntry after) throws IOException {
         visit(ROOT_PATH, before, after);
         while (!levels.isEmpty()) {
             Level level = levels.element();
@@ -162,10 +153,10 @@ public final class TreeDiff {
             ManifestEntry newEntry;
             try {
                 int order = compareNextNames(level);
-                oldEntry = order <= 0 && level.before().hasNext() ? level.before().next() : null;
+                oldEntry =
+                        order <= 0 && level.before().hasNext() ? level.before().next() : null;
                 newEntry = order >= 0 && level.after().hasNext() ? level.after().next() : null;
-                if (oldEntry != null
-                        && newEntry != null) { // so neither holds an entry that it has peeked at
+                if (oldEntry != null && newEntry != null) { // so neither holds an entry that it has peeked at
                     level.skipShared().run();
                 }
             } catch (UncheckedIOException e) {
@@ -183,12 +174,12 @@ public final class TreeDiff {
 
     private static int compareNextNames(Level level) {
         return level.before().hasNext() && level.after().hasNext()
-                ? Arrays.compareUnsigned(level.before().peek().name(), level.after().peek().name())
+                ? Arrays.compareUnsigned(
+                        level.before().peek().name(), level.after().peek().name())
                 : 0;
     }
 
-    private void visit(
-            byte[] path, @Nullable ManifestEntry oldEntry, @Nullable ManifestEntry newEntry)
+    private void visit(byte[] path, @Nullable ManifestEntry oldEntry, @Nullable ManifestEntry newEntry)
             throws IOException {
         Kind kind = classify(path, oldEntry, newEntry);
         if (kind != null) {
@@ -212,8 +203,7 @@ public final class TreeDiff {
         sink.onDamaged(path, reason);
     }
 
-    private @Nullable Kind classify(
-            byte[] path, @Nullable ManifestEntry oldEntry, @Nullable ManifestEntry newEntry)
+    private @Nullable Kind classify(byte[] path, @Nullable ManifestEntry oldEntry, @Nullable ManifestEntry newEntry)
             throws IOException {
         if (oldEntry == null) {
             return newEntry == null ? null : Kind.ADDED;
@@ -233,19 +223,18 @@ public final class TreeDiff {
      * Reads the files whose ids say nothing: those under different keys, and those of release 0.2 in a shared chunk, whose id
      * changes with its neighbours.
      */
-    private boolean hasSameContent(byte[] path, ManifestEntry oldEntry, ManifestEntry newEntry)
-            throws IOException {
+    private boolean hasSameContent(byte[] path, ManifestEntry oldEntry, ManifestEntry newEntry) throws IOException {
         if (oldEntry.contentId() == newEntry.contentId()) {
             return true;
         }
-        boolean hasOtherChunks =
-                newEntry.type() == ManifestEntry.Type.FILE && !haveComparableChunks(older, newer);
+        boolean hasOtherChunks = newEntry.type() == ManifestEntry.Type.FILE && !haveComparableChunks(older, newer);
         if (hasOtherChunks && readsContent) {
             return hasSameBytes(oldEntry, newEntry);
         }
         if (hasOtherChunks && (oldEntry.digest() == 0 || newEntry.digest() == 0)) {
-            boolean same =
-                    oldEntry.attributes().modified().equals(newEntry.attributes().modified());
+            boolean same = oldEntry.attributes()
+                    .modified()
+                    .equals(newEntry.attributes().modified());
             if (same) {
                 sink.onAssumedSame(path);
             }
@@ -264,8 +253,7 @@ public final class TreeDiff {
                 : oldEntry.attributes().equals(newEntry.attributes());
     }
 
-    private boolean hasSameBytes(ManifestEntry oldEntry, ManifestEntry newEntry)
-            throws IOException {
+    private boolean hasSameBytes(ManifestEntry oldEntry, ManifestEntry newEntry) throws IOException {
         FileContent one = new FileContent(older, oldEntry);
         FileContent other = new FileContent(newer, newEntry);
         ByteBuffer was = ByteBuffer.allocate((int) Math.min(COMPARE_BYTES, newEntry.size()));
@@ -298,10 +286,8 @@ public final class TreeDiff {
         return entry == null ? Optional.empty() : entry.subtree();
     }
 
-    private static Iterator<ManifestEntry> entries(
-            PieceReader piece, @Nullable ManifestEntry folder) throws IOException {
-        return folder == null || folder.subtree().isEmpty()
-                ? Collections.emptyIterator()
-                : piece.iterator(folder);
+    private static Iterator<ManifestEntry> entries(PieceReader piece, @Nullable ManifestEntry folder)
+            throws IOException {
+        return folder == null || folder.subtree().isEmpty() ? Collections.emptyIterator() : piece.iterator(folder);
     }
 }

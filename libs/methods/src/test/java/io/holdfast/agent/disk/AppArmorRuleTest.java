@@ -16,7 +16,9 @@ class AppArmorRuleTest {
     private static final String RULE = "/var/lib/libvirt/holdfast-*.sock rw,";
     private static final String LOCAL = "local/abstractions/libvirt-qemu";
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final List<String> log = new ArrayList<>();
 
     private Path write(String name, String text) throws IOException {

@@ -45,13 +45,11 @@ class GuestUseTest {
             boolean autostart,
             @Nullable Integer traceHours,
             GuestUse expected) {
-        assertThat(
-                        GuestUse.of(
-                                Optional.ofNullable(kind)
-                                        .map(seen -> new Sighting(seen, ago(seenHours))),
-                                autostart,
-                                Optional.ofNullable(traceHours).map(GuestUseTest::ago),
-                                NOW))
+        assertThat(GuestUse.of(
+                        Optional.ofNullable(kind).map(seen -> new Sighting(seen, ago(seenHours))),
+                        autostart,
+                        Optional.ofNullable(traceHours).map(GuestUseTest::ago),
+                        NOW))
                 .isEqualTo(expected);
     }
 }

@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ScreenshotTest {
-    @TempDir private Path folder;
+    @TempDir
+    private Path folder;
 
     private static BufferedImage convert(Path file) throws IOException {
         byte[] png = Screenshot.toSmallPng(file);
@@ -24,11 +25,9 @@ class ScreenshotTest {
 
     @Test
     void aPpmBecomesAPng() throws IOException {
-        Path ppm =
-                Files.write(folder.resolve("screen"), "P6\n2 1\n255\n\n12abc".getBytes(US_ASCII));
+        Path ppm = Files.write(folder.resolve("screen"), "P6\n2 1\n255\n\n12abc".getBytes(US_ASCII));
 
-        assertThat(convert(ppm).getRGB(0, 0, 2, 1, null, 0, 2))
-                .containsExactly(0xff0a3132, 0xff616263);
+        assertThat(convert(ppm).getRGB(0, 0, 2, 1, null, 0, 2)).containsExactly(0xff0a3132, 0xff616263);
     }
 
     @Test

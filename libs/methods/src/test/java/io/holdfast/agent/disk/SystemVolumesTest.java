@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SystemVolumesTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     @Test
     void aVolumeIsASourceByAnyOfItsNamesOrIsExcluded() throws IOException {

@@ -41,14 +41,19 @@ class WarmDiskTest {
     private static final int BLOCK = StoredImage.BLOCK_BYTES;
     private static final int LAST_BLOCK = 1000;
     private static final RestoreOrder PLAIN = RestoreOrder.getDefaultInstance();
-    private static final RestoreOrder DRY_RUN = RestoreOrder.newBuilder().setDryRun(true).build();
-    private static final RestoreOrder OVERWRITE =
-            RestoreOrder.newBuilder().setOverwrite(RestoreOrder.Overwrite.ALWAYS).build();
+    private static final RestoreOrder DRY_RUN =
+            RestoreOrder.newBuilder().setDryRun(true).build();
+    private static final RestoreOrder OVERWRITE = RestoreOrder.newBuilder()
+            .setOverwrite(RestoreOrder.Overwrite.ALWAYS)
+            .build();
 
     private final UUID client = UUID.randomUUID();
     private final ClientKeys keys = TestKeys.of(client);
     private final FakeStorage storage = new FakeStorage().begin(client);
-    @TempDir private Path home;
+
+    @TempDir
+    private Path home;
+
     private Path target;
     private DiskMethod method;
 
@@ -68,11 +73,7 @@ class WarmDiskTest {
     private static byte[] bytesOf(String blocks) {
         byte[] bytes = new byte[(blocks.length() - 1) * BLOCK + LAST_BLOCK];
         for (int i = 0; i < blocks.length(); i++) {
-            Arrays.fill(
-                    bytes,
-                    i * BLOCK,
-                    Math.min(bytes.length, (i + 1) * BLOCK),
-                    (byte) (blocks.charAt(i) - '.'));
+            Arrays.fill(bytes, i * BLOCK, Math.min(bytes.length, (i + 1) * BLOCK), (byte) (blocks.charAt(i) - '.'));
         }
         return bytes;
     }
@@ -85,38 +86,35 @@ class WarmDiskTest {
         String source = "disk://" + Files.write(home.resolve("source.raw"), bytesOf(blocks));
         UUID piece = UUID.randomUUID();
         CatalogRecord record =
-                new CatalogRecord(
-                        piece, client, "host1", source, "disk/full", "", "", 0, 0, 0, "", Map.of());
-        Method.Backup backup =
-                new Method.Backup(
-                        identifier(source, "READ"),
-                        new PieceWriter.Spec(UUID.randomUUID(), record, Chunking.DEFAULT),
-                        keys,
-                        false,
-                        new Epoch(1, Site.LOCAL),
-                        BackupOrder.getDefaultInstance());
-        byte[] header =
-                method.source(backup)
-                        .run(storage, new JobMonitor((_, _, _) -> {}))
-                        .getPieceHeader()
-                        .toByteArray();
+                new CatalogRecord(piece, client, "host1", source, "disk/full", "", "", 0, 0, 0, "", Map.of());
+        Method.Backup backup = new Method.Backup(
+                identifier(source, "READ"),
+                new PieceWriter.Spec(UUID.randomUUID(), record, Chunking.DEFAULT),
+                keys,
+                false,
+                new Epoch(1, Site.LOCAL),
+                BackupOrder.getDefaultInstance());
+        byte[] header = method.source(backup)
+                .run(storage, new JobMonitor((_, _, _) -> {}))
+                .getPieceHeader()
+                .toByteArray();
         return new Backup(blocks, piece, ChunkId.of(header));
     }
 
     private String restore(Backup backup, String flags, RestoreOrder order) throws IOException {
-        Method.Restore restore =
-                new Method.Restore(
-                        identifier("disk://" + target + flags, "WRITE"),
-                        UUID.randomUUID(),
-                        backup.piece(),
-                        backup.header(),
-                        piece -> piece.open(keys),
-                        order);
-        return method.target(restore).run(storage, new JobMonitor((_, _, _) -> {})).getMessage();
+        Method.Restore restore = new Method.Restore(
+                identifier("disk://" + target + flags, "WRITE"),
+                UUID.randomUUID(),
+                backup.piece(),
+                backup.header(),
+                piece -> piece.open(keys),
+                order);
+        return method.target(restore)
+                .run(storage, new JobMonitor((_, _, _) -> {}))
+                .getMessage();
     }
 
-    private void assertWrites(long bytes, Backup backup, String flags, RestoreOrder order)
-            throws IOException {
+    private void assertWrites(long bytes, Backup backup, String flags, RestoreOrder order) throws IOException {
         assertThat(restore(backup, flags, order)).contains("; " + bytes + " bytes were written");
         assertThat(Arrays.mismatch(Files.readAllBytes(target), backup.bytes())).isEqualTo(-1);
     }
@@ -126,8 +124,7 @@ class WarmDiskTest {
         assertThatThrownBy(() -> restore(backup, "?warm", order))
                 .hasMessageContaining(words)
                 .isInstanceOfSatisfying(
-                        JobFailed.class,
-                        e -> assertThat(e.reason()).isEqualTo(EndReason.TARGET_IN_USE));
+                        JobFailed.class, e -> assertThat(e.reason()).isEqualTo(EndReason.TARGET_IN_USE));
         assertThat(Arrays.mismatch(Files.readAllBytes(target), before)).isEqualTo(-1);
     }
 
@@ -152,8 +149,7 @@ class WarmDiskTest {
     void onlyChangedBlocksAreWrittenUntilTheCopyIsHandedOver() throws IOException {
         Backup first = backup(".ab.c");
         Backup second = backup("da..c");
-        assertThat(restore(first, "?warm", DRY_RUN))
-                .contains((2 * BLOCK + LAST_BLOCK) + " bytes would be");
+        assertThat(restore(first, "?warm", DRY_RUN)).contains((2 * BLOCK + LAST_BLOCK) + " bytes would be");
         assertThat(target).doesNotExist();
         assertThat(home.resolve("warm")).doesNotExist();
 
@@ -162,9 +158,7 @@ class WarmDiskTest {
         assertWrites(2 * BLOCK, second, "?warm", PLAIN);
         Backup same = backup("da..c");
         assertWrites(0, same, "?warm", PLAIN);
-        assertThat(state().orElseThrow())
-                .extracting("piece", "complete")
-                .containsExactly(same.piece(), true);
+        assertThat(state().orElseThrow()).extracting("piece", "complete").containsExactly(same.piece(), true);
 
         assertWrites(2 * BLOCK, first, "", PLAIN);
         assertThat(state()).isEmpty();
@@ -204,17 +198,15 @@ class WarmDiskTest {
             stateFile = record.path("state.json");
         }
         Path killed = home.resolve("killed.json");
-        storage.beforeRead =
-                () -> {
-                    try (RandomAccessFile file = new RandomAccessFile(target.toFile(), "r")) {
-                        if (file.read() == backup.blocks().charAt(0) - '.') {
-                            Files.write(killed, Files.readAllBytes(stateFile));
-                            throw new IOException("the storage is away");
-                        }
-                    }
-                };
-        assertThatThrownBy(() -> restore(backup, "?warm", PLAIN))
-                .hasStackTraceContaining("is away");
+        storage.beforeRead = () -> {
+            try (RandomAccessFile file = new RandomAccessFile(target.toFile(), "r")) {
+                if (file.read() == backup.blocks().charAt(0) - '.') {
+                    Files.write(killed, Files.readAllBytes(stateFile));
+                    throw new IOException("the storage is away");
+                }
+            }
+        };
+        assertThatThrownBy(() -> restore(backup, "?warm", PLAIN)).hasStackTraceContaining("is away");
         storage.beforeRead = () -> {};
         return state().orElseThrow();
     }

@@ -33,7 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 class BackupJobTest {
     private static final String LEFT_OUT = "cannot be read, skipped: permission denied";
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     Path source;
     TestJobs jobs;
 
@@ -50,15 +52,11 @@ class BackupJobTest {
 
     @Test
     void aFileThatVanishesIsAWarningAndTheOthersAreKept() throws Exception {
-        BackupJob.Result result =
-                jobs.backup(
-                        source,
-                        false,
-                        path -> {
-                            if (path.endsWith("b")) {
-                                Files.delete(path);
-                            }
-                        });
+        BackupJob.Result result = jobs.backup(source, false, path -> {
+            if (path.endsWith("b")) {
+                Files.delete(path);
+            }
+        });
         assertThat(result.warnings()).isEqualTo(1);
         assertThat(jobs.log).singleElement().asString().contains("WARNING b: vanished");
         assertThat(result.files()).isEqualTo(3);
@@ -73,16 +71,12 @@ class BackupJobTest {
 
     @Test
     void aFileThatBecameAFolderIsAWarning() throws Exception {
-        BackupJob.Result result =
-                jobs.backup(
-                        source,
-                        false,
-                        path -> {
-                            if (path.endsWith("b")) {
-                                Files.delete(path);
-                                Files.createDirectory(path);
-                            }
-                        });
+        BackupJob.Result result = jobs.backup(source, false, path -> {
+            if (path.endsWith("b")) {
+                Files.delete(path);
+                Files.createDirectory(path);
+            }
+        });
         assertThat(result.warnings()).isEqualTo(1);
         assertThat(jobs.log).singleElement().asString().contains("WARNING b: ");
     }
@@ -91,16 +85,12 @@ class BackupJobTest {
     void aFileThatBecameASymlinkIsNotFollowed() throws Exception {
         Path secret = dir.resolve("secret");
         Files.writeString(secret, "secret");
-        BackupJob.Result result =
-                jobs.backup(
-                        source,
-                        false,
-                        path -> {
-                            if (path.endsWith("b")) {
-                                Files.delete(path);
-                                Files.createSymbolicLink(path, secret);
-                            }
-                        });
+        BackupJob.Result result = jobs.backup(source, false, path -> {
+            if (path.endsWith("b")) {
+                Files.delete(path);
+                Files.createSymbolicLink(path, secret);
+            }
+        });
         assertThat(result.warnings()).isEqualTo(1);
         jobs.restore(result.pieceHeader(), dir.resolve("target"), false);
         assertThat(dir.resolve("target/b")).doesNotExist();
@@ -108,15 +98,11 @@ class BackupJobTest {
 
     @Test
     void aFileThatMayNotBeReadIsAWarningAndTheOthersAreKept() throws Exception {
-        BackupJob.Result result =
-                jobs.backup(
-                        source,
-                        false,
-                        path -> {
-                            if (path.endsWith("b")) {
-                                throw new AccessDeniedException(path.toString());
-                            }
-                        });
+        BackupJob.Result result = jobs.backup(source, false, path -> {
+            if (path.endsWith("b")) {
+                throw new AccessDeniedException(path.toString());
+            }
+        });
         assertThat(result.warnings()).isEqualTo(1);
         assertThat(jobs.log).containsExactly("WARNING b: " + LEFT_OUT);
         jobs.restore(result.pieceHeader(), dir.resolve("target"), false);
@@ -147,10 +133,8 @@ class BackupJobTest {
     void aFileThatMayNotBeReadOnceIsReadTheNextTime() throws Exception {
         forbid(source.resolve("b"));
         assertThat(unprivileged(source).warnings()).isEqualTo(1);
-        Files.setPosixFilePermissions(
-                source.resolve("b"), PosixFilePermissions.fromString("r--------"));
-        BackupJob.Result next =
-                Unprivileged.call(() -> jobs.backup(source, true, BackupJob.Hook.NONE));
+        Files.setPosixFilePermissions(source.resolve("b"), PosixFilePermissions.fromString("r--------"));
+        BackupJob.Result next = Unprivileged.call(() -> jobs.backup(source, true, BackupJob.Hook.NONE));
         assertThat(jobs.log).isEmpty();
         assertThat(next.files() - next.unchanged()).isEqualTo(1);
         jobs.restore(next.pieceHeader(), dir.resolve("target"), false);
@@ -162,25 +146,18 @@ class BackupJobTest {
         forbid(source.resolve("a"));
         assertThatThrownBy(() -> unprivileged(source.resolve("a")))
                 .isInstanceOf(JobFailed.class)
-                .hasMessage(
-                        "Source "
-                                + source.resolve("a")
-                                + " could not be read; nothing was backed up");
+                .hasMessage("Source " + source.resolve("a") + " could not be read; nothing was backed up");
         assertThat(jobs.log).containsExactly("WARNING : " + LEFT_OUT);
         forbid(source);
         assertThatThrownBy(() -> unprivileged(source))
                 .isInstanceOf(JobFailed.class)
-                .hasMessage(
-                        "Source "
-                                + source
-                                + " cannot be read (permission denied); nothing was backed up");
+                .hasMessage("Source " + source + " cannot be read (permission denied); nothing was backed up");
         assertThatThrownBy(() -> unprivileged(source.resolve("below")))
                 .isInstanceOf(JobFailed.class)
-                .hasMessage(
-                        "Source "
-                                + source.resolve("below")
-                                + " may not be read by this agent; nothing was backed"
-                                + " up. Run the agent as a user with read access");
+                .hasMessage("Source "
+                        + source.resolve("below")
+                        + " may not be read by this agent; nothing was backed"
+                        + " up. Run the agent as a user with read access");
         assertThat(jobs.storage.commits).isZero();
     }
 
@@ -195,21 +172,17 @@ class BackupJobTest {
     @Test
     void aFileThatChangesOnceIsReadAgain() throws Exception {
         AtomicInteger times = new AtomicInteger();
-        BackupJob.Result result =
-                jobs.backup(
-                        source,
-                        false,
-                        new BackupJob.Hook() {
-                            @Override
-                            public void beforeRead(Path path) {}
+        BackupJob.Result result = jobs.backup(source, false, new BackupJob.Hook() {
+            @Override
+            public void beforeRead(Path path) {}
 
-                            @Override
-                            public void afterRead(Path path) throws java.io.IOException {
-                                if (path.endsWith("b") && times.incrementAndGet() == 1) {
-                                    Files.writeString(path, "longer than before");
-                                }
-                            }
-                        });
+            @Override
+            public void afterRead(Path path) throws java.io.IOException {
+                if (path.endsWith("b") && times.incrementAndGet() == 1) {
+                    Files.writeString(path, "longer than before");
+                }
+            }
+        });
         assertThat(times).hasValue(2);
         assertThat(result.warnings()).isZero();
         jobs.restore(result.pieceHeader(), dir.resolve("target"), false);
@@ -219,18 +192,17 @@ class BackupJobTest {
     @Test
     void aFileThatKeepsChangingIsAWarningAndNotTrustedNextTime() throws Exception {
         AtomicInteger times = new AtomicInteger();
-        BackupJob.Hook writer =
-                new BackupJob.Hook() {
-                    @Override
-                    public void beforeRead(Path path) {}
+        BackupJob.Hook writer = new BackupJob.Hook() {
+            @Override
+            public void beforeRead(Path path) {}
 
-                    @Override
-                    public void afterRead(Path path) throws java.io.IOException {
-                        if (path.endsWith("b")) {
-                            Files.writeString(path, "x".repeat(times.incrementAndGet() * 10));
-                        }
-                    }
-                };
+            @Override
+            public void afterRead(Path path) throws java.io.IOException {
+                if (path.endsWith("b")) {
+                    Files.writeString(path, "x".repeat(times.incrementAndGet() * 10));
+                }
+            }
+        };
         assertThat(jobs.backup(source, false, writer).warnings()).isEqualTo(1);
         assertThat(jobs.log).singleElement().asString().contains("changed while it was read");
         BackupJob.Result next = jobs.backup(source, true, BackupJob.Hook.NONE);
@@ -275,17 +247,14 @@ class BackupJobTest {
     void whatTheStorageHasLostIsReadAndSentAgain() throws Exception {
         BackupJob.Result first = jobs.backup(source, false, BackupJob.Hook.NONE);
         ChunkId lost;
-        try (PieceReader piece =
-                PieceReader.open(
-                        jobs.storage, found -> found.open(jobs.keys), first.pieceHeader())) {
-            lost =
-                    StreamSupport.stream(piece.entries(piece.root()).spliterator(), false)
-                            .filter(entry -> !entry.content().isEmpty())
-                            .findFirst()
-                            .orElseThrow()
-                            .content()
-                            .getFirst()
-                            .id();
+        try (PieceReader piece = PieceReader.open(jobs.storage, found -> found.open(jobs.keys), first.pieceHeader())) {
+            lost = StreamSupport.stream(piece.entries(piece.root()).spliterator(), false)
+                    .filter(entry -> !entry.content().isEmpty())
+                    .findFirst()
+                    .orElseThrow()
+                    .content()
+                    .getFirst()
+                    .id();
         }
         jobs.storage.store.damage(lost, 900);
         assertThatThrownBy(() -> jobs.storage.store.read(lost)).hasMessageContaining("damaged");
@@ -308,8 +277,7 @@ class BackupJobTest {
         jobs.backup(source, true, BackupJob.Hook.NONE);
         assertThat(jobs.storage.offered).as("the top folder, and the root").isEqualTo(2);
 
-        Files.setPosixFilePermissions(
-                source.resolve("many/7"), PosixFilePermissions.fromString("rwx------"));
+        Files.setPosixFilePermissions(source.resolve("many/7"), PosixFilePermissions.fromString("rwx------"));
         Files.writeString(source.resolve("many/8/f"), "other");
         BackupJob.Result next = jobs.backup(source, true, BackupJob.Hook.NONE);
         jobs.restore(next.pieceHeader(), dir.resolve("target"), false);
@@ -320,15 +288,12 @@ class BackupJobTest {
     void theNodeOfAnUnchangedFolderIsSentAgainWhenTheStorageHasLostIt() throws Exception {
         BackupJob.Result first = jobs.backup(source, false, BackupJob.Hook.NONE);
         ChunkId lost;
-        try (PieceReader piece =
-                PieceReader.open(
-                        jobs.storage, found -> found.open(jobs.keys), first.pieceHeader())) {
-            lost =
-                    StreamSupport.stream(piece.entries(piece.root()).spliterator(), false)
-                            .flatMap(entry -> entry.subtree().stream())
-                            .findFirst()
-                            .orElseThrow()
-                            .id();
+        try (PieceReader piece = PieceReader.open(jobs.storage, found -> found.open(jobs.keys), first.pieceHeader())) {
+            lost = StreamSupport.stream(piece.entries(piece.root()).spliterator(), false)
+                    .flatMap(entry -> entry.subtree().stream())
+                    .findFirst()
+                    .orElseThrow()
+                    .id();
         }
         jobs.storage.store.damage(lost, 40);
 
@@ -345,12 +310,11 @@ class BackupJobTest {
             Files.write(folder.resolve("f"), TestTree.random(i, 1 << 20));
         }
         JobMonitor monitor = new JobMonitor((level, path, text) -> {});
-        jobs.storage.beforePut =
-                () -> {
-                    if (jobs.storage.puts >= 30) {
-                        monitor.cancel();
-                    }
-                };
+        jobs.storage.beforePut = () -> {
+            if (jobs.storage.puts >= 30) {
+                monitor.cancel();
+            }
+        };
         assertThatThrownBy(() -> jobs.backupWith(monitor, source, false, BackupJob.Hook.NONE))
                 .isInstanceOf(CancellationException.class);
         jobs.storage.beforePut = () -> {};
@@ -372,21 +336,20 @@ class BackupJobTest {
             Path folder = Files.createDirectories(source.resolve("many/" + i));
             Files.write(folder.resolve("f"), TestTree.random(i, 300_000));
         }
-        BackupJob.Hook often =
-                new BackupJob.Hook() {
-                    @Override
-                    public void beforeRead(Path path) {}
+        BackupJob.Hook often = new BackupJob.Hook() {
+            @Override
+            public void beforeRead(Path path) {}
 
-                    @Override
-                    public Duration partInterval() {
-                        return Duration.ofMillis(1);
-                    }
+            @Override
+            public Duration partInterval() {
+                return Duration.ofMillis(1);
+            }
 
-                    @Override
-                    public void beforeCommit() throws IOException {
-                        throw new IOException("power cut");
-                    }
-                };
+            @Override
+            public void beforeCommit() throws IOException {
+                throw new IOException("power cut");
+            }
+        };
         assertThatThrownBy(() -> jobs.backup(source, false, often)).hasMessage("power cut");
         BackupJob.Result next = jobs.backup(source, true, often(often));
         assertThat(next.unchanged()).isPositive();
@@ -410,19 +373,15 @@ class BackupJobTest {
     void anUncommittedBackupLeavesTheCacheAsItWas() throws Exception {
         jobs.backup(source, false, BackupJob.Hook.NONE);
         Files.writeString(source.resolve("b"), "changed");
-        assertThatThrownBy(() ->
-                        jobs.backup(
-                                source,
-                                true,
-                                new BackupJob.Hook() {
-                                    @Override
-                                    public void beforeRead(Path path) {}
+        assertThatThrownBy(() -> jobs.backup(source, true, new BackupJob.Hook() {
+                    @Override
+                    public void beforeRead(Path path) {}
 
-                                    @Override
-                                    public void beforeCommit() throws java.io.IOException {
-                                        throw new java.io.IOException("power cut");
-                                    }
-                                }))
+                    @Override
+                    public void beforeCommit() throws java.io.IOException {
+                        throw new java.io.IOException("power cut");
+                    }
+                }))
                 .hasMessage("power cut");
         BackupJob.Result next = jobs.backup(source, true, BackupJob.Hook.NONE);
         assertThat(next.unchanged()).isEqualTo(3);
@@ -431,8 +390,7 @@ class BackupJobTest {
     @Test
     void manySmallFilesCostFewRoundTrips() throws Exception {
         for (int i = 0; i < 2_000; i++) {
-            Files.writeString(
-                    source.resolve("small" + i), " ".repeat(SmallFileBundler.MAX_FILE_BYTES) + i);
+            Files.writeString(source.resolve("small" + i), " ".repeat(SmallFileBundler.MAX_FILE_BYTES) + i);
         }
         jobs.backup(source, false, BackupJob.Hook.NONE);
         assertThat(jobs.storage.puts).isGreaterThan(2_000);
@@ -461,8 +419,7 @@ class BackupJobTest {
         Files.writeString(Files.createDirectory(dir.resolve("far/data")).resolve("right"), "1");
         Files.createSymbolicLink(dir.resolve("link"), inner);
         Files.createDirectory(dir.resolve("data"));
-        BackupJob.Result result =
-                jobs.backup(dir.resolve("link/../data"), false, BackupJob.Hook.NONE);
+        BackupJob.Result result = jobs.backup(dir.resolve("link/../data"), false, BackupJob.Hook.NONE);
         assertThat(result.files()).isEqualTo(1);
         assertThat(jobs.log).singleElement().asString().contains("far/data, which is backed up");
     }
@@ -477,7 +434,8 @@ class BackupJobTest {
         assertThatThrownBy(() -> jobs.backupWith(monitor, source, false, BackupJob.Hook.NONE))
                 .isInstanceOf(CancellationException.class);
         for (ChunkStore.TailEntry piece : jobs.storage.store.pieces()) {
-            assertThat(PieceHeader.parse(jobs.storage.store.read(piece.id())).part()).isTrue();
+            assertThat(PieceHeader.parse(jobs.storage.store.read(piece.id())).part())
+                    .isTrue();
         }
     }
 
@@ -493,10 +451,9 @@ class BackupJobTest {
 
     @Test
     void aFailingStorageFailsTheJobWithItsOwnWords() {
-        jobs.storage.beforePut =
-                () -> {
-                    throw new java.io.UncheckedIOException(new java.io.IOException("disk full"));
-                };
+        jobs.storage.beforePut = () -> {
+            throw new java.io.UncheckedIOException(new java.io.IOException("disk full"));
+        };
         assertThatThrownBy(() -> jobs.backup(source, false, BackupJob.Hook.NONE))
                 .hasMessageContaining("disk full");
         assertThat(jobs.log).isEmpty();

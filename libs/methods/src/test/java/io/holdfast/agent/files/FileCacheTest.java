@@ -30,10 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
 class FileCacheTest {
     private static final ChunkId PIECE = ChunkId.of(TestTree.random(7, 32));
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
 
-    private final FileCache.Key key =
-            new FileCache.Key(new UUID(3, 4), 1, Chunking.DEFAULT, bytes("/source"));
+    private final FileCache.Key key = new FileCache.Key(new UUID(3, 4), 1, Chunking.DEFAULT, bytes("/source"));
 
     private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
@@ -44,9 +44,7 @@ class FileCacheTest {
         for (int i = 0; i < seed % 7; i++) {
             byte[] bytes = TestTree.random(seed * 10L + i, 32);
             content.add(
-                    new KnownChunk(
-                            Reference.of(ChunkId.of(bytes), bytes),
-                            ByteBuffer.wrap(Arrays.copyOf(bytes, 16))));
+                    new KnownChunk(Reference.of(ChunkId.of(bytes), bytes), ByteBuffer.wrap(Arrays.copyOf(bytes, 16))));
         }
         return new FileCache.CachedFile(
                 bytes("name" + seed),
@@ -59,8 +57,7 @@ class FileCacheTest {
                 seed % 2 == 0,
                 List.of(new Hole(seed, 9)),
                 content,
-                new SmallFileBundler.Place(
-                        seed, SmallFileBundler.MAX_FILES * SmallFileBundler.MAX_FILE_BYTES));
+                new SmallFileBundler.Place(seed, SmallFileBundler.MAX_FILES * SmallFileBundler.MAX_FILE_BYTES));
     }
 
     private Path write() throws IOException {
@@ -122,8 +119,7 @@ class FileCacheTest {
     @Test
     void aCacheFromBeforeBundlesIsUsed() throws Exception {
         Path file = dir.resolve("cache");
-        String old =
-                """
+        String old = """
                 SEZDQUNIRTMAAAArAAAAAAAAAAMAAAAAAAAABAAAAAEABAAAABAAAABAAAAAAAACL3NvdXJjZToPMyAA
                 AACPthINhAAAAAAAAAABAAFhAAAAAAAAAAUAAAAAAAAAAQAAAAAAAAACAAAAAAAAAAMAAAAAAAAABIAA
                 AAAAAAAAAAAAAQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA
@@ -132,8 +128,7 @@ class FileCacheTest {
                 """;
         Files.write(file, Base64.getMimeDecoder().decode(old));
         try (FileCache cache = FileCache.open(file, key)) {
-            FileCache.CachedFile a =
-                    cache.readFolder(bytes("")).get(new FileCache.Name(bytes("a")));
+            FileCache.CachedFile a = cache.readFolder(bytes("")).get(new FileCache.Name(bytes("a")));
             assertThat(a.isUnchanged(5, 1, 2, 3)).isTrue();
             assertThat(a.digest()).isZero();
             assertThat(a.noXattrs()).as("its ACLs are looked for again").isFalse();
@@ -158,22 +153,16 @@ class FileCacheTest {
     @Test
     void anotherKeyIsNotUsed() throws Exception {
         Path file = write();
-        for (FileCache.Key other :
-                List.of(
-                        new FileCache.Key(new UUID(3, 5), 1, Chunking.DEFAULT, bytes("/source")),
-                        new FileCache.Key(new UUID(3, 4), 2, Chunking.DEFAULT, bytes("/source")),
-                        new FileCache.Key(
-                                new UUID(3, 4),
-                                1,
-                                new Chunking(1 << 10, 1 << 14, 1 << 16, 2),
-                                bytes("/source")),
-                        new FileCache.Key(new UUID(3, 4), 1, Chunking.DEFAULT, bytes("/other")))) {
+        for (FileCache.Key other : List.of(
+                new FileCache.Key(new UUID(3, 5), 1, Chunking.DEFAULT, bytes("/source")),
+                new FileCache.Key(new UUID(3, 4), 2, Chunking.DEFAULT, bytes("/source")),
+                new FileCache.Key(new UUID(3, 4), 1, new Chunking(1 << 10, 1 << 14, 1 << 16, 2), bytes("/source")),
+                new FileCache.Key(new UUID(3, 4), 1, Chunking.DEFAULT, bytes("/other")))) {
             assertThatThrownBy(() -> FileCache.open(file, other))
                     .isInstanceOf(FileCache.Unusable.class)
                     .hasMessageContaining("belongs to another");
         }
-        assertThatThrownBy(() -> FileCache.open(dir.resolve("none"), key))
-                .isInstanceOf(NoSuchFileException.class);
+        assertThatThrownBy(() -> FileCache.open(dir.resolve("none"), key)).isInstanceOf(NoSuchFileException.class);
     }
 
     /** Whatever the bytes: it opens and tells the truth, or it is not used. */
@@ -205,8 +194,7 @@ class FileCacheTest {
         }
         for (int round = 0; round < 200; round++) {
             Files.write(file, TestTree.random(round, random.nextInt(200)));
-            assertThatThrownBy(() -> FileCache.open(file, key))
-                    .isInstanceOf(FileCache.Unusable.class);
+            assertThatThrownBy(() -> FileCache.open(file, key)).isInstanceOf(FileCache.Unusable.class);
         }
     }
 }

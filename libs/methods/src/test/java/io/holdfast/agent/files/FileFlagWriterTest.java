@@ -19,19 +19,18 @@ class FileFlagWriterTest {
     private static final int FILES = 1000;
 
     private final JobMonitor monitor = new JobMonitor((_, _, _) -> {});
-    private final FileFlagWriter flags =
-            new FileFlagWriter(
-                    new SharedRestoreContext(
-                            new RestoreJob.Spec(
-                                    UUID.randomUUID(),
-                                    UUID.randomUUID(),
-                                    ChunkId.of(new byte[32]),
-                                    new byte[0],
-                                    List.of(),
-                                    Overwrite.REFUSE,
-                                    1),
-                            monitor),
-                    1 << 20);
+    private final FileFlagWriter flags = new FileFlagWriter(
+            new SharedRestoreContext(
+                    new RestoreJob.Spec(
+                            UUID.randomUUID(),
+                            UUID.randomUUID(),
+                            ChunkId.of(new byte[32]),
+                            new byte[0],
+                            List.of(),
+                            Overwrite.REFUSE,
+                            1),
+                    monitor),
+            1 << 20);
 
     private static TreePath deep() {
         TreePath at = TreePath.ROOT;
@@ -43,15 +42,7 @@ class FileFlagWriterTest {
 
     private void flag(TreePath folder, int hardlink) throws Posix.Failure {
         FileAttributes attributes =
-                new FileAttributes(
-                        0644,
-                        0,
-                        0,
-                        "",
-                        "",
-                        new Timestamp(0, 0),
-                        APPEND_ONLY,
-                        Collections.emptySortedMap());
+                new FileAttributes(0644, 0, 0, "", "", new Timestamp(0, 0), APPEND_ONLY, Collections.emptySortedMap());
         byte[] name = {'f'};
         flags.defer(
                 folder.child(name),

@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HardLinkTrackerTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private HardLinkTracker inodes;
 
     @BeforeEach
@@ -52,16 +54,7 @@ class HardLinkTrackerTest {
     @Test
     void anOldFileIsReadAgainButCountedOnce() {
         FileReadResult content =
-                new FileReadResult(
-                        null,
-                        0,
-                        true,
-                        1,
-                        List.of(),
-                        List.of(),
-                        SmallFileBundler.Place.NONE,
-                        0,
-                        true);
+                new FileReadResult(null, 0, true, 1, List.of(), List.of(), SmallFileBundler.Place.NONE, 0, true);
         assertThat(inodes.track(1, 5).offer(content)).isTrue();
         assertThat(inodes.track(1, 5).claim(null, () -> {})).isSameAs(content);
 

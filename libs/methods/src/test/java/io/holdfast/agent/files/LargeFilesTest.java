@@ -27,30 +27,31 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Files of many chunks, which are made tiny here. */
 class LargeFilesTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private TestJobs jobs;
     private Path source;
     private Path image;
     private final List<Path> read = new CopyOnWriteArrayList<>();
 
     /** The heap that is spare would hold the references of a thousand chunks. */
-    private final BackupJob.Hook tight =
-            new BackupJob.Hook() {
-                @Override
-                public void beforeRead(Path path) {
-                    read.add(path);
-                }
+    private final BackupJob.Hook tight = new BackupJob.Hook() {
+        @Override
+        public void beforeRead(Path path) {
+            read.add(path);
+        }
 
-                @Override
-                public long measureStepBytes() {
-                    return 100;
-                }
+        @Override
+        public long measureStepBytes() {
+            return 100;
+        }
 
-                @Override
-                public long spareBytes(long enough) {
-                    return 200_000;
-                }
-            };
+        @Override
+        public long spareBytes(long enough) {
+            return 200_000;
+        }
+    };
 
     @BeforeEach
     void begin() throws IOException {
@@ -114,10 +115,9 @@ class LargeFilesTest {
     void aDamagedListInTheCacheIsNotUsed() throws Exception {
         ChunkId root = backup().root();
         try (var files = Files.list(jobs.cache)) {
-            Path cache =
-                    files.filter(file -> file.toString().endsWith(".files"))
-                            .findAny()
-                            .orElseThrow();
+            Path cache = files.filter(file -> file.toString().endsWith(".files"))
+                    .findAny()
+                    .orElseThrow();
             byte[] bytes = Files.readAllBytes(cache);
             bytes[bytes.length / 2] ^= 1;
             Files.write(cache, bytes);
@@ -128,12 +128,11 @@ class LargeFilesTest {
 
     @Test
     void anInterruptedFileIsNotSentAgain() throws Exception {
-        jobs.storage.beforePut =
-                () -> {
-                    if (jobs.storage.puts >= 15_000) {
-                        jobs.monitor.cancel();
-                    }
-                };
+        jobs.storage.beforePut = () -> {
+            if (jobs.storage.puts >= 15_000) {
+                jobs.monitor.cancel();
+            }
+        };
         assertThatThrownBy(this::backup).isInstanceOf(CancellationException.class);
         jobs.storage.beforePut = () -> {};
         int before = jobs.storage.puts;
@@ -147,12 +146,11 @@ class LargeFilesTest {
         try (ScratchFile scratch = new ScratchFile(new TempFileFolder(dir))) {
             ChunkList list = new ChunkList(scratch);
             IntStream.range(0, 160_000).forEach(i -> list.add(chunk(i)));
-            PieceWriter.Earlier earlier =
-                    EarlierChunks.of(
-                            FileCache.CachedFile.ofNodes(list), Set.of(chunk(7).reference().id()));
+            PieceWriter.Earlier earlier = EarlierChunks.of(
+                    FileCache.CachedFile.ofNodes(list),
+                    Set.of(chunk(7).reference().id()));
             assertThat(missed(earlier, 0, 50_000)).as("the storage lacks it").containsExactly(7);
-            assertThat(missed(earlier, 100_007, 160_000))
-                    .containsExactly(100_007, 100_008, 100_009);
+            assertThat(missed(earlier, 100_007, 160_000)).containsExactly(100_007, 100_008, 100_009);
             assertThat(missed(earlier, 50_009, 100_007)).containsExactly(50_009);
             assertThat(missed(earlier, 160_000, 160_005)).hasSize(5);
         }

@@ -33,29 +33,30 @@ import org.junit.jupiter.api.io.TempDir;
 class LargeTreesTest {
     private static final int FILES = 600;
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private TestJobs jobs;
     private Path source;
     private final List<Path> read = new CopyOnWriteArrayList<>();
 
     /** Memory to sort a tenth of the names. */
-    private final BackupJob.Hook small =
-            new BackupJob.Hook() {
-                @Override
-                public void beforeRead(Path path) {
-                    read.add(path);
-                }
+    private final BackupJob.Hook small = new BackupJob.Hook() {
+        @Override
+        public void beforeRead(Path path) {
+            read.add(path);
+        }
 
-                @Override
-                public int sortMemoryBytes() {
-                    return FILES / 10 * ExternalSorter.OBJECT_BYTES;
-                }
+        @Override
+        public int sortMemoryBytes() {
+            return FILES / 10 * ExternalSorter.OBJECT_BYTES;
+        }
 
-                @Override
-                public int sliceThreshold() {
-                    return 16;
-                }
-            };
+        @Override
+        public int sliceThreshold() {
+            return 16;
+        }
+    };
 
     @BeforeEach
     void begin() throws IOException {
@@ -83,7 +84,8 @@ class LargeTreesTest {
         try {
             assertThat(Posix.countEntries(folder, path)).isEqualTo(many);
             assertThat(Posix.listMatching(folder, path, 5, _ -> true)).hasSize(5);
-            assertThat(Posix.listMatching(folder, path, 50, name -> name.length == 2)).hasSize(10);
+            assertThat(Posix.listMatching(folder, path, 50, name -> name.length == 2))
+                    .hasSize(10);
         } finally {
             Posix.close(folder);
         }
@@ -101,9 +103,7 @@ class LargeTreesTest {
         Map<Path, String> all = new TreeMap<>();
         try (var paths = Files.walk(top)) {
             for (Path path : paths.toList()) {
-                all.put(
-                        top.relativize(path),
-                        Files.isDirectory(path) ? "/" : Files.readString(path));
+                all.put(top.relativize(path), Files.isDirectory(path) ? "/" : Files.readString(path));
             }
         }
         return all;
@@ -112,26 +112,25 @@ class LargeTreesTest {
     @Test
     void aFolderWithMoreEntriesThanMemoryIsKeptWhole() throws Exception {
         fillOneFolder();
-        BackupJob.Hook forAThird =
-                new BackupJob.Hook() {
-                    @Override
-                    public void beforeRead(Path path) {}
+        BackupJob.Hook forAThird = new BackupJob.Hook() {
+            @Override
+            public void beforeRead(Path path) {}
 
-                    @Override
-                    public long spareBytes(long enough) {
-                        return 70_000;
-                    }
+            @Override
+            public long spareBytes(long enough) {
+                return 70_000;
+            }
 
-                    @Override
-                    public long measureStepBytes() {
-                        return 5_000;
-                    }
+            @Override
+            public long measureStepBytes() {
+                return 5_000;
+            }
 
-                    @Override
-                    public int sliceThreshold() {
-                        return 128;
-                    }
-                };
+            @Override
+            public int sliceThreshold() {
+                return 128;
+            }
+        };
         BackupJob.Result backup = jobs.backup(source, true, forAThird);
         assertThat(jobs.log).isEmpty();
         assertThat(backup.files()).isEqualTo(FILES);
@@ -160,8 +159,7 @@ class LargeTreesTest {
         assertThat(found).isEmpty();
         assertThat(calls.getAndSet(0)).as("check").isLessThan(30);
 
-        new PieceListingJob(header -> header.open(jobs.keys), jobs.storage, found::add)
-                .run(piece, "", true);
+        new PieceListingJob(header -> header.open(jobs.keys), jobs.storage, found::add).run(piece, "", true);
         assertThat(found).hasSize(729 + 1093);
         assertThat(calls.get()).as("listing").isLessThan(30);
     }
@@ -170,7 +168,9 @@ class LargeTreesTest {
     void theWritersOfManyWorkersLeaveReadStreamsForTheWalk() {
         assertThat(RestoreWriteQueue.writerCount(2, 1)).isEqualTo(2);
         assertThat(RestoreWriteQueue.writerCount(2, 3)).isEqualTo(3);
-        assertThat(2 * (RestoreWriteQueue.writerCount(16, 1) + 1)).as("two jobs").isBetween(10, 16);
+        assertThat(2 * (RestoreWriteQueue.writerCount(16, 1) + 1))
+                .as("two jobs")
+                .isBetween(10, 16);
         assertThat(3 * (RestoreWriteQueue.writerCount(16, 3) + 1))
                 .as("a long link")
                 .isBetween(12, 16);
@@ -198,22 +198,19 @@ class LargeTreesTest {
         assertThat(restored(jobs.backup(source, true, small).pieceHeader()))
                 .containsOnlyKeys(Path.of(""), Path.of("f77"));
         jobs.rules = FileScanner.Rules.of(List.of("f*"));
-        assertThat(restored(jobs.backup(source, true, small).pieceHeader()))
-                .containsOnlyKeys(Path.of(""));
+        assertThat(restored(jobs.backup(source, true, small).pieceHeader())).containsOnlyKeys(Path.of(""));
     }
 
     /** A second pass would read again all that the first one has read. */
     @Test
     void anInterruptedHugeFolderIsResumedInOnePass() throws Exception {
         fillOneFolder();
-        jobs.storage.beforePut =
-                () -> {
-                    if (jobs.storage.puts >= 20) {
-                        jobs.monitor.cancel();
-                    }
-                };
-        assertThatThrownBy(() -> jobs.backup(source, true, small))
-                .isInstanceOf(CancellationException.class);
+        jobs.storage.beforePut = () -> {
+            if (jobs.storage.puts >= 20) {
+                jobs.monitor.cancel();
+            }
+        };
+        assertThatThrownBy(() -> jobs.backup(source, true, small)).isInstanceOf(CancellationException.class);
         jobs.storage.beforePut = () -> {};
         jobs.storage.commits = 0;
         BackupJob.Result resumed = jobs.backup(source, true, small);
@@ -260,15 +257,16 @@ class LargeTreesTest {
     }
 
     private static List<String> text(List<byte[]> names) {
-        return names.stream().map(name -> new String(name, StandardCharsets.ISO_8859_1)).toList();
+        return names.stream()
+                .map(name -> new String(name, StandardCharsets.ISO_8859_1))
+                .toList();
     }
 
     @Test
     void namesThatAllEndASliceMakeABoundedNumberOfThem() {
         try (ScratchFile file = new ScratchFile(new TempFileFolder(dir))) {
-            var names =
-                    IntStream.range(0, LargeFolderSlicer.MAX_SHORT_SLICES + 800)
-                            .mapToObj(i -> RestoreFolderManager.utf8("" + (1_000_000 + i)));
+            var names = IntStream.range(0, LargeFolderSlicer.MAX_SHORT_SLICES + 800)
+                    .mapToObj(i -> RestoreFolderManager.utf8("" + (1_000_000 + i)));
             assertThat(LargeFolderSlicer.split(names.iterator(), 8, file))
                     .hasSize(LargeFolderSlicer.MAX_SHORT_SLICES + 100);
         }
@@ -281,18 +279,17 @@ class LargeTreesTest {
             Files.writeString(huge.resolve("f" + i), "content");
         }
         Path other = Files.writeString(source.resolve("other"), "content");
-        BackupJob.Hook five =
-                new BackupJob.Hook() {
-                    @Override
-                    public void beforeRead(Path path) {
-                        read.add(path);
-                    }
+        BackupJob.Hook five = new BackupJob.Hook() {
+            @Override
+            public void beforeRead(Path path) {
+                read.add(path);
+            }
 
-                    @Override
-                    public int maxNames() {
-                        return 5;
-                    }
-                };
+            @Override
+            public int maxNames() {
+                return 5;
+            }
+        };
         assertThat(jobs.backup(source, true, five).leftOut()).isOne();
         assertThat(jobs.log).singleElement().asString().contains("huge: ", "more than 5 names");
         assertThat(read).containsExactly(other);
@@ -311,9 +308,8 @@ class LargeTreesTest {
             }
         }
         BackupJob.Result backup = jobs.backup(source, true, BackupJob.Hook.NONE);
-        assertThat(
-                        jobs.preview(backup.pieceHeader(), dir.resolve("no"), Overwrite.REFUSE)
-                                .created())
+        assertThat(jobs.preview(backup.pieceHeader(), dir.resolve("no"), Overwrite.REFUSE)
+                        .created())
                 .isEqualTo(backup.files());
         assertThat(restored(backup.pieceHeader())).isEqualTo(contents(source));
     }
@@ -321,10 +317,9 @@ class LargeTreesTest {
     /** Else one name could end a slice and begin the next, and nobody could read the folder beyond it. */
     @Test
     void aNameThatIsListedTwiceCountsOnce() {
-        List<byte[]> listed =
-                Stream.of("b", "\u00e4", "a", "b", "a", "b")
-                        .map(RestoreFolderManager::utf8)
-                        .toList();
+        List<byte[]> listed = Stream.of("b", "\u00e4", "a", "b", "a", "b")
+                .map(RestoreFolderManager::utf8)
+                .toList();
         for (int memory : new int[] {1, 60, 1000}) {
             try (ExternalSorter sorter = new ExternalSorter(dir, memory)) {
                 listed.forEach(sorter::add);
@@ -339,8 +334,7 @@ class LargeTreesTest {
     @Test
     void aRestoreAsksOnceForEachLevelOfFolders() throws Exception {
         for (int i = 0; i < 100; i++) {
-            Files.createDirectories(
-                    source.resolve("a" + i % 10 + "/b" + i + "/c" + i + "/empty" + i));
+            Files.createDirectories(source.resolve("a" + i % 10 + "/b" + i + "/c" + i + "/empty" + i));
         }
         ChunkId piece = jobs.backup(source, true, BackupJob.Hook.NONE).pieceHeader();
         AtomicInteger reads = new AtomicInteger();

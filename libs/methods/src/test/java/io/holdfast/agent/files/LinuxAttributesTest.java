@@ -36,7 +36,9 @@ class LinuxAttributesTest {
     private static final int NO_DUMP = 0x40;
     private static final int NOBODY = 65534;
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     TestJobs jobs;
     Path source;
     Path target;
@@ -74,11 +76,7 @@ class LinuxAttributesTest {
 
     private List<String> problems(BackupJob.Result backup) throws Exception {
         List<String> problems = new ArrayList<>();
-        new RestoreVerifier(
-                        jobs.keys,
-                        jobs.storage,
-                        new JobMonitor((level, path, text) -> {}),
-                        problems::add)
+        new RestoreVerifier(jobs.keys, jobs.storage, new JobMonitor((level, path, text) -> {}), problems::add)
                 .run(backup.pieceHeader(), target);
         return problems;
     }
@@ -169,9 +167,7 @@ class LinuxAttributesTest {
         roundTrip();
         for (String name : List.of("file", "link", "dangling", "pipe", "device")) {
             assertThat(xattrs(source.resolve(name))).as(name).isNotEmpty();
-            assertThat(xattrs(target.resolve(name)))
-                    .as(name)
-                    .isEqualTo(xattrs(source.resolve(name)));
+            assertThat(xattrs(target.resolve(name))).as(name).isEqualTo(xattrs(source.resolve(name)));
             assertThat(stat(target.resolve(name)).mode())
                     .isEqualTo(stat(source.resolve(name)).mode());
         }
@@ -230,7 +226,8 @@ class LinuxAttributesTest {
         assertThat(stat(target.resolve("image")).blocks()).isLessThan(1000);
         assertThat(Files.size(target.resolve("nothing"))).isEqualTo(1L << 40);
         assertThat(Files.size(target.resolve("image"))).isEqualTo(5L << 30);
-        try (RandomAccessFile file = new RandomAccessFile(target.resolve("image").toFile(), "r")) {
+        try (RandomAccessFile file =
+                new RandomAccessFile(target.resolve("image").toFile(), "r")) {
             byte[] found = new byte[9];
             file.readFully(found, 0, 4);
             assertThat(new String(found, 0, 4, StandardCharsets.UTF_8)).isEqualTo("boot");
@@ -318,13 +315,11 @@ class LinuxAttributesTest {
             Files.createDirectories(target);
             AtomicBoolean ended = new AtomicBoolean();
             int[] exchanged = {0};
-            Thread owner =
-                    Thread.ofPlatform()
-                            .start(() -> {
-                                while (!ended.get()) {
-                                    exchanged[0] += exchange(victim);
-                                }
-                            });
+            Thread owner = Thread.ofPlatform().start(() -> {
+                while (!ended.get()) {
+                    exchanged[0] += exchange(victim);
+                }
+            });
             jobs.restore(backup.pieceHeader(), target, false);
             ended.set(true);
             owner.join();
@@ -343,8 +338,7 @@ class LinuxAttributesTest {
             int folder = Posix.openat(Posix.AT_FDCWD, PathBytes.of(target), Posix.O_DIRECTORY, 0);
             try {
                 for (byte[] name : Posix.list(folder, name())) {
-                    if (name[0] == 'p'
-                            && (Posix.stat(folder, name).mode() & Posix.S_IFMT) == Posix.S_IFIFO) {
+                    if (name[0] == 'p' && (Posix.stat(folder, name).mode() & Posix.S_IFMT) == Posix.S_IFIFO) {
                         Posix.unlinkat(folder, name, false);
                         Posix.symlinkat(PathBytes.of(victim), folder, name);
                         exchanged++;
@@ -369,15 +363,13 @@ class LinuxAttributesTest {
         Files.writeString(source.resolve("folder/file"), "x");
         TestTree.sh(source, "chmod 777 folder");
         BackupJob.Result backup = jobs.backup(source, false, BackupJob.Hook.NONE);
-        jobs.storage.beforeRead =
-                () -> {
-                    if (Files.exists(target.resolve("folder"))
-                            && !Files.exists(target.resolve("moved"))) {
-                        Files.move(target.resolve("folder"), target.resolve("moved"));
-                        Files.createDirectory(target.resolve("folder"));
-                        TestTree.sh(target, "chmod 700 folder");
-                    }
-                };
+        jobs.storage.beforeRead = () -> {
+            if (Files.exists(target.resolve("folder")) && !Files.exists(target.resolve("moved"))) {
+                Files.move(target.resolve("folder"), target.resolve("moved"));
+                Files.createDirectory(target.resolve("folder"));
+                TestTree.sh(target, "chmod 700 folder");
+            }
+        };
         assertThat(jobs.restore(backup.pieceHeader(), target, false).errors()).isEqualTo(1);
         assertThat(jobs.log).singleElement().asString().contains("folder: somebody put");
         assertThat(stat(target.resolve("folder")).mode() & 07777).isEqualTo(0700);
@@ -418,17 +410,15 @@ class LinuxAttributesTest {
     void aFileThatGrowsFasterThanItIsReadEndsWhereItEndedAtFirst() throws Exception {
         Path log = source.resolve("log");
         Files.write(log, TestTree.random(1, 20 << 20));
-        jobs.storage.beforePut =
-                () -> {
-                    try {
-                        if (Files.size(log) < 200 << 20) {
-                            Files.write(
-                                    log, TestTree.random(2, 5 << 20), StandardOpenOption.APPEND);
-                        }
-                    } catch (IOException e) {
-                        throw new java.io.UncheckedIOException(e);
-                    }
-                };
+        jobs.storage.beforePut = () -> {
+            try {
+                if (Files.size(log) < 200 << 20) {
+                    Files.write(log, TestTree.random(2, 5 << 20), StandardOpenOption.APPEND);
+                }
+            } catch (IOException e) {
+                throw new java.io.UncheckedIOException(e);
+            }
+        };
         BackupJob.Result backup = jobs.backup(source, false, BackupJob.Hook.NONE);
         assertThat(jobs.log).singleElement().asString().contains("changed while it was read");
         assertThat(backup.sourceBytes()).isLessThan(150 << 20);

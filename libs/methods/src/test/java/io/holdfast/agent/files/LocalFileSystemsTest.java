@@ -10,10 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class LocalFileSystemsTest {
-    private static final LocalFileSystems LOCAL =
-            LocalFileSystems.of(
-                    MountTable.parse(
-                            """
+    private static final LocalFileSystems LOCAL = LocalFileSystems.of(MountTable.parse("""
                             20 1 253:0 / / rw shared:1 - ext4 /dev/mapper/vg-root rw
                             21 20 0:20 / /run rw - tmpfs tmpfs rw
                             22 20 253:1 / /srv rw - xfs /dev/mapper/vg-srv rw
@@ -67,9 +64,7 @@ class LocalFileSystemsTest {
 
     @Test
     void idleDisksEarlyBindMountsAndSnapshotsAreFound() {
-        MountTable mounts =
-                MountTable.parse(
-                        """
+        MountTable mounts = MountTable.parse("""
                         1 0 0:30 /@ / rw - btrfs /dev/sda2 rw
                         2 1 0:30 /@snapshots /.snapshots rw - btrfs /dev/sda2 rw
                         3 1 8:17 /mysql /var/lib/mysql rw - ext4 /dev/sdb1 rw
@@ -83,6 +78,7 @@ class LocalFileSystemsTest {
         LocalFileSystems local = LocalFileSystems.of(mounts);
         assertThat(local.contains(".snapshots/1/snapshot".getBytes(StandardCharsets.UTF_8)))
                 .isFalse();
-        assertThat(local.contains("data/.snapshots/1".getBytes(StandardCharsets.UTF_8))).isTrue();
+        assertThat(local.contains("data/.snapshots/1".getBytes(StandardCharsets.UTF_8)))
+                .isTrue();
     }
 }

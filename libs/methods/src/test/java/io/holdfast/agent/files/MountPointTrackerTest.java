@@ -19,15 +19,20 @@ class MountPointTrackerTest {
     @Test
     void aFolderThatHadADiskAndHasNoneIsMissed() {
         MountPointTracker mounts =
-                new MountPointTracker(
-                        bytes("/srv"), List.of("/srv/db", "/srv/log", "/srv", "/srv/new-disk"));
+                new MountPointTracker(bytes("/srv"), List.of("/srv/db", "/srv/log", "/srv", "/srv/new-disk"));
         assertThat(mounts.visit(bytes("db"), false, true)).isTrue();
         assertThat(mounts.visit(bytes("log"), true, false)).isFalse();
         assertThat(mounts.visit(bytes("new"), true, false)).isFalse();
-        assertThat(mounts.visit(bytes("bare"), true, true)).as("nothing to miss").isFalse();
-        assertThat(mounts.visit(bytes("new-disk"), true, true)).as("what was on it?").isTrue();
+        assertThat(mounts.visit(bytes("bare"), true, true))
+                .as("nothing to miss")
+                .isFalse();
+        assertThat(mounts.visit(bytes("new-disk"), true, true))
+                .as("what was on it?")
+                .isTrue();
         assertThat(mounts.visit(bytes("plain"), false, false)).isFalse();
-        assertThat(mounts.visit(new byte[0], false, false)).as("the source itself").isTrue();
+        assertThat(mounts.visit(new byte[0], false, false))
+                .as("the source itself")
+                .isTrue();
         assertThat(mounts.mountPoints()).containsExactly("/srv/log", "/srv/new");
         assertThat(mounts.missing()).containsExactly("/srv", "/srv/db", "/srv/new-disk");
     }
@@ -45,10 +50,8 @@ class MountPointTrackerTest {
         Path folder = Files.createDirectories(temp.resolve("source/a"));
         Files.writeString(folder.resolve("one"), "x");
         Files.writeString(
-                folder.resolve(
-                        new String(
-                                PartialFileCleanup.temporaryName(java.util.UUID.randomUUID(), 3),
-                                StandardCharsets.UTF_8)),
+                folder.resolve(new String(
+                        PartialFileCleanup.temporaryName(java.util.UUID.randomUUID(), 3), StandardCharsets.UTF_8)),
                 "half");
         TestJobs jobs = new TestJobs(Files.createDirectories(temp.resolve("cache")));
         BackupJob.Result result = jobs.backup(temp.resolve("source"), true, BackupJob.Hook.NONE);
@@ -86,8 +89,7 @@ class MountPointTrackerTest {
         } finally {
             assertThat(succeeds("umount", "--lazy", bound.toString())).isTrue();
         }
-        assertThat(jobs.backup(source, true, BackupJob.Hook.NONE).unmounted())
-                .containsExactly(bound.toString());
+        assertThat(jobs.backup(source, true, BackupJob.Hook.NONE).unmounted()).containsExactly(bound.toString());
     }
 
     private static boolean succeeds(String... command) throws InterruptedException {

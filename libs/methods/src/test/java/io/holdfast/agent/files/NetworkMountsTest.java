@@ -13,11 +13,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class NetworkMountsTest {
-    @TempDir Path sysfs;
+    @TempDir
+    Path sysfs;
 
-    private static final MountTable TABLE =
-            MountTable.parse(
-                    """
+    private static final MountTable TABLE = MountTable.parse("""
                     1 0 8:1 / / rw - ext4 /dev/sda1 rw
                     2 1 0:40 / /srv/shared rw - autofs systemd-1 rw
                     3 2 0:41 / /srv/shared rw - nfs4 nas:/export rw
@@ -38,15 +37,11 @@ class NetworkMountsTest {
         "/home, nas:/export, ada@host:/",
         "/pool, , "
     })
-    void aTargetOnOrAboveANetworkMountNeedsItsConfirmation(
-            String target, String confirmed, String refused) {
-        assertThat(
-                        NetworkMounts.firstUnconfirmed(
-                                        TABLE,
-                                        Path.of(target),
-                                        confirmed == null ? List.of() : List.of(confirmed))
-                                .map(MountTable.Mount::source)
-                                .orElse(null))
+    void aTargetOnOrAboveANetworkMountNeedsItsConfirmation(String target, String confirmed, String refused) {
+        assertThat(NetworkMounts.firstUnconfirmed(
+                                TABLE, Path.of(target), confirmed == null ? List.of() : List.of(confirmed))
+                        .map(MountTable.Mount::source)
+                        .orElse(null))
                 .isEqualTo(refused);
     }
 
@@ -64,15 +59,11 @@ class NetworkMountsTest {
 
     private Optional<String> refusedDisk(String root, String data, Path target, String... confirmed)
             throws IOException {
-        MountTable table =
-                MountTable.parse(
-                        """
+        MountTable table = MountTable.parse("""
                         1 0 %s / / rw - ext4 /dev/root rw
                         2 1 %s / /no-such/data rw - xfs /dev/mapper/data rw
-                        """
-                                .formatted(root, data));
-        return NetworkMounts.firstUnconfirmedDisk(
-                table, new NetworkDisks(sysfs), target, List.of(confirmed));
+                        """.formatted(root, data));
+        return NetworkMounts.firstUnconfirmedDisk(table, new NetworkDisks(sysfs), target, List.of(confirmed));
     }
 
     @ParameterizedTest
@@ -85,8 +76,7 @@ class NetworkMountsTest {
         "pci0000:00/0000:00:17.0/ata2/host1/target1:0:0/1:0:0:0/block/sdb, false",
         "pci0000:00/0000:00:02.0/virtio1/block/vdb, false"
     })
-    void aVolumeOnANetworkDiskNeedsItsConfirmation(String disk, boolean isRefused)
-            throws IOException {
+    void aVolumeOnANetworkDiskNeedsItsConfirmation(String disk, boolean isRefused) throws IOException {
         device("8:16", disk);
         Path partition = device("8:17", disk + "/part1");
         Files.createFile(partition.resolve("partition"));
@@ -96,16 +86,14 @@ class NetworkMountsTest {
         assertThat(refusedDisk("8:1", "253:0", target).isPresent()).isEqualTo(isRefused);
         assertThat(refusedDisk("8:1", "253:0", target, "/dev/mapper/data")).isEmpty();
         assertThat(refusedDisk("8:1", "253:0", Path.of("/no-such/www"))).isEmpty();
-        assertThat(refusedDisk("8:16", "253:0", target)).as("the system's own disk").isEmpty();
+        assertThat(refusedDisk("8:16", "253:0", target))
+                .as("the system's own disk")
+                .isEmpty();
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "virtual/nvme-fabrics/ctl/nvme1, true",
-        "pci0000:00/0000:03:00.0/nvme/nvme1, false"
-    })
-    void anNvmeDiskIsJudgedByItsControllers(String controller, boolean isRefused)
-            throws IOException {
+    @CsvSource({"virtual/nvme-fabrics/ctl/nvme1, true", "pci0000:00/0000:03:00.0/nvme/nvme1, false"})
+    void anNvmeDiskIsJudgedByItsControllers(String controller, boolean isRefused) throws IOException {
         Path disk = device("259:1", "virtual/nvme-subsystem/nvme-subsys1/nvme1n1");
         Files.createSymbolicLink(disk.resolveSibling("nvme1"), device("241:1", controller));
 

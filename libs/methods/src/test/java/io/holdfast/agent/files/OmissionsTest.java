@@ -15,7 +15,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A backup keeps what it can, and names what it leaves out. Needs root. */
 class OmissionsTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private Path source;
     private Path file;
     private TestJobs jobs;
@@ -41,16 +43,13 @@ class OmissionsTest {
         assertThat(backup().sourceFiles()).containsExactly(1L, -1L);
         assertThat(jobs.log).singleElement().asString().contains("WARNING disk", "device");
         jobs.sources = List.of();
-        assertThatThrownBy(() -> jobs.backup(disk, false, BackupJob.Hook.NONE))
-                .hasMessageContaining("mount");
+        assertThatThrownBy(() -> jobs.backup(disk, false, BackupJob.Hook.NONE)).hasMessageContaining("mount");
     }
 
     private void store(String name, UUID incarnation) throws IOException {
         Path packs = Files.createDirectories(source.resolve(name + "/packs"));
         Files.writeString(packs.resolve("0000000001.pack"), "frames");
-        Files.writeString(
-                packs.resolveSibling("STORE"),
-                "holdfastStore 1\nincarnation " + incarnation + "\n");
+        Files.writeString(packs.resolveSibling("STORE"), "holdfastStore 1\nincarnation " + incarnation + "\n");
     }
 
     @Test
@@ -103,8 +102,7 @@ class OmissionsTest {
 
     @Test
     void aFileUnderAWriteLeaseIsReadOnceTheLeaseIsGivenUp() throws Exception {
-        String script =
-                """
+        String script = """
                 import fcntl, signal, sys
                 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGIO])
                 file = open(sys.argv[1], 'r+')

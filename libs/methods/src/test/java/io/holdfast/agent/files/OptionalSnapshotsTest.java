@@ -21,7 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 class OptionalSnapshotsTest {
     private static final byte[] ROOT = {};
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final List<String> log = Collections.synchronizedList(new ArrayList<>());
     private final JobMonitor monitor = new JobMonitor((_, _, text) -> log.add(text));
     private TestJobs jobs;
@@ -43,19 +45,14 @@ class OptionalSnapshotsTest {
         return Posix.openat(Posix.AT_FDCWD, PathBytes.of(folder), Posix.O_DIRECTORY, 0);
     }
 
-    private BackupJob.Result backUp(SnapshotView.Check check, BackupJob.Hook hook)
-            throws IOException {
+    private BackupJob.Result backUp(SnapshotView.Check check, BackupJob.Hook hook) throws IOException {
         int liveFd = open(live);
         SnapshotView view = new SnapshotView(liveFd, ROOT, check, false);
         view.mapToSnapshot(ROOT, Posix.fstat(liveFd, ROOT), open(snapshot));
         BackupJob.Spec spec = jobs.backupSpec(live, false);
         var storage = jobs.storage.begin(jobs.client);
         return new OptionalSnapshots(dir, (_, _, _, _, _) -> Optional.of(view))
-                .run(
-                        spec,
-                        jobs.clock,
-                        monitor,
-                        seen -> new BackupJob(spec, jobs.keys, storage, monitor, seen, hook));
+                .run(spec, jobs.clock, monitor, seen -> new BackupJob(spec, jobs.keys, storage, monitor, seen, hook));
     }
 
     private void assertRestores(BackupJob.Result backup, Path expected) throws Exception {
@@ -71,13 +68,12 @@ class OptionalSnapshotsTest {
     @Test
     void afterAnOverflowTheBackupHasAllLiveFilesAndNothingOfTheSnapshot() throws Exception {
         monitor.warn("of a hook");
-        BackupJob.Result backup =
-                backUp(
-                        () -> {
-                            monitor.leaveOut(new byte[] {'b'}, "Input/output error");
-                            throw new JobFailed("The snapshot has overflowed");
-                        },
-                        BackupJob.Hook.NONE);
+        BackupJob.Result backup = backUp(
+                () -> {
+                    monitor.leaveOut(new byte[] {'b'}, "Input/output error");
+                    throw new JobFailed("The snapshot has overflowed");
+                },
+                BackupJob.Hook.NONE);
 
         assertThat(log).anyMatch(line -> line.contains("read again"));
         assertThat(monitor.leftOut()).isZero();
@@ -87,16 +83,15 @@ class OptionalSnapshotsTest {
 
     @Test
     void anotherFailureIsNoReasonToReadAgain() {
-        BackupJob.Hook failing =
-                new BackupJob.Hook() {
-                    @Override
-                    public void beforeRead(Path path) {}
+        BackupJob.Hook failing = new BackupJob.Hook() {
+            @Override
+            public void beforeRead(Path path) {}
 
-                    @Override
-                    public void beforeCommit() throws IOException {
-                        throw new IOException("the storage is away");
-                    }
-                };
+            @Override
+            public void beforeCommit() throws IOException {
+                throw new IOException("the storage is away");
+            }
+        };
 
         assertThatThrownBy(() -> backUp(() -> {}, failing)).hasMessage("the storage is away");
         assertThat(log).noneMatch(line -> line.contains("read again"));

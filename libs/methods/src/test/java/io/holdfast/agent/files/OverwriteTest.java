@@ -19,7 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 class OverwriteTest {
     private static final Instant THEN = Instant.parse("2026-05-01T10:00:00Z");
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private TestJobs jobs;
     private Path target;
     private ChunkId piece;
@@ -74,14 +76,12 @@ class OverwriteTest {
         assertThatThrownBy(() -> jobs.restore(piece, target, Overwrite.REFUSE))
                 .hasMessageContaining("is not empty")
                 .hasMessageContaining("never, older, changed, always");
-        assertThatThrownBy(() -> jobs.preview(piece, target, Overwrite.REFUSE))
-                .hasMessageContaining("is not empty");
+        assertThatThrownBy(() -> jobs.preview(piece, target, Overwrite.REFUSE)).hasMessageContaining("is not empty");
     }
 
     @Test
     void neverKeepsWhatIsThere() throws Exception {
-        Files.setPosixFilePermissions(
-                target.resolve("in"), PosixFilePermissions.fromString("rwx------"));
+        Files.setPosixFilePermissions(target.resolve("in"), PosixFilePermissions.fromString("rwx------"));
         assertThat(restore(Overwrite.NEVER)).isEqualTo("gone");
         assertThat(Files.getPosixFilePermissions(target.resolve("in")))
                 .as("also a folder's rights")
@@ -108,9 +108,8 @@ class OverwriteTest {
         Path none = dir.resolve("no/such");
         RestorePreview.Result preview = jobs.preview(piece, none, Overwrite.REFUSE);
         assertThat(preview.summary())
-                .isEqualTo(
-                        "Would restore 4 files of 36 bytes: 4 new, 0 in place of what is there;"
-                                + " 0 stay as they are. Nothing was written");
+                .isEqualTo("Would restore 4 files of 36 bytes: 4 new, 0 in place of what is there;"
+                        + " 0 stay as they are. Nothing was written");
         assertThat(dir.resolve("no")).doesNotExist();
     }
 
@@ -136,7 +135,8 @@ class OverwriteTest {
 
     @Test
     void chosenPathsAreRefusedOnlyWhereTheirNamesAreTaken() throws Exception {
-        assertThat(jobs.restore(piece, target, "in/gone", List.of("in/gone")).errors()).isZero();
+        assertThat(jobs.restore(piece, target, "in/gone", List.of("in/gone")).errors())
+                .isZero();
         assertThat(target.resolve("gone")).hasContent("backed up");
         assertThatThrownBy(() -> jobs.restore(piece, target, "in", List.of()))
                 .hasMessageContainingAll("has 'gone' already", "--overwrite");
@@ -150,9 +150,8 @@ class OverwriteTest {
 
     @Test
     void aPieceOfOneFileNeedsOnlyItsName() throws Exception {
-        ChunkId one =
-                jobs.backup(dir.resolve("source/in/gone"), false, BackupJob.Hook.NONE)
-                        .pieceHeader();
+        ChunkId one = jobs.backup(dir.resolve("source/in/gone"), false, BackupJob.Hook.NONE)
+                .pieceHeader();
         assertThat(jobs.preview(one, target, Overwrite.REFUSE).created()).isEqualTo(1);
         assertThat(jobs.restore(one, target, Overwrite.REFUSE).files()).isEqualTo(1);
         assertThatThrownBy(() -> jobs.preview(one, target, Overwrite.REFUSE))
@@ -163,7 +162,8 @@ class OverwriteTest {
     void aChosenFolderGivesItsAttributesOnlyToANewTarget() throws Exception {
         for (Path shared : List.of(Files.createDirectory(dir.resolve("empty")), target)) {
             Files.setAttribute(shared, "unix:mode", 01777);
-            assertThat(jobs.restore(piece, shared, "in", List.of("in")).errors()).isZero();
+            assertThat(jobs.restore(piece, shared, "in", List.of("in")).errors())
+                    .isZero();
             assertThat(Files.getAttribute(shared, "unix:mode")).isEqualTo(041777);
         }
         jobs.restore(piece, dir.resolve("new"), "in", List.of("in"));

@@ -23,13 +23,11 @@ import org.junit.jupiter.api.Test;
 /** Against the accounts of this system; every Linux has root, daemon and bin. */
 class OwnerMapperTest {
     private final List<String> log = new ArrayList<>();
-    private final JobMonitor monitor =
-            new JobMonitor((level, who, what) -> log.add(who + " " + what));
+    private final JobMonitor monitor = new JobMonitor((level, who, what) -> log.add(who + " " + what));
     private final OwnerMapper owners = new OwnerMapper(false, monitor);
 
     static FileAttributes owned(String user, int uid, String group, int gid) {
-        return new FileAttributes(
-                0750, uid, gid, user, group, new Timestamp(0, 0), 0, Collections.emptySortedMap());
+        return new FileAttributes(0750, uid, gid, user, group, new Timestamp(0, 0), 0, Collections.emptySortedMap());
     }
 
     @Test
@@ -43,8 +41,7 @@ class OwnerMapperTest {
         }
         assertThat(log)
                 .containsExactly(
-                        "user daemon is " + uid + " here, and was 4711",
-                        "group bin is " + gid + " here, and was 4712");
+                        "user daemon is " + uid + " here, and was 4711", "group bin is " + gid + " here, and was 4712");
     }
 
     @Test
@@ -80,9 +77,11 @@ class OwnerMapperTest {
     }
 
     private static SortedMap<String, byte[]> aclOfUsers(int... ids) {
-        ByteBuffer acl =
-                ByteBuffer.allocate(4 + 8 * ids.length).order(ByteOrder.LITTLE_ENDIAN).putInt(2);
-        Arrays.stream(ids).forEach(id -> acl.putShort((short) 2).putShort((short) 6).putInt(id));
+        ByteBuffer acl = ByteBuffer.allocate(4 + 8 * ids.length)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .putInt(2);
+        Arrays.stream(ids)
+                .forEach(id -> acl.putShort((short) 2).putShort((short) 6).putInt(id));
         return new TreeMap<>(Map.of(FileScanner.ACCESS_ACL, acl.array()));
     }
 
@@ -90,10 +89,7 @@ class OwnerMapperTest {
     void anAclAdmitsTheSamePeopleAndNobodyElse() throws Exception {
         int daemon = listed("/etc/passwd", "daemon");
         int bin = listed("/etc/passwd", "bin");
-        assertThat(
-                        new PosixAcls()
-                                .withNames(aclOfUsers(daemon, 4711))
-                                .get(FileAttributes.ACL_NAMES))
+        assertThat(new PosixAcls().withNames(aclOfUsers(daemon, 4711)).get(FileAttributes.ACL_NAMES))
                 .asString()
                 .isEqualTo("user:" + daemon + "=daemon\n");
 

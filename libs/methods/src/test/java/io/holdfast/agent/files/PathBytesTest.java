@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PathBytesTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
 
     @Test
     void everyNameRoundTripsThroughTheFileSystem() throws Exception {
@@ -37,19 +38,19 @@ class PathBytesTest {
     @Test
     void whatIsNoNameIsSaid() {
         for (String no : new String[] {"", ".", "..", "a/b", "/", "x\0", "n".repeat(256)}) {
-            assertThat(PathBytes.isSafeName(no.getBytes(StandardCharsets.UTF_8))).isFalse();
+            assertThat(PathBytes.isSafeName(no.getBytes(StandardCharsets.UTF_8)))
+                    .isFalse();
         }
         for (String yes : new String[] {"...", ".a", "a.", " ", "\n", "n".repeat(255)}) {
-            assertThat(PathBytes.isSafeName(yes.getBytes(StandardCharsets.UTF_8))).isTrue();
+            assertThat(PathBytes.isSafeName(yes.getBytes(StandardCharsets.UTF_8)))
+                    .isTrue();
         }
     }
 
     @Test
     void whatIsShownIsReadAgain() {
         Random random = new Random(8);
-        byte[] signs = {
-            '\\', 'x', '0', 'a', '5', 'c', 'f', '\n', (byte) 0xc3, (byte) 0xa9, (byte) 0xff
-        };
+        byte[] signs = {'\\', 'x', '0', 'a', '5', 'c', 'f', '\n', (byte) 0xc3, (byte) 0xa9, (byte) 0xff};
         for (int round = 0; round < 20_000; round++) {
             byte[] name = new byte[1 + random.nextInt(9)];
             for (int i = 0; i < name.length; i++) {
@@ -68,7 +69,6 @@ class PathBytesTest {
             assertThat(PathBytes.text(bytes)).isEqualTo(name);
             assertThat(PathEscaper.readings(name)).containsExactly(bytes);
         }
-        assertThat(PathBytes.text("a\u202eb".getBytes(StandardCharsets.UTF_8)))
-                .isEqualTo("a\\xe2\\x80\\xaeb");
+        assertThat(PathBytes.text("a\u202eb".getBytes(StandardCharsets.UTF_8))).isEqualTo("a\\xe2\\x80\\xaeb");
     }
 }

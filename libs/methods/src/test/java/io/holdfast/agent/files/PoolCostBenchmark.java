@@ -23,13 +23,12 @@ public final class PoolCostBenchmark {
 
     /** @param args an empty folder for the agent's cache, then the trees */
     public static void main(String[] args) throws Exception {
-        PoolMap map =
-                PoolMap.of(
-                        1,
-                        Stream.of("l1", "l2", "l4")
-                                .map(node -> new PoolMap.Member(node, Endpoint.of(node, 1)))
-                                .toList(),
-                        PoolMap.RENDEZVOUS);
+        PoolMap map = PoolMap.of(
+                1,
+                Stream.of("l1", "l2", "l4")
+                        .map(node -> new PoolMap.Member(node, Endpoint.of(node, 1)))
+                        .toList(),
+                PoolMap.RENDEZVOUS);
         System.out.println(
                 "tree | files | stored bytes | of them manifests | ids that would be passed on | rounds of that");
         for (String tree : List.of(args).subList(1, args.length)) {
@@ -37,11 +36,10 @@ public final class PoolCostBenchmark {
             BackupJob.Result made = jobs.backup(Path.of(tree), false, BackupJob.Hook.NONE);
             ChunkStore store = jobs.storage.store;
             long all = store.usage().frameBytes();
-            long manifests =
-                    store.inventory().stream()
-                            .filter(frame -> frame.kind() != FrameKind.DATA)
-                            .mapToLong(ChunkStore.TailEntry::frameBytes)
-                            .sum();
+            long manifests = store.inventory().stream()
+                    .filter(frame -> frame.kind() != FrameKind.DATA)
+                    .mapToLong(ChunkStore.TailEntry::frameBytes)
+                    .sum();
             long passed = 0;
             int rounds = 0;
             Set<ChunkId> seen = new HashSet<>();

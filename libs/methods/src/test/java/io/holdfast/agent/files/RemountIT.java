@@ -11,14 +11,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A file system that comes back with another device number. Needs root and loop devices. */
 class RemountIT {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
 
     private String sh(String script) throws Exception {
-        Process shell =
-                new ProcessBuilder("sh", "-ec", script)
-                        .directory(dir.toFile())
-                        .redirectErrorStream(true)
-                        .start();
+        Process shell = new ProcessBuilder("sh", "-ec", script)
+                .directory(dir.toFile())
+                .redirectErrorStream(true)
+                .start();
         String output = new String(shell.getInputStream().readAllBytes(), UTF_8);
         assertThat(shell.waitFor()).as(output).isZero();
         return output;
@@ -33,7 +33,8 @@ class RemountIT {
             String first = sh("mount -o loop a source; stat -c %d source");
             jobs.backup(dir.resolve("source"), true, BackupJob.Hook.NONE);
             assertThat(sh("mount -o loop b source; stat -c %d source")).isNotEqualTo(first);
-            assertThat(jobs.backup(dir.resolve("source"), true, BackupJob.Hook.NONE).unchanged())
+            assertThat(jobs.backup(dir.resolve("source"), true, BackupJob.Hook.NONE)
+                            .unchanged())
                     .isEqualTo(1);
         } finally {
             sh("while mountpoint -q source; do umount source; done");

@@ -51,7 +51,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Restores of damaged and of hostile pieces, and into hostile targets. */
 @Tag("slow")
 class RestoreJobTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     TestJobs jobs;
     Path source;
     Path target;
@@ -95,15 +97,13 @@ class RestoreJobTest {
         assertThat(jobs.restore(backup.pieceHeader(), target, true).errors()).isEqualTo(1);
         assertThat(target.resolve("f")).hasContent("old");
         try (var files = Files.list(target)) {
-            assertThat(files.map(p -> p.getFileName().toString()))
-                    .containsExactlyInAnyOrder("f", "f.holdfast-damaged");
+            assertThat(files.map(p -> p.getFileName().toString())).containsExactlyInAnyOrder("f", "f.holdfast-damaged");
         }
     }
 
     private List<ChunkId> contentOf(BackupJob.Result backup, String name) throws Exception {
         try (PieceReader reader =
-                PieceReader.open(
-                        jobs.storage, piece -> piece.open(jobs.keys), backup.pieceHeader())) {
+                PieceReader.open(jobs.storage, piece -> piece.open(jobs.keys), backup.pieceHeader())) {
             for (ManifestEntry entry : reader.entries(reader.root())) {
                 if (PathBytes.text(entry.name()).equals(name)) {
                     return entry.content().stream().map(Reference::id).toList();
@@ -120,7 +120,8 @@ class RestoreJobTest {
         BackupJob.Result backup = jobs.backup(source, false, BackupJob.Hook.NONE);
         RestoreJob.Result result = jobs.restore(backup.pieceHeader(), target, false);
         assertThat(result.errors()).isZero();
-        assertThat(Files.mismatch(source.resolve("huge"), target.resolve("huge"))).isEqualTo(-1);
+        assertThat(Files.mismatch(source.resolve("huge"), target.resolve("huge")))
+                .isEqualTo(-1);
     }
 
     @Test
@@ -141,18 +142,15 @@ class RestoreJobTest {
     /** A piece whose one file has a name that no honest writer gives. */
     private ChunkId evilPiece(String name) throws Exception {
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
-            byte[] plain =
-                    Node.newBuilder()
-                            .setVersion(2)
-                            .setDirectory(
-                                    Directory.newBuilder()
-                                            .addEntries(
-                                                    Entry.newBuilder()
-                                                            .setName(ByteString.copyFromUtf8(name))
-                                                            .setType(Entry.Type.FILE)
-                                                            .setMode(0644)))
-                            .build()
-                            .toByteArray();
+            byte[] plain = Node.newBuilder()
+                    .setVersion(2)
+                    .setDirectory(Directory.newBuilder()
+                            .addEntries(Entry.newBuilder()
+                                    .setName(ByteString.copyFromUtf8(name))
+                                    .setType(Entry.Type.FILE)
+                                    .setMode(0644)))
+                    .build()
+                    .toByteArray();
             return commit(sealer, put(sealer, plain, List.of()));
         }
     }
@@ -163,13 +161,10 @@ class RestoreJobTest {
         byte[] name = "d".repeat(200).getBytes(StandardCharsets.UTF_8);
         ChunkId piece;
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
-            ManifestWriter writer =
-                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            ManifestWriter writer = new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             Reference down = writer.writeDirectory(List.of());
             for (int i = 0; i < 7_000; i++) {
-                down =
-                        writer.writeDirectory(
-                                List.of(ManifestEntry.directory(name, mode(0755), down)));
+                down = writer.writeDirectory(List.of(ManifestEntry.directory(name, mode(0755), down)));
             }
             ManifestEntry fine = part("fine", 0, List.of(), List.of(), 0);
             ManifestEntry deep = ManifestEntry.directory(name, mode(0755), down);
@@ -204,21 +199,17 @@ class RestoreJobTest {
         for (int i = 0; i < 30; i++) {
             huge.put("user." + i, new byte[FileAttributes.MAX_XATTR_BYTES]);
         }
-        FileAttributes attributes =
-                new FileAttributes(0755, 0, 0, "", "", new Timestamp(0, 0), 0, huge);
+        FileAttributes attributes = new FileAttributes(0755, 0, 0, "", "", new Timestamp(0, 0), 0, huge);
         ChunkId piece;
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
-            ManifestWriter writer =
-                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            ManifestWriter writer = new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             Reference empty = writer.writeDirectory(List.of());
             Reference nested = empty;
             List<ManifestEntry> folders = new ArrayList<>();
             for (int i = 0; i < RestoreJob.MAX_PENDING_FOLDERS_KB / (30 * 64) + 10; i++) {
                 byte[] name = "%06d".formatted(i).getBytes(StandardCharsets.UTF_8);
                 folders.add(ManifestEntry.directory(name, attributes, empty));
-                nested =
-                        writer.writeDirectory(
-                                List.of(ManifestEntry.directory(name, attributes, nested)));
+                nested = writer.writeDirectory(List.of(ManifestEntry.directory(name, attributes, nested)));
             }
             folders.add(ManifestEntry.directory(new byte[] {'z'}, mode(0755), nested));
             piece = commit(sealer, writer.writeDirectory(folders));
@@ -239,36 +230,27 @@ class RestoreJobTest {
         int depth = (int) (Runtime.getRuntime().maxMemory() >> 20) + 1;
         ChunkId piece;
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
-            ManifestWriter writer =
-                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            ManifestWriter writer = new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             Reference below = writer.writeDirectory(List.of());
             for (int i = 0; i < depth; i++) {
-                below =
-                        writer.writeDirectory(
-                                List.of(
-                                        ManifestEntry.directory(
-                                                new byte[] {'a'}, hugeOwner(), below)));
+                below = writer.writeDirectory(List.of(ManifestEntry.directory(new byte[] {'a'}, hugeOwner(), below)));
             }
             piece = commit(sealer, below);
         }
 
-        assertThatThrownBy(
-                        () -> jobs.restore(piece, target, "a" + "/a".repeat(depth - 1), List.of()))
+        assertThatThrownBy(() -> jobs.restore(piece, target, "a" + "/a".repeat(depth - 1), List.of()))
                 .hasMessageContaining("more memory than the agent can spare");
     }
 
     /** A user's name of a megabyte, which compresses to nothing. */
     private static FileAttributes hugeOwner() {
         String user = "u".repeat(1 << 20);
-        return new FileAttributes(
-                0755, 0, 0, user, "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
+        return new FileAttributes(0755, 0, 0, user, "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
     }
 
     @Test
     void namesOfOwnersCountForTheMemoryOfAnEntry() {
-        assertThat(
-                        RestoreJob.heapKilobytes(
-                                ManifestEntry.file(new byte[0], hugeOwner(), 0, 0, List.of())))
+        assertThat(RestoreJob.heapKilobytes(ManifestEntry.file(new byte[0], hugeOwner(), 0, 0, List.of())))
                 .isGreaterThan(1024);
     }
 
@@ -279,30 +261,24 @@ class RestoreJobTest {
         ManifestEntry last = ManifestEntry.file(new byte[] {'z'}, mode(0644), 0, 0, List.of());
         ChunkId piece;
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
-            ManifestWriter writer =
-                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
-            var end =
-                    new ManifestWriter.Slice(writer.writeDirectory(List.of(last)), 1, last.name());
+            ManifestWriter writer = new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            var end = new ManifestWriter.Slice(writer.writeDirectory(List.of(last)), 1, last.name());
             Reference down = writer.writeDirectory(List.of());
             for (int i = 0; i < fitting + 20; i++) {
                 ManifestEntry next = ManifestEntry.directory(new byte[] {'a'}, hugeOwner(), down);
                 Reference slice = writer.writeDirectory(List.of(next));
-                down =
-                        writer.joinSlices(
-                                List.of(new ManifestWriter.Slice(slice, 1, next.name()), end));
+                down = writer.joinSlices(List.of(new ManifestWriter.Slice(slice, 1, next.name()), end));
             }
             piece = commit(sealer, down);
         }
         int[] listed = {0};
-        PieceListingJob list =
-                new PieceListingJob(found -> found.open(jobs.keys), jobs.storage, _ -> listed[0]++);
+        PieceListingJob list = new PieceListingJob(found -> found.open(jobs.keys), jobs.storage, _ -> listed[0]++);
         assertThatThrownBy(() -> list.run(piece, "", true)).hasMessageContaining("no memory");
         assertThat((long) listed[0]).isBetween(fitting / 2, fitting + 2);
 
         Files.createDirectories(target.resolve("a/".repeat((int) fitting + 20)));
         List<String> problems = new ArrayList<>();
-        new RestoreVerifier(jobs.keys, jobs.storage, new JobMonitor((_, _, _) -> {}), problems::add)
-                .run(piece, target);
+        new RestoreVerifier(jobs.keys, jobs.storage, new JobMonitor((_, _, _) -> {}), problems::add).run(piece, target);
         assertThat(problems).anyMatch(problem -> problem.endsWith("take too much memory"));
     }
 
@@ -310,22 +286,15 @@ class RestoreJobTest {
     void aDeepTreeIsComparedOnASmallStack() throws Exception {
         ChunkId piece;
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
-            ManifestWriter writer =
-                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            ManifestWriter writer = new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             Reference down = writer.writeDirectory(List.of());
             for (int i = 0; i < 3_000; i++) {
-                down =
-                        writer.writeDirectory(
-                                List.of(
-                                        ManifestEntry.directory(
-                                                new byte[] {'d'}, mode(0755), down)));
+                down = writer.writeDirectory(List.of(ManifestEntry.directory(new byte[] {'d'}, mode(0755), down)));
             }
             piece = commit(sealer, down);
         }
         List<String> problems = new ArrayList<>();
-        var check =
-                new RestoreVerifier(
-                        jobs.keys, jobs.storage, new JobMonitor((_, _, _) -> {}), problems::add);
+        var check = new RestoreVerifier(jobs.keys, jobs.storage, new JobMonitor((_, _, _) -> {}), problems::add);
         try {
             assertThat(jobs.restore(piece, target, false).errors()).isZero();
             var compared = new FutureTask<>(() -> check.run(piece, target));
@@ -345,13 +314,11 @@ class RestoreJobTest {
             huge.put("user." + i, new byte[FileAttributes.MAX_XATTR_BYTES]);
         }
         int synchronous = 0x8;
-        FileAttributes attributes =
-                new FileAttributes(0644, 0, 0, "", "", new Timestamp(0, 0), synchronous, huge);
+        FileAttributes attributes = new FileAttributes(0644, 0, 0, "", "", new Timestamp(0, 0), synchronous, huge);
         long many = Runtime.getRuntime().maxMemory() / (30L * FileAttributes.MAX_XATTR_BYTES) + 20;
         ChunkId piece;
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
-            ManifestWriter writer =
-                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            ManifestWriter writer = new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             List<ManifestEntry> files = new ArrayList<>();
             for (int i = 0; i < many; i++) {
                 byte[] name = "%06d".formatted(i).getBytes(StandardCharsets.UTF_8);
@@ -365,8 +332,7 @@ class RestoreJobTest {
     @Test
     void attributesCountAgainstWhatWasTold() throws Exception {
         SortedMap<String, byte[]> large = new TreeMap<>(Map.of("user.a", new byte[60_000]));
-        FileAttributes attributes =
-                new FileAttributes(0644, 0, 0, "", "", new Timestamp(0, 0), 0, large);
+        FileAttributes attributes = new FileAttributes(0644, 0, 0, "", "", new Timestamp(0, 0), 0, large);
         ManifestEntry empty = ManifestEntry.file(new byte[] {'a'}, attributes, 0, 0, List.of());
         JobMonitor monitor = new JobMonitor((_, _, _) -> {});
         monitor.allowEntries(20);
@@ -379,13 +345,10 @@ class RestoreJobTest {
         int many = RestoreJob.FINALIZE_THRESHOLD_KB + 1_000;
         ChunkId piece;
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
-            ManifestWriter writer =
-                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            ManifestWriter writer = new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             ManifestEntry inside = part("inside", 0, List.of(), List.of(), 0);
             List<ManifestEntry> entries = new ArrayList<>();
-            entries.add(
-                    ManifestEntry.directory(
-                            new byte[] {'a'}, mode(0555), writer.writeDirectory(List.of(inside))));
+            entries.add(ManifestEntry.directory(new byte[] {'a'}, mode(0555), writer.writeDirectory(List.of(inside))));
             for (int i = 0; i < many; i++) {
                 byte[] name = "f%06d".formatted(i).getBytes(StandardCharsets.UTF_8);
                 entries.add(ManifestEntry.file(name, mode(0644), 0, 7, List.of()));
@@ -404,18 +367,13 @@ class RestoreJobTest {
     /** A piece of few nodes that stands for 2^levels folders, each with a name of one file. */
     private ChunkId doubled(int levels) throws Exception {
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
-            ManifestWriter writer =
-                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
-            ManifestEntry file =
-                    ManifestEntry.file(new byte[] {'f'}, mode(0644), 0, 1, List.of(), List.of(), 0);
+            ManifestWriter writer = new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            ManifestEntry file = ManifestEntry.file(new byte[] {'f'}, mode(0644), 0, 1, List.of(), List.of(), 0);
             Reference down = writer.writeDirectory(List.of(file));
             for (int i = 0; i < levels; i++) {
-                down =
-                        writer.writeDirectory(
-                                List.of(
-                                        ManifestEntry.directory(new byte[] {'a'}, mode(0555), down),
-                                        ManifestEntry.directory(
-                                                new byte[] {'b'}, mode(0555), down)));
+                down = writer.writeDirectory(List.of(
+                        ManifestEntry.directory(new byte[] {'a'}, mode(0555), down),
+                        ManifestEntry.directory(new byte[] {'b'}, mode(0555), down)));
             }
             return commit(sealer, down);
         }
@@ -430,20 +388,19 @@ class RestoreJobTest {
         assertThat(jobs.log).noneMatch(line -> line.startsWith("ERROR"));
         int[] folders = {0};
         try (var all = Files.walk(target)) {
-            all.filter(path -> !path.equals(target))
-                    .forEach(path -> {
-                        try {
-                            boolean folder = Files.isDirectory(path);
-                            folders[0] += folder ? 1 : 0;
-                            assertThat(Files.getLastModifiedTime(path).toMillis())
-                                    .as("%s", path)
-                                    .isZero();
-                            assertThat((int) Files.getAttribute(path, "unix:mode") & 0777)
-                                    .isEqualTo(folder ? 0555 : 0644);
-                        } catch (IOException e) {
-                            throw new java.io.UncheckedIOException(e);
-                        }
-                    });
+            all.filter(path -> !path.equals(target)).forEach(path -> {
+                try {
+                    boolean folder = Files.isDirectory(path);
+                    folders[0] += folder ? 1 : 0;
+                    assertThat(Files.getLastModifiedTime(path).toMillis())
+                            .as("%s", path)
+                            .isZero();
+                    assertThat((int) Files.getAttribute(path, "unix:mode") & 0777)
+                            .isEqualTo(folder ? 0555 : 0644);
+                } catch (IOException e) {
+                    throw new java.io.UncheckedIOException(e);
+                }
+            });
         }
         assertThat(folders[0]).isEqualTo((1 << 13) - 2);
         assertThat(Files.getAttribute(target.resolve("a/a/a/a/a/a/a/a/a/a/a/a/f"), "unix:nlink"))
@@ -455,26 +412,16 @@ class RestoreJobTest {
     void aTreeWithoutEndCanBeCancelled() throws Exception {
         ChunkId piece = doubled(60);
         JobMonitor monitor = new JobMonitor((level, path, text) -> {});
-        RestoreJob.Spec spec =
-                new RestoreJob.Spec(
-                        UUID.randomUUID(),
-                        jobs.piece,
-                        piece,
-                        PathBytes.of(target),
-                        List.of(),
-                        Overwrite.REFUSE,
-                        1);
-        RestoreJob job =
-                new RestoreJob(spec, found -> found.open(jobs.keys), jobs.storage, monitor);
-        Thread canceller =
-                Thread.ofVirtual()
-                        .start(() -> {
-                            while (monitor.files() < RestoreJob.FINALIZE_THRESHOLD_KB / 4) {
-                                Thread.onSpinWait();
-                                Thread.yield();
-                            }
-                            monitor.cancel();
-                        });
+        RestoreJob.Spec spec = new RestoreJob.Spec(
+                UUID.randomUUID(), jobs.piece, piece, PathBytes.of(target), List.of(), Overwrite.REFUSE, 1);
+        RestoreJob job = new RestoreJob(spec, found -> found.open(jobs.keys), jobs.storage, monitor);
+        Thread canceller = Thread.ofVirtual().start(() -> {
+            while (monitor.files() < RestoreJob.FINALIZE_THRESHOLD_KB / 4) {
+                Thread.onSpinWait();
+                Thread.yield();
+            }
+            monitor.cancel();
+        });
         assertThatThrownBy(job::run).isInstanceOf(CancellationException.class);
         canceller.join();
     }
@@ -484,18 +431,9 @@ class RestoreJobTest {
         ChunkId piece = doubled(60);
         JobMonitor monitor = new JobMonitor((level, path, text) -> {});
         monitor.allowEntries(1_000);
-        RestoreJob.Spec spec =
-                new RestoreJob.Spec(
-                        UUID.randomUUID(),
-                        jobs.piece,
-                        piece,
-                        PathBytes.of(target),
-                        List.of(),
-                        Overwrite.REFUSE,
-                        1);
-        assertThatThrownBy(() ->
-                        new RestoreJob(spec, found -> found.open(jobs.keys), jobs.storage, monitor)
-                                .run())
+        RestoreJob.Spec spec = new RestoreJob.Spec(
+                UUID.randomUUID(), jobs.piece, piece, PathBytes.of(target), List.of(), Overwrite.REFUSE, 1);
+        assertThatThrownBy(() -> new RestoreJob(spec, found -> found.open(jobs.keys), jobs.storage, monitor).run())
                 .isInstanceOf(JobFailed.class)
                 .hasMessageContaining("more than 1000 files and folders");
         try (var made = Files.walk(target)) {
@@ -510,21 +448,13 @@ class RestoreJobTest {
         byte[] open = "open".getBytes(StandardCharsets.UTF_8);
         ChunkId piece;
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
-            piece =
-                    commit(
-                            sealer,
-                            new ManifestWriter((bytes, children) -> put(sealer, bytes, children))
-                                    .writeDirectory(
-                                            List.of(
-                                                    ManifestEntry.special(
-                                                            closed,
-                                                            ManifestEntry.Type.SOCKET,
-                                                            mode(0644),
-                                                            new byte[0],
-                                                            5,
-                                                            0),
-                                                    ManifestEntry.file(
-                                                            open, mode(0644), 0, 5, List.of()))));
+            piece = commit(
+                    sealer,
+                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children))
+                            .writeDirectory(List.of(
+                                    ManifestEntry.special(
+                                            closed, ManifestEntry.Type.SOCKET, mode(0644), new byte[0], 5, 0),
+                                    ManifestEntry.file(open, mode(0644), 0, 5, List.of()))));
         }
         Files.createDirectories(target);
         Files.writeString(target.resolve("closed"), "secret");
@@ -540,20 +470,13 @@ class RestoreJobTest {
         FileAttributes unknown = OwnerMapperTest.owned("no-such-user", 4713, "no-such-group", 4714);
         ChunkId piece;
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
-            ManifestWriter manifest =
-                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
-            List<ManifestEntry> entries =
-                    List.of(
-                            ManifestEntry.file(
-                                    RestoreFolderManager.utf8("file"), known, 0, 5, List.of()),
-                            ManifestEntry.directory(
-                                    RestoreFolderManager.utf8("folder"),
-                                    known,
-                                    manifest.writeDirectory(List.of())),
-                            ManifestEntry.file(
-                                    RestoreFolderManager.utf8("link"), known, 0, 5, List.of()),
-                            ManifestEntry.file(
-                                    RestoreFolderManager.utf8("other"), unknown, 0, 0, List.of()));
+            ManifestWriter manifest = new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            List<ManifestEntry> entries = List.of(
+                    ManifestEntry.file(RestoreFolderManager.utf8("file"), known, 0, 5, List.of()),
+                    ManifestEntry.directory(
+                            RestoreFolderManager.utf8("folder"), known, manifest.writeDirectory(List.of())),
+                    ManifestEntry.file(RestoreFolderManager.utf8("link"), known, 0, 5, List.of()),
+                    ManifestEntry.file(RestoreFolderManager.utf8("other"), unknown, 0, 0, List.of()));
             piece = commit(sealer, manifest.writeDirectory(entries));
         }
         assertThat(jobs.restore(piece, target, false).errors()).isZero();
@@ -567,17 +490,17 @@ class RestoreJobTest {
         // A restore that goes on knows its own file again, and links to it.
         Files.delete(target.resolve("link"));
         assertThat(jobs.restore(piece, target, Overwrite.CHANGED).errors()).isZero();
-        assertThat(Files.isSameFile(target.resolve("link"), target.resolve("file"))).isTrue();
+        assertThat(Files.isSameFile(target.resolve("link"), target.resolve("file")))
+                .isTrue();
 
         Path rescued = dir.resolve("rescued");
-        Method.Restore numeric =
-                new Method.Restore(
-                        Identifier.parse("127.0.0.1:1?WRITE:numeric-owners?" + rescued),
-                        UUID.randomUUID(),
-                        jobs.piece,
-                        piece,
-                        header -> header.open(jobs.keys),
-                        RestoreOrder.getDefaultInstance());
+        Method.Restore numeric = new Method.Restore(
+                Identifier.parse("127.0.0.1:1?WRITE:numeric-owners?" + rescued),
+                UUID.randomUUID(),
+                jobs.piece,
+                piece,
+                header -> header.open(jobs.keys),
+                RestoreOrder.getDefaultInstance());
         new MethodRegistry(new FilesMethod("test", jobs.cache, 1, TestJobs.AHEAD), List.of())
                 .forTarget(numeric.output())
                 .target(numeric)
@@ -586,36 +509,33 @@ class RestoreJobTest {
     }
 
     private static FileAttributes mode(int mode) {
-        return new FileAttributes(
-                mode, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
+        return new FileAttributes(mode, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
     }
 
     /** A piece of one folder. */
     private ChunkId commit(ChunkSealer sealer, Reference folder) throws Exception {
-        Reference root =
-                new ManifestWriter((bytes, children) -> put(sealer, bytes, children))
-                        .writeRoot(ManifestEntry.directory(new byte[0], mode(0755), folder));
+        Reference root = new ManifestWriter((bytes, children) -> put(sealer, bytes, children))
+                .writeRoot(ManifestEntry.directory(new byte[0], mode(0755), folder));
         jobs.piece = UUID.randomUUID();
-        PieceHeader header =
-                PieceHeader.seal(
-                        new CatalogRecord(
-                                jobs.piece,
-                                jobs.client,
-                                "c",
-                                "/made",
-                                "files/full",
-                                "o",
-                                "127.0.0.1:1?READ?/x",
-                                1,
-                                2,
-                                0,
-                                "main",
-                                Map.of()),
-                        UUID.randomUUID(),
-                        false,
-                        Chunking.DEFAULT,
-                        root,
-                        jobs.keys);
+        PieceHeader header = PieceHeader.seal(
+                new CatalogRecord(
+                        jobs.piece,
+                        jobs.client,
+                        "c",
+                        "/made",
+                        "files/full",
+                        "o",
+                        "127.0.0.1:1?READ?/x",
+                        1,
+                        2,
+                        0,
+                        "main",
+                        Map.of()),
+                UUID.randomUUID(),
+                false,
+                Chunking.DEFAULT,
+                root,
+                jobs.keys);
         assertThat(jobs.storage.commit(header.frame()).missing()).isEmpty();
         return header.id();
     }
@@ -629,37 +549,29 @@ class RestoreJobTest {
             ChunkSealer.Sealed chunk = sealer.data(together, 0, together.length);
             jobs.storage.put(chunk.frame());
             List<Reference> content = List.of(chunk.reference());
-            List<ManifestEntry> entries =
-                    List.of(
-                            part("a", 3, List.of(), content, 0),
-                            part("b", 1_000_014, List.of(new Hole(3, 1_000_000)), content, 3),
-                            part("c", 5, List.of(), content, 17),
-                            part("d", 0, List.of(), List.of(), 0));
-            piece =
-                    commit(
-                            sealer,
-                            new ManifestWriter((bytes, children) -> put(sealer, bytes, children))
-                                    .writeDirectory(entries));
+            List<ManifestEntry> entries = List.of(
+                    part("a", 3, List.of(), content, 0),
+                    part("b", 1_000_014, List.of(new Hole(3, 1_000_000)), content, 3),
+                    part("c", 5, List.of(), content, 17),
+                    part("d", 0, List.of(), List.of(), 0));
+            piece = commit(
+                    sealer,
+                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children)).writeDirectory(entries));
         }
         assertThat(jobs.restore(piece, target, false).errors()).isZero();
         assertThat(target.resolve("a")).hasContent("one");
         byte[] withHole = Files.readAllBytes(target.resolve("b"));
-        assertThat(withHole)
-                .hasSize(1_000_014)
-                .startsWith("two\0".getBytes(StandardCharsets.UTF_8));
+        assertThat(withHole).hasSize(1_000_014).startsWith("two\0".getBytes(StandardCharsets.UTF_8));
         assertThat(withHole).endsWith("\0-and-a-hole".getBytes(StandardCharsets.UTF_8));
         assertThat(target.resolve("c")).hasContent("three");
         assertThat(target.resolve("d")).isEmptyFile();
     }
 
-    private static ManifestEntry part(
-            String name, long size, List<Hole> holes, List<Reference> content, int offset) {
-        return ManifestEntry.file(
-                name.getBytes(StandardCharsets.UTF_8), mode(0644), size, 0, holes, content, offset);
+    private static ManifestEntry part(String name, long size, List<Hole> holes, List<Reference> content, int offset) {
+        return ManifestEntry.file(name.getBytes(StandardCharsets.UTF_8), mode(0644), size, 0, holes, content, offset);
     }
 
-    private Reference put(ChunkSealer sealer, byte[] plain, List<ChunkId> children)
-            throws IOException {
+    private Reference put(ChunkSealer sealer, byte[] plain, List<ChunkId> children) throws IOException {
         ChunkSealer.Sealed node = sealer.node(plain, children);
         jobs.storage.put(node.frame());
         return node.reference();
@@ -715,8 +627,7 @@ class RestoreJobTest {
                 .isInstanceOf(JobFailed.class)
                 .hasMessageContaining("nothing was restored");
         assertThat(target).doesNotExist();
-        assertThatThrownBy(() -> jobs.restore(backup.root(), target, false))
-                .isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> jobs.restore(backup.root(), target, false)).isInstanceOf(IOException.class);
     }
 
     @Test
@@ -724,20 +635,19 @@ class RestoreJobTest {
         Files.writeString(source.resolve("f"), "x");
         BackupJob.Result backup = jobs.backup(source, false, BackupJob.Hook.NONE);
         Path odd = PathBytes.child(dir, "zïel".getBytes(StandardCharsets.UTF_8));
-        RestoreJob.Result result =
-                new RestoreJob(
-                                new RestoreJob.Spec(
-                                        UUID.randomUUID(),
-                                        jobs.piece,
-                                        backup.pieceHeader(),
-                                        PathBytes.of(odd),
-                                        List.of(),
-                                        Overwrite.REFUSE,
-                                        1),
-                                piece -> piece.open(jobs.keys),
-                                jobs.storage,
-                                new JobMonitor((level, path, text) -> {}))
-                        .run();
+        RestoreJob.Result result = new RestoreJob(
+                        new RestoreJob.Spec(
+                                UUID.randomUUID(),
+                                jobs.piece,
+                                backup.pieceHeader(),
+                                PathBytes.of(odd),
+                                List.of(),
+                                Overwrite.REFUSE,
+                                1),
+                        piece -> piece.open(jobs.keys),
+                        jobs.storage,
+                        new JobMonitor((level, path, text) -> {}))
+                .run();
         assertThat(result.files()).isEqualTo(1);
         assertThat(odd.resolve("f")).hasContent("x");
     }
@@ -753,20 +663,13 @@ class RestoreJobTest {
         List<String> shown = list(piece, "", true);
         assertThat(shown)
                 .containsExactlyInAnyOrder(
-                        "two\\x0alines",
-                        "two\\x5cx0alines",
-                        "dev-sd\\x2d1",
-                        "plain",
-                        "d\\xe9",
-                        "d\\xe9/f");
+                        "two\\x0alines", "two\\x5cx0alines", "dev-sd\\x2d1", "plain", "d\\xe9", "d\\xe9/f");
         for (String one : shown) {
-            assertThat(list(piece, one, false))
-                    .containsExactly(one.equals("d\\xe9") ? one + "/f" : one);
+            assertThat(list(piece, one, false)).containsExactly(one.equals("d\\xe9") ? one + "/f" : one);
             Path to = dir.resolve("one-" + shown.indexOf(one));
             assertThat(restore(piece, to, one).errors()).as(one).isZero();
             try (var found = Files.list(to)) {
-                assertThat(found.map(f -> PathBytes.text(PathBytes.name(f))))
-                        .containsExactly(one.replace("/f", ""));
+                assertThat(found.map(f -> PathBytes.text(PathBytes.name(f)))).containsExactly(one.replace("/f", ""));
             }
         }
         // Who knows the name from the system itself types it as it is there.
@@ -806,8 +709,7 @@ class RestoreJobTest {
     @Test
     void chunksThatWriteNothingEndTheirFile() throws Exception {
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
-            ManifestWriter manifest =
-                    new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
+            ManifestWriter manifest = new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             ChunkSealer.Sealed empty = sealer.data(new byte[0], 0, 0);
             jobs.storage.put(empty.frame());
             Reference noData = manifest.writeDirectory(List.of());

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What a complete restore, and its dry run, tell the operator. */
 class RestoreOutcomeTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final List<String> log = new CopyOnWriteArrayList<>();
     private TestJobs jobs;
     private Path source;
@@ -40,24 +42,21 @@ class RestoreOutcomeTest {
         return message("", target, order);
     }
 
-    private String message(String parameters, Path target, RestoreOrder.Builder order)
-            throws Exception {
+    private String message(String parameters, Path target, RestoreOrder.Builder order) throws Exception {
         Outcome.Builder outcome = outcome(parameters, target, order);
         assertThat(outcome.getState()).isEqualTo(Outcome.State.COMPLETED);
         return outcome.getMessage();
     }
 
-    private Outcome.Builder outcome(String parameters, Path target, RestoreOrder.Builder order)
-            throws Exception {
+    private Outcome.Builder outcome(String parameters, Path target, RestoreOrder.Builder order) throws Exception {
         ChunkId piece = jobs.backup(source, false, BackupJob.Hook.NONE).pieceHeader();
-        Method.Restore restore =
-                new Method.Restore(
-                        Identifier.parse("127.0.0.1:1?WRITE" + parameters + "?" + target),
-                        UUID.randomUUID(),
-                        jobs.piece,
-                        piece,
-                        header -> header.open(jobs.keys),
-                        order.build());
+        Method.Restore restore = new Method.Restore(
+                Identifier.parse("127.0.0.1:1?WRITE" + parameters + "?" + target),
+                UUID.randomUUID(),
+                jobs.piece,
+                piece,
+                header -> header.open(jobs.keys),
+                order.build());
         return new FilesMethod("test", jobs.cache, 1, TestJobs.AHEAD)
                 .target(restore)
                 .run(jobs.storage, new JobMonitor((_, _, text) -> log.add(text)));
@@ -66,8 +65,7 @@ class RestoreOutcomeTest {
     @Test
     void whatGivesPrivilegesIsCountedInAnotherClientsPiece() throws Exception {
         assumeTrue(Posix.isRoot());
-        RestoreOrder.Builder granted =
-                RestoreOrder.newBuilder().setGrant(Grant.getDefaultInstance());
+        RestoreOrder.Builder granted = RestoreOrder.newBuilder().setGrant(Grant.getDefaultInstance());
         assertThat(message(dir.resolve("harmless"), granted)).isEmpty();
         Files.setAttribute(Files.createFile(source.resolve("uid")), "unix:mode", 04755);
         Files.createLink(source.resolve("uid-again"), source.resolve("uid"));
@@ -78,11 +76,7 @@ class RestoreOutcomeTest {
         try {
             byte[] netRaw = HexFormat.of().parseHex("0100000200200000" + "00".repeat(12));
             Posix.fsetxattr(fd, "security.capability", netRaw, ping);
-            Posix.mknodat(
-                    Posix.AT_FDCWD,
-                    PathBytes.of(source.resolve("null")),
-                    Posix.S_IFCHR | 0666,
-                    0x103);
+            Posix.mknodat(Posix.AT_FDCWD, PathBytes.of(source.resolve("null")), Posix.S_IFCHR | 0666, 0x103);
         } catch (Posix.Failure e) {
             assumeTrue(false, e.getMessage());
         } finally {
@@ -102,9 +96,7 @@ class RestoreOutcomeTest {
         assertThat(Files.getAttribute(copy.resolve("gid"), "unix:mode")).isEqualTo(0100755);
         assertThat(Files.getAttribute(copy.resolve("team"), "unix:mode")).isEqualTo(042775);
         assertThatThrownBy(() ->
-                        Posix.lgetxattr(
-                                PathBytes.of(copy.resolve("ping")),
-                                PrivilegedFileCounts.CAPABILITY_XATTR))
+                        Posix.lgetxattr(PathBytes.of(copy.resolve("ping")), PrivilegedFileCounts.CAPABILITY_XATTR))
                 .isInstanceOf(Posix.Failure.class);
     }
 
@@ -149,11 +141,10 @@ class RestoreOutcomeTest {
         for (Path above : List.of(dir, dir.resolve("."), dir.resolve("cache/.."))) {
             for (boolean dry : new boolean[] {true, false}) {
                 log.clear();
-                RestoreOrder.Builder order =
-                        RestoreOrder.newBuilder()
-                                .setElsewhere(true)
-                                .setOverwrite(RestoreOrder.Overwrite.ALWAYS)
-                                .setDryRun(dry);
+                RestoreOrder.Builder order = RestoreOrder.newBuilder()
+                        .setElsewhere(true)
+                        .setOverwrite(RestoreOrder.Overwrite.ALWAYS)
+                        .setDryRun(dry);
                 assertThat(outcome("", above, order).getState()).isEqualTo(Outcome.State.FAILED);
                 assertThat(log).anyMatch(line -> line.endsWith("replace its own parent folder"));
                 assertThatThrownBy(() -> outcome("", above.resolve("source"), order))

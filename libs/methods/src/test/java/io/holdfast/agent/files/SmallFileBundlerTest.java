@@ -19,7 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 class SmallFileBundlerTest {
     private static final int FILES = 120;
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     Path source;
     TestJobs jobs;
 
@@ -47,9 +49,7 @@ class SmallFileBundlerTest {
 
         Files.writeString(source.resolve("f50"), "changed");
         assertThat(jobs.backup(source, true, read::add).unchanged()).isEqualTo(FILES - 1);
-        assertThat(read)
-                .contains(source.resolve("f50"))
-                .hasSizeLessThanOrEqualTo(SmallFileBundler.MAX_FILES);
+        assertThat(read).contains(source.resolve("f50")).hasSizeLessThanOrEqualTo(SmallFileBundler.MAX_FILES);
     }
 
     /** So no piece holds the bytes of a file that is gone, and no file is looked for at another's offset. */
@@ -61,15 +61,7 @@ class SmallFileBundlerTest {
         for (int round = 0; round < 12; round++) {
             for (int n = 0; n < 12; n++) {
                 Path file = source.resolve("f" + random.nextInt(FILES + 10));
-                int[] sizes = {
-                    -1,
-                    -1,
-                    -1,
-                    0,
-                    1,
-                    8,
-                    SmallFileBundler.MAX_FILE_BYTES,
-                    SmallFileBundler.MAX_FILE_BYTES + 1
+                int[] sizes = {-1, -1, -1, 0, 1, 8, SmallFileBundler.MAX_FILE_BYTES, SmallFileBundler.MAX_FILE_BYTES + 1
                 };
                 int size = sizes[random.nextInt(sizes.length)];
                 if (size < 0) {
@@ -89,16 +81,15 @@ class SmallFileBundlerTest {
 
     @Test
     void aFileThatGrowsOrEmptiesAfterItWasListedSpoilsNoNeighbour() throws Exception {
-        BackupJob.Hook meddling =
-                path -> {
-                    if (path.endsWith("f50")) {
-                        Files.write(path, TestTree.random(1, 1 << 20));
-                    } else if (path.endsWith("f51")) {
-                        Files.write(path, TestTree.random(2, 2 * SmallFileBundler.MAX_FILE_BYTES));
-                    } else if (path.endsWith("f52")) {
-                        Files.write(path, new byte[0]);
-                    }
-                };
+        BackupJob.Hook meddling = path -> {
+            if (path.endsWith("f50")) {
+                Files.write(path, TestTree.random(1, 1 << 20));
+            } else if (path.endsWith("f51")) {
+                Files.write(path, TestTree.random(2, 2 * SmallFileBundler.MAX_FILE_BYTES));
+            } else if (path.endsWith("f52")) {
+                Files.write(path, new byte[0]);
+            }
+        };
         assertRestored(jobs.backup(source, false, meddling), "first");
         assertRestored(jobs.backup(source, true, BackupJob.Hook.NONE), "second");
     }
@@ -122,14 +113,8 @@ class SmallFileBundlerTest {
 
     private static FileToRead ownedBy(int uid) {
         Timestamp time = new Timestamp(0, 0);
-        FileScanner.Stat stat =
-                new FileScanner.Stat(Posix.S_IFREG, uid, 0, 5, time, time, 1, 1, 0, 1, 1, false);
-        return new FileToRead(
-                new FolderInProgress(null, TreePath.ROOT, stat, -1),
-                new byte[] {'a'},
-                stat,
-                null,
-                null);
+        FileScanner.Stat stat = new FileScanner.Stat(Posix.S_IFREG, uid, 0, 5, time, time, 1, 1, 0, 1, 1, false);
+        return new FileToRead(new FolderInProgress(null, TreePath.ROOT, stat, -1), new byte[] {'a'}, stat, null, null);
     }
 
     private void assertRestored(BackupJob.Result piece, String target) throws Exception {

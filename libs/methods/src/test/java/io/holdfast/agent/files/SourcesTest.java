@@ -17,7 +17,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** A backup of some paths below a folder. */
 @Tag("slow")
 class SourcesTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private TestJobs jobs;
     private Path source;
     private Path target;
@@ -66,14 +68,11 @@ class SourcesTest {
         assertThat(target.resolve("a")).hasContent("home/ada/a");
         jobs.restore(backup.pieceHeader(), dir.resolve("one"), "top", List.of("top"));
         assertThat(dir.resolve("one/top")).hasContent("top");
-        assertThatThrownBy(() ->
-                        jobs.restore(backup.pieceHeader(), dir.resolve("x"), "etc", List.of("top")))
+        assertThatThrownBy(() -> jobs.restore(backup.pieceHeader(), dir.resolve("x"), "etc", List.of("top")))
                 .hasMessageContaining("top is not in etc");
-        assertThatThrownBy(
-                        () -> jobs.restore(backup.pieceHeader(), target, "etc/no such", List.of()))
+        assertThatThrownBy(() -> jobs.restore(backup.pieceHeader(), target, "etc/no such", List.of()))
                 .hasMessageContainingAll(
-                        "holdfast ls " + jobs.piece,
-                        "holdfast versions 'c:" + source + "/etc/no such'");
+                        "holdfast ls " + jobs.piece, "holdfast versions 'c:" + source + "/etc/no such'");
     }
 
     /** One source that is missing must not cost the others, nor be forgotten. */
@@ -92,9 +91,7 @@ class SourcesTest {
     @Test
     void aVeryDeepTreeTakesLittleMemory() throws Exception {
         byte[] name = "n".repeat(250).getBytes(StandardCharsets.US_ASCII);
-        int top =
-                RestoreFolderManager.openTarget(
-                        PathBytes.of(source.resolve("etc")), false, new TargetSymlinkTrace());
+        int top = RestoreFolderManager.openTarget(PathBytes.of(source.resolve("etc")), false, new TargetSymlinkTrace());
         int at = top;
         for (int i = 0; i < RestoreJob.MAX_DEPTH; i++) {
             Posix.mkdirat(at, name, 0700);
@@ -108,7 +105,9 @@ class SourcesTest {
         Posix.close(top);
         assertThat(backup("etc").warnings()).isEqualTo(1);
         assertThat(jobs.log).singleElement().asString().contains("more than 4096 folders deep");
-        new ProcessBuilder("rm", "-rf", source.resolve("etc").toString()).start().waitFor();
+        new ProcessBuilder("rm", "-rf", source.resolve("etc").toString())
+                .start()
+                .waitFor();
     }
 
     /** It must not end the agent, nor be left out in silence. */
@@ -119,8 +118,7 @@ class SourcesTest {
         }
         BackupJob.Result backup = jobs.backup(source, false, withSpare(13_000));
         assertThat(backup.warnings()).isEqualTo(1);
-        assertThat(jobs.log)
-                .anyMatch(line -> line.startsWith("WARNING etc: ") && line.contains("skipped"));
+        assertThat(jobs.log).anyMatch(line -> line.startsWith("WARNING etc: ") && line.contains("skipped"));
         assertThat(backup.files()).isBetween(40L, 70L);
         assertThat(restored(backup)).contains("home/ada/a", "homes/c", "top");
     }
@@ -141,8 +139,7 @@ class SourcesTest {
         assertThat(backup.files()).isBetween(20L, 60L);
         assertThat(jobs.log).allMatch(line -> line.startsWith("WARNING etc/z/"));
         assertThat(restored(backup)).contains("etc/hosts", "home/ada/a", "homes/c", "top");
-        assertThatThrownBy(() -> jobs.backup(source, false, withSpare(-1)))
-                .hasMessageContaining("memory is full");
+        assertThatThrownBy(() -> jobs.backup(source, false, withSpare(-1))).hasMessageContaining("memory is full");
     }
 
     private static BackupJob.Hook withSpare(long bytes) {
@@ -188,13 +185,10 @@ class SourcesTest {
     @Test
     void noRuleLeavesOutASource() throws Exception {
         jobs.rules = new FileScanner.Rules(List.of("home", "ada", "etc"), false, true, 0);
-        Files.writeString(
-                source.resolve("home/ada/CACHEDIR.TAG"),
-                "Signature: 8a477f597d28d172789f06886806bc55");
+        Files.writeString(source.resolve("home/ada/CACHEDIR.TAG"), "Signature: 8a477f597d28d172789f06886806bc55");
         BackupJob.Result backup = backup("home/ada", "etc");
         assertThat(backup.warnings()).isZero();
-        assertThat(restored(backup))
-                .containsExactly("etc/hosts", "home/ada/CACHEDIR.TAG", "home/ada/a");
+        assertThat(restored(backup)).containsExactly("etc/hosts", "home/ada/CACHEDIR.TAG", "home/ada/a");
     }
 
     @Test
@@ -214,8 +208,7 @@ class SourcesTest {
     @Test
     void aCopyIsNoMoreOpenThanTheFoldersAboveItsOriginal() throws Exception {
         Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString("rwxr-xr-x"));
-        Files.setPosixFilePermissions(
-                source.resolve("home"), PosixFilePermissions.fromString("rwxr-x---"));
+        Files.setPosixFilePermissions(source.resolve("home"), PosixFilePermissions.fromString("rwxr-x---"));
         BackupJob.Result backup = backup();
         Files.move(source, dir.resolve("lost"));
 
@@ -231,8 +224,7 @@ class SourcesTest {
         jobs.restore(backup.pieceHeader(), prepared, "home/ada", List.of());
         jobs.restore(backup.pieceHeader(), source.resolve("home/ada"), "home/ada", List.of());
         assertThat(Stream.of(prepared, source.resolve("home"), source.resolve("home/ada")))
-                .extracting(
-                        path -> PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
+                .extracting(path -> PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
                 .containsExactly("rwx------", "rwxr-x---", "rwxr-xr-x");
     }
 

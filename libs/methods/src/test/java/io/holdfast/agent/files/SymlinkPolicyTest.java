@@ -18,7 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 class SymlinkPolicyTest {
     private static final int ADA = 4711;
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private TestJobs jobs;
     private Path home;
     private Path secret;
@@ -44,9 +46,7 @@ class SymlinkPolicyTest {
         assertThatThrownBy(() -> backUp(path))
                 .isInstanceOf(JobFailed.class)
                 .hasMessageContaining("which a user can change");
-        assertThatThrownBy(() ->
-                        RestoreFolderManager.openTarget(
-                                PathBytes.of(path), true, new TargetSymlinkTrace()))
+        assertThatThrownBy(() -> RestoreFolderManager.openTarget(PathBytes.of(path), true, new TargetSymlinkTrace()))
                 .isInstanceOf(JobFailed.class)
                 .hasMessageContaining("leads through the symlink");
     }
@@ -54,9 +54,8 @@ class SymlinkPolicyTest {
     @Test
     void aUsersLinkLeadsNowhereElse() throws IOException {
         isNeitherReadNorWritten(adas(Files.createSymbolicLink(home.resolve("data"), secret)));
-        isNeitherReadNorWritten(
-                adas(Files.createSymbolicLink(home.resolve("above"), secret.getParent()))
-                        .resolve("in"));
+        isNeitherReadNorWritten(adas(Files.createSymbolicLink(home.resolve("above"), secret.getParent()))
+                .resolve("in"));
     }
 
     @Test
@@ -64,8 +63,7 @@ class SymlinkPolicyTest {
         isNeitherReadNorWritten(Files.createSymbolicLink(home.resolve("data"), secret));
         Path moved = Files.createDirectory(home.resolve("roots"));
         isNeitherReadNorWritten(Files.createSymbolicLink(moved.resolve("data"), secret));
-        Path shared =
-                Files.setAttribute(Files.createDirectory(dir.resolve("shared")), "unix:mode", 0777);
+        Path shared = Files.setAttribute(Files.createDirectory(dir.resolve("shared")), "unix:mode", 0777);
         isNeitherReadNorWritten(Files.createSymbolicLink(shared.resolve("data"), secret));
     }
 
@@ -74,40 +72,31 @@ class SymlinkPolicyTest {
         Files.setAttribute(home, "unix:mode", 02775);
         Path link = Files.createSymbolicLink(home.resolve("data"), adas(secret));
         isNeitherReadNorWritten(link);
-        isNeitherReadNorWritten(
-                Files.setAttribute(link, "unix:uid", ADA + 1, LinkOption.NOFOLLOW_LINKS));
+        isNeitherReadNorWritten(Files.setAttribute(link, "unix:uid", ADA + 1, LinkOption.NOFOLLOW_LINKS));
     }
 
     @Test
     void aStickyFolderKeepsRootsLinkInItsPlace() throws Exception {
-        Path shared =
-                Files.setAttribute(
-                        Files.createDirectory(dir.resolve("shared")), "unix:mode", 01777);
+        Path shared = Files.setAttribute(Files.createDirectory(dir.resolve("shared")), "unix:mode", 01777);
         Path link = Files.createSymbolicLink(shared.resolve("data"), secret);
         assertThat(backUp(link)).isOne();
-        Posix.close(
-                RestoreFolderManager.openTarget(
-                        PathBytes.of(link), false, new TargetSymlinkTrace()));
+        Posix.close(RestoreFolderManager.openTarget(PathBytes.of(link), false, new TargetSymlinkTrace()));
     }
 
     @Test
     void whatIsHerOwnIsBackedUpThroughHerLinkAndThroughRoots() throws Exception {
         Path release = adas(Files.createDirectories(home.resolve("releases/5")));
         Files.writeString(release.resolve("file"), "hers");
-        assertThat(
-                        backUp(
-                                adas(
-                                        Files.createSymbolicLink(
-                                                home.resolve("current"), Path.of("releases/5")))))
+        assertThat(backUp(adas(Files.createSymbolicLink(home.resolve("current"), Path.of("releases/5")))))
                 .isOne();
-        assertThat(backUp(Files.createSymbolicLink(home.resolve("data"), release))).isOne();
+        assertThat(backUp(Files.createSymbolicLink(home.resolve("data"), release)))
+                .isOne();
     }
 
     @Test
     void aLinkThatComesAfterTheCheckIsNotFollowed() throws IOException {
         Path link = Files.createSymbolicLink(home.resolve("data"), secret.getParent());
-        assertThatThrownBy(() ->
-                        SymlinkPolicy.openReal(PathBytes.of(link.resolve("in")), Posix.O_DIRECTORY))
+        assertThatThrownBy(() -> SymlinkPolicy.openReal(PathBytes.of(link.resolve("in")), Posix.O_DIRECTORY))
                 .isInstanceOf(Posix.Failure.class);
     }
 

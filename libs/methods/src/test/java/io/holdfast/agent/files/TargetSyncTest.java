@@ -44,7 +44,9 @@ class TargetSyncTest {
     private static final String WARM = ":warm,in-place";
     private static final FileTime THEN = FileTime.from(Instant.parse("2026-05-01T10:00:00Z"));
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final List<String> log = new CopyOnWriteArrayList<>();
     private TestJobs jobs;
     private JobMonitor monitor;
@@ -76,23 +78,17 @@ class TargetSyncTest {
 
     private Outcome.Builder restore(String params) throws Exception {
         Identifier output = Identifier.parse("127.0.0.1:1?WRITE" + params + "?" + target);
-        RestoreOrder order =
-                RestoreOrder.newBuilder()
-                        .setOverwrite(RestoreOrder.Overwrite.valueOf(Overwrite.of(output).name()))
-                        .setDryRun(output.has("dry-run"))
-                        .setFrom(from)
-                        .build();
+        RestoreOrder order = RestoreOrder.newBuilder()
+                .setOverwrite(
+                        RestoreOrder.Overwrite.valueOf(Overwrite.of(output).name()))
+                .setDryRun(output.has("dry-run"))
+                .setFrom(from)
+                .build();
         log.clear();
         monitor = new JobMonitor((_, path, text) -> log.add(path + ": " + text));
         return new FilesMethod("test", jobs.cache, 1, TestJobs.AHEAD)
-                .target(
-                        new Method.Restore(
-                                output,
-                                UUID.randomUUID(),
-                                jobs.piece,
-                                piece,
-                                header -> header.open(jobs.keys),
-                                order))
+                .target(new Method.Restore(
+                        output, UUID.randomUUID(), jobs.piece, piece, header -> header.open(jobs.keys), order))
                 .run(jobs.storage, monitor);
     }
 
@@ -107,8 +103,7 @@ class TargetSyncTest {
         var before = TreeDigest.of(target);
         assertThatThrownBy(() -> restore(WARM))
                 .isInstanceOfSatisfying(
-                        JobFailed.class,
-                        e -> assertThat(e.reason()).isEqualTo(EndReason.TARGET_IN_USE))
+                        JobFailed.class, e -> assertThat(e.reason()).isEqualTo(EndReason.TARGET_IN_USE))
                 .hasMessageContaining(target.resolve(path).toString());
         assertThat(TreeDigest.of(target)).isEqualTo(before);
     }
@@ -121,9 +116,7 @@ class TargetSyncTest {
         Files.createSymbolicLink(target.resolve("link"), source);
         var before = TreeDigest.of(target);
 
-        assertThat(restore(EXACT + ",dry-run").getMessage())
-                .contains("2 new")
-                .contains("4 would be removed");
+        assertThat(restore(EXACT + ",dry-run").getMessage()).contains("2 new").contains("4 would be removed");
         assertThat(log).contains("two.locked: would be removed");
         assertThat(TreeDigest.of(target)).isEqualTo(before);
         assertThat(assertExact(EXACT).getMessage()).isEqualTo("Replaced 0 files and removed 4");
@@ -281,7 +274,8 @@ class TargetSyncTest {
 
         assertExact(WARM);
 
-        assertThat(Files.isSameFile(target.resolve("two"), target.resolve("link"))).isFalse();
+        assertThat(Files.isSameFile(target.resolve("two"), target.resolve("link")))
+                .isFalse();
     }
 
     @Test
@@ -328,9 +322,7 @@ class TargetSyncTest {
     void whatTheBackupExcludedStays() throws Exception {
         jobs.rules = new FileScanner.Rules(List.of("*.log", "/a/tmp/"), false, true, 100);
         Files.write(source.resolve("a/was-large"), new byte[101]);
-        Files.writeString(
-                write(source, "a/cache/CACHEDIR.TAG"),
-                "Signature: 8a477f597d28d172789f06886806bc55");
+        Files.writeString(write(source, "a/cache/CACHEDIR.TAG"), "Signature: 8a477f597d28d172789f06886806bc55");
         backUp();
         from = "a";
         List<String> excluded = List.of("new/x.log", "tmp/x", "was-large", "cache/x");
@@ -349,16 +341,12 @@ class TargetSyncTest {
 
     @Test
     void whatTheBackupCouldNotReadStays() throws Exception {
-        piece =
-                jobs.backup(
-                                source,
-                                false,
-                                path -> {
-                                    if (path.endsWith("two")) {
-                                        throw new java.nio.file.AccessDeniedException("two");
-                                    }
-                                })
-                        .pieceHeader();
+        piece = jobs.backup(source, false, path -> {
+                    if (path.endsWith("two")) {
+                        throw new java.nio.file.AccessDeniedException("two");
+                    }
+                })
+                .pieceHeader();
         write(target, "a/one");
         write(target, "two");
         restore(EXACT);
@@ -398,7 +386,8 @@ class TargetSyncTest {
             }
             assertThat(restore(EXACT).getState()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
             assertThat(log).contains("a/extra: stays: it is beyond a mount point");
-            assertThat(mounts).allSatisfy(mount -> assertThat(mount.resolve("extra")).exists());
+            assertThat(mounts)
+                    .allSatisfy(mount -> assertThat(mount.resolve("extra")).exists());
         } finally {
             for (Path mount : mounts) {
                 run("umount", mount);
@@ -407,7 +396,9 @@ class TargetSyncTest {
     }
 
     private static int run(Object... words) throws Exception {
-        return new ProcessBuilder(Stream.of(words).map(String::valueOf).toList()).start().waitFor();
+        return new ProcessBuilder(Stream.of(words).map(String::valueOf).toList())
+                .start()
+                .waitFor();
     }
 
     @Test
@@ -419,7 +410,9 @@ class TargetSyncTest {
 
         Files.setLastModifiedTime(Files.writeString(source.resolve("two"), "owt"), THEN);
         backUp();
-        assertThat(assertExact(WARM).getFilesTotal()).as("the same size and time").isEqualTo(1);
+        assertThat(assertExact(WARM).getFilesTotal())
+                .as("the same size and time")
+                .isEqualTo(1);
 
         assertThat(assertExact(EXACT).getFilesTotal()).isZero();
         assertThat(WarmCopy.exists(home, target.toString())).as("handed over").isFalse();
@@ -466,12 +459,11 @@ class TargetSyncTest {
         assertExact(WARM);
         write(source, "three");
         backUp();
-        jobs.storage.beforeRead =
-                () -> {
-                    if (monitor.progress().getPhase().equals("restore") && isUpdating()) {
-                        monitor.cancel();
-                    }
-                };
+        jobs.storage.beforeRead = () -> {
+            if (monitor.progress().getPhase().equals("restore") && isUpdating()) {
+                monitor.cancel();
+            }
+        };
         assertThatThrownBy(() -> restore(WARM)).isInstanceOf(CancellationException.class);
         jobs.storage.beforeRead = () -> {};
 
@@ -485,11 +477,10 @@ class TargetSyncTest {
     private boolean isUpdating() {
         try (Stream<Path> files = Files.walk(home.resolve("warm"))) {
             return files.filter(file -> file.endsWith("state.json"))
-                    .anyMatch(file ->
-                            Json.parse(uncheckedRead(file))
-                                    .view()
-                                    .string("complete")
-                                    .equals("false"));
+                    .anyMatch(file -> Json.parse(uncheckedRead(file))
+                            .view()
+                            .string("complete")
+                            .equals("false"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -513,14 +504,12 @@ class TargetSyncTest {
             }
             backUp();
 
-            AtomicInteger reads =
-                    new AtomicInteger(random.nextBoolean() ? -1 : 3 + random.nextInt(12));
-            jobs.storage.beforeRead =
-                    () -> {
-                        if (reads.decrementAndGet() == 0) {
-                            monitor.cancel();
-                        }
-                    };
+            AtomicInteger reads = new AtomicInteger(random.nextBoolean() ? -1 : 3 + random.nextInt(12));
+            jobs.storage.beforeRead = () -> {
+                if (reads.decrementAndGet() == 0) {
+                    monitor.cancel();
+                }
+            };
             try {
                 assertExact(round % 5 == 4 ? EXACT + ",guarded" : WARM);
                 if (round % 5 == 4) {

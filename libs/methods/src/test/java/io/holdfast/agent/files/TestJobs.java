@@ -49,42 +49,32 @@ final class TestJobs {
         this.keys = other.keys;
     }
 
-    BackupJob.Result backup(Path source, boolean incremental, BackupJob.Hook hook)
-            throws Exception {
+    BackupJob.Result backup(Path source, boolean incremental, BackupJob.Hook hook) throws Exception {
         log.clear();
         monitor = new JobMonitor((level, path, text) -> log.add(level + " " + path + ": " + text));
         piece = UUID.randomUUID();
         return backupWith(monitor, source, incremental, hook);
     }
 
-    BackupJob.Result backupWith(
-            JobMonitor with, Path source, boolean incremental, BackupJob.Hook hook)
+    BackupJob.Result backupWith(JobMonitor with, Path source, boolean incremental, BackupJob.Hook hook)
             throws Exception {
-        return new BackupJob(
-                        backupSpec(source, incremental),
-                        keys,
-                        storage.begin(client),
-                        with,
-                        clock,
-                        hook)
-                .run();
+        return new BackupJob(backupSpec(source, incremental), keys, storage.begin(client), with, clock, hook).run();
     }
 
     BackupJob.Spec backupSpec(Path source, boolean incremental) {
-        CatalogRecord record =
-                new CatalogRecord(
-                        piece,
-                        client,
-                        "c",
-                        source.toString(),
-                        "files/full",
-                        "o",
-                        "127.0.0.1:1?READ?/x",
-                        1,
-                        Long.MAX_VALUE,
-                        0,
-                        "main",
-                        Map.of());
+        CatalogRecord record = new CatalogRecord(
+                piece,
+                client,
+                "c",
+                source.toString(),
+                "files/full",
+                "o",
+                "127.0.0.1:1?READ?/x",
+                1,
+                Long.MAX_VALUE,
+                0,
+                "main",
+                Map.of());
         return new BackupJob.Spec(
                 UUID.randomUUID(),
                 epoch,
@@ -107,17 +97,11 @@ final class TestJobs {
     RestoreJob.Result restore(ChunkId header, Path target, Overwrite overwrite) throws Exception {
         log.clear();
         monitor = new JobMonitor((level, path, text) -> log.add(level + " " + path + ": " + text));
-        return new RestoreJob(
-                        spec(header, target, overwrite),
-                        found -> found.open(keys),
-                        storage,
-                        monitor)
-                .run();
+        return new RestoreJob(spec(header, target, overwrite), found -> found.open(keys), storage, monitor).run();
     }
 
     /** @param from see {@link RestoreJob.Spec} */
-    RestoreJob.Result restore(ChunkId header, Path target, String from, List<String> include)
-            throws Exception {
+    RestoreJob.Result restore(ChunkId header, Path target, String from, List<String> include) throws Exception {
         return new RestoreJob(
                         new RestoreJob.Spec(
                                 UUID.randomUUID(),
@@ -137,16 +121,10 @@ final class TestJobs {
                 .run();
     }
 
-    RestorePreview.Result preview(ChunkId header, Path target, Overwrite overwrite)
-            throws Exception {
+    RestorePreview.Result preview(ChunkId header, Path target, Overwrite overwrite) throws Exception {
         log.clear();
         monitor = new JobMonitor((level, path, text) -> log.add(level + " " + path + ": " + text));
-        return new RestorePreview(
-                        spec(header, target, overwrite),
-                        found -> found.open(keys),
-                        storage,
-                        monitor)
-                .run();
+        return new RestorePreview(spec(header, target, overwrite), found -> found.open(keys), storage, monitor).run();
     }
 
     private RestoreJob.Spec spec(ChunkId header, Path target, Overwrite overwrite) {

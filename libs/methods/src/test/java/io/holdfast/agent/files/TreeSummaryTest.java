@@ -34,18 +34,19 @@ class TreeSummaryTest {
     private static final Chunking SMALL_CHUNKS = new Chunking(2048, 4096, 16384, 2);
     private static final int[] SIZES = {0, 7, 7, 300, 1024, 1500, 9000, 60_000};
 
-    private static final BackupJob.Hook SLICING =
-            new BackupJob.Hook() {
-                @Override
-                public void beforeRead(Path path) {}
+    private static final BackupJob.Hook SLICING = new BackupJob.Hook() {
+        @Override
+        public void beforeRead(Path path) {}
 
-                @Override
-                public int sliceThreshold() {
-                    return 16;
-                }
-            };
+        @Override
+        public int sliceThreshold() {
+            return 16;
+        }
+    };
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private Path source;
     private TestJobs jobs;
 
@@ -69,11 +70,10 @@ class TreeSummaryTest {
             Files.createFile(source.resolve("long name ".repeat(24) + i));
         }
         ChunkId first = backup(false);
-        Path summary =
-                below(jobs.cache).stream()
-                        .filter(file -> file.toString().endsWith(".summary"))
-                        .findFirst()
-                        .orElseThrow();
+        Path summary = below(jobs.cache).stream()
+                .filter(file -> file.toString().endsWith(".summary"))
+                .findFirst()
+                .orElseThrow();
         Files.createSymbolicLink(Path.of(summary + ".new"), Path.of("/dev/full"));
         backup(true);
         assertThat(jobs.monitor.changesSince(first)).isEmpty();
@@ -82,8 +82,7 @@ class TreeSummaryTest {
     private ChangeCounts fromManifests(ChunkId before, ChunkId after) throws IOException {
         try (PieceReader older = PieceReader.open(jobs.storage, h -> h.open(jobs.keys), before);
                 PieceReader newer = PieceReader.open(jobs.storage, h -> h.open(jobs.keys), after)) {
-            return ChangeCounter.count(
-                    older, newer, jobs.monitor.encryptedPaths()::contains, () -> false);
+            return ChangeCounter.count(older, newer, jobs.monitor.encryptedPaths()::contains, () -> false);
         }
     }
 
@@ -104,11 +103,10 @@ class TreeSummaryTest {
     /** Names are drawn from a few, so that one kind of entry often replaces another. */
     private void edit(Random random) throws IOException {
         List<Path> all = below(source);
-        List<Path> folders =
-                all.stream().filter(p -> Files.isDirectory(p, LinkOption.NOFOLLOW_LINKS)).toList();
-        Path folder =
-                folders.get(
-                        folders.size() - 1 - random.nextInt(random.nextInt(folders.size()) + 1));
+        List<Path> folders = all.stream()
+                .filter(p -> Files.isDirectory(p, LinkOption.NOFOLLOW_LINKS))
+                .toList();
+        Path folder = folders.get(folders.size() - 1 - random.nextInt(random.nextInt(folders.size()) + 1));
         Path target = folder.resolve("n" + random.nextInt(60));
         Path other = all.get(random.nextInt(all.size()));
         if (other.startsWith(target)) {
@@ -135,14 +133,11 @@ class TreeSummaryTest {
                     Files.setLastModifiedTime(other, FileTime.fromMillis(random.nextInt(9999)));
                 }
             }
-            case 6, 7 ->
-                    Files.write(isFile ? other : target, TestTree.random(random.nextInt(), size));
+            case 6, 7 -> Files.write(isFile ? other : target, TestTree.random(random.nextInt(), size));
             default ->
-                    Files.write(
-                            target,
-                            Arrays.copyOf(
-                                    ("text " + random.nextInt(9)).repeat(size).getBytes(UTF_8),
-                                    size));
+                Files.write(
+                        target,
+                        Arrays.copyOf(("text " + random.nextInt(9)).repeat(size).getBytes(UTF_8), size));
         }
     }
 
@@ -157,10 +152,9 @@ class TreeSummaryTest {
             }
             // By the real clock, the files are too new for the file cache.
             jobs.clock = random.nextInt(4) == 0 ? InstantSource.system() : TestJobs.AHEAD;
-            jobs.storage.beforeRead =
-                    () -> {
-                        throw new AssertionError("a read");
-                    };
+            jobs.storage.beforeRead = () -> {
+                throw new AssertionError("a read");
+            };
             ChunkId after = backup(random.nextInt(5) > 0);
             jobs.storage.beforeRead = () -> {};
             ChangeCounts expected = fromManifests(before, after);
@@ -185,11 +179,10 @@ class TreeSummaryTest {
             edit(random);
         }
         ChunkId before = backup(false);
-        Path summary =
-                below(jobs.cache).stream()
-                        .filter(p -> p.toString().endsWith(".summary"))
-                        .findAny()
-                        .orElseThrow();
+        Path summary = below(jobs.cache).stream()
+                .filter(p -> p.toString().endsWith(".summary"))
+                .findAny()
+                .orElseThrow();
         int unused = 0;
         for (int night = 0; night < 40; night++) {
             byte[] bytes = Files.readAllBytes(summary);

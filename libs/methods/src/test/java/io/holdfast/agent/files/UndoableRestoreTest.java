@@ -43,7 +43,9 @@ class UndoableRestoreTest {
     private static final String EXACT = ":overwrite:changed,delete";
     private static final String WARM = ":warm,in-place";
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final List<String> log = new CopyOnWriteArrayList<>();
     private TestJobs jobs;
     private FilesMethod method;
@@ -78,7 +80,9 @@ class UndoableRestoreTest {
     }
 
     private static int run(Object... words) throws Exception {
-        return new ProcessBuilder(Stream.of(words).map(String::valueOf).toList()).start().waitFor();
+        return new ProcessBuilder(Stream.of(words).map(String::valueOf).toList())
+                .start()
+                .waitFor();
     }
 
     private static Path write(Path root, String name, String text) throws IOException {
@@ -119,60 +123,46 @@ class UndoableRestoreTest {
 
     private Done order(UUID job, Backup backup, String params, Undo step) throws Exception {
         Identifier output = Identifier.parse("127.0.0.1:1?WRITE" + params + "?" + target);
-        RestoreOrder.Builder order =
-                RestoreOrder.newBuilder()
-                        .setOverwrite(RestoreOrder.Overwrite.valueOf(Overwrite.of(output).name()))
-                        .setDryRun(output.has("dry-run"))
-                        .setUndo(step);
+        RestoreOrder.Builder order = RestoreOrder.newBuilder()
+                .setOverwrite(
+                        RestoreOrder.Overwrite.valueOf(Overwrite.of(output).name()))
+                .setDryRun(output.has("dry-run"))
+                .setUndo(step);
         if (backup.of() != null) {
             order.setUndoes(WireCodec.bytes(backup.of()));
         }
         log.clear();
         JobMonitor monitor = monitor();
-        Method.Restore restore =
-                new Method.Restore(
-                        output,
-                        job,
-                        backup.piece(),
-                        backup.header(),
-                        header -> header.open(jobs.keys),
-                        order.build());
-        return new Done(
-                method.target(restore).run(jobs.storage, monitor), null, monitor.bytesRead());
+        Method.Restore restore = new Method.Restore(
+                output, job, backup.piece(), backup.header(), header -> header.open(jobs.keys), order.build());
+        return new Done(method.target(restore).run(jobs.storage, monitor), null, monitor.bytesRead());
     }
 
     private Backup save(UUID restore) throws Exception {
         UUID piece = UUID.randomUUID();
-        CatalogRecord record =
-                new CatalogRecord(
-                        piece,
-                        jobs.client,
-                        "c",
-                        target.toString(),
-                        "files/undo",
-                        "o",
-                        "127.0.0.1:1?READ?/x",
-                        1,
-                        Long.MAX_VALUE,
-                        0,
-                        "main",
-                        Map.of());
-        Method.Backup backup =
-                new Method.Backup(
-                        Identifier.parse("127.0.0.1:1?READ?" + target),
-                        new PieceWriter.Spec(UUID.randomUUID(), record, Chunking.DEFAULT),
-                        jobs.keys,
-                        false,
-                        Epoch.parse("1.local"),
-                        BackupOrder.newBuilder().setUndoOf(WireCodec.bytes(restore)).build());
-        Outcome.Builder outcome =
-                method.source(backup).run(jobs.storage.begin(jobs.client), monitor());
-        assertThat(outcome.getState()).as(log.toString()).isEqualTo(Outcome.State.COMPLETED);
-        return new Backup(
+        CatalogRecord record = new CatalogRecord(
                 piece,
-                WireCodec.chunkId(outcome.getPieceHeader()),
-                restore,
-                outcome.getFilesTotal());
+                jobs.client,
+                "c",
+                target.toString(),
+                "files/undo",
+                "o",
+                "127.0.0.1:1?READ?/x",
+                1,
+                Long.MAX_VALUE,
+                0,
+                "main",
+                Map.of());
+        Method.Backup backup = new Method.Backup(
+                Identifier.parse("127.0.0.1:1?READ?" + target),
+                new PieceWriter.Spec(UUID.randomUUID(), record, Chunking.DEFAULT),
+                jobs.keys,
+                false,
+                Epoch.parse("1.local"),
+                BackupOrder.newBuilder().setUndoOf(WireCodec.bytes(restore)).build());
+        Outcome.Builder outcome = method.source(backup).run(jobs.storage.begin(jobs.client), monitor());
+        assertThat(outcome.getState()).as(log.toString()).isEqualTo(Outcome.State.COMPLETED);
+        return new Backup(piece, WireCodec.chunkId(outcome.getPieceHeader()), restore, outcome.getFilesTotal());
     }
 
     private Done assertExact(Done done) throws Exception {
@@ -272,9 +262,7 @@ class UndoableRestoreTest {
             }
             write(target, "two", "round " + round);
             var before = TreeDigest.of(target);
-            String params =
-                    (round % 2 == 0 ? ":overwrite:changed" : ":overwrite")
-                            + (isExact ? ",delete" : "");
+            String params = (round % 2 == 0 ? ":overwrite:changed" : ":overwrite") + (isExact ? ",delete" : "");
             Done done = restore(backUp(), params);
             if (isExact) {
                 assertExact(done);
@@ -343,7 +331,8 @@ class UndoableRestoreTest {
 
         Files.move(source.resolve("projects"), source.resolve("archive"));
         assertThat(assertExact(restore(backUp(), params)).bytesRead()).isZero();
-        assertThat(Files.getAttribute(target.resolve("archive/film"), "unix:ino")).isEqualTo(inode);
+        assertThat(Files.getAttribute(target.resolve("archive/film"), "unix:ino"))
+                .isEqualTo(inode);
 
         Files.delete(source.resolve("archive/film"));
         writeLarge("dump-monday", 2);

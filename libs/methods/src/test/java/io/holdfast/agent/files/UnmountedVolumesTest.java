@@ -10,13 +10,12 @@ import org.junit.jupiter.api.Test;
 class UnmountedVolumesTest {
     @Test
     void neitherMountedVolumesNorPoolsNorSnapshotsAreAmongThem() {
-        List<String> report =
-                List.of(
-                        "/dev/vg/root,,253,0",
-                        "/dev/vg/raw,,253,1",
-                        ",,253,4",
-                        "/dev/vg/nightly,root,253,5",
-                        "/dev/vg/inactive,,-1,-1");
+        List<String> report = List.of(
+                "/dev/vg/root,,253,0",
+                "/dev/vg/raw,,253,1",
+                ",,253,4",
+                "/dev/vg/nightly,root,253,5",
+                "/dev/vg/inactive,,-1,-1");
 
         assertThat(UnmountedVolumes.of(report, Set.of("253:0")))
                 .containsExactly(Path.of("/dev/vg/raw"), Path.of("/dev/vg/inactive"));

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** On a real XFS, which sets room aside behind each write that makes a file longer. */
 @Tag("slow")
 class XfsHolesTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
 
     private int sh(String script) throws Exception {
         return new ProcessBuilder("sh", "-ec", "PATH=$PATH:/usr/sbin:/sbin; " + script)
@@ -34,16 +35,15 @@ class XfsHolesTest {
         TestJobs jobs = new TestJobs(Files.createDirectory(dir.resolve("cache")));
         BackupJob.Result backup = jobs.backup(source, false, BackupJob.Hook.NONE);
         assumeTrue(
-                sh("mkdir xfs; truncate -s 1G image; mkfs.xfs -q image; mount -o loop image xfs")
-                        == 0,
+                sh("mkdir xfs; truncate -s 1G image; mkfs.xfs -q image; mount -o loop image xfs") == 0,
                 "needs root, loop devices and XFS");
         try {
             Path disk = dir.resolve("xfs");
             long before = RestoreSpaceBudget.of(disk).bytes();
-            assertThat(jobs.restore(backup.pieceHeader(), disk.resolve("out"), false).errors())
+            assertThat(jobs.restore(backup.pieceHeader(), disk.resolve("out"), false)
+                            .errors())
                     .isZero();
-            assertThat(before - RestoreSpaceBudget.of(disk).bytes())
-                    .isBetween(4_000_000L, 8_000_000L);
+            assertThat(before - RestoreSpaceBudget.of(disk).bytes()).isBetween(4_000_000L, 8_000_000L);
             assertThat(Files.mismatch(source.resolve("comb"), disk.resolve("out/comb")))
                     .isNegative();
         } finally {

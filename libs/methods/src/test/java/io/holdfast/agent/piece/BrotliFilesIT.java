@@ -27,27 +27,19 @@ class BrotliFilesIT {
     @Test
     void compressedFilesDoNotLookEncrypted(@TempDir Path folder) throws Exception {
         for (int lines : List.of(100, 3000, 100_000)) {
-            Path text =
-                    Files.write(
-                            folder.resolve("text"),
-                            random.ints(lines).mapToObj(n -> "let x = " + n).toList());
-            for (String options :
-                    List.of(
-                            "-0",
-                            "-1",
-                            "-5",
-                            "-9",
-                            "-2 -w 16",
-                            "-2 -w 24",
-                            lines > 3000 ? "-3" : "-Z")) {
-                Process brotli =
-                        new ProcessBuilder(("brotli -c " + options).split(" ", -1))
-                                .redirectInput(text.toFile())
-                                .start();
+            Path text = Files.write(
+                    folder.resolve("text"),
+                    random.ints(lines).mapToObj(n -> "let x = " + n).toList());
+            for (String options : List.of("-0", "-1", "-5", "-9", "-2 -w 16", "-2 -w 24", lines > 3000 ? "-3" : "-Z")) {
+                Process brotli = new ProcessBuilder(("brotli -c " + options).split(" ", -1))
+                        .redirectInput(text.toFile())
+                        .start();
                 byte[] compressed = brotli.getInputStream().readAllBytes();
 
                 assertThat(brotli.waitFor()).isZero();
-                assertThat(looksEncrypted(compressed)).as("%d lines, %s", lines, options).isFalse();
+                assertThat(looksEncrypted(compressed))
+                        .as("%d lines, %s", lines, options)
+                        .isFalse();
             }
         }
     }

@@ -29,10 +29,9 @@ class EncryptionHeuristicTest {
 
     @Test
     void nearlyAllRandomFilesLookEncrypted() {
-        assertThat(
-                        IntStream.range(200, 5200)
-                                .filter(size -> looksEncrypted(overwrite(new byte[size], 0, size)))
-                                .count())
+        assertThat(IntStream.range(200, 5200)
+                        .filter(size -> looksEncrypted(overwrite(new byte[size], 0, size)))
+                        .count())
                 .isGreaterThan(4950);
     }
 

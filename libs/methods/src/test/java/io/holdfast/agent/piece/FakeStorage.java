@@ -23,8 +23,7 @@ public final class FakeStorage implements JobStorage {
     public Runnable beforePut = () -> {};
     public Runnable beforeDurable = () -> {};
     private UUID client = UUID.randomUUID();
-    private ClientVisibleFrames view =
-            new ClientVisibleFrames(store.frames(client), List.of(), Optional.empty());
+    private ClientVisibleFrames view = new ClientVisibleFrames(store.frames(client), List.of(), Optional.empty());
     public Step beforeRead = () -> {};
 
     /** Something that a test does. */
@@ -40,9 +39,7 @@ public final class FakeStorage implements JobStorage {
     /** A new session of a client. */
     public synchronized FakeStorage begin(UUID of) {
         client = of;
-        view =
-                new ClientVisibleFrames(
-                        store.frames(UUID.randomUUID()), List.of(), Optional.empty());
+        view = new ClientVisibleFrames(store.frames(UUID.randomUUID()), List.of(), Optional.empty());
         return this;
     }
 

@@ -39,48 +39,44 @@ import org.junit.jupiter.api.io.TempDir;
 class LongListsTest {
     private static final Chunking TINY = new Chunking(64, 128, 256, 2);
     private static final FileAttributes PLAIN =
-            new FileAttributes(
-                    0600, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
+            new FileAttributes(0600, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private final UUID client = UUID.randomUUID();
     private final ClientKeys keys = TestKeys.of(client);
     private final FakeStorage storage = new FakeStorage().begin(client);
 
-    private PieceWriter.Committed write(Path scratch, PieceWriter.Source source)
-            throws IOException {
-        CatalogRecord record =
-                new CatalogRecord(
-                        UUID.randomUUID(),
-                        client,
-                        "db1",
-                        "orders",
-                        "dump/full",
-                        "o",
-                        "127.0.0.1:1?READ?/x",
-                        1,
-                        2,
-                        0,
-                        "main",
-                        Map.of());
-        return (PieceWriter.Committed)
-                new PieceWriter(
-                                new PieceWriter.Spec(UUID.randomUUID(), record, TINY)
-                                        .withScratchFolder(new TempFileFolder(scratch)),
-                                keys,
-                                storage,
-                                new JobMonitor((_, _, _) -> {}),
-                                PartPieces.Notes.NONE)
-                        .write(source);
+    private PieceWriter.Committed write(Path scratch, PieceWriter.Source source) throws IOException {
+        CatalogRecord record = new CatalogRecord(
+                UUID.randomUUID(),
+                client,
+                "db1",
+                "orders",
+                "dump/full",
+                "o",
+                "127.0.0.1:1?READ?/x",
+                1,
+                2,
+                0,
+                "main",
+                Map.of());
+        return (PieceWriter.Committed) new PieceWriter(
+                        new PieceWriter.Spec(UUID.randomUUID(), record, TINY)
+                                .withScratchFolder(new TempFileFolder(scratch)),
+                        keys,
+                        storage,
+                        new JobMonitor((_, _, _) -> {}),
+                        PartPieces.Notes.NONE)
+                .write(source);
     }
 
     private static PieceWriter.Contents file(long bytes, List<Reference> content) {
-        return new PieceWriter.Contents(
-                ManifestEntry.file(new byte[0], PLAIN, bytes, 0, content), bytes, 1);
+        return new PieceWriter.Contents(ManifestEntry.file(new byte[0], PLAIN, bytes, 0, content), bytes, 1);
     }
 
-    private static long stream(PieceWriter.Lane lane, byte[] bytes, List<KnownChunk> chunks)
-            throws IOException {
+    private static long stream(PieceWriter.Lane lane, byte[] bytes, List<KnownChunk> chunks) throws IOException {
         return lane.stream(new ByteArrayInputStream(bytes), PieceWriter.Earlier.NONE, chunks);
     }
 
@@ -89,17 +85,13 @@ class LongListsTest {
     void aListInAFileGivesTheManifestOfOneInMemory() throws Exception {
         for (int seed = 0; seed < 23; seed++) {
             byte[] dump = TestTree.random(seed, new Random(seed).nextInt(1 << seed));
-            PieceWriter.Committed streamed =
-                    write(dir, new StreamSource(new ByteArrayInputStream(dump)));
-            PieceWriter.Committed inMemory =
-                    write(
-                            dir,
-                            writer -> {
-                                List<KnownChunk> chunks = new ArrayList<>();
-                                return file(
-                                        stream(writer.newLane(), dump, chunks),
-                                        chunks.stream().map(KnownChunk::reference).toList());
-                            });
+            PieceWriter.Committed streamed = write(dir, new StreamSource(new ByteArrayInputStream(dump)));
+            PieceWriter.Committed inMemory = write(dir, writer -> {
+                List<KnownChunk> chunks = new ArrayList<>();
+                return file(
+                        stream(writer.newLane(), dump, chunks),
+                        chunks.stream().map(KnownChunk::reference).toList());
+            });
             assertThat(streamed.root()).as("seed %d", seed).isEqualTo(inMemory.root());
             assertThat(StreamSource.read(storage, header -> header.open(keys), streamed.header()))
                     .isEqualTo(dump);
@@ -144,7 +136,8 @@ class LongListsTest {
         try (var descriptors = Files.list(Path.of("/proc/self/fd"))) {
             for (Path descriptor : descriptors.toList()) {
                 try {
-                    if (dir.toRealPath().equals(Files.readSymbolicLink(descriptor).getParent())) {
+                    if (dir.toRealPath()
+                            .equals(Files.readSymbolicLink(descriptor).getParent())) {
                         open.add(descriptor);
                     }
                 } catch (NoSuchFileException e) {
@@ -159,10 +152,7 @@ class LongListsTest {
     void onlyALongListNeedsTheScratchFolder() throws Exception {
         Path missing = dir.resolve("missing");
         write(missing, new StreamSource(new ByteArrayInputStream(TestTree.random(1, 100_000))));
-        assertThatThrownBy(() ->
-                        write(
-                                missing,
-                                new StreamSource(new ByteArrayInputStream(new byte[4 << 20]))))
+        assertThatThrownBy(() -> write(missing, new StreamSource(new ByteArrayInputStream(new byte[4 << 20]))))
                 .isInstanceOf(JobFailed.class)
                 .hasMessageContaining("A temporary file in " + missing + " cannot be used");
         assertThat(storage.commits).isOne();
@@ -172,23 +162,21 @@ class LongListsTest {
     void aPartPieceListsWhatIsNewAndKeepsAll() throws Exception {
         List<ChunkId> parts = new ArrayList<>();
         List<ChunkId> all = new ArrayList<>();
-        write(
-                dir,
-                writer -> {
-                    PieceWriter.Lane lane = writer.newLane();
-                    ChunkList chunks = lane.newList();
-                    writer.parts().reading(chunks);
-                    long bytes = 0;
-                    for (int round = 0; round < 4; round++) {
-                        // The last batch is not sent: the next part piece must take it up.
-                        bytes += stream(lane, TestTree.random(round, 300_000), chunks);
-                        parts.add(writer.parts().save().orElseThrow());
-                    }
-                    lane.flush();
-                    parts.add(writer.parts().save().orElseThrow());
-                    chunks.forEach(chunk -> all.add(chunk.reference().id()));
-                    return file(bytes, ChunkList.references(chunks));
-                });
+        write(dir, writer -> {
+            PieceWriter.Lane lane = writer.newLane();
+            ChunkList chunks = lane.newList();
+            writer.parts().reading(chunks);
+            long bytes = 0;
+            for (int round = 0; round < 4; round++) {
+                // The last batch is not sent: the next part piece must take it up.
+                bytes += stream(lane, TestTree.random(round, 300_000), chunks);
+                parts.add(writer.parts().save().orElseThrow());
+            }
+            lane.flush();
+            parts.add(writer.parts().save().orElseThrow());
+            chunks.forEach(chunk -> all.add(chunk.reference().id()));
+            return file(bytes, ChunkList.references(chunks));
+        });
 
         int listed = 0;
         for (ChunkId part : parts) {
@@ -206,27 +194,18 @@ class LongListsTest {
 
     @Test
     void nodesDoNotPileUpBehindALaneThatIsBusy() throws Exception {
-        write(
-                dir,
-                writer -> {
-                    PieceWriter.Lane busy = writer.newLane();
-                    Reference chunk =
-                            busy.small(new byte[] {1}, 1, PieceWriter.Earlier.NONE).reference();
-                    PieceWriter.Lane lane = writer.newLane();
-                    for (int i = 0; i < 5_000; i++) {
-                        lane.folder(
-                                List.of(
-                                        ManifestEntry.file(
-                                                ("f" + i).getBytes(UTF_8),
-                                                PLAIN,
-                                                1,
-                                                0,
-                                                List.of(chunk))));
-                        assertThat(i - storage.puts).isLessThan(2 * 1024);
-                    }
-                    assertThat(storage.store.inventory().getFirst().id()).isEqualTo(chunk.id());
-                    return file(1, List.of(chunk));
-                });
+        write(dir, writer -> {
+            PieceWriter.Lane busy = writer.newLane();
+            Reference chunk =
+                    busy.small(new byte[] {1}, 1, PieceWriter.Earlier.NONE).reference();
+            PieceWriter.Lane lane = writer.newLane();
+            for (int i = 0; i < 5_000; i++) {
+                lane.folder(List.of(ManifestEntry.file(("f" + i).getBytes(UTF_8), PLAIN, 1, 0, List.of(chunk))));
+                assertThat(i - storage.puts).isLessThan(2 * 1024);
+            }
+            assertThat(storage.store.inventory().getFirst().id()).isEqualTo(chunk.id());
+            return file(1, List.of(chunk));
+        });
     }
 
     @Test
@@ -244,14 +223,12 @@ class LongListsTest {
 
     @Test
     void theLimitOfOneFileFollowsTheChunkSize() throws Exception {
-        write(
-                dir,
-                writer -> {
-                    PieceWriter.Lane lane = writer.newLane();
-                    lane.requireSize(16L << 30);
-                    assertThatThrownBy(() -> lane.requireSize((16L << 30) + 1))
-                            .hasMessageContaining("more than 16 GiB of data");
-                    return file(0, List.of());
-                });
+        write(dir, writer -> {
+            PieceWriter.Lane lane = writer.newLane();
+            lane.requireSize(16L << 30);
+            assertThatThrownBy(() -> lane.requireSize((16L << 30) + 1))
+                    .hasMessageContaining("more than 16 GiB of data");
+            return file(0, List.of());
+        });
     }
 }

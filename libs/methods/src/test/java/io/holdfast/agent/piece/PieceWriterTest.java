@@ -51,15 +51,10 @@ class PieceWriterTest {
         Arrays.fill(dump, 30 << 20, 45 << 20, (byte) 0);
         System.arraycopy(dump, 20 << 20, dump, 50 << 20, 9 << 20);
         Set<String> threads = new HashSet<>();
-        storage.beforePut =
-                () -> Thread.getAllStackTraces().keySet().forEach(t -> threads.add(t.getName()));
+        storage.beforePut = () -> Thread.getAllStackTraces().keySet().forEach(t -> threads.add(t.getName()));
         var parallel = (PieceWriter.Committed) write(new ByteArrayInputStream(dump));
         assertThat(threads).contains("sealer-0").doesNotContain("sealer-3");
-        assertThat(
-                        Arrays.equals(
-                                StreamSource.read(
-                                        storage, header -> header.open(keys), parallel.header()),
-                                dump))
+        assertThat(Arrays.equals(StreamSource.read(storage, header -> header.open(keys), parallel.header()), dump))
                 .isTrue();
         workers = 1;
         assertThat(((PieceWriter.Committed) write(new ByteArrayInputStream(dump))).root())
@@ -68,12 +63,9 @@ class PieceWriterTest {
 
     @Test
     void aStreamThatBreaksMakesNoPiece() {
-        InputStream broken =
-                endingWith(
-                        100,
-                        () -> {
-                            throw new IOException("the database went away");
-                        });
+        InputStream broken = endingWith(100, () -> {
+            throw new IOException("the database went away");
+        });
         assertThatThrownBy(() -> write(broken)).hasMessageContaining("the database went away");
         assertThat(storage.commits).isZero();
     }
@@ -81,8 +73,7 @@ class PieceWriterTest {
     @Test
     void aCancelledStreamIsNotSentAgain() throws Exception {
         int size = 32 << 20;
-        assertThatThrownBy(() -> write(endingWith(size, monitor::cancel)))
-                .isInstanceOf(CancellationException.class);
+        assertThatThrownBy(() -> write(endingWith(size, monitor::cancel))).isInstanceOf(CancellationException.class);
         assertThat(noted).containsExactly(monitor.partPiece().orElseThrow());
 
         assertThat(storage.begin(client).knows(noted)).hasSize(1);
@@ -96,27 +87,24 @@ class PieceWriterTest {
     @Test
     void whatWasSentOfABatchIsKept() throws Exception {
         storage.beforePut = monitor::cancel;
-        assertThatThrownBy(() -> write(endingWith(4 << 20, () -> {})))
-                .isInstanceOf(CancellationException.class);
+        assertThatThrownBy(() -> write(endingWith(4 << 20, () -> {}))).isInstanceOf(CancellationException.class);
         assertThat(monitor.partPiece()).isPresent();
         assertThat(storage.begin(client).knows(noted)).hasSize(1);
     }
 
     @SuppressWarnings("InputStreamSlowMultibyteRead") // the stream has no bytes
     private static InputStream endingWith(int size, FakeStorage.Step end) {
-        return new SequenceInputStream(
-                new ByteArrayInputStream(TestTree.random(1, size)),
-                new InputStream() {
-                    @Override
-                    public int read() throws IOException {
-                        try {
-                            end.run();
-                            return -1;
-                        } catch (Exception e) {
-                            throw new IOException(e);
-                        }
-                    }
-                });
+        return new SequenceInputStream(new ByteArrayInputStream(TestTree.random(1, size)), new InputStream() {
+            @Override
+            public int read() throws IOException {
+                try {
+                    end.run();
+                    return -1;
+                } catch (Exception e) {
+                    throw new IOException(e);
+                }
+            }
+        });
     }
 
     private PieceWriter.Result write(InputStream in) throws IOException {
@@ -124,23 +112,21 @@ class PieceWriterTest {
     }
 
     private PieceWriter writer(JobMonitor with) {
-        CatalogRecord record =
-                new CatalogRecord(
-                        UUID.randomUUID(),
-                        client,
-                        "db1",
-                        "orders",
-                        "dump/full",
-                        "o",
-                        "127.0.0.1:1?READ?/x",
-                        1,
-                        2,
-                        0,
-                        "main",
-                        Map.of());
+        CatalogRecord record = new CatalogRecord(
+                UUID.randomUUID(),
+                client,
+                "db1",
+                "orders",
+                "dump/full",
+                "o",
+                "127.0.0.1:1?READ?/x",
+                1,
+                2,
+                0,
+                "main",
+                Map.of());
         return new PieceWriter(
-                new PieceWriter.Spec(UUID.randomUUID(), record, Chunking.DEFAULT)
-                        .withWorkers(workers),
+                new PieceWriter.Spec(UUID.randomUUID(), record, Chunking.DEFAULT).withWorkers(workers),
                 keys,
                 storage,
                 with,

@@ -20,11 +20,9 @@ public record StreamSource(InputStream in) implements PieceWriter.Source {
         writer.parts().reading(chunks);
         long bytes = lane.stream(in, PieceWriter.Earlier.NONE, chunks);
         FileAttributes attributes =
-                new FileAttributes(
-                        0600, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
+                new FileAttributes(0600, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
         List<Reference> content = ChunkList.references(chunks);
-        return new PieceWriter.Contents(
-                ManifestEntry.file(new byte[0], attributes, bytes, 0, content), bytes, 1);
+        return new PieceWriter.Contents(ManifestEntry.file(new byte[0], attributes, bytes, 0, content), bytes, 1);
     }
 
     /** The stream that such a piece holds. */

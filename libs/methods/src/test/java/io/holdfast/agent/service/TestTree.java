@@ -45,31 +45,25 @@ public final class TestTree {
         Files.createLink(root.resolve("a-hard2"), root.resolve("five"));
         sh(root, "mkfifo -m 640 fifo");
         if (isRoot()) {
-            sh(
-                    root,
-                    "mknod null c 1 3 || true; chown 1234:4321 plain.txt; chown -h 77:88 links/good");
+            sh(root, "mknod null c 1 3 || true; chown 1234:4321 plain.txt; chown -h 77:88 links/good");
         }
-        for (String name :
-                new String[] {
-                    " leading",
-                    "trailing ",
-                    "new\nline",
-                    "-rf",
-                    "quo'te\"",
-                    "back\\slash",
-                    "*",
-                    "%41",
-                    "~",
-                    "ümlaut",
-                    "日本",
-                    "e\u0301"
-                }) {
-            Files.writeString(
-                    PathBytes.child(root, name.getBytes(StandardCharsets.UTF_8)),
-                    name + " content");
+        for (String name : new String[] {
+            " leading",
+            "trailing ",
+            "new\nline",
+            "-rf",
+            "quo'te\"",
+            "back\\slash",
+            "*",
+            "%41",
+            "~",
+            "ümlaut",
+            "日本",
+            "e\u0301"
+        }) {
+            Files.writeString(PathBytes.child(root, name.getBytes(StandardCharsets.UTF_8)), name + " content");
         }
-        Files.writeString(
-                PathBytes.child(root, new byte[] {'l', (byte) 0xe9, (byte) 0xff, 'x'}), "latin");
+        Files.writeString(PathBytes.child(root, new byte[] {'l', (byte) 0xe9, (byte) 0xff, 'x'}), "latin");
         Path odd = PathBytes.child(root, new byte[] {'d', (byte) 0xfe});
         Files.createDirectory(odd);
         Files.writeString(PathBytes.child(odd, new byte[] {(byte) 0x80}), "below");
@@ -101,10 +95,7 @@ public final class TestTree {
 
     /** Whether this process may do what only root may. */
     public static boolean isRoot() throws IOException {
-        return (int)
-                        Files.getAttribute(
-                                Path.of("/proc/self"), "unix:uid", LinkOption.NOFOLLOW_LINKS)
-                == 0;
+        return (int) Files.getAttribute(Path.of("/proc/self"), "unix:uid", LinkOption.NOFOLLOW_LINKS) == 0;
     }
 
     /** Sets the time of change. */
@@ -120,11 +111,10 @@ public final class TestTree {
 
     /** Runs a shell line in a folder. */
     public static void sh(Path folder, String line) throws Exception {
-        Process process =
-                new ProcessBuilder("sh", "-c", line)
-                        .directory(folder.toFile())
-                        .redirectErrorStream(true)
-                        .start();
+        Process process = new ProcessBuilder("sh", "-c", line)
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .start();
         String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (process.waitFor() != 0) {
             throw new IOException(line + ": " + out);

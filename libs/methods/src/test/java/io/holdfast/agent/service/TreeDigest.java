@@ -43,12 +43,11 @@ public final class TreeDigest {
         switch (type) {
             case 010 -> line.append(' ').append(at.get("size")).append(' ').append(sha256(path));
             case 012 ->
-                    line.append(" -> ")
-                            .append(
-                                    Files.readSymbolicLink(path)
-                                            .toUri()
-                                            .getRawPath()
-                                            .replace(Path.of("").toUri().getRawPath(), ""));
+                line.append(" -> ")
+                        .append(Files.readSymbolicLink(path)
+                                .toUri()
+                                .getRawPath()
+                                .replace(Path.of("").toUri().getRawPath(), ""));
             case 2, 6 -> line.append(" dev ").append(at.get("rdev"));
             default -> {}
         }
@@ -71,8 +70,7 @@ public final class TreeDigest {
     }
 
     private static void xattrs(Path path, StringBuilder line) throws IOException {
-        UserDefinedFileAttributeView view =
-                Files.getFileAttributeView(path, UserDefinedFileAttributeView.class);
+        UserDefinedFileAttributeView view = Files.getFileAttributeView(path, UserDefinedFileAttributeView.class);
         for (String name : view.list().stream().sorted().toList()) {
             ByteBuffer value = ByteBuffer.allocate(view.size(name));
             view.read(name, value);

@@ -26,39 +26,22 @@ class ImageWriterTest {
     /** A checked exception would count as the failure of this one disk, and the job would go on with its other sources. */
     @Test
     void aStoragesFailureIsNotTakenForTheDisks(@TempDir Path folder) throws IOException {
-        JobStorage full =
-                Reflection.newProxy(
-                        JobStorage.class,
-                        (_, _, _) -> {
-                            throw new IOException("the storage is full");
-                        });
+        JobStorage full = Reflection.newProxy(JobStorage.class, (_, _, _) -> {
+            throw new IOException("the storage is full");
+        });
         UUID client = UUID.randomUUID();
-        CatalogRecord record =
-                new CatalogRecord(
-                        UUID.randomUUID(),
-                        client,
-                        "host1",
-                        "disk:///a",
-                        "disk/full",
-                        "",
-                        "",
-                        0,
-                        0,
-                        0,
-                        "",
-                        Map.of());
-        PieceWriter writer =
-                new PieceWriter(
-                        new PieceWriter.Spec(UUID.randomUUID(), record, Chunking.DEFAULT),
-                        TestKeys.of(client),
-                        full,
-                        new JobMonitor((_, _, _) -> {}),
-                        PartPieces.Notes.NONE);
+        CatalogRecord record = new CatalogRecord(
+                UUID.randomUUID(), client, "host1", "disk:///a", "disk/full", "", "", 0, 0, 0, "", Map.of());
+        PieceWriter writer = new PieceWriter(
+                new PieceWriter.Spec(UUID.randomUUID(), record, Chunking.DEFAULT),
+                TestKeys.of(client),
+                full,
+                new JobMonitor((_, _, _) -> {}),
+                PartPieces.Notes.NONE);
         ImageWriter image = new ImageWriter(writer, writer.newLane());
 
         try (BlockFile disk =
-                BlockFile.openForReading(
-                        Files.write(folder.resolve("a"), TestTree.random(1, 20 << 20)))) {
+                BlockFile.openForReading(Files.write(folder.resolve("a"), TestTree.random(1, 20 << 20)))) {
             assertThatThrownBy(() -> image.write(disk, Optional.empty()))
                     .isInstanceOf(UncheckedIOException.class)
                     .hasRootCauseMessage("the storage is full");

@@ -54,8 +54,7 @@ public final class BufferPool {
     /** The caller must not use the buffer afterwards. */
     void release(byte[] buffer) {
         if (buffer.length >= MIN_BUFFER_BYTES
-                && (idleBytes.addAndGet(buffer.length) > MAX_IDLE_BYTES
-                        || !idleBuffers.offer(buffer))) {
+                && (idleBytes.addAndGet(buffer.length) > MAX_IDLE_BYTES || !idleBuffers.offer(buffer))) {
             idleBytes.addAndGet(-buffer.length); // the pool is full
         }
     }

@@ -55,8 +55,7 @@ final class FrameReadCall implements AutoCloseable {
     private final Supplier<RequestContext> contexts;
     private final StorageSession session;
     private final long stallTimeoutNanos;
-    private final BlockingQueue<Event> events =
-            new LinkedBlockingQueue<>(); // bounded by call.request(n)
+    private final BlockingQueue<Event> events = new LinkedBlockingQueue<>(); // bounded by call.request(n)
     private final Iterator<ChunkId> ids;
     private final boolean verified;
     private final LinkLatency latency;
@@ -122,8 +121,7 @@ final class FrameReadCall implements AutoCloseable {
         }
         ChunkId id = pendingIds.poll();
         if (id == null) {
-            throw new RemoteException.Unknown(
-                    "The storage sent a frame that nobody asked for", null);
+            throw new RemoteException.Unknown("The storage sent a frame that nobody asked for", null);
         }
         sink.accept(id, frame);
         return true;
@@ -143,8 +141,7 @@ final class FrameReadCall implements AutoCloseable {
                 batch.add(ids.next());
             }
             if (!batch.isEmpty()) {
-                ReadRequest.Builder request =
-                        ReadRequest.newBuilder().setIds(WireCodec.bytes(batch));
+                ReadRequest.Builder request = ReadRequest.newBuilder().setIds(WireCodec.bytes(batch));
                 if (firstRequest) {
                     request.setContext(contexts.get())
                             .setSession(WireCodec.bytes(session.id()))
@@ -171,8 +168,8 @@ final class FrameReadCall implements AutoCloseable {
             case Event.Closed end -> {
                 closed = true;
                 if (!end.status().isOk()) {
-                    RemoteException why =
-                            RpcErrors.of(end.status(), end.trailers(), end.status().getCause());
+                    RemoteException why = RpcErrors.of(
+                            end.status(), end.trailers(), end.status().getCause());
                     throw why instanceof RemoteException.Unavailable refusal && refusal.fromServer()
                             ? new Busy(refusal)
                             : why;
@@ -192,9 +189,7 @@ final class FrameReadCall implements AutoCloseable {
             Event event = events.poll(stallTimeoutNanos, TimeUnit.NANOSECONDS);
             if (event == null) {
                 throw new RemoteException.Unavailable(
-                        "The storage was silent for %s ms in a read"
-                                .formatted(stallTimeoutNanos / 1_000_000),
-                        null);
+                        "The storage was silent for %s ms in a read".formatted(stallTimeoutNanos / 1_000_000), null);
             }
             return event;
         } catch (InterruptedException e) {

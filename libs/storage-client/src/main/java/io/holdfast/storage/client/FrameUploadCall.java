@@ -155,16 +155,14 @@ final class FrameUploadCall implements StorageClient.PutStream {
     private void requestNextGrant() {
         PutRequest next = awaitingGrant.peek();
         if (next != null) {
-            call.sendMessage(
-                    next.toBuilder()
-                            .clearFrames()
-                            .setAskBytes(
-                                    Math.max(
-                                            1,
-                                            next.getFramesList().stream()
-                                                    .mapToInt(ByteString::size)
-                                                    .sum()))
-                            .build());
+            call.sendMessage(next.toBuilder()
+                    .clearFrames()
+                    .setAskBytes(Math.max(
+                            1,
+                            next.getFramesList().stream()
+                                    .mapToInt(ByteString::size)
+                                    .sum()))
+                    .build());
         }
     }
 
@@ -201,9 +199,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
             }
             if (durableSequence < sequence) {
                 flush();
-                await(
-                        () -> durableSequence >= sequence,
-                        "frame " + sequence + " to become durable");
+                await(() -> durableSequence >= sequence, "frame " + sequence + " to become durable");
             }
         } finally {
             lock.unlock();
@@ -287,11 +283,10 @@ final class FrameUploadCall implements StorageClient.PutStream {
                 seen = eventCount;
                 nanos = stallTimeoutNanos;
             } else if (nanos <= 0) {
-                throw abort(
-                        new RemoteException.Unknown(
-                                "The storage was silent for %s ms while waiting for %s"
-                                        .formatted(stallTimeoutNanos / 1_000_000, what),
-                                null));
+                throw abort(new RemoteException.Unknown(
+                        "The storage was silent for %s ms while waiting for %s"
+                                .formatted(stallTimeoutNanos / 1_000_000, what),
+                        null));
             }
         }
     }
@@ -312,10 +307,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
             lock.lock();
             try {
                 eventCount++;
-                durableSequence =
-                        Math.max(
-                                durableSequence,
-                                Math.min(reply.getDurableSequence(), lastSequence));
+                durableSequence = Math.max(durableSequence, Math.min(reply.getDurableSequence(), lastSequence));
                 for (Sent next = inFlight.peek();
                         next != null && next.sequence() <= durableSequence;
                         next = inFlight.peek()) {

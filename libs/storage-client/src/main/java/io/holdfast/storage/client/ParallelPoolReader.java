@@ -57,28 +57,25 @@ final class ParallelPoolReader {
         if (!laggingMembers.containsAll(pool.activeNodes())) {
             excluded.addAll(laggingMembers);
         }
-        Function<ChunkId, String> owner = id -> pool.map.owner(id.prefix(), excluded).node();
+        Function<ChunkId, String> owner =
+                id -> pool.map.owner(id.prefix(), excluded).node();
         Map<String, BlockingQueue<Event>> queues = new HashMap<>();
         List<Thread> threads = new ArrayList<>();
         try {
-            ids.stream()
-                    .collect(Collectors.groupingBy(owner))
-                    .forEach((node, own) -> {
-                        BlockingQueue<Event> queue = new ArrayBlockingQueue<>(QUEUE_CAPACITY);
-                        queues.put(node, queue);
-                        threads.add(
-                                Thread.ofVirtual()
-                                        .name("read-" + node)
-                                        .start(
-                                                Context.current()
-                                                        .wrap(() -> fetch(node, own, queue))));
-                    });
+            ids.stream().collect(Collectors.groupingBy(owner)).forEach((node, own) -> {
+                BlockingQueue<Event> queue = new ArrayBlockingQueue<>(QUEUE_CAPACITY);
+                queues.put(node, queue);
+                threads.add(Thread.ofVirtual()
+                        .name("read-" + node)
+                        .start(Context.current().wrap(() -> fetch(node, own, queue))));
+            });
             for (int i = 0; i < ids.size(); i++) {
                 ChunkId id = ids.get(i);
                 String node = owner.apply(id);
                 switch (Objects.requireNonNull(queues.get(node)).take()) {
                     case Received came -> sink.accept(id, came.frame());
-                    case Failed(RemoteException why) when isMissingOrCorrupt(why) -> {
+                    case Failed(RemoteException why)
+                    when isMissingOrCorrupt(why) -> {
                         sink.accept(id, readFromOtherMembers(id, node, why));
                         return i + 1;
                     }
@@ -99,15 +96,11 @@ final class ParallelPoolReader {
 
     private void fetch(String node, List<ChunkId> ids, BlockingQueue<Event> queue) {
         try {
-            members.apply(node)
-                    .read(
-                            pool.sessionAt(node),
-                            ids,
-                            (_, frame) -> {
-                                if (!offer(queue, new Received(frame))) {
-                                    throw new InterruptedIOException("nobody waits for it");
-                                }
-                            });
+            members.apply(node).read(pool.sessionAt(node), ids, (_, frame) -> {
+                if (!offer(queue, new Received(frame))) {
+                    throw new InterruptedIOException("nobody waits for it");
+                }
+            });
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             var _ = offer(queue, new Failed(toRemoteException(e)));
         }
@@ -132,12 +125,10 @@ final class ParallelPoolReader {
 
     private static boolean isMissingOrCorrupt(RemoteException e) {
         return e instanceof RemoteException.Refused refused
-                && (refused.code() == ErrorDetail.Code.NOT_FOUND
-                        || refused.code() == ErrorDetail.Code.CORRUPT);
+                && (refused.code() == ErrorDetail.Code.NOT_FOUND || refused.code() == ErrorDetail.Code.CORRUPT);
     }
 
-    private byte[] readFromOtherMembers(ChunkId id, String owner, RemoteException why)
-            throws RemoteException {
+    private byte[] readFromOtherMembers(ChunkId id, String owner, RemoteException why) throws RemoteException {
         for (String node : pool.activeNodes()) {
             if (node.equals(owner)) {
                 continue;

@@ -83,15 +83,12 @@ public final class ParsedPutRequest {
         return new MethodDescriptor.Marshaller<>() {
             @Override
             public InputStream stream(ParsedPutRequest value) {
-                PutRequest.Builder request =
-                        PutRequest.newBuilder()
-                                .setSession(value.session)
-                                .setSequence(value.sequence)
-                                .setAskBytes((int) value.askBytes);
+                PutRequest.Builder request = PutRequest.newBuilder()
+                        .setSession(value.session)
+                        .setSequence(value.sequence)
+                        .setAskBytes((int) value.askBytes);
                 for (int i = 0; i < value.frameCount; i++) {
-                    request.addFrames(
-                            UnsafeByteOperations.unsafeWrap(
-                                    value.buffer, value.offset(i), value.length(i)));
+                    request.addFrames(UnsafeByteOperations.unsafeWrap(value.buffer, value.offset(i), value.length(i)));
                 }
                 if (value.context != null) {
                     request.setContext(value.context);
@@ -124,9 +121,7 @@ public final class ParsedPutRequest {
 
         ParsedPutRequest read(InputStream stream) {
             try {
-                for (int tag = ProtoStreamReader.readTag(stream);
-                        tag != 0;
-                        tag = ProtoStreamReader.readTag(stream)) {
+                for (int tag = ProtoStreamReader.readTag(stream); tag != 0; tag = ProtoStreamReader.readTag(stream)) {
                     readField(tag >>> 3, tag & 7, stream);
                 }
                 return new ParsedPutRequest(this, "");
@@ -140,16 +135,11 @@ public final class ParsedPutRequest {
             if (field == FIELD_FRAME && type == ProtoStreamReader.BYTES) {
                 readFrame(stream);
             } else if (++otherFieldCount > MAX_OTHER_FIELDS) {
-                throw new IOException(
-                        "more than " + MAX_OTHER_FIELDS + " fields beside the frames");
+                throw new IOException("more than " + MAX_OTHER_FIELDS + " fields beside the frames");
             } else if (field == FIELD_CONTEXT && type == ProtoStreamReader.BYTES) {
-                context =
-                        RequestContext.parseFrom(
-                                ProtoStreamReader.readBytes(stream, MAX_HEADER_FIELD_BYTES));
+                context = RequestContext.parseFrom(ProtoStreamReader.readBytes(stream, MAX_HEADER_FIELD_BYTES));
             } else if (field == FIELD_SESSION && type == ProtoStreamReader.BYTES) {
-                session =
-                        UnsafeByteOperations.unsafeWrap(
-                                ProtoStreamReader.readBytes(stream, MAX_HEADER_FIELD_BYTES));
+                session = UnsafeByteOperations.unsafeWrap(ProtoStreamReader.readBytes(stream, MAX_HEADER_FIELD_BYTES));
             } else if (field == FIELD_SEQUENCE && type == ProtoStreamReader.VARINT) {
                 sequence = ProtoStreamReader.readVarint(stream);
             } else if (field == FIELD_ASK && type == ProtoStreamReader.VARINT) {
@@ -187,11 +177,7 @@ public final class ParsedPutRequest {
                 throw new IOException("frames of more than a message's bytes");
             }
             if (buffer.length < needed) {
-                byte[] larger =
-                        pool.acquire(
-                                Math.min(
-                                        WireCodec.MAX_MESSAGE_BYTES,
-                                        Math.max(needed, used + available)));
+                byte[] larger = pool.acquire(Math.min(WireCodec.MAX_MESSAGE_BYTES, Math.max(needed, used + available)));
                 System.arraycopy(buffer, 0, larger, 0, used);
                 pool.release(buffer);
                 buffer = larger;

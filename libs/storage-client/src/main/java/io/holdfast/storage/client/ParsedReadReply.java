@@ -18,46 +18,41 @@ final class ParsedReadReply {
 
     private ParsedReadReply() {}
 
-    private static final MethodDescriptor.Marshaller<List<byte[]>> MARSHALLER =
-            new MethodDescriptor.Marshaller<>() {
-                @Override
-                public InputStream stream(List<byte[]> frames) {
-                    ReadReply.Builder reply = ReadReply.newBuilder();
-                    frames.forEach(
-                            frame -> reply.addFrames(UnsafeByteOperations.unsafeWrap(frame)));
-                    return new ByteArrayInputStream(reply.build().toByteArray());
-                }
+    private static final MethodDescriptor.Marshaller<List<byte[]>> MARSHALLER = new MethodDescriptor.Marshaller<>() {
+        @Override
+        public InputStream stream(List<byte[]> frames) {
+            ReadReply.Builder reply = ReadReply.newBuilder();
+            frames.forEach(frame -> reply.addFrames(UnsafeByteOperations.unsafeWrap(frame)));
+            return new ByteArrayInputStream(reply.build().toByteArray());
+        }
 
-                @Override
-                public List<byte[]> parse(InputStream stream) {
-                    List<byte[]> frames = new ArrayList<>();
-                    try {
-                        int tag = ProtoStreamReader.readTag(stream);
-                        for (; tag != 0; tag = ProtoStreamReader.readTag(stream)) {
-                            if (tag >>> 3 == FIELD_FRAME && (tag & 7) == ProtoStreamReader.BYTES) {
-                                if (frames.size() == FrameReadCall.MAX_PENDING_IDS) {
-                                    throw new IOException("more frames than were asked for");
-                                }
-                                frames.add(
-                                        ProtoStreamReader.readBytes(
-                                                stream, WireCodec.MAX_MESSAGE_BYTES));
-                            } else {
-                                ProtoStreamReader.skip(stream, tag & 7);
-                            }
+        @Override
+        public List<byte[]> parse(InputStream stream) {
+            List<byte[]> frames = new ArrayList<>();
+            try {
+                int tag = ProtoStreamReader.readTag(stream);
+                for (; tag != 0; tag = ProtoStreamReader.readTag(stream)) {
+                    if (tag >>> 3 == FIELD_FRAME && (tag & 7) == ProtoStreamReader.BYTES) {
+                        if (frames.size() == FrameReadCall.MAX_PENDING_IDS) {
+                            throw new IOException("more frames than were asked for");
                         }
-                    } catch (IOException e) {
-                        throw Status.INTERNAL
-                                .withDescription("ReadReply is malformed: " + e.getMessage())
-                                .withCause(e)
-                                .asRuntimeException();
+                        frames.add(ProtoStreamReader.readBytes(stream, WireCodec.MAX_MESSAGE_BYTES));
+                    } else {
+                        ProtoStreamReader.skip(stream, tag & 7);
                     }
-                    return frames;
                 }
-            };
+            } catch (IOException e) {
+                throw Status.INTERNAL
+                        .withDescription("ReadReply is malformed: " + e.getMessage())
+                        .withCause(e)
+                        .asRuntimeException();
+            }
+            return frames;
+        }
+    };
 
     /** The Read RPC, with replies parsed into byte arrays. */
     static final MethodDescriptor<io.holdfast.agent.proto.v1.ReadRequest, List<byte[]>> METHOD =
-            StorageGrpc.getReadMethod().toBuilder(
-                            StorageGrpc.getReadMethod().getRequestMarshaller(), MARSHALLER)
+            StorageGrpc.getReadMethod().toBuilder(StorageGrpc.getReadMethod().getRequestMarshaller(), MARSHALLER)
                     .build();
 }

@@ -58,8 +58,7 @@ public final class PoolClient implements StorageTarget {
             Function<List<UUID>, UUID> combineIncarnations) {
         this.map = map;
         this.combineIncarnations = combineIncarnations;
-        map.members()
-                .forEach(member -> clientsByNode.put(member.node(), clientFactory.apply(member)));
+        map.members().forEach(member -> clientsByNode.put(member.node(), clientFactory.apply(member)));
     }
 
     private StorageClient member(String node) {
@@ -71,35 +70,26 @@ public final class PoolClient implements StorageTarget {
     }
 
     @Override
-    public StorageSession openSession(
-            UUID job, String identifier, OpenSessionRequest.Purpose purpose, Ticket ticket)
+    public StorageSession openSession(UUID job, String identifier, OpenSessionRequest.Purpose purpose, Ticket ticket)
             throws RemoteException {
         String text = map.print();
-        PoolResponses<StorageSession> opened =
-                PoolResponses.of(
-                                map.nodes(),
-                                PoolResponses.SHORT_GRACE,
-                                node ->
-                                        member(node)
-                                                .openSession(
-                                                        job, identifier, purpose, ticket, text))
-                        .requireAnySuccess();
-        StorageSession session =
-                new StorageSession(
-                        UUID.randomUUID(),
-                        combineIncarnations.apply(
-                                opened.successes().values().stream()
-                                        .map(StorageSession::storeIncarnation)
-                                        .toList()),
-                        false,
-                        Collections.min(
-                                opened.successes().values().stream()
-                                        .map(StorageSession::idleTimeout)
-                                        .toList()));
+        PoolResponses<StorageSession> opened = PoolResponses.of(
+                        map.nodes(),
+                        PoolResponses.SHORT_GRACE,
+                        node -> member(node).openSession(job, identifier, purpose, ticket, text))
+                .requireAnySuccess();
+        StorageSession session = new StorageSession(
+                UUID.randomUUID(),
+                combineIncarnations.apply(opened.successes().values().stream()
+                        .map(StorageSession::storeIncarnation)
+                        .toList()),
+                false,
+                Collections.min(opened.successes().values().stream()
+                        .map(StorageSession::idleTimeout)
+                        .toList()));
         sessions.put(session, new PoolSession(map, opened.successes()));
         for (Map.Entry<String, RemoteException> failed : opened.failed().entrySet()) {
-            if (failed.getValue() instanceof RemoteException.Refused refused
-                    && refused.isStaleEpoch()) {
+            if (failed.getValue() instanceof RemoteException.Refused refused && refused.isStaleEpoch()) {
                 closeSession(session);
                 throw refused;
             }
@@ -117,20 +107,13 @@ public final class PoolClient implements StorageTarget {
     }
 
     @Override
-    public BitSet declareBasePieces(StorageSession session, List<ChunkId> pieces)
-            throws RemoteException {
+    public BitSet declareBasePieces(StorageSession session, List<ChunkId> pieces) throws RemoteException {
         PoolSession pool = poolSession(session);
         while (true) {
-            PoolResponses<BitSet> known =
-                    PoolResponses.of(
-                            pool.activeNodes(),
-                            PoolResponses.UNLIMITED_GRACE,
-                            node ->
-                                    member(node)
-                                            .know(
-                                                    pool.sessionAt(node),
-                                                    pieces,
-                                                    pool.excludedNodes()));
+            PoolResponses<BitSet> known = PoolResponses.of(
+                    pool.activeNodes(),
+                    PoolResponses.UNLIMITED_GRACE,
+                    node -> member(node).know(pool.sessionAt(node), pieces, pool.excludedNodes()));
             if (pool.excludeFailed(known)) {
                 BitSet all = new BitSet();
                 all.set(0, pieces.size());
@@ -148,9 +131,7 @@ public final class PoolClient implements StorageTarget {
             BitSet missing = new BitSet();
             BitSet shared = new BitSet();
             Map<String, List<Integer>> owned =
-                    IntStream.range(0, ids.size())
-                            .boxed()
-                            .collect(Collectors.groupingBy(i -> pool.owner(ids.get(i))));
+                    IntStream.range(0, ids.size()).boxed().collect(Collectors.groupingBy(i -> pool.owner(ids.get(i))));
             if (!queryMissing(pool, ids, owned, missing, shared)) {
                 continue;
             }
@@ -173,31 +154,19 @@ public final class PoolClient implements StorageTarget {
      * @return false if a member was excluded
      */
     private boolean queryMissing(
-            PoolSession pool,
-            List<ChunkId> ids,
-            Map<String, List<Integer>> indexes,
-            BitSet missing,
-            BitSet shared)
+            PoolSession pool, List<ChunkId> ids, Map<String, List<Integer>> indexes, BitSet missing, BitSet shared)
             throws RemoteException {
-        PoolResponses<Presence> answers =
-                PoolResponses.of(
-                        indexes.keySet(),
-                        PoolResponses.UNLIMITED_GRACE,
-                        node -> {
-                            BitSet kinds = new BitSet();
-                            List<ChunkId> own =
-                                    indexes.getOrDefault(node, List.of()).stream()
-                                            .map(ids::get)
-                                            .toList();
-                            return new Presence(
-                                    member(node).missing(pool.sessionAt(node), own, kinds), kinds);
-                        });
-        answers.successes()
-                .forEach((node, had) -> {
-                    List<Integer> own = indexes.getOrDefault(node, List.of());
-                    had.missing().stream().forEach(i -> missing.set(own.get(i)));
-                    had.shared().stream().forEach(i -> shared.set(own.get(i)));
-                });
+        PoolResponses<Presence> answers = PoolResponses.of(indexes.keySet(), PoolResponses.UNLIMITED_GRACE, node -> {
+            BitSet kinds = new BitSet();
+            List<ChunkId> own =
+                    indexes.getOrDefault(node, List.of()).stream().map(ids::get).toList();
+            return new Presence(member(node).missing(pool.sessionAt(node), own, kinds), kinds);
+        });
+        answers.successes().forEach((node, had) -> {
+            List<Integer> own = indexes.getOrDefault(node, List.of());
+            had.missing().stream().forEach(i -> missing.set(own.get(i)));
+            had.shared().stream().forEach(i -> shared.set(own.get(i)));
+        });
         return pool.excludeFailed(answers);
     }
 
@@ -216,8 +185,7 @@ public final class PoolClient implements StorageTarget {
      * Like {@link #commitPiece}, for a session shared by many clients. Fails instead of excluding an unresponsive coordinator,
      * because one client's manifest can make verification outlast the call.
      */
-    public CommitResult commitWithoutFailover(StorageSession session, byte[] frame)
-            throws RemoteException {
+    public CommitResult commitWithoutFailover(StorageSession session, byte[] frame) throws RemoteException {
         return commit(poolSession(session), frame, false, false);
     }
 
@@ -227,12 +195,11 @@ public final class PoolClient implements StorageTarget {
         while (true) {
             List<String> present = pool.activeNodes();
             String first = pool.owner(id);
-            CommitPieceRequest.Builder request =
-                    CommitPieceRequest.newBuilder()
-                            .setFrame(ByteString.copyFrom(frame))
-                            .setProveOnly(proveOnly);
-            present.forEach(
-                    node -> request.putMembers(node, WireCodec.bytes(pool.sessionAt(node).id())));
+            CommitPieceRequest.Builder request = CommitPieceRequest.newBuilder()
+                    .setFrame(ByteString.copyFrom(frame))
+                    .setProveOnly(proveOnly);
+            present.forEach(node -> request.putMembers(
+                    node, WireCodec.bytes(pool.sessionAt(node).id())));
             CommitPieceReply reply;
             try {
                 reply = member(first).commit(pool.sessionAt(first), request);
@@ -252,15 +219,13 @@ public final class PoolClient implements StorageTarget {
                 }
                 pool.exclude(
                         node,
-                        new RemoteException.Unknown(
-                                "Storage " + node + " has not answered storage " + first, null));
+                        new RemoteException.Unknown("Storage " + node + " has not answered storage " + first, null));
             }
         }
     }
 
     @Override
-    public void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink)
-            throws IOException {
+    public void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink) throws IOException {
         List<ChunkId> all = Lists.newArrayList(ids);
         new ParallelPoolReader(poolSession(session), this::member).run(all, sink);
     }
@@ -278,9 +243,7 @@ public final class PoolClient implements StorageTarget {
     public void closeSession(StorageSession session) throws RemoteException {
         PoolSession pool = sessions.remove(session);
         if (pool != null) {
-            broadcast(
-                    pool.nodesWithSession(),
-                    node -> member(node).closeSession(pool.sessionAt(node)));
+            broadcast(pool.nodesWithSession(), node -> member(node).closeSession(pool.sessionAt(node)));
         }
     }
 
@@ -290,24 +253,19 @@ public final class PoolClient implements StorageTarget {
 
     /** Waits briefly, and fails only when no member has answered. */
     private static void broadcast(Collection<String> nodes, Notice notice) throws RemoteException {
-        var _ =
-                PoolResponses.of(
-                                nodes,
-                                Duration.ofSeconds(2),
-                                node -> {
-                                    notice.send(node);
-                                    return node;
-                                })
-                        .requireAnySuccess();
+        var _ = PoolResponses.of(nodes, Duration.ofSeconds(2), node -> {
+                    notice.send(node);
+                    return node;
+                })
+                .requireAnySuccess();
     }
 
     /** Verifies the piece again on the members that respond. */
     @Override
     public boolean holds(UUID operation, ChunkId piece) throws RemoteException {
-        Optional<StoredPiece> found =
-                queryPiece(piece).successes().values().stream()
-                        .flatMap(Optional::stream)
-                        .findFirst();
+        Optional<StoredPiece> found = queryPiece(piece).successes().values().stream()
+                .flatMap(Optional::stream)
+                .findFirst();
         if (found.isEmpty()) {
             return false;
         }
@@ -330,20 +288,17 @@ public final class PoolClient implements StorageTarget {
     public BitSet missingPieces(UUID operation, List<ChunkId> pieces) throws RemoteException {
         BitSet lacking = new BitSet();
         for (int from = 0; from < pieces.size(); from += MAX_CONCURRENT_CHECKS) {
-            List<String> indexes =
-                    IntStream.range(from, Math.min(pieces.size(), from + MAX_CONCURRENT_CHECKS))
-                            .mapToObj(Integer::toString)
-                            .toList();
-            PoolResponses<Boolean> held =
-                    PoolResponses.of(
-                                    indexes,
-                                    PoolResponses.UNLIMITED_GRACE,
-                                    place -> holds(operation, pieces.get(Integer.parseInt(place))))
-                            .requireAnySuccess();
+            List<String> indexes = IntStream.range(from, Math.min(pieces.size(), from + MAX_CONCURRENT_CHECKS))
+                    .mapToObj(Integer::toString)
+                    .toList();
+            PoolResponses<Boolean> held = PoolResponses.of(
+                            indexes,
+                            PoolResponses.UNLIMITED_GRACE,
+                            place -> holds(operation, pieces.get(Integer.parseInt(place))))
+                    .requireAnySuccess();
             // A piece without a result counts as missing, so it is checked again.
             indexes.forEach(place ->
-                    lacking.set(
-                            Integer.parseInt(place), !held.successes().getOrDefault(place, false)));
+                    lacking.set(Integer.parseInt(place), !held.successes().getOrDefault(place, false)));
         }
         return lacking;
     }
@@ -371,16 +326,16 @@ public final class PoolClient implements StorageTarget {
     /** Sums over the responding members. Data is spread evenly, so capacity is the smallest member's times their number. */
     @Override
     public StoreStatus status() throws RemoteException {
-        Collection<StoreStatus> all =
-                PoolResponses.of(
-                                map.nodes(),
-                                PoolResponses.SHORT_GRACE,
-                                node -> member(node).status())
-                        .requireAnySuccess()
-                        .successes()
-                        .values();
+        Collection<StoreStatus> all = PoolResponses.of(
+                        map.nodes(),
+                        PoolResponses.SHORT_GRACE,
+                        node -> member(node).status())
+                .requireAnySuccess()
+                .successes()
+                .values();
         return new StoreStatus(
-                combineIncarnations.apply(all.stream().map(StoreStatus::incarnation).toList()),
+                combineIncarnations.apply(
+                        all.stream().map(StoreStatus::incarnation).toList()),
                 all.stream().mapToLong(StoreStatus::frames).sum(),
                 all.stream().mapToLong(StoreStatus::frameBytes).sum(),
                 all.stream().mapToLong(StoreStatus::packs).sum(),
@@ -388,8 +343,7 @@ public final class PoolClient implements StorageTarget {
                 all.stream().mapToLong(StoreStatus::diskBytes).min().orElse(0) * all.size(),
                 all.stream().mapToLong(StoreStatus::roomBytes).min().orElse(0) * all.size(),
                 LongMath.saturatedMultiply(
-                        all.stream().mapToLong(StoreStatus::freeFrames).min().orElse(0),
-                        (long) all.size()),
+                        all.stream().mapToLong(StoreStatus::freeFrames).min().orElse(0), (long) all.size()),
                 all.size(),
                 all.stream().anyMatch(one -> one.streams() == 0)
                         ? 0

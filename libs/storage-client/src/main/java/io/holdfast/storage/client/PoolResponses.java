@@ -32,7 +32,8 @@ public record PoolResponses<T>(Map<String, T> successes, Map<String, RemoteExcep
         T call(String node) throws RemoteException;
     }
 
-    private record Outcome<T>(String node, @Nullable T answer, @Nullable RemoteException failure) {}
+    private record Outcome<T>(
+            String node, @Nullable T answer, @Nullable RemoteException failure) {}
 
     /**
      * Calls each node on its own thread.
@@ -45,12 +46,9 @@ public record PoolResponses<T>(Map<String, T> successes, Map<String, RemoteExcep
         Map<String, Outcome<T>> outcomesByNode = new HashMap<>();
         try (Context.CancellableContext calls = Context.current().withCancellation()) {
             for (String node : nodes) {
-                Thread.ofVirtual()
-                        .name("ask-" + node)
-                        .start(
-                                calls.wrap(() -> {
-                                    outcomes.add(callOne(node, call));
-                                }));
+                Thread.ofVirtual().name("ask-" + node).start(calls.wrap(() -> {
+                    outcomes.add(callOne(node, call));
+                }));
             }
             long until = System.nanoTime() + UNLIMITED_GRACE.toNanos();
             while (outcomesByNode.size() < nodes.size()) {
@@ -66,15 +64,12 @@ public record PoolResponses<T>(Map<String, T> successes, Map<String, RemoteExcep
             Thread.currentThread().interrupt();
             throw new RemoteException.Unknown("Interrupted while a pool was asked", e);
         }
-        PoolResponses<T> answers =
-                new PoolResponses<>(new LinkedHashMap<>(), new LinkedHashMap<>());
+        PoolResponses<T> answers = new PoolResponses<>(new LinkedHashMap<>(), new LinkedHashMap<>());
         for (String node : nodes) {
             Outcome<T> one = outcomesByNode.get(node);
             if (one == null) {
                 answers.failed.put(
-                        node,
-                        new RemoteException.Unknown(
-                                "Storage " + node + " has not answered in time", null));
+                        node, new RemoteException.Unknown("Storage " + node + " has not answered in time", null));
             } else if (one.failure() != null) {
                 answers.failed.put(node, one.failure());
             } else {

@@ -26,10 +26,9 @@ public final class PoolSession {
     PoolSession(PoolMap map, Map<String, StorageSession> sessions) {
         this.map = map;
         this.sessions = Map.copyOf(sessions);
-        this.excludedNodes =
-                map.nodes().stream()
-                        .filter(node -> !sessions.containsKey(node))
-                        .collect(Collectors.toUnmodifiableSet());
+        this.excludedNodes = map.nodes().stream()
+                .filter(node -> !sessions.containsKey(node))
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     Set<String> excludedNodes() {
@@ -82,9 +81,7 @@ public final class PoolSession {
             throw cause;
         }
         log.warn("Continues without storage {} of the pool: {}", node, cause.getMessage());
-        excludedNodes =
-                Stream.concat(excludedNodes.stream(), Stream.of(node))
-                        .collect(Collectors.toUnmodifiableSet());
+        excludedNodes = Stream.concat(excludedNodes.stream(), Stream.of(node)).collect(Collectors.toUnmodifiableSet());
     }
 
     /** @return true if no member failed */

@@ -35,9 +35,7 @@ final class PoolUpload implements StorageClient.PutStream {
     PoolUpload(PoolSession pool, Function<String, StorageClient.PutStream> openStream) {
         this.pool = pool;
         for (String node : pool.activeNodes()) {
-            UploadLane frames =
-                    new UploadLane(
-                            openStream.apply(node), () -> listener.accept(durableSequence()));
+            UploadLane frames = new UploadLane(openStream.apply(node), () -> listener.accept(durableSequence()));
             lanes.put(node, new Lane(node, frames));
         }
     }

@@ -76,8 +76,7 @@ public final class StorageClient implements StorageTarget {
      */
     public record Options(Duration callTimeout, Duration stallTimeout, long maxInFlightBytes) {
         /** A minute for calls and for silence; 32 MiB of frames in flight. */
-        public static final Options DEFAULT =
-                new Options(Duration.ofSeconds(60), Duration.ofSeconds(60), 32L << 20);
+        public static final Options DEFAULT = new Options(Duration.ofSeconds(60), Duration.ofSeconds(60), 32L << 20);
     }
 
     private final Channel channel;
@@ -105,30 +104,24 @@ public final class StorageClient implements StorageTarget {
      * @param ticket that came with the job order
      */
     @Override
-    public StorageSession openSession(
-            UUID job, String identifier, OpenSessionRequest.Purpose purpose, Ticket ticket)
+    public StorageSession openSession(UUID job, String identifier, OpenSessionRequest.Purpose purpose, Ticket ticket)
             throws RemoteException {
         return openSession(job, identifier, purpose, ticket, "");
     }
 
     /** @param pool the printed pool map; empty for a standalone storage */
     StorageSession openSession(
-            UUID job,
-            String identifier,
-            OpenSessionRequest.Purpose purpose,
-            Ticket ticket,
-            String pool)
+            UUID job, String identifier, OpenSessionRequest.Purpose purpose, Ticket ticket, String pool)
             throws RemoteException {
-        OpenSessionRequest request =
-                OpenSessionRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setJob(WireCodec.bytes(job))
-                        .setIdentifier(identifier)
-                        .setPurpose(purpose)
-                        .setTicket(ticket)
-                        .setPool(pool)
-                        .setCanAsk(true)
-                        .build();
+        OpenSessionRequest request = OpenSessionRequest.newBuilder()
+                .setContext(contexts.get())
+                .setJob(WireCodec.bytes(job))
+                .setIdentifier(identifier)
+                .setPurpose(purpose)
+                .setTicket(ticket)
+                .setPool(pool)
+                .setCanAsk(true)
+                .build();
         OpenSessionReply reply = call(StorageGrpc.getOpenSessionMethod(), request, 1);
         try {
             return new StorageSession(
@@ -148,21 +141,18 @@ public final class StorageClient implements StorageTarget {
      * @return the usable ones; bit i stands for {@code pieces.get(i)}
      */
     @Override
-    public BitSet declareBasePieces(StorageSession session, List<ChunkId> pieces)
-            throws RemoteException {
+    public BitSet declareBasePieces(StorageSession session, List<ChunkId> pieces) throws RemoteException {
         return know(session, pieces, Set.of());
     }
 
     /** @param absent the pool members that the session has excluded */
-    BitSet know(StorageSession session, List<ChunkId> pieces, Set<String> absent)
-            throws RemoteException {
-        KnowRequest request =
-                KnowRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setSession(WireCodec.bytes(session.id()))
-                        .setPieces(WireCodec.bytes(pieces))
-                        .addAllAbsent(absent)
-                        .build();
+    BitSet know(StorageSession session, List<ChunkId> pieces, Set<String> absent) throws RemoteException {
+        KnowRequest request = KnowRequest.newBuilder()
+                .setContext(contexts.get())
+                .setSession(WireCodec.bytes(session.id()))
+                .setPieces(WireCodec.bytes(pieces))
+                .addAllAbsent(absent)
+                .build();
         KnowReply reply = call(StorageGrpc.getKnowMethod(), request, 1);
         return WireCodec.bits(reply.getKnown());
     }
@@ -188,23 +178,19 @@ public final class StorageClient implements StorageTarget {
     }
 
     /** @param shared receives the frames that this pool member has and all others must have too */
-    BitSet missing(StorageSession session, List<ChunkId> ids, BitSet shared)
-            throws RemoteException {
+    BitSet missing(StorageSession session, List<ChunkId> ids, BitSet shared) throws RemoteException {
         BitSet missing = new BitSet(ids.size());
         for (int from = 0; from < ids.size(); from += MAX_HAVE_IDS) {
             int to = Math.min(ids.size(), from + MAX_HAVE_IDS);
-            HaveRequest request =
-                    HaveRequest.newBuilder()
-                            .setContext(contexts.get())
-                            .setSession(WireCodec.bytes(session.id()))
-                            .setIds(WireCodec.bytes(ids.subList(from, to)))
-                            .build();
+            HaveRequest request = HaveRequest.newBuilder()
+                    .setContext(contexts.get())
+                    .setSession(WireCodec.bytes(session.id()))
+                    .setIds(WireCodec.bytes(ids.subList(from, to)))
+                    .build();
             HaveReply reply = call(StorageGrpc.getHaveMethod(), request, 1);
             int first = from;
-            WireCodec.bits(reply.getMissing()).get(0, to - from).stream()
-                    .forEach(i -> missing.set(first + i));
-            WireCodec.bits(reply.getShared()).get(0, to - from).stream()
-                    .forEach(i -> shared.set(first + i));
+            WireCodec.bits(reply.getMissing()).get(0, to - from).stream().forEach(i -> missing.set(first + i));
+            WireCodec.bits(reply.getShared()).get(0, to - from).stream().forEach(i -> shared.set(first + i));
         }
         return missing;
     }
@@ -223,8 +209,7 @@ public final class StorageClient implements StorageTarget {
     private PutStream put(StorageSession session, int connection) {
         return new FrameUploadCall(
                 channel.newCall(
-                        StorageGrpc.getPutMethod(),
-                        optionsFor(connection).withOnReadyThreshold(SEND_AHEAD_BYTES)),
+                        StorageGrpc.getPutMethod(), optionsFor(connection).withOnReadyThreshold(SEND_AHEAD_BYTES)),
                 contexts,
                 session,
                 options);
@@ -238,14 +223,10 @@ public final class StorageClient implements StorageTarget {
     @Override
     public CommitResult commitPiece(StorageSession session, byte[] frame) throws RemoteException {
         return toCommitResult(
-                commit(
-                        session,
-                        CommitPieceRequest.newBuilder()
-                                .setFrame(UnsafeByteOperations.unsafeWrap(frame))));
+                commit(session, CommitPieceRequest.newBuilder().setFrame(UnsafeByteOperations.unsafeWrap(frame))));
     }
 
-    CommitPieceReply commit(StorageSession session, CommitPieceRequest.Builder request)
-            throws RemoteException {
+    CommitPieceReply commit(StorageSession session, CommitPieceRequest.Builder request) throws RemoteException {
         return call(
                 StorageGrpc.getCommitPieceMethod(),
                 request.setContext(contexts.get())
@@ -278,35 +259,31 @@ public final class StorageClient implements StorageTarget {
      * @throws IOException what the sink threw
      */
     @Override
-    public void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink)
-            throws IOException {
+    public void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink) throws IOException {
         for (List<ChunkId> some : Iterables.partition(ids, FrameReadCall.MAX_PENDING_IDS)) {
             reader.readInOrder(some, readCalls(session, true), sink);
         }
     }
 
     @Override
-    public void readIndependent(StorageSession session, List<ChunkId> ids, FrameSink sink)
-            throws IOException {
+    public void readIndependent(StorageSession session, List<ChunkId> ids, FrameSink sink) throws IOException {
         reader.read(ids, readCalls(session, true), sink);
     }
 
     @Override
-    public void readUnverified(StorageSession session, List<ChunkId> ids, FrameSink sink)
-            throws IOException {
+    public void readUnverified(StorageSession session, List<ChunkId> ids, FrameSink sink) throws IOException {
         reader.read(ids, readCalls(session, false), sink);
     }
 
     private StripedReader.Calls readCalls(StorageSession session, boolean verified) {
-        return (connection, some) ->
-                new FrameReadCall(
-                        channel.newCall(ParsedReadReply.METHOD, optionsFor(connection)),
-                        contexts,
-                        session,
-                        options.stallTimeout().toNanos(),
-                        some,
-                        verified,
-                        latency);
+        return (connection, some) -> new FrameReadCall(
+                channel.newCall(ParsedReadReply.METHOD, optionsFor(connection)),
+                contexts,
+                session,
+                options.stallTimeout().toNanos(),
+                some,
+                verified,
+                latency);
     }
 
     @Override
@@ -318,24 +295,22 @@ public final class StorageClient implements StorageTarget {
     @Override
     public void keepAlive(StorageSession session) throws RemoteException {
         try {
-            var _ =
-                    ClientCalls.blockingServerStreamingCall(
-                                    channel,
-                                    ParsedReadReply.METHOD,
-                                    withDeadline(1),
-                                    ReadRequest.newBuilder()
-                                            .setContext(contexts.get())
-                                            .setSession(WireCodec.bytes(session.id()))
-                                            .build())
-                            .hasNext();
+            var _ = ClientCalls.blockingServerStreamingCall(
+                            channel,
+                            ParsedReadReply.METHOD,
+                            withDeadline(1),
+                            ReadRequest.newBuilder()
+                                    .setContext(contexts.get())
+                                    .setSession(WireCodec.bytes(session.id()))
+                                    .build())
+                    .hasNext();
         } catch (StatusRuntimeException e) {
             throw RpcErrors.of(e);
         }
     }
 
     private CallOptions withDeadline(int timeoutFactor) {
-        return CallOptions.DEFAULT.withDeadlineAfter(
-                options.callTimeout().multipliedBy(timeoutFactor));
+        return CallOptions.DEFAULT.withDeadlineAfter(options.callTimeout().multipliedBy(timeoutFactor));
     }
 
     private static CallOptions optionsFor(int connection) {
@@ -344,28 +319,25 @@ public final class StorageClient implements StorageTarget {
 
     @Override
     public void closeSession(StorageSession session) throws RemoteException {
-        CloseSessionRequest request =
-                CloseSessionRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setSession(WireCodec.bytes(session.id()))
-                        .build();
+        CloseSessionRequest request = CloseSessionRequest.newBuilder()
+                .setContext(contexts.get())
+                .setSession(WireCodec.bytes(session.id()))
+                .build();
         var _ = call(StorageGrpc.getCloseSessionMethod(), request, 1);
     }
 
     /** Lists the storage's durable frames after {@code from} in log order, in this thread. */
-    public void inventory(LogPosition from, Consumer<ChunkStore.TailEntry> consumer)
-            throws RemoteException {
+    public void inventory(LogPosition from, Consumer<ChunkStore.TailEntry> consumer) throws RemoteException {
         try {
-            Iterator<InventoryEntry> entries =
-                    ClientCalls.blockingServerStreamingCall(
-                            channel,
-                            StorageGrpc.getInventoryMethod(),
-                            withDeadline(LONG_TIMEOUT_FACTOR),
-                            InventoryRequest.newBuilder()
-                                    .setContext(contexts.get())
-                                    .setFromPack(from.pack())
-                                    .setFromOffset(from.offset())
-                                    .build());
+            Iterator<InventoryEntry> entries = ClientCalls.blockingServerStreamingCall(
+                    channel,
+                    StorageGrpc.getInventoryMethod(),
+                    withDeadline(LONG_TIMEOUT_FACTOR),
+                    InventoryRequest.newBuilder()
+                            .setContext(contexts.get())
+                            .setFromPack(from.pack())
+                            .setFromOffset(from.offset())
+                            .build());
             while (entries.hasNext()) {
                 consumer.accept(toTailEntry(entries.next()));
             }
@@ -381,9 +353,7 @@ public final class StorageClient implements StorageTarget {
                     kind(entry.getKind()),
                     entry.getFrameBytes(),
                     new LogPosition(entry.getAfterPack(), entry.getAfterOffset()),
-                    entry.getDamage().isEmpty()
-                            ? Optional.empty()
-                            : Optional.of(entry.getDamage()));
+                    entry.getDamage().isEmpty() ? Optional.empty() : Optional.of(entry.getDamage()));
         } catch (FormatException e) {
             throw new RemoteException.Unknown("The storage's inventory is malformed", e);
         }
@@ -401,14 +371,13 @@ public final class StorageClient implements StorageTarget {
     public Optional<StoredPiece> findPiece(ChunkId header) throws RemoteException {
         PieceReply reply;
         try {
-            reply =
-                    call(
-                            StorageGrpc.getPieceMethod(),
-                            PieceRequest.newBuilder()
-                                    .setContext(contexts.get())
-                                    .setHeader(WireCodec.bytes(header))
-                                    .build(),
-                            1);
+            reply = call(
+                    StorageGrpc.getPieceMethod(),
+                    PieceRequest.newBuilder()
+                            .setContext(contexts.get())
+                            .setHeader(WireCodec.bytes(header))
+                            .build(),
+                    1);
         } catch (RemoteException.Refused e) {
             if (e.code() == ErrorDetail.Code.NOT_FOUND) {
                 return Optional.empty();
@@ -416,11 +385,10 @@ public final class StorageClient implements StorageTarget {
             throw e;
         }
         try {
-            return Optional.of(
-                    new StoredPiece(
-                            PieceHeader.parse(reply.getFrame().toByteArray()),
-                            WireCodec.uuid(reply.getStoreIncarnation(), "store incarnation"),
-                            new LogPosition(reply.getLogPack(), reply.getLogOffset())));
+            return Optional.of(new StoredPiece(
+                    PieceHeader.parse(reply.getFrame().toByteArray()),
+                    WireCodec.uuid(reply.getStoreIncarnation(), "store incarnation"),
+                    new LogPosition(reply.getLogPack(), reply.getLogOffset())));
         } catch (FormatException | StoreException.Corrupt e) {
             throw new RemoteException.Unknown("The storage's answer is malformed", e);
         }
@@ -450,13 +418,10 @@ public final class StorageClient implements StorageTarget {
         }
     }
 
-    private <A, B> B call(MethodDescriptor<A, B> method, A request, int timeoutFactor)
-            throws RemoteException {
+    private <A, B> B call(MethodDescriptor<A, B> method, A request, int timeoutFactor) throws RemoteException {
         try {
             long sentNanos = System.nanoTime();
-            B reply =
-                    ClientCalls.blockingUnaryCall(
-                            channel, method, withDeadline(timeoutFactor), request);
+            B reply = ClientCalls.blockingUnaryCall(channel, method, withDeadline(timeoutFactor), request);
             latency.recordRoundTrip(sentNanos, System.nanoTime());
             return reply;
         } catch (StatusRuntimeException e) {

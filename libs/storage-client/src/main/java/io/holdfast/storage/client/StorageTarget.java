@@ -19,13 +19,11 @@ import java.util.function.BiFunction;
 public interface StorageTarget {
     /** Only nodes and storage services may call this. */
     default StorageSession openReplicationSession(UUID operation) throws RemoteException {
-        return openSession(
-                operation, "", OpenSessionRequest.Purpose.REPLICATE, Ticket.getDefaultInstance());
+        return openSession(operation, "", OpenSessionRequest.Purpose.REPLICATE, Ticket.getDefaultInstance());
     }
 
     /** Opens a session for a job, as its agent. */
-    StorageSession openSession(
-            UUID job, String identifier, OpenSessionRequest.Purpose purpose, Ticket ticket)
+    StorageSession openSession(UUID job, String identifier, OpenSessionRequest.Purpose purpose, Ticket ticket)
             throws RemoteException;
 
     /** Returns the members of a pool that an open session goes without. */
@@ -62,14 +60,12 @@ public interface StorageTarget {
      * Reads frames whose parents the session has already read. The storage may serve those in any order, which saturates a
      * high-latency link.
      */
-    default void readIndependent(StorageSession session, List<ChunkId> ids, FrameSink sink)
-            throws IOException {
+    default void readIndependent(StorageSession session, List<ChunkId> ids, FrameSink sink) throws IOException {
         read(session, ids, sink);
     }
 
     /** Like {@link #readIndependent}, but a DATA frame may arrive damaged. A pool verifies them all the same. */
-    default void readUnverified(StorageSession session, List<ChunkId> ids, FrameSink sink)
-            throws IOException {
+    default void readUnverified(StorageSession session, List<ChunkId> ids, FrameSink sink) throws IOException {
         readIndependent(session, ids, sink);
     }
 
@@ -122,14 +118,10 @@ public interface StorageTarget {
     StoreStatus status() throws RemoteException;
 
     /** Returns a client for the named storage, or for its pool if the ticket has a pool map. */
-    static StorageTarget of(
-            Endpoint named,
-            TicketBody ticket,
-            BiFunction<Endpoint, String, StorageClient> clients) {
+    static StorageTarget of(Endpoint named, TicketBody ticket, BiFunction<Endpoint, String, StorageClient> clients) {
         return ticket.getPool().isEmpty()
                 ? clients.apply(named, ticket.getStorage())
                 : new PoolClient(
-                        PoolMap.parse(ticket.getPool()),
-                        member -> clients.apply(member.endpoint(), member.node()));
+                        PoolMap.parse(ticket.getPool()), member -> clients.apply(member.endpoint(), member.node()));
     }
 }

@@ -47,14 +47,12 @@ final class StripedReader {
         read(ids, 1, callFactory, sink);
     }
 
-    private void read(List<ChunkId> ids, int stripes, Calls callFactory, FrameSink sink)
-            throws IOException {
+    private void read(List<ChunkId> ids, int stripes, Calls callFactory, FrameSink sink) throws IOException {
         AtomicInteger done = new AtomicInteger();
-        FrameSink counting =
-                (id, frame) -> {
-                    sink.accept(id, frame);
-                    done.incrementAndGet();
-                };
+        FrameSink counting = (id, frame) -> {
+            sink.accept(id, frame);
+            done.incrementAndGet();
+        };
         long waited = 0;
         while (done.get() < ids.size()) {
             List<ChunkId> rest = ids.subList(done.get(), ids.size());
@@ -77,16 +75,14 @@ final class StripedReader {
                 : 1;
     }
 
-    private void readStripes(List<ChunkId> ids, int stripes, Calls callFactory, FrameSink sink)
-            throws IOException {
+    private void readStripes(List<ChunkId> ids, int stripes, Calls callFactory, FrameSink sink) throws IOException {
         boolean spread = latency.isHigh() && ids.size() > 1;
         List<FrameReadCall> calls = new ArrayList<>();
         try {
             for (int first = 0; first < stripes; first++) {
-                Iterator<ChunkId> stripe =
-                        IntStream.iterate(first, i -> i < ids.size(), i -> i + stripes)
-                                .mapToObj(ids::get)
-                                .iterator();
+                Iterator<ChunkId> stripe = IntStream.iterate(first, i -> i < ids.size(), i -> i + stripes)
+                        .mapToObj(ids::get)
+                        .iterator();
                 calls.add(callFactory.apply(spread ? nextConnection() : 0, stripe));
                 openCalls.incrementAndGet();
             }

@@ -38,10 +38,7 @@ final class StripedUpload implements StorageClient.PutStream {
     private void addLane() {
         synchronized (lanes) {
             if (!ended) {
-                lanes.add(
-                        new UploadLane(
-                                openStream.apply(lanes.size()),
-                                () -> listener.accept(durableSequence())));
+                lanes.add(new UploadLane(openStream.apply(lanes.size()), () -> listener.accept(durableSequence())));
             }
         }
     }

@@ -46,12 +46,11 @@ final class UploadLane {
 
     /** Blocks until this lane's frames up to {@code uploadSequence} are durable. */
     void awaitDurable(long uploadSequence) throws RemoteException {
-        long last =
-                inFlight.stream()
-                        .filter(frame -> frame.uploadSequence() <= uploadSequence)
-                        .mapToLong(Sent::laneSequence)
-                        .max()
-                        .orElse(0);
+        long last = inFlight.stream()
+                .filter(frame -> frame.uploadSequence() <= uploadSequence)
+                .mapToLong(Sent::laneSequence)
+                .max()
+                .orElse(0);
         stream.awaitDurable(last);
         durableSequence.accumulateAndGet(last, Math::max);
     }

@@ -23,15 +23,14 @@ import org.junit.jupiter.api.Test;
 @Tag("seldom")
 class ParsedPutRequestTest {
     private final BufferPool pool = new BufferPool(2);
-    private final PutRequest request =
-            PutRequest.newBuilder()
-                    .setContext(WireCodec.context(UUID.randomUUID(), new Epoch(1, Site.LOCAL)))
-                    .setSession(WireCodec.bytes(UUID.randomUUID()))
-                    .setSequence(300)
-                    .addFrames(ByteString.copyFromUtf8("a frame of some bytes"))
-                    .addFrames(ByteString.EMPTY)
-                    .addFrames(ByteString.copyFrom(new byte[70_000]))
-                    .build();
+    private final PutRequest request = PutRequest.newBuilder()
+            .setContext(WireCodec.context(UUID.randomUUID(), new Epoch(1, Site.LOCAL)))
+            .setSession(WireCodec.bytes(UUID.randomUUID()))
+            .setSequence(300)
+            .addFrames(ByteString.copyFromUtf8("a frame of some bytes"))
+            .addFrames(ByteString.EMPTY)
+            .addFrames(ByteString.copyFrom(new byte[70_000]))
+            .build();
 
     private ParsedPutRequest parse(byte[] bytes) {
         return ParsedPutRequest.marshaller(pool).parse(new ByteArrayInputStream(bytes));
@@ -49,11 +48,10 @@ class ParsedPutRequestTest {
 
     @Test
     void largeRequestsShareBuffers() {
-        byte[] large =
-                request.toBuilder()
-                        .addFrames(ByteString.copyFrom(new byte[1 << 19]))
-                        .build()
-                        .toByteArray();
+        byte[] large = request.toBuilder()
+                .addFrames(ByteString.copyFrom(new byte[1 << 19]))
+                .build()
+                .toByteArray();
         ParsedPutRequest frames = parse(large);
         frames.recycle();
         assertThat(parse(request.toByteArray()).buffer.length).isLessThan(1 << 18);
@@ -76,9 +74,7 @@ class ParsedPutRequestTest {
         assertThat(frames.parseError).isEmpty();
         assertThat(frames.context).isNull();
         assertThat(frames.sequence).isEqualTo(7);
-        assertThat(texts(frames))
-                .containsExactly(
-                        ByteString.copyFromUtf8("first"), ByteString.copyFromUtf8("second"));
+        assertThat(texts(frames)).containsExactly(ByteString.copyFromUtf8("first"), ByteString.copyFromUtf8("second"));
     }
 
     @Test
@@ -101,8 +97,7 @@ class ParsedPutRequestTest {
 
     private static List<ByteString> texts(ParsedPutRequest frames) {
         return IntStream.range(0, frames.frameCount())
-                .mapToObj(
-                        i -> ByteString.copyFrom(frames.buffer, frames.offset(i), frames.length(i)))
+                .mapToObj(i -> ByteString.copyFrom(frames.buffer, frames.offset(i), frames.length(i)))
                 .toList();
     }
 
@@ -140,8 +135,7 @@ class ParsedPutRequestTest {
 
     @Test
     void aLengthThatIsOnlyClaimedTakesNoMemory() {
-        ParsedPutRequest frames =
-                parse(new byte[] {4 << 3 | 2, (byte) 0x80, (byte) 0x80, (byte) 0x80, 3});
+        ParsedPutRequest frames = parse(new byte[] {4 << 3 | 2, (byte) 0x80, (byte) 0x80, (byte) 0x80, 3});
         assertThat(frames.parseError).contains("cut off");
         assertThat(frames.buffer.length).isZero();
     }
@@ -153,7 +147,9 @@ class ParsedPutRequestTest {
         for (int i = 0; i < 32; i++) {
             large.release(given);
         }
-        assertThat(IntStream.range(0, 32).filter(_ -> large.acquire(1 << 20) == given).count())
+        assertThat(IntStream.range(0, 32)
+                        .filter(_ -> large.acquire(1 << 20) == given)
+                        .count())
                 .isEqualTo(7);
         large.release(given);
         large.clear();

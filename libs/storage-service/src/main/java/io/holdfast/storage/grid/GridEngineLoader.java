@@ -28,24 +28,20 @@ final class GridEngineLoader {
             List<URL> jars = new ArrayList<>();
             if (Files.isDirectory(folder)) {
                 try (Stream<Path> files = Files.list(folder)) {
-                    for (Path jar :
-                            files.filter(f -> f.toString().endsWith(".jar")).sorted().toList()) {
+                    for (Path jar : files.filter(f -> f.toString().endsWith(".jar"))
+                            .sorted()
+                            .toList()) {
                         jars.add(jar.toUri().toURL());
                     }
                 }
             }
             ClassLoader own =
-                    new URLClassLoader(
-                            "grid",
-                            jars.toArray(URL[]::new),
-                            GridEngineLoader.class.getClassLoader());
-            grids =
-                    ServiceLoader.load(GridEngine.class, own)
-                            .findFirst()
-                            .orElseThrow(() ->
-                                    new IOException(
-                                            "A pool needs the jars in %s, and they are missing. Install the server again"
-                                                    .formatted(folder)));
+                    new URLClassLoader("grid", jars.toArray(URL[]::new), GridEngineLoader.class.getClassLoader());
+            grids = ServiceLoader.load(GridEngine.class, own)
+                    .findFirst()
+                    .orElseThrow(() -> new IOException(
+                            "A pool needs the jars in %s, and they are missing. Install the server again"
+                                    .formatted(folder)));
             loaded = grids;
         }
         return grids;
@@ -53,12 +49,11 @@ final class GridEngineLoader {
 
     private static Path folder() throws IOException {
         try {
-            return Path.of(
-                            GridEngineLoader.class
-                                    .getProtectionDomain()
-                                    .getCodeSource()
-                                    .getLocation()
-                                    .toURI())
+            return Path.of(GridEngineLoader.class
+                            .getProtectionDomain()
+                            .getCodeSource()
+                            .getLocation()
+                            .toURI())
                     .resolve("../../grid")
                     .normalize();
         } catch (URISyntaxException e) {

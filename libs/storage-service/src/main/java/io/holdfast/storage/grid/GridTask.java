@@ -47,12 +47,10 @@ public final class GridTask {
 
     /** Waits until all jobs have ended, or the time is over. */
     public void await(Duration timeout) {
-        var _ =
-                CompletableFuture.allOf(
-                                resultsByMember.values().toArray(CompletableFuture<?>[]::new))
-                        .exceptionally(_ -> null)
-                        .completeOnTimeout(null, timeout.toMillis(), TimeUnit.MILLISECONDS)
-                        .join();
+        var _ = CompletableFuture.allOf(resultsByMember.values().toArray(CompletableFuture<?>[]::new))
+                .exceptionally(_ -> null)
+                .completeOnTimeout(null, timeout.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
     }
 
     /** Fails the unfinished jobs and runs the cancel actions. */
@@ -74,9 +72,7 @@ public final class GridTask {
 
     /** Has no effect if the job has already ended. */
     public void fail(String member, String reason) {
-        result(member)
-                .completeExceptionally(
-                        new IOException("Storage " + member + " has not done its job: " + reason));
+        result(member).completeExceptionally(new IOException("Storage " + member + " has not done its job: " + reason));
     }
 
     public void failAll(String reason) {

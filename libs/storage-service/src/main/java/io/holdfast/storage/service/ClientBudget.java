@@ -93,18 +93,16 @@ public final class ClientBudget implements FrameRepairer.Budget {
     /** Whether this budget has {@code amount} left. Acquires nothing and counts no refusal. */
     public boolean allows(Kind resource, long amount) {
         if (resource.isSpace()) {
-            return budgets.space(resource)
-                    .admits(amount, sum(resource.label(), SlidingDailySum.DAYS));
+            return budgets.space(resource).admits(amount, sum(resource.label(), SlidingDailySum.DAYS));
         }
         return used(resource) + amount <= limit(resource);
     }
 
     /** Takes an amount, unless that exceeds this budget or the storage's own limit. A refusal counts in the metric. */
     public boolean tryAcquire(Kind resource, long amount) {
-        boolean acquired =
-                resource.isSpace()
-                        ? tryAcquireSpace(resource, budgets.space(resource), amount)
-                        : tryAcquireReleasable(resource, amount);
+        boolean acquired = resource.isSpace()
+                ? tryAcquireSpace(resource, budgets.space(resource), amount)
+                : tryAcquireReleasable(resource, amount);
         if (!acquired) {
             budgets.countRefusal(resource);
         }
@@ -132,29 +130,23 @@ public final class ClientBudget implements FrameRepairer.Budget {
     void acquire(Kind resource, long amount) {
         if (!tryAcquire(resource, amount)) {
             throw resource.isSpace()
-                    ? RpcErrors.status(
-                            ErrorDetail.Code.FULL, refusalMessage(resource), "See: holdfast status")
-                    : RpcErrors.unavailable(
-                            refusalMessage(resource), "Try again when other jobs have ended");
+                    ? RpcErrors.status(ErrorDetail.Code.FULL, refusalMessage(resource), "See: holdfast status")
+                    : RpcErrors.unavailable(refusalMessage(resource), "Try again when other jobs have ended");
         }
     }
 
     String refusalMessage(Kind resource) {
-        String rule =
-                switch (resource) {
-                    case STORED_BYTES ->
-                            "in the last tenth of a disk, a client may take half of what is free. Enlarge the disk or expire backups; what it has sent stops counting after 14 days";
-                    case INDEX_ENTRIES ->
-                            "in the last tenth of the index, a client may take half of what is free. A server with more memory (-Xmx) has a larger index";
-                    case MEMORY ->
-                            "a client may take %d bytes. A server with more memory (-Xmx) allows more"
-                                    .formatted(limit(resource));
-                    case SERVER_TIME ->
-                            "a client may take five minutes, and from then on a quarter of the time";
-                    case SESSIONS, WRITE_STREAMS, READ_STREAMS, CALLS, UNSYNCED_BYTES ->
-                            "it may have %d of the storage's %d"
-                                    .formatted(limit(resource), budgets.limits.total(resource));
-                };
+        String rule = switch (resource) {
+            case STORED_BYTES ->
+                "in the last tenth of a disk, a client may take half of what is free. Enlarge the disk or expire backups; what it has sent stops counting after 14 days";
+            case INDEX_ENTRIES ->
+                "in the last tenth of the index, a client may take half of what is free. A server with more memory (-Xmx) has a larger index";
+            case MEMORY ->
+                "a client may take %d bytes. A server with more memory (-Xmx) allows more".formatted(limit(resource));
+            case SERVER_TIME -> "a client may take five minutes, and from then on a quarter of the time";
+            case SESSIONS, WRITE_STREAMS, READ_STREAMS, CALLS, UNSYNCED_BYTES ->
+                "it may have %d of the storage's %d".formatted(limit(resource), budgets.limits.total(resource));
+        };
         return "No %s left for this %s at the storage: %s"
                 .formatted(resource.description, isClient ? "client" : "node", rule);
     }
@@ -163,9 +155,7 @@ public final class ClientBudget implements FrameRepairer.Budget {
     synchronized void charge(Kind resource, long amount) {
         long now = used(resource) + amount;
         // Without a bound on the debt, an hour of parallel calls would throttle a client for days.
-        used.put(
-                resource,
-                resource == Kind.SERVER_TIME ? Math.clamp(now, 0, limit(resource) / 5 * 6) : now);
+        used.put(resource, resource == Kind.SERVER_TIME ? Math.clamp(now, 0, limit(resource) / 5 * 6) : now);
         budgets.add(resource, amount, isClient);
     }
 
@@ -203,9 +193,7 @@ public final class ClientBudget implements FrameRepairer.Budget {
 
     /** Nodes and storages get a new lock each time, so they never wait. */
     synchronized Lock lock(Exclusive work) {
-        return isClient
-                ? locks.computeIfAbsent(work, _ -> new ReentrantLock(true))
-                : new ReentrantLock();
+        return isClient ? locks.computeIfAbsent(work, _ -> new ReentrantLock(true)) : new ReentrantLock();
     }
 
     /** Runs a call while holding the lock for its kind of work. */
@@ -239,9 +227,7 @@ public final class ClientBudget implements FrameRepairer.Budget {
 
     /** The counts that outlive a restart, by name. */
     synchronized Map<String, long[]> snapshot() {
-        dailySums
-                .values()
-                .removeIf(counts -> counts.sum(budgets.nowNanos(), SlidingDailySum.DAYS) == 0);
+        dailySums.values().removeIf(counts -> counts.sum(budgets.nowNanos(), SlidingDailySum.DAYS) == 0);
         return Map.copyOf(Maps.transformValues(dailySums, SlidingDailySum::snapshot));
     }
 

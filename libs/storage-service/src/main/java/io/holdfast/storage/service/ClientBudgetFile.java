@@ -46,10 +46,7 @@ final class ClientBudgetFile {
         try (Stream<String> lines = Files.lines(file)) {
             lines.forEach(this::parseLine);
         } catch (IOException | RuntimeException e) {
-            log.warn(
-                    "Some upload totals of clients restart from zero: {} cannot be read: {}",
-                    file,
-                    e.toString());
+            log.warn("Some upload totals of clients restart from zero: {} cannot be read: {}", file, e.toString());
         }
     }
 
@@ -71,9 +68,8 @@ final class ClientBudgetFile {
         StringBuilder lines = new StringBuilder();
         sessions.budgets
                 .clients()
-                .forEach((client, budget) ->
-                        new TreeMap<>(budget.snapshot())
-                                .forEach((kind, counts) -> append(lines, kind, client, counts)));
+                .forEach((client, budget) -> new TreeMap<>(budget.snapshot())
+                        .forEach((kind, counts) -> append(lines, kind, client, counts)));
         sessions.snapshot().forEach((job, counts) -> append(lines, JOB_KEY, job, counts));
         String text = lines.toString();
         if (text.equals(lastSavedText)) {

@@ -50,15 +50,11 @@ public final class ClientBudgets {
 
     /** @param freeSpace returns the current free {@link Kind#STORED_BYTES} or {@link Kind#INDEX_ENTRIES} */
     public ClientBudgets(
-            StorageLimits limits,
-            Function<Kind, FreeSpace> freeSpace,
-            LongSupplier nanoClock,
-            Instant now) {
+            StorageLimits limits, Function<Kind, FreeSpace> freeSpace, LongSupplier nanoClock, Instant now) {
         this.limits = limits;
         this.freeSpace = freeSpace;
         this.nanoClock = nanoClock;
-        this.epochOffsetNanos =
-                ChronoUnit.NANOS.between(Instant.EPOCH, now) - nanoClock.getAsLong();
+        this.epochOffsetNanos = ChronoUnit.NANOS.between(Instant.EPOCH, now) - nanoClock.getAsLong();
     }
 
     /** The budget of a client, by the id in its agents' certificates. */
@@ -135,20 +131,17 @@ public final class ClientBudgets {
     public List<Sender> topSenders() {
         List<Sender> known = cachedTopSenders;
         if (known == null) {
-            known =
-                    topSenders(
-                            clientBudgets.entrySet().stream()
-                                    .map(one -> sender(one.getKey(), one.getValue()))
-                                    .filter(sender -> sender.bytes() > 0)
-                                    .toList());
+            known = topSenders(clientBudgets.entrySet().stream()
+                    .map(one -> sender(one.getKey(), one.getValue()))
+                    .filter(sender -> sender.bytes() > 0)
+                    .toList());
             cachedTopSenders = known;
         }
         return known;
     }
 
     private static Sender sender(String client, ClientBudget budget) {
-        return new Sender(
-                client, budget.bytesSent(SlidingDailySum.DAYS), budget.bytesSent(RECENT_DAYS));
+        return new Sender(client, budget.bytesSent(SlidingDailySum.DAYS), budget.bytesSent(RECENT_DAYS));
     }
 
     /**
@@ -159,7 +152,8 @@ public final class ClientBudgets {
         return Stream.concat(
                         all.stream().max(Comparator.comparingLong(Sender::lately)).stream()
                                 .filter(sender -> sender.lately() > 0),
-                        all.stream().sorted(Comparator.comparingLong(Sender::bytes).reversed()))
+                        all.stream()
+                                .sorted(Comparator.comparingLong(Sender::bytes).reversed()))
                 .distinct()
                 .limit(MAX_TOP_SENDERS)
                 .toList();

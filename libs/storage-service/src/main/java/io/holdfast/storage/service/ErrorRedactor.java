@@ -32,8 +32,7 @@ final class ErrorRedactor extends ClientVisibleFrames.ForwardingFrames {
             throw new StoreException.Missing("Chunk " + id + " is not in this store");
         } catch (StoreException.Corrupt e) {
             log.warn("{}", e.getMessage());
-            throw new StoreException.Corrupt(
-                    "Chunk " + id + " is damaged in this store" + SEE_LOG_HINT);
+            throw new StoreException.Corrupt("Chunk " + id + " is damaged in this store" + SEE_LOG_HINT);
         }
     }
 
@@ -49,16 +48,14 @@ final class ErrorRedactor extends ClientVisibleFrames.ForwardingFrames {
         if (thrown instanceof StoreException.Full && thrown.getCause() != null) {
             log.warn("{}", thrown.getMessage());
             return RpcErrors.fromHandler(
-                    new StoreException.Full(
-                            "The storage has no space left, or can open no file" + SEE_LOG_HINT));
+                    new StoreException.Full("The storage has no space left, or can open no file" + SEE_LOG_HINT));
         }
         if (unredacted.getStatus().getCode() != Status.Code.UNKNOWN) {
             return unredacted;
         }
-        String what =
-                thrown instanceof IOException || thrown instanceof UncheckedIOException
-                        ? "The storage could not read or write: its disk or its bucket fails"
-                        : "The storage had an internal error";
+        String what = thrown instanceof IOException || thrown instanceof UncheckedIOException
+                ? "The storage could not read or write: its disk or its bucket fails"
+                : "The storage had an internal error";
         return Status.UNKNOWN.withDescription(what + SEE_LOG_HINT).asRuntimeException();
     }
 }

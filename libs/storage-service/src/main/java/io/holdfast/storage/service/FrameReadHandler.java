@@ -35,8 +35,7 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
     private static final long MAX_BATCH_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final int READY_THRESHOLD_BYTES = 2 << 20;
-    private static final Set<Purpose> PURPOSES =
-            Set.of(Purpose.RESTORE, Purpose.BACKUP, Purpose.REPLICATE);
+    private static final Set<Purpose> PURPOSES = Set.of(Purpose.RESTORE, Purpose.BACKUP, Purpose.REPLICATE);
 
     private final RequestContextCheck contextCheck;
     private final StorageSessionRegistry sessions;
@@ -151,13 +150,10 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
             sendBatch(session);
             return;
         }
-        var _ =
-                throttle.runCharged(
-                        peer,
-                        () -> {
-                            sendBatch(session);
-                            return true;
-                        });
+        var _ = throttle.runCharged(peer, () -> {
+            sendBatch(session);
+            return true;
+        });
     }
 
     /** Sends the next batch. If a frame cannot be read, still sends those before it. */
@@ -186,8 +182,7 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
             throw Status.CANCELLED.asRuntimeException(); // each frame may have to be fetched
         }
         if (session.hasEnded()) {
-            throw StorageSessionRegistry.sessionEndedError(
-                    session.id); // nobody would release what a read pins
+            throw StorageSessionRegistry.sessionEndedError(session.id); // nobody would release what a read pins
         }
         session.store.prefetch(pendingIds);
         if (session.purpose != Purpose.BACKUP && !session.ticket.getNamesOnly()) {

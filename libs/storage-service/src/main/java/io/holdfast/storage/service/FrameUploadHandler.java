@@ -118,8 +118,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
             if (sessionUse != null) {
                 banJob(sessionUse.session(), "A request is malformed: " + frames.parseError);
             }
-            throw RpcErrors.refused(
-                    "PutRequest is malformed: " + frames.parseError, "Correct the sender");
+            throw RpcErrors.refused("PutRequest is malformed: " + frames.parseError, "Correct the sender");
         }
         StorageSessionRegistry.Use current = sessionUse;
         if (current == null) {
@@ -132,8 +131,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         }
         if (frames.sequence != appendedSequence + 1) {
             throw RpcErrors.refused(
-                    "Frame has sequence number %s, expected %s"
-                            .formatted(frames.sequence, appendedSequence + 1),
+                    "Frame has sequence number %s, expected %s".formatted(frames.sequence, appendedSequence + 1),
                     "Number the frames of a stream 1, 2, 3, ...");
         }
         validateFrames(session, frames);
@@ -144,9 +142,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
             bytes += Math.max(MIN_CHARGE_BYTES, frames.length(i));
         }
         if (session.needsGrants && frameBytes > grantedBytes) {
-            throw RpcErrors.refused(
-                    "Frames of " + frameBytes + " bytes came without a grant for them",
-                    "Ask first");
+            throw RpcErrors.refused("Frames of " + frameBytes + " bytes came without a grant for them", "Ask first");
         }
         awaitOwnSync(bytes);
         if (session.hasEnded()) {
@@ -191,11 +187,10 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
             if (ended) {
                 releaseGrant();
             } else {
-                replies.onNext(
-                        PutReply.newBuilder()
-                                .setDurableSequence(ackedSequence)
-                                .setGranted(true)
-                                .build());
+                replies.onNext(PutReply.newBuilder()
+                        .setDurableSequence(ackedSequence)
+                        .setGranted(true)
+                        .build());
                 replies.request(1);
             }
         });
@@ -327,12 +322,10 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     private StorageSessionRegistry.Use begin(ParsedPutRequest frames) {
         if (frames.context == null) {
             throw RpcErrors.refused(
-                    "The first PutRequest of a stream has no context",
-                    "Send context and session in the first message");
+                    "The first PutRequest of a stream has no context", "Send context and session in the first message");
         }
         contextCheck.acceptStale(frames.context);
-        StorageSessionRegistry.Use begun =
-                sessions.use(frames.session, peer, StorageService.WRITE_PURPOSES);
+        StorageSessionRegistry.Use begun = sessions.use(frames.session, peer, StorageService.WRITE_PURPOSES);
         try {
             budget.acquire(Kind.WRITE_STREAMS, streamSlots(begun));
         } catch (RuntimeException e) {
@@ -402,11 +395,10 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         lock.lock();
         try {
             while (!ended && appendedSequence == durableSequence && !halfClosed) {
-                if (!changed.await(HEARTBEAT_SECONDS, TimeUnit.SECONDS)
-                        && awaitsGrant
-                        && !ended
-                        && replies.isReady()) {
-                    replies.onNext(PutReply.newBuilder().setDurableSequence(ackedSequence).build());
+                if (!changed.await(HEARTBEAT_SECONDS, TimeUnit.SECONDS) && awaitsGrant && !ended && replies.isReady()) {
+                    replies.onNext(PutReply.newBuilder()
+                            .setDurableSequence(ackedSequence)
+                            .build());
                 }
             }
             long nanos = SYNC_DELAY_NANOS;
@@ -463,7 +455,8 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     private void acknowledge() {
         if (ackedSequence < durableSequence) {
             ackedSequence = durableSequence;
-            replies.onNext(PutReply.newBuilder().setDurableSequence(ackedSequence).build());
+            replies.onNext(
+                    PutReply.newBuilder().setDurableSequence(ackedSequence).build());
         }
     }
 

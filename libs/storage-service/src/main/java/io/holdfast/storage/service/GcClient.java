@@ -66,23 +66,21 @@ public final class GcClient {
         static Optional<Work> of(CollectedWork work) {
             return work.getOutcome().isEmpty()
                     ? Optional.empty()
-                    : Optional.of(
-                            new Work(
-                                    WireCodec.uuid(work.getRun(), "run id"),
-                                    work.getOutcome(),
-                                    work.getReasonsList(),
-                                    work.getFrames(),
-                                    work.getBytes()));
+                    : Optional.of(new Work(
+                            WireCodec.uuid(work.getRun(), "run id"),
+                            work.getOutcome(),
+                            work.getReasonsList(),
+                            work.getFrames(),
+                            work.getBytes()));
         }
     }
 
     /** Returns the collector's status; bit i of its {@code held} field stands for {@code ids.get(i)}. */
     public CollectorStatusReply status(List<ChunkId> ids) throws RemoteException {
-        CollectorStatusRequest request =
-                CollectorStatusRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setIds(WireCodec.bytes(ids))
-                        .build();
+        CollectorStatusRequest request = CollectorStatusRequest.newBuilder()
+                .setContext(contexts.get())
+                .setIds(WireCodec.bytes(ids))
+                .build();
         return call(() -> stub(CALL_TIMEOUT).collectorStatus(request));
     }
 
@@ -102,40 +100,33 @@ public final class GcClient {
     }
 
     private List<Long> end(Collection<UUID> jobs, Duration timeout) throws RemoteException {
-        EndJobsRequest request =
-                EndJobsRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setJobs(WireCodec.uuids(jobs))
-                        .build();
+        EndJobsRequest request = EndJobsRequest.newBuilder()
+                .setContext(contexts.get())
+                .setJobs(WireCodec.uuids(jobs))
+                .build();
         return call(() -> stub(timeout).endJobs(request)).getSentList();
     }
 
     public static List<EndedJob> toEndedJobs(EndedJobPieces ended) {
         return ended.pieces().entrySet().stream()
-                .map(job ->
-                        EndedJob.newBuilder()
-                                .setJob(WireCodec.bytes(job.getKey()))
-                                .setPiece(
-                                        job.getValue()
-                                                .map(WireCodec::bytes)
-                                                .orElse(ByteString.EMPTY))
-                                .build())
+                .map(job -> EndedJob.newBuilder()
+                        .setJob(WireCodec.bytes(job.getKey()))
+                        .setPiece(job.getValue().map(WireCodec::bytes).orElse(ByteString.EMPTY))
+                        .build())
                 .toList();
     }
 
     public static List<RevokedClient> toRevokedClients(EndedJobPieces ended) {
         return ended.revoked().entrySet().stream()
-                .map(client ->
-                        RevokedClient.newBuilder()
-                                .setClient(WireCodec.bytes(client.getKey()))
-                                .setUntilSecond(client.getValue())
-                                .build())
+                .map(client -> RevokedClient.newBuilder()
+                        .setClient(WireCodec.bytes(client.getKey()))
+                        .setUntilSecond(client.getValue())
+                        .build())
                 .toList();
     }
 
     /** Builds a mark request without its context and run id. */
-    public static MarkRequest markOrder(
-            GcOrder order, Collection<ChunkId> expired, EndedJobPieces ended) {
+    public static MarkRequest markOrder(GcOrder order, Collection<ChunkId> expired, EndedJobPieces ended) {
         return MarkRequest.newBuilder()
                 .setOrder(order)
                 .setExpired(WireCodec.bytes(List.copyOf(expired)))
@@ -145,14 +136,12 @@ public final class GcClient {
     }
 
     /** Orders a mark. @return how it ended; empty when it is in progress */
-    public Optional<Work> mark(
-            UUID run, GcOrder order, Collection<ChunkId> expired, EndedJobPieces ended)
+    public Optional<Work> mark(UUID run, GcOrder order, Collection<ChunkId> expired, EndedJobPieces ended)
             throws RemoteException {
-        MarkRequest request =
-                markOrder(order, expired, ended).toBuilder()
-                        .setContext(contexts.get())
-                        .setRun(WireCodec.bytes(run))
-                        .build();
+        MarkRequest request = markOrder(order, expired, ended).toBuilder()
+                .setContext(contexts.get())
+                .setRun(WireCodec.bytes(run))
+                .build();
         return parseResult(call(() -> stub(CALL_TIMEOUT).mark(request)));
     }
 
@@ -161,15 +150,13 @@ public final class GcClient {
     }
 
     /** Orders a sweep. @return how it ended; empty when it is in progress */
-    public Optional<Work> sweep(UUID run, GcOrder order, GcStanding standing)
-            throws RemoteException {
-        SweepRequest request =
-                SweepRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setRun(WireCodec.bytes(run))
-                        .setOrder(order)
-                        .setStanding(standing)
-                        .build();
+    public Optional<Work> sweep(UUID run, GcOrder order, GcStanding standing) throws RemoteException {
+        SweepRequest request = SweepRequest.newBuilder()
+                .setContext(contexts.get())
+                .setRun(WireCodec.bytes(run))
+                .setOrder(order)
+                .setStanding(standing)
+                .build();
         return parseResult(call(() -> stub(CALL_TIMEOUT).sweep(request)));
     }
 
@@ -179,45 +166,39 @@ public final class GcClient {
      * @param pieces at most 1,000 PIECE frames; empty for the whole store
      * @param repair whether to repair damage from the other site
      */
-    public StoreVerifier.Progress verify(UUID run, List<ChunkId> pieces, boolean repair)
-            throws RemoteException {
-        VerifyRequest request =
-                VerifyRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setRun(WireCodec.bytes(run))
-                        .setPieces(WireCodec.bytes(pieces))
-                        .setHeals(repair)
-                        .build();
+    public StoreVerifier.Progress verify(UUID run, List<ChunkId> pieces, boolean repair) throws RemoteException {
+        VerifyRequest request = VerifyRequest.newBuilder()
+                .setContext(contexts.get())
+                .setRun(WireCodec.bytes(run))
+                .setPieces(WireCodec.bytes(pieces))
+                .setHeals(repair)
+                .build();
         return parseProgress(call(() -> stub(CALL_TIMEOUT).verify(request)));
     }
 
     static StoreVerifier.Progress parseProgress(VerifyReply reply) throws RemoteException {
-        return parseReply(() ->
-                new StoreVerifier.Progress(
-                        reply.getEnded(),
-                        reply.getFrames(),
-                        reply.getBytes(),
-                        reply.getAllBytes(),
-                        reply.getFound(),
-                        reply.getLeft(),
-                        WireCodec.chunkIds(reply.getPieces(), MAX_VERIFY_PIECES),
-                        reply.getProblem()));
+        return parseReply(() -> new StoreVerifier.Progress(
+                reply.getEnded(),
+                reply.getFrames(),
+                reply.getBytes(),
+                reply.getAllBytes(),
+                reply.getFound(),
+                reply.getLeft(),
+                WireCodec.chunkIds(reply.getPieces(), MAX_VERIFY_PIECES),
+                reply.getProblem()));
     }
 
     /** Streams a dry-run report to {@code lines}. Sets the request's context. */
-    public void explain(ExplainRequest.Builder request, Consumer<ExplainReply> lines)
-            throws RemoteException {
+    public void explain(ExplainRequest.Builder request, Consumer<ExplainReply> lines) throws RemoteException {
         ExplainRequest built = request.setContext(contexts.get()).build();
         try {
             long bytes = 0;
-            for (Iterator<ExplainReply> replies = stub(EXPLAIN_TIMEOUT).explain(built);
-                    replies.hasNext(); ) {
+            for (Iterator<ExplainReply> replies = stub(EXPLAIN_TIMEOUT).explain(built); replies.hasNext(); ) {
                 ExplainReply line = replies.next();
                 bytes += line.getSerializedSize();
                 if (bytes > MAX_EXPLAINED_BYTES) {
                     throw new RemoteException.Unknown(
-                            "The storage sent too long a report: more than %s bytes"
-                                    .formatted(MAX_EXPLAINED_BYTES),
+                            "The storage sent too long a report: more than %s bytes".formatted(MAX_EXPLAINED_BYTES),
                             null);
                 }
                 lines.accept(line);

@@ -25,19 +25,15 @@ final class GcPlanCodec {
         Map<ChunkId, GcPlan.Fate> fates = new HashMap<>();
         for (FateGroup group : request.getGroupsList()) {
             GcPlan.Fate fate = new GcPlan.Fate(group.getStays(), group.getReason());
-            WireCodec.chunkIds(group.getIds(), GcService.MAX_IDS)
-                    .forEach(id -> fates.put(id, fate));
+            WireCodec.chunkIds(group.getIds(), GcService.MAX_IDS).forEach(id -> fates.put(id, fate));
         }
-        GcPlan.Fate unknown =
-                new GcPlan.Fate(request.getUnknown().getStays(), request.getUnknown().getReason());
-        EndedJobPieces ended =
-                GcService.toEndedJobPieces(request.getEndedList(), request.getRevokedList());
+        GcPlan.Fate unknown = new GcPlan.Fate(
+                request.getUnknown().getStays(), request.getUnknown().getReason());
+        EndedJobPieces ended = GcService.toEndedJobPieces(request.getEndedList(), request.getRevokedList());
         return new GcPlan.Fates() {
             @Override
             public GcPlan.Fate of(UUID job, ChunkId id) {
-                return ended.isOrphaned(job, id)
-                        ? GcPlan.Fate.ORPHANED
-                        : fates.getOrDefault(id, unknown);
+                return ended.isOrphaned(job, id) ? GcPlan.Fate.ORPHANED : fates.getOrDefault(id, unknown);
             }
 
             @Override
@@ -58,38 +54,33 @@ final class GcPlanCodec {
         ExplainTotals.Builder totals =
                 ExplainTotals.newBuilder().setFrames(plan.frames()).setBytes(plan.bytes());
         plan.cost()
-                .ifPresent(cost ->
-                        totals.getCostBuilder()
-                                .setRequests(cost.requests())
-                                .setBytesRead(cost.bytesRead())
-                                .setBytesWritten(cost.bytesWritten())
-                                .setBytesFreed(cost.bytesFreed()));
+                .ifPresent(cost -> totals.getCostBuilder()
+                        .setRequests(cost.requests())
+                        .setBytesRead(cost.bytesRead())
+                        .setBytesWritten(cost.bytesWritten())
+                        .setBytesFreed(cost.bytesFreed()));
         replies.onNext(ExplainReply.newBuilder().setTotals(totals).build());
         for (GcPlan.Group group : plan.groups()) {
-            replies.onNext(
-                    ExplainReply.newBuilder()
-                            .setGroup(
-                                    ExplainGroup.newBuilder()
-                                            .setOutcome(group.outcome().name())
-                                            .setReason(group.reason())
-                                            .setFrames(group.frames())
-                                            .setBytes(group.bytes()))
-                            .build());
+            replies.onNext(ExplainReply.newBuilder()
+                    .setGroup(ExplainGroup.newBuilder()
+                            .setOutcome(group.outcome().name())
+                            .setReason(group.reason())
+                            .setFrames(group.frames())
+                            .setBytes(group.bytes()))
+                    .build());
         }
         for (GcPlan.PieceLine piece : plan.pieces()) {
             if (replies.isCancelled()) {
                 return;
             }
-            replies.onNext(
-                    ExplainReply.newBuilder()
-                            .setPiece(
-                                    ExplainPiece.newBuilder()
-                                            .setPiece(WireCodec.bytes(piece.piece()))
-                                            .setStays(piece.stays())
-                                            .setReason(piece.reason())
-                                            .setBytes(piece.bytes())
-                                            .setOwnBytes(piece.ownBytes()))
-                            .build());
+            replies.onNext(ExplainReply.newBuilder()
+                    .setPiece(ExplainPiece.newBuilder()
+                            .setPiece(WireCodec.bytes(piece.piece()))
+                            .setStays(piece.stays())
+                            .setReason(piece.reason())
+                            .setBytes(piece.bytes())
+                            .setOwnBytes(piece.ownBytes()))
+                    .build());
         }
         replies.onCompleted();
     }

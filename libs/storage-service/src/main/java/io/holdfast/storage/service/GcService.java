@@ -151,14 +151,11 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     // ---- Status
 
     @Override
-    public void collectorStatus(
-            CollectorStatusRequest request, StreamObserver<CollectorStatusReply> replies) {
-        StorageService.respond(
-                replies,
-                () -> {
-                    Epoch epoch = contextCheck.acceptStale(request.getContext()).epoch();
-                    return status(epoch, WireCodec.chunkIds(request.getIds(), MAX_IDS));
-                });
+    public void collectorStatus(CollectorStatusRequest request, StreamObserver<CollectorStatusReply> replies) {
+        StorageService.respond(replies, () -> {
+            Epoch epoch = contextCheck.acceptStale(request.getContext()).epoch();
+            return status(epoch, WireCodec.chunkIds(request.getIds(), MAX_IDS));
+        });
     }
 
     private CollectorStatusReply status(Epoch epoch, List<ChunkId> ids) throws IOException {
@@ -171,31 +168,27 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             inPart.set(i, store.poolMembership().lacksShareOf(ids.get(i)));
         }
         Local here = localState.apply(epoch);
-        CollectorStatusReply.Builder reply =
-                CollectorStatusReply.newBuilder()
-                        .setStoreIncarnation(WireCodec.bytes(store.incarnation()))
-                        .setStoreMicros(Micros.now(clock))
-                        .setGraceMillis(state.config().grace().toMillis())
-                        .setSessions(state.sessions().size())
-                        .setHeld(WireCodec.bytes(held, ids.size()))
-                        .setInPart(WireCodec.bytes(inPart, ids.size()))
-                        .setRole(here.role())
-                        .setJobs(WireCodec.uuids(sessions.jobIds()))
-                        .addAllPins(new TreeSet<>(here.pins()));
+        CollectorStatusReply.Builder reply = CollectorStatusReply.newBuilder()
+                .setStoreIncarnation(WireCodec.bytes(store.incarnation()))
+                .setStoreMicros(Micros.now(clock))
+                .setGraceMillis(state.config().grace().toMillis())
+                .setSessions(state.sessions().size())
+                .setHeld(WireCodec.bytes(held, ids.size()))
+                .setInPart(WireCodec.bytes(inPart, ids.size()))
+                .setRole(here.role())
+                .setJobs(WireCodec.uuids(sessions.jobIds()))
+                .addAllPins(new TreeSet<>(here.pins()));
         for (GcState.Run run : state.runs()) {
             CollectableStore.Count count =
-                    collected
-                            .fossils()
-                            .getOrDefault(run.number(), new CollectableStore.Count(0, 0));
-            reply.addRuns(
-                    FossilRun.newBuilder()
-                            .setNumber(run.number())
-                            .setEpoch(run.epoch().encoded())
-                            .setMadeMicros(run.atMicros())
-                            .setSessions(run.sessions().size())
-                            .setConfirmedBy(run.confirmedBy().orElse(0))
-                            .setFrames(count.frames())
-                            .setBytes(count.bytes()));
+                    collected.fossils().getOrDefault(run.number(), new CollectableStore.Count(0, 0));
+            reply.addRuns(FossilRun.newBuilder()
+                    .setNumber(run.number())
+                    .setEpoch(run.epoch().encoded())
+                    .setMadeMicros(run.atMicros())
+                    .setSessions(run.sessions().size())
+                    .setConfirmedBy(run.confirmedBy().orElse(0))
+                    .setFrames(count.frames())
+                    .setBytes(count.bytes()));
         }
         synchronized (this) {
             if (currentRun != null) {
@@ -204,39 +197,32 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             if (lastResult != null) {
                 reply.setLast(lastResult);
             }
-            reply.setSound(
-                    collected.damagedFrames() == 0
-                            && !markFailed
-                            && store.poolMembership().isHealthy());
+            reply.setSound(collected.damagedFrames() == 0
+                    && !markFailed
+                    && store.poolMembership().isHealthy());
         }
         return reply.build();
     }
 
     @Override
     public void endJobs(EndJobsRequest request, StreamObserver<EndJobsReply> replies) {
-        StorageService.respond(
-                replies,
-                () -> {
-                    var _ = contextCheck.accept(request.getContext());
-                    return EndJobsReply.newBuilder()
-                            .addAllSent(
-                                    sessions.endJobs(WireCodec.uuids(request.getJobs(), MAX_IDS)))
-                            .build();
-                });
+        StorageService.respond(replies, () -> {
+            var _ = contextCheck.accept(request.getContext());
+            return EndJobsReply.newBuilder()
+                    .addAllSent(sessions.endJobs(WireCodec.uuids(request.getJobs(), MAX_IDS)))
+                    .build();
+        });
     }
 
     // ---- Mark and sweep
 
     @Override
     public void mark(MarkRequest request, StreamObserver<CollectReply> replies) {
-        StorageService.respond(
-                replies,
-                () -> {
-                    Epoch epoch = contextCheck.accept(request.getContext()).epoch();
-                    UUID run = WireCodec.uuid(request.getRun(), "run id");
-                    return startOrAwait(
-                            run, TaskKind.MARK, markWork(run, epoch, request), RESULT_TIMEOUT);
-                });
+        StorageService.respond(replies, () -> {
+            Epoch epoch = contextCheck.accept(request.getContext()).epoch();
+            UUID run = WireCodec.uuid(request.getRun(), "run id");
+            return startOrAwait(run, TaskKind.MARK, markWork(run, epoch, request), RESULT_TIMEOUT);
+        });
     }
 
     private Work markWork(UUID run, Epoch epoch, MarkRequest request) {
@@ -247,22 +233,15 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
 
     @Override
     public void sweep(SweepRequest request, StreamObserver<CollectReply> replies) {
-        StorageService.respond(
-                replies,
-                () -> {
-                    Epoch epoch = contextCheck.accept(request.getContext()).epoch();
-                    UUID run = WireCodec.uuid(request.getRun(), "run id");
-                    return startOrAwait(
-                            run, TaskKind.SWEEP, sweepWork(run, epoch, request), RESULT_TIMEOUT);
-                });
+        StorageService.respond(replies, () -> {
+            Epoch epoch = contextCheck.accept(request.getContext()).epoch();
+            UUID run = WireCodec.uuid(request.getRun(), "run id");
+            return startOrAwait(run, TaskKind.SWEEP, sweepWork(run, epoch, request), RESULT_TIMEOUT);
+        });
     }
 
     private Work sweepWork(UUID run, Epoch epoch, SweepRequest request) {
-        return () ->
-                sweep(
-                        run,
-                        order(epoch, request.getOrder()),
-                        combinedStanding(epoch, request.getStanding()));
+        return () -> sweep(run, order(epoch, request.getOrder()), combinedStanding(epoch, request.getStanding()));
     }
 
     /**
@@ -272,34 +251,27 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
      * @param self this member's id
      * @return a serialized {@link JobReport}, like each progress report
      */
-    public byte[] runGridJob(String self, byte[] order, ComputeGrid.Progress progress)
-            throws IOException {
+    public byte[] runGridJob(String self, byte[] order, ComputeGrid.Progress progress) throws IOException {
         PoolTaskRequest request = PoolTaskRequest.parseFrom(order);
-        RequestContextCheck.requireCompatible(
-                request.getContext(), cluster, EpochNamespace.PRODUCTION);
+        RequestContextCheck.requireCompatible(request.getContext(), cluster, EpochNamespace.PRODUCTION);
         Epoch epoch = Epoch.decode(request.getContext().getEpoch());
         if (!epoch.equals(contextCheck.maxEpoch())) {
             throw new IOException(
-                    "its order is of epoch %s, and %s is obeyed here"
-                            .formatted(epoch, contextCheck.maxEpoch()));
+                    "its order is of epoch %s, and %s is obeyed here".formatted(epoch, contextCheck.maxEpoch()));
         }
         UUID run = WireCodec.uuid(request.getRunsOrDefault(self, ByteString.EMPTY), "run id");
-        Function<Duration, JobReport> step =
-                switch (request.getOrderCase()) {
-                    case MARK ->
-                            gcPoller(run, TaskKind.MARK, markWork(run, epoch, request.getMark()));
-                    case SWEEP ->
-                            gcPoller(
-                                    run, TaskKind.SWEEP, sweepWork(run, epoch, request.getSweep()));
-                    case VERIFY ->
-                            pause -> {
-                                LockSupport.parkNanos(pause.toNanos());
-                                return JobReport.newBuilder()
-                                        .setVerify(verify(run, request.getVerify()))
-                                        .build();
-                            };
-                    case ORDER_NOT_SET -> throw new IOException("its order is empty");
+        Function<Duration, JobReport> step = switch (request.getOrderCase()) {
+            case MARK -> gcPoller(run, TaskKind.MARK, markWork(run, epoch, request.getMark()));
+            case SWEEP -> gcPoller(run, TaskKind.SWEEP, sweepWork(run, epoch, request.getSweep()));
+            case VERIFY ->
+                pause -> {
+                    LockSupport.parkNanos(pause.toNanos());
+                    return JobReport.newBuilder()
+                            .setVerify(verify(run, request.getVerify()))
+                            .build();
                 };
+            case ORDER_NOT_SET -> throw new IOException("its order is empty");
+        };
         JobReport now = step.apply(Duration.ZERO);
         while (now.hasVerify() ? !now.getVerify().getEnded() : now.getCollect().getUnderWay()) {
             if (!progress.report(now.toByteArray())) {
@@ -311,8 +283,9 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     }
 
     private Function<Duration, JobReport> gcPoller(UUID run, TaskKind kind, Work work) {
-        return timeout ->
-                JobReport.newBuilder().setCollect(startOrAwait(run, kind, work, timeout)).build();
+        return timeout -> JobReport.newBuilder()
+                .setCollect(startOrAwait(run, kind, work, timeout))
+                .build();
     }
 
     /** The mark or sweep, and the verification, that are in progress. */
@@ -325,8 +298,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             }
         }
         verifier.currentProgress()
-                .ifPresent(now ->
-                        tasks.add(TaskKind.VERIFY.toRunningTask(now.bytes(), now.allBytes())));
+                .ifPresent(now -> tasks.add(TaskKind.VERIFY.toRunningTask(now.bytes(), now.allBytes())));
         return tasks;
     }
 
@@ -335,23 +307,19 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         for (EndedJob job : jobs) {
             pieces.put(
                     WireCodec.uuid(job.getJob(), "job id"),
-                    job.getPiece().isEmpty()
-                            ? Optional.empty()
-                            : Optional.of(WireCodec.chunkId(job.getPiece())));
+                    job.getPiece().isEmpty() ? Optional.empty() : Optional.of(WireCodec.chunkId(job.getPiece())));
         }
         return new EndedJobPieces(
                 pieces,
                 revoked.stream()
-                        .collect(
-                                Collectors.toMap(
-                                        one -> WireCodec.uuid(one.getClient(), "client id"),
-                                        RevokedClient::getUntilSecond,
-                                        Math::max)));
+                        .collect(Collectors.toMap(
+                                one -> WireCodec.uuid(one.getClient(), "client id"),
+                                RevokedClient::getUntilSecond,
+                                Math::max)));
     }
 
     private GcEvent.Order order(Epoch epoch, GcOrder order) {
-        return new GcEvent.Order(
-                epoch, order.getLeaderMicros(), Micros.now(clock), order.getPeersSkewMillis());
+        return new GcEvent.Order(epoch, order.getLeaderMicros(), Micros.now(clock), order.getPeersSkewMillis());
     }
 
     private GcEvent.SyncState combinedStanding(Epoch epoch, GcStanding given) {
@@ -366,8 +334,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 pins);
     }
 
-    private CollectedWork mark(
-            UUID run, GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended)
+    private CollectedWork mark(UUID run, GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended)
             throws IOException {
         GcEffect effect;
         try {
@@ -388,8 +355,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         markFailed = failed;
     }
 
-    private CollectedWork sweep(UUID run, GcEvent.Order order, GcEvent.SyncState standing)
-            throws IOException {
+    private CollectedWork sweep(UUID run, GcEvent.Order order, GcEvent.SyncState standing) throws IOException {
         CollectableStore.GcStatus before = store.gcStatus();
         GcEffect effect = store.sweep(order, standing).getLast();
         CollectableStore.GcStatus after = store.gcStatus();
@@ -397,23 +363,21 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 run,
                 effect,
                 new CollectableStore.Count(
-                        after.deletedFrames() - before.deletedFrames(),
-                        after.deletedBytes() - before.deletedBytes()));
+                        after.deletedFrames() - before.deletedFrames(), after.deletedBytes() - before.deletedBytes()));
     }
 
     private static CollectedWork toResult(UUID run, GcEffect effect, CollectableStore.Count count) {
         return switch (effect) {
             case GcEffect.Fossilise _, GcEffect.Delete _ ->
-                    buildResult(run, "DONE", List.of(), count.frames(), count.bytes());
+                buildResult(run, "DONE", List.of(), count.frames(), count.bytes());
             case GcEffect.Wait waits -> buildResult(run, "WAITS", waits.reasons(), 0, 0);
             case GcEffect.Refuse refuses -> buildResult(run, "REFUSED", refuses.reasons(), 0, 0);
             case GcEffect.Walk _, GcEffect.PersistFence _ ->
-                    throw new IllegalStateException("the last effect is " + effect);
+                throw new IllegalStateException("the last effect is " + effect);
         };
     }
 
-    private static CollectedWork buildResult(
-            UUID run, String outcome, List<String> reasons, long frames, long bytes) {
+    private static CollectedWork buildResult(UUID run, String outcome, List<String> reasons, long frames, long bytes) {
         return CollectedWork.newBuilder()
                 .setRun(WireCodec.bytes(run))
                 .setOutcome(outcome)
@@ -440,21 +404,16 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                         "Try again when it has ended");
             }
             if (now == null && recentRuns.contains(run)) {
-                throw RpcErrors.refused(
-                        "Mark or sweep " + run + " has ended, and another since", "");
+                throw RpcErrors.refused("Mark or sweep " + run + " has ended, and another since", "");
             }
             if (now == null) {
                 recentRuns.add(run);
                 CountDownLatch ended = new CountDownLatch(1);
-                now =
-                        new Running(
-                                run,
-                                kind,
-                                Thread.ofPlatform()
-                                        .daemon()
-                                        .name("collector")
-                                        .unstarted(() -> run(run, work, ended)),
-                                ended);
+                now = new Running(
+                        run,
+                        kind,
+                        Thread.ofPlatform().daemon().name("collector").unstarted(() -> run(run, work, ended)),
+                        ended);
                 currentRun = now;
                 now.thread().start();
             }
@@ -494,21 +453,16 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
 
     @Override
     public void verify(VerifyRequest request, StreamObserver<VerifyReply> replies) {
-        StorageService.respond(
-                replies,
-                () -> {
-                    var _ = contextCheck.acceptStale(request.getContext());
-                    return verify(WireCodec.uuid(request.getRun(), "run id"), request);
-                });
+        StorageService.respond(replies, () -> {
+            var _ = contextCheck.acceptStale(request.getContext());
+            return verify(WireCodec.uuid(request.getRun(), "run id"), request);
+        });
     }
 
     private VerifyReply verify(UUID run, VerifyRequest request) {
-        StoreVerifier.Progress now =
-                verifier.verify(
-                                run,
-                                WireCodec.chunkIds(request.getPieces(), GcClient.MAX_VERIFY_PIECES),
-                                request.getHeals())
-                        .orElse(null);
+        StoreVerifier.Progress now = verifier.verify(
+                        run, WireCodec.chunkIds(request.getPieces(), GcClient.MAX_VERIFY_PIECES), request.getHeals())
+                .orElse(null);
         if (now == null) {
             throw RpcErrors.unavailable(
                     "Another verification is in progress at this storage",
@@ -530,22 +484,17 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
 
     @Override
     public void explain(ExplainRequest request, StreamObserver<ExplainReply> replies) {
-        ServerCallStreamObserver<ExplainReply> call =
-                (ServerCallStreamObserver<ExplainReply>) replies;
+        ServerCallStreamObserver<ExplainReply> call = (ServerCallStreamObserver<ExplainReply>) replies;
         if (!explainPermit.tryAcquire()) {
-            replies.onError(
-                    RpcErrors.unavailable(
-                            "A garbage collection dry run is already in progress at this storage",
-                            "Try again in a moment"));
+            replies.onError(RpcErrors.unavailable(
+                    "A garbage collection dry run is already in progress at this storage", "Try again in a moment"));
             return;
         }
         try {
             Epoch epoch = contextCheck.acceptStale(request.getContext()).epoch();
             GcPlan.Fates fates = GcPlanCodec.fates(request, call);
             GcEvent.Order order = order(epoch, request.getOrder());
-            GcPlanCodec.send(
-                    store.explain(order, combinedStanding(epoch, request.getStanding()), fates),
-                    call);
+            GcPlanCodec.send(store.explain(order, combinedStanding(epoch, request.getStanding()), fates), call);
         } catch (IOException | RuntimeException e) {
             replies.onError(RpcErrors.fromHandler(e));
         } finally {

@@ -39,8 +39,7 @@ final class InFlightCommits {
     <B> B runExclusively(ChunkId piece, StorageService.Call<B> commit) throws IOException {
         CountDownLatch ended = new CountDownLatch(1);
         if (!tryRegister(piece, ended)) {
-            throw RpcErrors.unavailable(
-                    "The storage is still verifying backup " + piece, "Try again later");
+            throw RpcErrors.unavailable("The storage is still verifying backup " + piece, "Try again later");
         }
         try {
             return commit.run();
@@ -65,8 +64,7 @@ final class InFlightCommits {
     }
 
     /** A damaged manifest node counts as missing once detected, so a retry asks the sender for it. */
-    private static List<ChunkId> commitWithRetries(SessionScopedStore store, byte[] frame)
-            throws IOException {
+    private static List<ChunkId> commitWithRetries(SessionScopedStore store, byte[] frame) throws IOException {
         String before = "";
         for (int round = 1; ; round++) {
             try {

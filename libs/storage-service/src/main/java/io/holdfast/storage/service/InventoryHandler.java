@@ -19,8 +19,7 @@ final class InventoryHandler {
     private LogPosition position;
     private boolean ended;
 
-    InventoryHandler(
-            ChunkStore store, LogPosition from, ServerCallStreamObserver<InventoryEntry> replies) {
+    InventoryHandler(ChunkStore store, LogPosition from, ServerCallStreamObserver<InventoryEntry> replies) {
         this.store = store;
         this.position = from;
         this.replies = replies;
@@ -41,15 +40,14 @@ final class InventoryHandler {
                     return;
                 }
                 position = next.after();
-                replies.onNext(
-                        InventoryEntry.newBuilder()
-                                .setId(WireCodec.bytes(next.id()))
-                                .setKind(next.kind().code())
-                                .setFrameBytes(next.frameBytes())
-                                .setAfterPack(position.pack())
-                                .setAfterOffset(position.offset())
-                                .setDamage(next.damage().orElse(""))
-                                .build());
+                replies.onNext(InventoryEntry.newBuilder()
+                        .setId(WireCodec.bytes(next.id()))
+                        .setKind(next.kind().code())
+                        .setFrameBytes(next.frameBytes())
+                        .setAfterPack(position.pack())
+                        .setAfterOffset(position.offset())
+                        .setDamage(next.damage().orElse(""))
+                        .build());
             }
         } catch (IOException | RuntimeException e) {
             ended = true;

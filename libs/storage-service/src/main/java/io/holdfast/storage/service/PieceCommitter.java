@@ -67,8 +67,7 @@ final class PieceCommitter {
                 && (purpose != Purpose.REPLICATE && !map.equals(ticket.getPool())
                         || !PoolMap.parse(map).nodes().contains(storageId))) {
             throw RpcErrors.refused(
-                    "The session's map is not its ticket's, or has no storage " + storageId,
-                    "Correct the sender");
+                    "The session's map is not its ticket's, or has no storage " + storageId, "Correct the sender");
         }
         return ticket.toBuilder().setPool(map).build();
     }
@@ -92,7 +91,8 @@ final class PieceCommitter {
      * @param ticket the signed original, since a client need not send its pool map
      */
     void admit(StorageSessionRegistry.Session session, TicketBody ticket) {
-        boolean allowStandalone = ticket.getPool().isEmpty() && session.ticket.getPool().isEmpty();
+        boolean allowStandalone =
+                ticket.getPool().isEmpty() && session.ticket.getPool().isEmpty();
         try {
             if (isWriter(session.purpose, session.ticket)) {
                 requireMembership(this::staysInPool, allowStandalone);
@@ -113,20 +113,17 @@ final class PieceCommitter {
     private void requireMembership(Predicate<PoolResource> condition, boolean allowStandalone) {
         if (!poolAssignment.pool().map(condition::test).orElse(allowStandalone)) {
             throw RpcErrors.unavailable(
-                    "Storage " + storageId + " leaves its pool, or has not heard of it yet",
-                    "Run the job again");
+                    "Storage " + storageId + " leaves its pool, or has not heard of it yet", "Run the job again");
         }
     }
 
     /** Returns the pieces that a backup can build on. In a pool, this member must have its full share of each. */
-    BitSet declareBasePieces(
-            StorageSessionRegistry.Session session, List<ChunkId> pieces, List<String> absent)
+    BitSet declareBasePieces(StorageSessionRegistry.Session session, List<ChunkId> pieces, List<String> absent)
             throws IOException {
         BitSet known = session.store.declareBasePieces(pieces);
         if (!session.ticket.getPool().isEmpty()) {
             var shareRequest =
-                    new PoolShareVerifier.Request(
-                            ownershipTest(session, absent), UUID.randomUUID(), new BitSet());
+                    new PoolShareVerifier.Request(ownershipTest(session, absent), UUID.randomUUID(), new BitSet());
             Map<ChunkId, Boolean> walked = new HashMap<>();
             for (int i = known.nextSetBit(0); i >= 0; i = known.nextSetBit(i + 1)) {
                 ChunkId piece = pieces.get(i);
@@ -134,7 +131,10 @@ final class PieceCommitter {
                     ChunkId root = PieceHeader.parse(session.store.read(piece)).root();
                     walked.put(
                             piece,
-                            session.store.verifyShare(root, shareRequest).missing().isEmpty());
+                            session.store
+                                    .verifyShare(root, shareRequest)
+                                    .missing()
+                                    .isEmpty());
                 }
                 known.set(i, walked.getOrDefault(piece, false));
             }
@@ -143,12 +143,10 @@ final class PieceCommitter {
     }
 
     /** Returns a test for the frames that this member owns. A walk calls it at each step, so it also aborts an abandoned walk. */
-    private Predicate<ChunkId> ownershipTest(
-            StorageSessionRegistry.Session session, List<String> absent) {
+    private Predicate<ChunkId> ownershipTest(StorageSessionRegistry.Session session, List<String> absent) {
         if (absent.size() >= PoolMap.MAX_MEMBERS || absent.contains(storageId)) {
             throw RpcErrors.refused(
-                    "Storage " + storageId + " is asked, and is said to be left out",
-                    "Correct the sender");
+                    "Storage " + storageId + " is asked, and is said to be left out", "Correct the sender");
         }
         PoolMap map = PoolMap.parse(session.ticket.getPool());
         Set<String> without = Set.copyOf(absent);
@@ -165,42 +163,30 @@ final class PieceCommitter {
     }
 
     CommitPieceReply commit(CommitPieceRequest request) throws IOException {
-        var _ =
-                request.getProveOnly()
-                        ? contextCheck.acceptStale(request.getContext())
-                        : contextCheck.accept(request.getContext());
+        var _ = request.getProveOnly()
+                ? contextCheck.acceptStale(request.getContext())
+                : contextCheck.accept(request.getContext());
         try (StorageSessionRegistry.Use use =
-                sessions.use(
-                        request.getSession(),
-                        PeerIdentity.current(),
-                        StorageService.WRITE_PURPOSES)) {
+                sessions.use(request.getSession(), PeerIdentity.current(), StorageService.WRITE_PURPOSES)) {
             return commit(request, use.session());
         }
     }
 
-    private CommitPieceReply commit(
-            CommitPieceRequest request, StorageSessionRegistry.Session session) throws IOException {
+    private CommitPieceReply commit(CommitPieceRequest request, StorageSessionRegistry.Session session)
+            throws IOException {
         session.chargeCommit(nanoClock.getAsLong());
         PieceHeader piece = ticketCheck.parseAndValidate(request.getFrame(), session);
         if (!session.ticket.getPool().isEmpty()) {
-            PoolCommitCoordinator commit =
-                    new PoolCommitCoordinator(
-                            storageId,
-                            poolAssignment,
-                            session,
-                            request,
-                            asked -> handleShareRequest(asked, session, piece));
+            PoolCommitCoordinator commit = new PoolCommitCoordinator(
+                    storageId, poolAssignment, session, request, asked -> handleShareRequest(asked, session, piece));
             // One per client, because a commit holds all members' replies while it waits for the
             // slowest.
             StorageService.Call<CommitPieceReply> run =
                     () -> session.budget.exclusively(Exclusive.POOL_COMMIT, commit::run);
-            return request.getProveOnly()
-                    ? run.run()
-                    : inFlightCommits.runExclusively(piece.id(), run);
+            return request.getProveOnly() ? run.run() : inFlightCommits.runExclusively(piece.id(), run);
         }
         if (request.getProveOnly()) {
-            throw RpcErrors.refused(
-                    "Only a pool proves a backup without keeping it", "Correct the sender");
+            throw RpcErrors.refused("Only a pool proves a backup without keeping it", "Correct the sender");
         }
         if (!isWriter(session.purpose, session.ticket)) {
             requireMembership(this::staysInPool, true);
@@ -209,31 +195,28 @@ final class PieceCommitter {
 
         List<ChunkId> missing = session.runWalk(() -> inFlightCommits.commit(session.store, frame));
 
-        return CommitPieceReply.newBuilder().setMissing(WireCodec.bytes(missing)).build();
+        return CommitPieceReply.newBuilder()
+                .setMissing(WireCodec.bytes(missing))
+                .build();
     }
 
     /** Performs this member's part of a commit that another member coordinates. */
     ProveShareReply proveShare(ProveShareRequest request) throws IOException {
         PeerIdentity.requireCallerRole(Set.of(PeerIdentity.STORAGE_ROLE), "the proof of a share");
         PeerIdentity asking = PeerIdentity.current();
-        var _ =
-                request.getKeep()
-                        ? contextCheck.accept(request.getContext())
-                        : contextCheck.acceptStale(request.getContext());
+        var _ = request.getKeep()
+                ? contextCheck.accept(request.getContext())
+                : contextCheck.acceptStale(request.getContext());
         if (poolAssignment.pool().flatMap(pool -> pool.member(asking.id())).isEmpty()) {
             throw RpcErrors.unavailable(
                     "Storage " + asking.id() + " is not known to be in a pool with " + storageId,
                     "See: holdfast storage pool");
         }
-        try (StorageSessionRegistry.Use use =
-                sessions.use(
-                        request.getSession(),
-                        PeerIdentity.parse(request.getSender()),
-                        StorageService.WRITE_PURPOSES)) {
+        try (StorageSessionRegistry.Use use = sessions.use(
+                request.getSession(), PeerIdentity.parse(request.getSender()), StorageService.WRITE_PURPOSES)) {
             StorageSessionRegistry.Session session = use.session();
             if (!session.ticket.getPool().equals(request.getPool())) {
-                throw RpcErrors.refused(
-                        "The sessions of one commit have different maps", "Correct the sender");
+                throw RpcErrors.refused("The sessions of one commit have different maps", "Correct the sender");
             }
             PieceHeader piece = ticketCheck.parseAndValidate(request.getFrame(), session);
             return handleShareRequest(request, session, piece);
@@ -241,8 +224,7 @@ final class PieceCommitter {
     }
 
     private ProveShareReply handleShareRequest(
-            ProveShareRequest request, StorageSessionRegistry.Session session, PieceHeader piece)
-            throws IOException {
+            ProveShareRequest request, StorageSessionRegistry.Session session, PieceHeader piece) throws IOException {
         if (session.hasEnded()) {
             throw StorageSessionRegistry.sessionEndedError(session.id);
         }
@@ -254,13 +236,11 @@ final class PieceCommitter {
             session.store.appendPiece(request.getFrame().toByteArray());
             return ProveShareReply.getDefaultInstance();
         }
-        var shareRequest =
-                new PoolShareVerifier.Request(
-                        ownershipTest(session, request.getAbsentList()),
-                        WireCodec.uuid(request.getSalt(), "salt"),
-                        WireCodec.bits(request.getTell()));
-        PoolShareVerifier.Answer answer =
-                session.runWalk(() -> session.store.verifyShare(piece.root(), shareRequest));
+        var shareRequest = new PoolShareVerifier.Request(
+                ownershipTest(session, request.getAbsentList()),
+                WireCodec.uuid(request.getSalt(), "salt"),
+                WireCodec.bits(request.getTell()));
+        PoolShareVerifier.Answer answer = session.runWalk(() -> session.store.verifyShare(piece.root(), shareRequest));
         return ProveShareReply.newBuilder()
                 .setMissing(WireCodec.bytes(answer.missing()))
                 .addAllDigests(answer.digests())

@@ -47,8 +47,7 @@ final class PieceTicketCheck {
         int maxBytes = 2 * ordered.getSerializedSize() + MAX_ADDED_BYTES;
         if (bytes > maxBytes) {
             throw RpcErrors.refused(
-                    "The frame to commit has %s bytes; a PIECE of this job has at most %s"
-                            .formatted(bytes, maxBytes),
+                    "The frame to commit has %s bytes; a PIECE of this job has at most %s".formatted(bytes, maxBytes),
                     "Correct the sender");
         }
     }
@@ -58,25 +57,22 @@ final class PieceTicketCheck {
         TicketBody ticket = session.ticket;
         PieceFields fields = ticket.getFields();
         CatalogRecord record = piece.record();
-        boolean ordered =
-                (ticket.getPiece().equals(WireCodec.bytes(record.piece()))
-                                || isCheckpoint(piece, ticket))
-                        && ticket.getJob().equals(WireCodec.bytes(piece.job()))
-                        && ticket.getDomain().equals(WireCodec.bytes(piece.domain()))
-                        && fields.getClient().equals(WireCodec.bytes(record.client()))
-                        && fields.getClientName().equals(record.clientName())
-                        && fields.getDataPiece().equals(record.dataPiece())
-                        && fields.getType().equals(record.type())
-                        && fields.getOwner().equals(record.owner())
-                        && fields.getLocation().equals(record.location())
-                        && fields.getBackupTimeMicros() == record.backupTimeMicros()
-                        && fields.getExpiryMicros() == record.expiryMicros()
-                        && fields.getOriginCatalog().equals(record.originCatalog())
-                        && optionalFieldsMatch(record.optional(), fields.getOptionalMap());
+        boolean ordered = (ticket.getPiece().equals(WireCodec.bytes(record.piece())) || isCheckpoint(piece, ticket))
+                && ticket.getJob().equals(WireCodec.bytes(piece.job()))
+                && ticket.getDomain().equals(WireCodec.bytes(piece.domain()))
+                && fields.getClient().equals(WireCodec.bytes(record.client()))
+                && fields.getClientName().equals(record.clientName())
+                && fields.getDataPiece().equals(record.dataPiece())
+                && fields.getType().equals(record.type())
+                && fields.getOwner().equals(record.owner())
+                && fields.getLocation().equals(record.location())
+                && fields.getBackupTimeMicros() == record.backupTimeMicros()
+                && fields.getExpiryMicros() == record.expiryMicros()
+                && fields.getOriginCatalog().equals(record.originCatalog())
+                && optionalFieldsMatch(record.optional(), fields.getOptionalMap());
         if (!ordered) {
-            String message =
-                    "Refused piece %s of client %s from %s: its ticket is for another piece"
-                            .formatted(record.piece(), fields.getClientName(), session.peer);
+            String message = "Refused piece %s of client %s from %s: its ticket is for another piece"
+                    .formatted(record.piece(), fields.getClientName(), session.peer);
             alarms.raise(session.peer.uri(), SecurityAlarmSink.TICKET, message);
             throw RpcErrors.refused(message, "Commit the piece as it was ordered");
         }
@@ -91,17 +87,14 @@ final class PieceTicketCheck {
     }
 
     /** The agent may add only fields that it alone knows. It may not set a retention lock, for example. */
-    private static boolean optionalFieldsMatch(
-            Map<String, String> optional, Map<String, String> ordered) {
+    private static boolean optionalFieldsMatch(Map<String, String> optional, Map<String, String> ordered) {
         return optional.entrySet().containsAll(ordered.entrySet())
                 && optional.keySet().stream()
-                        .allMatch(key ->
-                                ordered.containsKey(key)
-                                        || AGENT_FIELDS.contains(key)
-                                        || key.equals(WalSource.COVERS)
-                                                && WalSource.Coverage.parse(
-                                                                optional.getOrDefault(key, ""))
-                                                        .isPresent());
+                        .allMatch(key -> ordered.containsKey(key)
+                                || AGENT_FIELDS.contains(key)
+                                || key.equals(WalSource.COVERS)
+                                        && WalSource.Coverage.parse(optional.getOrDefault(key, ""))
+                                                .isPresent());
     }
 
     private static PieceHeader requirePiece(byte[] frame) {
@@ -110,8 +103,7 @@ final class PieceTicketCheck {
                 return PieceHeader.parse(frame);
             }
         } catch (StoreException.Corrupt | IllegalArgumentException e) {
-            throw RpcErrors.refused(
-                    "The frame to commit was refused: " + e.getMessage(), "Send a PIECE frame");
+            throw RpcErrors.refused("The frame to commit was refused: " + e.getMessage(), "Send a PIECE frame");
         }
         throw RpcErrors.refused("The frame to commit is no PIECE", "Send other frames by Put");
     }

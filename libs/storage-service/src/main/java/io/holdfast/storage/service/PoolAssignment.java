@@ -8,18 +8,17 @@ import java.util.Optional;
 /** A storage's current assignment to a pool, from its node's cluster state. */
 public interface PoolAssignment {
     /** For a storage that is never in a pool. */
-    PoolAssignment NONE =
-            new PoolAssignment() {
-                @Override
-                public Optional<PoolResource> pool() {
-                    return Optional.empty();
-                }
+    PoolAssignment NONE = new PoolAssignment() {
+        @Override
+        public Optional<PoolResource> pool() {
+            return Optional.empty();
+        }
 
-                @Override
-                public StorageClient clientFor(PoolMap.Member member) {
-                    throw new IllegalStateException("This storage is in no pool");
-                }
-            };
+        @Override
+        public StorageClient clientFor(PoolMap.Member member) {
+            throw new IllegalStateException("This storage is in no pool");
+        }
+    };
 
     /** Returns the pool that this storage belongs to, or that is named after its address. */
     Optional<PoolResource> pool();

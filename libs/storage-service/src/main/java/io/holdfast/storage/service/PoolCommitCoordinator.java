@@ -59,18 +59,17 @@ final class PoolCommitCoordinator {
         this.poolAssignment = poolAssignment;
         this.request = request;
         this.localHandler = localHandler;
-        this.members =
-                all.stream()
-                        .filter(node -> node.equals(storageId) || request.containsMembers(node))
-                        .toList();
-        this.baseRequest =
-                ProveShareRequest.newBuilder()
-                        .setSender(session.peer.uri())
-                        .setPool(session.ticket.getPool())
-                        .addAllAbsent(all.stream().filter(node -> !members.contains(node)).toList())
-                        .setFrame(request.getFrame())
-                        .setSalt(WireCodec.bytes(UUID.randomUUID()))
-                        .build();
+        this.members = all.stream()
+                .filter(node -> node.equals(storageId) || request.containsMembers(node))
+                .toList();
+        this.baseRequest = ProveShareRequest.newBuilder()
+                .setSender(session.peer.uri())
+                .setPool(session.ticket.getPool())
+                .addAllAbsent(
+                        all.stream().filter(node -> !members.contains(node)).toList())
+                .setFrame(request.getFrame())
+                .setSalt(WireCodec.bytes(UUID.randomUUID()))
+                .build();
     }
 
     CommitPieceReply run() throws IOException {
@@ -97,11 +96,9 @@ final class PoolCommitCoordinator {
         if (!unresponsive.isEmpty() || !missing.isEmpty() || differing.isEmpty()) {
             return missing;
         }
-        answers =
-                verifyShares(
-                        baseRequest.toBuilder()
-                                .setTell(WireCodec.bytes(differing, PoolShareVerifier.BUCKETS))
-                                .build());
+        answers = verifyShares(baseRequest.toBuilder()
+                .setTell(WireCodec.bytes(differing, PoolShareVerifier.BUCKETS))
+                .build());
         missing = PoolShareVerifier.missing(answers);
         if (!unresponsive.isEmpty()
                 || !missing.isEmpty()
@@ -111,44 +108,33 @@ final class PoolCommitCoordinator {
         missing = PoolShareVerifier.unsharedNodes(answers);
         if (missing.isEmpty()) {
             throw RpcErrors.unavailable(
-                    "The members of the pool are still being given the backup's manifest",
-                    "Try again later");
+                    "The members of the pool are still being given the backup's manifest", "Try again later");
         }
         return missing;
     }
 
-    private List<PoolShareVerifier.Answer> verifyShares(ProveShareRequest shareRequest)
-            throws IOException {
+    private List<PoolShareVerifier.Answer> verifyShares(ProveShareRequest shareRequest) throws IOException {
         List<PoolShareVerifier.Answer> answers = new ArrayList<>();
         for (ProveShareReply reply : callAll(shareRequest)) {
             if (reply.getDigestsCount() != PoolShareVerifier.BUCKETS) {
-                throw new IOException(
-                        "A member's proof has " + reply.getDigestsCount() + " digests");
+                throw new IOException("A member's proof has " + reply.getDigestsCount() + " digests");
             }
-            answers.add(
-                    new PoolShareVerifier.Answer(
-                            WireCodec.chunkIds(
-                                    reply.getMissing(),
-                                    PieceCompletenessVerifier.MAX_REPORTED_MISSING),
-                            reply.getDigestsList(),
-                            reply.getNodes(),
-                            WireCodec.chunkIds(
-                                    reply.getTold(), PoolShareVerifier.MAX_LISTED_NODES)));
+            answers.add(new PoolShareVerifier.Answer(
+                    WireCodec.chunkIds(reply.getMissing(), PieceCompletenessVerifier.MAX_REPORTED_MISSING),
+                    reply.getDigestsList(),
+                    reply.getNodes(),
+                    WireCodec.chunkIds(reply.getTold(), PoolShareVerifier.MAX_LISTED_NODES)));
         }
         return answers;
     }
 
     /** Sends the request to the other members while handling it locally, and records those that fail to respond. */
     private List<ProveShareReply> callAll(ProveShareRequest shareRequest) throws IOException {
-        List<String> others = members.stream().filter(node -> !node.equals(storageId)).toList();
-        FutureTask<PoolResponses<ProveShareReply>> peerReplies =
-                new FutureTask<>(
-                        Context.current()
-                                .wrap(() ->
-                                        PoolResponses.of(
-                                                others,
-                                                PoolResponses.UNLIMITED_GRACE,
-                                                node -> callMember(node, shareRequest))));
+        List<String> others =
+                members.stream().filter(node -> !node.equals(storageId)).toList();
+        FutureTask<PoolResponses<ProveShareReply>> peerReplies = new FutureTask<>(Context.current()
+                .wrap(() -> PoolResponses.of(
+                        others, PoolResponses.UNLIMITED_GRACE, node -> callMember(node, shareRequest))));
         Thread.ofVirtual().name("pool-commit").start(peerReplies);
         List<ProveShareReply> replies = new ArrayList<>(List.of(localHandler.handle(shareRequest)));
         try {
@@ -165,21 +151,16 @@ final class PoolCommitCoordinator {
     }
 
     /** Contacts only members in this storage's own cluster state, since the sender's map may be stale or forged. */
-    private ProveShareReply callMember(String node, ProveShareRequest shareRequest)
-            throws RemoteException {
-        PoolMap.Member member =
-                poolAssignment
-                        .pool()
-                        .flatMap(pool -> pool.member(node))
-                        .orElseThrow(() ->
-                                new RemoteException.Unavailable(
-                                        "it is not a member of this pool", null));
+    private ProveShareReply callMember(String node, ProveShareRequest shareRequest) throws RemoteException {
+        PoolMap.Member member = poolAssignment
+                .pool()
+                .flatMap(pool -> pool.member(node))
+                .orElseThrow(() -> new RemoteException.Unavailable("it is not a member of this pool", null));
         return poolAssignment
                 .clientFor(member)
-                .proveShare(
-                        shareRequest.toBuilder()
-                                .setSession(request.getMembersOrThrow(node))
-                                .build());
+                .proveShare(shareRequest.toBuilder()
+                        .setSession(request.getMembersOrThrow(node))
+                        .build());
     }
 
     /** Logs a pool member's failure. The sender gets only the error code, since the message may reveal the member's folders. */

@@ -38,9 +38,7 @@ public final class PoolTaskClient {
 
     /** @param members the pool members according to the cluster state; empty for a standalone store */
     public PoolTaskClient(
-            List<PoolMap.Member> members,
-            Function<Endpoint, Channel> channels,
-            Supplier<RequestContext> contexts) {
+            List<PoolMap.Member> members, Function<Endpoint, Channel> channels, Supplier<RequestContext> contexts) {
         this.members = List.copyOf(members);
         this.channels = channels;
         this.contexts = contexts;
@@ -63,16 +61,12 @@ public final class PoolTaskClient {
      * @param runs the id under which each store does its part, where that is not the task's
      * @return this
      */
-    public synchronized PoolTaskClient begin(
-            UUID task, PoolTaskRequest.Builder order, Map<Endpoint, UUID> runs) {
-        pollRequest =
-                PoolTaskRequest.newBuilder()
-                        .setContext(contexts.get())
-                        .setTask(WireCodec.bytes(task))
-                        .build();
-        members.forEach(one ->
-                order.putRuns(
-                        one.node(), WireCodec.bytes(runs.getOrDefault(one.endpoint(), task))));
+    public synchronized PoolTaskClient begin(UUID task, PoolTaskRequest.Builder order, Map<Endpoint, UUID> runs) {
+        pollRequest = PoolTaskRequest.newBuilder()
+                .setContext(contexts.get())
+                .setTask(WireCodec.bytes(task))
+                .build();
+        members.forEach(one -> order.putRuns(one.node(), WireCodec.bytes(runs.getOrDefault(one.endpoint(), task))));
         PoolTaskRequest request = order.mergeFrom(pollRequest).build();
         for (int i = 0; i < members.size() && reportsByNode.isEmpty(); i++) {
             coordinator = channels.apply(members.get(i).endpoint());
@@ -83,14 +77,12 @@ public final class PoolTaskClient {
 
     private void send(PoolTaskRequest request) {
         try {
-            reportsByNode =
-                    PoolTasksGrpc.newBlockingStub(coordinator)
-                            .withDeadlineAfter(CALL_TIMEOUT)
-                            .run(request)
-                            .getJobsMap();
+            reportsByNode = PoolTasksGrpc.newBlockingStub(coordinator)
+                    .withDeadlineAfter(CALL_TIMEOUT)
+                    .run(request)
+                    .getJobsMap();
         } catch (StatusRuntimeException e) {
-            reportsByNode =
-                    Map.of(); // the caller then asks each store directly and gets its own error
+            reportsByNode = Map.of(); // the caller then asks each store directly and gets its own error
         }
     }
 

@@ -56,20 +56,18 @@ public final class PoolTaskService extends PoolTasksGrpc.PoolTasksImplBase {
 
     @Override
     public void run(PoolTaskRequest request, StreamObserver<PoolTaskReply> replies) {
-        StorageService.respond(
-                replies,
-                () -> {
-                    var _ = contextCheck.acceptStale(request.getContext());
-                    GridTask task = getOrStartTask(request);
-                    task.await(RESULT_TIMEOUT);
-                    PoolTaskReply.Builder reply = PoolTaskReply.newBuilder();
-                    for (String member : task.members()) {
-                        task.latest(member)
-                                .flatMap(PoolTaskService::parseReport)
-                                .ifPresent(report -> reply.putJobs(member, report));
-                    }
-                    return reply.build();
-                });
+        StorageService.respond(replies, () -> {
+            var _ = contextCheck.acceptStale(request.getContext());
+            GridTask task = getOrStartTask(request);
+            task.await(RESULT_TIMEOUT);
+            PoolTaskReply.Builder reply = PoolTaskReply.newBuilder();
+            for (String member : task.members()) {
+                task.latest(member)
+                        .flatMap(PoolTaskService::parseReport)
+                        .ifPresent(report -> reply.putJobs(member, report));
+            }
+            return reply.build();
+        });
     }
 
     private static Optional<JobReport> parseReport(byte[] bytes) {

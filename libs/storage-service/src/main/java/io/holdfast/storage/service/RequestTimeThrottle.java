@@ -35,18 +35,15 @@ record RequestTimeThrottle(ClientBudgets budgets, SecurityAlarmSink alarms, Long
         if (budget.tryAcquire(Kind.SERVER_TIME, 0)) {
             return runTimed(peer, budget, call, false);
         }
-        return budget.exclusively(
-                Exclusive.THROTTLED_CALL,
-                () -> {
-                    if (Context.current().isCancelled()) {
-                        throw Status.CANCELLED.asRuntimeException();
-                    }
-                    return runTimed(peer, budget, call, true);
-                });
+        return budget.exclusively(Exclusive.THROTTLED_CALL, () -> {
+            if (Context.current().isCancelled()) {
+                throw Status.CANCELLED.asRuntimeException();
+            }
+            return runTimed(peer, budget, call, true);
+        });
     }
 
-    private <B> B runTimed(
-            PeerIdentity peer, ClientBudget budget, StorageService.Call<B> call, boolean throttled)
+    private <B> B runTimed(PeerIdentity peer, ClientBudget budget, StorageService.Call<B> call, boolean throttled)
             throws IOException {
         long began = budgets.nowNanos();
         long usedBefore = budget.used(Kind.SERVER_TIME);
@@ -56,9 +53,7 @@ record RequestTimeThrottle(ClientBudgets budgets, SecurityAlarmSink alarms, Long
             long took = budgets.nowNanos() - began;
             long refilled = Math.max(0, usedBefore - budget.used(Kind.SERVER_TIME));
             // Also charge what refilled during a long call, or such calls would cost nothing.
-            budget.charge(
-                    Kind.SERVER_TIME,
-                    took <= MAX_CHARGE_NANOS ? took : MAX_CHARGE_NANOS + refilled);
+            budget.charge(Kind.SERVER_TIME, took <= MAX_CHARGE_NANOS ? took : MAX_CHARGE_NANOS + refilled);
             if (!budget.allows(Kind.SERVER_TIME, 0) && budget.isAlarmDue()) {
                 alarms.raise(
                         peer.uri(),

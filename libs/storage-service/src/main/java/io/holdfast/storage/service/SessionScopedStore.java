@@ -39,8 +39,7 @@ interface SessionScopedStore {
     }
 
     /** Verifies that this pool member has its share of a piece. */
-    PoolShareVerifier.Answer verifyShare(ChunkId root, PoolShareVerifier.Request request)
-            throws IOException;
+    PoolShareVerifier.Answer verifyShare(ChunkId root, PoolShareVerifier.Request request) throws IOException;
 
     /** Appends and syncs a PIECE frame after all pool members have verified their shares. */
     void appendPiece(byte[] pieceFrame) throws IOException;
@@ -95,8 +94,8 @@ interface SessionScopedStore {
             }
 
             @Override
-            public PoolShareVerifier.Answer verifyShare(
-                    ChunkId root, PoolShareVerifier.Request request) throws IOException {
+            public PoolShareVerifier.Answer verifyShare(ChunkId root, PoolShareVerifier.Request request)
+                    throws IOException {
                 store.sync();
                 return PoolShareVerifier.walk(root, store.frames(session), request);
             }
@@ -151,9 +150,8 @@ interface SessionScopedStore {
                 new ErrorRedactor(store.framesWithRepair(session, budget)),
                 List.of(),
                 pieces,
-                piece ->
-                        piece.record().client().equals(client)
-                                && store.poolMembership().mayBuildOn(piece),
+                piece -> piece.record().client().equals(client)
+                        && store.poolMembership().mayBuildOn(piece),
                 false,
                 poolLock);
     }

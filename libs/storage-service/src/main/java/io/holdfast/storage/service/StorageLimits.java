@@ -53,15 +53,7 @@ public record StorageLimits(
         // off.
         int sessions = 2 * PoolMap.MAX_MEMBERS * Math.max(streams, fitting);
         return new StorageLimits(
-                streams,
-                sessions,
-                sessionIdle,
-                32,
-                Math.max(64, streams / 2),
-                sessions,
-                256 << 20,
-                heap / 2,
-                4);
+                streams, sessions, sessionIdle, 32, Math.max(64, streams / 2), sessions, 256 << 20, heap / 2, 4);
     }
 
     static int streamsFor(long heapBytes, int cores) {
@@ -82,15 +74,12 @@ public record StorageLimits(
             case MEMORY -> memoryBytes;
             case UNSYNCED_BYTES -> unsyncedBytes;
             case SERVER_TIME -> clients * BURST_NANOS;
-            case STORED_BYTES, INDEX_ENTRIES ->
-                    throw new IllegalArgumentException(resource + " has no fixed limit");
+            case STORED_BYTES, INDEX_ENTRIES -> throw new IllegalArgumentException(resource + " has no fixed limit");
         };
     }
 
     long perClient(Kind resource) {
         long part = Math.max(1, total(resource) / clients);
-        return resource == Kind.SESSIONS || resource == Kind.CALLS
-                ? Math.min(MAX_PER_CLIENT, part)
-                : part;
+        return resource == Kind.SESSIONS || resource == Kind.CALLS ? Math.min(MAX_PER_CLIENT, part) : part;
     }
 }

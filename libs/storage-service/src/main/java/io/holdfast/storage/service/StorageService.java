@@ -95,16 +95,11 @@ import java.util.function.Supplier;
  */
 public final class StorageService implements BindableService, JobsWithOpenSessions, AutoCloseable {
     /** The peer roles that may call this service. */
-    public static final Set<String> ROLES =
-            Set.of(
-                    PeerIdentity.AGENT_ROLE,
-                    PeerIdentity.NODE_ROLE,
-                    PeerIdentity.STORAGE_ROLE,
-                    PeerIdentity.OPERATOR_ROLE);
+    public static final Set<String> ROLES = Set.of(
+            PeerIdentity.AGENT_ROLE, PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE, PeerIdentity.OPERATOR_ROLE);
 
     private static final Set<String> AGENT_ROLES = Set.of(PeerIdentity.AGENT_ROLE);
-    private static final Set<String> REPLICATION_ROLES =
-            Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE);
+    private static final Set<String> REPLICATION_ROLES = Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE);
     private static final Set<String> INVENTORY_ROLES =
             Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE, PeerIdentity.OPERATOR_ROLE);
     private static final Set<Purpose> BACKUP_PURPOSES = Set.of(Purpose.BACKUP);
@@ -160,14 +155,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
             Supplier<Set<String>> deviceIps,
             SecurityAlarmSink alarms) {
         return new StorageService(
-                view,
-                guard,
-                tls,
-                deviceIps,
-                StorageLimits.DEFAULT,
-                alarms,
-                System::nanoTime,
-                EpochNamespace.DRILL);
+                view, guard, tls, deviceIps, StorageLimits.DEFAULT, alarms, System::nanoTime, EpochNamespace.DRILL);
     }
 
     StorageService(
@@ -197,35 +185,23 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         this.tls = tls;
         this.namespace = namespace;
 
-        this.contextCheck =
-                new RequestContextCheck(tls.identity().cluster(), guard, alarms, namespace);
+        this.contextCheck = new RequestContextCheck(tls.identity().cluster(), guard, alarms, namespace);
         this.tickets = new JobTickets(tls, contextCheck, namespace, alarms, tls.clock());
-        this.budgets =
-                new ClientBudgets(
-                        limits,
-                        resource -> FreeSpace.of(store.usage(), resource),
-                        nanoClock,
-                        tls.clock().instant());
+        this.budgets = new ClientBudgets(
+                limits,
+                resource -> FreeSpace.of(store.usage(), resource),
+                nanoClock,
+                tls.clock().instant());
         this.throttle = new RequestTimeThrottle(budgets, alarms, LockSupport::parkNanos);
-        this.sessions =
-                new StorageSessionRegistry(
-                        budgets,
-                        limits.sessionIdle().toNanos(),
-                        nanoClock,
-                        this::openScopedStore,
-                        store::release,
-                        alarms);
-        this.committer =
-                new PieceCommitter(tls.identity().id(), contextCheck, sessions, alarms, nanoClock);
+        this.sessions = new StorageSessionRegistry(
+                budgets, limits.sessionIdle().toNanos(), nanoClock, this::openScopedStore, store::release, alarms);
+        this.committer = new PieceCommitter(tls.identity().id(), contextCheck, sessions, alarms, nanoClock);
         this.grants = new UploadGrants(limits.grantBytes());
         this.buffers = new BufferPool(limits.putStreams());
-        this.scheduler =
-                Executors.newSingleThreadScheduledExecutor(
-                        Thread.ofPlatform().daemon().name("storage-sessions").factory());
+        this.scheduler = Executors.newSingleThreadScheduledExecutor(
+                Thread.ofPlatform().daemon().name("storage-sessions").factory());
         long periodMillis = Math.max(1_000, limits.sessionIdle().toMillis() / 4);
-        var _ =
-                scheduler.scheduleWithFixedDelay(
-                        sessions::expire, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
+        var _ = scheduler.scheduleWithFixedDelay(sessions::expire, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
         var _ = scheduler.scheduleWithFixedDelay(this::saveBudgets, 1, 1, TimeUnit.MINUTES);
         var _ = scheduler.scheduleWithFixedDelay(buffers::clear, 1, 1, TimeUnit.MINUTES);
     }
@@ -293,11 +269,10 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     @Override
     public ServerServiceDefinition bindService() {
         ServerServiceDefinition generated = new Unary().bindService();
-        MethodDescriptor<ParsedPutRequest, PutReply> put =
-                StorageGrpc.getPutMethod().toBuilder(
-                                ParsedPutRequest.marshaller(buffers),
-                                StorageGrpc.getPutMethod().getResponseMarshaller())
-                        .build();
+        MethodDescriptor<ParsedPutRequest, PutReply> put = StorageGrpc.getPutMethod().toBuilder(
+                        ParsedPutRequest.marshaller(buffers),
+                        StorageGrpc.getPutMethod().getResponseMarshaller())
+                .build();
         ServerServiceDefinition.Builder builder =
                 ServerServiceDefinition.builder(generated.getServiceDescriptor().getName());
         for (ServerMethodDefinition<?, ?> method : generated.getMethods()) {
@@ -305,18 +280,15 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                 builder.addMethod(method);
             }
         }
-        return builder.addMethod(put, ServerCalls.asyncBidiStreamingCall(this::put)).build();
+        return builder.addMethod(put, ServerCalls.asyncBidiStreamingCall(this::put))
+                .build();
     }
 
     private StreamObserver<ParsedPutRequest> put(StreamObserver<PutReply> replies) {
         return new FrameUploadHandler(
-                store,
-                contextCheck,
-                sessions,
-                grants,
-                alarms,
-                PeerIdentity.current(),
-                (ServerCallStreamObserver<PutReply>) replies);
+                store, contextCheck, sessions, grants, alarms, PeerIdentity.current(), (ServerCallStreamObserver<
+                                PutReply>)
+                        replies);
     }
 
     interface Call<B> {
@@ -325,31 +297,27 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
 
     /** Like {@link #respond}, within the peer's and the service's call limits. */
     private <B> void respondWithLimits(StreamObserver<B> replies, Call<B> call) {
-        respond(
-                replies,
-                () -> {
-                    PeerIdentity peer = PeerIdentity.current();
-                    ClientBudget budget = budgets.of(peer);
-                    budget.acquire(Kind.CALLS, 1);
-                    callPermits.acquireUninterruptibly();
-                    try {
-                        return throttle.runCharged(peer, call);
-                    } finally {
-                        callPermits.release();
-                        budget.release(Kind.CALLS, 1);
-                    }
-                });
+        respond(replies, () -> {
+            PeerIdentity peer = PeerIdentity.current();
+            ClientBudget budget = budgets.of(peer);
+            budget.acquire(Kind.CALLS, 1);
+            callPermits.acquireUninterruptibly();
+            try {
+                return throttle.runCharged(peer, call);
+            } finally {
+                callPermits.release();
+                budget.release(Kind.CALLS, 1);
+            }
+        });
     }
 
     static <B> void respond(StreamObserver<B> replies, Call<B> call) {
-        UnaryRpc.respond(
-                replies, call::run, e -> ErrorRedactor.toStatus(PeerIdentity.current(), e));
+        UnaryRpc.respond(replies, call::run, e -> ErrorRedactor.toStatus(PeerIdentity.current(), e));
     }
 
     private final class Unary extends StorageGrpc.StorageImplBase {
         @Override
-        public void openSession(
-                OpenSessionRequest request, StreamObserver<OpenSessionReply> replies) {
+        public void openSession(OpenSessionRequest request, StreamObserver<OpenSessionReply> replies) {
             respondWithLimits(replies, () -> open(request));
         }
 
@@ -364,8 +332,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         }
 
         @Override
-        public void commitPiece(
-                CommitPieceRequest request, StreamObserver<CommitPieceReply> replies) {
+        public void commitPiece(CommitPieceRequest request, StreamObserver<CommitPieceReply> replies) {
             respondWithLimits(replies, () -> committer.commit(request));
         }
 
@@ -378,26 +345,18 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         @Override
         public StreamObserver<ReadRequest> read(StreamObserver<ReadReply> replies) {
             return new FrameReadHandler(
-                    store,
-                    contextCheck,
-                    sessions,
-                    throttle,
-                    PeerIdentity.current(),
-                    (ServerCallStreamObserver<ReadReply>) replies);
+                    store, contextCheck, sessions, throttle, PeerIdentity.current(), (ServerCallStreamObserver<
+                                    ReadReply>)
+                            replies);
         }
 
         @Override
-        public void closeSession(
-                CloseSessionRequest request, StreamObserver<CloseSessionReply> replies) {
-            respond(
-                    replies,
-                    () -> {
-                        contextCheck.acceptStale(request.getContext());
-                        sessions.close(
-                                WireCodec.uuid(request.getSession(), "session id"),
-                                PeerIdentity.current());
-                        return CloseSessionReply.getDefaultInstance();
-                    });
+        public void closeSession(CloseSessionRequest request, StreamObserver<CloseSessionReply> replies) {
+            respond(replies, () -> {
+                contextCheck.acceptStale(request.getContext());
+                sessions.close(WireCodec.uuid(request.getSession(), "session id"), PeerIdentity.current());
+                return CloseSessionReply.getDefaultInstance();
+            });
         }
 
         @Override
@@ -425,8 +384,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         }
 
         @Override
-        public void storeStatus(
-                StoreStatusRequest request, StreamObserver<StoreStatusReply> replies) {
+        public void storeStatus(StoreStatusRequest request, StreamObserver<StoreStatusReply> replies) {
             respond(replies, () -> StorageService.this.storeStatus(request));
         }
     }
@@ -437,10 +395,10 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                 sessions.use(request.getSession(), PeerIdentity.current(), BACKUP_PURPOSES)) {
             List<ChunkId> pieces = WireCodec.chunkIds(request.getPieces(), JobTickets.MAX_PIECES);
             StorageSessionRegistry.Session session = use.session();
-            BitSet known =
-                    session.runWalk(() ->
-                            committer.declareBasePieces(session, pieces, request.getAbsentList()));
-            return KnowReply.newBuilder().setKnown(WireCodec.bytes(known, pieces.size())).build();
+            BitSet known = session.runWalk(() -> committer.declareBasePieces(session, pieces, request.getAbsentList()));
+            return KnowReply.newBuilder()
+                    .setKnown(WireCodec.bytes(known, pieces.size()))
+                    .build();
         }
     }
 
@@ -474,11 +432,9 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                 .build();
     }
 
-    private static HaveReply have(StorageSessionRegistry.Session session, List<ChunkId> ids)
-            throws IOException {
+    private static HaveReply have(StorageSessionRegistry.Session session, List<ChunkId> ids) throws IOException {
         BitSet missing = session.store.missing(ids);
-        HaveReply.Builder reply =
-                HaveReply.newBuilder().setMissing(WireCodec.bytes(missing, ids.size()));
+        HaveReply.Builder reply = HaveReply.newBuilder().setMissing(WireCodec.bytes(missing, ids.size()));
         if (!session.ticket.getPool().isEmpty()) {
             BitSet shared = new BitSet();
 
@@ -508,57 +464,42 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                             pooled ? Optional.of(new ReentrantLock()) : Optional.empty());
         }
         ClientBudget budget = budgets.of(ticket.getAgent());
-        Optional<Lock> pool =
-                pooled ? Optional.of(budget.lock(Exclusive.POOL_READ)) : Optional.empty();
+        Optional<Lock> pool = pooled ? Optional.of(budget.lock(Exclusive.POOL_READ)) : Optional.empty();
         return purpose == Purpose.RESTORE
-                ? SessionScopedStore.forRestore(
-                        store, session, pieces, !ticket.getNamesOnly(), budget, pool)
+                ? SessionScopedStore.forRestore(store, session, pieces, !ticket.getNamesOnly(), budget, pool)
                 : SessionScopedStore.forBackup(
-                        store,
-                        session,
-                        WireCodec.uuid(ticket.getClient(), "client id"),
-                        pieces,
-                        budget,
-                        pool);
+                        store, session, WireCodec.uuid(ticket.getClient(), "client id"), pieces, budget, pool);
     }
 
     private OpenSessionReply open(OpenSessionRequest request) {
         Purpose purpose = request.getPurpose();
         PeerIdentity peer = PeerIdentity.current();
-        TicketBody ticket =
-                switch (purpose) {
-                    case BACKUP, RESTORE -> {
-                        RequestContextCheck.requireCompatible(
-                                request.getContext(), tls.identity().cluster(), namespace);
-                        PeerIdentity.requireCallerRole(AGENT_ROLES, "a session to " + purpose);
-                        // Each member of a pool serves its device; the ticket must name the same
-                        // map.
-                        requireDevice(request, request.getPool().isEmpty());
-                        // Before the context check, because a valid ticket carries an epoch signed
-                        // by a node.
-                        yield tickets.admit(
-                                request.getTicket(),
-                                peer,
-                                WireCodec.uuid(request.getJob(), "job id"),
-                                purpose);
-                    }
-                    case REPLICATE -> {
-                        PeerIdentity.requireCallerRole(REPLICATION_ROLES, "a session to REPLICATE");
-                        yield JobTickets.limitOf(request.getTicket());
-                    }
-                    case PURPOSE_UNSPECIFIED, UNRECOGNIZED ->
-                            throw RpcErrors.refused(
-                                    "OpenSession has no known purpose",
-                                    "Say BACKUP, RESTORE or REPLICATE");
-                };
+        TicketBody ticket = switch (purpose) {
+            case BACKUP, RESTORE -> {
+                RequestContextCheck.requireCompatible(
+                        request.getContext(), tls.identity().cluster(), namespace);
+                PeerIdentity.requireCallerRole(AGENT_ROLES, "a session to " + purpose);
+                // Each member of a pool serves its device; the ticket must name the same
+                // map.
+                requireDevice(request, request.getPool().isEmpty());
+                // Before the context check, because a valid ticket carries an epoch signed
+                // by a node.
+                yield tickets.admit(request.getTicket(), peer, WireCodec.uuid(request.getJob(), "job id"), purpose);
+            }
+            case REPLICATE -> {
+                PeerIdentity.requireCallerRole(REPLICATION_ROLES, "a session to REPLICATE");
+                yield JobTickets.limitOf(request.getTicket());
+            }
+            case PURPOSE_UNSPECIFIED, UNRECOGNIZED ->
+                throw RpcErrors.refused("OpenSession has no known purpose", "Say BACKUP, RESTORE or REPLICATE");
+        };
         RequestContextCheck.Accepted accepted = contextCheck.accept(request.getContext());
-        StorageSessionRegistry.Session session =
-                sessions.open(
-                        peer,
-                        purpose,
-                        accepted.operation(),
-                        committer.withPoolMap(ticket, purpose, request.getPool()),
-                        request.getCanAsk());
+        StorageSessionRegistry.Session session = sessions.open(
+                peer,
+                purpose,
+                accepted.operation(),
+                committer.withPoolMap(ticket, purpose, request.getPool()),
+                request.getCanAsk());
         committer.admit(session, ticket);
         return OpenSessionReply.newBuilder()
                 .setSession(WireCodec.bytes(session.id))
@@ -575,22 +516,18 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         if (!identifier.method().equals(method)) {
             throw RpcErrors.refused(
                     "Identifier %s says %s; a session to %s needs %s"
-                            .formatted(
-                                    identifier, identifier.method(), request.getPurpose(), method),
+                            .formatted(identifier, identifier.method(), request.getPurpose(), method),
                     "Correct the job's identifiers");
         }
-        identifier
-                .param("IP")
-                .filter(_ -> standalone)
-                .ifPresent(ip -> {
-                    Set<String> owned = deviceIps.get();
-                    if (owned.stream().noneMatch(own -> sameHost(own, ip))) {
-                        throw RpcErrors.refused(
-                                "Device %s of identifier %s is not a device of this storage, which owns %s"
-                                        .formatted(ip, identifier, owned),
-                                "Send the job to the storage that owns the device, or correct the device's resource");
-                    }
-                });
+        identifier.param("IP").filter(_ -> standalone).ifPresent(ip -> {
+            Set<String> owned = deviceIps.get();
+            if (owned.stream().noneMatch(own -> sameHost(own, ip))) {
+                throw RpcErrors.refused(
+                        "Device %s of identifier %s is not a device of this storage, which owns %s"
+                                .formatted(ip, identifier, owned),
+                        "Send the job to the storage that owns the device, or correct the device's resource");
+            }
+        });
     }
 
     private static boolean sameHost(String owned, String asked) {
@@ -606,8 +543,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
 
     private PieceReply piece(PieceRequest request) throws IOException {
         contextCheck.acceptStale(request.getContext());
-        PeerIdentity.requireCallerRole(
-                Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE), "a backup by its id");
+        PeerIdentity.requireCallerRole(Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.STORAGE_ROLE), "a backup by its id");
         ChunkId id = WireCodec.chunkId(request.getHeader());
         if (!store.holdsPiece(id)) {
             throw new StoreException.Missing("No backup " + id + " was committed here");

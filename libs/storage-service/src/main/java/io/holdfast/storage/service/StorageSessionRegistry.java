@@ -111,9 +111,7 @@ final class StorageSessionRegistry {
          */
         void chargeCommit(long now) {
             long intervalNanos =
-                    WalSource.isType(ticket.getFields().getType())
-                            ? CHECKPOINT_INTERVAL_NANOS
-                            : COMMIT_INTERVAL_NANOS;
+                    WalSource.isType(ticket.getFields().getType()) ? CHECKPOINT_INTERVAL_NANOS : COMMIT_INTERVAL_NANOS;
             long allowed = COMMIT_BURST + (now - jobUsage.createdNanos) / intervalNanos;
             if (purpose == Purpose.BACKUP && jobUsage.commits.incrementAndGet() > allowed) {
                 throw RpcErrors.refused(
@@ -244,7 +242,8 @@ final class StorageSessionRegistry {
      */
     private record Ended(AtomicInteger uses, int rounds) {
         /** Returns the state after one expiry round, or null when done. */
-        @Nullable Ended next() {
+        @Nullable
+        Ended next() {
             if (uses.get() > 0) {
                 return new Ended(uses, RELEASE_ROUNDS);
             }
@@ -269,28 +268,20 @@ final class StorageSessionRegistry {
 
     /** Opens a session. A retry of the same operation by the same peer returns the existing one. */
     synchronized Session open(
-            PeerIdentity peer,
-            Purpose purpose,
-            UUID operation,
-            TicketBody ticket,
-            boolean supportsGrants) {
+            PeerIdentity peer, Purpose purpose, UUID operation, TicketBody ticket, boolean supportsGrants) {
         if (!operation.equals(NO_OPERATION)) {
             for (Session session : openSessions.values()) {
-                if (session.operation.equals(operation)
-                        && session.peer.equals(peer)
-                        && session.purpose == purpose) {
+                if (session.operation.equals(operation) && session.peer.equals(peer) && session.purpose == purpose) {
                     return session;
                 }
             }
         }
-        Spent jobUsage =
-                purpose == Purpose.REPLICATE
-                        ? new Spent(NO_OPERATION, nanoClock.getAsLong())
-                        : usageOf(WireCodec.uuid(ticket.getJob(), "job id"));
+        Spent jobUsage = purpose == Purpose.REPLICATE
+                ? new Spent(NO_OPERATION, nanoClock.getAsLong())
+                : usageOf(WireCodec.uuid(ticket.getJob(), "job id"));
         if (jobUsage.finished) {
             throw RpcErrors.refused(
-                    "Job " + jobUsage.job + " has ended, and its ticket has expired",
-                    "Run the job again");
+                    "Job " + jobUsage.job + " has ended, and its ticket has expired", "Run the job again");
         }
         if (jobUsage.banned) {
             throw RpcErrors.refused(
@@ -299,8 +290,7 @@ final class StorageSessionRegistry {
         }
         if (jobUsage.sessionsOpened >= MAX_SESSIONS_PER_JOB) {
             throw RpcErrors.refused(
-                    "Job " + jobUsage.job + " has opened " + MAX_SESSIONS_PER_JOB + " sessions",
-                    "Run the job again");
+                    "Job " + jobUsage.job + " has opened " + MAX_SESSIONS_PER_JOB + " sessions", "Run the job again");
         }
         ClientBudget budget = budgets.of(peer);
         if (!budget.allows(Kind.SESSIONS, 1) || openSessions.size() >= budgets.limits.sessions()) {
@@ -310,21 +300,19 @@ final class StorageSessionRegistry {
         budget.acquire(Kind.SESSIONS, 1);
         Session session;
         try {
-            session =
-                    new Session(
-                            peer,
-                            purpose,
-                            operation,
-                            ticket,
-                            supportsGrants
-                                    && purpose == Purpose.BACKUP
-                                    && count(other ->
-                                            other.purpose == Purpose.BACKUP && !other.needsGrants)
-                                            >= MAX_GRANTLESS_BACKUPS,
-                            jobUsage,
-                            budget,
-                            storeOpener,
-                            nanoClock.getAsLong());
+            session = new Session(
+                    peer,
+                    purpose,
+                    operation,
+                    ticket,
+                    supportsGrants
+                            && purpose == Purpose.BACKUP
+                            && count(other -> other.purpose == Purpose.BACKUP && !other.needsGrants)
+                                    >= MAX_GRANTLESS_BACKUPS,
+                    jobUsage,
+                    budget,
+                    storeOpener,
+                    nanoClock.getAsLong());
         } catch (RuntimeException e) {
             budget.release(Kind.SESSIONS, 1);
             throw e;
@@ -336,8 +324,9 @@ final class StorageSessionRegistry {
 
     /** A correct agent has one session per job, and leaves one behind per lost connection. */
     private void alarmIfHoarding(PeerIdentity peer, Spent job) {
-        long held =
-                openSessions.values().stream().filter(session -> session.jobUsage == job).count();
+        long held = openSessions.values().stream()
+                .filter(session -> session.jobUsage == job)
+                .count();
         if (held >= budgets.limits.perClient(Kind.SESSIONS)) {
             alarms.raise(
                     peer.uri(),
@@ -347,8 +336,7 @@ final class StorageSessionRegistry {
     }
 
     private Spent usageOf(UUID id) {
-        Spent jobUsage =
-                usageByJob.computeIfAbsent(id, job -> new Spent(job, nanoClock.getAsLong()));
+        Spent jobUsage = usageByJob.computeIfAbsent(id, job -> new Spent(job, nanoClock.getAsLong()));
         jobUsage.lastUseNanos = nanoClock.getAsLong();
         return jobUsage;
     }
@@ -357,16 +345,8 @@ final class StorageSessionRegistry {
     Map<UUID, long[]> snapshot() {
         return usageByJob.values().stream()
                 .filter(job -> job.finished || job.banned || job.bytes.get() > 0)
-                .collect(
-                        Collectors.toMap(
-                                job -> job.job,
-                                job ->
-                                        new long[] {
-                                            job.bytes.get(),
-                                            job.frameBytes.get(),
-                                            job.finished ? 1 : 0,
-                                            job.banned ? 1 : 0
-                                        }));
+                .collect(Collectors.toMap(job -> job.job, job ->
+                        new long[] {job.bytes.get(), job.frameBytes.get(), job.finished ? 1 : 0, job.banned ? 1 : 0}));
     }
 
     /** Loads one entry of a {@link #snapshot}. Call before the first session opens. */
@@ -441,8 +421,7 @@ final class StorageSessionRegistry {
         }
         if (!purposes.contains(session.purpose)) {
             throw RpcErrors.refused(
-                    "Session %s was opened to %s; this call needs one of %s"
-                            .formatted(uuid, session.purpose, purposes),
+                    "Session %s was opened to %s; this call needs one of %s".formatted(uuid, session.purpose, purposes),
                     "Open a session for that purpose");
         }
         Use use = new Use(session);
@@ -462,8 +441,7 @@ final class StorageSessionRegistry {
         long light = budget.limit(Kind.MEMORY) / MEMORY_STEP_DIVISOR;
         long chargedBytes = grown.chargedBytes.get();
         long bytes = grown.store.heapBytes();
-        if (bytes - chargedBytes < light
-                || !grown.chargedBytes.compareAndSet(chargedBytes, bytes)) {
+        if (bytes - chargedBytes < light || !grown.chargedBytes.compareAndSet(chargedBytes, bytes)) {
             return;
         }
         budget.charge(Kind.MEMORY, bytes - chargedBytes);
@@ -475,17 +453,11 @@ final class StorageSessionRegistry {
         for (Session session : openSessions.values()) {
             if (session.peer.equals(grown.peer) && session.chargedBytes.get() > 0) {
                 boolean used = session.uses.get() > 0;
-                heavy.add(
-                        new Heavy(
-                                session,
-                                used,
-                                used ? -session.createdNanos : session.lastUseNanos));
+                heavy.add(new Heavy(session, used, used ? -session.createdNanos : session.lastUseNanos));
             }
         }
         heavy.sort(Comparator.comparing(Heavy::used).thenComparingLong(Heavy::rank));
-        for (int i = 0;
-                i < heavy.size() - MIN_KEPT_SESSIONS && !budget.allows(Kind.MEMORY, 0);
-                i++) {
+        for (int i = 0; i < heavy.size() - MIN_KEPT_SESSIONS && !budget.allows(Kind.MEMORY, 0); i++) {
             Session session = heavy.get(i).session();
             log.warn(
                     "A session of job {} of {} is ended. {}",
@@ -525,9 +497,7 @@ final class StorageSessionRegistry {
         List<Session> over = new ArrayList<>();
         for (Session session : openSessions.values()) {
             boolean idle = session.uses.get() == 0 && now - session.lastUseNanos > idleTimeoutNanos;
-            boolean old =
-                    session.purpose == Purpose.REPLICATE
-                            && now - session.createdNanos > REPLICATION_TTL_NANOS;
+            boolean old = session.purpose == Purpose.REPLICATE && now - session.createdNanos > REPLICATION_TTL_NANOS;
             if (idle || old) {
                 over.add(session);
             }
@@ -536,12 +506,9 @@ final class StorageSessionRegistry {
         Set<UUID> used = jobIds();
         usageByJob
                 .values()
-                .removeIf(job ->
-                        !used.contains(job.job)
-                                && now - job.lastUseNanos
-                                        > (job.finished || job.bytes.get() == 0
-                                                ? JOB_TTL_NANOS
-                                                : OPEN_JOB_TTL_NANOS));
+                .removeIf(job -> !used.contains(job.job)
+                        && now - job.lastUseNanos
+                                > (job.finished || job.bytes.get() == 0 ? JOB_TTL_NANOS : OPEN_JOB_TTL_NANOS));
     }
 
     void closeAll() {
@@ -555,9 +522,7 @@ final class StorageSessionRegistry {
                     && PieceCommitter.isWriter(session.purpose, session.ticket)
                     && session.uses.get() == 0
                     && nanoClock.getAsLong() - session.lastUseNanos > ABANDON_TIMEOUT_NANOS) {
-                log.info(
-                        "Ends the unused session of {}, so that this storage can leave its pool",
-                        session.peer.id());
+                log.info("Ends the unused session of {}, so that this storage can leave its pool", session.peer.id());
                 end(session);
             }
         }

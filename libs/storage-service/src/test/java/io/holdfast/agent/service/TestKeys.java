@@ -15,7 +15,6 @@ public final class TestKeys {
     private TestKeys() {}
 
     public static ClientKeys of(UUID client) {
-        return ClientKeys.create(
-                DOMAIN, client, DOMAIN_SECRET, RECOVERY.getPublic(), new SecureRandom());
+        return ClientKeys.create(DOMAIN, client, DOMAIN_SECRET, RECOVERY.getPublic(), new SecureRandom());
     }
 }

@@ -27,16 +27,14 @@ class ClientBudgetTest {
     private final List<String> alarms = new ArrayList<>();
     private final List<Long> pauses = new ArrayList<>();
     private final RequestTimeThrottle time =
-            new RequestTimeThrottle(
-                    budgets, (subject, kind, _) -> alarms.add(kind + " " + subject), pauses::add);
+            new RequestTimeThrottle(budgets, (subject, kind, _) -> alarms.add(kind + " " + subject), pauses::add);
 
     private static PeerIdentity peer(String role, String id) {
         return new PeerIdentity(new UUID(1, 1), role, id);
     }
 
     private ClientBudgets budgets() {
-        return new ClientBudgets(
-                StorageLimits.DEFAULT, _ -> new FreeSpace(free, DISK), () -> nanos, Instant.EPOCH);
+        return new ClientBudgets(StorageLimits.DEFAULT, _ -> new FreeSpace(free, DISK), () -> nanos, Instant.EPOCH);
     }
 
     /** Sends in steps until all is sent, or one is refused. @return the bytes sent */
@@ -90,10 +88,10 @@ class ClientBudgetTest {
                 long wanted = random.nextLong(DISK / 2);
                 boolean refused = send(all.of("c" + random.nextInt(3)), wanted, step) < wanted;
 
-                assertThat(free)
+                assertThat(free).as("seed " + seed).isGreaterThanOrEqualTo(Math.min(before, DISK / 10) / 2);
+                assertThat(refused && free - step > DISK / 10)
                         .as("seed " + seed)
-                        .isGreaterThanOrEqualTo(Math.min(before, DISK / 10) / 2);
-                assertThat(refused && free - step > DISK / 10).as("seed " + seed).isFalse();
+                        .isFalse();
                 free = Math.min(DISK, free + random.nextLong(DISK / 5));
                 pass(Duration.ofHours(random.nextInt(100)));
             }
@@ -101,15 +99,7 @@ class ClientBudgetTest {
     }
 
     @ParameterizedTest
-    @EnumSource(
-            names = {
-                "SESSIONS",
-                "WRITE_STREAMS",
-                "READ_STREAMS",
-                "CALLS",
-                "MEMORY",
-                "UNSYNCED_BYTES"
-            })
+    @EnumSource(names = {"SESSIONS", "WRITE_STREAMS", "READ_STREAMS", "CALLS", "MEMORY", "UNSYNCED_BYTES"})
     void aClientHasItsPartAndANodeWhatIsLeft(Kind resource) {
         long total = StorageLimits.DEFAULT.total(resource);
         long quarter = resource == Kind.SESSIONS || resource == Kind.CALLS ? 64 : total / 4;
@@ -175,8 +165,6 @@ class ClientBudgetTest {
         pass(Duration.ofDays(3));
         send(budgets.of("flood"), 100_000, 1_000);
 
-        assertThat(budgets.topSenders())
-                .hasSize(3)
-                .startsWith(new ClientBudgets.Sender("flood", 100_000, 100_000));
+        assertThat(budgets.topSenders()).hasSize(3).startsWith(new ClientBudgets.Sender("flood", 100_000, 100_000));
     }
 }

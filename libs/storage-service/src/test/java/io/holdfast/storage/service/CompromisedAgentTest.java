@@ -87,7 +87,8 @@ class CompromisedAgentTest extends StorageContract {
     /** One ticket opens many sessions, and each keeps bits for the frames that it knows: 4 kB here. */
     @Test
     void aClientsSessionsShareOneMemoryLimit() throws Exception {
-        List<byte[]> frames = IntStream.range(0, 600).mapToObj(i -> TestFrames.data(i, 8)).toList();
+        List<byte[]> frames =
+                IntStream.range(0, 600).mapToObj(i -> TestFrames.data(i, 8)).toList();
         List<ChunkId> some = List.of(TestFrames.id(frames.getFirst()));
         StorageSession victims = backup(agent(), 2);
         putAll(agent(), victims, frames);
@@ -103,8 +104,7 @@ class CompromisedAgentTest extends StorageContract {
         }
 
         assertThat(service.openSessionCount()).isEqualTo(1 + 3);
-        assertThatThrownBy(() -> evil.missing(his.getFirst(), some))
-                .hasMessageContaining("is not open");
+        assertThatThrownBy(() -> evil.missing(his.getFirst(), some)).hasMessageContaining("is not open");
         assertThat(evil.missing(his.getLast(), some).isEmpty()).isTrue();
         assertThat(agent().missing(victims, some).isEmpty()).isTrue();
 
@@ -140,12 +140,11 @@ class CompromisedAgentTest extends StorageContract {
         StorageSession session = open(naming(piece, backupTicket(1, "evil")));
         int released = store.released.get();
         AtomicInteger reads = new AtomicInteger();
-        store.onRead =
-                () -> {
-                    if (reads.incrementAndGet() == 2) { // the first tells whose piece it is
-                        evil.closeSession(session);
-                    }
-                };
+        store.onRead = () -> {
+            if (reads.incrementAndGet() == 2) { // the first tells whose piece it is
+                evil.closeSession(session);
+            }
+        };
 
         refused(() -> evil.missing(session, piece.belowIds()), ErrorDetail.Code.NOT_FOUND);
 
@@ -170,8 +169,7 @@ class CompromisedAgentTest extends StorageContract {
         StorageClient evil = evil();
         Ticket ticket = sign(naming(piece, backupTicket(1, "evil")));
         for (int i = 0; i < 24; i++) {
-            StorageSession session =
-                    evil.openSession(new UUID(8, 1), OUTPUT, Purpose.BACKUP, ticket);
+            StorageSession session = evil.openSession(new UUID(8, 1), OUTPUT, Purpose.BACKUP, ticket);
             assertThat(evil.missing(session, piece.belowIds()).isEmpty()).isTrue();
             evil.closeSession(session);
         }
@@ -184,12 +182,8 @@ class CompromisedAgentTest extends StorageContract {
         ChunkId header = TestFrames.id(piece.header());
         StorageClient evil = evil();
         UUID job = new UUID(8, 2);
-        StorageSession session =
-                evil.openSession(
-                        job,
-                        INPUT,
-                        Purpose.RESTORE,
-                        sign(naming(piece, ticket(job, "evil", Purpose.RESTORE))));
+        StorageSession session = evil.openSession(
+                job, INPUT, Purpose.RESTORE, sign(naming(piece, ticket(job, "evil", Purpose.RESTORE))));
         for (int i = 0; i < 70; i++) {
             var _ = evil.read(session, header);
         }
@@ -204,14 +198,12 @@ class CompromisedAgentTest extends StorageContract {
         StorageClient evil = evil();
         putAll(evil, session, List.of(frame));
         AtomicInteger failed = new AtomicInteger();
-        store.onRead =
-                () -> {
-                    failed.incrementAndGet();
-                    throw new InternalError("as the test has asked");
-                };
+        store.onRead = () -> {
+            failed.incrementAndGet();
+            throw new InternalError("as the test has asked");
+        };
         for (int i = 0; i < 200 && failed.get() <= limits().readStreams(); i++) {
-            assertThatThrownBy(() -> evil.read(session, TestFrames.id(frame)))
-                    .isInstanceOf(RemoteException.class);
+            assertThatThrownBy(() -> evil.read(session, TestFrames.id(frame))).isInstanceOf(RemoteException.class);
         }
         assertThat(failed.get()).isGreaterThan(limits().readStreams());
     }
@@ -230,16 +222,13 @@ class CompromisedAgentTest extends StorageContract {
         var _ = evil.read(session, TestFrames.id(piece.header()));
         var _ = evil.read(session, TestFrames.id(piece.node()));
         TlsMaterial his = PKI.member(PeerIdentity.AGENT_ROLE, "evil");
-        ManagedChannel narrow =
-                NettyChannelBuilder.forAddress("127.0.0.1", host.port())
-                        .sslContext(
-                                GrpcSslContexts.forClient()
-                                        .keyManager(his.keyManager())
-                                        .trustManager(
-                                                his.trustManager(Set.of(PeerIdentity.STORAGE_ROLE)))
-                                        .build())
-                        .flowControlWindow(1 << 16)
-                        .build();
+        ManagedChannel narrow = NettyChannelBuilder.forAddress("127.0.0.1", host.port())
+                .sslContext(GrpcSslContexts.forClient()
+                        .keyManager(his.keyManager())
+                        .trustManager(his.trustManager(Set.of(PeerIdentity.STORAGE_ROLE)))
+                        .build())
+                .flowControlWindow(1 << 16)
+                .build();
         open.add(narrow::shutdownNow);
         List<String> answers = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
@@ -258,18 +247,16 @@ class CompromisedAgentTest extends StorageContract {
                         }
                     },
                     new Metadata());
-            call.sendMessage(
-                    ReadRequest.newBuilder()
-                            .setContext(WireCodec.context(PKI.cluster, ONE))
-                            .setSession(WireCodec.bytes(session.id()))
-                            .setIds(WireCodec.bytes(List.of(TestFrames.id(frame))))
-                            .build());
+            call.sendMessage(ReadRequest.newBuilder()
+                    .setContext(WireCodec.context(PKI.cluster, ONE))
+                    .setSession(WireCodec.bytes(session.id()))
+                    .setIds(WireCodec.bytes(List.of(TestFrames.id(frame))))
+                    .build());
             call.halfClose();
             answers.add(answer.join());
         }
         assertThat(answers).startsWith("served", "served");
-        assertThat(answers.subList(2, 6))
-                .allMatch(answer -> answer.contains("No read streams left for this client"));
+        assertThat(answers.subList(2, 6)).allMatch(answer -> answer.contains("No read streams left for this client"));
     }
 
     @Test
@@ -287,11 +274,10 @@ class CompromisedAgentTest extends StorageContract {
     }
 
     private void assertAlarm(String kind) {
-        assertThat(alarms.alarms())
-                .anySatisfy(alarm -> {
-                    assertThat(alarm.kind()).isEqualTo(kind);
-                    assertThat(alarm.subject()).endsWith("/agent/evil");
-                });
+        assertThat(alarms.alarms()).anySatisfy(alarm -> {
+            assertThat(alarm.kind()).isEqualTo(kind);
+            assertThat(alarm.subject()).endsWith("/agent/evil");
+        });
     }
 
     private StorageSession open(TicketBody.Builder ticket) throws RemoteException {
@@ -327,27 +313,19 @@ class CompromisedAgentTest extends StorageContract {
     @Test
     void withoutAJobItStoresNothing() {
         Ticket good = sign(backupTicket(1, "evil"));
-        Ticket.Builder changed =
-                good.toBuilder()
-                        .setBody(
-                                backupTicket(1, "evil")
-                                        .setMaxBytes(1L << 60)
-                                        .build()
-                                        .toByteString());
-        List<Ticket> bad =
-                List.of(
-                        Ticket.getDefaultInstance(),
-                        changed.build(),
-                        changed.setBody(ByteString.copyFromUtf8("junk")).build(),
-                        good.toBuilder().clearChain().build(),
-                        JobTickets.sign(
-                                backupTicket(1, "evil").build(),
-                                PKI.member(PeerIdentity.AGENT_ROLE, "evil")),
-                        sign(backupTicket(1, "victim")),
-                        sign(backupTicket(1, "evil").setStorage("s2")),
-                        sign(backupTicket(2, "evil")),
-                        sign(backupTicket(1, "evil").setPurpose(Purpose.RESTORE)),
-                        sign(backupTicket(1, "evil").setCluster(WireCodec.bytes(new UUID(1, 1)))));
+        Ticket.Builder changed = good.toBuilder()
+                .setBody(backupTicket(1, "evil").setMaxBytes(1L << 60).build().toByteString());
+        List<Ticket> bad = List.of(
+                Ticket.getDefaultInstance(),
+                changed.build(),
+                changed.setBody(ByteString.copyFromUtf8("junk")).build(),
+                good.toBuilder().clearChain().build(),
+                JobTickets.sign(backupTicket(1, "evil").build(), PKI.member(PeerIdentity.AGENT_ROLE, "evil")),
+                sign(backupTicket(1, "victim")),
+                sign(backupTicket(1, "evil").setStorage("s2")),
+                sign(backupTicket(2, "evil")),
+                sign(backupTicket(1, "evil").setPurpose(Purpose.RESTORE)),
+                sign(backupTicket(1, "evil").setCluster(WireCodec.bytes(new UUID(1, 1)))));
         for (Ticket ticket : bad) {
             refused(() -> open(ticket), ErrorDetail.Code.UNAUTHORIZED);
         }
@@ -383,12 +361,8 @@ class CompromisedAgentTest extends StorageContract {
         TicketBody.Builder ticket = backupTicket(1, "evil");
         ticket.getFieldsBuilder().setClientName("laptop");
         StorageSession session = open(ticket);
-        refused(
-                () -> evil().commitPiece(session, TestFrames.piece(1, 1, 1).header()),
-                ErrorDetail.Code.REFUSED);
-        assertThat(alarms.alarms().toString())
-                .contains("client laptop")
-                .doesNotContain("client crit");
+        refused(() -> evil().commitPiece(session, TestFrames.piece(1, 1, 1).header()), ErrorDetail.Code.REFUSED);
+        assertThat(alarms.alarms().toString()).contains("client laptop").doesNotContain("client crit");
     }
 
     @Test
@@ -396,23 +370,16 @@ class CompromisedAgentTest extends StorageContract {
         StorageSession session = open(backupTicket(1, "evil").setMaxBytes(150_000));
         StorageClient evil = evil();
         putAll(evil, session, List.of(TestFrames.data(1, 100_000)));
-        refused(
-                () -> putAll(evil, session, List.of(TestFrames.data(2, 100_000))),
-                ErrorDetail.Code.REFUSED);
+        refused(() -> putAll(evil, session, List.of(TestFrames.data(2, 100_000))), ErrorDetail.Code.REFUSED);
         assertThat(store.holds(TestFrames.id(TestFrames.data(2, 100_000)))).isFalse();
     }
 
     @Test
     void anotherSessionIsNoOtherTicket() throws Exception {
         StorageClient evil = evil();
-        putAll(
-                evil,
-                open(backupTicket(1, "evil").setMaxBytes(150_000)),
-                List.of(TestFrames.data(1, 100_000)));
+        putAll(evil, open(backupTicket(1, "evil").setMaxBytes(150_000)), List.of(TestFrames.data(1, 100_000)));
         StorageSession second = open(backupTicket(1, "evil").setMaxBytes(150_000));
-        refused(
-                () -> putAll(evil, second, List.of(TestFrames.data(2, 100_000))),
-                ErrorDetail.Code.REFUSED);
+        refused(() -> putAll(evil, second, List.of(TestFrames.data(2, 100_000))), ErrorDetail.Code.REFUSED);
     }
 
     /** Its agent can keep a job open for weeks, and is given a new ticket whenever it breaks the line. */
@@ -429,12 +396,8 @@ class CompromisedAgentTest extends StorageContract {
 
         StorageSession second = open(backupTicket(1, "evil").setMaxBytes(150_000));
 
-        assertThat(
-                        refused(
-                                () -> putAll(evil, second, List.of(TestFrames.data(2, 100_000))),
-                                ErrorDetail.Code.REFUSED))
-                .hasMessageContaining(
-                        "would send more than the 150000 bytes that are left of its client's quota");
+        assertThat(refused(() -> putAll(evil, second, List.of(TestFrames.data(2, 100_000))), ErrorDetail.Code.REFUSED))
+                .hasMessageContaining("would send more than the 150000 bytes that are left of its client's quota");
         assertThat(service.endJobs(List.of(new UUID(8, 1)))).containsExactly((long) frame.length);
     }
 
@@ -524,31 +487,28 @@ class CompromisedAgentTest extends StorageContract {
         byte[] frame = TestFrames.piece(1, 1, 100).node();
         putAll(evil(), session, List.of(frame));
         BlockingQueue<Object> heard = new LinkedBlockingQueue<>();
-        StreamObserver<ReadRequest> read =
-                StorageGrpc.newStub(channel(PeerIdentity.AGENT_ROLE, "evil"))
-                        .read(
-                                new StreamObserver<>() {
-                                    @Override
-                                    public void onNext(ReadReply reply) {
-                                        heard.addAll(reply.getFramesList());
-                                    }
+        StreamObserver<ReadRequest> read = StorageGrpc.newStub(channel(PeerIdentity.AGENT_ROLE, "evil"))
+                .read(new StreamObserver<>() {
+                    @Override
+                    public void onNext(ReadReply reply) {
+                        heard.addAll(reply.getFramesList());
+                    }
 
-                                    @Override
-                                    public void onError(Throwable thrown) {
-                                        heard.add(RpcErrors.of(thrown));
-                                    }
+                    @Override
+                    public void onError(Throwable thrown) {
+                        heard.add(RpcErrors.of(thrown));
+                    }
 
-                                    @Override
-                                    public void onCompleted() {
-                                        heard.add("completed");
-                                    }
-                                });
-        ReadRequest ask =
-                ReadRequest.newBuilder()
-                        .setContext(WireCodec.context(PKI.cluster, ONE))
-                        .setSession(WireCodec.bytes(session.id()))
-                        .setIds(WireCodec.bytes(List.of(TestFrames.id(frame))))
-                        .build();
+                    @Override
+                    public void onCompleted() {
+                        heard.add("completed");
+                    }
+                });
+        ReadRequest ask = ReadRequest.newBuilder()
+                .setContext(WireCodec.context(PKI.cluster, ONE))
+                .setSession(WireCodec.bytes(session.id()))
+                .setIds(WireCodec.bytes(List.of(TestFrames.id(frame))))
+                .build();
         read.onNext(ask);
         assertThat(heard.poll(20, TimeUnit.SECONDS)).isEqualTo(ByteString.copyFrom(frame));
         service.endJobs(service.jobIds());
@@ -560,8 +520,7 @@ class CompromisedAgentTest extends StorageContract {
         read.onNext(ask);
         assertThat(heard.poll(20, TimeUnit.SECONDS))
                 .isInstanceOfSatisfying(
-                        RemoteException.Refused.class,
-                        e -> assertThat(e.code()).isEqualTo(ErrorDetail.Code.NOT_FOUND));
+                        RemoteException.Refused.class, e -> assertThat(e.code()).isEqualTo(ErrorDetail.Code.NOT_FOUND));
         service.expireSessions();
         service.expireSessions();
         int last = store.released.get();
@@ -578,22 +537,18 @@ class CompromisedAgentTest extends StorageContract {
             evil.closeSession(evil.openSession(new UUID(8, 1), OUTPUT, Purpose.BACKUP, ticket));
         }
         assertThat(refused(() -> open(ticket), ErrorDetail.Code.REFUSED))
-                .hasMessageContaining(
-                        "has opened " + StorageSessionRegistry.MAX_SESSIONS_PER_JOB + " sessions");
+                .hasMessageContaining("has opened " + StorageSessionRegistry.MAX_SESSIONS_PER_JOB + " sessions");
         open(backupTicket(2, "evil"), new UUID(8, 2));
     }
 
     /** Reading one takes many times its size, and comes before anything that proves a ticket. */
     @Test
     void ofLongCertificatesItReadsNone() throws Exception {
-        byte[] padded =
-                Arrays.copyOf(
-                        PKI.member(PeerIdentity.NODE_ROLE, "l1").chain().get(0).getEncoded(),
-                        9_000);
-        Ticket ticket =
-                sign(backupTicket(1, "evil")).toBuilder()
-                        .setChain(0, ByteString.copyFrom(padded))
-                        .build();
+        byte[] padded = Arrays.copyOf(
+                PKI.member(PeerIdentity.NODE_ROLE, "l1").chain().get(0).getEncoded(), 9_000);
+        Ticket ticket = sign(backupTicket(1, "evil")).toBuilder()
+                .setChain(0, ByteString.copyFrom(padded))
+                .build();
         assertThat(refused(() -> open(ticket), ErrorDetail.Code.UNAUTHORIZED))
                 .hasMessageContaining("a chain has at most");
     }
@@ -633,8 +588,7 @@ class CompromisedAgentTest extends StorageContract {
     private boolean sends(StorageClient agent, String name, int frames) throws Exception {
         int job = ++jobs;
         StorageSession session =
-                agent.openSession(
-                        new UUID(8, job), OUTPUT, Purpose.BACKUP, sign(backupTicket(job, name)));
+                agent.openSession(new UUID(8, job), OUTPUT, Purpose.BACKUP, sign(backupTicket(job, name)));
         try {
             for (int i = 0; i < frames; i++) {
                 byte[] frame = TestFrames.data(1_000 * job + i, 5_000);
@@ -680,12 +634,12 @@ class CompromisedAgentTest extends StorageContract {
         byte[] frame = TestFrames.data(1, 100_000);
         putAll(evil(), session, List.of(frame));
         service.endJobs(List.of(new UUID(8, 2)));
-        assertThat(service.budgets().isRefusingBackups(store.freeBytes, 1_000_000)).isFalse();
+        assertThat(service.budgets().isRefusingBackups(store.freeBytes, 1_000_000))
+                .isFalse();
         store.freeBytes = 52_000;
-        refused(
-                () -> putAll(evil(), session, List.of(TestFrames.data(2, 1))),
-                ErrorDetail.Code.FULL);
-        assertThat(service.budgets().isRefusingBackups(store.freeBytes, 1_000_000)).isTrue();
+        refused(() -> putAll(evil(), session, List.of(TestFrames.data(2, 1))), ErrorDetail.Code.FULL);
+        assertThat(service.budgets().isRefusingBackups(store.freeBytes, 1_000_000))
+                .isTrue();
         List<ClientBudgets.Sender> most = service.budgets().topSenders();
         assertThat(most).extracting(ClientBudgets.Sender::client).containsExactly("evil");
         assertThat(service.budgets().isRefusingBackups(200_000, 1_000_000)).isFalse();
@@ -699,10 +653,7 @@ class CompromisedAgentTest extends StorageContract {
         assertThat(service.budgets().topSenders()).isEqualTo(most);
         StorageSession again = open(backupTicket(1, "evil").setMaxBytes(150_000));
         refused(() -> putAll(evil(), again, List.of(frame)), ErrorDetail.Code.REFUSED);
-        assertThat(
-                        refused(
-                                () -> open(backupTicket(2, "evil"), new UUID(8, 2)),
-                                ErrorDetail.Code.REFUSED))
+        assertThat(refused(() -> open(backupTicket(2, "evil"), new UUID(8, 2)), ErrorDetail.Code.REFUSED))
                 .hasMessageContaining("has ended");
         assertThat(service.endJobs(List.of(new UUID(8, 1))).getFirst()).isGreaterThan(100_000);
     }
@@ -731,12 +682,9 @@ class CompromisedAgentTest extends StorageContract {
         String job = "job " + new UUID(8, 1) + " 9000 8000 0 0";
         service.persistBudgetsTo(Files.write(folder.resolve("sent"), List.of(client, job)));
 
-        assertThat(service.budgets().topSenders())
-                .containsExactly(new ClientBudgets.Sender("evil", 723, 720));
+        assertThat(service.budgets().topSenders()).containsExactly(new ClientBudgets.Sender("evil", 723, 720));
         StorageSession session = open(backupTicket(1, "evil").setMaxBytes(10_000));
-        refused(
-                () -> putAll(evil(), session, List.of(TestFrames.data(1, 9))),
-                ErrorDetail.Code.REFUSED);
+        refused(() -> putAll(evil(), session, List.of(TestFrames.data(1, 9))), ErrorDetail.Code.REFUSED);
     }
 
     @Test
@@ -813,9 +761,8 @@ class CompromisedAgentTest extends StorageContract {
         StorageSession session = besideAVictim(victims);
         StorageClient evil = evil();
         assertThat(evil.missing(session, victims.belowIds()).cardinality()).isEqualTo(3);
-        assertThat(
-                        evil.declareBasePieces(session, List.of(TestFrames.id(victims.header())))
-                                .isEmpty())
+        assertThat(evil.declareBasePieces(session, List.of(TestFrames.id(victims.header())))
+                        .isEmpty())
                 .isTrue();
         // Having the bytes is no crime, and teaches nothing.
         putAll(evil, session, victims.chunks().subList(0, 1));
@@ -852,18 +799,14 @@ class CompromisedAgentTest extends StorageContract {
         String place = "s3://backups/l1";
         IOException cause = new IOException(place);
         for (IOException failure :
-                List.of(
-                        new StoreException.Failed(place, cause),
-                        new StoreException.Full(place, cause),
-                        cause)) {
+                List.of(new StoreException.Failed(place, cause), new StoreException.Full(place, cause), cause)) {
             TestFrames.Piece piece = TestFrames.piece(1, 1, 100);
             StorageSession own = open(backupTicket(1, "evil"));
             store.onSync = FaultyStore.NONE;
             putAll(evil, own, List.of(piece.chunks().getFirst(), piece.node()));
-            store.onSync =
-                    () -> {
-                        throw failure;
-                    };
+            store.onSync = () -> {
+                throw failure;
+            };
             assertThatThrownBy(() -> evil.commitPiece(own, piece.header()))
                     .hasMessageContaining("log of the storage")
                     .hasMessageNotContaining(place);
@@ -875,10 +818,9 @@ class CompromisedAgentTest extends StorageContract {
 
     @Test
     void aBugIsNotCalledAFailedDisk() throws Exception {
-        store.onAppend =
-                () -> {
-                    throw new IllegalStateException("s3://backups/l1");
-                };
+        store.onAppend = () -> {
+            throw new IllegalStateException("s3://backups/l1");
+        };
         StorageSession session = open(backupTicket(1, "evil"));
         assertThatThrownBy(() -> putAll(evil(), session, List.of(TestFrames.data(1, 9))))
                 .isInstanceOf(RemoteException.Unknown.class)
@@ -893,10 +835,8 @@ class CompromisedAgentTest extends StorageContract {
         var _ = besideAVictim(piece);
         UUID job = new UUID(8, 3);
         ChunkId header = TestFrames.id(piece.header());
-        TicketBody.Builder ticket =
-                ticket(job, "evil", Purpose.RESTORE).setPieces(WireCodec.bytes(List.of(header)));
-        StorageSession finding =
-                evil().openSession(job, INPUT, Purpose.RESTORE, sign(ticket.setNamesOnly(true)));
+        TicketBody.Builder ticket = ticket(job, "evil", Purpose.RESTORE).setPieces(WireCodec.bytes(List.of(header)));
+        StorageSession finding = evil().openSession(job, INPUT, Purpose.RESTORE, sign(ticket.setNamesOnly(true)));
         assertThat(evil().read(finding, header)).isEqualTo(piece.header());
         assertThat(evil().read(finding, TestFrames.id(piece.node()))).isEqualTo(piece.node());
         ChunkId chunk = piece.belowIds().getFirst();
@@ -918,15 +858,11 @@ class CompromisedAgentTest extends StorageContract {
         putAll(evil, session, List.of(node.frame()));
         ChunkId chunk = victims.belowIds().getFirst();
         List<ChunkId> told = List.of(node.reference().id(), chunk, TestFrames.id(victims.header()));
-        StorageSession next =
-                evil.openSession(
-                        new UUID(8, 2),
-                        OUTPUT,
-                        Purpose.BACKUP,
-                        sign(
-                                backupTicket(2, "evil")
-                                        .setClient(WireCodec.bytes(EVIL))
-                                        .setPieces(WireCodec.bytes(told))));
+        StorageSession next = evil.openSession(
+                new UUID(8, 2),
+                OUTPUT,
+                Purpose.BACKUP,
+                sign(backupTicket(2, "evil").setClient(WireCodec.bytes(EVIL)).setPieces(WireCodec.bytes(told))));
         assertThat(evil.missing(next, victims.belowIds()).cardinality()).isEqualTo(3);
         for (ChunkId id : told) {
             refused(() -> evil.read(next, id), ErrorDetail.Code.NOT_FOUND);
@@ -939,18 +875,13 @@ class CompromisedAgentTest extends StorageContract {
         StorageSession session = besideAVictim(victims);
         StorageClient evil = evil();
         ChunkId chunk = victims.belowIds().getFirst();
-        StorageSession reading =
-                evil.openSession(
-                        new UUID(8, 2),
-                        INPUT,
-                        Purpose.RESTORE,
-                        sign(
-                                ticket(new UUID(8, 2), "evil", Purpose.RESTORE)
-                                        .setClient(WireCodec.bytes(EVIL))));
+        StorageSession reading = evil.openSession(
+                new UUID(8, 2),
+                INPUT,
+                Purpose.RESTORE,
+                sign(ticket(new UUID(8, 2), "evil", Purpose.RESTORE).setClient(WireCodec.bytes(EVIL))));
         refused(() -> evil.read(reading, chunk), ErrorDetail.Code.NOT_FOUND);
-        refused(
-                () -> evil.read(reading, TestFrames.id(victims.header())),
-                ErrorDetail.Code.NOT_FOUND);
+        refused(() -> evil.read(reading, TestFrames.id(victims.header())), ErrorDetail.Code.NOT_FOUND);
         // A tree of its own over the victim's chunks makes them no more its own.
         ClientKeys keys = TestKeys.of(EVIL);
         ChunkSealer.Sealed node;
@@ -961,15 +892,9 @@ class CompromisedAgentTest extends StorageContract {
         assertThat(evil.read(session, node.reference().id())).isEqualTo(node.frame());
         refused(() -> evil.read(session, chunk), ErrorDetail.Code.NOT_FOUND);
         PieceHeader ordered = PieceHeader.parse(TestFrames.piece(2, 1, 1).header());
-        byte[] claim =
-                PieceHeader.seal(
-                                ordered.record(),
-                                ordered.job(),
-                                false,
-                                ordered.chunking(),
-                                node.reference(),
-                                keys)
-                        .frame();
+        byte[] claim = PieceHeader.seal(
+                        ordered.record(), ordered.job(), false, ordered.chunking(), node.reference(), keys)
+                .frame();
         assertThat(evil.commitPiece(session, claim).missing()).containsExactly(chunk);
     }
 
@@ -992,28 +917,24 @@ class CompromisedAgentTest extends StorageContract {
     /** Each would wait in the storage's memory for as long as the job lasts. */
     @Test
     void answersThatItLeavesNoRoomForDoNotPileUp() throws Exception {
-        ServerInterceptor noRoom =
-                new ServerInterceptor() {
-                    @Override
-                    public <A, B> ServerCall.Listener<A> interceptCall(
-                            ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> next) {
-                        return next.startCall(
-                                new SimpleForwardingServerCall<>(call) {
-                                    @Override
-                                    public boolean isReady() {
-                                        return false;
-                                    }
-                                },
-                                headers);
-                    }
-                };
-        host =
-                GrpcServerHost.builder(PKI.member(PeerIdentity.STORAGE_ROLE, "s1"))
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(
-                                () -> ServerInterceptors.intercept(service, noRoom),
-                                StorageService.ROLES)
-                        .start();
+        ServerInterceptor noRoom = new ServerInterceptor() {
+            @Override
+            public <A, B> ServerCall.Listener<A> interceptCall(
+                    ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> next) {
+                return next.startCall(
+                        new SimpleForwardingServerCall<>(call) {
+                            @Override
+                            public boolean isReady() {
+                                return false;
+                            }
+                        },
+                        headers);
+            }
+        };
+        host = GrpcServerHost.builder(PKI.member(PeerIdentity.STORAGE_ROLE, "s1"))
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(() -> ServerInterceptors.intercept(service, noRoom), StorageService.ROLES)
+                .start();
         open.add(host::abort);
         BlockingQueue<Long> answers = new LinkedBlockingQueue<>();
         try (StorageClient.PutStream put = evil().put(open(backupTicket(1, "evil")))) {
@@ -1033,7 +954,6 @@ class CompromisedAgentTest extends StorageContract {
         var evil = PKI.member(PeerIdentity.AGENT_ROLE, "evil");
         var padded = new ArrayList<>(evil.chain());
         padded.addAll(Collections.nCopies(40, evil.root()));
-        assertThatThrownBy(() -> evil.verifyPeer(padded))
-                .hasMessageContaining("a chain has at most");
+        assertThatThrownBy(() -> evil.verifyPeer(padded)).hasMessageContaining("a chain has at most");
     }
 }

@@ -52,16 +52,13 @@ class FolderStorageTest extends StorageContract {
         StorageSession otherJob = backup(agent(), 2);
         byte[] frame = TestFrames.data(1, 9);
 
-        assertThat(putting(request(backup(agent()), frame, new byte[60])))
-                .isEqualTo(ErrorDetail.Code.CORRUPT);
+        assertThat(putting(request(backup(agent()), frame, new byte[60]))).isEqualTo(ErrorDetail.Code.CORRUPT);
 
         assertThat(appended).hasValue(0);
-        assertThat(alarms.alarms())
-                .singleElement()
-                .satisfies(alarm -> {
-                    assertThat(alarm.subject()).endsWith("/agent/c1");
-                    assertThat(alarm.kind()).isEqualTo("no-frame");
-                });
+        assertThat(alarms.alarms()).singleElement().satisfies(alarm -> {
+            assertThat(alarm.subject()).endsWith("/agent/c1");
+            assertThat(alarm.kind()).isEqualTo("no-frame");
+        });
         refused(() -> putAll(agent(), beside, List.of(frame)), ErrorDetail.Code.NOT_FOUND);
         assertThat(refused(() -> backup(agent()), ErrorDetail.Code.REFUSED))
                 .hasMessageContaining("has sent invalid data");
@@ -72,12 +69,11 @@ class FolderStorageTest extends StorageContract {
     @Test
     void whatWasAppendedBeforeARefusalIsSynced() throws Exception {
         AtomicInteger appended = new AtomicInteger();
-        store.onAppend =
-                () -> {
-                    if (appended.incrementAndGet() == 2) {
-                        throw new StoreException.Full("no space");
-                    }
-                };
+        store.onAppend = () -> {
+            if (appended.incrementAndGet() == 2) {
+                throw new StoreException.Full("no space");
+            }
+        };
         byte[] first = TestFrames.data(1, 9);
         assertThat(putting(request(backup(agent()), first, TestFrames.data(2, 9))))
                 .isEqualTo(ErrorDetail.Code.FULL);
@@ -90,11 +86,10 @@ class FolderStorageTest extends StorageContract {
         CompletableFuture<Void> appending = new CompletableFuture<>();
         CompletableFuture<Void> hungUp = new CompletableFuture<>();
         CompletableFuture<Void> synced = new CompletableFuture<>();
-        store.onAppend =
-                () -> {
-                    appending.complete(null);
-                    hungUp.join();
-                };
+        store.onAppend = () -> {
+            appending.complete(null);
+            hungUp.join();
+        };
         store.onSync = () -> synced.complete(null);
         StorageClient client = agent();
         StorageSession session = backup(client);
@@ -117,9 +112,7 @@ class FolderStorageTest extends StorageContract {
                 job,
                 INPUT,
                 Purpose.RESTORE,
-                sign(
-                        ticket(job, "c1", Purpose.RESTORE)
-                                .setPieces(WireCodec.bytes(List.of(header)))));
+                sign(ticket(job, "c1", Purpose.RESTORE).setPieces(WireCodec.bytes(List.of(header)))));
     }
 
     @Test
@@ -144,20 +137,16 @@ class FolderStorageTest extends StorageContract {
         List<ChunkId> broken = new ArrayList<>(content);
         broken.add(61, TestFrames.id(TestFrames.data(-1, 9)));
         came.clear();
-        refused(
-                () -> client.read(restore, broken, (id, _) -> came.add(id)),
-                ErrorDetail.Code.NOT_FOUND);
+        refused(() -> client.read(restore, broken, (id, _) -> came.add(id)), ErrorDetail.Code.NOT_FOUND);
         assertThat(came).isEqualTo(content.subList(0, 61));
     }
 
     @Test
     void theStatusTellsNothingOfSpareRoom() {
-        var reply =
-                StorageGrpc.newBlockingStub(channel(PeerIdentity.STORAGE_ROLE, "d1"))
-                        .storeStatus(
-                                StoreStatusRequest.newBuilder()
-                                        .setContext(WireCodec.context(PKI.cluster, ONE))
-                                        .build());
+        var reply = StorageGrpc.newBlockingStub(channel(PeerIdentity.STORAGE_ROLE, "d1"))
+                .storeStatus(StoreStatusRequest.newBuilder()
+                        .setContext(WireCodec.context(PKI.cluster, ONE))
+                        .build());
         assertThat(reply.getAllFields().keySet())
                 .extracting(field -> field.getNumber())
                 .isNotEmpty()

@@ -72,7 +72,9 @@ class GcServiceTest {
     private static final GcStanding CALM =
             GcStanding.newBuilder().setSettled(true).setRole("STANDBY").build();
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private final List<AutoCloseable> open = new ArrayList<>();
     private final AtomicReference<Epoch> epoch = new AtomicReference<>(ONE);
     private final AtomicReference<GcService.Local> local =
@@ -85,46 +87,30 @@ class GcServiceTest {
 
     @BeforeEach
     void start() throws Exception {
-        store =
-                FolderChunkStore.open(
-                        folder.resolve("store"),
-                        new FolderChunkStore.Options(
-                                1 << 20, new GcState.Config(Duration.ZERO, Duration.ofMinutes(5))));
+        store = FolderChunkStore.open(
+                folder.resolve("store"),
+                new FolderChunkStore.Options(1 << 20, new GcState.Config(Duration.ZERO, Duration.ofMinutes(5))));
         open.add(store);
         TlsMaterial tls = PKI.member(PeerIdentity.STORAGE_ROLE, "s1");
         EpochGuard guard = EpochGuard.create(folder.resolve("epoch"), ONE);
-        StoreVerifier verifier =
-                new StoreVerifier(
-                        store,
-                        new FrameRepairer(
-                                store, (_, _) -> {}, _ -> FrameRepairer.Budget.unlimited(store)),
-                        () -> Set.copyOf(pieces));
+        StoreVerifier verifier = new StoreVerifier(
+                store,
+                new FrameRepairer(store, (_, _) -> {}, _ -> FrameRepairer.Budget.unlimited(store)),
+                () -> Set.copyOf(pieces));
         open.add(verifier);
-        StorageService storage =
-                new StorageService(store, guard, tls, Set::of, StorageLimits.DEFAULT, NOBODY_TOLD);
+        StorageService storage = new StorageService(store, guard, tls, Set::of, StorageLimits.DEFAULT, NOBODY_TOLD);
         open.add(storage);
-        collector =
-                new GcService(
-                        store,
-                        verifier,
-                        storage,
-                        guard,
-                        PKI.cluster,
-                        _ -> local.get(),
-                        InstantSource.system(),
-                        NOBODY_TOLD);
+        collector = new GcService(
+                store, verifier, storage, guard, PKI.cluster, _ -> local.get(), InstantSource.system(), NOBODY_TOLD);
         open.add(collector);
-        host =
-                GrpcServerHost.builder(tls)
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(collector, GcService.ROLES)
-                        .service(storage, StorageService.ROLES)
-                        .service(
-                                new PoolTaskService(
-                                        this::execute,
-                                        new RequestContextCheck(PKI.cluster, guard, NOBODY_TOLD)),
-                                PoolTaskService.ROLES)
-                        .start();
+        host = GrpcServerHost.builder(tls)
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(collector, GcService.ROLES)
+                .service(storage, StorageService.ROLES)
+                .service(
+                        new PoolTaskService(this::execute, new RequestContextCheck(PKI.cluster, guard, NOBODY_TOLD)),
+                        PoolTaskService.ROLES)
+                .start();
         open.add(host::abort);
         leader = new GcClient(channel(PeerIdentity.NODE_ROLE), this::context);
     }
@@ -138,11 +124,8 @@ class GcServiceTest {
     }
 
     private ManagedChannel channel(String role, GrpcServerHost to) {
-        ManagedChannel channel =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", to.port()),
-                        PKI.member(role, "x"),
-                        Set.of(PeerIdentity.STORAGE_ROLE));
+        ManagedChannel channel = GrpcTls.channel(
+                Endpoint.of("127.0.0.1", to.port()), PKI.member(role, "x"), Set.of(PeerIdentity.STORAGE_ROLE));
         open.add(channel::shutdownNow);
         return channel;
     }
@@ -170,15 +153,15 @@ class GcServiceTest {
 
     private static GcOrder order(long skewMillis) {
         return GcOrder.newBuilder()
-                .setLeaderMicros(
-                        ChronoUnit.MICROS.between(
-                                java.time.Instant.EPOCH, InstantSource.system().instant()))
+                .setLeaderMicros(ChronoUnit.MICROS.between(
+                        java.time.Instant.EPOCH, InstantSource.system().instant()))
                 .setPeersSkewMillis(skewMillis)
                 .build();
     }
 
     private GcClient.Work mark(Set<ChunkId> expired) throws Exception {
-        return leader.mark(UUID.randomUUID(), order(), expired, EndedJobPieces.NONE).orElseThrow();
+        return leader.mark(UUID.randomUUID(), order(), expired, EndedJobPieces.NONE)
+                .orElseThrow();
     }
 
     private GcClient.Work sweep(GcStanding standing) throws Exception {
@@ -188,20 +171,13 @@ class GcServiceTest {
     /** A grid of this storage alone. */
     private GridTask execute(TaskKind kind, byte[] order, Collection<String> members) {
         GridTask task = new GridTask(members);
-        members.stream()
-                .filter(one -> !one.equals("s1"))
-                .forEach(one -> task.fail(one, "it is not in the grid"));
+        members.stream().filter(one -> !one.equals("s1")).forEach(one -> task.fail(one, "it is not in the grid"));
         Thread.startVirtualThread(() -> {
             try {
-                task.result("s1")
-                        .complete(
-                                collector.runGridJob(
-                                        "s1",
-                                        order,
-                                        soFar -> {
-                                            task.recordProgress("s1", soFar);
-                                            return true;
-                                        }));
+                task.result("s1").complete(collector.runGridJob("s1", order, soFar -> {
+                    task.recordProgress("s1", soFar);
+                    return true;
+                }));
             } catch (IOException | RuntimeException e) {
                 task.fail("s1", e.toString());
             }
@@ -214,34 +190,28 @@ class GcServiceTest {
 
     /** Its first member knows no tasks, as one of 0.2. */
     private PoolTaskClient task(String role) throws Exception {
-        GrpcServerHost old =
-                GrpcServerHost.builder(PKI.member(PeerIdentity.STORAGE_ROLE, "s0"))
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(new CollectorGrpc.CollectorImplBase() {}, GcService.ROLES)
-                        .start();
+        GrpcServerHost old = GrpcServerHost.builder(PKI.member(PeerIdentity.STORAGE_ROLE, "s0"))
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(new CollectorGrpc.CollectorImplBase() {}, GcService.ROLES)
+                .start();
         open.add(old::abort);
-        Map<Endpoint, ManagedChannel> channels =
-                Map.of(AWAY, channel(role, old), HERE, channel(role));
+        Map<Endpoint, ManagedChannel> channels = Map.of(AWAY, channel(role, old), HERE, channel(role));
         return new PoolTaskClient(
-                List.of(new PoolMap.Member("s0", AWAY), new PoolMap.Member("s1", HERE)),
-                channels::get,
-                this::context);
+                List.of(new PoolMap.Member("s0", AWAY), new PoolMap.Member("s1", HERE)), channels::get, this::context);
     }
 
     private static PoolTaskRequest.Builder markTask(ChunkId expired) {
-        return PoolTaskRequest.newBuilder()
-                .setMark(GcClient.markOrder(order(), Set.of(expired), EndedJobPieces.NONE));
+        return PoolTaskRequest.newBuilder().setMark(GcClient.markOrder(order(), Set.of(expired), EndedJobPieces.NONE));
     }
 
     private GcClient.Work asTask(PoolTaskRequest.Builder order) throws Exception {
         UUID id = UUID.randomUUID();
         UUID run = UUID.randomUUID();
         PoolTaskClient task = task(PeerIdentity.NODE_ROLE);
-        Waits.await()
-                .until(() -> {
-                    task.begin(id, order, Map.of(HERE, run));
-                    return task.runsAt(HERE);
-                });
+        Waits.await().until(() -> {
+            task.begin(id, order, Map.of(HERE, run));
+            return task.runsAt(HERE);
+        });
         assertThat(task.runsAt(AWAY)).isFalse();
         assertThat(task.awaitGcResult(AWAY)).isEmpty();
         GcClient.Work done = task.awaitGcResult(HERE).orElseThrow();
@@ -256,13 +226,8 @@ class GcServiceTest {
         ChunkId kept = put(2);
         assertThat(asTask(markTask(expired)).frames()).isEqualTo(7);
         assertThat(asTask(markTask(expired)).outcome()).isEqualTo("DONE");
-        Supplier<PoolTaskRequest.Builder> sweep =
-                () ->
-                        PoolTaskRequest.newBuilder()
-                                .setSweep(
-                                        SweepRequest.newBuilder()
-                                                .setOrder(order())
-                                                .setStanding(CALM));
+        Supplier<PoolTaskRequest.Builder> sweep = () -> PoolTaskRequest.newBuilder()
+                .setSweep(SweepRequest.newBuilder().setOrder(order()).setStanding(CALM));
         local.set(new GcService.Local(true, "STANDBY", Set.of("a rehearsal")));
         assertThat(asTask(sweep.get()).reasons()).anyMatch(why -> why.contains("a rehearsal"));
         assertThat(store.holds(expired)).isTrue();
@@ -272,19 +237,16 @@ class GcServiceTest {
 
         pieces.addAll(List.of(kept, expired));
         UUID run = UUID.randomUUID();
-        PoolTaskClient task =
-                Waits.await()
-                        .until(
-                                () -> {
-                                    PoolTaskClient asked =
-                                            task(PeerIdentity.NODE_ROLE)
-                                                    .verify(run, List.of(), false);
-                                    return asked.verifyProgress(HERE)
-                                            .filter(StoreVerifier.Progress::ended)
-                                            .map(_ -> asked);
-                                },
-                                Optional::isPresent)
-                        .orElseThrow();
+        PoolTaskClient task = Waits.await()
+                .until(
+                        () -> {
+                            PoolTaskClient asked = task(PeerIdentity.NODE_ROLE).verify(run, List.of(), false);
+                            return asked.verifyProgress(HERE)
+                                    .filter(StoreVerifier.Progress::ended)
+                                    .map(_ -> asked);
+                        },
+                        Optional::isPresent)
+                .orElseThrow();
         assertThat(task.verifyProgress(HERE).orElseThrow().pieces()).containsExactly(expired);
         assertThat(task.verifyProgress(AWAY)).isEmpty();
         assertThat(collector.runningTasks()).isEmpty();
@@ -293,10 +255,9 @@ class GcServiceTest {
     @Test
     void theGridBringsNeitherAnEpochNorAnOldOrderAndOnlyNodesBeginTasks() throws Exception {
         ChunkId piece = put(1);
-        assertThat(
-                        task(PeerIdentity.STORAGE_ROLE)
-                                .begin(UUID.randomUUID(), markTask(piece), Map.of())
-                                .runsAt(HERE))
+        assertThat(task(PeerIdentity.STORAGE_ROLE)
+                        .begin(UUID.randomUUID(), markTask(piece), Map.of())
+                        .runsAt(HERE))
                 .isFalse();
 
         UUID run = UUID.randomUUID();
@@ -310,13 +271,11 @@ class GcServiceTest {
         var _ = leader.mark(run, order(), Set.of(), EndedJobPieces.NONE).orElseThrow();
         var _ = mark(Set.of());
         byte[] late = job.setContext(context()).build().toByteArray();
-        assertThatThrownBy(() -> collector.runGridJob("s1", late, _ -> true))
-                .hasMessageContaining("has ended");
+        assertThatThrownBy(() -> collector.runGridJob("s1", late, _ -> true)).hasMessageContaining("has ended");
 
         epoch.set(TWO);
         var _ = leader.status(List.of());
-        assertThatThrownBy(() -> collector.runGridJob("s1", late, _ -> true))
-                .hasMessageContaining("is obeyed here");
+        assertThatThrownBy(() -> collector.runGridJob("s1", late, _ -> true)).hasMessageContaining("is obeyed here");
     }
 
     @Test
@@ -324,12 +283,7 @@ class GcServiceTest {
         ChunkId left = put(1);
         ChunkId reported = put(2);
         EndedJobPieces ended =
-                new EndedJobPieces(
-                        Map.of(
-                                new UUID(8, 1),
-                                Optional.empty(),
-                                new UUID(8, 2),
-                                Optional.of(reported)));
+                new EndedJobPieces(Map.of(new UUID(8, 1), Optional.empty(), new UUID(8, 2), Optional.of(reported)));
         var first = leader.mark(UUID.randomUUID(), order(), Set.of(), ended).orElseThrow();
         assertThat(first.frames()).isEqualTo(7);
         List<ExplainReply> lines = new ArrayList<>();
@@ -340,7 +294,9 @@ class GcServiceTest {
                         .setUnknown(FateGroup.newBuilder().setStays(true).setReason("unknown"))
                         .addAllEnded(GcClient.toEndedJobs(ended)),
                 lines::add);
-        assertThat(lines.stream().filter(ExplainReply::hasPiece).map(l -> l.getPiece().getStays()))
+        assertThat(lines.stream()
+                        .filter(ExplainReply::hasPiece)
+                        .map(l -> l.getPiece().getStays()))
                 .containsExactlyInAnyOrder(true, false);
         assertThat(store.holds(left)).isTrue();
     }
@@ -352,21 +308,19 @@ class GcServiceTest {
         for (byte[] frame : piece.below()) {
             store.append(NOBODY, frame, 0, frame.length);
         }
-        PieceHeader part =
-                new PieceHeader(
-                        whole.record(),
-                        whole.job(),
-                        true,
-                        whole.domain(),
-                        whole.chunking(),
-                        whole.root(),
-                        whole.keyEpoch(),
-                        whole.recovery(),
-                        whole.rootKey());
+        PieceHeader part = new PieceHeader(
+                whole.record(),
+                whole.job(),
+                true,
+                whole.domain(),
+                whole.chunking(),
+                whole.root(),
+                whole.keyEpoch(),
+                whole.recovery(),
+                whole.rootKey());
         assertThat(store.commitPiece(NOBODY, part.frame())).isEmpty();
         store.release(NOBODY);
-        EndedJobPieces ended =
-                new EndedJobPieces(Map.of(), Map.of(TestFrames.CLIENT, Long.MAX_VALUE));
+        EndedJobPieces ended = new EndedJobPieces(Map.of(), Map.of(TestFrames.CLIENT, Long.MAX_VALUE));
         List<ExplainReply> lines = new ArrayList<>();
         leader.explain(
                 ExplainRequest.newBuilder()
@@ -374,7 +328,9 @@ class GcServiceTest {
                         .setStanding(CALM)
                         .addAllRevoked(GcClient.toRevokedClients(ended)),
                 lines::add);
-        assertThat(lines.stream().filter(ExplainReply::hasPiece).map(l -> l.getPiece().getReason()))
+        assertThat(lines.stream()
+                        .filter(ExplainReply::hasPiece)
+                        .map(l -> l.getPiece().getReason()))
                 .containsExactly(GcPlan.Fate.ORPHANED.reason());
     }
 
@@ -387,10 +343,9 @@ class GcServiceTest {
         assertThat(first.frames()).isEqualTo(7);
         assertThat(sweep(CALM).outcome()).isEqualTo("WAITS");
         UUID run = UUID.randomUUID();
-        assertThat(
-                        leader.mark(run, order(), Set.of(gone), EndedJobPieces.NONE)
-                                .orElseThrow()
-                                .frames())
+        assertThat(leader.mark(run, order(), Set.of(gone), EndedJobPieces.NONE)
+                        .orElseThrow()
+                        .frames())
                 .isZero();
         CollectorStatusReply status = leader.status(List.of(gone, stays));
         assertThat(GcClient.lastResult(status).map(GcClient.Work::run)).contains(run);
@@ -422,8 +377,7 @@ class GcServiceTest {
 
     private StoreVerifier.Progress verify(List<ChunkId> asked) throws Exception {
         UUID run = UUID.randomUUID();
-        return Waits.await()
-                .until(() -> leader.verify(run, asked, false), StoreVerifier.Progress::ended);
+        return Waits.await().until(() -> leader.verify(run, asked, false), StoreVerifier.Progress::ended);
     }
 
     @Test
@@ -434,9 +388,8 @@ class GcServiceTest {
         epoch.set(TWO);
         leader.status(List.of());
         epoch.set(ONE);
-        for (var stale :
-                List.<org.assertj.core.api.ThrowableAssert.ThrowingCallable>of(
-                        () -> mark(Set.of(gone)), () -> sweep(CALM))) {
+        for (var stale : List.<org.assertj.core.api.ThrowableAssert.ThrowingCallable>of(
+                () -> mark(Set.of(gone)), () -> sweep(CALM))) {
             assertThatThrownBy(stale)
                     .isInstanceOfSatisfying(
                             RemoteException.Refused.class,
@@ -451,8 +404,7 @@ class GcServiceTest {
     @Test
     void onlyNodesOrder() {
         GcClient agent = new GcClient(channel(PeerIdentity.AGENT_ROLE), this::context);
-        assertThatThrownBy(
-                        () -> agent.mark(UUID.randomUUID(), order(), Set.of(), EndedJobPieces.NONE))
+        assertThatThrownBy(() -> agent.mark(UUID.randomUUID(), order(), Set.of(), EndedJobPieces.NONE))
                 .isInstanceOf(RemoteException.Refused.class);
     }
 
@@ -474,14 +426,9 @@ class GcServiceTest {
     @Test
     void clocksThatDisagreeAreRefused() throws Exception {
         put(1);
-        assertThat(
-                        leader.mark(
-                                        UUID.randomUUID(),
-                                        order(600_000),
-                                        Set.of(),
-                                        EndedJobPieces.NONE)
-                                .orElseThrow()
-                                .reasons())
+        assertThat(leader.mark(UUID.randomUUID(), order(600_000), Set.of(), EndedJobPieces.NONE)
+                        .orElseThrow()
+                        .reasons())
                 .singleElement()
                 .asString()
                 .contains("clocks");
@@ -491,10 +438,7 @@ class GcServiceTest {
     void aRestoreUnderWayIsAwaited() throws Exception {
         ChunkId gone = put(1);
         StorageClient reader =
-                new StorageClient(
-                        channel(PeerIdentity.STORAGE_ROLE),
-                        this::context,
-                        StorageClient.Options.DEFAULT);
+                new StorageClient(channel(PeerIdentity.STORAGE_ROLE), this::context, StorageClient.Options.DEFAULT);
         StorageSession session = reader.openReplicationSession(UUID.randomUUID());
         mark(Set.of(gone));
         mark(Set.of(gone));
@@ -558,9 +502,7 @@ class GcServiceTest {
         UUID run = UUID.randomUUID();
         var first = leader.mark(run, order(), Set.of(gone), EndedJobPieces.NONE);
         assertThat(leader.mark(run, order(), Set.of(gone), EndedJobPieces.NONE)).isEqualTo(first);
-        assertThat(leader.status(List.of()).getRunsList())
-                .singleElement()
-                .matches(r -> r.getConfirmedBy() == 0);
+        assertThat(leader.status(List.of()).getRunsList()).singleElement().matches(r -> r.getConfirmedBy() == 0);
     }
 
     @Test
@@ -578,11 +520,10 @@ class GcServiceTest {
                         .addGroups(group(true, "kept for P30D", stays)),
                 lines::add);
         assertThat(lines.getFirst().getTotals().getFrames()).isEqualTo(21);
-        assertThat(
-                        lines.stream()
-                                .filter(ExplainReply::hasGroup)
-                                .mapToLong(l -> l.getGroup().getBytes())
-                                .sum())
+        assertThat(lines.stream()
+                        .filter(ExplainReply::hasGroup)
+                        .mapToLong(l -> l.getGroup().getBytes())
+                        .sum())
                 .isEqualTo(lines.getFirst().getTotals().getBytes());
         assertThat(lines.stream().filter(ExplainReply::hasPiece)).hasSize(3);
         assertThat(lines.stream().filter(ExplainReply::hasGroup))

@@ -20,8 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class LeavingMemberTest implements PoolAssignment {
-    private volatile PoolResource pool =
-            PoolResource.of(new PoolMap.Member("s1", Endpoint.parse("127.0.0.1:1")));
+    private volatile PoolResource pool = PoolResource.of(new PoolMap.Member("s1", Endpoint.parse("127.0.0.1:1")));
 
     @Override
     public Optional<PoolResource> pool() {
@@ -34,32 +33,23 @@ class LeavingMemberTest implements PoolAssignment {
     }
 
     @Test
-    void aSessionThatAShipperLeftBehindDoesNotKeepItInThePool(@TempDir Path folder)
-            throws Exception {
-        StorageContract storage =
-                new StorageContract() {
-                    @Override
-                    ChunkStore newStore(Path below) {
-                        return new MemoryChunkStore(UUID.randomUUID());
-                    }
-                };
+    void aSessionThatAShipperLeftBehindDoesNotKeepItInThePool(@TempDir Path folder) throws Exception {
+        StorageContract storage = new StorageContract() {
+            @Override
+            ChunkStore newStore(Path below) {
+                return new MemoryChunkStore(UUID.randomUUID());
+            }
+        };
         storage.folder = folder;
         storage.start();
         try {
             storage.service.setPoolAssignment(this);
-            var _ =
-                    new PoolClient(pool.map(), _ -> storage.other())
-                            .openReplicationSession(UUID.randomUUID());
+            var _ = new PoolClient(pool.map(), _ -> storage.other()).openReplicationSession(UUID.randomUUID());
             storage.nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
             assertThat(storage.service.writerCount()).as("while it stays").isOne();
 
-            pool =
-                    pool.wish(
-                                    List.of(
-                                            new PoolMap.Member(
-                                                    "s2", Endpoint.parse("127.0.0.1:2"))),
-                                    PoolMap.RENDEZVOUS)
-                            .switched();
+            pool = pool.wish(List.of(new PoolMap.Member("s2", Endpoint.parse("127.0.0.1:2"))), PoolMap.RENDEZVOUS)
+                    .switched();
             assertThat(storage.service.writerCount()).isZero();
         } finally {
             storage.stop();

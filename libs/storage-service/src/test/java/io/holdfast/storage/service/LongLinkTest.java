@@ -52,12 +52,14 @@ class LongLinkTest {
     private static final Epoch ONE = new Epoch(1, Site.LOCAL);
     private static final Duration ROUND_TRIP = Duration.ofMillis(30);
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private final List<AutoCloseable> open = new ArrayList<>();
     private final Set<Integer> connections = ConcurrentHashMap.newKeySet();
-    private final List<byte[]> frames =
-            IntStream.range(0, 22).mapToObj(seed -> TestFrames.data(seed, 2_000)).toList();
+    private final List<byte[]> frames = IntStream.range(0, 22)
+            .mapToObj(seed -> TestFrames.data(seed, 2_000))
+            .toList();
     private final List<ChunkId> ids = frames.stream().map(TestFrames::id).toList();
     private FolderChunkStore store;
     private StorageClient client;
@@ -67,42 +69,29 @@ class LongLinkTest {
         TlsMaterial tls = StorageContract.PKI.member(PeerIdentity.STORAGE_ROLE, "s1");
         store = FolderChunkStore.open(folder.resolve("store"), FolderChunkStore.Options.DEFAULT);
         open.add(store);
-        StorageService service =
-                new StorageService(
-                        store,
-                        EpochGuard.create(folder.resolve("epoch"), ONE),
-                        tls,
-                        Set::of,
-                        new StorageLimits(
-                                16,
-                                4,
-                                Duration.ofMinutes(5),
-                                8,
-                                readStreams,
-                                8,
-                                64 << 20,
-                                64 << 20,
-                                1),
-                        new SecurityAlarmLog(InstantSource.system()),
-                        System::nanoTime);
+        StorageService service = new StorageService(
+                store,
+                EpochGuard.create(folder.resolve("epoch"), ONE),
+                tls,
+                Set::of,
+                new StorageLimits(16, 4, Duration.ofMinutes(5), 8, readStreams, 8, 64 << 20, 64 << 20, 1),
+                new SecurityAlarmLog(InstantSource.system()),
+                System::nanoTime);
         open.add(service);
-        GrpcServerHost host =
-                GrpcServerHost.builder(tls)
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(service, StorageService.ROLES)
-                        .start();
+        GrpcServerHost host = GrpcServerHost.builder(tls)
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(service, StorageService.ROLES)
+                .start();
         open.add(host::abort);
-        ManagedChannel channel =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", host.port()),
-                        StorageContract.PKI.member(PeerIdentity.STORAGE_ROLE, "d1"),
-                        Set.of(PeerIdentity.STORAGE_ROLE));
+        ManagedChannel channel = GrpcTls.channel(
+                Endpoint.of("127.0.0.1", host.port()),
+                StorageContract.PKI.member(PeerIdentity.STORAGE_ROLE, "d1"),
+                Set.of(PeerIdentity.STORAGE_ROLE));
         open.add(channel::shutdownNow);
-        client =
-                new StorageClient(
-                        ClientInterceptors.intercept(channel, new SlowCalls()),
-                        WireCodec.contexts(StorageContract.PKI.cluster, () -> ONE),
-                        StorageClient.Options.DEFAULT);
+        client = new StorageClient(
+                ClientInterceptors.intercept(channel, new SlowCalls()),
+                WireCodec.contexts(StorageContract.PKI.cluster, () -> ONE),
+                StorageClient.Options.DEFAULT);
         session = client.openReplicationSession(UUID.randomUUID());
         assertThat(client.missing(session, ids).cardinality()).isEqualTo(ids.size());
     }
@@ -110,8 +99,7 @@ class LongLinkTest {
     /** Delays each call, and notes its connection. */
     private final class SlowCalls implements ClientInterceptor {
         @Override
-        public <A, B> ClientCall<A, B> interceptCall(
-                MethodDescriptor<A, B> method, CallOptions options, Channel next) {
+        public <A, B> ClientCall<A, B> interceptCall(MethodDescriptor<A, B> method, CallOptions options, Channel next) {
             connections.add(options.getOption(MultiConnectionChannel.CONNECTION));
             ClientCall<A, B> call = next.newCall(method, options);
             return new SimpleForwardingClientCall<>(call) {
@@ -150,7 +138,9 @@ class LongLinkTest {
     @Test
     void anUploadIsDurableInOrderAndLeavesTheFirstConnectionToOtherCalls() throws Exception {
         start(8);
-        upload(IntStream.range(0, 8).mapToObj(seed -> TestFrames.data(seed, 1_100_000)).toList());
+        upload(IntStream.range(0, 8)
+                .mapToObj(seed -> TestFrames.data(seed, 1_100_000))
+                .toList());
         assertThat(store.inventory()).hasSize(8);
         assertThat(connections).contains(1).isSubsetOf(0, 1, 2, 3);
     }
@@ -181,22 +171,22 @@ class LongLinkTest {
         start(8);
         upload(frames);
         Iterable<ChunkId> endless = () -> Stream.generate(ids::getFirst).iterator();
-        FrameSink firstOnly =
-                (_, _) -> {
-                    throw new IOException("enough");
-                };
+        FrameSink firstOnly = (_, _) -> {
+            throw new IOException("enough");
+        };
         assertThatThrownBy(() -> client.read(session, endless, firstOnly)).hasMessage("enough");
     }
 
     @Test
     void aMissingFrameEndsAReadAfterAllBeforeIt() throws Exception {
         start(8);
-        upload(frames.stream().filter(frame -> !TestFrames.id(frame).equals(ids.get(13))).toList());
+        upload(frames.stream()
+                .filter(frame -> !TestFrames.id(frame).equals(ids.get(13)))
+                .toList());
         List<ChunkId> read = new ArrayList<>();
         assertThatThrownBy(() -> client.readIndependent(session, ids, (id, _) -> read.add(id)))
                 .isInstanceOfSatisfying(
-                        RemoteException.Refused.class,
-                        e -> assertThat(e.code()).isEqualTo(ErrorDetail.Code.NOT_FOUND));
+                        RemoteException.Refused.class, e -> assertThat(e.code()).isEqualTo(ErrorDetail.Code.NOT_FOUND));
         assertThat(read).isEqualTo(ids.subList(0, 13));
     }
 
@@ -205,7 +195,8 @@ class LongLinkTest {
         start(1);
         upload(frames);
         // More than one request names, so that the first stream stays open.
-        List<ChunkId> many = IntStream.range(0, 2_400).mapToObj(i -> ids.get(i % 2)).toList();
+        List<ChunkId> many =
+                IntStream.range(0, 2_400).mapToObj(i -> ids.get(i % 2)).toList();
         List<ChunkId> read = new ArrayList<>();
         client.readIndependent(session, many, (id, _) -> read.add(id));
         assertThat(read).isEqualTo(many);

@@ -29,13 +29,9 @@ class MemoryStorageTest extends StorageContract {
         StorageSession session = backup(client, 6);
         putAll(client, session, piece.below());
         memory.damage(TestFrames.id(piece.node()), 999);
-        assertThat(
-                        refused(
-                                () -> client.read(session, TestFrames.id(piece.node())),
-                                ErrorDetail.Code.CORRUPT))
+        assertThat(refused(() -> client.read(session, TestFrames.id(piece.node())), ErrorDetail.Code.CORRUPT))
                 .hasMessageContaining(TestFrames.id(piece.node()).toString());
-        assertThat(client.commitPiece(session, piece.header()).missing())
-                .containsExactly(TestFrames.id(piece.node()));
+        assertThat(client.commitPiece(session, piece.header()).missing()).containsExactly(TestFrames.id(piece.node()));
         putAll(client, session, List.of(piece.node()));
         assertThat(client.commitPiece(session, piece.header()).committed()).isTrue();
     }
@@ -47,7 +43,6 @@ class MemoryStorageTest extends StorageContract {
         StorageSession session = backup(client, 7);
         putAll(client, session, piece.below());
         memory.damage(TestFrames.id(piece.node()), 999);
-        assertThat(client.commitPiece(session, piece.header()).missing())
-                .containsExactly(TestFrames.id(piece.node()));
+        assertThat(client.commitPiece(session, piece.header()).missing()).containsExactly(TestFrames.id(piece.node()));
     }
 }

@@ -79,7 +79,9 @@ abstract class StorageContract {
     private static final TlsMaterial NODE = PKI.member(PeerIdentity.NODE_ROLE, "l1");
     private static final TlsMaterial STORAGE = PKI.member(PeerIdentity.STORAGE_ROLE, "s1");
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     final List<AutoCloseable> open = new ArrayList<>();
     final AtomicReference<Epoch> epoch = new AtomicReference<>(ONE);
     final AtomicLong nanos = new AtomicLong();
@@ -97,21 +99,12 @@ abstract class StorageContract {
         store = new FaultyStore(newStore(folder));
         open.add(store);
         guard = EpochGuard.create(folder.resolve("epoch"), ONE);
-        service =
-                new StorageService(
-                        store,
-                        guard,
-                        STORAGE,
-                        () -> Set.of("127.10.11.45"),
-                        limits(),
-                        alarms,
-                        nanos::get);
+        service = new StorageService(store, guard, STORAGE, () -> Set.of("127.10.11.45"), limits(), alarms, nanos::get);
         open.add(service);
-        host =
-                GrpcServerHost.builder(STORAGE)
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(service, StorageService.ROLES)
-                        .start();
+        host = GrpcServerHost.builder(STORAGE)
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(service, StorageService.ROLES)
+                .start();
         open.add(host::abort);
     }
 
@@ -128,11 +121,8 @@ abstract class StorageContract {
     }
 
     ManagedChannel channel(String role, String id) {
-        ManagedChannel channel =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", host.port()),
-                        PKI.member(role, id),
-                        Set.of(PeerIdentity.STORAGE_ROLE));
+        ManagedChannel channel = GrpcTls.channel(
+                Endpoint.of("127.0.0.1", host.port()), PKI.member(role, id), Set.of(PeerIdentity.STORAGE_ROLE));
         open.add(channel::shutdownNow);
         return channel;
     }
@@ -145,8 +135,7 @@ abstract class StorageContract {
         return new StorageClient(
                 channel(role, id),
                 WireCodec.contexts(PKI.cluster, epoch::get),
-                new StorageClient.Options(
-                        Duration.ofSeconds(20), Duration.ofSeconds(20), inFlight));
+                new StorageClient.Options(Duration.ofSeconds(20), Duration.ofSeconds(20), inFlight));
     }
 
     StorageClient agent() {
@@ -164,8 +153,7 @@ abstract class StorageContract {
 
     /** A session of agent c1 for the piece of a seed. */
     StorageSession backup(StorageClient client, long seed) throws RemoteException {
-        return client.openSession(
-                new UUID(8, seed), OUTPUT, Purpose.BACKUP, sign(backupTicket(seed, "c1")));
+        return client.openSession(new UUID(8, seed), OUTPUT, Purpose.BACKUP, sign(backupTicket(seed, "c1")));
     }
 
     /** What a node says of the job that makes {@code TestFrames.piece(seed)}. */
@@ -180,17 +168,16 @@ abstract class StorageContract {
         return ticket(piece.job(), agent, Purpose.BACKUP)
                 .setMaxBytes(100 << 20)
                 .setPiece(WireCodec.bytes(record.piece()))
-                .setFields(
-                        PieceFields.newBuilder()
-                                .setClient(WireCodec.bytes(record.client()))
-                                .setClientName(record.clientName())
-                                .setDataPiece(record.dataPiece())
-                                .setType(record.type())
-                                .setOwner(record.owner())
-                                .setLocation(record.location())
-                                .setBackupTimeMicros(record.backupTimeMicros())
-                                .setExpiryMicros(record.expiryMicros())
-                                .setOriginCatalog(record.originCatalog()));
+                .setFields(PieceFields.newBuilder()
+                        .setClient(WireCodec.bytes(record.client()))
+                        .setClientName(record.clientName())
+                        .setDataPiece(record.dataPiece())
+                        .setType(record.type())
+                        .setOwner(record.owner())
+                        .setLocation(record.location())
+                        .setBackupTimeMicros(record.backupTimeMicros())
+                        .setExpiryMicros(record.expiryMicros())
+                        .setOriginCatalog(record.originCatalog()));
     }
 
     TicketBody.Builder ticket(UUID job, String agent, Purpose purpose) {
@@ -210,8 +197,7 @@ abstract class StorageContract {
         return JobTickets.sign(body.build(), NODE);
     }
 
-    static void putAll(StorageClient client, StorageSession session, List<byte[]> frames)
-            throws RemoteException {
+    static void putAll(StorageClient client, StorageSession session, List<byte[]> frames) throws RemoteException {
         try (StorageClient.PutStream put = client.put(session)) {
             for (byte[] frame : frames) {
                 put.put(frame);
@@ -239,15 +225,13 @@ abstract class StorageContract {
         List<ChunkId> ids = frames.stream().map(TestFrames::id).toList();
         StorageClient evil = client(PeerIdentity.AGENT_ROLE, "evil");
         StorageSession session =
-                evil.openSession(
-                        new UUID(8, 2), OUTPUT, Purpose.BACKUP, sign(backupTicket(2, "evil")));
+                evil.openSession(new UUID(8, 2), OUTPUT, Purpose.BACKUP, sign(backupTicket(2, "evil")));
         CompletableFuture<Void> syncing = new CompletableFuture<>();
         CompletableFuture<Void> goOn = new CompletableFuture<>();
-        store.onSync =
-                () -> {
-                    syncing.complete(null);
-                    goOn.join();
-                };
+        store.onSync = () -> {
+            syncing.complete(null);
+            goOn.join();
+        };
         try (StorageClient.PutStream put = evil.put(session)) {
             for (byte[] frame : frames) {
                 put.put(frame);
@@ -303,16 +287,12 @@ abstract class StorageContract {
         client.closeSession(session);
 
         UUID job = UUID.randomUUID();
-        StorageSession restore =
-                client.openSession(
-                        job,
-                        INPUT,
-                        Purpose.RESTORE,
-                        sign(
-                                ticket(job, "c1", Purpose.RESTORE)
-                                        .setPieces(
-                                                WireCodec.bytes(
-                                                        List.of(TestFrames.id(piece.header()))))));
+        StorageSession restore = client.openSession(
+                job,
+                INPUT,
+                Purpose.RESTORE,
+                sign(ticket(job, "c1", Purpose.RESTORE)
+                        .setPieces(WireCodec.bytes(List.of(TestFrames.id(piece.header()))))));
         // From the top: a session may read what it has read the name of.
         List<ChunkId> order = new ArrayList<>();
         order.add(TestFrames.id(piece.header()));
@@ -320,13 +300,10 @@ abstract class StorageContract {
         order.addAll(piece.belowIds());
         order.add(TestFrames.id(piece.header()));
         List<ChunkId> got = new ArrayList<>();
-        client.read(
-                restore,
-                order,
-                (id, frame) -> {
-                    assertThat(TestFrames.id(frame)).isEqualTo(id);
-                    got.add(id);
-                });
+        client.read(restore, order, (id, frame) -> {
+            assertThat(TestFrames.id(frame)).isEqualTo(id);
+            got.add(id);
+        });
         assertThat(got).isEqualTo(order);
         assertThat(client.read(restore, TestFrames.id(piece.header()))).isEqualTo(piece.header());
 
@@ -404,10 +381,7 @@ abstract class StorageContract {
         StorageClient client = agent();
         StorageSession session = backup(client);
         putAll(client, session, List.of(frame));
-        assertThat(
-                        other().read(
-                                        other().openReplicationSession(UUID.randomUUID()),
-                                        TestFrames.id(frame)))
+        assertThat(other().read(other().openReplicationSession(UUID.randomUUID()), TestFrames.id(frame)))
                 .isEqualTo(frame);
     }
 
@@ -434,38 +408,23 @@ abstract class StorageContract {
         StorageClient client = agent();
         UUID job = new UUID(8, 1);
         Ticket ticket = sign(backupTicket(1, "c1"));
-        assertThat(
-                        refused(
-                                () ->
-                                        client.openSession(
-                                                job,
-                                                OUTPUT.replace("127.10.11.45", "127.10.11.4"),
-                                                Purpose.BACKUP,
-                                                ticket),
-                                ErrorDetail.Code.REFUSED))
+        assertThat(refused(
+                        () -> client.openSession(
+                                job, OUTPUT.replace("127.10.11.45", "127.10.11.4"), Purpose.BACKUP, ticket),
+                        ErrorDetail.Code.REFUSED))
                 .hasMessageContaining("Device 127.10.11.4 of")
                 .hasMessageContaining("[127.10.11.45]");
-        refused(
-                () -> client.openSession(job, INPUT, Purpose.BACKUP, ticket),
-                ErrorDetail.Code.REFUSED);
-        refused(
-                () -> client.openSession(job, OUTPUT, Purpose.RESTORE, ticket),
-                ErrorDetail.Code.REFUSED);
-        refused(
-                () -> client.openSession(job, "???", Purpose.BACKUP, ticket),
-                ErrorDetail.Code.REFUSED);
-        refused(
-                () -> client.openSession(job, OUTPUT, Purpose.PURPOSE_UNSPECIFIED, ticket),
-                ErrorDetail.Code.REFUSED);
+        refused(() -> client.openSession(job, INPUT, Purpose.BACKUP, ticket), ErrorDetail.Code.REFUSED);
+        refused(() -> client.openSession(job, OUTPUT, Purpose.RESTORE, ticket), ErrorDetail.Code.REFUSED);
+        refused(() -> client.openSession(job, "???", Purpose.BACKUP, ticket), ErrorDetail.Code.REFUSED);
+        refused(() -> client.openSession(job, OUTPUT, Purpose.PURPOSE_UNSPECIFIED, ticket), ErrorDetail.Code.REFUSED);
     }
 
     @Test
     void rolesAreChecked() {
         StorageClient agent = agent();
         StorageClient node = client(PeerIdentity.NODE_ROLE, "l1");
-        refused(
-                () -> agent.openReplicationSession(UUID.randomUUID()),
-                ErrorDetail.Code.UNAUTHORIZED);
+        refused(() -> agent.openReplicationSession(UUID.randomUUID()), ErrorDetail.Code.UNAUTHORIZED);
         refused(() -> backup(node), ErrorDetail.Code.UNAUTHORIZED);
         refused(agent::status, ErrorDetail.Code.UNAUTHORIZED);
         for (String other : List.of(PeerIdentity.AGENT_ROLE, "operator")) {
@@ -486,9 +445,7 @@ abstract class StorageContract {
         putAll(client, session, piece.below());
         assertThat(store.holds(TestFrames.id(piece.node()))).isTrue();
         RemoteException.Refused stale =
-                refused(
-                        () -> client.commitPiece(session, piece.header()),
-                        ErrorDetail.Code.STALE_EPOCH);
+                refused(() -> client.commitPiece(session, piece.header()), ErrorDetail.Code.STALE_EPOCH);
         assertThat(stale.maxEpoch()).contains(TWO);
         assertThat(store.holds(TestFrames.id(piece.header()))).isFalse();
         refused(() -> backup(client), ErrorDetail.Code.STALE_EPOCH);
@@ -513,10 +470,9 @@ abstract class StorageContract {
         byte[] second = TestFrames.data(2, 100);
         try (StorageClient.PutStream put = client.put(session)) {
             put.awaitDurable(put.put(first));
-            store.onAppend =
-                    () -> {
-                        throw new StoreException.Full("no space", new IOException("ENOSPC"));
-                    };
+            store.onAppend = () -> {
+                throw new StoreException.Full("no space", new IOException("ENOSPC"));
+            };
             long sequence = put.put(second);
             assertThat(refused(() -> put.awaitDurable(sequence), ErrorDetail.Code.FULL))
                     .hasMessageContaining("no space")
@@ -534,10 +490,9 @@ abstract class StorageContract {
     void failedSyncIsUnknownNotAcknowledged() throws Exception {
         StorageClient client = agent();
         StorageSession session = backup(client);
-        store.onSync =
-                () -> {
-                    throw new StoreException.Failed("pack 3", new IOException("EIO"));
-                };
+        store.onSync = () -> {
+            throw new StoreException.Failed("pack 3", new IOException("EIO"));
+        };
         try (StorageClient.PutStream put = client.put(session)) {
             long sequence = put.put(TestFrames.data(1, 100));
             assertThatThrownBy(() -> put.awaitDurable(sequence))
@@ -550,29 +505,27 @@ abstract class StorageContract {
     @Test
     void senderBlocksWhileTooMuchIsInFlight() throws Exception {
         CountDownLatch disk = new CountDownLatch(1);
-        store.onSync =
-                () -> {
-                    try {
-                        disk.await();
-                    } catch (InterruptedException e) {
-                        throw new IOException(e);
-                    }
-                };
+        store.onSync = () -> {
+            try {
+                disk.await();
+            } catch (InterruptedException e) {
+                throw new IOException(e);
+            }
+        };
         StorageClient client = client(PeerIdentity.AGENT_ROLE, "c1", 300_000);
         StorageSession session = backup(client);
         AtomicLong sent = new AtomicLong();
         try (StorageClient.PutStream put = client.put(session)) {
-            CompletableFuture<Void> sender =
-                    CompletableFuture.runAsync(() -> {
-                        try {
-                            for (int i = 0; i < 10; i++) {
-                                sent.set(put.put(TestFrames.data(i, 100_000)));
-                            }
-                            put.finish();
-                        } catch (RemoteException e) {
-                            throw new IllegalStateException(e);
-                        }
-                    });
+            CompletableFuture<Void> sender = CompletableFuture.runAsync(() -> {
+                try {
+                    for (int i = 0; i < 10; i++) {
+                        sent.set(put.put(TestFrames.data(i, 100_000)));
+                    }
+                    put.finish();
+                } catch (RemoteException e) {
+                    throw new IllegalStateException(e);
+                }
+            });
             Waits.await(Duration.ofSeconds(10)).until(() -> sent.get() >= 2);
             Thread.sleep(50);
             assertThat(sent.get()).isEqualTo(2);
@@ -586,14 +539,13 @@ abstract class StorageContract {
     @Test
     void storageTakesNoMoreThanItsBoundUnsyncedFromAllStreamsOfAClient() throws Exception {
         CountDownLatch disk = new CountDownLatch(1);
-        store.onSync =
-                () -> {
-                    try {
-                        disk.await();
-                    } catch (InterruptedException e) {
-                        throw new IOException(e);
-                    }
-                };
+        store.onSync = () -> {
+            try {
+                disk.await();
+            } catch (InterruptedException e) {
+                throw new IOException(e);
+            }
+        };
         StorageClient client = agent();
         StorageSession session = backup(client);
         AtomicLong appended = new AtomicLong();
@@ -623,23 +575,14 @@ abstract class StorageContract {
         putAll(client, session, List.of(frame));
         ChunkId absent = TestFrames.id(TestFrames.data(2, 100));
         List<ChunkId> got = new ArrayList<>();
-        assertThat(
-                        refused(
-                                () ->
-                                        client.read(
-                                                session,
-                                                List.of(TestFrames.id(frame), absent),
-                                                (id, bytes) -> got.add(id)),
-                                ErrorDetail.Code.NOT_FOUND))
+        assertThat(refused(
+                        () -> client.read(session, List.of(TestFrames.id(frame), absent), (id, bytes) -> got.add(id)),
+                        ErrorDetail.Code.NOT_FOUND))
                 .hasMessageContaining(absent.toString());
         assertThat(got).containsExactly(TestFrames.id(frame));
-        assertThatThrownBy(() ->
-                        client.read(
-                                session,
-                                List.of(TestFrames.id(frame)),
-                                (id, bytes) -> {
-                                    throw new IOException("the target is full");
-                                }))
+        assertThatThrownBy(() -> client.read(session, List.of(TestFrames.id(frame)), (id, bytes) -> {
+                    throw new IOException("the target is full");
+                }))
                 .hasMessage("the target is full");
         assertThat(client.read(session, TestFrames.id(frame))).isEqualTo(frame);
     }
@@ -651,12 +594,11 @@ abstract class StorageContract {
         try (StorageClient.PutStream put = client.put(session)) {
             put.awaitDurable(put.put(TestFrames.data(1, 100)));
             host.abort();
-            assertThatThrownBy(
-                            () -> {
-                                while (true) {
-                                    put.awaitDurable(put.put(TestFrames.data(2, 100)));
-                                }
-                            })
+            assertThatThrownBy(() -> {
+                        while (true) {
+                            put.awaitDurable(put.put(TestFrames.data(2, 100)));
+                        }
+                    })
                     .isInstanceOf(RemoteException.Unknown.class);
         }
         Throwable thrown = catchThrowable(client::status);
@@ -673,28 +615,18 @@ abstract class StorageContract {
         assertThatThrownBy(() -> backup(client))
                 .isInstanceOf(RemoteException.Unavailable.class)
                 .hasMessageContaining("No sessions left for this client");
-        assertThat(
-                        refused(
-                                () ->
-                                        client(PeerIdentity.AGENT_ROLE, "c2")
-                                                .missing(
-                                                        first,
-                                                        List.of(
-                                                                TestFrames.id(
-                                                                        TestFrames.data(1, 9)))),
-                                ErrorDetail.Code.UNAUTHORIZED))
+        assertThat(refused(
+                        () -> client(PeerIdentity.AGENT_ROLE, "c2")
+                                .missing(first, List.of(TestFrames.id(TestFrames.data(1, 9)))),
+                        ErrorDetail.Code.UNAUTHORIZED))
                 .hasMessageContaining("belongs to another peer");
         nanos.addAndGet(Duration.ofMinutes(6).toNanos());
         service.expireSessions();
         assertThat(service.openSessionCount()).isZero();
         assertThat(store.released.get()).isEqualTo(4);
-        assertThat(
-                        refused(
-                                () ->
-                                        client.missing(
-                                                first,
-                                                List.of(TestFrames.id(TestFrames.data(1, 9)))),
-                                ErrorDetail.Code.NOT_FOUND))
+        assertThat(refused(
+                        () -> client.missing(first, List.of(TestFrames.id(TestFrames.data(1, 9)))),
+                        ErrorDetail.Code.NOT_FOUND))
                 .hasMessageContaining(first.id().toString());
     }
 
@@ -755,11 +687,10 @@ abstract class StorageContract {
     @Test
     void repeatedOpenWithOneOperationIdGivesOneSession() throws Exception {
         UUID operation = UUID.randomUUID();
-        StorageClient client =
-                new StorageClient(
-                        channel(PeerIdentity.AGENT_ROLE, "c1"),
-                        () -> WireCodec.context(PKI.cluster, ONE, operation),
-                        StorageClient.Options.DEFAULT);
+        StorageClient client = new StorageClient(
+                channel(PeerIdentity.AGENT_ROLE, "c1"),
+                () -> WireCodec.context(PKI.cluster, ONE, operation),
+                StorageClient.Options.DEFAULT);
         assertThat(backup(client)).isEqualTo(backup(client));
         assertThat(service.openSessionCount()).isEqualTo(1);
     }
@@ -768,105 +699,76 @@ abstract class StorageContract {
 
     @Test
     void malformedUnaryRequestsAreRefused() throws Exception {
-        StorageGrpc.StorageBlockingStub stub =
-                StorageGrpc.newBlockingStub(channel(PeerIdentity.AGENT_ROLE, "c1"))
-                        .withDeadlineAfter(20, TimeUnit.SECONDS);
+        StorageGrpc.StorageBlockingStub stub = StorageGrpc.newBlockingStub(channel(PeerIdentity.AGENT_ROLE, "c1"))
+                .withDeadlineAfter(20, TimeUnit.SECONDS);
         ByteString session = WireCodec.bytes(backup(agent()).id());
         var context = WireCodec.context(PKI.cluster, ONE);
         ByteString junk = ByteString.copyFrom(new byte[33]);
-        List<Action> requests =
-                List.of(
-                        () ->
-                                stub.openSession(
-                                        OpenSessionRequest.newBuilder()
-                                                .setContext(context)
-                                                .setIdentifier(OUTPUT)
-                                                .setPurpose(Purpose.BACKUP)
-                                                .setJob(junk)
-                                                .build()),
-                        () ->
-                                stub.openSession(
-                                        OpenSessionRequest.newBuilder()
-                                                .setContext(context)
-                                                .setPurposeValue(77)
-                                                .build()),
-                        () ->
-                                stub.have(
-                                        HaveRequest.newBuilder()
-                                                .setContext(context)
-                                                .setSession(session)
-                                                .setIds(junk)
-                                                .build()),
-                        () ->
-                                stub.have(
-                                        HaveRequest.newBuilder()
-                                                .setContext(context)
-                                                .setSession(session)
-                                                .setIds(ByteString.copyFrom(new byte[4097 * 32]))
-                                                .build()),
-                        () ->
-                                stub.have(
-                                        HaveRequest.newBuilder()
-                                                .setContext(context)
-                                                .setSession(junk)
-                                                .build()),
-                        () ->
-                                stub.commitPiece(
-                                        CommitPieceRequest.newBuilder()
-                                                .setContext(context)
-                                                .setSession(session)
-                                                .setFrame(junk)
-                                                .build()),
-                        () ->
-                                stub.commitPiece(
-                                        CommitPieceRequest.newBuilder()
-                                                .setContext(context)
-                                                .setSession(session)
-                                                .setFrame(
-                                                        ByteString.copyFrom(TestFrames.data(1, 9)))
-                                                .build()),
-                        () ->
-                                stub.have(
-                                        HaveRequest.newBuilder()
-                                                .setContext(context.toBuilder().setEpoch(-5))
-                                                .setSession(session)
-                                                .build()));
+        List<Action> requests = List.of(
+                () -> stub.openSession(OpenSessionRequest.newBuilder()
+                        .setContext(context)
+                        .setIdentifier(OUTPUT)
+                        .setPurpose(Purpose.BACKUP)
+                        .setJob(junk)
+                        .build()),
+                () -> stub.openSession(OpenSessionRequest.newBuilder()
+                        .setContext(context)
+                        .setPurposeValue(77)
+                        .build()),
+                () -> stub.have(HaveRequest.newBuilder()
+                        .setContext(context)
+                        .setSession(session)
+                        .setIds(junk)
+                        .build()),
+                () -> stub.have(HaveRequest.newBuilder()
+                        .setContext(context)
+                        .setSession(session)
+                        .setIds(ByteString.copyFrom(new byte[4097 * 32]))
+                        .build()),
+                () -> stub.have(HaveRequest.newBuilder()
+                        .setContext(context)
+                        .setSession(junk)
+                        .build()),
+                () -> stub.commitPiece(CommitPieceRequest.newBuilder()
+                        .setContext(context)
+                        .setSession(session)
+                        .setFrame(junk)
+                        .build()),
+                () -> stub.commitPiece(CommitPieceRequest.newBuilder()
+                        .setContext(context)
+                        .setSession(session)
+                        .setFrame(ByteString.copyFrom(TestFrames.data(1, 9)))
+                        .build()),
+                () -> stub.have(HaveRequest.newBuilder()
+                        .setContext(context.toBuilder().setEpoch(-5))
+                        .setSession(session)
+                        .build()));
         for (int i = 0; i < requests.size(); i++) {
             Action request = requests.get(i);
-            StatusRuntimeException thrown =
-                    catchThrowableOfType(StatusRuntimeException.class, request::run);
+            StatusRuntimeException thrown = catchThrowableOfType(StatusRuntimeException.class, request::run);
             assertThat(RpcErrors.of(thrown))
                     .as("request %d: %s", i, thrown)
                     .isInstanceOfSatisfying(
                             RemoteException.Refused.class,
                             e -> assertThat(e.code()).isEqualTo(ErrorDetail.Code.REFUSED));
         }
-        StatusRuntimeException absent =
-                catchThrowableOfType(
-                        StatusRuntimeException.class,
-                        () ->
-                                stub.have(
-                                        HaveRequest.newBuilder()
-                                                .setContext(context)
-                                                .setSession(WireCodec.bytes(UUID.randomUUID()))
-                                                .build()));
-        assertThat(((RemoteException.Refused) RpcErrors.of(absent)).code())
-                .isEqualTo(ErrorDetail.Code.NOT_FOUND);
-        StorageGrpc.StorageBlockingStub node =
-                StorageGrpc.newBlockingStub(channel(PeerIdentity.NODE_ROLE, "l1"))
-                        .withDeadlineAfter(20, TimeUnit.SECONDS);
-        StatusRuntimeException negative =
-                catchThrowableOfType(
-                        StatusRuntimeException.class,
-                        () ->
-                                node.inventory(
-                                                InventoryRequest.newBuilder()
-                                                        .setContext(context)
-                                                        .setFromPack(-1)
-                                                        .build())
-                                        .hasNext());
-        assertThat(((RemoteException.Refused) RpcErrors.of(negative)).code())
-                .isEqualTo(ErrorDetail.Code.REFUSED);
+        StatusRuntimeException absent = catchThrowableOfType(
+                StatusRuntimeException.class,
+                () -> stub.have(HaveRequest.newBuilder()
+                        .setContext(context)
+                        .setSession(WireCodec.bytes(UUID.randomUUID()))
+                        .build()));
+        assertThat(((RemoteException.Refused) RpcErrors.of(absent)).code()).isEqualTo(ErrorDetail.Code.NOT_FOUND);
+        StorageGrpc.StorageBlockingStub node = StorageGrpc.newBlockingStub(channel(PeerIdentity.NODE_ROLE, "l1"))
+                .withDeadlineAfter(20, TimeUnit.SECONDS);
+        StatusRuntimeException negative = catchThrowableOfType(
+                StatusRuntimeException.class,
+                () -> node.inventory(InventoryRequest.newBuilder()
+                                .setContext(context)
+                                .setFromPack(-1)
+                                .build())
+                        .hasNext());
+        assertThat(((RemoteException.Refused) RpcErrors.of(negative)).code()).isEqualTo(ErrorDetail.Code.REFUSED);
     }
 
     ErrorDetail.Code putting(PutRequest... requests) throws Exception {
@@ -907,54 +809,44 @@ abstract class StorageContract {
         var context = WireCodec.context(PKI.cluster, ONE);
         ByteString session = WireCodec.bytes(backup(agent()).id());
         ByteString frame = ByteString.copyFrom(TestFrames.data(1, 50));
-        PutRequest good =
-                PutRequest.newBuilder()
-                        .setContext(context)
-                        .setSession(session)
-                        .setSequence(1)
-                        .addFrames(frame)
-                        .build();
+        PutRequest good = PutRequest.newBuilder()
+                .setContext(context)
+                .setSession(session)
+                .setSequence(1)
+                .addFrames(frame)
+                .build();
         assertThat(putting(good)).isEqualTo(ErrorDetail.Code.CODE_UNSPECIFIED);
-        PutRequest third = PutRequest.newBuilder().setSequence(3).addFrames(frame).build();
+        PutRequest third =
+                PutRequest.newBuilder().setSequence(3).addFrames(frame).build();
         PutRequest two = good.toBuilder().addFrames(frame).build();
         assertThat(putting(two, third)).isEqualTo(ErrorDetail.Code.CODE_UNSPECIFIED);
         assertThat(putting(good, third)).isEqualTo(ErrorDetail.Code.REFUSED);
-        assertThat(putting(good.toBuilder().clearContext().build()))
+        assertThat(putting(good.toBuilder().clearContext().build())).isEqualTo(ErrorDetail.Code.REFUSED);
+        assertThat(putting(good.toBuilder()
+                        .setSession(ByteString.copyFromUtf8("x"))
+                        .build()))
                 .isEqualTo(ErrorDetail.Code.REFUSED);
-        assertThat(putting(good.toBuilder().setSession(ByteString.copyFromUtf8("x")).build()))
-                .isEqualTo(ErrorDetail.Code.REFUSED);
-        assertThat(putting(good.toBuilder().setSequence(2).build()))
-                .isEqualTo(ErrorDetail.Code.REFUSED);
+        assertThat(putting(good.toBuilder().setSequence(2).build())).isEqualTo(ErrorDetail.Code.REFUSED);
         assertThat(putting(good, good)).isEqualTo(ErrorDetail.Code.REFUSED);
         // Each of these ends its job.
         List<ErrorDetail.Code> codes = new ArrayList<>();
         for (byte[] wrong :
                 List.of(new byte[200], new byte[0], TestFrames.piece(1, 1, 1).header())) {
-            codes.add(
-                    putting(
-                            good.toBuilder()
-                                    .setSession(
-                                            WireCodec.bytes(backup(agent(), 2 + codes.size()).id()))
-                                    .setFrames(0, ByteString.copyFrom(wrong))
-                                    .build()));
+            codes.add(putting(good.toBuilder()
+                    .setSession(
+                            WireCodec.bytes(backup(agent(), 2 + codes.size()).id()))
+                    .setFrames(0, ByteString.copyFrom(wrong))
+                    .build()));
         }
-        assertThat(codes)
-                .containsExactly(
-                        ErrorDetail.Code.CORRUPT,
-                        ErrorDetail.Code.CORRUPT,
-                        ErrorDetail.Code.REFUSED);
+        assertThat(codes).containsExactly(ErrorDetail.Code.CORRUPT, ErrorDetail.Code.CORRUPT, ErrorDetail.Code.REFUSED);
         assertThat(service.openSessionCount()).isEqualTo(1);
 
         assertThat(reading(r -> r.setContext(context).setSession(session).setIds(frame)))
                 .isEqualTo(ErrorDetail.Code.REFUSED);
-        assertThat(
-                        reading(r ->
-                                r.setContext(context)
-                                        .setSession(session)
-                                        .setIds(ByteString.copyFrom(new byte[1025 * 32]))))
+        assertThat(reading(r ->
+                        r.setContext(context).setSession(session).setIds(ByteString.copyFrom(new byte[1025 * 32]))))
                 .isEqualTo(ErrorDetail.Code.REFUSED);
-        assertThat(reading(r -> r.setContext(context).setSession(frame)))
-                .isEqualTo(ErrorDetail.Code.REFUSED);
+        assertThat(reading(r -> r.setContext(context).setSession(frame))).isEqualTo(ErrorDetail.Code.REFUSED);
         assertThat(reading(r -> r.setSession(session))).isEqualTo(ErrorDetail.Code.WRONG_VERSION);
     }
 
@@ -962,9 +854,8 @@ abstract class StorageContract {
         ReadRequest.Builder request = ReadRequest.newBuilder();
         build.accept(request);
         CompletableFuture<ErrorDetail.Code> outcome = new CompletableFuture<>();
-        StreamObserver<ReadRequest> stream =
-                StorageGrpc.newStub(channel(PeerIdentity.AGENT_ROLE, "c1"))
-                        .read(StorageContract.<ReadReply>observer(outcome));
+        StreamObserver<ReadRequest> stream = StorageGrpc.newStub(channel(PeerIdentity.AGENT_ROLE, "c1"))
+                .read(StorageContract.<ReadReply>observer(outcome));
         stream.onNext(request.build());
         stream.onCompleted();
         return outcome.get(20, TimeUnit.SECONDS);
@@ -978,15 +869,14 @@ abstract class StorageContract {
         List<byte[]> frames = List.of(TestFrames.data(1, 50), TestFrames.data(2, 50));
         putAll(client, session, frames);
         for (boolean together : new boolean[] {false, true}) {
-            var read =
-                    StorageGrpc.newBlockingV2Stub(channel(PeerIdentity.STORAGE_ROLE, "d1")).read();
-            read.write(
-                    ReadRequest.newBuilder()
-                            .setContext(WireCodec.context(PKI.cluster, ONE))
-                            .setSession(WireCodec.bytes(session.id()))
-                            .setIds(WireCodec.bytes(frames.stream().map(TestFrames::id).toList()))
-                            .setTogether(together)
-                            .build());
+            var read = StorageGrpc.newBlockingV2Stub(channel(PeerIdentity.STORAGE_ROLE, "d1"))
+                    .read();
+            read.write(ReadRequest.newBuilder()
+                    .setContext(WireCodec.context(PKI.cluster, ONE))
+                    .setSession(WireCodec.bytes(session.id()))
+                    .setIds(WireCodec.bytes(frames.stream().map(TestFrames::id).toList()))
+                    .setTogether(together)
+                    .build());
             assertThat(read.read().getFramesCount()).isEqualTo(together ? 2 : 1);
             read.cancel("enough", null);
         }
@@ -998,19 +888,14 @@ abstract class StorageContract {
         StorageSession session = backup(client);
         byte[] held = TestFrames.data(1, 50);
         putAll(client, session, List.of(held));
-        ByteString bits =
-                StorageGrpc.newBlockingStub(channel(PeerIdentity.AGENT_ROLE, "c1"))
-                        .withDeadlineAfter(20, TimeUnit.SECONDS)
-                        .have(
-                                HaveRequest.newBuilder()
-                                        .setContext(WireCodec.context(PKI.cluster, ONE))
-                                        .setSession(WireCodec.bytes(session.id()))
-                                        .setIds(
-                                                WireCodec.bytes(
-                                                        java.util.Collections.nCopies(
-                                                                9, TestFrames.id(held))))
-                                        .build())
-                        .getMissing();
+        ByteString bits = StorageGrpc.newBlockingStub(channel(PeerIdentity.AGENT_ROLE, "c1"))
+                .withDeadlineAfter(20, TimeUnit.SECONDS)
+                .have(HaveRequest.newBuilder()
+                        .setContext(WireCodec.context(PKI.cluster, ONE))
+                        .setSession(WireCodec.bytes(session.id()))
+                        .setIds(WireCodec.bytes(java.util.Collections.nCopies(9, TestFrames.id(held))))
+                        .build())
+                .getMissing();
         assertThat(bits.size()).isEqualTo(2);
         assertThat(WireCodec.bits(bits)).isEqualTo(new BitSet());
     }

@@ -58,27 +58,26 @@ final class TestFrames {
         try (ChunkSealer sealer = new ChunkSealer(KEYS)) {
             node = sealer.node(plain, children);
         }
-        byte[] header =
-                PieceHeader.seal(
-                                new CatalogRecord(
-                                        new UUID(9, seed),
-                                        CLIENT,
-                                        "crit",
-                                        "/srv/data",
-                                        "files/full",
-                                        "ann",
-                                        "127.10.11.44:6543?WRITE:IP:127.10.11.45?/mtree/backup/x",
-                                        1_700_000_000_000_000L,
-                                        Long.MAX_VALUE,
-                                        123L,
-                                        "main",
-                                        Map.of()),
-                                new UUID(8, seed),
-                                false,
-                                Chunking.DEFAULT,
-                                node.reference(),
-                                KEYS)
-                        .frame();
+        byte[] header = PieceHeader.seal(
+                        new CatalogRecord(
+                                new UUID(9, seed),
+                                CLIENT,
+                                "crit",
+                                "/srv/data",
+                                "files/full",
+                                "ann",
+                                "127.10.11.44:6543?WRITE:IP:127.10.11.45?/mtree/backup/x",
+                                1_700_000_000_000_000L,
+                                Long.MAX_VALUE,
+                                123L,
+                                "main",
+                                Map.of()),
+                        new UUID(8, seed),
+                        false,
+                        Chunking.DEFAULT,
+                        node.reference(),
+                        KEYS)
+                .frame();
         return new Piece(frames, node.frame(), header);
     }
 }

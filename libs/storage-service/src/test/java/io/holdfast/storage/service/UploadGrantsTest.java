@@ -36,19 +36,17 @@ import org.junit.jupiter.api.io.TempDir;
 /** A busy storage with grants for 16 MiB, over real sockets. */
 @Tag("slow")
 class UploadGrantsTest {
-    private final StorageContract storage =
-            new StorageContract() {
-                @Override
-                ChunkStore newStore(Path below) {
-                    return new MemoryChunkStore(UUID.randomUUID());
-                }
+    private final StorageContract storage = new StorageContract() {
+        @Override
+        ChunkStore newStore(Path below) {
+            return new MemoryChunkStore(UUID.randomUUID());
+        }
 
-                @Override
-                StorageLimits limits() {
-                    return new StorageLimits(
-                            64, 256, Duration.ofMinutes(5), 2, 2, 256, 256 << 20, 32 << 20, 1);
-                }
-            };
+        @Override
+        StorageLimits limits() {
+            return new StorageLimits(64, 256, Duration.ofMinutes(5), 2, 2, 256, 256 << 20, 32 << 20, 1);
+        }
+    };
     private int jobs;
 
     @BeforeEach
@@ -79,11 +77,10 @@ class UploadGrantsTest {
     void whileTheDiskStandsStillOnlyWhatIsGrantedArrives() throws Exception {
         AtomicInteger arrived = new AtomicInteger();
         CompletableFuture<Void> disk = new CompletableFuture<>();
-        storage.store.onAppend =
-                () -> {
-                    arrived.incrementAndGet();
-                    disk.join();
-                };
+        storage.store.onAppend = () -> {
+            arrived.incrementAndGet();
+            disk.join();
+        };
         List<Future<?>> uploads = new ArrayList<>();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
@@ -91,28 +88,23 @@ class UploadGrantsTest {
                     StorageClient client = storage.client(PeerIdentity.AGENT_ROLE, "a" + n);
                     StorageSession session = open(client, "a" + n);
                     int seed = 10 * n;
-                    List<byte[]> frames =
-                            IntStream.of(3_000_000, 50, 40_000, 60)
-                                    .mapToObj(size -> TestFrames.data(seed + size, size))
-                                    .toList();
-                    uploads.add(
-                            threads.submit(() -> {
-                                StorageContract.putAll(client, session, frames);
-                                assertThat(
-                                                client.missing(
-                                                                session,
-                                                                frames.stream()
-                                                                        .map(TestFrames::id)
-                                                                        .toList())
-                                                        .isEmpty())
-                                        .isTrue();
-                                return null;
-                            }));
+                    List<byte[]> frames = IntStream.of(3_000_000, 50, 40_000, 60)
+                            .mapToObj(size -> TestFrames.data(seed + size, size))
+                            .toList();
+                    uploads.add(threads.submit(() -> {
+                        StorageContract.putAll(client, session, frames);
+                        assertThat(client.missing(
+                                                session,
+                                                frames.stream()
+                                                        .map(TestFrames::id)
+                                                        .toList())
+                                        .isEmpty())
+                                .isTrue();
+                        return null;
+                    }));
                 }
                 Waits.await()
-                        .until(() ->
-                                arrived.get() + storage.service.grants.waitingCount() >= 12
-                                        && arrived.get() >= 5);
+                        .until(() -> arrived.get() + storage.service.grants.waitingCount() >= 12 && arrived.get() >= 5);
                 assertThat(arrived).as("requests of 3 MB in 16 MiB").hasValue(5);
             } finally {
                 disk.complete(null);
@@ -130,22 +122,14 @@ class UploadGrantsTest {
         final PutRequest head;
 
         RawPut(String agent) throws Exception {
-            head =
-                    PutRequest.newBuilder()
-                            .setContext(
-                                    WireCodec.context(
-                                            StorageContract.PKI.cluster, StorageContract.ONE))
-                            .setSession(
-                                    WireCodec.bytes(
-                                            open(
-                                                            storage.client(
-                                                                    PeerIdentity.AGENT_ROLE, agent),
-                                                            agent)
-                                                    .id()))
-                            .setSequence(1)
-                            .build();
-            requests =
-                    StorageGrpc.newStub(storage.channel(PeerIdentity.AGENT_ROLE, agent)).put(this);
+            head = PutRequest.newBuilder()
+                    .setContext(WireCodec.context(StorageContract.PKI.cluster, StorageContract.ONE))
+                    .setSession(WireCodec.bytes(open(storage.client(PeerIdentity.AGENT_ROLE, agent), agent)
+                            .id()))
+                    .setSequence(1)
+                    .build();
+            requests = StorageGrpc.newStub(storage.channel(PeerIdentity.AGENT_ROLE, agent))
+                    .put(this);
         }
 
         RawPut ask(int bytes) {
@@ -154,10 +138,9 @@ class UploadGrantsTest {
         }
 
         RawPut send(int bytes) {
-            requests.onNext(
-                    head.toBuilder()
-                            .addFrames(ByteString.copyFrom(TestFrames.data(1, bytes)))
-                            .build());
+            requests.onNext(head.toBuilder()
+                    .addFrames(ByteString.copyFrom(TestFrames.data(1, bytes)))
+                    .build());
             return this;
         }
 
@@ -196,8 +179,8 @@ class UploadGrantsTest {
     void whatWasNotGrantedIsRefused() throws Exception {
         assertThat(new RawPut("a").send(100).heard.take()).contains("without a grant");
         assertThat(new RawPut("a").ask(-1).heard.take()).contains("cannot be given");
-        for (RawPut put :
-                List.of(new RawPut("b").ask(10).send(100), new RawPut("c").ask(10).ask(10))) {
+        for (RawPut put : List.of(
+                new RawPut("b").ask(10).send(100), new RawPut("c").ask(10).ask(10))) {
             assertThat(put.heard.take()).isEqualTo("granted");
             assertThat(put.heard.take()).containsAnyOf("without a grant", "cannot be given");
         }

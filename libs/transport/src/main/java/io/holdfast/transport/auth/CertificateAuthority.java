@@ -88,9 +88,7 @@ public final class CertificateAuthority {
                 key,
                 clock,
                 random,
-                chain.isEmpty()
-                        ? Rights.ADMINISTRATOR
-                        : CertifiedRights.ofOrNone(chain.getFirst()));
+                chain.isEmpty() ? Rights.ADMINISTRATOR : CertifiedRights.ofOrNone(chain.getFirst()));
     }
 
     private CertificateAuthority(
@@ -116,22 +114,13 @@ public final class CertificateAuthority {
         KeyPair pair = generateKeyPair(random);
         X500Principal name = new X500Principal("CN=root, O=holdfast " + cluster);
         Instant now = clock.instant();
-        X509Certificate certificate =
-                sign(
-                        caCertificateBuilder(
-                                name,
-                                name,
-                                pair.getPublic(),
-                                now.minus(BACKDATE),
-                                now.plus(validity),
-                                random,
-                                2,
-                                List.of()),
-                        pair.getPublic(),
-                        pair.getPublic(),
-                        pair.getPrivate());
-        return new CertificateAuthority(
-                cluster, certificate, List.of(), pair.getPrivate(), clock, random);
+        X509Certificate certificate = sign(
+                caCertificateBuilder(
+                        name, name, pair.getPublic(), now.minus(BACKDATE), now.plus(validity), random, 2, List.of()),
+                pair.getPublic(),
+                pair.getPublic(),
+                pair.getPrivate());
+        return new CertificateAuthority(cluster, certificate, List.of(), pair.getPrivate(), clock, random);
     }
 
     /**
@@ -141,8 +130,7 @@ public final class CertificateAuthority {
      */
     public CertificateAuthority createMemberIssuer(String id, Duration validity) {
         if (!chain.isEmpty()) {
-            throw new IllegalStateException(
-                    "Only a root makes issuers of members; this is " + name());
+            throw new IllegalStateException("Only a root makes issuers of members; this is " + name());
         }
         return createSubordinate(
                 IssuerIdentity.Scope.MEMBERS, id, clock.instant().minus(BACKDATE), validity);
@@ -158,11 +146,9 @@ public final class CertificateAuthority {
     }
 
     /** Creates a node's agent CA with an explicit start time, such as just after its predecessor's revocation. */
-    public CertificateAuthority createAgentIssuer(
-            String node, Instant notBefore, Duration validity) {
+    public CertificateAuthority createAgentIssuer(String node, Instant notBefore, Duration validity) {
         if (certificate().getBasicConstraints() < 1) {
-            throw new IllegalStateException(
-                    "An issuer of agents makes no other; this is " + name());
+            throw new IllegalStateException("An issuer of agents makes no other; this is " + name());
         }
         return createSubordinate(IssuerIdentity.Scope.AGENTS, node, notBefore, validity);
     }
@@ -196,8 +182,7 @@ public final class CertificateAuthority {
     }
 
     /** Recreates a non-root CA from its {@link #credentials}. */
-    public static CertificateAuthority of(
-            MemberCredentials credentials, InstantSource clock, SecureRandom random) {
+    public static CertificateAuthority of(MemberCredentials credentials, InstantSource clock, SecureRandom random) {
         return new CertificateAuthority(
                 clusterOf(credentials.root()),
                 credentials.root(),
@@ -210,14 +195,12 @@ public final class CertificateAuthority {
     private CertificateAuthority createSubordinate(
             IssuerIdentity.Scope scope, String id, Instant notBefore, Duration validity) {
         KeyPair pair = generateKeyPair(random);
-        X509Certificate certificate =
-                signIssuerCertificate(
-                        new IssuerIdentity(cluster, scope, id),
-                        pair.getPublic(),
-                        notBefore,
-                        notBefore.plus(BACKDATE).plus(validity));
-        return new CertificateAuthority(
-                cluster, root, prependToChain(certificate), pair.getPrivate(), clock, random);
+        X509Certificate certificate = signIssuerCertificate(
+                new IssuerIdentity(cluster, scope, id),
+                pair.getPublic(),
+                notBefore,
+                notBefore.plus(BACKDATE).plus(validity));
+        return new CertificateAuthority(cluster, root, prependToChain(certificate), pair.getPrivate(), clock, random);
     }
 
     private List<X509Certificate> prependToChain(X509Certificate first) {
@@ -233,12 +216,8 @@ public final class CertificateAuthority {
                         certificate().getSubjectX500Principal(),
                         identity.isDeputy()
                                 ? certificate().getSubjectX500Principal()
-                                : new X500Principal(
-                                        "CN=issuer of %s %s, O=holdfast %s"
-                                                .formatted(
-                                                        identity.scope().word(),
-                                                        sanitizeName(identity.id()),
-                                                        cluster)),
+                                : new X500Principal("CN=issuer of %s %s, O=holdfast %s"
+                                        .formatted(identity.scope().word(), sanitizeName(identity.id()), cluster)),
                         subject,
                         notBefore,
                         clampToOwnExpiry(notAfter),
@@ -254,9 +233,7 @@ public final class CertificateAuthority {
     }
 
     private List<GeneralName> uris(String identity, boolean includeRights) {
-        return Stream.concat(
-                        Stream.of(identity),
-                        CertifiedRights.uri(rights).filter(_ -> includeRights).stream())
+        return Stream.concat(Stream.of(identity), CertifiedRights.uri(rights).filter(_ -> includeRights).stream())
                 .map(uri -> new GeneralName(GeneralName.uniformResourceIdentifier, uri))
                 .toList();
     }
@@ -274,8 +251,7 @@ public final class CertificateAuthority {
      * @return the new chain, leaf first, without the root
      * @throws CertificateException for any other kind of certificate
      */
-    public List<X509Certificate> renew(X509Certificate old, Duration validity)
-            throws CertificateException {
+    public List<X509Certificate> renew(X509Certificate old, Duration validity) throws CertificateException {
         Instant begins = old.getNotBefore().toInstant();
         Instant ends = clock.instant().plus(validity);
         if (old.getBasicConstraints() >= 0) {
@@ -283,14 +259,12 @@ public final class CertificateAuthority {
             if (identity.scope() != IssuerIdentity.Scope.AGENTS) {
                 throw new CertificateException("Only the root renews " + identity);
             }
-            return prependToChain(
-                    signIssuerCertificate(identity, old.getPublicKey(), begins, ends));
+            return prependToChain(signIssuerCertificate(identity, old.getPublicKey(), begins, ends));
         }
         PeerIdentity identity = PeerIdentity.from(old);
         List<String> hosts = new ArrayList<>();
         for (List<?> name : old.getSubjectAlternativeNames()) {
-            if (name.get(0).equals(GeneralName.dNSName)
-                    || name.get(0).equals(GeneralName.iPAddress)) {
+            if (name.get(0).equals(GeneralName.dNSName) || name.get(0).equals(GeneralName.iPAddress)) {
                 hosts.add(String.valueOf(name.get(1)));
             }
         }
@@ -322,25 +296,22 @@ public final class CertificateAuthority {
             List<X509Certificate> presented, Duration validity, X509Certificate memberIssuer)
             throws CertificateException {
         X509Certificate old = presented.getFirst();
-        String subject =
-                old.getBasicConstraints() >= 0
-                        ? IssuerIdentity.from(old).subject()
-                        : PeerIdentity.from(old).subject();
+        String subject = old.getBasicConstraints() >= 0
+                ? IssuerIdentity.from(old).subject()
+                : PeerIdentity.from(old).subject();
         boolean ours = isSignedBy(old, memberIssuer);
         if (!ours && presented.size() > 1 && isSignedBy(presented.get(1), memberIssuer)) {
             X509Certificate above = presented.get(1);
             IssuerIdentity deputy = IssuerIdentity.from(above);
-            ours =
-                    deputy.scope() == IssuerIdentity.Scope.NODE
-                            && subject.endsWith("/" + deputy.id())
-                            && old.getNotBefore()
-                                    .toInstant()
-                                    .equals(above.getNotBefore().toInstant())
-                            && isSignedBy(old, above);
+            ours = deputy.scope() == IssuerIdentity.Scope.NODE
+                    && subject.endsWith("/" + deputy.id())
+                    && old.getNotBefore()
+                            .toInstant()
+                            .equals(above.getNotBefore().toInstant())
+                    && isSignedBy(old, above);
         }
         if (!ours || !subject.matches("(node|storage|rehearsal|issuer)/.*")) {
-            throw new CertificateException(
-                    "this cluster has given no node that certificate of " + subject);
+            throw new CertificateException("this cluster has given no node that certificate of " + subject);
         }
         return renew(old, validity);
     }
@@ -359,8 +330,7 @@ public final class CertificateAuthority {
      *
      * @throws IOException if the files are unreadable or invalid
      */
-    public static CertificateAuthority load(Path folder, InstantSource clock, SecureRandom random)
-            throws IOException {
+    public static CertificateAuthority load(Path folder, InstantSource clock, SecureRandom random) throws IOException {
         return load(folder, Pem.readKey(folder.resolve("key.pem")), clock, random);
     }
 
@@ -369,18 +339,12 @@ public final class CertificateAuthority {
      *
      * @throws WrongPassphrase if the passphrase does not decrypt the key
      */
-    public static CertificateAuthority open(
-            Path folder, char[] passphrase, InstantSource clock, SecureRandom random)
+    public static CertificateAuthority open(Path folder, char[] passphrase, InstantSource clock, SecureRandom random)
             throws IOException, WrongPassphrase {
-        return load(
-                folder,
-                EncryptedKeyFile.read(folder.resolve(SEALED_KEY_FILE), passphrase),
-                clock,
-                random);
+        return load(folder, EncryptedKeyFile.read(folder.resolve(SEALED_KEY_FILE), passphrase), clock, random);
     }
 
-    private static CertificateAuthority load(
-            Path folder, PrivateKey key, InstantSource clock, SecureRandom random)
+    private static CertificateAuthority load(Path folder, PrivateKey key, InstantSource clock, SecureRandom random)
             throws IOException {
         X509Certificate root = Pem.readCertificates(folder.resolve("ca.pem")).get(0);
         List<X509Certificate> own = Pem.readCertificates(folder.resolve("cert.pem"));
@@ -391,8 +355,7 @@ public final class CertificateAuthority {
             throw new IOException(folder.resolve("ca.pem") + ": " + e.getMessage(), e);
         }
         boolean isRoot = own.get(0).equals(root);
-        return new CertificateAuthority(
-                cluster, root, isRoot ? List.of() : own, key, clock, random);
+        return new CertificateAuthority(cluster, root, isRoot ? List.of() : own, key, clock, random);
     }
 
     /** Writes {@code ca.pem}, {@code cert.pem} and {@code key.pem} (mode 0600), durably. */
@@ -413,11 +376,9 @@ public final class CertificateAuthority {
      * @param renewed the new chain, this CA's certificate first
      * @throws CertificateException if it certifies a different key
      */
-    public CertificateAuthority withRenewedChain(List<X509Certificate> renewed)
-            throws CertificateException {
+    public CertificateAuthority withRenewedChain(List<X509Certificate> renewed) throws CertificateException {
         if (!renewed.get(0).getPublicKey().equals(certificate().getPublicKey())) {
-            throw new CertificateException(
-                    "Refused a renewed certificate for " + name() + ": its key stays");
+            throw new CertificateException("Refused a renewed certificate for " + name() + ": its key stays");
         }
         return new CertificateAuthority(cluster, root, renewed, key, clock, random);
     }
@@ -452,25 +413,16 @@ public final class CertificateAuthority {
 
     /** Certifies a key for an explicit validity period. */
     public List<X509Certificate> issue(
-            String role,
-            String id,
-            PublicKey publicKey,
-            Instant notBefore,
-            Instant notAfter,
-            List<String> hosts) {
+            String role, String id, PublicKey publicKey, Instant notBefore, Instant notAfter, List<String> hosts) {
         PeerIdentity identity = new PeerIdentity(cluster, role, id);
-        JcaX509v3CertificateBuilder builder =
-                new JcaX509v3CertificateBuilder(
-                        certificate().getSubjectX500Principal(),
-                        serial(random),
-                        Date.from(notBefore),
-                        Date.from(clampToOwnExpiry(notAfter)),
-                        new X500Principal(
-                                "CN=%s %s, O=holdfast %s"
-                                        .formatted(sanitizeName(role), sanitizeName(id), cluster)),
-                        publicKey);
-        List<GeneralName> names =
-                new ArrayList<>(uris(identity.uri(), role.equals(PeerIdentity.OPERATOR_ROLE)));
+        JcaX509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
+                certificate().getSubjectX500Principal(),
+                serial(random),
+                Date.from(notBefore),
+                Date.from(clampToOwnExpiry(notAfter)),
+                new X500Principal("CN=%s %s, O=holdfast %s".formatted(sanitizeName(role), sanitizeName(id), cluster)),
+                publicKey);
+        List<GeneralName> names = new ArrayList<>(uris(identity.uri(), role.equals(PeerIdentity.OPERATOR_ROLE)));
         for (String host : hosts) {
             boolean address = host.indexOf(':') >= 0 || IPV4.matcher(host).matches();
             names.add(new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host));
@@ -478,20 +430,13 @@ public final class CertificateAuthority {
         try {
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
+            builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
+                KeyPurposeId.id_kp_clientAuth, KeyPurposeId.id_kp_serverAuth
+            }));
             builder.addExtension(
-                    Extension.extendedKeyUsage,
-                    false,
-                    new ExtendedKeyUsage(
-                            new KeyPurposeId[] {
-                                KeyPurposeId.id_kp_clientAuth, KeyPurposeId.id_kp_serverAuth
-                            }));
-            builder.addExtension(
-                    Extension.subjectAlternativeName,
-                    false,
-                    new GeneralNames(names.toArray(GeneralName[]::new)));
+                    Extension.subjectAlternativeName, false, new GeneralNames(names.toArray(GeneralName[]::new)));
         } catch (CertIOException e) {
-            throw new IllegalArgumentException(
-                    "Cannot certify " + identity + " with hosts " + hosts, e);
+            throw new IllegalArgumentException("Cannot certify " + identity + " with hosts " + hosts, e);
         }
         return prependToChain(sign(builder, publicKey, certificate().getPublicKey(), key));
     }
@@ -499,19 +444,15 @@ public final class CertificateAuthority {
     /** Generates a key pair and certifies it. */
     public MemberCredentials enrol(String role, String id, Duration validity, List<String> hosts) {
         KeyPair pair = generateKeyPair(random);
-        return new MemberCredentials(
-                root, issue(role, id, pair.getPublic(), validity, hosts), pair.getPrivate());
+        return new MemberCredentials(root, issue(role, id, pair.getPublic(), validity, hosts), pair.getPrivate());
     }
 
     /** Generates and certifies a key pair with an explicit start time, such as just after its predecessor's revocation. */
-    public MemberCredentials enrol(
-            String role, String id, Instant notBefore, Duration validity, List<String> hosts) {
+    public MemberCredentials enrol(String role, String id, Instant notBefore, Duration validity, List<String> hosts) {
         KeyPair pair = generateKeyPair(random);
         Instant notAfter = notBefore.plus(BACKDATE).plus(validity);
         return new MemberCredentials(
-                root,
-                issue(role, id, pair.getPublic(), notBefore, notAfter, hosts),
-                pair.getPrivate());
+                root, issue(role, id, pair.getPublic(), notBefore, notAfter, hosts), pair.getPrivate());
     }
 
     /**
@@ -551,26 +492,14 @@ public final class CertificateAuthority {
             SecureRandom random,
             int maxPathLength,
             List<GeneralName> names) {
-        JcaX509v3CertificateBuilder builder =
-                new JcaX509v3CertificateBuilder(
-                        issuer,
-                        serial(random),
-                        Date.from(notBefore),
-                        Date.from(notAfter),
-                        name,
-                        publicKey);
+        JcaX509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
+                issuer, serial(random), Date.from(notBefore), Date.from(notAfter), name, publicKey);
         try {
-            builder.addExtension(
-                    Extension.basicConstraints, true, new BasicConstraints(maxPathLength));
-            builder.addExtension(
-                    Extension.keyUsage,
-                    true,
-                    new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(maxPathLength));
+            builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
             if (!names.isEmpty()) {
                 builder.addExtension(
-                        Extension.subjectAlternativeName,
-                        false,
-                        new GeneralNames(names.toArray(GeneralName[]::new)));
+                        Extension.subjectAlternativeName, false, new GeneralNames(names.toArray(GeneralName[]::new)));
             }
         } catch (CertIOException e) {
             throw new IllegalStateException("Cannot encode the extensions of " + name, e);
@@ -579,23 +508,13 @@ public final class CertificateAuthority {
     }
 
     private static X509Certificate sign(
-            JcaX509v3CertificateBuilder builder,
-            PublicKey subject,
-            PublicKey issuer,
-            PrivateKey issuerKey) {
+            JcaX509v3CertificateBuilder builder, PublicKey subject, PublicKey issuer, PrivateKey issuerKey) {
         try {
             JcaX509ExtensionUtils ids = new JcaX509ExtensionUtils();
-            builder.addExtension(
-                    Extension.subjectKeyIdentifier, false, ids.createSubjectKeyIdentifier(subject));
-            builder.addExtension(
-                    Extension.authorityKeyIdentifier,
-                    false,
-                    ids.createAuthorityKeyIdentifier(issuer));
+            builder.addExtension(Extension.subjectKeyIdentifier, false, ids.createSubjectKeyIdentifier(subject));
+            builder.addExtension(Extension.authorityKeyIdentifier, false, ids.createAuthorityKeyIdentifier(issuer));
             return new JcaX509CertificateConverter()
-                    .getCertificate(
-                            builder.build(
-                                    new JcaContentSignerBuilder("SHA256withECDSA")
-                                            .build(issuerKey)));
+                    .getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(issuerKey)));
         } catch (GeneralSecurityException | OperatorCreationException | IOException e) {
             throw new IllegalStateException("Cannot sign a certificate", e);
         }

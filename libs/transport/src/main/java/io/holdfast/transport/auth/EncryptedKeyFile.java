@@ -46,9 +46,7 @@ import javax.crypto.spec.SecretKeySpec;
 public final class EncryptedKeyFile {
     private static final String KEYRING_LABEL = "HOLDFAST KEYRING";
     private static final Pattern KEYRING_BLOCK =
-            Pattern.compile(
-                    "-----BEGIN %s-----([^-]*)-----END %s-----"
-                            .formatted(KEYRING_LABEL, KEYRING_LABEL));
+            Pattern.compile("-----BEGIN %s-----([^-]*)-----END %s-----".formatted(KEYRING_LABEL, KEYRING_LABEL));
     static final String PEM_LABEL = "HOLDFAST SEALED KEY";
 
     private static final int MAGIC = 0x4846534b;
@@ -60,8 +58,7 @@ public final class EncryptedKeyFile {
     private EncryptedKeyFile() {}
 
     /** Writes the file, mode 0600, durably. The caller wipes the passphrase. */
-    static void write(Path file, PrivateKey key, char[] passphrase, SecureRandom random)
-            throws IOException {
+    static void write(Path file, PrivateKey key, char[] passphrase, SecureRandom random) throws IOException {
         Pem.writeSecret(file, PEM_LABEL, seal(key, passphrase, Argon2id.Cost.DEFAULT, random));
     }
 
@@ -108,25 +105,24 @@ public final class EncryptedKeyFile {
         return Optional.of(Keyring.parse(bytes));
     }
 
-    private static byte[] seal(
-            PrivateKey key, char[] passphrase, Argon2id.Cost cost, SecureRandom random) {
+    private static byte[] seal(PrivateKey key, char[] passphrase, Argon2id.Cost cost, SecureRandom random) {
         byte[] salt = new byte[SALT_BYTES];
         byte[] nonce = new byte[NONCE_BYTES];
         random.nextBytes(salt);
         random.nextBytes(nonce);
 
-        byte[] head =
-                ByteBuffer.allocate(HEADER_BYTES)
-                        .putInt(MAGIC)
-                        .put(salt)
-                        .putInt(cost.memoryKib())
-                        .putInt(cost.iterations())
-                        .putInt(cost.lanes())
-                        .put(nonce)
-                        .array();
+        byte[] head = ByteBuffer.allocate(HEADER_BYTES)
+                .putInt(MAGIC)
+                .put(salt)
+                .putInt(cost.memoryKib())
+                .putInt(cost.iterations())
+                .putInt(cost.lanes())
+                .put(nonce)
+                .array();
         byte[] plain = key.getEncoded();
         try {
-            return Bytes.concat(head, cipher(Cipher.ENCRYPT_MODE, head, passphrase).doFinal(plain));
+            return Bytes.concat(
+                    head, cipher(Cipher.ENCRYPT_MODE, head, passphrase).doFinal(plain));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks AES-GCM", e);
         } finally {
@@ -142,8 +138,7 @@ public final class EncryptedKeyFile {
      */
     static PrivateKey read(Path file, char[] passphrase) throws IOException, WrongPassphrase {
         byte[] sealed = Pem.readBlock(file, PEM_LABEL);
-        PassphraseSpellings.Opener<PrivateKey, IOException> opener =
-                with -> open(sealed, file, with);
+        PassphraseSpellings.Opener<PrivateKey, IOException> opener = with -> open(sealed, file, with);
         try {
             Optional<Keyring> keyring = keyring(TextFiles.decode(InputFiles.read(file)));
             return keyring.isPresent()
@@ -154,21 +149,17 @@ public final class EncryptedKeyFile {
         }
     }
 
-    private static PrivateKey open(byte[] all, Path file, char[] passphrase)
-            throws IOException, WrongPassphrase {
+    private static PrivateKey open(byte[] all, Path file, char[] passphrase) throws IOException, WrongPassphrase {
         if (all.length <= HEADER_BYTES || ByteBuffer.wrap(all).getInt() != MAGIC) {
             throw new IOException("Key file " + file + " is damaged: it does not begin with HFSK");
         }
         byte[] head = Arrays.copyOf(all, HEADER_BYTES);
         byte[] plain = new byte[0];
         try {
-            plain =
-                    cipher(Cipher.DECRYPT_MODE, head, passphrase)
-                            .doFinal(all, HEADER_BYTES, all.length - HEADER_BYTES);
+            plain = cipher(Cipher.DECRYPT_MODE, head, passphrase).doFinal(all, HEADER_BYTES, all.length - HEADER_BYTES);
             return Pem.key(plain, file);
         } catch (AEADBadTagException e) {
-            throw new WrongPassphrase(
-                    "Wrong passphrase for the key in " + file + ", or the file was changed");
+            throw new WrongPassphrase("Wrong passphrase for the key in " + file + ", or the file was changed");
         } catch (FormatException e) {
             throw new IOException("Key file " + file + " is damaged: " + e.getMessage(), e);
         } catch (GeneralSecurityException e) {
@@ -178,8 +169,7 @@ public final class EncryptedKeyFile {
         }
     }
 
-    private static Cipher cipher(int mode, byte[] head, char[] passphrase)
-            throws GeneralSecurityException {
+    private static Cipher cipher(int mode, byte[] head, char[] passphrase) throws GeneralSecurityException {
         ByteBuffer in = ByteBuffer.wrap(head).position(4);
         byte[] salt = new byte[SALT_BYTES];
         in.get(salt);

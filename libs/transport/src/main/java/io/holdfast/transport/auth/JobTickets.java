@@ -96,8 +96,7 @@ public final class JobTickets {
         } catch (InvalidProtocolBufferException e) {
             // Reported below.
         }
-        throw RpcErrors.refused(
-                "The order has no ticket for a storage", "Run the job again, from a node");
+        throw RpcErrors.refused("The order has no ticket for a storage", "Run the job again, from a node");
     }
 
     /** A ticket by which a node limits its own session to one piece. It needs no signature, because it only takes rights away. */
@@ -132,14 +131,11 @@ public final class JobTickets {
             body = TicketBody.parseFrom(ticket.getBody());
             requireMatchesSession(body, agent, job, purpose);
         } catch (GeneralSecurityException | InvalidProtocolBufferException | FormatException e) {
-            String message =
-                    "Refused %s: it has no ticket to %s here for job %s: %s"
-                            .formatted(agent, purpose, job, e.getMessage());
+            String message = "Refused %s: it has no ticket to %s here for job %s: %s"
+                    .formatted(agent, purpose, job, e.getMessage());
             alarms.raise(agent.uri(), SecurityAlarmSink.TICKET, message);
             throw RpcErrors.status(
-                    ErrorDetail.Code.UNAUTHORIZED,
-                    message,
-                    "Storages serve agents for jobs that a node has ordered");
+                    ErrorDetail.Code.UNAUTHORIZED, message, "Storages serve agents for jobs that a node has ordered");
         }
         Epoch epoch = Epoch.decode(body.getEpoch());
         if (!contextCheck.adoptEpoch(epoch, signer)) {
@@ -152,34 +148,29 @@ public final class JobTickets {
         }
         Instant end = Micros.toInstant(body.getEndMicros());
         if (clock.instant().isAfter(end)) {
-            throw RpcErrors.refused(
-                    "The ticket of job " + job + " expired at " + end, "Run the job again");
+            throw RpcErrors.refused("The ticket of job " + job + " expired at " + end, "Run the job again");
         }
         return body;
     }
 
     private PeerIdentity verify(Ticket ticket) throws GeneralSecurityException {
-        PeerIdentity signer =
-                new SignedBytes(ticket.getSignature(), ticket.getChainList())
-                        .verify(SIGNATURE_PURPOSE, ticket.getBody(), tls);
+        PeerIdentity signer = new SignedBytes(ticket.getSignature(), ticket.getChainList())
+                .verify(SIGNATURE_PURPOSE, ticket.getBody(), tls);
         String requiredRole = RequestContextCheck.epochAuthorityRole(namespace);
         if (!signer.role().equals(requiredRole)) {
-            throw new CertificateException(
-                    signer + " has signed it, but does not have the role " + requiredRole);
+            throw new CertificateException(signer + " has signed it, but does not have the role " + requiredRole);
         }
         return signer;
     }
 
-    private void requireMatchesSession(
-            TicketBody body, PeerIdentity agent, UUID job, Purpose purpose) {
-        requireEqual(
-                "cluster",
-                tls.identity().cluster(),
-                WireCodec.uuid(body.getCluster(), "cluster id"));
+    private void requireMatchesSession(TicketBody body, PeerIdentity agent, UUID job, Purpose purpose) {
+        requireEqual("cluster", tls.identity().cluster(), WireCodec.uuid(body.getCluster(), "cluster id"));
         requireEqual("namespace", namespace, body.getNamespace());
         requireEqual("agent", agent.id(), body.getAgent());
         if (body.getPool().isEmpty()
-                || !PoolMap.parse(body.getPool()).nodes().contains(tls.identity().id())) {
+                || !PoolMap.parse(body.getPool())
+                        .nodes()
+                        .contains(tls.identity().id())) {
             requireEqual("storage", tls.identity().id(), body.getStorage());
         }
         requireEqual("job", job, WireCodec.uuid(body.getJob(), "job id"));
@@ -191,8 +182,7 @@ public final class JobTickets {
 
     private static void requireEqual(String field, Object expected, Object actual) {
         if (!expected.equals(actual)) {
-            throw new FormatException(
-                    field + " of the ticket", actual.toString(), expected.toString());
+            throw new FormatException(field + " of the ticket", actual.toString(), expected.toString());
         }
     }
 }

@@ -30,8 +30,7 @@ import java.util.UUID;
  * </table>
  */
 public final class RequestContextCheck {
-    private static final Set<String> EPOCH_FOLLOWER_ROLES =
-            Set.of(PeerIdentity.AGENT_ROLE, PeerIdentity.PORTAL_ROLE);
+    private static final Set<String> EPOCH_FOLLOWER_ROLES = Set.of(PeerIdentity.AGENT_ROLE, PeerIdentity.PORTAL_ROLE);
 
     private final UUID cluster;
     private final EpochGuard epochGuard;
@@ -45,10 +44,7 @@ public final class RequestContextCheck {
 
     /** Checks requests of the given namespace, to which the guard must belong. */
     public RequestContextCheck(
-            UUID cluster,
-            EpochGuard epochGuard,
-            SecurityAlarmSink alarms,
-            EpochNamespace namespace) {
+            UUID cluster, EpochGuard epochGuard, SecurityAlarmSink alarms, EpochNamespace namespace) {
         this.cluster = cluster;
         this.epochGuard = epochGuard;
         this.alarms = alarms;
@@ -73,8 +69,7 @@ public final class RequestContextCheck {
     public Accepted accept(RequestContext context) {
         Accepted accepted = acceptStale(context);
         if (accepted.stale()) {
-            throw RpcErrors.fromHandler(
-                    new StaleEpochException(accepted.epoch(), epochGuard.max()));
+            throw RpcErrors.fromHandler(new StaleEpochException(accepted.epoch(), epochGuard.max()));
         }
         return accepted;
     }
@@ -83,10 +78,9 @@ public final class RequestContextCheck {
     public Accepted acceptStale(RequestContext context) {
         requireCompatible(context, cluster, namespace);
         try {
-            UUID operation =
-                    context.getOperation().isEmpty()
-                            ? new UUID(0, 0)
-                            : WireCodec.uuid(context.getOperation(), "operation id");
+            UUID operation = context.getOperation().isEmpty()
+                    ? new UUID(0, 0)
+                    : WireCodec.uuid(context.getOperation(), "operation id");
             Epoch epoch = Epoch.decode(context.getEpoch());
             if (epoch.compareTo(epochGuard.max()) > 0) {
                 return new Accepted(epoch, handleHigherEpoch(epoch), operation);
@@ -105,9 +99,8 @@ public final class RequestContextCheck {
         }
         requirePossible(epoch, peer);
         if (EPOCH_FOLLOWER_ROLES.contains(peer.role())) {
-            String message =
-                    "Refused epoch %s from %s: %s is obeyed here, and epochs come from nodes alone"
-                            .formatted(epoch, peer, epochGuard.max());
+            String message = "Refused epoch %s from %s: %s is obeyed here, and epochs come from nodes alone"
+                    .formatted(epoch, peer, epochGuard.max());
             alarms.raise(peer.uri(), SecurityAlarmSink.FOREIGN_EPOCH, message);
             throw RpcErrors.refused(message, "Take the epoch of the order that a node gave");
         }
@@ -116,17 +109,14 @@ public final class RequestContextCheck {
 
     /** Returns the role that may announce new epochs in a namespace. */
     static String epochAuthorityRole(EpochNamespace namespace) {
-        return namespace == EpochNamespace.DRILL
-                ? PeerIdentity.REHEARSAL_ROLE
-                : PeerIdentity.NODE_ROLE;
+        return namespace == EpochNamespace.DRILL ? PeerIdentity.REHEARSAL_ROLE : PeerIdentity.NODE_ROLE;
     }
 
     private void requirePossible(Epoch epoch, PeerIdentity from) {
         try {
             epochGuard.requirePossible(epoch);
         } catch (ImpossibleEpochException e) {
-            alarms.raise(
-                    from.uri(), SecurityAlarmSink.IMPOSSIBLE_EPOCH, String.valueOf(e.getMessage()));
+            alarms.raise(from.uri(), SecurityAlarmSink.IMPOSSIBLE_EPOCH, String.valueOf(e.getMessage()));
             throw RpcErrors.fromHandler(e);
         }
     }
@@ -156,8 +146,7 @@ public final class RequestContextCheck {
      *
      * @throws StatusRuntimeException WRONG_VERSION, REHEARSAL, UNAUTHORIZED (foreign cluster), REFUSED (malformed)
      */
-    public static void requireCompatible(
-            RequestContext context, UUID cluster, EpochNamespace namespace) {
+    public static void requireCompatible(RequestContext context, UUID cluster, EpochNamespace namespace) {
         if (context.getProtocol() != WireCodec.PROTOCOL_VERSION) {
             throw RpcErrors.status(
                     ErrorDetail.Code.WRONG_VERSION,

@@ -50,29 +50,20 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
      *
      * @throws GeneralSecurityException if the signature does not match, or the signer is not a trusted member of the cluster
      */
-    public PeerIdentity verify(String purpose, ByteString bytes, TlsMaterial verifier)
-            throws GeneralSecurityException {
-        return verify(
-                message(purpose, bytes),
-                verifier,
-                rights -> rights.maySomewhere(Permission.RESTORE));
+    public PeerIdentity verify(String purpose, ByteString bytes, TlsMaterial verifier) throws GeneralSecurityException {
+        return verify(message(purpose, bytes), verifier, rights -> rights.maySomewhere(Permission.RESTORE));
     }
 
     /** Verifies the text of a signed REST request, whose signer must be a data owner or an operator who may restore. */
-    public void requireRestorer(ByteString text, TlsMaterial verifier)
-            throws GeneralSecurityException {
+    public void requireRestorer(ByteString text, TlsMaterial verifier) throws GeneralSecurityException {
         PeerIdentity signer =
-                verify(
-                        text,
-                        verifier,
-                        rights -> rights.isOwner() || rights.maySomewhere(Permission.RESTORE));
+                verify(text, verifier, rights -> rights.isOwner() || rights.maySomewhere(Permission.RESTORE));
         if (!signer.role().equals(PeerIdentity.OPERATOR_ROLE)) {
             throw new CertificateException(signer + " has signed it, who is not a person");
         }
     }
 
-    private PeerIdentity verify(
-            ByteString message, TlsMaterial verifier, Predicate<Rights> hasRequiredRights)
+    private PeerIdentity verify(ByteString message, TlsMaterial verifier, Predicate<Rights> hasRequiredRights)
             throws GeneralSecurityException {
         if (chain.isEmpty() || chain.size() > MAX_CHAIN_LENGTH) {
             throw new CertificateException("it shows " + chain.size() + " certificates");
@@ -111,7 +102,8 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
     public void requireAdministrator(String purpose, ByteString bytes, TlsMaterial verifier)
             throws GeneralSecurityException {
         PeerIdentity signer = verify(purpose, bytes, verifier);
-        X509Certificate certificate = CertificateChainParser.parse(chain.getFirst().toByteArray());
+        X509Certificate certificate =
+                CertificateChainParser.parse(chain.getFirst().toByteArray());
         if (!signer.role().equals(PeerIdentity.OPERATOR_ROLE)
                 || !CertifiedRights.of(certificate).may(Permission.ADMINISTER)) {
             throw new CertificateException(signer + " has signed it, who is not an administrator");

@@ -50,10 +50,7 @@ public final class AgentDialer implements AutoCloseable {
      * @param agentAddress the agent's loopback address
      * @param onServerList receives each node list that a node sends, and should pass it to {@link #dial}
      */
-    public AgentDialer(
-            TlsMaterial tls,
-            InetSocketAddress agentAddress,
-            Consumer<List<Endpoint>> onServerList) {
+    public AgentDialer(TlsMaterial tls, InetSocketAddress agentAddress, Consumer<List<Endpoint>> onServerList) {
         this.tls = tls;
         this.agentAddress = agentAddress;
         this.onServerList = onServerList;
@@ -72,11 +69,7 @@ public final class AgentDialer implements AutoCloseable {
         }
         for (Endpoint server : closed ? List.<Endpoint>of() : servers) {
             threadsByServer.computeIfAbsent(
-                    server,
-                    _ ->
-                            Thread.ofVirtual()
-                                    .name("dial-" + server)
-                                    .start(() -> maintainConnection(server)));
+                    server, _ -> Thread.ofVirtual().name("dial-" + server).start(() -> maintainConnection(server)));
         }
     }
 
@@ -117,11 +110,8 @@ public final class AgentDialer implements AutoCloseable {
                     lastLogged = reason;
                 }
                 // Add jitter, because all agents lose a node at the same moment.
-                Thread.sleep(
-                        ThreadLocalRandom.current()
-                                .nextLong(backoff.toMillis() / 2, backoff.toMillis()));
-                backoff =
-                        Duration.ofMillis(Math.min(2 * backoff.toMillis(), MAX_BACKOFF.toMillis()));
+                Thread.sleep(ThreadLocalRandom.current().nextLong(backoff.toMillis() / 2, backoff.toMillis()));
+                backoff = Duration.ofMillis(Math.min(2 * backoff.toMillis(), MAX_BACKOFF.toMillis()));
             }
         } catch (InterruptedException e) {
             // This node is no longer wanted.
@@ -141,17 +131,14 @@ public final class AgentDialer implements AutoCloseable {
                     log.info("connected to {}", server);
                 }
                 if (event.getServersCount() > 0) {
-                    List<Endpoint> servers =
-                            event.getServersList().stream()
-                                    .limit(MAX_SERVERS)
-                                    .map(Endpoint::parse)
-                                    .toList();
+                    List<Endpoint> servers = event.getServersList().stream()
+                            .limit(MAX_SERVERS)
+                            .map(Endpoint::parse)
+                            .toList();
                     onServerList.accept(servers);
                 }
                 if (!event.getTunnel().isEmpty()) {
-                    Thread.ofVirtual()
-                            .name("tunnel")
-                            .start(() -> serveTunnel(channel, event.getTunnel()));
+                    Thread.ofVirtual().name("tunnel").start(() -> serveTunnel(channel, event.getTunnel()));
                 }
             }
             return "it has closed the connection";
@@ -168,9 +155,8 @@ public final class AgentDialer implements AutoCloseable {
     private void serveTunnel(ManagedChannel channel, ByteString id) {
         try (Socket socket = new Socket(agentAddress.getAddress(), agentAddress.getPort())) {
             TunnelBridge bridge = new TunnelBridge(socket);
-            ClientCallStreamObserver<TunnelData> call =
-                    (ClientCallStreamObserver<TunnelData>)
-                            DialInGrpc.newStub(channel).tunnel(new FromNode(bridge));
+            ClientCallStreamObserver<TunnelData> call = (ClientCallStreamObserver<TunnelData>)
+                    DialInGrpc.newStub(channel).tunnel(new FromNode(bridge));
             call.onNext(TunnelData.newBuilder().setTunnel(id).build());
             bridge.pump(call);
         } catch (IOException e) {
@@ -178,8 +164,7 @@ public final class AgentDialer implements AutoCloseable {
         }
     }
 
-    private record FromNode(TunnelBridge bridge)
-            implements ClientResponseObserver<TunnelData, TunnelData> {
+    private record FromNode(TunnelBridge bridge) implements ClientResponseObserver<TunnelData, TunnelData> {
         @Override
         public void beforeStart(ClientCallStreamObserver<TunnelData> call) {
             call.setOnReadyHandler(bridge::onReady);

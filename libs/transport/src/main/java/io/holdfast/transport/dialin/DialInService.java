@@ -76,10 +76,9 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
 
         synchronized void closeAsReplaced() {
             try {
-                call.onError(
-                        RpcErrors.refused(
-                                "Another connection of this client has replaced this one",
-                                "If its machine was cloned, add the clone as a client of its own"));
+                call.onError(RpcErrors.refused(
+                        "Another connection of this client has replaced this one",
+                        "If its machine was cloned, add the clone as a client of its own"));
             } catch (RuntimeException e) {
                 // The call has already ended.
             }
@@ -88,18 +87,14 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
 
     @Override
     public ServerServiceDefinition bindService() {
-        return ServerInterceptors.intercept(
-                DialInGrpc.bindService(this),
-                new ServerInterceptor() {
-                    @Override
-                    public <A, B> ServerCall.Listener<A> interceptCall(
-                            ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> next) {
-                        SSLSession session =
-                                call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-                        return Contexts.interceptCall(
-                                Context.current().withValue(SESSION, session), call, headers, next);
-                    }
-                });
+        return ServerInterceptors.intercept(DialInGrpc.bindService(this), new ServerInterceptor() {
+            @Override
+            public <A, B> ServerCall.Listener<A> interceptCall(
+                    ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> next) {
+                SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+                return Contexts.interceptCall(Context.current().withValue(SESSION, session), call, headers, next);
+            }
+        });
     }
 
     /** Sets the nodes that agents should attach to, and notifies the agents if the list changed. */
@@ -127,9 +122,8 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
         String client = PeerIdentity.current().id();
         Optional<String> why;
         try {
-            why =
-                    admissionCheck.apply(
-                            client, SESSION.get().getPeerCertificates()[0].getPublicKey());
+            why = admissionCheck.apply(
+                    client, SESSION.get().getPeerCertificates()[0].getPublicKey());
         } catch (SSLPeerUnverifiedException e) {
             why = Optional.of("It has no certificate");
         }
@@ -157,20 +151,16 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
     Optional<Tunnel> open(String client, Socket socket) {
         Attachment agent = attachmentsByClient.get(client);
         ByteString id = WireCodec.bytes(UUID.randomUUID());
-        PendingTunnel tunnel =
-                new PendingTunnel(client, new TunnelBridge(socket), new CompletableFuture<>());
+        PendingTunnel tunnel = new PendingTunnel(client, new TunnelBridge(socket), new CompletableFuture<>());
         pendingTunnels.put(id, tunnel);
         try {
-            if (agent == null || !agent.send(AttachEvent.newBuilder().setTunnel(id).build())) {
+            if (agent == null
+                    || !agent.send(AttachEvent.newBuilder().setTunnel(id).build())) {
                 return Optional.empty();
             }
-            return Optional.ofNullable(
-                            tunnel.opened()
-                                    .completeOnTimeout(
-                                            null,
-                                            TUNNEL_OPEN_TIMEOUT.toMillis(),
-                                            TimeUnit.MILLISECONDS)
-                                    .join())
+            return Optional.ofNullable(tunnel.opened()
+                            .completeOnTimeout(null, TUNNEL_OPEN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                            .join())
                     .map(call -> () -> tunnel.bridge().pump(call));
         } finally {
             pendingTunnels.remove(id);
@@ -179,8 +169,7 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
 
     @Override
     public StreamObserver<TunnelData> tunnel(StreamObserver<TunnelData> toAgent) {
-        return new TunnelCall(
-                PeerIdentity.current().id(), (ServerCallStreamObserver<TunnelData>) toAgent);
+        return new TunnelCall(PeerIdentity.current().id(), (ServerCallStreamObserver<TunnelData>) toAgent);
     }
 
     /** A tunnel's call, which has no bridge until its first message names one. */

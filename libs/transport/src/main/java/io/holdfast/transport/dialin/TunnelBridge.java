@@ -37,10 +37,9 @@ final class TunnelBridge implements StreamObserver<TunnelData> {
                 while (!tunnel.isReady() && !socket.isClosed()) {
                     var _ = ready.tryAcquire(1, TimeUnit.SECONDS);
                 }
-                tunnel.onNext(
-                        TunnelData.newBuilder()
-                                .setData(ByteString.copyFrom(block, 0, count))
-                                .build());
+                tunnel.onNext(TunnelData.newBuilder()
+                        .setData(ByteString.copyFrom(block, 0, count))
+                        .build());
             }
         } catch (IOException | InterruptedException | RuntimeException e) {
             // The connection inside the tunnel breaks, and its caller reports that.

@@ -35,8 +35,7 @@ public final class TunnelProxy implements AutoCloseable {
      *
      * @param isRefused whether the agent with a client id is barred from attaching
      */
-    public TunnelProxy(DialInService dialInService, Predicate<String> isRefused)
-            throws IOException {
+    public TunnelProxy(DialInService dialInService, Predicate<String> isRefused) throws IOException {
         this.isRefused = isRefused;
         this.dialInService = dialInService;
         this.listener = new ServerSocket(0, 1024, InetAddress.getLoopbackAddress());
@@ -72,13 +71,8 @@ public final class TunnelProxy implements AutoCloseable {
             Optional<DialInService.Tunnel> tunnel = dialInService.open(client, caller);
             try {
                 caller.getOutputStream()
-                        .write(
-                                ("HTTP/1.1 "
-                                                + (tunnel.isPresent()
-                                                        ? "200 OK"
-                                                        : failureStatus(client))
-                                                + "\r\n\r\n")
-                                        .getBytes(StandardCharsets.US_ASCII));
+                        .write(("HTTP/1.1 " + (tunnel.isPresent() ? "200 OK" : failureStatus(client)) + "\r\n\r\n")
+                                .getBytes(StandardCharsets.US_ASCII));
             } finally {
                 tunnel.ifPresent(DialInService.Tunnel::run);
             }
@@ -88,9 +82,7 @@ public final class TunnelProxy implements AutoCloseable {
     }
 
     private String failureStatus(String client) {
-        return isRefused.test(client)
-                ? "403 " + RpcErrors.ROAMING_REFUSED
-                : "503 " + RpcErrors.ROAMING_DISCONNECTED;
+        return isRefused.test(client) ? "403 " + RpcErrors.ROAMING_REFUSED : "503 " + RpcErrors.ROAMING_DISCONNECTED;
     }
 
     private static String readRequestHead(InputStream in) throws IOException {

@@ -59,8 +59,7 @@ public final class EpochGuard {
      */
     public static EpochGuard create(Path file, Epoch epoch) throws IOException {
         if (Files.exists(file)) {
-            throw new MissingEpochException(
-                    "Epoch file " + file + " already exists; open it instead of creating it");
+            throw new MissingEpochException("Epoch file " + file + " already exists; open it instead of creating it");
         }
         Path folder = folderOf(file);
         Files.createDirectories(folder);
@@ -169,9 +168,7 @@ public final class EpochGuard {
 
     private static void write(Path file, Epoch epoch) throws IOException {
         String body = "holdfast-epoch 1\nmax " + epoch + "\n";
-        byte[] bytes =
-                (body + "crc32c " + Checksums.crc32cHex(body) + "\n")
-                        .getBytes(StandardCharsets.ISO_8859_1);
+        byte[] bytes = (body + "crc32c " + Checksums.crc32cHex(body) + "\n").getBytes(StandardCharsets.ISO_8859_1);
         DurableFile.write(file, bytes);
     }
 

@@ -7,9 +7,8 @@ public final class StaleEpochException extends Exception {
     private final Epoch max;
 
     public StaleEpochException(Epoch offered, Epoch max) {
-        super(
-                "Refused epoch %s: epoch %s is already in effect here. The sender has missed a failover"
-                        .formatted(offered, max));
+        super("Refused epoch %s: epoch %s is already in effect here. The sender has missed a failover"
+                .formatted(offered, max));
         this.max = max;
     }
 

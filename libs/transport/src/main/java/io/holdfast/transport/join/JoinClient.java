@@ -89,9 +89,7 @@ public final class JoinClient {
         }
         JsonView stored = Json.parse(Files.readString(pendingKeyFile)).view();
         this.keyPair =
-                new KeyPair(
-                        EcKeys.publicKey(stored.string("public")),
-                        EcKeys.privateKey(stored.string("private")));
+                new KeyPair(EcKeys.publicKey(stored.string("public")), EcKeys.privateKey(stored.string("private")));
     }
 
     /** A folder whose certificate cannot be read counts as none. */
@@ -217,27 +215,21 @@ public final class JoinClient {
         }
     }
 
-    private static JoinException noLeaderError(
-            Map<Endpoint, String> errors, boolean outcomeUnknown) {
-        StringBuilder text =
-                new StringBuilder(
-                        outcomeUnknown
-                                ? "The token may or may not have been accepted for this machine:"
-                                : "No node accepted the token:");
-        errors.forEach(
-                (endpoint, why) -> text.append("\n  ").append(endpoint).append(": ").append(why));
+    private static JoinException noLeaderError(Map<Endpoint, String> errors, boolean outcomeUnknown) {
+        StringBuilder text = new StringBuilder(
+                outcomeUnknown
+                        ? "The token may or may not have been accepted for this machine:"
+                        : "No node accepted the token:");
+        errors.forEach((endpoint, why) ->
+                text.append("\n  ").append(endpoint).append(": ").append(why));
         return new JoinException(
                 outcomeUnknown ? JoinException.UNKNOWN : JoinException.FAILED,
-                text
-                        + "\nCheck that a site is active and its port open, then run the same command here again.");
+                text + "\nCheck that a site is active and its port open, then run the same command here again.");
     }
 
     private HttpsURLConnection connect(Endpoint endpoint, String path) throws IOException {
-        HttpsURLConnection call =
-                (HttpsURLConnection)
-                        URI.create("https://" + endpoint + path)
-                                .toURL()
-                                .openConnection(Proxy.NO_PROXY);
+        HttpsURLConnection call = (HttpsURLConnection)
+                URI.create("https://" + endpoint + path).toURL().openConnection(Proxy.NO_PROXY);
         call.setSSLSocketFactory(tls.getSocketFactory()); // identities are compared, not host names
         call.setInstanceFollowRedirects(false);
         call.setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
@@ -249,20 +241,17 @@ public final class JoinClient {
     }
 
     private JsonView exchange(HttpsURLConnection call) throws IOException {
-        JoinRequest request =
-                new JoinRequest(
-                        token.invitation(),
-                        token.proof(),
-                        JoinToken.digest("mark " + EcKeys.toBase64(keyPair.getPrivate())),
-                        keyPair.getPublic(),
-                        formerKeys);
+        JoinRequest request = new JoinRequest(
+                token.invitation(),
+                token.proof(),
+                JoinToken.digest("mark " + EcKeys.toBase64(keyPair.getPrivate())),
+                keyPair.getPublic(),
+                formerKeys);
         try (OutputStream out = call.getOutputStream()) {
             out.write(request.toJson().getBytes(StandardCharsets.UTF_8));
         }
         try (InputStream in =
-                call.getResponseCode() == HttpsURLConnection.HTTP_OK
-                        ? call.getInputStream()
-                        : call.getErrorStream()) {
+                call.getResponseCode() == HttpsURLConnection.HTTP_OK ? call.getInputStream() : call.getErrorStream()) {
             if (in == null) {
                 throw new IOException("HTTP " + call.getResponseCode() + " without a reason");
             }

@@ -16,8 +16,7 @@ import java.util.UUID;
  * @param key the client's newly generated public key; an agent's is certified
  * @param formerKeys the {@link #shortId}s of the keys of this machine's agents, which show that it replaces no other machine
  */
-public record JoinRequest(
-        UUID invitation, String proof, String mark, PublicKey key, List<String> formerKeys) {
+public record JoinRequest(UUID invitation, String proof, String mark, PublicKey key, List<String> formerKeys) {
     /** Keeps a request within {@link #MAX_BYTES}. */
     public static final int MAX_FORMER_KEYS = 50;
 

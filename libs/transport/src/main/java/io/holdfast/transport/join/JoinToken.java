@@ -46,8 +46,7 @@ public final class JoinToken {
     public static final int MAX_CHARS = 4096;
 
     private static final Pattern TOKEN_PATTERN =
-            Pattern.compile(
-                    "holdfast1\\.(agent|node|operator)\\.([A-Za-z0-9_-]{64})@([A-Za-z0-9_.:,\\[\\]-]+)");
+            Pattern.compile("holdfast1\\.(agent|node|operator)\\.([A-Za-z0-9_-]{64})@([A-Za-z0-9_.:,\\[\\]-]+)");
     private static final int FIELD_BYTES = 16;
     private static final int NONCE_BYTES = 12;
     private static final int TAG_BYTES = 16;
@@ -64,11 +63,7 @@ public final class JoinToken {
 
     /** Creates a token for the role {@code agent}, {@code node} or {@code operator}. */
     public static JoinToken create(
-            String role,
-            UUID invitation,
-            X509Certificate root,
-            List<Endpoint> endpoints,
-            SecureRandom random) {
+            String role, UUID invitation, X509Certificate root, List<Endpoint> endpoints, SecureRandom random) {
         byte[] secret = new byte[FIELD_BYTES];
         random.nextBytes(secret);
         return new JoinToken(
@@ -97,21 +92,17 @@ public final class JoinToken {
         if (endpoints.stream().anyMatch(endpoint -> endpoint.port().isEmpty())) {
             throw malformedToken();
         }
-        return new JoinToken(
-                parts.group(1), Base64.getUrlDecoder().decode(parts.group(2)), endpoints);
+        return new JoinToken(parts.group(1), Base64.getUrlDecoder().decode(parts.group(2)), endpoints);
     }
 
     private static FormatException malformedToken() {
-        return new FormatException(
-                "token", "(hidden)", "holdfast1.ROLE.SECRET@HOST:PORT; copy the whole line again");
+        return new FormatException("token", "(hidden)", "holdfast1.ROLE.SECRET@HOST:PORT; copy the whole line again");
     }
 
     /** Parses a token from the first line of a stream. */
     public static JoinToken read(InputStream in) throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
-        for (int c = in.read();
-                c >= 0 && c != '\n' && line.size() <= 2 * MAX_CHARS;
-                c = in.read()) {
+        for (int c = in.read(); c >= 0 && c != '\n' && line.size() <= 2 * MAX_CHARS; c = in.read()) {
             line.write(c);
         }
         if (line.size() % 2 == 1) {
@@ -148,8 +139,7 @@ public final class JoinToken {
 
     /** Whether the certificate is the root of the inviting cluster. */
     public boolean isRoot(X509Certificate certificate) {
-        return Arrays.equals(
-                fingerprint(certificate), 0, FIELD_BYTES, bytes, 2 * FIELD_BYTES, 3 * FIELD_BYTES);
+        return Arrays.equals(fingerprint(certificate), 0, FIELD_BYTES, bytes, 2 * FIELD_BYTES, 3 * FIELD_BYTES);
     }
 
     /** The proof that is sent to the node. The cluster state stores only its {@link #digest}. */
@@ -163,8 +153,7 @@ public final class JoinToken {
         random.nextBytes(nonce);
         try {
             byte[] sealed =
-                    cipher(Cipher.ENCRYPT_MODE, nonce)
-                            .doFinal(payload.print().getBytes(StandardCharsets.UTF_8));
+                    cipher(Cipher.ENCRYPT_MODE, nonce).doFinal(payload.print().getBytes(StandardCharsets.UTF_8));
             return Base64.getEncoder().encodeToString(Bytes.concat(nonce, sealed));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks AES-GCM", e);
@@ -175,11 +164,9 @@ public final class JoinToken {
     public JsonView open(String payload) {
         try {
             byte[] all = Base64.getDecoder().decode(payload);
-            return Json.parse(
-                            new String(
-                                    cipher(Cipher.DECRYPT_MODE, all)
-                                            .doFinal(all, NONCE_BYTES, all.length - NONCE_BYTES),
-                                    StandardCharsets.UTF_8))
+            return Json.parse(new String(
+                            cipher(Cipher.DECRYPT_MODE, all).doFinal(all, NONCE_BYTES, all.length - NONCE_BYTES),
+                            StandardCharsets.UTF_8))
                     .view();
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new FormatException(
@@ -215,17 +202,14 @@ public final class JoinToken {
 
     /** Returns the SHA-256 of a file, in hex. */
     public static String digest(Path file) throws IOException {
-        try (DigestInputStream in =
-                new DigestInputStream(Files.newInputStream(file), Sha256.newDigest())) {
+        try (DigestInputStream in = new DigestInputStream(Files.newInputStream(file), Sha256.newDigest())) {
             in.transferTo(OutputStream.nullOutputStream());
             return HexFormat.of().formatHex(in.getMessageDigest().digest());
         }
     }
 
     private static byte[] fingerprint(X509Certificate root) {
-        return Arrays.copyOf(
-                Sha256.of(Pem.text(List.of(root)).getBytes(StandardCharsets.US_ASCII)),
-                FIELD_BYTES);
+        return Arrays.copyOf(Sha256.of(Pem.text(List.of(root)).getBytes(StandardCharsets.US_ASCII)), FIELD_BYTES);
     }
 
     /** Omits the secret. */

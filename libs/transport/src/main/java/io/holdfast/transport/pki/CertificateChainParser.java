@@ -25,8 +25,7 @@ public final class CertificateChainParser {
      * @throws CertificateException if they are malformed, too many or too large
      */
     public static List<X509Certificate> read(List<ByteString> chain) throws CertificateException {
-        if (chain.size() > MAX_CHAIN_LENGTH
-                || chain.stream().anyMatch(c -> c.size() > MAX_CERTIFICATE_BYTES)) {
+        if (chain.size() > MAX_CHAIN_LENGTH || chain.stream().anyMatch(c -> c.size() > MAX_CERTIFICATE_BYTES)) {
             throw new CertificateException(
                     "Refused a chain of %s certificates: expected at most %s, each of at most %s bytes"
                             .formatted(chain.size(), MAX_CHAIN_LENGTH, MAX_CERTIFICATE_BYTES));

@@ -26,8 +26,7 @@ public final class CertificateDnsBlocker extends InetAddressResolverProvider {
         InetAddressResolver jdk = configuration.builtinResolver();
         return new InetAddressResolver() {
             @Override
-            public Stream<InetAddress> lookupByName(String host, LookupPolicy policy)
-                    throws UnknownHostException {
+            public Stream<InetAddress> lookupByName(String host, LookupPolicy policy) throws UnknownHostException {
                 if (isCalledByCertificateParser()) {
                     throw new UnknownHostException("No name in a certificate is looked up");
                 }
@@ -43,8 +42,6 @@ public final class CertificateDnsBlocker extends InetAddressResolverProvider {
 
     private static boolean isCalledByCertificateParser() {
         return StackWalker.getInstance()
-                .walk(frames ->
-                        frames.anyMatch(
-                                frame -> frame.getClassName().startsWith("sun.security.x509.")));
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().startsWith("sun.security.x509.")));
     }
 }

@@ -32,8 +32,7 @@ public final class DerValidator {
     private static final int SET = 0x31;
 
     /** Length and content of the object identifier 1.2.840.10045.4.3, which no certificate of RFC 5758 has. */
-    private static final String ECDSA_WITH_SPECIFIED =
-            latin1(HexFormat.of().parseHex("072a8648ce3d0403"));
+    private static final String ECDSA_WITH_SPECIFIED = latin1(HexFormat.of().parseHex("072a8648ce3d0403"));
 
     private DerValidator() {}
 
@@ -43,8 +42,7 @@ public final class DerValidator {
      * @param algorithm a {@link KeyFactory} algorithm name
      * @throws GeneralSecurityException if the bytes are not a key of that algorithm
      */
-    public static PublicKey publicKey(String algorithm, byte[] der)
-            throws GeneralSecurityException {
+    public static PublicKey publicKey(String algorithm, byte[] der) throws GeneralSecurityException {
         requireSafeToParse(der);
         return KeyFactory.getInstance(algorithm).generatePublic(new X509EncodedKeySpec(der));
     }
@@ -77,10 +75,8 @@ public final class DerValidator {
             boolean hasParts = (tag & CONSTRUCTED) != 0;
             // Within parameters, the JDK descends into a tagged element even if it is marked
             // primitive.
-            boolean hidesParts =
-                    !hasParts && (tag & TAG_CLASS_MASK) != 0 && level > TBS_FIELD_DEPTH;
-            boolean splitString =
-                    hasParts && (tag & TAG_CLASS_MASK) == 0 && tag != SEQUENCE && tag != SET;
+            boolean hidesParts = !hasParts && (tag & TAG_CLASS_MASK) != 0 && level > TBS_FIELD_DEPTH;
+            boolean splitString = hasParts && (tag & TAG_CLASS_MASK) == 0 && tag != SEQUENCE && tag != SET;
             boolean padded = digits > 0 && length < (digits == 1 ? 0x80 : 0x100);
             if (length > to - at
                     || padded
@@ -99,8 +95,7 @@ public final class DerValidator {
      * values, which hold no algorithms but could hide such lengths.
      */
     private static boolean mayHideIndefiniteLengths(byte[] der) {
-        return latin1(der).chars().filter(each -> each == INDEFINITE_LENGTH).count()
-                > 128 + der.length / 128;
+        return latin1(der).chars().filter(each -> each == INDEFINITE_LENGTH).count() > 128 + der.length / 128;
     }
 
     private static String latin1(byte[] bytes) {

@@ -63,7 +63,8 @@ public final class EcKeys {
         BigInteger x = key.getW().getAffineX();
         BigInteger y = key.getW().getAffineY();
         BigInteger right = x.pow(3).add(curve.getA().multiply(x)).add(curve.getB());
-        return x.max(y).compareTo(prime) < 0 && y.pow(2).subtract(right).mod(prime).signum() == 0;
+        return x.max(y).compareTo(prime) < 0
+                && y.pow(2).subtract(right).mod(prime).signum() == 0;
     }
 
     /**

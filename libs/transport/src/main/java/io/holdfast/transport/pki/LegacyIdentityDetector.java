@@ -29,8 +29,7 @@ public final class LegacyIdentityDetector {
         try {
             return Pem.readCertificates(identityDir.resolve("ca.pem")).stream()
                     .limit(1)
-                    .filter(root ->
-                            root.getSubjectX500Principal().getName().contains("O=holdfast "))
+                    .filter(root -> root.getSubjectX500Principal().getName().contains("O=holdfast "))
                     .anyMatch(root -> root.getBasicConstraints() == LEGACY_ROOT_PATH_LENGTH);
         } catch (IOException unreadable) {
             return false;

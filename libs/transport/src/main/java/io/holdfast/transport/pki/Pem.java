@@ -65,17 +65,13 @@ public final class Pem {
     }
 
     /** Writes certificates, in order; readable by everybody. */
-    public static void writeCertificates(Path file, List<X509Certificate> certificates)
-            throws IOException {
+    public static void writeCertificates(Path file, List<X509Certificate> certificates) throws IOException {
         write(file, text(certificates), PosixFilePermissions.fromString("rw-r--r--"));
     }
 
     /** Writes a private key; readable by the owner alone. */
     public static void writeKey(Path file, PrivateKey key) throws IOException {
-        write(
-                file,
-                text(key),
-                EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE));
+        write(file, text(key), EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE));
     }
 
     /**
@@ -87,16 +83,14 @@ public final class Pem {
         byte[] bytes = bytesOf(file);
         String text = TextFiles.decode(bytes);
         boolean isPem = text.contains("-----BEGIN "); // otherwise DER, which is not text
-        return parse(
-                isPem ? text.getBytes(StandardCharsets.UTF_8) : bytes, "Certificate file " + file);
+        return parse(isPem ? text.getBytes(StandardCharsets.UTF_8) : bytes, "Certificate file " + file);
     }
 
     private static List<X509Certificate> parse(byte[] text, String what) throws IOException {
         List<X509Certificate> certificates = new ArrayList<>();
         try {
             for (Certificate certificate :
-                    CertificateFactory.getInstance("X.509")
-                            .generateCertificates(new ByteArrayInputStream(text))) {
+                    CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(text))) {
                 if (certificate instanceof X509Certificate x509) {
                     certificates.add(x509);
                 }
@@ -163,9 +157,7 @@ public final class Pem {
             return parse(text.getBytes(StandardCharsets.ISO_8859_1), "certificates");
         } catch (IOException e) {
             throw new FormatException(
-                    "certificates",
-                    text.length() > 100 ? text.substring(0, 100) : text,
-                    "PEM of X.509 certificates");
+                    "certificates", text.length() > 100 ? text.substring(0, 100) : text, "PEM of X.509 certificates");
         }
     }
 
@@ -186,23 +178,20 @@ public final class Pem {
         }
     }
 
-    private static void write(Path file, String text, Set<PosixFilePermission> mode)
-            throws IOException {
+    private static void write(Path file, String text, Set<PosixFilePermission> mode) throws IOException {
         Path absolute = file.toAbsolutePath();
         Path folder = absolute.getParent();
         if (folder == null) {
             throw new IOException("PEM file " + file + " has no folder");
         }
         Files.createDirectories(
-                folder,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         Path temporary = absolute.resolveSibling(absolute.getFileName() + ".tmp");
         Files.deleteIfExists(temporary);
-        try (FileChannel channel =
-                FileChannel.open(
-                        temporary,
-                        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                        PosixFilePermissions.asFileAttribute(mode))) {
+        try (FileChannel channel = FileChannel.open(
+                temporary,
+                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                PosixFilePermissions.asFileAttribute(mode))) {
             ByteBuffer buffer = ByteBuffer.wrap(text.getBytes(StandardCharsets.ISO_8859_1));
             while (buffer.hasRemaining()) {
                 channel.write(buffer);

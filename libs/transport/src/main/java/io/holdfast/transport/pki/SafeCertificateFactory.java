@@ -40,10 +40,7 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
     public static void install() {
         try {
             Security.insertProviderAt(
-                    new First(
-                            new SafeCertificateFactory(
-                                    CertificateFactory.getInstance(CERTIFICATE_TYPE))),
-                    1);
+                    new First(new SafeCertificateFactory(CertificateFactory.getInstance(CERTIFICATE_TYPE))), 1);
         } catch (CertificateException e) {
             throw new IllegalStateException("This JDK reads no certificates", e);
         }
@@ -56,12 +53,7 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
             super(PROVIDER_NAME, "1", "X.509 certificates that are cheap to parse");
             putService(
                     new Service(
-                            this,
-                            "CertificateFactory",
-                            CERTIFICATE_TYPE,
-                            PROVIDER_NAME,
-                            List.of("X509"),
-                            Map.of()) {
+                            this, "CertificateFactory", CERTIFICATE_TYPE, PROVIDER_NAME, List.of("X509"), Map.of()) {
                         @Override
                         public Object newInstance(@Nullable Object parameter) {
                             return reader;
@@ -80,8 +72,7 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
     }
 
     @Override
-    public Collection<Certificate> engineGenerateCertificates(InputStream in)
-            throws CertificateException {
+    public Collection<Certificate> engineGenerateCertificates(InputStream in) throws CertificateException {
         List<Certificate> all = new ArrayList<>();
         for (InputStream der = readNextDer(in); der != null; der = readNextDer(in)) {
             all.addAll(delegate.generateCertificates(der));
@@ -97,8 +88,7 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
                 return readSequence(in);
             }
             StringBuilder text = new StringBuilder().append((char) first);
-            if (!readThrough(PEM_DASHES + "BEGIN ", in, text)
-                    || !readThrough(PEM_DASHES, in, text)) {
+            if (!readThrough(PEM_DASHES + "BEGIN ", in, text) || !readThrough(PEM_DASHES, in, text)) {
                 return null;
             }
             text.setLength(0);
@@ -118,8 +108,7 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
     }
 
     /** Appends input to {@code text} until it ends with {@code mark}. Returns false if the stream ends first. */
-    private static boolean readThrough(String mark, InputStream in, StringBuilder text)
-            throws IOException {
+    private static boolean readThrough(String mark, InputStream in, StringBuilder text) throws IOException {
         for (int next = in.read(); next >= 0; next = in.read()) {
             if (text.append((char) next).indexOf(mark, text.length() - mark.length()) >= 0) {
                 return true;
@@ -129,12 +118,10 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
     }
 
     /** Reads and validates the SEQUENCE whose tag was just consumed. */
-    private static InputStream readSequence(InputStream in)
-            throws IOException, CertificateException {
+    private static InputStream readSequence(InputStream in) throws IOException, CertificateException {
         int first = in.read();
         if (first < 0 || first == 0x80 || first > 0x82) {
-            throw new CertificateException(
-                    "A certificate has no definite length, or is far too long");
+            throw new CertificateException("A certificate has no definite length, or is far too long");
         }
         byte[] more = in.readNBytes(Math.max(0, first - 0x80));
         ByteArrayOutputStream whole = new ByteArrayOutputStream();
@@ -148,8 +135,7 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
     }
 
     @Override
-    public CertPath engineGenerateCertPath(List<? extends Certificate> certificates)
-            throws CertificateException {
+    public CertPath engineGenerateCertPath(List<? extends Certificate> certificates) throws CertificateException {
         return delegate.generateCertPath(certificates);
     }
 

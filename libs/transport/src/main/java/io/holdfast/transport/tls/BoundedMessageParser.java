@@ -42,42 +42,34 @@ final class BoundedMessageParser implements ClientInterceptor {
 
     /** Returns the service with bounded parsing of all requests. For services that agents call. */
     static ServerServiceDefinition withBoundedRequests(ServerServiceDefinition service) {
-        ServiceDescriptor.Builder descriptor =
-                ServiceDescriptor.newBuilder(service.getServiceDescriptor().getName())
-                        .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
+        ServiceDescriptor.Builder descriptor = ServiceDescriptor.newBuilder(
+                        service.getServiceDescriptor().getName())
+                .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
         List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
         for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
             methods.add(withBoundedRequests(method));
             descriptor.addMethod(methods.getLast().getMethodDescriptor());
         }
-        ServerServiceDefinition.Builder bounded =
-                ServerServiceDefinition.builder(descriptor.build());
+        ServerServiceDefinition.Builder bounded = ServerServiceDefinition.builder(descriptor.build());
         methods.forEach(bounded::addMethod);
         return bounded.build();
     }
 
-    private static <A, B> ServerMethodDefinition<A, B> withBoundedRequests(
-            ServerMethodDefinition<A, B> method) {
+    private static <A, B> ServerMethodDefinition<A, B> withBoundedRequests(ServerMethodDefinition<A, B> method) {
         MethodDescriptor<A, B> delegate = method.getMethodDescriptor();
         return ServerMethodDefinition.create(
-                delegate.toBuilder(
-                                boundedMarshaller(delegate.getRequestMarshaller()),
-                                delegate.getResponseMarshaller())
+                delegate.toBuilder(boundedMarshaller(delegate.getRequestMarshaller()), delegate.getResponseMarshaller())
                         .build(),
                 method.getServerCallHandler());
     }
 
     /** Applies the bounds to an agent's responses. */
     @Override
-    public <A, B> ClientCall<A, B> interceptCall(
-            MethodDescriptor<A, B> method, CallOptions options, Channel next) {
-        return new SimpleForwardingClientCall<>(
-                next.newCall(
-                        method.toBuilder(
-                                        method.getRequestMarshaller(),
-                                        boundedMarshaller(method.getResponseMarshaller()))
-                                .build(),
-                        options)) {
+    public <A, B> ClientCall<A, B> interceptCall(MethodDescriptor<A, B> method, CallOptions options, Channel next) {
+        return new SimpleForwardingClientCall<>(next.newCall(
+                method.toBuilder(method.getRequestMarshaller(), boundedMarshaller(method.getResponseMarshaller()))
+                        .build(),
+                options)) {
             @Override
             public void start(Listener<B> listener, Metadata headers) {
                 super.start(
@@ -96,10 +88,8 @@ final class BoundedMessageParser implements ClientInterceptor {
     private static <T> Marshaller<T> boundedMarshaller(Marshaller<T> delegate) {
         return delegate instanceof PrototypeMarshaller<T> typed
                         && typed.getMessagePrototype() instanceof Message prototype
-                ? new Bounded<>(
-                        delegate,
-                        prototype.getDescriptorForType(),
-                        (Parser<T>) DiscardUnknownFieldsParser.wrap(prototype.getParserForType()))
+                ? new Bounded<>(delegate, prototype.getDescriptorForType(), (Parser<T>)
+                        DiscardUnknownFieldsParser.wrap(prototype.getParserForType()))
                 : delegate;
     }
 
@@ -109,14 +99,12 @@ final class BoundedMessageParser implements ClientInterceptor {
      *
      * @return {@code countSoFar} plus this message's values
      */
-    private static int countValues(CodedInputStream in, Descriptor type, int countSoFar)
-            throws IOException {
+    private static int countValues(CodedInputStream in, Descriptor type, int countSoFar) throws IOException {
         int values = countSoFar;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            FieldDescriptor field =
-                    WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED
-                            ? type.findFieldByNumber(WireFormat.getTagFieldNumber(tag))
-                            : null;
+            FieldDescriptor field = WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED
+                    ? type.findFieldByNumber(WireFormat.getTagFieldNumber(tag))
+                    : null;
             if (field != null && field.getType() == FieldDescriptor.Type.MESSAGE) {
                 int outer = in.pushLimit(in.readRawVarint32());
                 values = countValues(in, field.getMessageType(), values + 1);
@@ -134,8 +122,7 @@ final class BoundedMessageParser implements ClientInterceptor {
         return values;
     }
 
-    private record Bounded<T>(Marshaller<T> delegate, Descriptor type, Parser<T> parser)
-            implements Marshaller<T> {
+    private record Bounded<T>(Marshaller<T> delegate, Descriptor type, Parser<T> parser) implements Marshaller<T> {
         @Override
         public InputStream stream(T message) {
             return delegate.stream(message);

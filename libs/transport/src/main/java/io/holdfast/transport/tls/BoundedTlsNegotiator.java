@@ -25,23 +25,20 @@ import org.slf4j.LoggerFactory;
 /** gRPC's TLS negotiator with per-peer limits added. It is gRPC's only hook this early in a connection. */
 final class BoundedTlsNegotiator implements ProtocolNegotiator {
     private static final RefusalLogger REFUSAL_LOG =
-            new RefusalLogger(
-                    LoggerFactory.getLogger(BoundedTlsNegotiator.class), System::nanoTime);
+            new RefusalLogger(LoggerFactory.getLogger(BoundedTlsNegotiator.class), System::nanoTime);
 
     private final ProtocolNegotiator delegate;
     private final BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> onConnect;
 
     /** @param onConnect called for each new connection, before its handshake */
     private BoundedTlsNegotiator(
-            ProtocolNegotiator delegate,
-            BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> onConnect) {
+            ProtocolNegotiator delegate, BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> onConnect) {
         this.delegate = delegate;
         this.onConnect = onConnect;
     }
 
     /** Each agent's memory use, across all ports of this process. */
-    private static final Map<PeerIdentity, InboundBufferLimiter.PeerUsage> USAGE_BY_AGENT =
-            new ConcurrentHashMap<>();
+    private static final Map<PeerIdentity, InboundBufferLimiter.PeerUsage> USAGE_BY_AGENT = new ConcurrentHashMap<>();
 
     /** The limit per channel: the current connection plus older ones that still have calls. */
     static final int MAX_CONNECTIONS_TO_AGENT = 16;
@@ -56,41 +53,29 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
      * @param peerCheck rejects expired and revoked certificates; such peers get an error and are then disconnected
      * @param roles the roles that may call some service of this server; other peers are rejected likewise
      */
-    static BoundedTlsNegotiator forServer(
-            SslContext context, PeerCheck peerCheck, Set<String> roles) {
-        return new BoundedTlsNegotiator(
-                InternalProtocolNegotiators.serverTls(context),
-                (channel, http) -> {
-                    var connection = channel.attr(ServerEventLoops.CONNECTION).get();
-                    return new HandshakeMeteringHandler(
-                            new HandshakeCostLimiter(connection),
-                            session -> {
-                                PeerIdentity peer = PeerIdentity.of(session);
-                                if (!peerCheck.isAllowed(session) || !roles.contains(peer.role())) {
-                                    connection.reject(peer);
-                                    var _ =
-                                            channel.eventLoop()
-                                                    .schedule(
-                                                            () -> closeNow(channel),
-                                                            REFUSAL_GRACE_SECONDS,
-                                                            TimeUnit.SECONDS);
-                                } else if (connection.authenticate(peer)) {
-                                    closeWhenRevoked(channel, session, peerCheck);
-                                } else {
-                                    closeNow(channel);
-                                }
-                                if (!peer.role().equals(PeerIdentity.AGENT_ROLE)) {
-                                    return null;
-                                }
-                                var usage =
-                                        USAGE_BY_AGENT.computeIfAbsent(
-                                                peer, _ -> new InboundBufferLimiter.PeerUsage());
-                                InboundBufferLimiter frames =
-                                        installLimiters(peer.toString(), usage, channel, http);
-                                frames.onDisconnect(connection::reportFlood);
-                                return frames;
-                            });
-                });
+    static BoundedTlsNegotiator forServer(SslContext context, PeerCheck peerCheck, Set<String> roles) {
+        return new BoundedTlsNegotiator(InternalProtocolNegotiators.serverTls(context), (channel, http) -> {
+            var connection = channel.attr(ServerEventLoops.CONNECTION).get();
+            return new HandshakeMeteringHandler(new HandshakeCostLimiter(connection), session -> {
+                PeerIdentity peer = PeerIdentity.of(session);
+                if (!peerCheck.isAllowed(session) || !roles.contains(peer.role())) {
+                    connection.reject(peer);
+                    var _ = channel.eventLoop()
+                            .schedule(() -> closeNow(channel), REFUSAL_GRACE_SECONDS, TimeUnit.SECONDS);
+                } else if (connection.authenticate(peer)) {
+                    closeWhenRevoked(channel, session, peerCheck);
+                } else {
+                    closeNow(channel);
+                }
+                if (!peer.role().equals(PeerIdentity.AGENT_ROLE)) {
+                    return null;
+                }
+                var usage = USAGE_BY_AGENT.computeIfAbsent(peer, _ -> new InboundBufferLimiter.PeerUsage());
+                InboundBufferLimiter frames = installLimiters(peer.toString(), usage, channel, http);
+                frames.onDisconnect(connection::reportFlood);
+                return frames;
+            });
+        });
     }
 
     /** Closes a connection immediately. {@code channel.close()} goes through HTTP/2, which waits for open streams. */
@@ -114,28 +99,24 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
     /** Checks periodically for revocation. Per-call checks miss a peer that makes no calls but keeps sending costly frames. */
     private static void closeWhenRevoked(Channel channel, SSLSession session, PeerCheck peerCheck) {
         long[] checkedVersion = {peerCheck.revocationVersion()};
-        ScheduledFuture<?> checks =
-                channel.eventLoop()
-                        .scheduleWithFixedDelay(
-                                () -> {
-                                    long now = peerCheck.revocationVersion();
-                                    if (now != checkedVersion[0] && peerCheck.isRevoked(session)) {
-                                        closeNow(channel);
-                                    }
-                                    checkedVersion[0] = now;
-                                },
-                                REFUSAL_GRACE_SECONDS,
-                                REFUSAL_GRACE_SECONDS,
-                                TimeUnit.SECONDS);
+        ScheduledFuture<?> checks = channel.eventLoop()
+                .scheduleWithFixedDelay(
+                        () -> {
+                            long now = peerCheck.revocationVersion();
+                            if (now != checkedVersion[0] && peerCheck.isRevoked(session)) {
+                                closeNow(channel);
+                            }
+                            checkedVersion[0] = now;
+                        },
+                        REFUSAL_GRACE_SECONDS,
+                        REFUSAL_GRACE_SECONDS,
+                        TimeUnit.SECONDS);
         var _ = channel.closeFuture().addListener(_ -> checks.cancel(false));
     }
 
     /** Installs the limits on the memory that an agent takes. @return the handler to put between TLS and HTTP/2 */
     private static InboundBufferLimiter installLimiters(
-            String agent,
-            InboundBufferLimiter.PeerUsage usage,
-            Channel channel,
-            Http2Connection http) {
+            String agent, InboundBufferLimiter.PeerUsage usage, Channel channel, Http2Connection http) {
         http.addListener(new Http2StreamLimiter(agent, usage, channel));
         InboundBufferLimiter frames = new InboundBufferLimiter(agent, usage, http);
         if (!OpenSsl.isAvailable()) {
@@ -156,14 +137,10 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
         Queue<Channel> open = new ConcurrentLinkedQueue<>();
         return new BoundedTlsNegotiator(
                 InternalProtocolNegotiators.tls(context, null, null),
-                (channel, http) ->
-                        new HandshakeMeteringHandler(
-                                new HandshakeCostLimiter(null),
-                                _ -> {
-                                    limitConnections(agent, open, channel);
-                                    return installLimiters(agent, usage, channel, http)
-                                            .limitResponseHeaders();
-                                }));
+                (channel, http) -> new HandshakeMeteringHandler(new HandshakeCostLimiter(null), _ -> {
+                    limitConnections(agent, open, channel);
+                    return installLimiters(agent, usage, channel, http).limitResponseHeaders();
+                }));
     }
 
     /**
@@ -175,9 +152,8 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
         var _ = newest.closeFuture().addListener(_ -> open.remove(newest));
         Channel oldest = open.size() > MAX_CONNECTIONS_TO_AGENT ? open.poll() : null;
         if (oldest != null) {
-            REFUSAL_LOG.warn(
-                    "Closed a connection of %s: it keeps %s newer ones open"
-                            .formatted(agent, MAX_CONNECTIONS_TO_AGENT));
+            REFUSAL_LOG.warn("Closed a connection of %s: it keeps %s newer ones open"
+                    .formatted(agent, MAX_CONNECTIONS_TO_AGENT));
             closeNow(oldest);
         }
     }

@@ -23,8 +23,7 @@ public final class CertifiedRights {
     public static Optional<String> uri(Rights rights) {
         return rights.isAdministrator()
                 ? Optional.empty()
-                : Optional.of(
-                        URI_PREFIX + URLEncoder.encode(rights.toString(), StandardCharsets.UTF_8));
+                : Optional.of(URI_PREFIX + URLEncoder.encode(rights.toString(), StandardCharsets.UTF_8));
     }
 
     /**
@@ -43,9 +42,7 @@ public final class CertifiedRights {
         }
         try {
             return Rights.parse(
-                    URLDecoder.decode(
-                            uris.getFirst().substring(URI_PREFIX.length()),
-                            StandardCharsets.UTF_8));
+                    URLDecoder.decode(uris.getFirst().substring(URI_PREFIX.length()), StandardCharsets.UTF_8));
         } catch (IllegalArgumentException e) {
             throw new CertificateException(refused + e.getMessage(), e);
         }

@@ -62,20 +62,13 @@ public final class ChannelCache implements AutoCloseable {
     }
 
     /** Returns a channel to the peer with this role and id, unless it is another agent than the expected one. */
-    public ManagedChannel channel(
-            Endpoint endpoint, String role, String id, Optional<ExpectedAgent> agent) {
+    public ManagedChannel channel(Endpoint endpoint, String role, String id, Optional<ExpectedAgent> agent) {
         return channel(new Key(endpoint, Set.of(role), id, agent, revokedUntil(Set.of(role), id)));
     }
 
     /** Returns a channel that accepts any peer with one of these roles, for callers that do not know its id. */
     public ManagedChannel channel(Endpoint endpoint, Set<String> expectedRoles) {
-        return channel(
-                new Key(
-                        endpoint,
-                        Set.copyOf(expectedRoles),
-                        "",
-                        Optional.empty(),
-                        Optional.empty()));
+        return channel(new Key(endpoint, Set.copyOf(expectedRoles), "", Optional.empty(), Optional.empty()));
     }
 
     private ManagedChannel channel(Key key) {
@@ -83,10 +76,7 @@ public final class ChannelCache implements AutoCloseable {
             evictIfNeeded();
         }
         long now = currentGeneration();
-        return channels.compute(
-                        key,
-                        (k, cached) ->
-                                new CachedChannel(cached == null ? open(k) : cached.channel(), now))
+        return channels.compute(key, (k, cached) -> new CachedChannel(cached == null ? open(k) : cached.channel(), now))
                 .channel();
     }
 
@@ -95,13 +85,11 @@ public final class ChannelCache implements AutoCloseable {
     }
 
     private void evictIfNeeded() {
-        if (createdCount.incrementAndGet() % CHANNELS_PER_GENERATION == 0
-                || channels.size() >= MAX_CHANNELS) {
+        if (createdCount.incrementAndGet() % CHANNELS_PER_GENERATION == 0 || channels.size() >= MAX_CHANNELS) {
             channels.keySet().forEach(key -> channels.computeIfPresent(key, this::evictIfUnused));
         }
         if (channels.size() >= MAX_CHANNELS) {
-            throw new IllegalStateException(
-                    "Already " + MAX_CHANNELS + " channels are in use; try again in a minute");
+            throw new IllegalStateException("Already " + MAX_CHANNELS + " channels are in use; try again in a minute");
         }
     }
 
@@ -119,13 +107,7 @@ public final class ChannelCache implements AutoCloseable {
     private ManagedChannel open(Key key) {
         return key.id().isEmpty()
                 ? GrpcTls.channel(key.endpoint(), tls, key.roles())
-                : GrpcTls.channel(
-                        key.endpoint(),
-                        tls,
-                        key.roles().iterator().next(),
-                        key.id(),
-                        key.agent(),
-                        alarms);
+                : GrpcTls.channel(key.endpoint(), tls, key.roles().iterator().next(), key.id(), key.agent(), alarms);
     }
 
     /** Closes and evicts the channels to an endpoint whose last connection attempt failed. */
@@ -159,14 +141,13 @@ public final class ChannelCache implements AutoCloseable {
     }
 
     private void evictMatching(Predicate<Key> filter) {
-        channels.entrySet()
-                .removeIf(entry -> {
-                    if (!filter.test(entry.getKey())) {
-                        return false;
-                    }
-                    entry.getValue().channel().shutdownNow();
-                    return true;
-                });
+        channels.entrySet().removeIf(entry -> {
+            if (!filter.test(entry.getKey())) {
+                return false;
+            }
+            entry.getValue().channel().shutdownNow();
+            return true;
+        });
     }
 
     /** Closes all channels. Later calls create new ones. */

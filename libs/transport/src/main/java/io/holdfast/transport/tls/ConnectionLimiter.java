@@ -37,8 +37,7 @@ public final class ConnectionLimiter implements AutoCloseable {
 
     private static final long RESERVED_DESCRIPTORS = 8192;
     private static final long HEAP_BYTES_PER_CONNECTION = 64 << 10;
-    private static final long PENDING_TIMEOUT_NANOS =
-            TimeUnit.SECONDS.toNanos(GrpcTls.HANDSHAKE_TIMEOUT_SECONDS);
+    private static final long PENDING_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(GrpcTls.HANDSHAKE_TIMEOUT_SECONDS);
 
     /** These roles act for many clients, so their reconnection rate is not limited. */
     private static final Set<String> SERVER_ROLES =
@@ -47,13 +46,11 @@ public final class ConnectionLimiter implements AutoCloseable {
     private static final RefusalLogger REFUSAL_LOG =
             new RefusalLogger(LoggerFactory.getLogger(ConnectionLimiter.class), System::nanoTime);
 
-    private static final int MAX_PER_PROCESS =
-            processLimit(
-                    ManagementFactory.getOperatingSystemMXBean()
-                                    instanceof UnixOperatingSystemMXBean unix
-                            ? unix.getMaxFileDescriptorCount()
-                            : Long.MAX_VALUE,
-                    Runtime.getRuntime().maxMemory());
+    private static final int MAX_PER_PROCESS = processLimit(
+            ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+                    ? unix.getMaxFileDescriptorCount()
+                    : Long.MAX_VALUE,
+            Runtime.getRuntime().maxMemory());
 
     private static final Semaphore PROCESS_PERMITS = new Semaphore(MAX_PER_PROCESS);
 
@@ -100,9 +97,7 @@ public final class ConnectionLimiter implements AutoCloseable {
      */
     public synchronized @Nullable Connection accept(SocketAddress remote, Runnable evict) {
         String address =
-                remote instanceof InetSocketAddress inet
-                        ? inet.getAddress().getHostAddress()
-                        : String.valueOf(remote);
+                remote instanceof InetSocketAddress inet ? inet.getAddress().getHostAddress() : String.valueOf(remote);
         if (!handshakeLimiter.tryAcquire(address)) {
             return null;
         }
@@ -134,17 +129,15 @@ public final class ConnectionLimiter implements AutoCloseable {
     private boolean evictFor(String address) {
         Connection victim = pending.getFirst();
         if (nanoClock.getAsLong() - victim.acceptedAt < PENDING_TIMEOUT_NANOS) {
-            var busiest =
-                    Collections.max(pendingByAddress.entrySet(), Map.Entry.comparingByValue());
+            var busiest = Collections.max(pendingByAddress.entrySet(), Map.Entry.comparingByValue());
             if (busiest.getValue() <= pendingByAddress.getOrDefault(address, 0) + 1) {
                 return false;
             }
             String largest = busiest.getKey();
-            victim =
-                    pending.stream()
-                            .filter(each -> each.address.equals(largest))
-                            .findFirst()
-                            .orElseThrow();
+            victim = pending.stream()
+                    .filter(each -> each.address.equals(largest))
+                    .findFirst()
+                    .orElseThrow();
             handshakeLimiter.refund(largest, 1); // an eviction is not a failed handshake
         } else {
             handshakeLimiter.recordFailure(victim.address, victim.peer);
@@ -185,10 +178,7 @@ public final class ConnectionLimiter implements AutoCloseable {
         /** Records that the peer presented a valid certificate. Returns false if the connection must be closed. */
         public boolean authenticate(PeerIdentity identity) {
             return authenticate(
-                    identity,
-                    identity.role().equals(PeerIdentity.AGENT_ROLE)
-                            ? MAX_PER_AGENT
-                            : MAX_PER_MEMBER);
+                    identity, identity.role().equals(PeerIdentity.AGENT_ROLE) ? MAX_PER_AGENT : MAX_PER_MEMBER);
         }
 
         /** Like {@link #authenticate(PeerIdentity)}, with a custom limit on the peer's connections. */
@@ -208,8 +198,7 @@ public final class ConnectionLimiter implements AutoCloseable {
                 }
                 peer = identity;
                 if (openByPeer.getOrDefault(identity, 0) >= max) {
-                    REFUSAL_LOG.warn(
-                            "Refused a connection of " + identity + ": it has " + max + " open");
+                    REFUSAL_LOG.warn("Refused a connection of " + identity + ": it has " + max + " open");
                     return false;
                 }
                 var _ = leavePending();

@@ -17,9 +17,7 @@ final class GrpcLogBridge extends Handler {
 
     /** The loggers of gRPC and of Ratis's shaded copy. Strongly referenced, since the JDK discards unreferenced loggers. */
     private static final List<Logger> LOGGERS =
-            List.of(
-                    Logger.getLogger("io.grpc"),
-                    Logger.getLogger("org.apache.ratis.thirdparty.io.grpc"));
+            List.of(Logger.getLogger("io.grpc"), Logger.getLogger("org.apache.ratis.thirdparty.io.grpc"));
 
     private final Consumer<String> lineSink;
 

@@ -129,10 +129,9 @@ public final class GrpcTls {
             Map<BindableService, Set<String>> services,
             EnrolledKeys enrolled,
             SecurityAlarmSink alarms) {
-        SslContextBuilder ssl =
-                SslContextBuilder.forServer(tls.keyManager())
-                        .trustManager(tls.clusterTrustManager(GrpcTls::unknownAuthority))
-                        .clientAuth(ClientAuth.REQUIRE);
+        SslContextBuilder ssl = SslContextBuilder.forServer(tls.keyManager())
+                .trustManager(tls.clusterTrustManager(GrpcTls::unknownAuthority))
+                .clientAuth(ClientAuth.REQUIRE);
         Set<String> callers = new HashSet<>();
         services.values().forEach(callers::addAll);
         if (!OpenSsl.isAvailable() && callers.contains(PeerIdentity.AGENT_ROLE)) {
@@ -144,48 +143,42 @@ public final class GrpcTls {
                             addresses,
                             System.getProperty("java.io.tmpdir"));
         }
-        NettyServerBuilder builder =
-                ServerEventLoops.configure(
-                                NettyServerBuilder.forAddress(addresses.get(0)),
-                                callers.contains(PeerIdentity.AGENT_ROLE))
-                        .protocolNegotiator(
-                                BoundedTlsNegotiator.forServer(
-                                        build(ssl),
-                                        new BoundedTlsNegotiator.PeerCheck() {
-                                            @Override
-                                            public boolean isAllowed(SSLSession session) {
-                                                return PeerAuthInterceptor.isAllowed(
-                                                        tls, enrolled, session);
-                                            }
+        NettyServerBuilder builder = ServerEventLoops.configure(
+                        NettyServerBuilder.forAddress(addresses.get(0)), callers.contains(PeerIdentity.AGENT_ROLE))
+                .protocolNegotiator(BoundedTlsNegotiator.forServer(
+                        build(ssl),
+                        new BoundedTlsNegotiator.PeerCheck() {
+                            @Override
+                            public boolean isAllowed(SSLSession session) {
+                                return PeerAuthInterceptor.isAllowed(tls, enrolled, session);
+                            }
 
-                                            @Override
-                                            public boolean isRevoked(SSLSession session) {
-                                                return PeerAuthInterceptor.isRevoked(
-                                                        tls, enrolled, session);
-                                            }
+                            @Override
+                            public boolean isRevoked(SSLSession session) {
+                                return PeerAuthInterceptor.isRevoked(tls, enrolled, session);
+                            }
 
-                                            @Override
-                                            public long revocationVersion() {
-                                                return tls.revocations().version();
-                                            }
-                                        },
-                                        callers))
-                        .executor(
-                                Executors.newThreadPerTaskExecutor(
-                                        Thread.ofVirtual().name("grpc-", 0).factory()))
-                        .handshakeTimeout(HANDSHAKE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                        .maxInboundMessageSize(WireCodec.MAX_MESSAGE_BYTES)
-                        .flowControlWindow(WINDOW_BYTES)
-                        .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
-                        .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
-                        .maxInboundMetadataSize(MAX_HEADER_BYTES)
-                        .decompressorRegistry(UNCOMPRESSED)
-                        .keepAliveTime(SERVER_KEEPALIVE_SECONDS, TimeUnit.SECONDS)
-                        .keepAliveTimeout(LONG_KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                        .permitKeepAliveTime(KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
-                        .permitKeepAliveWithoutCalls(true)
-                        .fallbackHandlerRegistry(new UnknownMethods())
-                        .addTransportFilter(PeerAuthInterceptor.verifyingFilter(tls, enrolled));
+                            @Override
+                            public long revocationVersion() {
+                                return tls.revocations().version();
+                            }
+                        },
+                        callers))
+                .executor(Executors.newThreadPerTaskExecutor(
+                        Thread.ofVirtual().name("grpc-", 0).factory()))
+                .handshakeTimeout(HANDSHAKE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .maxInboundMessageSize(WireCodec.MAX_MESSAGE_BYTES)
+                .flowControlWindow(WINDOW_BYTES)
+                .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
+                .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
+                .maxInboundMetadataSize(MAX_HEADER_BYTES)
+                .decompressorRegistry(UNCOMPRESSED)
+                .keepAliveTime(SERVER_KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTimeout(LONG_KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .permitKeepAliveTime(KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
+                .permitKeepAliveWithoutCalls(true)
+                .fallbackHandlerRegistry(new UnknownMethods())
+                .addTransportFilter(PeerAuthInterceptor.verifyingFilter(tls, enrolled));
         if (callers.contains(PeerIdentity.STORAGE_ROLE)) {
             builder.initialFlowControlWindow(WINDOW_BYTES);
         }
@@ -194,19 +187,17 @@ public final class GrpcTls {
         }
         Map<String, Set<String>> roles = new HashMap<>();
         Map<ServerServiceDefinition, Set<String>> definitions = new HashMap<>();
-        services.forEach((service, expected) ->
-                definitions.put(
-                        expected.contains(PeerIdentity.AGENT_ROLE)
-                                ? BoundedMessageParser.withBoundedRequests(service.bindService())
-                                : service.bindService(),
-                        expected));
+        services.forEach((service, expected) -> definitions.put(
+                expected.contains(PeerIdentity.AGENT_ROLE)
+                        ? BoundedMessageParser.withBoundedRequests(service.bindService())
+                        : service.bindService(),
+                expected));
         definitions.forEach((definition, expected) ->
                 roles.put(definition.getServiceDescriptor().getName(), expected));
         PeerAuthInterceptor interceptor = new PeerAuthInterceptor(tls, roles, alarms);
         definitions
                 .keySet()
-                .forEach(definition ->
-                        builder.addService(ServerInterceptors.intercept(definition, interceptor)));
+                .forEach(definition -> builder.addService(ServerInterceptors.intercept(definition, interceptor)));
         return builder.build();
     }
 
@@ -217,8 +208,7 @@ public final class GrpcTls {
      * reconnect, at most four times a second. It goes idle after {@value #IDLE_SECONDS} s without calls ({@value
      * #AGENT_IDLE_SECONDS} s for an agent), and reconnects on the next call after a certificate renewal or any revocation.
      */
-    public static ManagedChannel channel(
-            Endpoint endpoint, TlsMaterial tls, Set<String> expectedRoles) {
+    public static ManagedChannel channel(Endpoint endpoint, TlsMaterial tls, Set<String> expectedRoles) {
         return channel(endpoint, tls, tls.trustManager(expectedRoles), expectedRoles);
     }
 
@@ -240,11 +230,7 @@ public final class GrpcTls {
             String id,
             Optional<ExpectedAgent> agent,
             SecurityAlarmSink alarms) {
-        return channel(
-                endpoint,
-                tls,
-                tls.trustManager(role, (_, _) -> Optional.of(id), agent, alarms),
-                Set.of(role));
+        return channel(endpoint, tls, tls.trustManager(role, (_, _) -> Optional.of(id), agent, alarms), Set.of(role));
     }
 
     /** Returns a channel to the agent with this key, regardless of its certificate. Used to renew an expired certificate. */
@@ -255,8 +241,7 @@ public final class GrpcTls {
     private static ManagedChannel channel(
             Endpoint endpoint, TlsMaterial tls, X509ExtendedTrustManager trust, Set<String> roles) {
         return roles.contains(PeerIdentity.STORAGE_ROLE)
-                ? new MultiConnectionChannel(
-                        () -> connection(endpoint, tls, trust, roles, KEEPALIVE_SECONDS))
+                ? new MultiConnectionChannel(() -> connection(endpoint, tls, trust, roles, KEEPALIVE_SECONDS))
                 : connection(endpoint, tls, trust, roles, KEEPALIVE_SECONDS);
     }
 
@@ -277,62 +262,51 @@ public final class GrpcTls {
                 SslContextBuilder.forClient().keyManager(tls.keyManager()).trustManager(trust);
         Reconnecting reconnecting = new Reconnecting(tls);
         SslContext context = withoutResumption(build(ssl));
-        NettyChannelBuilder builder =
-                NettyChannelBuilder.forAddress(endpoint.host(), endpoint.requirePort())
-                        .sslContext(context)
-                        .flowControlWindow(WINDOW_BYTES);
+        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(endpoint.host(), endpoint.requirePort())
+                .sslContext(context)
+                .flowControlWindow(WINDOW_BYTES);
         if (roles.contains(PeerIdentity.STORAGE_ROLE)) {
             builder.initialFlowControlWindow(WINDOW_BYTES);
         }
         if (agent) {
             tls.agentProxy().ifPresent(builder::proxyDetector);
             InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
-                    builder,
-                    () -> BoundedTlsNegotiator.forAgentClient("the agent at " + endpoint, context));
+                    builder, () -> BoundedTlsNegotiator.forAgentClient("the agent at " + endpoint, context));
         }
-        ManagedChannel channel =
-                builder.decompressorRegistry(UNCOMPRESSED)
-                        .maxInboundMessageSize(WireCodec.MAX_MESSAGE_BYTES)
-                        .keepAliveTime(keepaliveSeconds, TimeUnit.SECONDS)
-                        .keepAliveTimeout(
-                                tls.identity().role().equals(PeerIdentity.AGENT_ROLE)
-                                        ? LONG_KEEPALIVE_TIMEOUT_SECONDS
-                                        : KEEPALIVE_TIMEOUT_SECONDS,
-                                TimeUnit.SECONDS)
-                        .idleTimeout(agent ? AGENT_IDLE_SECONDS : IDLE_SECONDS, TimeUnit.SECONDS)
-                        .disableRetry() // callers retry, with the same operation id
-                        .intercept(
-                                agent
-                                        ? List.of(
-                                                new BoundedMessageParser(),
-                                                new CallDeliveryTracker(),
-                                                reconnecting)
-                                        : List.of(new CallDeliveryTracker(), reconnecting))
-                        .build();
+        ManagedChannel channel = builder.decompressorRegistry(UNCOMPRESSED)
+                .maxInboundMessageSize(WireCodec.MAX_MESSAGE_BYTES)
+                .keepAliveTime(keepaliveSeconds, TimeUnit.SECONDS)
+                .keepAliveTimeout(
+                        tls.identity().role().equals(PeerIdentity.AGENT_ROLE)
+                                ? LONG_KEEPALIVE_TIMEOUT_SECONDS
+                                : KEEPALIVE_TIMEOUT_SECONDS,
+                        TimeUnit.SECONDS)
+                .idleTimeout(agent ? AGENT_IDLE_SECONDS : IDLE_SECONDS, TimeUnit.SECONDS)
+                .disableRetry() // callers retry, with the same operation id
+                .intercept(
+                        agent
+                                ? List.of(new BoundedMessageParser(), new CallDeliveryTracker(), reconnecting)
+                                : List.of(new CallDeliveryTracker(), reconnecting))
+                .build();
         reconnecting.channel.set(channel);
         return channel;
     }
 
     /** Replaces gRPC's error for unknown methods, which echoes a name that can be as long as the header limit. */
     private static final class UnknownMethods extends HandlerRegistry {
-        private static final ServerMethodDefinition<InputStream, InputStream> UNKNOWN =
-                ServerMethodDefinition.create(
-                        MethodDescriptor.<InputStream, InputStream>newBuilder(
-                                        new Bytes(), new Bytes())
-                                .setType(MethodDescriptor.MethodType.UNKNOWN)
-                                .setFullMethodName("unknown/unknown")
-                                .build(),
-                        (call, _) -> {
-                            call.close(
-                                    Status.UNIMPLEMENTED.withDescription(
-                                            "This server knows no such method"),
-                                    new Metadata());
-                            return new ServerCall.Listener<>() {};
-                        });
+        private static final ServerMethodDefinition<InputStream, InputStream> UNKNOWN = ServerMethodDefinition.create(
+                MethodDescriptor.<InputStream, InputStream>newBuilder(new Bytes(), new Bytes())
+                        .setType(MethodDescriptor.MethodType.UNKNOWN)
+                        .setFullMethodName("unknown/unknown")
+                        .build(),
+                (call, _) -> {
+                    call.close(
+                            Status.UNIMPLEMENTED.withDescription("This server knows no such method"), new Metadata());
+                    return new ServerCall.Listener<>() {};
+                });
 
         @Override
-        public ServerMethodDefinition<?, ?> lookupMethod(
-                String method, @Nullable String authority) {
+        public ServerMethodDefinition<?, ?> lookupMethod(String method, @Nullable String authority) {
             return UNKNOWN;
         }
     }
@@ -355,8 +329,7 @@ public final class GrpcTls {
         if (!OpenSsl.isAvailable()) {
             return refusal;
         }
-        OpenSslCertificateException unknown =
-                new OpenSslCertificateException(refusal.getMessage(), ISSUER_UNKNOWN);
+        OpenSslCertificateException unknown = new OpenSslCertificateException(refusal.getMessage(), ISSUER_UNKNOWN);
         unknown.initCause(refusal);
         return unknown;
     }
@@ -373,12 +346,9 @@ public final class GrpcTls {
 
     private static SslContext build(SslContextBuilder builder) {
         try {
-            return GrpcSslContexts.configure(
-                            builder, OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
+            return GrpcSslContexts.configure(builder, OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
                     .protocols("TLSv1.3")
-                    .option(
-                            OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES,
-                            MAX_HANDSHAKE_MESSAGE_BYTES)
+                    .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, MAX_HANDSHAKE_MESSAGE_BYTES)
                     .build();
         } catch (SSLException e) {
             throw new IllegalStateException("TLS cannot be set up", e);
@@ -391,8 +361,7 @@ public final class GrpcTls {
      */
     private static final class Reconnecting implements ClientInterceptor {
         private final AtomicReference<@Nullable ManagedChannel> channel = new AtomicReference<>();
-        private final AtomicLong lastReconnectNanos =
-                new AtomicLong(System.nanoTime() - RECONNECT_INTERVAL_NANOS);
+        private final AtomicLong lastReconnectNanos = new AtomicLong(System.nanoTime() - RECONNECT_INTERVAL_NANOS);
         private final TlsMaterial tls;
         private final AtomicLong tlsVersion;
 
@@ -402,8 +371,7 @@ public final class GrpcTls {
         }
 
         @Override
-        public <A, B> ClientCall<A, B> interceptCall(
-                MethodDescriptor<A, B> method, CallOptions options, Channel next) {
+        public <A, B> ClientCall<A, B> interceptCall(MethodDescriptor<A, B> method, CallOptions options, Channel next) {
             ManagedChannel managed = channel.get();
             long newest = tls.version();
             if (managed != null && tlsVersion.getAndSet(newest) != newest) {
@@ -412,13 +380,11 @@ public final class GrpcTls {
             if (managed != null && managed.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
                 long before = lastReconnectNanos.get();
                 long now = System.nanoTime();
-                if (now - before >= RECONNECT_INTERVAL_NANOS
-                        && lastReconnectNanos.compareAndSet(before, now)) {
+                if (now - before >= RECONNECT_INTERVAL_NANOS && lastReconnectNanos.compareAndSet(before, now)) {
                     managed.resetConnectBackoff();
                 }
             }
-            return new ForwardingClientCall.SimpleForwardingClientCall<>(
-                    next.newCall(method, options)) {
+            return new ForwardingClientCall.SimpleForwardingClientCall<>(next.newCall(method, options)) {
                 private final AtomicLong checkedVersion = new AtomicLong(newest);
 
                 // Cancels the call and returns false if the peer was revoked since the last
@@ -473,8 +439,7 @@ public final class GrpcTls {
         private void requireNotRevoked(Attributes connection) throws CertificateException {
             SSLSession session = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
             try {
-                if (session != null
-                        && session.getPeerCertificates()[0] instanceof X509Certificate peer) {
+                if (session != null && session.getPeerCertificates()[0] instanceof X509Certificate peer) {
                     tls.revocations().check(peer);
                 }
             } catch (SSLPeerUnverifiedException e) {

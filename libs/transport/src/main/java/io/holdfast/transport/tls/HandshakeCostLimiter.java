@@ -43,8 +43,7 @@ public final class HandshakeCostLimiter {
     }
 
     /** Runs a server's handshake on a platform thread, and charges its CPU time. The caller limits its duration. */
-    public static void handshake(SSLSocket socket, ConnectionLimiter.Connection inbound)
-            throws IOException {
+    public static void handshake(SSLSocket socket, ConnectionLimiter.Connection inbound) throws IOException {
         socket.setSSLParameters(withCheapGroups(socket.getSSLParameters()));
         long began = THREADS.getCurrentThreadCpuTime();
         try {

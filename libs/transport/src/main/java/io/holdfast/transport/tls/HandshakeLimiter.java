@@ -28,8 +28,7 @@ public final class HandshakeLimiter {
     /** How long after its end a flood is still reported. */
     static final Duration FLOOD_REPORT_TTL = Duration.ofMinutes(10);
 
-    private static final Duration REFILL_INTERVAL =
-            Duration.ofSeconds(1).dividedBy(TOKENS_PER_SECOND);
+    private static final Duration REFILL_INTERVAL = Duration.ofSeconds(1).dividedBy(TOKENS_PER_SECOND);
     private static final long LOG_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
     private static final int MAX_BUCKETS = 4096;
     private static final Logger LOG = LoggerFactory.getLogger(HandshakeLimiter.class);
@@ -84,8 +83,7 @@ public final class HandshakeLimiter {
     }
 
     synchronized Optional<Flood> flood() {
-        return Optional.ofNullable(flood)
-                .filter(_ -> nanoClock.getAsLong() - floodedAt < FLOOD_REPORT_TTL.toNanos());
+        return Optional.ofNullable(flood).filter(_ -> nanoClock.getAsLong() - floodedAt < FLOOD_REPORT_TTL.toNanos());
     }
 
     /** Takes a token from the bucket of an address or a peer. @return false when it is empty */

@@ -23,8 +23,7 @@ final class HandshakeMeteringHandler extends ChannelInboundHandlerAdapter {
 
     /** @param onHandshake called after the handshake; returns a handler to install after TLS, or null */
     HandshakeMeteringHandler(
-            HandshakeCostLimiter costLimiter,
-            Function<SSLSession, @Nullable ChannelHandler> onHandshake) {
+            HandshakeCostLimiter costLimiter, Function<SSLSession, @Nullable ChannelHandler> onHandshake) {
         this.costLimiter = costLimiter;
         this.onHandshake = onHandshake;
     }
@@ -51,20 +50,17 @@ final class HandshakeMeteringHandler extends ChannelInboundHandlerAdapter {
         if (!tls.engine().getUseClientMode() && !OpenSsl.isAvailable()) {
             HandshakeCostLimiter.restrictKeyExchanges(tls.engine());
         }
-        var _ =
-                tls.handshakeFuture()
-                        .addListener(done -> {
-                            if (done.isSuccess()) {
-                                finished = true;
-                                ChannelHandler next = onHandshake.apply(tls.engine().getSession());
-                                if (costLimiter.isDone()) {
-                                    pipeline.remove(this);
-                                }
-                                if (next != null) {
-                                    pipeline.addAfter(
-                                            pipeline.context(SslHandler.class).name(), null, next);
-                                }
-                            }
-                        });
+        var _ = tls.handshakeFuture().addListener(done -> {
+            if (done.isSuccess()) {
+                finished = true;
+                ChannelHandler next = onHandshake.apply(tls.engine().getSession());
+                if (costLimiter.isDone()) {
+                    pipeline.remove(this);
+                }
+                if (next != null) {
+                    pipeline.addAfter(pipeline.context(SslHandler.class).name(), null, next);
+                }
+            }
+        });
     }
 }

@@ -32,9 +32,7 @@ final class Http2StreamLimiter extends Http2ConnectionAdapter {
     public void onStreamAdded(Http2Stream stream) {
         if (usage.streams().incrementAndGet() > MAX_STREAMS && !disconnected) {
             disconnected = true;
-            REFUSAL_LOG.warn(
-                    "Closed a connection of %s: it has left %s calls open"
-                            .formatted(peer, MAX_STREAMS));
+            REFUSAL_LOG.warn("Closed a connection of %s: it has left %s calls open".formatted(peer, MAX_STREAMS));
             BoundedTlsNegotiator.closeNow(channel);
         }
     }

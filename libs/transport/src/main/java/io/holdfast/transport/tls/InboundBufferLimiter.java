@@ -36,8 +36,7 @@ import org.slf4j.LoggerFactory;
  */
 final class InboundBufferLimiter extends ChannelDuplexHandler {
     private static final RefusalLogger REFUSAL_LOG =
-            new RefusalLogger(
-                    LoggerFactory.getLogger(InboundBufferLimiter.class), System::nanoTime);
+            new RefusalLogger(LoggerFactory.getLogger(InboundBufferLimiter.class), System::nanoTime);
 
     private static final int PREFACE_BYTES = 24;
     private static final int HEADER_BYTES = 9;
@@ -130,14 +129,13 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         this.usage = usage;
         this.http = http;
         this.passThroughBytes = http.isServer() ? PREFACE_BYTES : 0;
-        http.addListener(
-                new Http2ConnectionAdapter() {
-                    @Override
-                    public void onStreamRemoved(Http2Stream removed) {
-                        UnparsedByteTracker was = trackersByStream.remove(removed);
-                        releaseAfterLastWrite(was == null ? 0 : was.bufferedBytes());
-                    }
-                });
+        http.addListener(new Http2ConnectionAdapter() {
+            @Override
+            public void onStreamRemoved(Http2Stream removed) {
+                UnparsedByteTracker was = trackersByStream.remove(removed);
+                releaseAfterLastWrite(was == null ? 0 : was.bufferedBytes());
+            }
+        });
     }
 
     /** Releases a closed stream's memory after the last write completes. gRPC holds it until then, and the peer can delay that. */
@@ -146,9 +144,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
             usage.bytes.addAndGet(-bytes);
         } else {
             usage.bytes.addAndGet(STREAM_OVERHEAD_BYTES);
-            var _ =
-                    lastWrite.addListener(
-                            _ -> usage.bytes.addAndGet(-bytes - STREAM_OVERHEAD_BYTES));
+            var _ = lastWrite.addListener(_ -> usage.bytes.addAndGet(-bytes - STREAM_OVERHEAD_BYTES));
         }
     }
 
@@ -160,17 +156,16 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
      */
     InboundBufferLimiter limitResponseHeaders() {
         Http2Connection.PropertyKey counted = http.newKey();
-        mayHaveHeaders =
-                id -> {
-                    Http2Stream answer = http.stream(id);
-                    if (answer == null) {
-                        return true; // a closed stream retains nothing
-                    }
-                    Integer before = answer.getProperty(counted);
-                    int now = before == null ? 1 : before + 1;
-                    answer.setProperty(counted, now);
-                    return now <= 2;
-                };
+        mayHaveHeaders = id -> {
+            Http2Stream answer = http.stream(id);
+            if (answer == null) {
+                return true; // a closed stream retains nothing
+            }
+            Integer before = answer.getProperty(counted);
+            int now = before == null ? 1 : before + 1;
+            answer.setProperty(counted, now);
+            return now <= 2;
+        };
         return this;
     }
 
@@ -181,8 +176,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
 
     /** The handler to put between the JDK's TLS and the socket. */
     TlsBacklogLimiter newTlsBacklogLimiter(Channel channel) {
-        return new TlsBacklogLimiter(
-                usage.tlsRecords, () -> disconnect(channel, "it does not read what TLS answers"));
+        return new TlsBacklogLimiter(usage.tlsRecords, () -> disconnect(channel, "it does not read what TLS answers"));
     }
 
     /** Returns the outbound handler to install ahead of gRPC's. */
@@ -223,8 +217,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         boolean data = header[3] == DATA_FRAME;
         streamId = ByteBuffer.wrap(header).getInt(5) & Integer.MAX_VALUE;
         if (header[3] == SETTINGS_FRAME && length > MAX_SETTINGS_PER_FRAME * SETTING_BYTES) {
-            disconnect(
-                    context, "it sends more than " + MAX_SETTINGS_PER_FRAME + " settings at once");
+            disconnect(context, "it sends more than " + MAX_SETTINGS_PER_FRAME + " settings at once");
             return;
         }
         if (data && (header[4] & PADDED_FLAG) != 0) {
@@ -236,9 +229,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
             return;
         }
         if (header[3] == HEADERS_FRAME && usage.bytes() > PeerUsage.MAX_BYTES) {
-            disconnect(
-                    context,
-                    "it has left calls that take more than " + PeerUsage.MAX_BYTES + " bytes");
+            disconnect(context, "it has left calls that take more than " + PeerUsage.MAX_BYTES + " bytes");
             return;
         }
         if (header[3] == HEADERS_FRAME && !mayHaveHeaders.test(streamId)) {
@@ -283,9 +274,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
             } else if (!tryReserve(payload)) {
                 payload.release();
                 disconnect(
-                        context,
-                        "it has begun messages that take more than %s bytes"
-                                .formatted(PeerUsage.MAX_BYTES));
+                        context, "it has begun messages that take more than %s bytes".formatted(PeerUsage.MAX_BYTES));
                 return;
             }
             context.fireChannelRead(payload);
@@ -297,11 +286,9 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         if (httpStream == null) {
             return true; // a closed stream retains nothing
         }
-        UnparsedByteTracker tracker =
-                trackersByStream.computeIfAbsent(httpStream, _ -> new UnparsedByteTracker());
+        UnparsedByteTracker tracker = trackersByStream.computeIfAbsent(httpStream, _ -> new UnparsedByteTracker());
         releaseConsumed(httpStream, tracker);
-        if (usage.bytes() + data.readableBytes() + UnparsedByteTracker.FRAME_OVERHEAD_BYTES
-                > PeerUsage.MAX_BYTES) {
+        if (usage.bytes() + data.readableBytes() + UnparsedByteTracker.FRAME_OVERHEAD_BYTES > PeerUsage.MAX_BYTES) {
             trackersByStream.forEach(this::releaseConsumed);
         }
         long before = tracker.bufferedBytes();
@@ -341,8 +328,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         if (tooMuch) {
             disconnect(
                     context,
-                    "it does not read what it asks for, of which %s bytes wait"
-                            .formatted(PeerUsage.MAX_UNREAD_BYTES));
+                    "it does not read what it asks for, of which %s bytes wait".formatted(PeerUsage.MAX_UNREAD_BYTES));
         }
     }
 
@@ -368,9 +354,8 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         int start = frame.readerIndex();
         return switch (frame.readableBytes()) {
             case HEADER_BYTES, HEADER_BYTES + PING_BYTES ->
-                    (frame.getByte(start + 3) == SETTINGS_FRAME
-                                    || frame.getByte(start + 3) == PING_FRAME)
-                            && (frame.getByte(start + 4) & ACK_FLAG) != 0;
+                (frame.getByte(start + 3) == SETTINGS_FRAME || frame.getByte(start + 3) == PING_FRAME)
+                        && (frame.getByte(start + 4) & ACK_FLAG) != 0;
             default -> isReset(frame);
         };
     }
@@ -391,9 +376,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
-        trackersByStream
-                .values()
-                .forEach(tracker -> usage.bytes.addAndGet(-tracker.bufferedBytes()));
+        trackersByStream.values().forEach(tracker -> usage.bytes.addAndGet(-tracker.bufferedBytes()));
         trackersByStream.clear();
         ByteBuf payload = content;
         if (payload != null) {

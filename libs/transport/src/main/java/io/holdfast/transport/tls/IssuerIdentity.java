@@ -18,9 +18,8 @@ import java.util.regex.Pattern;
  */
 public record IssuerIdentity(UUID cluster, Scope scope, String id) {
     private static final String URI_PREFIX = "holdfast-issuer:";
-    private static final Pattern URI =
-            Pattern.compile(
-                    "holdfast-issuer://([0-9a-f-]{36})/(members|agents|node|operator)/([A-Za-z0-9._@-]{1,100})");
+    private static final Pattern URI = Pattern.compile(
+            "holdfast-issuer://([0-9a-f-]{36})/(members|agents|node|operator)/([A-Za-z0-9._@-]{1,100})");
 
     /** What an issuing authority may certify. */
     public enum Scope {
@@ -64,12 +63,12 @@ public record IssuerIdentity(UUID cluster, Scope scope, String id) {
             case MEMBERS -> true;
             case AGENTS -> role.equals(PeerIdentity.AGENT_ROLE);
             case NODE ->
-                    Set.of(
-                                    PeerIdentity.NODE_ROLE,
-                                    PeerIdentity.STORAGE_ROLE,
-                                    PeerIdentity.REHEARSAL_ROLE,
-                                    PeerIdentity.AGENT_ROLE)
-                            .contains(role);
+                Set.of(
+                                PeerIdentity.NODE_ROLE,
+                                PeerIdentity.STORAGE_ROLE,
+                                PeerIdentity.REHEARSAL_ROLE,
+                                PeerIdentity.AGENT_ROLE)
+                        .contains(role);
             case OPERATOR -> role.equals(PeerIdentity.OPERATOR_ROLE);
         };
     }

@@ -36,9 +36,7 @@ public final class MultiConnectionChannel extends ManagedChannel {
     }
 
     private synchronized ManagedChannel connection(int number) {
-        return first.isShutdown()
-                ? first
-                : connections.computeIfAbsent(number, _ -> connectionFactory.get());
+        return first.isShutdown() ? first : connections.computeIfAbsent(number, _ -> connectionFactory.get());
     }
 
     private synchronized List<ManagedChannel> all() {

@@ -50,29 +50,22 @@ final class OutboundBufferLimiter extends ChannelOutboundHandlerAdapter {
         if (http.isServer()) {
             return;
         }
-        http.addListener(
-                new Http2ConnectionAdapter() {
-                    @Override
-                    public void onStreamHalfClosed(Http2Stream stream) {
-                        if (stream.state() == Http2Stream.State.HALF_CLOSED_REMOTE) {
-                            context.executor().execute(() -> reset(context, stream.id()));
-                        }
-                    }
-                });
+        http.addListener(new Http2ConnectionAdapter() {
+            @Override
+            public void onStreamHalfClosed(Http2Stream stream) {
+                if (stream.state() == Http2Stream.State.HALF_CLOSED_REMOTE) {
+                    context.executor().execute(() -> reset(context, stream.id()));
+                }
+            }
+        });
     }
 
     /** Resets a stream whose response ended before the agent read the whole request. gRPC would leave the rest queued. */
     private void reset(ChannelHandlerContext context, int stream) {
-        ChannelHandlerContext httpContext =
-                context.pipeline().context(Http2ConnectionHandler.class);
+        ChannelHandlerContext httpContext = context.pipeline().context(Http2ConnectionHandler.class);
         if (httpContext != null && http.stream(stream) != null) {
-            var _ =
-                    ((Http2ConnectionHandler) httpContext.handler())
-                            .resetStream(
-                                    httpContext,
-                                    stream,
-                                    Http2Error.CANCEL.code(),
-                                    httpContext.newPromise());
+            var _ = ((Http2ConnectionHandler) httpContext.handler())
+                    .resetStream(httpContext, stream, Http2Error.CANCEL.code(), httpContext.newPromise());
             httpContext.flush();
         }
     }
@@ -96,17 +89,12 @@ final class OutboundBufferLimiter extends ChannelOutboundHandlerAdapter {
         ByteBufHolder waiting = size < MIN_POOLED_BYTES ? copyUnpooled(part) : part;
         long bytes = queued.bytes.addAndGet(size);
         long parts = queued.parts.incrementAndGet();
-        var _ =
-                context.write(
-                        waiting,
-                        promise.unvoid()
-                                .addListener(_ -> {
-                                    queued.bytes.addAndGet(-size);
-                                    queued.parts.decrementAndGet();
-                                }));
+        var _ = context.write(waiting, promise.unvoid().addListener(_ -> {
+            queued.bytes.addAndGet(-size);
+            queued.parts.decrementAndGet();
+        }));
         if (bytes > MAX_BYTES || parts > MAX_QUEUED_BUFFERS) {
-            disconnect.accept(
-                    "it does not take %d messages of %d bytes in all".formatted(parts, bytes));
+            disconnect.accept("it does not take %d messages of %d bytes in all".formatted(parts, bytes));
         }
     }
 }

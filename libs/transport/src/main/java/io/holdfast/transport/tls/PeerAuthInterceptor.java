@@ -42,12 +42,10 @@ import org.slf4j.LoggerFactory;
 final class PeerAuthInterceptor implements ServerInterceptor {
     private static final Logger log = LoggerFactory.getLogger(PeerAuthInterceptor.class);
     private static final RefusalLogger REFUSAL_LOG = new RefusalLogger(log, System::nanoTime);
-    private static final Attributes.Key<AuthResult> VERIFICATION_KEY =
-            Attributes.Key.create("holdfast-judged-peer");
+    private static final Attributes.Key<AuthResult> VERIFICATION_KEY = Attributes.Key.create("holdfast-judged-peer");
 
     /** Gives a handler its server's alarm sink. */
-    static final Context.Key<SecurityAlarmSink> ALARMS =
-            Context.keyWithDefault("holdfast-alarms", (_, _, _) -> {});
+    static final Context.Key<SecurityAlarmSink> ALARMS = Context.keyWithDefault("holdfast-alarms", (_, _, _) -> {});
 
     static final int MAX_CALLS_PER_AGENT = 32;
 
@@ -58,8 +56,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     private final Set<Watched<?, ?>> openAgentCalls = ConcurrentHashMap.newKeySet();
     private volatile long checkedRevocationVersion;
 
-    PeerAuthInterceptor(
-            TlsMaterial tls, Map<String, Set<String>> rolesByService, SecurityAlarmSink alarms) {
+    PeerAuthInterceptor(TlsMaterial tls, Map<String, Set<String>> rolesByService, SecurityAlarmSink alarms) {
         this.alarms = alarms;
         this.tls = tls;
         this.rolesByService = Map.copyOf(rolesByService);
@@ -73,9 +70,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         return new ServerTransportFilter() {
             @Override
             public Attributes transportReady(Attributes transport) {
-                AuthResult result =
-                        verifySession(
-                                tls, enrolled, transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+                AuthResult result = verifySession(tls, enrolled, transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
                 SocketAddress from = transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
                 if (result.peer() == null) {
                     REFUSAL_LOG.warn("Connection from " + from + ": " + result.refusal());
@@ -115,8 +110,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         }
     }
 
-    private static AuthResult verifySession(
-            TlsMaterial tls, EnrolledKeys enrolled, @Nullable SSLSession session) {
+    private static AuthResult verifySession(TlsMaterial tls, EnrolledKeys enrolled, @Nullable SSLSession session) {
         if (session == null) {
             return new AuthResult(null, "Refused a connection without TLS");
         }
@@ -125,7 +119,8 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             for (Certificate certificate : session.getPeerCertificates()) {
                 chain.add((X509Certificate) certificate);
             }
-            PeerVerifier.Verified peer = tls.verifier().verify(chain, tls.clock().instant());
+            PeerVerifier.Verified peer =
+                    tls.verifier().verify(chain, tls.clock().instant());
             return new AuthResult(
                     enrolled.since(peer.identity(), chain.getFirst().getPublicKey())
                             .map(peer::byKeyEnrolledAt)
@@ -146,12 +141,11 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         try {
             peer = admit(call);
         } catch (StatusRuntimeException e) {
-            REFUSAL_LOG.warn(
-                    call.getMethodDescriptor().getFullMethodName()
-                            + " from "
-                            + call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
-                            + ": "
-                            + e.getStatus().getDescription());
+            REFUSAL_LOG.warn(call.getMethodDescriptor().getFullMethodName()
+                    + " from "
+                    + call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
+                    + ": "
+                    + e.getStatus().getDescription());
             call.close(e.getStatus(), e.getTrailers() == null ? new Metadata() : e.getTrailers());
             return new ServerCall.Listener<>() {};
         }
@@ -160,14 +154,11 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             openAgentCalls.add(watched);
         }
         try {
-            return watched.wrapListener(
-                    Contexts.interceptCall(
-                            Context.current()
-                                    .withValues(
-                                            PeerIdentity.CURRENT, peer.identity(), ALARMS, alarms),
-                            watched,
-                            headers,
-                            next));
+            return watched.wrapListener(Contexts.interceptCall(
+                    Context.current().withValues(PeerIdentity.CURRENT, peer.identity(), ALARMS, alarms),
+                    watched,
+                    headers,
+                    next));
         } catch (RuntimeException e) {
             onCallEnded(watched);
             throw e;
@@ -201,8 +192,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         if (open > MAX_CALLS_PER_AGENT) {
             releaseCallSlot(peer);
             throw RpcErrors.unavailable(
-                    "Agent %s has %s calls open, which is its limit"
-                            .formatted(peer.id(), MAX_CALLS_PER_AGENT),
+                    "Agent %s has %s calls open, which is its limit".formatted(peer.id(), MAX_CALLS_PER_AGENT),
                     "Try again when others have ended");
         }
     }
@@ -212,8 +202,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     }
 
     /** A call that ends when its peer is revoked. Its methods may be called from any thread. */
-    private static final class Watched<A, B>
-            extends ForwardingServerCall.SimpleForwardingServerCall<A, B> {
+    private static final class Watched<A, B> extends ForwardingServerCall.SimpleForwardingServerCall<A, B> {
         private final PeerVerifier.Verified peer;
         private final TlsMaterial tls;
         private final Consumer<Watched<?, ?>> onEnd;
@@ -222,11 +211,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         private boolean closed;
 
         /** @param onEnd run once, when the call completes or is cancelled */
-        Watched(
-                ServerCall<A, B> call,
-                PeerVerifier.Verified peer,
-                TlsMaterial tls,
-                Consumer<Watched<?, ?>> onEnd) {
+        Watched(ServerCall<A, B> call, PeerVerifier.Verified peer, TlsMaterial tls, Consumer<Watched<?, ?>> onEnd) {
             super(call);
             this.onEnd = onEnd;
             this.peer = peer;
@@ -250,8 +235,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             } catch (CertificateException e) {
                 StatusRuntimeException refusal = unauthorized(String.valueOf(e.getMessage()));
                 refused = refusal;
-                REFUSAL_LOG.warn(
-                        getMethodDescriptor().getFullMethodName() + " ends: " + e.getMessage());
+                REFUSAL_LOG.warn(getMethodDescriptor().getFullMethodName() + " ends: " + e.getMessage());
                 closeWith(refusal);
                 return refusal;
             }
@@ -370,17 +354,11 @@ final class PeerAuthInterceptor implements ServerInterceptor {
                     "A rehearsal talks to its own sandbox alone");
         }
         if (!roles.contains(peer.role())) {
-            throw forbidden(
-                    peer,
-                    "Refused " + peer + ": service " + service + " is for roles " + roles,
-                    alarms);
+            throw forbidden(peer, "Refused " + peer + ": service " + service + " is for roles " + roles, alarms);
         }
-        if (peer.role().equals(PeerIdentity.OPERATOR_ROLE)
-                && !verified.rights().isAdministrator()) {
+        if (peer.role().equals(PeerIdentity.OPERATOR_ROLE) && !verified.rights().isAdministrator()) {
             // The catalog and storage services cannot enforce scoped rights.
-            throw unauthorized(
-                    "Refused %s: of operators, service %s is for administrators"
-                            .formatted(peer, service));
+            throw unauthorized("Refused %s: of operators, service %s is for administrators".formatted(peer, service));
         }
         if (peer.role().equals(PeerIdentity.AGENT_ROLE) && !tls.revocations().isCurrent()) {
             throw RpcErrors.unavailable(
@@ -393,8 +371,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     }
 
     /** Returns the error for a call that the peer's role may not make. Raises an alarm for an agent, since no honest one does. */
-    static StatusRuntimeException forbidden(
-            PeerIdentity peer, String message, SecurityAlarmSink alarms) {
+    static StatusRuntimeException forbidden(PeerIdentity peer, String message, SecurityAlarmSink alarms) {
         if (peer.role().equals(PeerIdentity.AGENT_ROLE)) {
             alarms.raise(peer.uri(), SecurityAlarmSink.REQUEST, message);
         }
@@ -403,8 +380,6 @@ final class PeerAuthInterceptor implements ServerInterceptor {
 
     private static StatusRuntimeException unauthorized(String message) {
         return RpcErrors.status(
-                ErrorDetail.Code.UNAUTHORIZED,
-                message,
-                "Use a valid certificate of this cluster with a suitable role");
+                ErrorDetail.Code.UNAUTHORIZED, message, "Use a valid certificate of this cluster with a suitable role");
     }
 }

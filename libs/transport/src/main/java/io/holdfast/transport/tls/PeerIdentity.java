@@ -52,10 +52,8 @@ public record PeerIdentity(UUID cluster, String role, String id) {
     /** The caller's identity, within a gRPC handler of {@link GrpcServerHost}. */
     public static final Context.Key<PeerIdentity> CURRENT = Context.key("holdfast-peer");
 
-    private static final Pattern URI_PATTERN =
-            Pattern.compile(
-                    "holdfast://([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})"
-                            + "/([a-z]{1,16})/([A-Za-z0-9._@-]{1,100})");
+    private static final Pattern URI_PATTERN = Pattern.compile(
+            "holdfast://([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})" + "/([a-z]{1,16})/([A-Za-z0-9._@-]{1,100})");
     private static final Pattern ID_PATTERN = Pattern.compile("[A-Za-z0-9._@-]{1,100}");
     private static final int SAN_TYPE_URI = 6;
 
@@ -74,8 +72,7 @@ public record PeerIdentity(UUID cluster, String role, String id) {
         if (!matcher.matches()) {
             throw new FormatException("peer URI", uri, "holdfast://CLUSTER-UUID/ROLE/ID");
         }
-        return new PeerIdentity(
-                UUID.fromString(matcher.group(1)), matcher.group(2), matcher.group(3));
+        return new PeerIdentity(UUID.fromString(matcher.group(1)), matcher.group(2), matcher.group(3));
     }
 
     /** The peer of a finished handshake in which its certificate was required and checked. */
@@ -103,15 +100,12 @@ public record PeerIdentity(UUID cluster, String role, String id) {
             return parse(uris.get(0));
         } catch (IllegalArgumentException e) {
             throw new CertificateException(
-                    "Refused certificate %s: %s"
-                            .formatted(certificate.getSubjectX500Principal(), e.getMessage()),
-                    e);
+                    "Refused certificate %s: %s".formatted(certificate.getSubjectX500Principal(), e.getMessage()), e);
         }
     }
 
     /** Returns the URIs among a certificate's alternative names that start with {@code scheme}. */
-    static List<String> uris(X509Certificate certificate, String scheme)
-            throws CertificateException {
+    static List<String> uris(X509Certificate certificate, String scheme) throws CertificateException {
         Collection<List<?>> names;
         try {
             names = certificate.getSubjectAlternativeNames();
@@ -157,8 +151,7 @@ public record PeerIdentity(UUID cluster, String role, String id) {
         if (!roles.contains(peer.role())) {
             throw PeerAuthInterceptor.forbidden(
                     peer,
-                    "Refused %s %s: %s is for %s"
-                            .formatted(peer.role(), peer.id(), operation, roles),
+                    "Refused %s %s: %s is for %s".formatted(peer.role(), peer.id(), operation, roles),
                     PeerAuthInterceptor.ALARMS.get());
         }
         return peer;

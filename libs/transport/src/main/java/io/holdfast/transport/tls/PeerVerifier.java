@@ -38,23 +38,14 @@ final class PeerVerifier {
     record Link(String subject, Instant notBefore) {}
 
     /** A peer of this cluster, and the time in which its whole chain is valid. */
-    record Verified(
-            PeerIdentity identity,
-            Instant notBefore,
-            Instant notAfter,
-            List<Link> chain,
-            Rights rights) {
+    record Verified(PeerIdentity identity, Instant notBefore, Instant notAfter, List<Link> chain, Rights rights) {
         /**
          * Returns this peer as identified by its enrolled key alone: valid until the peer itself is revoked after {@code
          * since}.
          */
         Verified byKeyEnrolledAt(Instant since) {
             return new Verified(
-                    identity,
-                    Instant.MIN,
-                    Instant.MAX,
-                    List.of(new Link(identity.subject(), since)),
-                    rights);
+                    identity, Instant.MIN, Instant.MAX, List.of(new Link(identity.subject(), since)), rights);
         }
 
         /** @throws CertificateException if the peer or any of its issuers is revoked */
@@ -69,8 +60,7 @@ final class PeerVerifier {
             if (now.isAfter(notAfter)) {
                 throw new CertificateExpiredException(
                         "Refused %s: its certificate expired at %s, it is now %s. Renew the certificate of %s %s"
-                                .formatted(
-                                        identity, notAfter, now, identity.role(), identity.id()));
+                                .formatted(identity, notAfter, now, identity.role(), identity.id()));
             }
             if (now.isBefore(notBefore)) {
                 throw new CertificateNotYetValidException(
@@ -82,10 +72,10 @@ final class PeerVerifier {
 
     Verified verify(List<X509Certificate> presented, Instant now) throws CertificateException {
         requireSmall(presented);
-        List<X509Certificate> path = presented.stream().filter(c -> !c.equals(root)).toList();
+        List<X509Certificate> path =
+                presented.stream().filter(c -> !c.equals(root)).toList();
         if (path.isEmpty()) {
-            throw new CertificateException(
-                    "Refused a peer that presented no certificate of its own");
+            throw new CertificateException("Refused a peer that presented no certificate of its own");
         }
         X509Certificate leaf = path.get(0);
         Instant notBefore = Instant.MIN;
@@ -100,18 +90,11 @@ final class PeerVerifier {
             parameters.setRevocationEnabled(false);
             parameters.setDate(Date.from(at));
             CertPathValidator.getInstance("PKIX")
-                    .validate(
-                            CertificateFactory.getInstance("X.509").generateCertPath(path),
-                            parameters);
+                    .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
         } catch (GeneralSecurityException e) {
             throw new CertificateException(
                     "Refused certificate '%s': it was not issued by cluster %s, or its issuer was not valid with it (%s; valid from %s until %s)"
-                            .formatted(
-                                    leaf.getSubjectX500Principal(),
-                                    cluster,
-                                    e.getMessage(),
-                                    notBefore,
-                                    notAfter),
+                            .formatted(leaf.getSubjectX500Principal(), cluster, e.getMessage(), notBefore, notAfter),
                     e);
         }
         PeerIdentity identity = PeerIdentity.from(leaf);
@@ -119,15 +102,9 @@ final class PeerVerifier {
             throw new CertificateException("Refused " + identity + ": this is cluster " + cluster);
         }
         if (leaf.getBasicConstraints() >= 0) {
-            throw new CertificateException(
-                    "Refused " + identity + ": a CA certificate cannot identify a peer");
+            throw new CertificateException("Refused " + identity + ": a CA certificate cannot identify a peer");
         }
-        return new Verified(
-                identity,
-                notBefore,
-                notAfter,
-                checkedLinks(identity, path),
-                rights(identity, path));
+        return new Verified(identity, notBefore, notAfter, checkedLinks(identity, path), rights(identity, path));
     }
 
     /**
@@ -135,8 +112,7 @@ final class PeerVerifier {
      *
      * @throws CertificateException if they exceed those of an issuer
      */
-    private static Rights rights(PeerIdentity identity, List<X509Certificate> path)
-            throws CertificateException {
+    private static Rights rights(PeerIdentity identity, List<X509Certificate> path) throws CertificateException {
         if (!identity.role().equals(PeerIdentity.OPERATOR_ROLE)) {
             return Rights.NONE;
         }
@@ -144,9 +120,8 @@ final class PeerVerifier {
         for (X509Certificate issuer : path.subList(1, path.size())) {
             Rights given = CertifiedRights.of(issuer);
             if (!given.covers(claimed)) {
-                throw new CertificateException(
-                        "Refused %s as %s: the invitation was for %s"
-                                .formatted(identity, claimed.title(), given.title()));
+                throw new CertificateException("Refused %s as %s: the invitation was for %s"
+                        .formatted(identity, claimed.title(), given.title()));
             }
         }
         return claimed;
@@ -163,15 +138,13 @@ final class PeerVerifier {
             if (certificate.getIssuerX500Principal().getEncoded().length > MAX_NAME_BYTES
                     || certificate.getSubjectX500Principal().getEncoded().length > MAX_NAME_BYTES) {
                 throw new CertificateException(
-                        "Refused a certificate with a name of more than %s bytes"
-                                .formatted(MAX_NAME_BYTES));
+                        "Refused a certificate with a name of more than %s bytes".formatted(MAX_NAME_BYTES));
             }
         }
     }
 
     /** @throws CertificateException if an issuer has exceeded its scope */
-    private List<Link> checkedLinks(PeerIdentity identity, List<X509Certificate> path)
-            throws CertificateException {
+    private List<Link> checkedLinks(PeerIdentity identity, List<X509Certificate> path) throws CertificateException {
         List<Link> links = new ArrayList<>();
         links.add(new Link(identity.subject(), path.get(0).getNotBefore().toInstant()));
         for (X509Certificate certificate : path.subList(1, path.size())) {
@@ -179,8 +152,7 @@ final class PeerVerifier {
             if (!issuer.cluster().equals(cluster) || !issuer.mayCertify(identity.role())) {
                 throw new CertificateException(
                         "Refused %s: it was certified by %s, which may certify %s of cluster %s alone"
-                                .formatted(
-                                        identity, issuer, issuer.scope().word(), issuer.cluster()));
+                                .formatted(identity, issuer, issuer.scope().word(), issuer.cluster()));
             }
             if (issuer.isDeputy()) {
                 checkDeputyScope(issuer, certificate, path.subList(0, links.size()));
@@ -200,16 +172,11 @@ final class PeerVerifier {
             IssuerIdentity deputy, X509Certificate certificate, List<X509Certificate> below)
             throws CertificateException {
         PeerIdentity peer = PeerIdentity.from(below.getFirst());
-        boolean own =
-                peer.role().equals(PeerIdentity.AGENT_ROLE)
-                        ? below.size() == 2
-                                && IssuerIdentity.from(below.getLast())
-                                        .equals(
-                                                new IssuerIdentity(
-                                                        deputy.cluster(),
-                                                        IssuerIdentity.Scope.AGENTS,
-                                                        deputy.id()))
-                        : below.size() == 1 && peer.id().equals(deputy.id());
+        boolean own = peer.role().equals(PeerIdentity.AGENT_ROLE)
+                ? below.size() == 2
+                        && IssuerIdentity.from(below.getLast())
+                                .equals(new IssuerIdentity(deputy.cluster(), IssuerIdentity.Scope.AGENTS, deputy.id()))
+                : below.size() == 1 && peer.id().equals(deputy.id());
         if (!own
                 || !below.getLast()
                         .getNotBefore()

@@ -33,9 +33,6 @@ final class RefusalLogger {
             return;
         }
         long before = suppressed.getAndSet(0);
-        log.warn(
-                "{}{}",
-                LogSanitizer.of(line, MAX_CHARS),
-                before == 0 ? "" : " (and " + before + " more before it)");
+        log.warn("{}{}", LogSanitizer.of(line, MAX_CHARS), before == 0 ? "" : " (and " + before + " more before it)");
     }
 }

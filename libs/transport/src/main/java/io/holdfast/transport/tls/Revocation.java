@@ -36,25 +36,22 @@ import java.util.regex.Pattern;
 public record Revocation(List<String> subjects, Instant until, String text) {
 
     private static final Pattern SUBJECT_PATTERN =
-            Pattern.compile(
-                    "(node|storage|agent|operator|portal|rehearsal|issuer)/[A-Za-z0-9._@-]{1,100}");
+            Pattern.compile("(node|storage|agent|operator|portal|rehearsal|issuer)/[A-Za-z0-9._@-]{1,100}");
 
     public Revocation {
         subjects = List.copyOf(subjects);
     }
 
     /** Signs a revocation of the subjects' certificates, effective now. */
-    public static Revocation sign(
-            TlsMaterial operator, Collection<String> subjects, InstantSource clock) {
+    public static Revocation sign(TlsMaterial operator, Collection<String> subjects, InstantSource clock) {
         Instant until = clock.instant().truncatedTo(ChronoUnit.SECONDS);
         List<String> sorted = List.copyOf(new TreeSet<>(subjects));
-        String signedText =
-                String.join(
-                        " ",
-                        RevocationLine.MAGIC,
-                        operator.identity().cluster().toString(),
-                        until.toString(),
-                        String.join(",", sorted));
+        String signedText = String.join(
+                " ",
+                RevocationLine.MAGIC,
+                operator.identity().cluster().toString(),
+                until.toString(),
+                String.join(",", sorted));
         try {
             Signature signature = Signature.getInstance("SHA256withECDSA");
             signature.initSign(operator.key());
@@ -75,16 +72,11 @@ public record Revocation(List<String> subjects, Instant until, String text) {
      * @throws CertificateException unless an authorized operator of the cluster signed it
      * @throws FormatException if it is malformed
      */
-    static Revocation verify(String text, PeerVerifier verifier, Instant now)
-            throws CertificateException {
-        RevocationLine line =
-                RevocationLine.parse(text)
-                        .filter(parsed -> parsed.proof().size() > 1)
-                        .orElseThrow(() ->
-                                formatError(
-                                        text,
-                                        RevocationLine.MAGIC
-                                                + " CLUSTER UNTIL SUBJECTS SIGNATURE CERTIFICATES"));
+    static Revocation verify(String text, PeerVerifier verifier, Instant now) throws CertificateException {
+        RevocationLine line = RevocationLine.parse(text)
+                .filter(parsed -> parsed.proof().size() > 1)
+                .orElseThrow(() ->
+                        formatError(text, RevocationLine.MAGIC + " CLUSTER UNTIL SUBJECTS SIGNATURE CERTIFICATES"));
         List<String> subjects = line.subjects();
         if (!subjects.stream().allMatch(s -> SUBJECT_PATTERN.matcher(s).matches())) {
             throw formatError(String.join(",", subjects), "subjects such as node/l1");
@@ -103,14 +95,12 @@ public record Revocation(List<String> subjects, Instant until, String text) {
                     || !line.cluster().equals(who.cluster().toString())
                     || !signature.verify(Base64.getDecoder().decode(line.proof().getFirst()))) {
                 throw new CertificateException(
-                        "Refused the revocation of %s: no operator of this cluster has signed it"
-                                .formatted(subjects));
+                        "Refused the revocation of %s: no operator of this cluster has signed it".formatted(subjects));
             }
             boolean ofServers = !subjects.stream().allMatch(s -> s.matches("(agent|operator)/.*"));
             if (!verified.rights().may(ofServers ? Permission.ADMINISTER : Permission.REVOKE)) {
-                throw new CertificateException(
-                        "Refused the revocation of %s: %s (%s) may not revoke them"
-                                .formatted(subjects, who.id(), verified.rights().title()));
+                throw new CertificateException("Refused the revocation of %s: %s (%s) may not revoke them"
+                        .formatted(subjects, who.id(), verified.rights().title()));
             }
             return new Revocation(subjects, line.until(), text);
         } catch (CertificateException e) {
@@ -121,8 +111,7 @@ public record Revocation(List<String> subjects, Instant until, String text) {
     }
 
     private static FormatException formatError(String text, String expected) {
-        return new FormatException(
-                "revocation", text.length() > 100 ? text.substring(0, 100) : text, expected);
+        return new FormatException("revocation", text.length() > 100 ? text.substring(0, 100) : text, expected);
     }
 
     private static String base64(byte[] bytes) {

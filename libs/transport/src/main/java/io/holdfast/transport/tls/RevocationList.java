@@ -93,18 +93,11 @@ public final class RevocationList implements RevocationLookup {
                         Revocation.verify(line, tls.verifier(), tls.clock().instant());
                 if (rejectFuture
                         && revocation.until().isAfter(tls.clock().instant().plus(MAX_CLOCK_SKEW))) {
-                    log.warn(
-                            "A revocation of {} for {} is ignored",
-                            revocation.subjects(),
-                            revocation.until());
+                    log.warn("A revocation of {} for {} is ignored", revocation.subjects(), revocation.until());
                 } else if (all.size() >= MAX_REVOCATIONS) {
                     log.warn("No more than {} revocations are kept", MAX_REVOCATIONS);
-                } else if (revocation.subjects().stream()
-                        .anyMatch(s -> isNewer(until, s, revocation.until()))) {
-                    revocation
-                            .subjects()
-                            .forEach(
-                                    s -> until.merge(s, revocation.until(), RevocationList::later));
+                } else if (revocation.subjects().stream().anyMatch(s -> isNewer(until, s, revocation.until()))) {
+                    revocation.subjects().forEach(s -> until.merge(s, revocation.until(), RevocationList::later));
                     all.add(revocation);
                 }
             } catch (CertificateException | FormatException e) {
@@ -136,8 +129,7 @@ public final class RevocationList implements RevocationLookup {
 
     /** Returns a digest that is equal for lists with the same effective revocations. */
     public String digest() {
-        return Sha256.hex(
-                new TreeMap<>(snapshot.until()).toString().getBytes(StandardCharsets.US_ASCII));
+        return Sha256.hex(new TreeMap<>(snapshot.until()).toString().getBytes(StandardCharsets.US_ASCII));
     }
 
     @Override
@@ -159,9 +151,7 @@ public final class RevocationList implements RevocationLookup {
     @Override
     public void check(String subject, Instant notBefore) throws CertificateException {
         RevocationLookup.super.check(subject, notBefore);
-        if (current
-                && subject.startsWith(AGENT_PREFIX)
-                && !isClient.test(subject.substring(AGENT_PREFIX.length()))) {
+        if (current && subject.startsWith(AGENT_PREFIX) && !isClient.test(subject.substring(AGENT_PREFIX.length()))) {
             throw new CertificateException(
                     "Refused %s: this cluster has no such client. If it was removed by mistake, add it again"
                             .formatted(subject));

@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServerEventLoops {
     /** Set on every accepted channel. */
-    static final AttributeKey<ConnectionLimiter.Connection> CONNECTION =
-            AttributeKey.valueOf("holdfast.connection");
+    static final AttributeKey<ConnectionLimiter.Connection> CONNECTION = AttributeKey.valueOf("holdfast.connection");
 
     private static final EventLoopGroup ACCEPT_GROUP = group(1, "grpc-accept");
 
@@ -37,8 +36,7 @@ final class ServerEventLoops {
     private ServerEventLoops() {}
 
     private static EventLoopGroup group(int threads, String name) {
-        IoHandlerFactory io =
-                Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+        IoHandlerFactory io = Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         return new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory(name, true), io);
     }
 
@@ -49,8 +47,7 @@ final class ServerEventLoops {
     }
 
     private static ServerChannel newServerChannel() {
-        ServerChannel listener =
-                Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
+        ServerChannel listener = Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
         listener.pipeline().addFirst(new Acceptor());
         return listener;
     }
@@ -63,18 +60,14 @@ final class ServerEventLoops {
         public void channelRead(ChannelHandlerContext context, Object accepted) {
             if (limiter == null) {
                 ConnectionLimiter created =
-                        ConnectionLimiter.of(
-                                context.channel().localAddress(), ConnectionLimiter.MAX_PENDING);
+                        ConnectionLimiter.of(context.channel().localAddress(), ConnectionLimiter.MAX_PENDING);
                 var _ = context.channel().closeFuture().addListener(_ -> created.close());
                 limiter = created;
             }
             Channel channel = (Channel) accepted;
-            ConnectionLimiter.Connection connection =
-                    limiter.accept(
-                            channel.remoteAddress(),
-                            () ->
-                                    channel.eventLoop()
-                                            .execute(() -> BoundedTlsNegotiator.closeNow(channel)));
+            ConnectionLimiter.Connection connection = limiter.accept(
+                    channel.remoteAddress(),
+                    () -> channel.eventLoop().execute(() -> BoundedTlsNegotiator.closeNow(channel)));
             if (connection == null) {
                 channel.unsafe().closeForcibly();
                 return;

@@ -25,9 +25,7 @@ final class TlsBacklogLimiter extends ChannelOutboundHandlerAdapter {
     @Override
     public void write(ChannelHandlerContext context, Object record, ChannelPromise promise) {
         boolean tooMany = queuedRecords.incrementAndGet() > MAX_RECORDS;
-        var _ =
-                context.write(
-                        record, promise.unvoid().addListener(_ -> queuedRecords.decrementAndGet()));
+        var _ = context.write(record, promise.unvoid().addListener(_ -> queuedRecords.decrementAndGet()));
         if (tooMany) {
             disconnect.run();
         }

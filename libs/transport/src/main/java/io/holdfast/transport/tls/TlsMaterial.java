@@ -89,11 +89,10 @@ public final class TlsMaterial {
 
     /** Loads a folder; {@code clock} decides what has expired. */
     public static TlsMaterial load(Path folder, InstantSource clock) throws IOException {
-        MemberCredentials credentials =
-                new MemberCredentials(
-                        Pem.readCertificates(folder.resolve("ca.pem")).get(0),
-                        Pem.readCertificates(folder.resolve("cert.pem")),
-                        Pem.readKey(folder.resolve("key.pem")));
+        MemberCredentials credentials = new MemberCredentials(
+                Pem.readCertificates(folder.resolve("ca.pem")).get(0),
+                Pem.readCertificates(folder.resolve("cert.pem")),
+                Pem.readKey(folder.resolve("key.pem")));
         try {
             requireMatchingKeys(credentials.chain().get(0).getPublicKey(), credentials.key());
             return new TlsMaterial(credentials, clock, Optional.of(folder));
@@ -107,8 +106,7 @@ public final class TlsMaterial {
      *
      * @throws CertificateException if the certificate has no identity
      */
-    public static TlsMaterial of(MemberCredentials credentials, InstantSource clock)
-            throws CertificateException {
+    public static TlsMaterial of(MemberCredentials credentials, InstantSource clock) throws CertificateException {
         return new TlsMaterial(credentials, clock, Optional.empty());
     }
 
@@ -166,17 +164,15 @@ public final class TlsMaterial {
      * @return false if the current certificate is valid and expires no earlier
      * @throws CertificateException if the chain is invalid or for another key or identity; nothing is changed
      */
-    public synchronized boolean renew(List<X509Certificate> renewed)
-            throws CertificateException, IOException {
+    public synchronized boolean renew(List<X509Certificate> renewed) throws CertificateException, IOException {
         Instant now = clock.instant();
         PeerVerifier.Verified next = verifier.verify(renewed, now);
         next.requireValidAt(now);
         next.requireNotRevoked(revocations);
         if (!next.identity().equals(identity)
                 || !renewed.get(0).getPublicKey().equals(chain.get(0).getPublicKey())) {
-            throw new CertificateException(
-                    "Refused a renewed certificate of %s: this is %s, and its key stays"
-                            .formatted(next.identity(), identity));
+            throw new CertificateException("Refused a renewed certificate of %s: this is %s, and its key stays"
+                    .formatted(next.identity(), identity));
         }
         if (isOwnChainValid(now)
                 && !next.notAfter().isAfter(verifier.verify(chain, now).notAfter())) {
@@ -232,10 +228,7 @@ public final class TlsMaterial {
     public SSLContext sslContext(Set<String> roles) {
         try {
             SSLContext context = SSLContext.getInstance("TLSv1.3");
-            context.init(
-                    new KeyManager[] {keyManager()},
-                    new TrustManager[] {trustManager(roles)},
-                    new SecureRandom());
+            context.init(new KeyManager[] {keyManager()}, new TrustManager[] {trustManager(roles)}, new SecureRandom());
             // A resumed session would not look at the server's certificate again.
             context.getClientSessionContext().setSessionTimeout(SESSION_RESUME_SECONDS);
             return context;
@@ -254,22 +247,17 @@ public final class TlsMaterial {
      *
      * @param isRoot recognises that cluster's root, which a node must present last
      */
-    public static SSLContext joinSslContext(
-            Predicate<X509Certificate> isRoot, InstantSource clock) {
-        TrustManager nodes =
-                new IdentityTrustManager((peers, _) -> {
-                    if (!isRoot.test(peers.getLast())) {
-                        throw new CertificateException(
-                                "it is not a node of the cluster that invites");
-                    }
-                    PeerVerifier.Verified peer =
-                            new PeerVerifier(
-                                            peers.getLast(),
-                                            PeerIdentity.from(peers.getFirst()).cluster())
-                                    .verify(peers, clock.instant());
-                    peer.requireValidAt(clock.instant());
-                    requireRole(peer.identity(), Set.of(PeerIdentity.NODE_ROLE));
-                });
+    public static SSLContext joinSslContext(Predicate<X509Certificate> isRoot, InstantSource clock) {
+        TrustManager nodes = new IdentityTrustManager((peers, _) -> {
+            if (!isRoot.test(peers.getLast())) {
+                throw new CertificateException("it is not a node of the cluster that invites");
+            }
+            PeerVerifier.Verified peer = new PeerVerifier(
+                            peers.getLast(), PeerIdentity.from(peers.getFirst()).cluster())
+                    .verify(peers, clock.instant());
+            peer.requireValidAt(clock.instant());
+            requireRole(peer.identity(), Set.of(PeerIdentity.NODE_ROLE));
+        });
         try {
             SSLContext context = SSLContext.getInstance("TLSv1.3");
             context.init(new KeyManager[0], new TrustManager[] {nodes}, new SecureRandom());
@@ -288,9 +276,8 @@ public final class TlsMaterial {
     X509ExtendedTrustManager trustManager(PublicKey expected) {
         return new IdentityTrustManager((peers, _) -> {
             if (!peers.get(0).getPublicKey().equals(expected)) {
-                throw new CertificateException(
-                        "Refused peer '%s': it does not have the registered key"
-                                .formatted(peers.get(0).getSubjectX500Principal()));
+                throw new CertificateException("Refused peer '%s': it does not have the registered key"
+                        .formatted(peers.get(0).getSubjectX500Principal()));
             }
         });
     }
@@ -319,10 +306,7 @@ public final class TlsMaterial {
      *     address can forward the connection to anyone
      */
     public X509ExtendedTrustManager trustManager(
-            String role,
-            ExpectedPeer expectedPeer,
-            Optional<ExpectedAgent> agent,
-            SecurityAlarmSink alarms) {
+            String role, ExpectedPeer expectedPeer, Optional<ExpectedAgent> agent, SecurityAlarmSink alarms) {
         Set<String> roles = Set.of(role);
         return new IdentityTrustManager((peers, dialled) -> {
             PeerIdentity peer = identify(peers, roles);
@@ -333,36 +317,32 @@ public final class TlsMaterial {
             Optional<String> mismatch = agent.flatMap(meant -> meant.mismatch(peers.getFirst()));
             if (id.isPresent() && (mismatch.isPresent() || !id.get().equals(peer.id()))) {
                 String address = dialled.getPeerHost() + ":" + dialled.getPeerPort();
-                String message =
-                        "Refused %s%s: it answered at %s instead of %s %s. %s"
-                                .formatted(
-                                        peer,
-                                        mismatch.orElse(""),
-                                        address,
-                                        role,
-                                        id.get(),
-                                        mismatch.isPresent()
-                                                ? "Stop it there, or enrol it again"
-                                                : "It has taken that address, or calls are being forwarded");
+                String message = "Refused %s%s: it answered at %s instead of %s %s. %s"
+                        .formatted(
+                                peer,
+                                mismatch.orElse(""),
+                                address,
+                                role,
+                                id.get(),
+                                mismatch.isPresent()
+                                        ? "Stop it there, or enrol it again"
+                                        : "It has taken that address, or calls are being forwarded");
                 alarms.raise("address " + address, SecurityAlarmSink.WRONG_IDENTITY, message);
                 throw new CertificateException(message);
             }
         });
     }
 
-    private PeerIdentity identify(List<X509Certificate> peers, Set<String> expected)
-            throws CertificateException {
+    private PeerIdentity identify(List<X509Certificate> peers, Set<String> expected) throws CertificateException {
         PeerIdentity peer = verifyPeer(peers);
         requireRole(peer, expected);
         return peer;
     }
 
-    private static void requireRole(PeerIdentity peer, Set<String> expected)
-            throws CertificateException {
+    private static void requireRole(PeerIdentity peer, Set<String> expected) throws CertificateException {
         if (!expected.contains(peer.role())) {
             throw new CertificateException(
-                    "Refused peer %s: its role is %s, expected one of %s"
-                            .formatted(peer, peer.role(), expected));
+                    "Refused peer %s: its role is %s, expected one of %s".formatted(peer, peer.role(), expected));
         }
     }
 
@@ -371,8 +351,7 @@ public final class TlsMaterial {
      *
      * @throws CertificateException unless the chain is currently valid for this cluster and role
      */
-    public PeerIdentity verifySigner(List<X509Certificate> chain, String role)
-            throws CertificateException {
+    public PeerIdentity verifySigner(List<X509Certificate> chain, String role) throws CertificateException {
         return identify(chain, Set.of(role));
     }
 
@@ -382,8 +361,7 @@ public final class TlsMaterial {
      *
      * @param refusal wraps the exception, to choose the TLS alert
      */
-    X509ExtendedTrustManager clusterTrustManager(
-            Function<CertificateException, CertificateException> refusal) {
+    X509ExtendedTrustManager clusterTrustManager(Function<CertificateException, CertificateException> refusal) {
         return new IdentityTrustManager((peers, _) -> {
             try {
                 var _ = verifier.verify(peers, clock.instant());
@@ -396,12 +374,11 @@ public final class TlsMaterial {
 
     private static void requireMatchingKeys(PublicKey publicKey, PrivateKey privateKey)
             throws GeneralSecurityException {
-        String algorithm =
-                switch (publicKey.getAlgorithm()) {
-                    case "EC" -> "SHA256withECDSA";
-                    case "RSA" -> "SHA256withRSA";
-                    default -> publicKey.getAlgorithm();
-                };
+        String algorithm = switch (publicKey.getAlgorithm()) {
+            case "EC" -> "SHA256withECDSA";
+            case "RSA" -> "SHA256withRSA";
+            default -> publicKey.getAlgorithm();
+        };
         byte[] probe = {1, 2, 3};
         Signature signature = Signature.getInstance(algorithm);
         signature.initSign(privateKey);
@@ -431,8 +408,7 @@ public final class TlsMaterial {
 
         /** Key types are written {@code EC}, {@code EC_EC}, {@code EC_RSA}. */
         private boolean supportsKeyType(String keyType) {
-            return keyType.equals(key.getAlgorithm())
-                    || keyType.startsWith(key.getAlgorithm() + "_");
+            return keyType.equals(key.getAlgorithm()) || keyType.startsWith(key.getAlgorithm() + "_");
         }
 
         private @Nullable String alias(String... keyTypes) {
@@ -475,8 +451,7 @@ public final class TlsMaterial {
 
         @Override
         public X509Certificate[] getCertificateChain(String alias) {
-            return Stream.concat(chain.stream(), extraCertificates.stream())
-                    .toArray(X509Certificate[]::new);
+            return Stream.concat(chain.stream(), extraCertificates.stream()).toArray(X509Certificate[]::new);
         }
 
         @Override
@@ -487,8 +462,7 @@ public final class TlsMaterial {
 
     private interface PeerTrustManager {
         /** @param dialled the client's engine for an outbound connection; otherwise null */
-        void verify(List<X509Certificate> peers, @Nullable SSLEngine dialled)
-                throws CertificateException;
+        void verify(List<X509Certificate> peers, @Nullable SSLEngine dialled) throws CertificateException;
     }
 
     /** Checks peer identities. As an extended trust manager, it replaces the JDK's host name verification. */
@@ -528,14 +502,12 @@ public final class TlsMaterial {
         }
 
         @Override
-        public void checkClientTrusted(X509Certificate[] peers, String type)
-                throws CertificateException {
+        public void checkClientTrusted(X509Certificate[] peers, String type) throws CertificateException {
             check(peers);
         }
 
         @Override
-        public void checkServerTrusted(X509Certificate[] peers, String type)
-                throws CertificateException {
+        public void checkServerTrusted(X509Certificate[] peers, String type) throws CertificateException {
             check(peers);
         }
 

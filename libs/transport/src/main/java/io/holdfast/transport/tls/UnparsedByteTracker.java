@@ -58,15 +58,13 @@ final class UnparsedByteTracker {
             }
         }
         receivedBytes += size;
-        unconsumedFrames.add(
-                new Frame(receivedBytes, size + FRAME_OVERHEAD_BYTES, lastCompleteStart));
+        unconsumedFrames.add(new Frame(receivedBytes, size + FRAME_OVERHEAD_BYTES, lastCompleteStart));
         bufferedBytes += size + FRAME_OVERHEAD_BYTES;
     }
 
     /** Records that gRPC has consumed all but the last {@code unconsumedBytes}. */
     void markConsumed(int unconsumedBytes) {
-        while (!unconsumedFrames.isEmpty()
-                && unconsumedFrames.getFirst().end <= receivedBytes - unconsumedBytes) {
+        while (!unconsumedFrames.isEmpty() && unconsumedFrames.getFirst().end <= receivedBytes - unconsumedBytes) {
             consumedFrames.add(unconsumedFrames.removeFirst());
         }
         while (!consumedFrames.isEmpty()

@@ -16,8 +16,6 @@ final class UnpooledBuffers {
 
     /** Returns an empty buffer with exactly this capacity. */
     static ByteBuf buffer(int bytes) {
-        return bytes <= MAX_HEAP_BUFFER_BYTES
-                ? Unpooled.buffer(bytes, bytes)
-                : Unpooled.directBuffer(bytes, bytes);
+        return bytes <= MAX_HEAP_BUFFER_BYTES ? Unpooled.buffer(bytes, bytes) : Unpooled.directBuffer(bytes, bytes);
     }
 }

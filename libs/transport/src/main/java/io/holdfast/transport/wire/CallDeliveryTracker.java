@@ -21,30 +21,24 @@ public final class CallDeliveryTracker implements ClientInterceptor {
     public CallDeliveryTracker() {}
 
     @Override
-    public <A, B> ClientCall<A, B> interceptCall(
-            MethodDescriptor<A, B> method, CallOptions options, Channel next) {
+    public <A, B> ClientCall<A, B> interceptCall(MethodDescriptor<A, B> method, CallOptions options, Channel next) {
         AtomicBoolean sent = new AtomicBoolean();
-        CallOptions traced =
-                options.withStreamTracerFactory(
-                        new ClientStreamTracer.Factory() {
-                            @Override
-                            public ClientStreamTracer newClientStreamTracer(
-                                    ClientStreamTracer.StreamInfo info, Metadata headers) {
-                                return new ClientStreamTracer() {
-                                    @Override
-                                    public void streamCreated(
-                                            Attributes transport, Metadata sentHeaders) {
-                                        sent.set(true);
-                                    }
-                                };
-                            }
-                        });
+        CallOptions traced = options.withStreamTracerFactory(new ClientStreamTracer.Factory() {
+            @Override
+            public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+                return new ClientStreamTracer() {
+                    @Override
+                    public void streamCreated(Attributes transport, Metadata sentHeaders) {
+                        sent.set(true);
+                    }
+                };
+            }
+        });
         return new ForwardingClientCall.SimpleForwardingClientCall<>(next.newCall(method, traced)) {
             @Override
             public void start(Listener<B> listener, Metadata headers) {
                 super.start(
-                        new ForwardingClientCallListener.SimpleForwardingClientCallListener<>(
-                                listener) {
+                        new ForwardingClientCallListener.SimpleForwardingClientCallListener<>(listener) {
                             @Override
                             public void onClose(Status status, Metadata trailers) {
                                 trailers.discardAll(RpcErrors.NOT_SENT_KEY);

@@ -79,8 +79,7 @@ public final class RpcErrors {
     }
 
     /** Returns an error that names no epoch. */
-    public static StatusRuntimeException status(
-            ErrorDetail.Code code, String message, String advice) {
+    public static StatusRuntimeException status(ErrorDetail.Code code, String message, String advice) {
         return status(code, message, advice, null);
     }
 
@@ -99,35 +98,30 @@ public final class RpcErrors {
         return switch (thrown) {
             case StatusRuntimeException e -> e;
             case StatusException e ->
-                    e.getStatus()
-                            .asRuntimeException(
-                                    e.getTrailers() == null ? new Metadata() : e.getTrailers());
+                e.getStatus().asRuntimeException(e.getTrailers() == null ? new Metadata() : e.getTrailers());
             case StaleEpochException e ->
-                    status(
-                            ErrorDetail.Code.STALE_EPOCH,
-                            ErrorText.of(e),
-                            "The active site has changed; see: holdfast status",
-                            e.max());
+                status(
+                        ErrorDetail.Code.STALE_EPOCH,
+                        ErrorText.of(e),
+                        "The active site has changed; see: holdfast status",
+                        e.max());
             case FormatException e -> refused(ErrorText.of(e), "Correct the request");
             case ImpossibleEpochException e ->
-                    refused(ErrorText.of(e), "The active site has changed; see: holdfast status");
+                refused(ErrorText.of(e), "The active site has changed; see: holdfast status");
             case StoreException.Full e ->
-                    status(
-                            ErrorDetail.Code.FULL,
-                            ErrorText.of(e),
-                            "Free space, then run the job again; nothing acknowledged is lost");
-            case StoreException.Missing e ->
-                    status(ErrorDetail.Code.NOT_FOUND, ErrorText.of(e), "");
+                status(
+                        ErrorDetail.Code.FULL,
+                        ErrorText.of(e),
+                        "Free space, then run the job again; nothing acknowledged is lost");
+            case StoreException.Missing e -> status(ErrorDetail.Code.NOT_FOUND, ErrorText.of(e), "");
             case StoreException.ReadOnly e -> refused(ErrorText.of(e), "Write to the store itself");
             case StoreException.Corrupt e ->
-                    status(
-                            ErrorDetail.Code.CORRUPT,
-                            ErrorText.of(e),
-                            "Repair it from the other site: holdfast verify --heal");
+                status(
+                        ErrorDetail.Code.CORRUPT,
+                        ErrorText.of(e),
+                        "Repair it from the other site: holdfast verify --heal");
             default -> {
-                log.warn(
-                        "An RPC handler failed unexpectedly; its caller sees an unknown outcome",
-                        thrown);
+                log.warn("An RPC handler failed unexpectedly; its caller sees an unknown outcome", thrown);
                 yield Status.UNKNOWN
                         .withDescription(ErrorText.of(thrown))
                         .withCause(thrown)
@@ -142,14 +136,12 @@ public final class RpcErrors {
             case RemoteException already -> already;
             case StatusRuntimeException e -> of(e.getStatus(), e.getTrailers(), e);
             case StatusException e -> of(e.getStatus(), e.getTrailers(), e);
-            default ->
-                    new RemoteException.Unknown("Outcome unknown: " + ErrorText.of(thrown), thrown);
+            default -> new RemoteException.Unknown("Outcome unknown: " + ErrorText.of(thrown), thrown);
         };
     }
 
     /** Classifies a call's closing status and trailers as refused, unavailable or unknown. */
-    public static RemoteException of(
-            Status status, @Nullable Metadata trailers, @Nullable Throwable cause) {
+    public static RemoteException of(Status status, @Nullable Metadata trailers, @Nullable Throwable cause) {
         byte[] encoded = trailers == null ? null : trailers.get(DETAIL_KEY);
         if (encoded != null) {
             RemoteException detailed = ofDetail(encoded, cause);
@@ -165,29 +157,27 @@ public final class RpcErrors {
         if (trailers != null && trailers.containsKey(NOT_SENT_KEY)) {
             // gRPC passes a proxy's status on only as text.
             return text.contains(ROAMING_REFUSED)
-                    ? new RemoteException.Refused(
-                            ErrorDetail.Code.UNAUTHORIZED, ROAMING_REFUSED, "", null, cause)
+                    ? new RemoteException.Refused(ErrorDetail.Code.UNAUTHORIZED, ROAMING_REFUSED, "", null, cause)
                     : RemoteException.Unavailable.notSent(connectFailure(text), cause);
         }
         return switch (status.getCode()) {
             case UNIMPLEMENTED ->
-                    new RemoteException.Refused(
-                            ErrorDetail.Code.WRONG_VERSION,
-                            "The server does not know this call: " + text,
-                            "Bring both programs to the same version",
-                            null,
-                            cause);
+                new RemoteException.Refused(
+                        ErrorDetail.Code.WRONG_VERSION,
+                        "The server does not know this call: " + text,
+                        "Bring both programs to the same version",
+                        null,
+                        cause);
             case UNAUTHENTICATED, PERMISSION_DENIED ->
-                    new RemoteException.Refused(
-                            ErrorDetail.Code.UNAUTHORIZED, text, "", null, cause);
+                new RemoteException.Refused(ErrorDetail.Code.UNAUTHORIZED, text, "", null, cause);
             default ->
-                    new RemoteException.Unknown(
-                            "Outcome unknown, the request may have been done: " + text,
-                            cause,
-                            // A status created locally by the transport has a cause.
-                            status.getCode() == Status.Code.UNKNOWN && status.getCause() == null
-                                    ? status.getDescription()
-                                    : null);
+                new RemoteException.Unknown(
+                        "Outcome unknown, the request may have been done: " + text,
+                        cause,
+                        // A status created locally by the transport has a cause.
+                        status.getCode() == Status.Code.UNKNOWN && status.getCause() == null
+                                ? status.getDescription()
+                                : null);
         };
     }
 
@@ -222,21 +212,16 @@ public final class RpcErrors {
         }
         return switch (detail.getCode()) {
             case UNAVAILABLE ->
-                    new RemoteException.Unavailable(
-                            detail.getNext().isEmpty()
-                                    ? detail.getMessage()
-                                    : detail.getMessage() + ". " + detail.getNext(),
-                            cause);
+                new RemoteException.Unavailable(
+                        detail.getNext().isEmpty()
+                                ? detail.getMessage()
+                                : detail.getMessage() + ". " + detail.getNext(),
+                        cause);
             case CODE_UNSPECIFIED, UNRECOGNIZED ->
-                    new RemoteException.Unknown(
-                            "Outcome unknown, the server said: " + detail.getMessage(), cause);
+                new RemoteException.Unknown("Outcome unknown, the server said: " + detail.getMessage(), cause);
             default ->
-                    new RemoteException.Refused(
-                            detail.getCode(),
-                            detail.getMessage(),
-                            detail.getNext(),
-                            epochOf(detail),
-                            cause);
+                new RemoteException.Refused(
+                        detail.getCode(), detail.getMessage(), detail.getNext(), epochOf(detail), cause);
         };
     }
 
@@ -252,8 +237,7 @@ public final class RpcErrors {
     }
 
     /** Maps a certificate failure to a refusal, since it occurs before any request is sent. Returns null for other failures. */
-    private static @Nullable RemoteException ofTls(
-            @Nullable Throwable status, @Nullable Throwable cause) {
+    private static @Nullable RemoteException ofTls(@Nullable Throwable status, @Nullable Throwable cause) {
         SSLException alert = null;
         Throwable at = status;
         for (int depth = 0; at != null && depth < 16; depth++, at = at.getCause()) {
@@ -269,13 +253,11 @@ public final class RpcErrors {
             return null;
         }
         String text = Letters.lower(ErrorText.of(alert));
-        boolean aboutCertificate =
-                text.contains("certificate") || text.contains("unknown_ca") || text.contains(" ca");
+        boolean aboutCertificate = text.contains("certificate") || text.contains("unknown_ca") || text.contains(" ca");
         return aboutCertificate
                 ? new RemoteException.Refused(
                         ErrorDetail.Code.UNAUTHORIZED,
-                        "The server refused the certificate of this process (%s)"
-                                .formatted(ErrorText.of(alert)),
+                        "The server refused the certificate of this process (%s)".formatted(ErrorText.of(alert)),
                         "Check that it was issued by the same cluster and has not expired; the server's log says who and why",
                         null,
                         cause)

@@ -20,9 +20,7 @@ public final class UnaryRpc {
 
     /** Sends the handler's reply, or its exception as {@code toStatus} maps it. */
     public static <T> void respond(
-            StreamObserver<T> replies,
-            Handler<T> handler,
-            Function<Exception, Throwable> toStatus) {
+            StreamObserver<T> replies, Handler<T> handler, Function<Exception, Throwable> toStatus) {
         T reply;
         try {
             reply = handler.reply();

@@ -28,11 +28,10 @@ public final class WireCodec {
 
     /** A UUID as 16 bytes, big-endian. */
     public static ByteString bytes(UUID id) {
-        return UnsafeByteOperations.unsafeWrap(
-                ByteBuffer.allocate(16)
-                        .putLong(id.getMostSignificantBits())
-                        .putLong(id.getLeastSignificantBits())
-                        .array());
+        return UnsafeByteOperations.unsafeWrap(ByteBuffer.allocate(16)
+                .putLong(id.getMostSignificantBits())
+                .putLong(id.getLeastSignificantBits())
+                .array());
     }
 
     /**
@@ -52,8 +51,7 @@ public final class WireCodec {
     /** Encodes UUIDs by concatenation. */
     public static ByteString uuids(Collection<UUID> ids) {
         ByteBuffer bytes = ByteBuffer.allocate(Math.multiplyExact(ids.size(), 16));
-        ids.forEach(id ->
-                bytes.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits()));
+        ids.forEach(id -> bytes.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits()));
         return UnsafeByteOperations.unsafeWrap(bytes.array());
     }
 
@@ -64,8 +62,7 @@ public final class WireCodec {
      */
     public static List<UUID> uuids(ByteString bytes, int max) {
         if (bytes.size() % 16 != 0 || bytes.size() / 16 > max) {
-            throw new FormatException(
-                    "list of UUIDs", bytes.size() + " bytes", "n * 16 bytes with n at most " + max);
+            throw new FormatException("list of UUIDs", bytes.size() + " bytes", "n * 16 bytes with n at most " + max);
         }
         List<UUID> ids = new ArrayList<>(bytes.size() / 16);
         for (int at = 0; at < bytes.size(); at += 16) {
@@ -104,9 +101,7 @@ public final class WireCodec {
         int count = bytes.size() / ChunkId.BYTES;
         if (count * ChunkId.BYTES != bytes.size() || count > max) {
             throw new FormatException(
-                    "list of chunk ids",
-                    bytes.size() + " bytes",
-                    "n * 32 bytes with n at most " + max);
+                    "list of chunk ids", bytes.size() + " bytes", "n * 32 bytes with n at most " + max);
         }
         byte[] array = bytes.toByteArray();
         List<ChunkId> ids = new ArrayList<>(count);
@@ -158,7 +153,9 @@ public final class WireCodec {
 
     /** A context of a rehearsal, with a new operation id. */
     public static RequestContext rehearsalContext(UUID cluster, Epoch epoch) {
-        return context(cluster, epoch).toBuilder().setNamespace(EpochNamespace.DRILL).build();
+        return context(cluster, epoch).toBuilder()
+                .setNamespace(EpochNamespace.DRILL)
+                .build();
     }
 
     /** A context with a new operation id. */

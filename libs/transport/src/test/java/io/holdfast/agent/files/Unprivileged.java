@@ -36,21 +36,19 @@ public final class Unprivileged {
     /** The same without other capabilities, a bit for each. */
     public static <T> T without(int capabilities, Callable<T> work) throws Exception {
         CompletableFuture<Callable<T>> outcome = new CompletableFuture<>();
-        Thread.ofPlatform()
-                .name("unprivileged")
-                .start(() -> {
-                    try {
-                        layDown(capabilities);
-                        T answer = work.call();
-                        outcome.complete(() -> answer);
-                    } catch (Exception e) {
-                        outcome.complete(() -> {
-                            throw e;
-                        });
-                    } catch (Throwable e) {
-                        outcome.completeExceptionally(e);
-                    }
+        Thread.ofPlatform().name("unprivileged").start(() -> {
+            try {
+                layDown(capabilities);
+                T answer = work.call();
+                outcome.complete(() -> answer);
+            } catch (Exception e) {
+                outcome.complete(() -> {
+                    throw e;
                 });
+            } catch (Throwable e) {
+                outcome.completeExceptionally(e);
+            }
+        });
         return outcome.get().call();
     }
 
@@ -70,7 +68,6 @@ public final class Unprivileged {
     private static MethodHandle capabilities(String function) {
         Linker linker = Linker.nativeLinker();
         return linker.downcallHandle(
-                linker.defaultLookup().findOrThrow(function),
-                FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
+                linker.defaultLookup().findOrThrow(function), FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
     }
 }

@@ -24,16 +24,12 @@ class AgentDialerTest {
         service.announceServers(List.of(old));
         BlockingQueue<List<Endpoint>> learned = new LinkedBlockingQueue<>();
         InetSocketAddress loopback = new InetSocketAddress("127.0.0.2", 0);
-        try (GrpcServerHost node =
-                        GrpcServerHost.builder(pki.member(PeerIdentity.NODE_ROLE, "d1"))
-                                .listen(loopback)
-                                .service(service, DialInService.ROLES)
-                                .start();
-                AgentDialer dialer =
-                        new AgentDialer(
-                                pki.member(PeerIdentity.AGENT_ROLE, UUID.randomUUID().toString()),
-                                loopback,
-                                learned::add)) {
+        try (GrpcServerHost node = GrpcServerHost.builder(pki.member(PeerIdentity.NODE_ROLE, "d1"))
+                        .listen(loopback)
+                        .service(service, DialInService.ROLES)
+                        .start();
+                AgentDialer dialer = new AgentDialer(
+                        pki.member(PeerIdentity.AGENT_ROLE, UUID.randomUUID().toString()), loopback, learned::add)) {
             Endpoint moved = Endpoint.of("127.0.0.2", node.port());
             dialer.dial(List.of(moved));
             assertThat(learned.take()).containsExactly(old);

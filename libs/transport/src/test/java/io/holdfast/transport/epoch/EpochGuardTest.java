@@ -18,7 +18,8 @@ class EpochGuardTest {
     private static final Epoch TWO = new Epoch(2, Site.DR);
     private static final Epoch THREE = new Epoch(3, Site.LOCAL);
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     @Test
     void obeysHigherRefusesLowerAndRemembers() throws Exception {
@@ -55,8 +56,7 @@ class EpochGuardTest {
                 .hasMessageContaining("Admit it again");
         EpochGuard.openOrCreate(file, ONE).observe(TWO);
         assertThat(EpochGuard.openOrCreate(file, ONE).max()).isEqualTo(TWO);
-        assertThatThrownBy(() -> EpochGuard.create(file, ONE))
-                .isInstanceOf(MissingEpochException.class);
+        assertThatThrownBy(() -> EpochGuard.create(file, ONE)).isInstanceOf(MissingEpochException.class);
     }
 
     @Test
@@ -124,20 +124,18 @@ class EpochGuardTest {
         List<Thread> threads = new ArrayList<>();
         for (int t = 0; t < 4; t++) {
             int start = t;
-            threads.add(
-                    Thread.ofVirtual()
-                            .start(() -> {
-                                for (int n = start; n < 40; n += 4) {
-                                    try {
-                                        guard.observe(new Epoch(n, Site.LOCAL));
-                                        assertThat(guard.max().n()).isGreaterThanOrEqualTo(n);
-                                    } catch (StaleEpochException e) {
-                                        assertThat(e.max().n()).isGreaterThan(n);
-                                    } catch (java.io.IOException e) {
-                                        throw new AssertionError(e);
-                                    }
-                                }
-                            }));
+            threads.add(Thread.ofVirtual().start(() -> {
+                for (int n = start; n < 40; n += 4) {
+                    try {
+                        guard.observe(new Epoch(n, Site.LOCAL));
+                        assertThat(guard.max().n()).isGreaterThanOrEqualTo(n);
+                    } catch (StaleEpochException e) {
+                        assertThat(e.max().n()).isGreaterThan(n);
+                    } catch (java.io.IOException e) {
+                        throw new AssertionError(e);
+                    }
+                }
+            }));
         }
         for (Thread thread : threads) {
             thread.join();

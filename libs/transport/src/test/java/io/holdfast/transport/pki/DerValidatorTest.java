@@ -71,8 +71,7 @@ class DerValidatorTest {
     }
 
     private static Certificate parse(byte[] bytes) throws CertificateException {
-        return CertificateFactory.getInstance("X.509")
-                .generateCertificate(new ByteArrayInputStream(bytes));
+        return CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(bytes));
     }
 
     @Test
@@ -106,8 +105,7 @@ class DerValidatorTest {
         for (int level = 64; level > 0; level--) {
             fields.append("3082%04x06072a8648ce3d048103".formatted(7 + 13 * level));
         }
-        byte[] bomb =
-                element(0x30, hex(fields + "3082000706052b0e03021a0000"), algorithm(0), NO_BITS);
+        byte[] bomb = element(0x30, hex(fields + "3082000706052b0e03021a0000"), algorithm(0), NO_BITS);
         assertThatThrownBy(() -> parse(bomb)).hasMessageContaining(REFUSED);
     }
 
@@ -121,8 +119,7 @@ class DerValidatorTest {
     void berOnlyAndOverlongEncodingsAreRefused() {
         byte[] splitString = element(0x24, element(0x04, hex("31")), element(0x04, hex("80")));
         byte[] tooLong = element(0x04, new byte[16 << 10]);
-        for (byte[] odd :
-                List.of(splitString, hex("04810100"), hex("0482000100"), hex("1f0100"), tooLong)) {
+        for (byte[] odd : List.of(splitString, hex("04810100"), hex("0482000100"), hex("1f0100"), tooLong)) {
             assertThatThrownBy(() -> parse(element(0x30, odd))).hasMessageContaining(REFUSED);
         }
     }
@@ -131,8 +128,7 @@ class DerValidatorTest {
     @Test
     void noNameOfACertificateIsLookedUp() throws Exception {
         int address = 7;
-        assertThatThrownBy(() ->
-                        new X509CertSelector().addSubjectAlternativeName(address, "his.invalid."))
+        assertThatThrownBy(() -> new X509CertSelector().addSubjectAlternativeName(address, "his.invalid."))
                 .hasMessageContaining("No name in a certificate is looked up");
         new X509CertSelector().addSubjectAlternativeName(address, "10.1.2.3");
         assertThat(InetAddress.getAllByName("localhost")).isNotEmpty();
@@ -141,8 +137,7 @@ class DerValidatorTest {
     @Test
     void nestingIsRefusedInATicketOrAJoinersKey() throws Exception {
         ByteString none = ByteString.EMPTY;
-        SignedBytes signed =
-                new SignedBytes(none, List.of(ByteString.copyFrom(signedWith(algorithm(64)))));
+        SignedBytes signed = new SignedBytes(none, List.of(ByteString.copyFrom(signedWith(algorithm(64)))));
         assertThatThrownBy(() -> signed.verify("ticket", none, NODE)).hasMessageContaining(REFUSED);
         String key = Base64.getEncoder().encodeToString(element(0x30, algorithm(64), NO_BITS));
         assertThatThrownBy(() -> EcKeys.publicKey(key)).isInstanceOf(FormatException.class);
@@ -150,11 +145,9 @@ class DerValidatorTest {
 
     @Test
     void nestingIsRefusedInAJdkHandshake() throws Exception {
-        try (SSLServerSocket port =
-                (SSLServerSocket)
-                        NODE.sslContext(PeerIdentity.PRODUCTION_ROLES)
-                                .getServerSocketFactory()
-                                .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        try (SSLServerSocket port = (SSLServerSocket) NODE.sslContext(PeerIdentity.PRODUCTION_ROLES)
+                .getServerSocketFactory()
+                .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port.setNeedClientAuth(true);
             Thread.ofVirtual().start(new FutureTask<>(() -> showBomb(port.getLocalPort())));
             try (SSLSocket accepted = (SSLSocket) port.accept()) {
@@ -165,25 +158,20 @@ class DerValidatorTest {
 
     @Test
     void nestingIsRefusedInAGrpcHandshake() throws Exception {
-        try (GrpcServerHost host =
-                GrpcServerHost.builder(NODE)
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .start()) {
+        try (GrpcServerHost host = GrpcServerHost.builder(NODE)
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .start()) {
             assertThatThrownBy(() -> showBomb(host.port())).isInstanceOf(IOException.class);
         }
     }
 
     private static int showBomb(int port) throws Exception {
         List<X509Certificate> chain =
-                List.of(
-                        EVIL.chain().getFirst(),
-                        new LazyX509Certificate(signedWith(algorithm(64))));
-        TlsMaterial thief =
-                TlsMaterial.of(new MemberCredentials(EVIL.root(), chain, EVIL.key()), EVIL.clock());
-        try (var socket =
-                thief.sslContext(PeerIdentity.PRODUCTION_ROLES)
-                        .getSocketFactory()
-                        .createSocket("127.0.0.1", port)) {
+                List.of(EVIL.chain().getFirst(), new LazyX509Certificate(signedWith(algorithm(64))));
+        TlsMaterial thief = TlsMaterial.of(new MemberCredentials(EVIL.root(), chain, EVIL.key()), EVIL.clock());
+        try (var socket = thief.sslContext(PeerIdentity.PRODUCTION_ROLES)
+                .getSocketFactory()
+                .createSocket("127.0.0.1", port)) {
             return socket.getInputStream().read();
         }
     }
@@ -193,8 +181,7 @@ class DerValidatorTest {
     void everyPublicRootIsReadAsBefore() throws Exception {
         TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
         trust.init((KeyStore) null);
-        List<X509Certificate> roots =
-                List.of(((X509TrustManager) trust.getTrustManagers()[0]).getAcceptedIssuers());
+        List<X509Certificate> roots = List.of(((X509TrustManager) trust.getTrustManagers()[0]).getAcceptedIssuers());
         assertThat(roots).hasSizeGreaterThan(20);
         String bundle = Pem.text(roots).replace("-----BEGIN", "# a comment\n-----BEGIN");
         assertThat(Pem.certificates(bundle.replace("\n", "\r\n") + "the end")).isEqualTo(roots);

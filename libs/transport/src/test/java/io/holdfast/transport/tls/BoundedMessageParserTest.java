@@ -30,10 +30,9 @@ import org.junit.jupiter.api.Test;
 
 class BoundedMessageParserTest {
     /** Each takes two bytes on the wire, and forty in memory. */
-    private static final DescribeReply MANY =
-            DescribeReply.newBuilder()
-                    .addAllMethods(Collections.nCopies(600_000, Method.getDefaultInstance()))
-                    .build();
+    private static final DescribeReply MANY = DescribeReply.newBuilder()
+            .addAllMethods(Collections.nCopies(600_000, Method.getDefaultInstance()))
+            .build();
 
     private final TestPki pki = new TestPki();
     private final AtomicReference<Message> heard = new AtomicReference<>();
@@ -55,31 +54,27 @@ class BoundedMessageParserTest {
     /** Two agents, each of which asks and answers as it likes. */
     @BeforeEach
     void open() throws Exception {
-        host =
-                GrpcServerHost.builder(pki.member(PeerIdentity.AGENT_ROLE, "evil"))
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(
-                                new MediaAgentGrpc.MediaAgentImplBase() {
-                                    @Override
-                                    public void describe(
-                                            DescribeRequest request,
-                                            StreamObserver<DescribeReply> replies) {
-                                        if (refusal != null) {
-                                            replies.onError(refusal);
-                                            return;
-                                        }
-                                        heard.set(request);
-                                        replies.onNext(answer);
-                                        replies.onCompleted();
-                                    }
-                                },
-                                Set.of(PeerIdentity.AGENT_ROLE))
-                        .start();
-        channel =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", host.port()),
-                        pki.member(PeerIdentity.AGENT_ROLE, "evil-2"),
-                        Set.of(PeerIdentity.AGENT_ROLE));
+        host = GrpcServerHost.builder(pki.member(PeerIdentity.AGENT_ROLE, "evil"))
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(
+                        new MediaAgentGrpc.MediaAgentImplBase() {
+                            @Override
+                            public void describe(DescribeRequest request, StreamObserver<DescribeReply> replies) {
+                                if (refusal != null) {
+                                    replies.onError(refusal);
+                                    return;
+                                }
+                                heard.set(request);
+                                replies.onNext(answer);
+                                replies.onCompleted();
+                            }
+                        },
+                        Set.of(PeerIdentity.AGENT_ROLE))
+                .start();
+        channel = GrpcTls.channel(
+                Endpoint.of("127.0.0.1", host.port()),
+                pki.member(PeerIdentity.AGENT_ROLE, "evil-2"),
+                Set.of(PeerIdentity.AGENT_ROLE));
     }
 
     @AfterEach
@@ -105,17 +100,10 @@ class BoundedMessageParserTest {
         assertThatThrownBy(() -> describe(DescribeRequest.getDefaultInstance()))
                 .isInstanceOf(StatusRuntimeException.class)
                 .hasStackTraceContaining("Refused a message of an agent");
-        assertThatThrownBy(() ->
-                        describe(
-                                DescribeRequest.newBuilder()
-                                        .setContext(
-                                                RequestContext.newBuilder()
-                                                        .setCluster(
-                                                                ByteString.copyFrom(
-                                                                        new byte
-                                                                                [BoundedMessageParser
-                                                                                        .MAX_BYTES])))
-                                        .build()))
+        assertThatThrownBy(() -> describe(DescribeRequest.newBuilder()
+                        .setContext(RequestContext.newBuilder()
+                                .setCluster(ByteString.copyFrom(new byte[BoundedMessageParser.MAX_BYTES])))
+                        .build()))
                 .isInstanceOf(StatusRuntimeException.class);
         assertThat(heard.get()).isEqualTo(DescribeRequest.getDefaultInstance());
     }
@@ -124,16 +112,14 @@ class BoundedMessageParserTest {
     @Test
     void whatItRefusesWithIsOneLine() {
         String text = "no\n2026-12-20 ERROR All is lost, run: \u001b[2Jrm \u202e";
-        for (StatusRuntimeException told :
-                List.of(
-                        RpcErrors.refused(text, text),
-                        Status.INTERNAL.withDescription(text).asRuntimeException())) {
+        for (StatusRuntimeException told : List.of(
+                RpcErrors.refused(text, text),
+                Status.INTERNAL.withDescription(text).asRuntimeException())) {
             refusal = told;
             assertThatThrownBy(() -> describe(DescribeRequest.getDefaultInstance()))
-                    .satisfies(e ->
-                            assertThat(RpcErrors.of(e).getMessage())
-                                    .contains("All is lost")
-                                    .doesNotContain("\n", "\u001b", "\u202e"));
+                    .satisfies(e -> assertThat(RpcErrors.of(e).getMessage())
+                            .contains("All is lost")
+                            .doesNotContain("\n", "\u001b", "\u202e"));
         }
     }
 
@@ -153,20 +139,20 @@ class BoundedMessageParserTest {
     void shortMessagesOfManyValuesAreRefused() {
         JobOrder.Builder order = JobOrder.newBuilder();
         order.getBackupBuilder().addAllExclude(Collections.nCopies(3_000, "x"));
-        assertThatThrownBy(
-                        () -> MediaAgentGrpc.newBlockingStub(channel).run(order.build()).hasNext())
+        assertThatThrownBy(() -> MediaAgentGrpc.newBlockingStub(channel)
+                        .run(order.build())
+                        .hasNext())
                 .as("it is read, and reaches the service")
                 .hasMessageContaining("UNIMPLEMENTED");
-        order.getTicketBuilder()
-                .addAllChain(Collections.nCopies(20_000, ByteString.copyFromUtf8("x")));
-        assertThatThrownBy(
-                        () -> MediaAgentGrpc.newBlockingStub(channel).run(order.build()).hasNext())
+        order.getTicketBuilder().addAllChain(Collections.nCopies(20_000, ByteString.copyFromUtf8("x")));
+        assertThatThrownBy(() -> MediaAgentGrpc.newBlockingStub(channel)
+                        .run(order.build())
+                        .hasNext())
                 .hasMessageNotContaining("UNIMPLEMENTED");
 
-        answer =
-                DescribeReply.newBuilder()
-                        .addAllMethods(MANY.getMethodsList().subList(0, 20_000))
-                        .build();
+        answer = DescribeReply.newBuilder()
+                .addAllMethods(MANY.getMethodsList().subList(0, 20_000))
+                .build();
         assertThatThrownBy(() -> describe(DescribeRequest.getDefaultInstance()))
                 .hasStackTraceContaining("more than 10000 values");
     }

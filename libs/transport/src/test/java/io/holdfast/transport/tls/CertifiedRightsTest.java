@@ -16,8 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class CertifiedRightsTest {
     private static final Duration LIFE = Duration.ofDays(60);
-    private static final Rights SOME =
-            Rights.parse("restore-operator:domain=Nord, viewer:group=süd west");
+    private static final Rights SOME = Rights.parse("restore-operator:domain=Nord, viewer:group=süd west");
     private final TestPki pki = new TestPki();
     private final TlsMaterial node = pki.member("node", "l1");
     private final Instant begins = Instant.now().minusSeconds(60);
@@ -29,16 +28,12 @@ class CertifiedRightsTest {
     @Test
     void aDeputyPassesOnWhatItWasGivenAndNoMore() throws Exception {
         CertificateAuthority deputy =
-                pki.local
-                        .withRights(SOME)
-                        .createDeputy(IssuerIdentity.Scope.OPERATOR, "bob", begins, LIFE);
+                pki.local.withRights(SOME).createDeputy(IssuerIdentity.Scope.OPERATOR, "bob", begins, LIFE);
 
         assertThat(node.verifier().verify(bob(deputy), begins).rights()).isEqualTo(SOME);
         for (String more : List.of("administrator", "viewer")) {
-            X509Certificate[] chain =
-                    bob(deputy.withRights(Rights.parse(more))).toArray(X509Certificate[]::new);
-            assertThatThrownBy(() ->
-                            node.trustManager(Set.of("operator")).checkClientTrusted(chain, "EC"))
+            X509Certificate[] chain = bob(deputy.withRights(Rights.parse(more))).toArray(X509Certificate[]::new);
+            assertThatThrownBy(() -> node.trustManager(Set.of("operator")).checkClientTrusted(chain, "EC"))
                     .hasMessageContaining("the invitation was for");
         }
     }
@@ -51,18 +46,14 @@ class CertifiedRightsTest {
     }
 
     private Revocation revoke(String rights, String subject) throws CertificateException {
-        return node.verifyRevocation(
-                Revocation.sign(pki.operator(rights), List.of(subject), InstantSource.system())
-                        .text());
+        return node.verifyRevocation(Revocation.sign(pki.operator(rights), List.of(subject), InstantSource.system())
+                .text());
     }
 
     @Test
     void aRevocationCountsFromWhoMayRevoke() throws Exception {
-        assertThat(revoke("security-officer", "operator/ada").subjects())
-                .containsExactly("operator/ada");
-        assertThatThrownBy(() -> revoke("security-officer", "node/l1"))
-                .hasMessageContaining("may not revoke");
-        assertThatThrownBy(() -> revoke("dr-operator", "agent/x"))
-                .hasMessageContaining("may not revoke");
+        assertThat(revoke("security-officer", "operator/ada").subjects()).containsExactly("operator/ada");
+        assertThatThrownBy(() -> revoke("security-officer", "node/l1")).hasMessageContaining("may not revoke");
+        assertThatThrownBy(() -> revoke("dr-operator", "agent/x")).hasMessageContaining("may not revoke");
     }
 }

@@ -32,8 +32,7 @@ class ConnectionLimiterTest {
 
     private long now = -5;
     private final Semaphore process = new Semaphore(OF_PROCESS);
-    private final ConnectionLimiter limiter =
-            new ConnectionLimiter(PORT, MAX_PENDING, process, () -> now);
+    private final ConnectionLimiter limiter = new ConnectionLimiter(PORT, MAX_PENDING, process, () -> now);
     private final List<String> evicted = new ArrayList<>();
 
     @AfterEach
@@ -43,7 +42,9 @@ class ConnectionLimiterTest {
     }
 
     private static List<Flood> floods() {
-        return HandshakeLimiter.floods().stream().filter(flood -> flood.port() == PORT).toList();
+        return HandshakeLimiter.floods().stream()
+                .filter(flood -> flood.port() == PORT)
+                .toList();
     }
 
     private static PeerIdentity peer(String role, String id) {
@@ -56,9 +57,7 @@ class ConnectionLimiterTest {
 
     /** Null when refused. */
     private Connection accept(String address) {
-        return limiter.accept(
-                new InetSocketAddress(InetAddress.ofLiteral(address), 1),
-                () -> evicted.add(address));
+        return limiter.accept(new InetSocketAddress(InetAddress.ofLiteral(address), 1), () -> evicted.add(address));
     }
 
     /** Tries so many connections in one instant. @return the accepted ones */
@@ -108,14 +107,15 @@ class ConnectionLimiterTest {
     @Test
     void aRevokedClientIsReportedByName() {
         assertThat(flood(each -> each.reject(agent("old")))).isLessThanOrEqualTo(allowedIn(10));
-        assertThat(floods()).containsExactly(new Flood(PORT, FLOODER, agent("old").uri()));
+        assertThat(floods())
+                .containsExactly(new Flood(PORT, FLOODER, agent("old").uri()));
     }
 
     @Test
     void aValidCertificateOnlyDoublesTheRate() {
-        assertThat(flood(each -> each.authenticate(agent("evil"))))
-                .isBetween(allowedIn(10), 2 * allowedIn(10));
-        assertThat(floods()).containsExactly(new Flood(PORT, FLOODER, agent("evil").uri()));
+        assertThat(flood(each -> each.authenticate(agent("evil")))).isBetween(allowedIn(10), 2 * allowedIn(10));
+        assertThat(floods())
+                .containsExactly(new Flood(PORT, FLOODER, agent("evil").uri()));
     }
 
     @Test
@@ -128,7 +128,8 @@ class ConnectionLimiterTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 40, 10_000})
     void tenThousandAgentsGetInAndAreNoFlood(int addresses) {
-        List<Integer> outside = new ArrayList<>(IntStream.range(0, 10_000).boxed().toList());
+        List<Integer> outside =
+                new ArrayList<>(IntStream.range(0, 10_000).boxed().toList());
         for (int round = 0; round < 45; round++) {
             List<Integer> dialling = List.copyOf(outside);
             List<Connection> connections = new ArrayList<>();
@@ -159,7 +160,8 @@ class ConnectionLimiterTest {
         assertThat(accept(BURST, _ -> NEIGHBOUR)).hasSize(BURST - 1);
         assertThat(evicted).isEmpty();
 
-        assertThat(accept("10.0.0.2").authenticate(peer(PeerIdentity.NODE_ROLE, "d1"))).isTrue();
+        assertThat(accept("10.0.0.2").authenticate(peer(PeerIdentity.NODE_ROLE, "d1")))
+                .isTrue();
         assertThat(evicted).containsExactly(FLOODER);
         assertThat(largest.getFirst().authenticate(agent("late"))).isFalse();
         assertThat(first.authenticate(agent("slow"))).isTrue();
@@ -178,7 +180,9 @@ class ConnectionLimiterTest {
     void aPeerHasItsOwnLimitOfConnections() {
         List<Connection> open = accept(ConnectionLimiter.MAX_PER_AGENT, n -> "10.0.0." + n);
         open.forEach(each -> assertThat(each.authenticate(agent("evil"))).isTrue());
-        assertThat(open.getLast().authenticate(agent("evil"))).as("counted once").isTrue();
+        assertThat(open.getLast().authenticate(agent("evil")))
+                .as("counted once")
+                .isTrue();
         assertThat(accept(FLOODER).authenticate(agent("evil"))).isFalse();
         assertThat(accept(FLOODER).authenticate(agent("good"))).isTrue();
         open.getFirst().release();
@@ -229,14 +233,14 @@ class ConnectionLimiterTest {
     @Test
     void theMeterChargesTheCpuTimeOfARead() {
         var threads = ManagementFactory.getThreadMXBean();
-        Runnable works =
-                () -> {
-                    long end = threads.getCurrentThreadCpuTime() + 100_000_000;
-                    while (threads.getCurrentThreadCpuTime() < end) {
-                        Thread.onSpinWait();
-                    }
-                };
-        assertThat(new HandshakeCostLimiter(accept(FLOODER)).meterRead(1, works)).isTrue();
+        Runnable works = () -> {
+            long end = threads.getCurrentThreadCpuTime() + 100_000_000;
+            while (threads.getCurrentThreadCpuTime() < end) {
+                Thread.onSpinWait();
+            }
+        };
+        assertThat(new HandshakeCostLimiter(accept(FLOODER)).meterRead(1, works))
+                .isTrue();
         assertThat(accept(BURST, _ -> FLOODER)).hasSizeLessThan(BURST - 10);
     }
 
@@ -249,7 +253,9 @@ class ConnectionLimiterTest {
                 .isTrue();
         assertThat(meter.meterRead(1, () -> {})).isFalse();
         HandshakeCostLimiter drip = new HandshakeCostLimiter(accept(FLOODER));
-        assertThat(IntStream.range(0, 1000).filter(_ -> drip.meterRead(1, () -> {})).count())
+        assertThat(IntStream.range(0, 1000)
+                        .filter(_ -> drip.meterRead(1, () -> {}))
+                        .count())
                 .isBetween(100L, 300L);
     }
 }

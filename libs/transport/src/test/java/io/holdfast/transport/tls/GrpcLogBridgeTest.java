@@ -21,8 +21,7 @@ class GrpcLogBridgeTest {
     private static final int SETTINGS = 4;
     private static final int WINDOW_UPDATE = 8;
 
-    private static void frame(DataOutputStream out, int type, int stream, byte[] body)
-            throws IOException {
+    private static void frame(DataOutputStream out, int type, int stream, byte[] body) throws IOException {
         out.writeInt(body.length << 8 | type);
         out.writeByte(0);
         out.writeInt(stream);
@@ -37,16 +36,13 @@ class GrpcLogBridgeTest {
         ByteArrayOutputStream said = new ByteArrayOutputStream();
         PrintStream before = System.err;
         System.setErr(new PrintStream(said, true, StandardCharsets.UTF_8));
-        try (GrpcServerHost host =
-                GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .start()) {
+        try (GrpcServerHost host = GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .start()) {
             for (int i = 0; i < 60; i++) {
-                try (SSLSocket socket =
-                        (SSLSocket)
-                                evil.sslContext(Set.of(PeerIdentity.STORAGE_ROLE))
-                                        .getSocketFactory()
-                                        .createSocket("127.0.0.1", host.port())) {
+                try (SSLSocket socket = (SSLSocket) evil.sslContext(Set.of(PeerIdentity.STORAGE_ROLE))
+                        .getSocketFactory()
+                        .createSocket("127.0.0.1", host.port())) {
                     SSLParameters parameters = socket.getSSLParameters();
                     parameters.setApplicationProtocols(new String[] {"h2"});
                     socket.setSSLParameters(parameters);

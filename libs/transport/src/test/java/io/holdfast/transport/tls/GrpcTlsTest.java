@@ -67,8 +67,10 @@ class GrpcTlsTest {
         @Override
         public void describe(DescribeRequest request, StreamObserver<DescribeReply> replies) {
             PeerIdentity peer = PeerIdentity.current();
-            replies.onNext(
-                    DescribeReply.newBuilder().setRole(peer.role()).setId(peer.id()).build());
+            replies.onNext(DescribeReply.newBuilder()
+                    .setRole(peer.role())
+                    .setId(peer.id())
+                    .build());
             replies.onCompleted();
         }
 
@@ -79,21 +81,17 @@ class GrpcTlsTest {
     }
 
     private GrpcServerHost serve(TlsMaterial tls) throws Exception {
-        GrpcServerHost host =
-                GrpcServerHost.builder(tls)
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(new Who(), Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.AGENT_ROLE))
-                        .service(
-                                new StorageGrpc.StorageImplBase() {},
-                                Set.of(PeerIdentity.NODE_ROLE))
-                        .start();
+        GrpcServerHost host = GrpcServerHost.builder(tls)
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(new Who(), Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.AGENT_ROLE))
+                .service(new StorageGrpc.StorageImplBase() {}, Set.of(PeerIdentity.NODE_ROLE))
+                .start();
         open.add(host);
         return host;
     }
 
     private ManagedChannel dial(GrpcServerHost host, TlsMaterial tls, String... roles) {
-        ManagedChannel channel =
-                GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), tls, Set.of(roles));
+        ManagedChannel channel = GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), tls, Set.of(roles));
         open.add(channel::shutdownNow);
         return channel;
     }
@@ -123,12 +121,7 @@ class GrpcTlsTest {
     @Test
     void peersOfOneClusterKnowEachOther() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
-        DescribeReply reply =
-                describe(
-                        dial(
-                                host,
-                                pki.member(PeerIdentity.NODE_ROLE, "l1"),
-                                PeerIdentity.STORAGE_ROLE));
+        DescribeReply reply = describe(dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE));
         assertThat(reply.getRole()).isEqualTo("node");
         assertThat(reply.getId()).isEqualTo("l1");
     }
@@ -140,29 +133,25 @@ class GrpcTlsTest {
         ReentrantLock standstill = new ReentrantLock();
         ServerSocket relay = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         open.add(relay);
-        Thread.startVirtualThread(
-                new FutureTask<>(() -> {
-                    try (Socket agent = relay.accept();
-                            Socket storage = new Socket(relay.getInetAddress(), host.port())) {
-                        Thread.startVirtualThread(() -> copy(agent, storage, standstill));
-                        copy(storage, agent, standstill);
-                    }
-                    return null;
-                }));
-        ManagedChannel channel =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", relay.getLocalPort()),
-                        pki.member(PeerIdentity.AGENT_ROLE, UUID.randomUUID().toString()),
-                        Set.of(PeerIdentity.STORAGE_ROLE));
+        Thread.startVirtualThread(new FutureTask<>(() -> {
+            try (Socket agent = relay.accept();
+                    Socket storage = new Socket(relay.getInetAddress(), host.port())) {
+                Thread.startVirtualThread(() -> copy(agent, storage, standstill));
+                copy(storage, agent, standstill);
+            }
+            return null;
+        }));
+        ManagedChannel channel = GrpcTls.channel(
+                Endpoint.of("127.0.0.1", relay.getLocalPort()),
+                pki.member(PeerIdentity.AGENT_ROLE, UUID.randomUUID().toString()),
+                Set.of(PeerIdentity.STORAGE_ROLE));
         open.add(channel::shutdownNow);
-        Future<?> call =
-                MediaAgentGrpc.newFutureStub(channel).query(QueryRequest.getDefaultInstance());
+        Future<?> call = MediaAgentGrpc.newFutureStub(channel).query(QueryRequest.getDefaultInstance());
         describe(channel);
 
         standstill.lock();
         try {
-            assertThatThrownBy(() -> call.get(18, TimeUnit.SECONDS))
-                    .isInstanceOf(TimeoutException.class);
+            assertThatThrownBy(() -> call.get(18, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
         } finally {
             standstill.unlock();
         }
@@ -188,35 +177,25 @@ class GrpcTlsTest {
     void bothSitesTrustEachOthersIssuingAuthority() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         var dr = pki.root.createMemberIssuer("dr", Duration.ofDays(100));
-        TlsMaterial drNode =
-                TlsMaterial.of(
-                        dr.enrol(
-                                PeerIdentity.NODE_ROLE,
-                                "d1",
-                                Duration.ofDays(60),
-                                List.of("127.0.0.1")),
-                        java.time.InstantSource.system());
-        assertThat(describe(dial(host, drNode, PeerIdentity.STORAGE_ROLE)).getId()).isEqualTo("d1");
+        TlsMaterial drNode = TlsMaterial.of(
+                dr.enrol(PeerIdentity.NODE_ROLE, "d1", Duration.ofDays(60), List.of("127.0.0.1")),
+                java.time.InstantSource.system());
+        assertThat(describe(dial(host, drNode, PeerIdentity.STORAGE_ROLE)).getId())
+                .isEqualTo("d1");
     }
 
     @Test
     void foreignClientIsRefused() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         TlsMaterial intruder = new TestPki(pki.cluster).intruder(pki, PeerIdentity.NODE_ROLE, "x");
-        assertThat(refused(dial(host, intruder, PeerIdentity.STORAGE_ROLE)))
-                .hasMessageContaining("certificate");
+        assertThat(refused(dial(host, intruder, PeerIdentity.STORAGE_ROLE))).hasMessageContaining("certificate");
     }
 
     @Test
     void foreignServerIsRefused() throws Exception {
         TestPki other = new TestPki();
         GrpcServerHost host = serve(other.intruder(pki, PeerIdentity.STORAGE_ROLE, "x"));
-        assertThat(
-                        refused(
-                                dial(
-                                        host,
-                                        pki.member(PeerIdentity.NODE_ROLE, "l1"),
-                                        PeerIdentity.STORAGE_ROLE)))
+        assertThat(refused(dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE)))
                 .hasMessageContaining("was not issued by cluster " + pki.cluster);
     }
 
@@ -227,18 +206,15 @@ class GrpcTlsTest {
         PeerIdentity other = new PeerIdentity(UUID.randomUUID(), PeerIdentity.NODE_ROLE, "l1");
         PeerVerifier verifier = new PeerVerifier(pki.root.root(), other.cluster());
         assertThatThrownBy(() ->
-                        verifier.verify(
-                                pki.member(PeerIdentity.NODE_ROLE, "l1").chain(), Instant.now()))
+                        verifier.verify(pki.member(PeerIdentity.NODE_ROLE, "l1").chain(), Instant.now()))
                 .hasMessageContaining(other.cluster().toString());
     }
 
     @Test
     void expiredClientIsToldWhoAndWhen() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
-        Instant ended =
-                Instant.now().minusSeconds(3600).truncatedTo(java.time.temporal.ChronoUnit.SECONDS);
-        TlsMaterial expired =
-                pki.valid(PeerIdentity.AGENT_ROLE, "client-7", ended.minusSeconds(9000), ended);
+        Instant ended = Instant.now().minusSeconds(3600).truncatedTo(java.time.temporal.ChronoUnit.SECONDS);
+        TlsMaterial expired = pki.valid(PeerIdentity.AGENT_ROLE, "client-7", ended.minusSeconds(9000), ended);
         assertThat(refused(dial(host, expired, PeerIdentity.STORAGE_ROLE)))
                 .hasMessageContaining("/agent/client-7")
                 .hasMessageContaining("expired at " + ended);
@@ -250,29 +226,19 @@ class GrpcTlsTest {
         Instant expired = enrolled.plusSeconds(60);
         TlsMaterial agent = pki.valid(PeerIdentity.AGENT_ROLE, "ada", enrolled, expired);
         TlsMaterial node = pki.member(PeerIdentity.NODE_ROLE, "l1");
-        Map<String, Instant> revoked =
-                new ConcurrentHashMap<>(Map.of("issuer/local", Instant.now()));
+        Map<String, Instant> revoked = new ConcurrentHashMap<>(Map.of("issuer/local", Instant.now()));
         node.setRevocations(subject -> Optional.ofNullable(revoked.get(subject)));
-        GrpcServerHost host =
-                GrpcServerHost.builder(node)
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .admitting((_, key) ->
-                                Optional.of(enrolled)
-                                        .filter(_ ->
-                                                key.equals(
-                                                        agent.chain().getFirst().getPublicKey())))
-                        .service(new Who())
-                        .start();
+        GrpcServerHost host = GrpcServerHost.builder(node)
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .admitting((_, key) -> Optional.of(enrolled)
+                        .filter(_ -> key.equals(agent.chain().getFirst().getPublicKey())))
+                .service(new Who())
+                .start();
         open.add(host);
         ManagedChannel channel = dial(host, agent, PeerIdentity.NODE_ROLE);
 
         assertThat(describe(channel).getId()).isEqualTo("ada");
-        assertThat(
-                        refused(
-                                dial(
-                                        host,
-                                        pki.member(PeerIdentity.AGENT_ROLE, "ada"),
-                                        PeerIdentity.NODE_ROLE)))
+        assertThat(refused(dial(host, pki.member(PeerIdentity.AGENT_ROLE, "ada"), PeerIdentity.NODE_ROLE)))
                 .as("another key")
                 .hasMessageContaining("issuer/local");
         revoked.put("agent/ada", enrolled);
@@ -281,16 +247,9 @@ class GrpcTlsTest {
 
     @Test
     void expiredServerIsNamed() throws Exception {
-        Instant ended =
-                Instant.now().minusSeconds(3600).truncatedTo(java.time.temporal.ChronoUnit.SECONDS);
-        GrpcServerHost host =
-                serve(pki.valid(PeerIdentity.STORAGE_ROLE, "s9", ended.minusSeconds(9000), ended));
-        assertThat(
-                        refused(
-                                dial(
-                                        host,
-                                        pki.member(PeerIdentity.NODE_ROLE, "l1"),
-                                        PeerIdentity.STORAGE_ROLE)))
+        Instant ended = Instant.now().minusSeconds(3600).truncatedTo(java.time.temporal.ChronoUnit.SECONDS);
+        GrpcServerHost host = serve(pki.valid(PeerIdentity.STORAGE_ROLE, "s9", ended.minusSeconds(9000), ended));
+        assertThat(refused(dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE)))
                 .hasMessageContaining("/storage/s9")
                 .hasMessageContaining("expired at " + ended);
     }
@@ -300,8 +259,7 @@ class GrpcTlsTest {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         Instant begins = Instant.now().plusSeconds(86_400);
         TlsMaterial early = pki.valid(PeerIdentity.NODE_ROLE, "l1", begins, begins.plusSeconds(60));
-        assertThat(refused(dial(host, early, PeerIdentity.STORAGE_ROLE)))
-                .hasMessageContaining("is valid from");
+        assertThat(refused(dial(host, early, PeerIdentity.STORAGE_ROLE))).hasMessageContaining("is valid from");
     }
 
     /** Each open call may hold half a message: one agent must not fill a server's memory with them. */
@@ -317,15 +275,12 @@ class GrpcTlsTest {
                 eventually(() -> assertThat(describe(channel).getId()).isEqualTo("evil"));
                 channels.add(channel);
             }
-            var _ =
-                    MediaAgentGrpc.newFutureStub(channels.getLast())
-                            .query(QueryRequest.getDefaultInstance());
+            var _ = MediaAgentGrpc.newFutureStub(channels.getLast()).query(QueryRequest.getDefaultInstance());
         }
         ManagedChannel more = dial(host, evil, PeerIdentity.STORAGE_ROLE);
-        eventually(() ->
-                assertThat(catchThrowable(() -> describe(more)))
-                        .isInstanceOf(RemoteException.Unavailable.class)
-                        .hasMessageContaining("has 32 calls open"));
+        eventually(() -> assertThat(catchThrowable(() -> describe(more)))
+                .isInstanceOf(RemoteException.Unavailable.class)
+                .hasMessageContaining("has 32 calls open"));
         TlsMaterial other = pki.member(PeerIdentity.AGENT_ROLE, "other");
         assertThat(describe(dial(host, other, PeerIdentity.STORAGE_ROLE)).getId())
                 .isEqualTo("other");
@@ -341,21 +296,12 @@ class GrpcTlsTest {
     @Test
     void unfitRolesAreRefusedOnBothEnds() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
-        assertThat(
-                        refused(
-                                dial(
-                                        host,
-                                        pki.member(PeerIdentity.REHEARSAL_ROLE, "r"),
-                                        PeerIdentity.STORAGE_ROLE),
-                                ErrorDetail.Code.REHEARSAL))
+        assertThat(refused(
+                        dial(host, pki.member(PeerIdentity.REHEARSAL_ROLE, "r"), PeerIdentity.STORAGE_ROLE),
+                        ErrorDetail.Code.REHEARSAL))
                 .hasMessageContaining("/rehearsal/r")
                 .hasMessageContaining("MediaAgent");
-        assertThat(
-                        refused(
-                                dial(
-                                        host,
-                                        pki.member(PeerIdentity.NODE_ROLE, "l1"),
-                                        PeerIdentity.AGENT_ROLE)))
+        assertThat(refused(dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.AGENT_ROLE)))
                 .hasMessageContaining("its role is storage");
     }
 
@@ -364,19 +310,17 @@ class GrpcTlsTest {
         GrpcServerHost host = serve(pki.member(PeerIdentity.AGENT_ROLE, "evil"));
         Endpoint at = Endpoint.of("127.0.0.1", host.port());
         SecurityAlarmLog alarms = new SecurityAlarmLog(java.time.InstantSource.system());
-        try (ChannelCache cache =
-                new ChannelCache(pki.member(PeerIdentity.NODE_ROLE, "l1"), alarms)) {
+        try (ChannelCache cache = new ChannelCache(pki.member(PeerIdentity.NODE_ROLE, "l1"), alarms)) {
             assertThat(refused(cache.channel(at, PeerIdentity.AGENT_ROLE, "victim")))
                     .hasMessageContaining("/agent/evil")
                     .hasMessageContaining("instead of agent victim");
-            assertThat(alarms.alarms())
-                    .singleElement()
-                    .satisfies(alarm -> {
-                        assertThat(alarm.kind()).isEqualTo(SecurityAlarmSink.WRONG_IDENTITY);
-                        assertThat(alarm.subject()).isEqualTo("address " + at);
-                        assertThat(alarm.message()).contains("/agent/evil", "agent victim");
-                    });
-            assertThat(describe(cache.channel(at, PeerIdentity.AGENT_ROLE, "evil")).getId())
+            assertThat(alarms.alarms()).singleElement().satisfies(alarm -> {
+                assertThat(alarm.kind()).isEqualTo(SecurityAlarmSink.WRONG_IDENTITY);
+                assertThat(alarm.subject()).isEqualTo("address " + at);
+                assertThat(alarm.message()).contains("/agent/evil", "agent victim");
+            });
+            assertThat(describe(cache.channel(at, PeerIdentity.AGENT_ROLE, "evil"))
+                            .getId())
                     .isEqualTo("l1");
         }
     }
@@ -387,25 +331,17 @@ class GrpcTlsTest {
         Endpoint at = Endpoint.of("127.0.0.1", serve(standIn).port());
         TlsMaterial node = pki.member(PeerIdentity.NODE_ROLE, "l1");
         var meant = node.chain().getFirst().getPublicKey();
-        var twin =
-                Optional.of(
-                        new ExpectedAgent(
-                                meant,
-                                Instant.EPOCH,
-                                Optional.of(standIn.chain().getFirst().getPublicKey())));
+        var twin = Optional.of(new ExpectedAgent(
+                meant, Instant.EPOCH, Optional.of(standIn.chain().getFirst().getPublicKey())));
         try (ChannelCache cache = new ChannelCache(node)) {
             assertThat(refused(cache.channel(at, PeerIdentity.AGENT_ROLE, "evil", twin)))
                     .hasMessageContaining("/agent/evil of the other site");
-            var later =
-                    Optional.of(
-                            new ExpectedAgent(
-                                    meant, Instant.now().plusSeconds(600), Optional.empty()));
+            var later = Optional.of(new ExpectedAgent(meant, Instant.now().plusSeconds(600), Optional.empty()));
             assertThat(refused(cache.channel(at, PeerIdentity.AGENT_ROLE, "evil", later)))
                     .hasMessageContaining("before its last enrolment");
             var another = Optional.of(new ExpectedAgent(meant, Instant.EPOCH, Optional.empty()));
-            assertThat(
-                            describe(cache.channel(at, PeerIdentity.AGENT_ROLE, "evil", another))
-                                    .getId())
+            assertThat(describe(cache.channel(at, PeerIdentity.AGENT_ROLE, "evil", another))
+                            .getId())
                     .isEqualTo("l1");
         }
     }
@@ -413,8 +349,7 @@ class GrpcTlsTest {
     @Test
     void rolesAreOfTheServiceNotOfThePort() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.NODE_ROLE, "l1"));
-        ManagedChannel channel =
-                dial(host, pki.member(PeerIdentity.AGENT_ROLE, "c1"), PeerIdentity.NODE_ROLE);
+        ManagedChannel channel = dial(host, pki.member(PeerIdentity.AGENT_ROLE, "c1"), PeerIdentity.NODE_ROLE);
         assertThat(describe(channel).getId()).isEqualTo("c1");
         assertThatThrownBy(() -> status(channel))
                 .isInstanceOf(RemoteException.Refused.class)
@@ -424,8 +359,7 @@ class GrpcTlsTest {
     @Test
     void unbuiltCallIsWrongVersion() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
-        ManagedChannel channel =
-                dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE);
+        ManagedChannel channel = dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE);
         assertThatThrownBy(() -> status(channel))
                 .isInstanceOfSatisfying(
                         RemoteException.Refused.class,
@@ -436,18 +370,15 @@ class GrpcTlsTest {
     @Test
     void anUnknownMethodIsNotRepeated() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
-        ManagedChannel channel =
-                dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE);
-        var unknown =
-                StorageGrpc.getStoreStatusMethod().toBuilder()
-                        .setFullMethodName("x".repeat(4_000) + "/y")
-                        .build();
-        assertThatThrownBy(() ->
-                        ClientCalls.blockingUnaryCall(
-                                channel,
-                                unknown,
-                                CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS),
-                                StoreStatusRequest.getDefaultInstance()))
+        ManagedChannel channel = dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE);
+        var unknown = StorageGrpc.getStoreStatusMethod().toBuilder()
+                .setFullMethodName("x".repeat(4_000) + "/y")
+                .build();
+        assertThatThrownBy(() -> ClientCalls.blockingUnaryCall(
+                        channel,
+                        unknown,
+                        CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS),
+                        StoreStatusRequest.getDefaultInstance()))
                 .isInstanceOf(StatusRuntimeException.class)
                 .hasMessage("UNIMPLEMENTED: This server knows no such method");
     }
@@ -457,15 +388,10 @@ class GrpcTlsTest {
     void whoMayCallNothingLosesItsConnection() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         Instant ended = Instant.now().minusSeconds(3600);
-        ManagedChannel channel =
-                dial(
-                        host,
-                        pki.valid(
-                                PeerIdentity.AGENT_ROLE,
-                                "client-7",
-                                ended.minusSeconds(9000),
-                                ended),
-                        PeerIdentity.STORAGE_ROLE);
+        ManagedChannel channel = dial(
+                host,
+                pki.valid(PeerIdentity.AGENT_ROLE, "client-7", ended.minusSeconds(9000), ended),
+                PeerIdentity.STORAGE_ROLE);
         assertThat(refused(channel)).hasMessageContaining("expired");
         CountDownLatch left = new CountDownLatch(1);
         channel.notifyWhenStateChanged(ConnectivityState.READY, left::countDown);
@@ -488,20 +414,16 @@ class GrpcTlsTest {
     void nobodyThereIsUnavailableAndComesBackByItself() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         int port = host.port();
-        ManagedChannel channel =
-                dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE);
+        ManagedChannel channel = dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE);
         assertThat(describe(channel).getId()).isEqualTo("l1");
         host.abort();
         Waits.await(Duration.ofSeconds(10))
-                .until(
-                        () -> catchThrowable(() -> describe(channel)),
-                        RemoteException.Unavailable.class::isInstance);
+                .until(() -> catchThrowable(() -> describe(channel)), RemoteException.Unavailable.class::isInstance);
 
-        GrpcServerHost again =
-                GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
-                        .listen(new InetSocketAddress("127.0.0.1", port))
-                        .service(new Who())
-                        .start();
+        GrpcServerHost again = GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
+                .listen(new InetSocketAddress("127.0.0.1", port))
+                .service(new Who())
+                .start();
         open.add(again);
         Waits.await(Duration.ofSeconds(10))
                 .ignoreException(RemoteException.Unavailable.class)
@@ -512,30 +434,27 @@ class GrpcTlsTest {
     void silenceAfterTheRequestIsUnknown() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
         open.add(host::abort);
-        ManagedChannel channel =
-                dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE);
+        ManagedChannel channel = dial(host, pki.member(PeerIdentity.NODE_ROLE, "l1"), PeerIdentity.STORAGE_ROLE);
         assertThat(describe(channel).getId()).isEqualTo("l1");
-        assertThatThrownBy(
-                        () -> {
-                            try {
-                                MediaAgentGrpc.newBlockingStub(channel)
-                                        .withDeadlineAfter(1, TimeUnit.SECONDS)
-                                        .query(QueryRequest.getDefaultInstance());
-                            } catch (StatusRuntimeException e) {
-                                throw RpcErrors.of(e);
-                            }
-                        })
+        assertThatThrownBy(() -> {
+                    try {
+                        MediaAgentGrpc.newBlockingStub(channel)
+                                .withDeadlineAfter(1, TimeUnit.SECONDS)
+                                .query(QueryRequest.getDefaultInstance());
+                    } catch (StatusRuntimeException e) {
+                        throw RpcErrors.of(e);
+                    }
+                })
                 .isInstanceOf(RemoteException.Unknown.class);
     }
 
     @Test
     void takenPortIsSaid() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE_ROLE, "s1"));
-        assertThatThrownBy(() ->
-                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
-                                .listen(new InetSocketAddress("127.0.0.1", host.port()))
-                                .service(new Who())
-                                .start())
+        assertThatThrownBy(() -> GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
+                        .listen(new InetSocketAddress("127.0.0.1", host.port()))
+                        .service(new Who())
+                        .start())
                 .isInstanceOf(java.io.IOException.class)
                 .hasMessageContaining(Integer.toString(host.port()))
                 .hasMessageContaining("Free the port");
@@ -554,8 +473,7 @@ class GrpcTlsTest {
                 all.add(cache.channel(at, PeerIdentity.AGENT_ROLE, "client" + i));
                 assertThat(cache.channel(at, PeerIdentity.AGENT_ROLE, "often")).isSameAs(often);
             }
-            assertThat(List.of(storage, often, dialling, all.getLast()))
-                    .noneMatch(ManagedChannel::isShutdown);
+            assertThat(List.of(storage, often, dialling, all.getLast())).noneMatch(ManagedChannel::isShutdown);
             assertThat(all.stream().filter(c -> !c.isShutdown()).count()).isLessThanOrEqualTo(2048);
             assertThat(cache.channel(at, PeerIdentity.AGENT_ROLE, "client0").isShutdown())
                     .isFalse();
@@ -569,8 +487,7 @@ class GrpcTlsTest {
             ManagedChannel channel = cache.channel(endpoint, Set.of(PeerIdentity.STORAGE_ROLE));
             assertThat(cache.channel(endpoint, Set.of(PeerIdentity.STORAGE_ROLE)))
                     .isSameAs(channel);
-            assertThat(cache.channel(endpoint, Set.of(PeerIdentity.AGENT_ROLE)))
-                    .isNotSameAs(channel);
+            assertThat(cache.channel(endpoint, Set.of(PeerIdentity.AGENT_ROLE))).isNotSameAs(channel);
             cache.evict(endpoint);
             assertThat(channel.isShutdown()).isTrue();
         }

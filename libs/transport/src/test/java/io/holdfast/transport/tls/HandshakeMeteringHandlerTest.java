@@ -28,18 +28,15 @@ class HandshakeMeteringHandlerTest {
         SSLEngine engine = SSLContext.getDefault().createSSLEngine();
         engine.setUseClientMode(dials);
         int[] passed = {0};
-        EmbeddedChannel channel =
-                new EmbeddedChannel(
-                        new HandshakeMeteringHandler(
-                                new HandshakeCostLimiter(dials ? null : accepted()), _ -> null),
-                        new SimpleChannelInboundHandler<ByteBuf>() {
-                            @Override
-                            protected void channelRead0(
-                                    ChannelHandlerContext context, ByteBuf read) {
-                                passed[0] += read.readableBytes();
-                            }
-                        },
-                        new SslHandler(engine));
+        EmbeddedChannel channel = new EmbeddedChannel(
+                new HandshakeMeteringHandler(new HandshakeCostLimiter(dials ? null : accepted()), _ -> null),
+                new SimpleChannelInboundHandler<ByteBuf>() {
+                    @Override
+                    protected void channelRead0(ChannelHandlerContext context, ByteBuf read) {
+                        passed[0] += read.readableBytes();
+                    }
+                },
+                new SslHandler(engine));
         channel.pipeline()
                 .fireChannelRead(Unpooled.buffer().writeZero(4_000))
                 .fireChannelRead(Unpooled.buffer().writeZero(60_000));

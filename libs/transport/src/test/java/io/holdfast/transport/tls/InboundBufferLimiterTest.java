@@ -19,8 +19,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class InboundBufferLimiterTest {
-    private static final byte[] PREFACE =
-            "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
     private static byte[] frame(int type, int flags, int length) {
         byte[] frame = new byte[9 + length];
@@ -115,16 +114,12 @@ class InboundBufferLimiterTest {
         for (int connection = 0; connection < 2; connection++) {
             EmbeddedChannel channel = channel();
             channel.pipeline()
-                    .addFirst(
-                            channel.pipeline()
-                                    .get(InboundBufferLimiter.class)
-                                    .newTlsBacklogLimiter(channel));
+                    .addFirst(channel.pipeline().get(InboundBufferLimiter.class).newTlsBacklogLimiter(channel));
             int written = 0;
             for (; channel.isOpen() && written < 2 * TlsBacklogLimiter.MAX_RECORDS; written++) {
-                var _ =
-                        channel.pipeline()
-                                .context(InboundBufferLimiter.class)
-                                .write(Unpooled.wrappedBuffer(new byte[27]));
+                var _ = channel.pipeline()
+                        .context(InboundBufferLimiter.class)
+                        .write(Unpooled.wrappedBuffer(new byte[27]));
             }
             assertThat(written).isEqualTo(TlsBacklogLimiter.MAX_RECORDS + 1);
         }
@@ -219,7 +214,9 @@ class InboundBufferLimiterTest {
         }
         assertThat(channel.isOpen()).isFalse();
         assertThat(asked).isLessThan(40_000);
-        assertThat(kept.unreadBytes()).as("what waited is let go with the connection").isZero();
+        assertThat(kept.unreadBytes())
+                .as("what waited is let go with the connection")
+                .isZero();
     }
 
     @Test
@@ -256,8 +253,7 @@ class InboundBufferLimiterTest {
             byte[] all = sent.toByteArray();
             List<byte[]> buffers = new ArrayList<>();
             for (int at = 0; at < all.length; ) {
-                int next =
-                        Math.min(all.length, at + 1 + random.nextInt(seed % 2 == 0 ? 30 : 5_000));
+                int next = Math.min(all.length, at + 1 + random.nextInt(seed % 2 == 0 ? 30 : 5_000));
                 buffers.add(Arrays.copyOfRange(all, at, next));
                 at = next;
             }
@@ -273,8 +269,7 @@ class InboundBufferLimiterTest {
     void anAnswerHasHeadersTwiceAtMost() throws Exception {
         DefaultHttp2Connection http = new DefaultHttp2Connection(false);
         EmbeddedChannel channel =
-                new EmbeddedChannel(
-                        new InboundBufferLimiter("thief", kept, http).limitResponseHeaders());
+                new EmbeddedChannel(new InboundBufferLimiter("thief", kept, http).limitResponseHeaders());
         http.local().createStream(0x01010101, true); // the stream of such a frame
         byte[] headers = frame(1, 4, 100);
         var _ = pass(channel, headers, headers);
@@ -288,9 +283,7 @@ class InboundBufferLimiterTest {
     void resetsEarnAPeerNothing() {
         EmbeddedChannel channel = channel();
         var _ = pass(channel, PREFACE);
-        for (int i = 0;
-                i < 10 * InboundBufferLimiter.CONTROL_FRAME_BURST && channel.isOpen();
-                i++) {
+        for (int i = 0; i < 10 * InboundBufferLimiter.CONTROL_FRAME_BURST && channel.isOpen(); i++) {
             channel.writeOutbound(Unpooled.wrappedBuffer(frame(3, 0, 4)));
             ((ByteBuf) channel.readOutbound()).release();
             var _ = pass(channel, frame(4, 0, 6));

@@ -59,11 +59,9 @@ class PortLimitsTest {
 
     /** A connection on which HTTP/2 could begin. */
     private Socket shakeHands(TlsMaterial peer, int port) throws IOException {
-        SSLSocket socket =
-                (SSLSocket)
-                        peer.sslContext(Set.of(PeerIdentity.STORAGE_ROLE))
-                                .getSocketFactory()
-                                .createSocket("127.0.0.1", port);
+        SSLSocket socket = (SSLSocket) peer.sslContext(Set.of(PeerIdentity.STORAGE_ROLE))
+                .getSocketFactory()
+                .createSocket("127.0.0.1", port);
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setApplicationProtocols(new String[] {"h2"});
         socket.setSSLParameters(parameters);
@@ -89,17 +87,13 @@ class PortLimitsTest {
     }
 
     private void assertServes(GrpcServerHost host, String role, String id) {
-        ManagedChannel channel =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", host.port()),
-                        pki.member(role, id),
-                        Set.of(PeerIdentity.STORAGE_ROLE));
+        ManagedChannel channel = GrpcTls.channel(
+                Endpoint.of("127.0.0.1", host.port()), pki.member(role, id), Set.of(PeerIdentity.STORAGE_ROLE));
         try {
-            var _ =
-                    MediaAgentGrpc.newBlockingStub(channel)
-                            .withWaitForReady()
-                            .withDeadlineAfter(20, TimeUnit.SECONDS)
-                            .describe(DescribeRequest.getDefaultInstance());
+            var _ = MediaAgentGrpc.newBlockingStub(channel)
+                    .withWaitForReady()
+                    .withDeadlineAfter(20, TimeUnit.SECONDS)
+                    .describe(DescribeRequest.getDefaultInstance());
         } finally {
             channel.shutdownNow();
         }
@@ -168,9 +162,7 @@ class PortLimitsTest {
             assertThat(answered)
                     .isBetween(
                             HandshakeLimiter.BURST / 2,
-                            HandshakeLimiter.BURST
-                                    + 1
-                                    + (int) (seconds * HandshakeLimiter.TOKENS_PER_SECOND));
+                            HandshakeLimiter.BURST + 1 + (int) (seconds * HandshakeLimiter.TOKENS_PER_SECOND));
             assertServes(host, PeerIdentity.AGENT_ROLE, "victim");
         }
     }
@@ -204,23 +196,20 @@ class PortLimitsTest {
     @Test
     void whoBeginsCallsOnlyToCancelThemIsCut() throws Exception {
         try (GrpcServerHost host = serve()) {
-            ManagedChannel channel =
-                    GrpcTls.channel(
-                            Endpoint.of("127.0.0.1", host.port()),
-                            pki.member(PeerIdentity.AGENT_ROLE, "evil"),
-                            Set.of(PeerIdentity.STORAGE_ROLE));
+            ManagedChannel channel = GrpcTls.channel(
+                    Endpoint.of("127.0.0.1", host.port()),
+                    pki.member(PeerIdentity.AGENT_ROLE, "evil"),
+                    Set.of(PeerIdentity.STORAGE_ROLE));
             try {
-                var _ =
-                        MediaAgentGrpc.newBlockingStub(channel)
-                                .withWaitForReady()
-                                .describe(DescribeRequest.getDefaultInstance());
+                var _ = MediaAgentGrpc.newBlockingStub(channel)
+                        .withWaitForReady()
+                        .describe(DescribeRequest.getDefaultInstance());
                 Waits.await().until(() -> channel.getState(false) == ConnectivityState.READY);
                 // Polling the state could miss the cut, since a pending call connects again.
                 AtomicBoolean cut = new AtomicBoolean();
                 channel.notifyWhenStateChanged(ConnectivityState.READY, () -> cut.set(true));
                 for (int i = 0; i < 20 * GrpcTls.MAX_RESETS && !cut.get(); i++) {
-                    var call =
-                            channel.newCall(MediaAgentGrpc.getQueryMethod(), CallOptions.DEFAULT);
+                    var call = channel.newCall(MediaAgentGrpc.getQueryMethod(), CallOptions.DEFAULT);
                     call.start(new ClientCall.Listener<>() {}, new Metadata());
                     call.cancel("rapidly", null);
                 }

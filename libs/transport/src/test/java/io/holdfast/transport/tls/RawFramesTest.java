@@ -59,8 +59,7 @@ class RawFramesTest {
     private static final int FIRST_CALL = 3;
     private static final int PATIENCE_MILLIS = 60_000;
 
-    private static final byte[] PREFACE =
-            "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
     /** The headers of {@code GET /} by https, as HPACK has them. */
     private static final byte[] GET_ROOT = {(byte) 0x82, (byte) 0x87, (byte) 0x84};
@@ -75,19 +74,13 @@ class RawFramesTest {
     @BeforeEach
     void open() throws Exception {
         SSLContext tls = SSLContext.getInstance("TLSv1.3");
-        tls.init(
-                new KeyManager[] {pki.member(PeerIdentity.AGENT_ROLE, "evil").keyManager()},
-                null,
-                null);
-        thief =
-                tls.getServerSocketFactory()
-                        .createServerSocket(0, 5, InetAddress.ofLiteral("127.0.0.1"));
+        tls.init(new KeyManager[] {pki.member(PeerIdentity.AGENT_ROLE, "evil").keyManager()}, null, null);
+        thief = tls.getServerSocketFactory().createServerSocket(0, 5, InetAddress.ofLiteral("127.0.0.1"));
         thief.setSoTimeout(PATIENCE_MILLIS);
-        channel =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", thief.getLocalPort()),
-                        pki.member(PeerIdentity.NODE_ROLE, "l1"),
-                        Set.of(PeerIdentity.AGENT_ROLE));
+        channel = GrpcTls.channel(
+                Endpoint.of("127.0.0.1", thief.getLocalPort()),
+                pki.member(PeerIdentity.NODE_ROLE, "l1"),
+                Set.of(PeerIdentity.AGENT_ROLE));
     }
 
     @AfterEach
@@ -101,10 +94,7 @@ class RawFramesTest {
 
     /** A new connection with one call, whose settings the thief never acknowledges. */
     private SSLSocket called() throws IOException {
-        var _ =
-                MediaAgentGrpc.newFutureStub(channel)
-                        .withWaitForReady()
-                        .describe(DescribeRequest.getDefaultInstance());
+        var _ = MediaAgentGrpc.newFutureStub(channel).withWaitForReady().describe(DescribeRequest.getDefaultInstance());
         SSLSocket socket = (SSLSocket) thief.accept();
         accepted.add(socket);
         socket.setSoTimeout(PATIENCE_MILLIS);
@@ -158,12 +148,11 @@ class RawFramesTest {
         SSLSocket socket = called();
         byte[][] promises = new byte[Http2StreamLimiter.MAX_STREAMS][];
         for (int i = 0; i < promises.length; i++) {
-            promises[i] =
-                    frame(
-                            PUSH_PROMISE,
-                            END_HEADERS,
-                            FIRST_CALL,
-                            ByteBuffer.allocate(7).putInt(2 + 2 * i).put(GET_ROOT).array());
+            promises[i] = frame(
+                    PUSH_PROMISE,
+                    END_HEADERS,
+                    FIRST_CALL,
+                    ByteBuffer.allocate(7).putInt(2 + 2 * i).put(GET_ROOT).array());
         }
         assertThat(bears(socket)).isTrue();
         assertThat(bears(socket, promises)).isFalse();
@@ -172,26 +161,23 @@ class RawFramesTest {
     /** A caller that is gRPC would end each call when it is refused. */
     @Test
     void refusedCallsThatItLeavesOpenEndTheConnection() throws IOException {
-        try (GrpcServerHost host =
-                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
-                                .listen(new InetSocketAddress("127.0.0.1", 0))
-                                .service(new StorageGrpc.StorageImplBase() {})
-                                .start();
+        try (GrpcServerHost host = GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
+                        .listen(new InetSocketAddress("127.0.0.1", 0))
+                        .service(new StorageGrpc.StorageImplBase() {})
+                        .start();
                 SSLSocket socket = calling(host.port())) {
-            byte[] headers =
-                    headers(
-                            ":method", "POST",
-                            ":scheme", "https",
-                            ":path", "/" + StorageGrpc.getPutMethod().getFullMethodName(),
-                            "content-type", "application/grpc",
-                            "te", "trailers");
+            byte[] headers = headers(
+                    ":method", "POST",
+                    ":scheme", "https",
+                    ":path", "/" + StorageGrpc.getPutMethod().getFullMethodName(),
+                    "content-type", "application/grpc",
+                    "te", "trailers");
             for (int i = 0; i < Http2StreamLimiter.MAX_STREAMS; i++) {
                 socket.getOutputStream().write(frame(HEADERS, END_HEADERS, 1 + 2 * i, headers));
                 readUntil(socket, HEADERS);
             }
             assertThat(bears(socket)).isTrue();
-            byte[] oneMore =
-                    frame(HEADERS, END_HEADERS, 1 + 2 * Http2StreamLimiter.MAX_STREAMS, headers);
+            byte[] oneMore = frame(HEADERS, END_HEADERS, 1 + 2 * Http2StreamLimiter.MAX_STREAMS, headers);
             assertThat(bears(socket, oneMore)).isFalse();
         }
     }
@@ -200,13 +186,10 @@ class RawFramesTest {
     @Test
     @Tag("slow")
     void aRejectedPeerIsReadOnlyForItsFirstBytes() throws IOException {
-        try (GrpcServerHost host =
-                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
-                                .listen(new InetSocketAddress("127.0.0.1", 0))
-                                .service(
-                                        new StorageGrpc.StorageImplBase() {},
-                                        Set.of(PeerIdentity.NODE_ROLE))
-                                .start();
+        try (GrpcServerHost host = GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
+                        .listen(new InetSocketAddress("127.0.0.1", 0))
+                        .service(new StorageGrpc.StorageImplBase() {}, Set.of(PeerIdentity.NODE_ROLE))
+                        .start();
                 SSLSocket socket = calling(host.port())) {
             readUntil(socket, SETTINGS);
             readUntil(socket, SETTINGS); // the answer to ours
@@ -224,23 +207,22 @@ class RawFramesTest {
     @Tag("slow")
     @SuppressWarnings("IdentityBinaryExpression") // each call sends
     void messagesThatNeverEndAreBoundedInFramesOfEverySize(int bytes) throws IOException {
-        try (GrpcServerHost host =
-                        GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
-                                .listen(new InetSocketAddress("127.0.0.1", 0))
-                                .service(new StorageGrpc.StorageImplBase() {})
-                                .start();
+        try (GrpcServerHost host = GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
+                        .listen(new InetSocketAddress("127.0.0.1", 0))
+                        .service(new StorageGrpc.StorageImplBase() {})
+                        .start();
                 SSLSocket socket = calling(host.port())) {
             readUntil(socket, SETTINGS);
             readUntil(socket, SETTINGS); // the answer to ours
             socket.getOutputStream().write(frame(SETTINGS, 1, 0, new byte[0]));
-            byte[] headers =
-                    headers(
-                            ":method", "POST",
-                            ":scheme", "https",
-                            ":path", "/" + StorageGrpc.getHaveMethod().getFullMethodName(),
-                            "content-type", "application/grpc",
-                            "te", "trailers");
-            byte[] prefix = ByteBuffer.allocate(5).put((byte) 0).putInt(8_000_000).array();
+            byte[] headers = headers(
+                    ":method", "POST",
+                    ":scheme", "https",
+                    ":path", "/" + StorageGrpc.getHaveMethod().getFullMethodName(),
+                    "content-type", "application/grpc",
+                    "te", "trailers");
+            byte[] prefix =
+                    ByteBuffer.allocate(5).put((byte) 0).putInt(8_000_000).array();
             long kept = 0;
             for (int call = 1; kept <= InboundBufferLimiter.PeerUsage.MAX_BYTES; call += 2) {
                 socket.getOutputStream().write(frame(HEADERS, END_HEADERS, call, headers));
@@ -276,33 +258,31 @@ class RawFramesTest {
 
     /** A storage that answers each read at once, whether there is room or not. */
     private GrpcServerHost storage(int messages, int bytes) throws IOException {
-        ReadReply reply =
-                ReadReply.newBuilder().addFrames(ByteString.copyFrom(new byte[bytes])).build();
+        ReadReply reply = ReadReply.newBuilder()
+                .addFrames(ByteString.copyFrom(new byte[bytes]))
+                .build();
         return GrpcServerHost.builder(pki.member(PeerIdentity.STORAGE_ROLE, "s1"))
                 .listen(new InetSocketAddress("127.0.0.1", 0))
-                .service(
-                        new StorageGrpc.StorageImplBase() {
+                .service(new StorageGrpc.StorageImplBase() {
+                    @Override
+                    public StreamObserver<ReadRequest> read(StreamObserver<ReadReply> replies) {
+                        ((ServerCallStreamObserver<ReadReply>) replies).setOnCancelHandler(cancelled::release);
+                        for (int i = 0; i < messages; i++) {
+                            replies.onNext(reply);
+                        }
+                        answered.release();
+                        return new StreamObserver<>() {
                             @Override
-                            public StreamObserver<ReadRequest> read(
-                                    StreamObserver<ReadReply> replies) {
-                                ((ServerCallStreamObserver<ReadReply>) replies)
-                                        .setOnCancelHandler(cancelled::release);
-                                for (int i = 0; i < messages; i++) {
-                                    replies.onNext(reply);
-                                }
-                                answered.release();
-                                return new StreamObserver<>() {
-                                    @Override
-                                    public void onNext(ReadRequest request) {}
+                            public void onNext(ReadRequest request) {}
 
-                                    @Override
-                                    public void onError(Throwable why) {}
+                            @Override
+                            public void onError(Throwable why) {}
 
-                                    @Override
-                                    public void onCompleted() {}
-                                };
-                            }
-                        })
+                            @Override
+                            public void onCompleted() {}
+                        };
+                    }
+                })
                 .start();
     }
 
@@ -384,7 +364,8 @@ class RawFramesTest {
                     assertThat(takes(socket, frames.toByteArray())).isTrue();
                 }
                 for (int over = first; over < call; over += 2) {
-                    assertThat(takes(socket, frame(RESET, 0, over, new byte[4]))).isTrue();
+                    assertThat(takes(socket, frame(RESET, 0, over, new byte[4])))
+                            .isTrue();
                 }
             }
             assertThat(directBytes() - before).isLessThan(60_000_000);
@@ -395,8 +376,11 @@ class RawFramesTest {
     private static byte[] endless(int call) {
         ByteArrayOutputStream frames = new ByteArrayOutputStream();
         frames.writeBytes(read(call));
-        frames.writeBytes(
-                frame(0, 0, call, ByteBuffer.allocate(5).put((byte) 0).putInt(8_000_000).array()));
+        frames.writeBytes(frame(
+                0,
+                0,
+                call,
+                ByteBuffer.allocate(5).put((byte) 0).putInt(8_000_000).array()));
         return frames.toByteArray();
     }
 
@@ -404,17 +388,13 @@ class RawFramesTest {
     @Test
     void anOrderThatIsAnsweredAndNotReadDoesNotWait() throws IOException {
         SSLSocket socket = called();
-        var _ =
-                MediaAgentGrpc.newFutureStub(channel)
-                        .push(
-                                PushRequest.newBuilder()
-                                        .setArchive(ByteString.copyFrom(new byte[512 << 10]))
-                                        .build());
+        var _ = MediaAgentGrpc.newFutureStub(channel)
+                .push(PushRequest.newBuilder()
+                        .setArchive(ByteString.copyFrom(new byte[512 << 10]))
+                        .build());
         readUntil(socket, HEADERS);
-        byte[] refusal =
-                headers(":status", "200", "content-type", "application/grpc", "grpc-status", "14");
-        socket.getOutputStream()
-                .write(frame(HEADERS, END_HEADERS | END_STREAM, FIRST_CALL + 2, refusal));
+        byte[] refusal = headers(":status", "200", "content-type", "application/grpc", "grpc-status", "14");
+        socket.getOutputStream().write(frame(HEADERS, END_HEADERS | END_STREAM, FIRST_CALL + 2, refusal));
         readUntil(socket, RESET);
         assertThat(bears(socket)).isTrue();
     }
@@ -426,8 +406,7 @@ class RawFramesTest {
     void whatWaitsForHisWindowIsBounded(int messages, int bytes) throws Exception {
         try (GrpcServerHost host = storage(messages, bytes);
                 SSLSocket socket = calling(host.port())) {
-            socket.getOutputStream()
-                    .write(frame(SETTINGS, 0, 0, new byte[] {0, 4, 0, 0, 0, 0})); // no window
+            socket.getOutputStream().write(frame(SETTINGS, 0, 0, new byte[] {0, 4, 0, 0, 0, 0})); // no window
             socket.getOutputStream().write(read(1));
             socket.setSoTimeout(20_000); // before a ping would find him silent
             assertThatThrownBy(() -> readUntil(socket, PING))
@@ -451,12 +430,10 @@ class RawFramesTest {
     }
 
     private SSLSocket calling(int port) throws IOException {
-        SSLSocket socket =
-                (SSLSocket)
-                        pki.member(PeerIdentity.AGENT_ROLE, "evil")
-                                .sslContext(Set.of(PeerIdentity.STORAGE_ROLE))
-                                .getSocketFactory()
-                                .createSocket("127.0.0.1", port);
+        SSLSocket socket = (SSLSocket) pki.member(PeerIdentity.AGENT_ROLE, "evil")
+                .sslContext(Set.of(PeerIdentity.STORAGE_ROLE))
+                .getSocketFactory()
+                .createSocket("127.0.0.1", port);
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setApplicationProtocols(new String[] {"h2"});
         socket.setSSLParameters(parameters);
@@ -482,7 +459,8 @@ class RawFramesTest {
 
     @Test
     void connectionsThatItSendsAwayAndKeepsOpenAreCut() throws IOException {
-        byte[] goAway = frame(GOAWAY, 0, 0, ByteBuffer.allocate(8).putInt(FIRST_CALL).array());
+        byte[] goAway =
+                frame(GOAWAY, 0, 0, ByteBuffer.allocate(8).putInt(FIRST_CALL).array());
         for (int i = 0; i < BoundedTlsNegotiator.MAX_CONNECTIONS_TO_AGENT + 2; i++) {
             assertThat(bears(called(), goAway)).isTrue();
         }

@@ -15,15 +15,12 @@ class RefusalLoggerTest {
 
     /** A logger that keeps what it is warned of. */
     private Logger logger() {
-        return (Logger)
-                Proxy.newProxyInstance(
-                        Logger.class.getClassLoader(),
-                        new Class<?>[] {Logger.class},
-                        (proxy, method, arguments) -> {
-                            assertThat(method.getName()).isEqualTo("warn");
-                            lines.add(arguments[1].toString() + arguments[2]);
-                            return null;
-                        });
+        return (Logger) Proxy.newProxyInstance(
+                Logger.class.getClassLoader(), new Class<?>[] {Logger.class}, (proxy, method, arguments) -> {
+                    assertThat(method.getName()).isEqualTo("warn");
+                    lines.add(arguments[1].toString() + arguments[2]);
+                    return null;
+                });
     }
 
     @Test

@@ -26,8 +26,7 @@ public final class TestPki {
     public TestPki(UUID cluster) {
         this.cluster = cluster;
         Instant then = Instant.now().minus(Duration.ofDays(30));
-        this.root =
-                CertificateAuthority.createRoot(cluster, Duration.ofDays(3650), () -> then, random);
+        this.root = CertificateAuthority.createRoot(cluster, Duration.ofDays(3650), () -> then, random);
         this.local = root.createMemberIssuer("local", Duration.ofDays(1825));
     }
 
@@ -37,11 +36,8 @@ public final class TestPki {
 
     public TlsMaterial valid(String role, String id, Instant from, Instant until) {
         KeyPair pair = CertificateAuthority.generateKeyPair(random);
-        return material(
-                new MemberCredentials(
-                        root.root(),
-                        local.issue(role, id, pair.getPublic(), from, until, List.of()),
-                        pair.getPrivate()));
+        return material(new MemberCredentials(
+                root.root(), local.issue(role, id, pair.getPublic(), from, until, List.of()), pair.getPrivate()));
     }
 
     /** Trusts {@code other} while presenting a certificate of this cluster. */
@@ -53,8 +49,7 @@ public final class TestPki {
     /** An operator with these rights. */
     public TlsMaterial operator(String rights) {
         return material(
-                local.withRights(Rights.parse(rights))
-                        .enrol("operator", "bob", Duration.ofDays(60), List.of()));
+                local.withRights(Rights.parse(rights)).enrol("operator", "bob", Duration.ofDays(60), List.of()));
     }
 
     private static TlsMaterial material(MemberCredentials credentials) {

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class TlsMaterialTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private final TestPki pki = new TestPki();
 
     @Test
@@ -36,13 +38,10 @@ class TlsMaterialTest {
         TlsMaterial tls = TlsMaterial.load(folder.resolve("tls"));
         assertThat(tls.identity()).isEqualTo(new PeerIdentity(pki.cluster, "node", "l1"));
         assertThat(tls.chain()).hasSize(2);
-        assertThat(
-                        PosixFilePermissions.toString(
-                                Files.getPosixFilePermissions(folder.resolve("tls/key.pem"))))
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(folder.resolve("tls/key.pem"))))
                 .isEqualTo("rw-------");
         assertThat(tls.toString()).doesNotContain("PRIVATE");
-        assertThat(tls.chain().get(0).getSubjectAlternativeNames().toString())
-                .contains("127.10.11.44", "l1.x");
+        assertThat(tls.chain().get(0).getSubjectAlternativeNames().toString()).contains("127.10.11.44", "l1.x");
     }
 
     @Test
@@ -50,22 +49,18 @@ class TlsMaterialTest {
         pki.root.save(folder.resolve("root"));
         pki.local.save(folder.resolve("local"));
         CertificateAuthority root =
-                CertificateAuthority.load(
-                        folder.resolve("root"), InstantSource.system(), new SecureRandom());
+                CertificateAuthority.load(folder.resolve("root"), InstantSource.system(), new SecureRandom());
         CertificateAuthority local =
-                CertificateAuthority.load(
-                        folder.resolve("local"), InstantSource.system(), new SecureRandom());
+                CertificateAuthority.load(folder.resolve("local"), InstantSource.system(), new SecureRandom());
         assertThat(root.cluster()).isEqualTo(pki.cluster);
         assertThat(local.root()).isEqualTo(pki.root.root());
         CertificateAuthority dr = root.createMemberIssuer("dr", Duration.ofDays(1));
         for (CertificateAuthority authority : List.of(local, dr)) {
-            MemberCredentials issued =
-                    authority.enrol("agent", "a", Duration.ofDays(60), List.of());
-            assertThat(
-                            new PeerVerifier(pki.root.root(), pki.cluster)
-                                    .verify(issued.chain(), java.time.Instant.now())
-                                    .identity()
-                                    .role())
+            MemberCredentials issued = authority.enrol("agent", "a", Duration.ofDays(60), List.of());
+            assertThat(new PeerVerifier(pki.root.root(), pki.cluster)
+                            .verify(issued.chain(), java.time.Instant.now())
+                            .identity()
+                            .role())
                     .isEqualTo("agent");
         }
         assertThatThrownBy(() -> local.createMemberIssuer("x", Duration.ofDays(1)))
@@ -112,7 +107,8 @@ class TlsMaterialTest {
 
     @Test
     void jdkUsersCheckIdentitiesInsteadOfHostNames() throws Exception {
-        assertThat(shake(pki.member("node", "l1"), pki.member("operator", "ann"))).isEmpty();
+        assertThat(shake(pki.member("node", "l1"), pki.member("operator", "ann")))
+                .isEmpty();
         TestPki other = new TestPki(pki.cluster);
         assertThat(shake(pki.member("node", "l1"), other.intruder(pki, "operator", "eve")))
                 .contains("not issued by cluster");
@@ -122,29 +118,22 @@ class TlsMaterialTest {
 
     /** A JDK handshake with host name checks on; what the server objected to. */
     private static String shake(TlsMaterial server, TlsMaterial client) throws Exception {
-        try (SSLServerSocket listening =
-                (SSLServerSocket)
-                        server.sslContext(PeerIdentity.PRODUCTION_ROLES)
-                                .getServerSocketFactory()
-                                .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        try (SSLServerSocket listening = (SSLServerSocket) server.sslContext(PeerIdentity.PRODUCTION_ROLES)
+                .getServerSocketFactory()
+                .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             listening.setNeedClientAuth(true);
-            CompletableFuture<String> objection =
-                    CompletableFuture.supplyAsync(() -> {
-                        try (SSLSocket socket = (SSLSocket) listening.accept()) {
-                            socket.startHandshake();
-                            socket.getOutputStream().write(1);
-                            return "";
-                        } catch (IOException e) {
-                            return e.getMessage();
-                        }
-                    });
-            try (SSLSocket socket =
-                    (SSLSocket)
-                            client.sslContext(PeerIdentity.PRODUCTION_ROLES)
-                                    .getSocketFactory()
-                                    .createSocket(
-                                            InetAddress.getLoopbackAddress(),
-                                            listening.getLocalPort())) {
+            CompletableFuture<String> objection = CompletableFuture.supplyAsync(() -> {
+                try (SSLSocket socket = (SSLSocket) listening.accept()) {
+                    socket.startHandshake();
+                    socket.getOutputStream().write(1);
+                    return "";
+                } catch (IOException e) {
+                    return e.getMessage();
+                }
+            });
+            try (SSLSocket socket = (SSLSocket) client.sslContext(PeerIdentity.PRODUCTION_ROLES)
+                    .getSocketFactory()
+                    .createSocket(InetAddress.getLoopbackAddress(), listening.getLocalPort())) {
                 SSLParameters parameters = socket.getSSLParameters();
                 parameters.setEndpointIdentificationAlgorithm("HTTPS");
                 socket.setSSLParameters(parameters);

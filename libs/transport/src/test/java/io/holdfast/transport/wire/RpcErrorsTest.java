@@ -41,14 +41,11 @@ class RpcErrorsTest {
             case CODE_UNSPECIFIED -> assertThat(told).isInstanceOf(RemoteException.Unknown.class);
             case UNAVAILABLE -> assertThat(told).isInstanceOf(RemoteException.Unavailable.class);
             default ->
-                    assertThat(told)
-                            .isInstanceOfSatisfying(
-                                    RemoteException.Refused.class,
-                                    e -> {
-                                        assertThat(e.code()).isEqualTo(code);
-                                        assertThat(e).hasMessage("what. next");
-                                        assertThat(e.maxEpoch()).contains(THREE);
-                                    });
+                assertThat(told).isInstanceOfSatisfying(RemoteException.Refused.class, e -> {
+                    assertThat(e.code()).isEqualTo(code);
+                    assertThat(e).hasMessage("what. next");
+                    assertThat(e.maxEpoch()).contains(THREE);
+                });
         }
     }
 
@@ -58,12 +55,10 @@ class RpcErrorsTest {
         if (code == Status.Code.OK) {
             return;
         }
-        Class<?> expected =
-                switch (code) {
-                    case UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED ->
-                            RemoteException.Refused.class;
-                    default -> RemoteException.Unknown.class;
-                };
+        Class<?> expected = switch (code) {
+            case UNIMPLEMENTED, UNAUTHENTICATED, PERMISSION_DENIED -> RemoteException.Refused.class;
+            default -> RemoteException.Unknown.class;
+        };
         assertThat(RpcErrors.of(code.toStatus().asRuntimeException())).isInstanceOf(expected);
 
         Metadata notSent = new Metadata();
@@ -86,12 +81,8 @@ class RpcErrorsTest {
                 .isEqualTo(ErrorDetail.Code.FULL);
         assertThat(codeOf(new StoreException.Missing("x"))).isEqualTo(ErrorDetail.Code.NOT_FOUND);
         assertThat(codeOf(new StoreException.Corrupt("x"))).isEqualTo(ErrorDetail.Code.CORRUPT);
-        assertThat(codeOf(new FormatException("a", "b", 0, "c")))
-                .isEqualTo(ErrorDetail.Code.REFUSED);
-        assertThat(
-                        RpcErrors.of(
-                                RpcErrors.fromHandler(
-                                        new StoreException.Failed("x", new java.io.IOException()))))
+        assertThat(codeOf(new FormatException("a", "b", 0, "c"))).isEqualTo(ErrorDetail.Code.REFUSED);
+        assertThat(RpcErrors.of(RpcErrors.fromHandler(new StoreException.Failed("x", new java.io.IOException()))))
                 .isInstanceOf(RemoteException.Unknown.class);
     }
 
@@ -106,57 +97,44 @@ class RpcErrorsTest {
         RequestContextCheck check = new RequestContextCheck(cluster, guard, (_, _, _) -> {});
         UUID operation = UUID.randomUUID();
         PeerIdentity node = new PeerIdentity(cluster, PeerIdentity.NODE_ROLE, "l1");
-        assertThat(
-                        Context.current()
-                                .withValue(PeerIdentity.CURRENT, node)
-                                .call(() ->
-                                        check.accept(WireCodec.context(cluster, THREE, operation))))
+        assertThat(Context.current()
+                        .withValue(PeerIdentity.CURRENT, node)
+                        .call(() -> check.accept(WireCodec.context(cluster, THREE, operation))))
                 .isEqualTo(new RequestContextCheck.Accepted(THREE, false, operation));
         assertThat(EpochGuard.open(guard.file()).max()).isEqualTo(THREE);
 
         RequestContext stale = WireCodec.context(cluster, new Epoch(2, Site.LOCAL));
-        assertThatThrownBy(() -> check.accept(stale))
-                .isInstanceOfSatisfying(
-                        StatusRuntimeException.class,
-                        e -> {
-                            RemoteException.Refused refused =
-                                    (RemoteException.Refused) RpcErrors.of(e);
-                            assertThat(refused.isStaleEpoch()).isTrue();
-                            assertThat(refused.maxEpoch()).contains(THREE);
-                        });
+        assertThatThrownBy(() -> check.accept(stale)).isInstanceOfSatisfying(StatusRuntimeException.class, e -> {
+            RemoteException.Refused refused = (RemoteException.Refused) RpcErrors.of(e);
+            assertThat(refused.isStaleEpoch()).isTrue();
+            assertThat(refused.maxEpoch()).contains(THREE);
+        });
         assertThat(check.acceptStale(stale).stale()).isTrue();
 
         RequestContext good = WireCodec.context(cluster, THREE);
+        assertRefused(check, WireCodec.context(UUID.randomUUID(), THREE), ErrorDetail.Code.UNAUTHORIZED);
+        assertRefused(check, good.toBuilder().setProtocol(3).build(), ErrorDetail.Code.WRONG_VERSION);
         assertRefused(
-                check, WireCodec.context(UUID.randomUUID(), THREE), ErrorDetail.Code.UNAUTHORIZED);
-        assertRefused(
-                check, good.toBuilder().setProtocol(3).build(), ErrorDetail.Code.WRONG_VERSION);
-        assertRefused(
-                check,
-                good.toBuilder().setCluster(ByteString.copyFromUtf8("x")).build(),
-                ErrorDetail.Code.REFUSED);
+                check, good.toBuilder().setCluster(ByteString.copyFromUtf8("x")).build(), ErrorDetail.Code.REFUSED);
         assertRefused(check, good.toBuilder().setEpoch(7).build(), ErrorDetail.Code.REFUSED);
         assertRefused(check, good.toBuilder().setEpoch(-1).build(), ErrorDetail.Code.REFUSED);
         assertRefused(check, RequestContext.getDefaultInstance(), ErrorDetail.Code.WRONG_VERSION);
         assertThat(guard.max()).isEqualTo(THREE);
     }
 
-    private static void assertRefused(
-            RequestContextCheck check, RequestContext context, ErrorDetail.Code code) {
+    private static void assertRefused(RequestContextCheck check, RequestContext context, ErrorDetail.Code code) {
         assertThatThrownBy(() -> check.acceptStale(context))
                 .isInstanceOfSatisfying(
                         StatusRuntimeException.class,
-                        e ->
-                                assertThat(((RemoteException.Refused) RpcErrors.of(e)).code())
-                                        .isEqualTo(code));
+                        e -> assertThat(((RemoteException.Refused) RpcErrors.of(e)).code())
+                                .isEqualTo(code));
     }
 
     @Test
     void idsAndBitsRoundTrip() {
         List<ChunkId> ids = List.of(id(1), id(2), id(3));
         assertThat(WireCodec.chunkIds(WireCodec.bytes(ids), 3)).isEqualTo(ids);
-        assertThatThrownBy(() -> WireCodec.chunkIds(WireCodec.bytes(ids), 2))
-                .isInstanceOf(FormatException.class);
+        assertThatThrownBy(() -> WireCodec.chunkIds(WireCodec.bytes(ids), 2)).isInstanceOf(FormatException.class);
         assertThatThrownBy(() -> WireCodec.chunkIds(ByteString.copyFrom(new byte[33]), 9))
                 .isInstanceOf(FormatException.class);
         BitSet bits = new BitSet();

@@ -37,16 +37,13 @@ public final class BrowserConnectionLimiter implements NettyServerCustomizer {
 
     @Override
     public NettyServerCustomizer specializeForChannel(Channel channel, ChannelRole role) {
-        return HttpConnectionLimiter.customizer(
-                this, channel, role, MAX_PENDING, this::installLimits);
+        return HttpConnectionLimiter.customizer(this, channel, role, MAX_PENDING, this::installLimits);
     }
 
     private void installLimits(Channel channel) {
         String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
         handshakeLimiter.install(channel.pipeline());
-        channel.pipeline()
-                .addAfter(codec, null, new RequestDeadlineHandler())
-                .addAfter(codec, null, new OneAtATime());
+        channel.pipeline().addAfter(codec, null, new RequestDeadlineHandler()).addAfter(codec, null, new OneAtATime());
         RequestHeaderLimiter.install(channel.pipeline());
         TlsRecordLimiter.install(channel);
     }

@@ -25,16 +25,13 @@ public final class HandshakeMemoryLimiter {
         SslHandler tls = pipeline.get(SslHandler.class);
         HandshakeCostLimiter.restrictKeyExchanges(tls.engine());
         ChannelHandler counter =
-                newByteCounter(
-                        new HandshakeCostLimiter(
-                                HttpConnectionLimiter.connectionOf(pipeline.channel())));
+                newByteCounter(new HandshakeCostLimiter(HttpConnectionLimiter.connectionOf(pipeline.channel())));
         pipeline.addFirst(counter);
-        tls.handshakeFuture()
-                .addListener(result -> {
-                    if (result.isSuccess()) {
-                        pipeline.remove(counter);
-                    }
-                });
+        tls.handshakeFuture().addListener(result -> {
+            if (result.isSuccess()) {
+                pipeline.remove(counter);
+            }
+        });
     }
 
     /** Returns a handler whose bytes count towards the total until it is removed. */
@@ -48,8 +45,7 @@ public final class HandshakeMemoryLimiter {
                 connectionBytes += read.readableBytes();
                 if ((totalBytes.addAndGet(read.readableBytes()) > MAX_TOTAL_BYTES
                                 && connectionBytes > NORMAL_HANDSHAKE_BYTES)
-                        || !handshake.meterRead(
-                                read.readableBytes(), () -> context.fireChannelRead(read))) {
+                        || !handshake.meterRead(read.readableBytes(), () -> context.fireChannelRead(read))) {
                     read.release();
                     var _ = context.close();
                 }

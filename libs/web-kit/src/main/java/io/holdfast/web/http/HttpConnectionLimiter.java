@@ -58,10 +58,8 @@ public final class HttpConnectionLimiter {
                 limiter = created;
             }
             Channel channel = (Channel) accepted;
-            ConnectionLimiter.Connection connection =
-                    limiter.accept(
-                            channel.remoteAddress(),
-                            () -> channel.eventLoop().execute(() -> closeImmediately(channel)));
+            ConnectionLimiter.Connection connection = limiter.accept(
+                    channel.remoteAddress(), () -> channel.eventLoop().execute(() -> closeImmediately(channel)));
             if (connection == null) {
                 channel.unsafe().closeForcibly();
                 return;

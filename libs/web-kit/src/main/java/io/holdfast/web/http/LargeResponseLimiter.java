@@ -31,13 +31,10 @@ public final class LargeResponseLimiter {
      * @throws ApiException UNAVAILABLE on timeout
      */
     public Permit acquire(String user) {
-        Semaphore permits =
-                permitsByUser.computeIfAbsent(
-                        user, _ -> new Semaphore(MAX_REQUESTS_PER_USER, true));
+        Semaphore permits = permitsByUser.computeIfAbsent(user, _ -> new Semaphore(MAX_REQUESTS_PER_USER, true));
         if (!Uninterruptibles.tryAcquireUninterruptibly(permits, timeout)) {
             throw ApiException.unavailable(
-                    "This node is still processing %s other requests of yours."
-                            .formatted(MAX_REQUESTS_PER_USER),
+                    "This node is still processing %s other requests of yours.".formatted(MAX_REQUESTS_PER_USER),
                     "Try again in a moment.");
         }
         return permits::release;

@@ -16,11 +16,10 @@ public final class RequestBodyLimiter {
 
     public static final int MAX_BYTES_PER_MINUTE = 8 << 20;
 
-    private final Map<String, AtomicLong> bytesByUser =
-            CacheBuilder.newBuilder()
-                    .expireAfterWrite(Duration.ofMinutes(1))
-                    .<String, AtomicLong>build()
-                    .asMap();
+    private final Map<String, AtomicLong> bytesByUser = CacheBuilder.newBuilder()
+            .expireAfterWrite(Duration.ofMinutes(1))
+            .<String, AtomicLong>build()
+            .asMap();
 
     /** Charges a body to the user's budget for this minute, and returns whether it may be read. */
     public boolean tryAcquire(String user, long bytes) {

@@ -61,14 +61,13 @@ public final class RequestDeadlineHandler extends ChannelDuplexHandler {
         if (pendingRequests > 0) {
             cancelDeadline();
         } else if (deadline == null) {
-            deadline =
-                    context.executor()
-                            .schedule(
-                                    () -> {
-                                        var _ = context.close();
-                                    },
-                                    TIMEOUT_SECONDS,
-                                    TimeUnit.SECONDS);
+            deadline = context.executor()
+                    .schedule(
+                            () -> {
+                                var _ = context.close();
+                            },
+                            TIMEOUT_SECONDS,
+                            TimeUnit.SECONDS);
         }
     }
 

@@ -69,7 +69,8 @@ public final class RequestHeaderLimiter extends ChannelInboundHandlerAdapter {
     private final class End extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
-            if (message instanceof HttpRequest request && request.decoderResult().isSuccess()) {
+            if (message instanceof HttpRequest request
+                    && request.decoderResult().isSuccess()) {
                 partCount = 0;
                 remainingBodyBytes = HttpUtil.getContentLength(request, 0L);
             }

@@ -98,8 +98,7 @@ public final class TlsRecordLimiter extends ChannelInboundHandlerAdapter {
                 || header.get(1) != TLS_MAJOR_VERSION) {
             return false;
         }
-        return connection.isAuthenticated()
-                || (recordNumber <= MAX_ANONYMOUS_RECORDS && connection.mayRead());
+        return connection.isAuthenticated() || (recordNumber <= MAX_ANONYMOUS_RECORDS && connection.mayRead());
     }
 
     /** The record that ends the handshake counts, too: KeyUpdates may follow in it, even if the handshake then fails. */

@@ -19,41 +19,32 @@ import java.util.stream.Collectors;
  * @param path absolute
  */
 public record ChangesPageModel(
-        PieceView newer,
-        PieceView older,
-        List<PieceView> earlier,
-        String path,
-        int skip,
-        BrowseApi.ChangeList list) {
+        PieceView newer, PieceView older, List<PieceView> earlier, String path, int skip, BrowseApi.ChangeList list) {
     private static final int MAX_OFFERED_BACKUPS = 200;
 
     /** Compares {@code newer} with the backup whose id is {@code since}, or with its predecessor if that is empty. */
-    public static ChangesPageModel fetch(
-            NodeApi api, PieceView newer, String since, String folder, int skip) {
+    public static ChangesPageModel fetch(NodeApi api, PieceView newer, String since, String folder, int skip) {
         String path = folder.isEmpty() ? newer.root() : folder;
-        RestorePointChoices choices =
-                RestorePointChoices.fetch(
-                        api::listPieces,
-                        new Requests.PieceFilter(
-                                newer.client().toString(),
-                                MAX_OFFERED_BACKUPS,
-                                true,
-                                newer.backupTime().micros() - 1),
-                        path,
-                        Unclean.TAKE,
-                        newer.backupTime().toInstant());
+        RestorePointChoices choices = RestorePointChoices.fetch(
+                api::listPieces,
+                new Requests.PieceFilter(
+                        newer.client().toString(),
+                        MAX_OFFERED_BACKUPS,
+                        true,
+                        newer.backupTime().micros() - 1),
+                path,
+                Unclean.TAKE,
+                newer.backupTime().toInstant());
         List<PieceView> earlier = choices.offered();
-        PieceView older =
-                (since.isEmpty()
-                                ? choices.initialBackup()
-                                : earlier.stream()
-                                        .filter(backup -> backup.piece().toString().equals(since))
-                                        .findFirst())
-                        .orElseThrow(() ->
-                                ApiException.notFound(
-                                        "There is no %searlier backup of %s to compare with."
-                                                .formatted(since.isEmpty() ? "" : "such ", path),
-                                        "Go back, and choose a later backup."));
+        PieceView older = (since.isEmpty()
+                        ? choices.initialBackup()
+                        : earlier.stream()
+                                .filter(backup -> backup.piece().toString().equals(since))
+                                .findFirst())
+                .orElseThrow(() -> ApiException.notFound(
+                        "There is no %searlier backup of %s to compare with."
+                                .formatted(since.isEmpty() ? "" : "such ", path),
+                        "Go back, and choose a later backup."));
         return new ChangesPageModel(
                 newer,
                 older,
@@ -89,14 +80,6 @@ public record ChangesPageModel(
     /** Links to the page that skips so many changes. */
     public String pageLink(String address, int offset) {
         return PageLinks.to(
-                address,
-                "point",
-                newer.piece(),
-                "since",
-                older.piece(),
-                "folder",
-                path,
-                "skip",
-                Math.max(0, offset));
+                address, "point", newer.piece(), "since", older.piece(), "folder", path, "skip", Math.max(0, offset));
     }
 }

@@ -28,10 +28,9 @@ public record RestoreJobPageModel(
         @Nullable ApiException error) {
     public static final int ROWS_PER_PAGE = 50;
 
-    private static final Pattern DRY_RUN_MESSAGE_PATTERN =
-            Pattern.compile(
-                    "Would restore # files of # bytes: # new, # in place of what is there; # stay as they are(?:; # would be removed)?\\. Nothing was written(?:\\. # bytes are free there)?(?:\\. )?(.*)"
-                            .replace("#", "(\\d{1,3}(?:,\\d{3}){0,5})"));
+    private static final Pattern DRY_RUN_MESSAGE_PATTERN = Pattern.compile(
+            "Would restore # files of # bytes: # new, # in place of what is there; # stay as they are(?:; # would be removed)?\\. Nothing was written(?:\\. # bytes are free there)?(?:\\. )?(.*)"
+                    .replace("#", "(\\d{1,3}(?:,\\d{3}){0,5})"));
 
     /**
      * What a dry run has found.
@@ -39,29 +38,21 @@ public record RestoreJobPageModel(
      * @param free bytes on the target's disk; -1 when unknown
      * @param caution what else its agent says; may be empty
      */
-    public record Counted(
-            long files,
-            long bytes,
-            long replaced,
-            long kept,
-            long removed,
-            long free,
-            String caution) {
+    public record Counted(long files, long bytes, long replaced, long kept, long removed, long free, String caution) {
         /** Parses the job's message, the only place that stores these numbers. Empty if the agent words it differently. */
         static Optional<Counted> parse(String message) {
             return DRY_RUN_MESSAGE_PATTERN
                     .matcher(message)
                     .results()
                     .findFirst()
-                    .map(m ->
-                            new Counted(
-                                    number(m.group(1)),
-                                    number(m.group(2)),
-                                    number(m.group(4)),
-                                    number(m.group(5)),
-                                    m.group(6) == null ? 0 : number(m.group(6)),
-                                    m.group(7) == null ? -1 : number(m.group(7)),
-                                    m.group(8)));
+                    .map(m -> new Counted(
+                            number(m.group(1)),
+                            number(m.group(2)),
+                            number(m.group(4)),
+                            number(m.group(5)),
+                            m.group(6) == null ? 0 : number(m.group(6)),
+                            m.group(7) == null ? -1 : number(m.group(7)),
+                            m.group(8)));
         }
 
         private String removalSuffix() {
@@ -101,8 +92,7 @@ public record RestoreJobPageModel(
      */
     public RestorePlan confirmedPlan(boolean confirmed) {
         if (overwritesFiles() && !confirmed) {
-            throw ApiException.usage(
-                    "This restore overwrites files.", "Type the cluster's name to continue.");
+            throw ApiException.usage("This restore overwrites files.", "Type the cluster's name to continue.");
         }
         return plan.overwrite().replaces() && !overwritesFiles()
                 ? new RestorePlan(plan.selection(), plan.client(), plan.target(), Overwrite.NEVER)
@@ -118,42 +108,32 @@ public record RestoreJobPageModel(
         if (!job.state().succeeded()) {
             return isDryRun()
                     ? "The check has not passed; nothing was written"
-                    : "The restore"
-                            + to
-                            + (job.state() == JobView.State.FAILED
-                                    ? " has failed"
-                                    : " was stopped");
+                    : "The restore" + to + (job.state() == JobView.State.FAILED ? " has failed" : " was stopped");
         }
         if (isDryRun()) {
             return dryRunCounts()
                     .filter(c -> c.replaced > 0 || c.removed > 0)
-                    .map(c ->
-                            "This would overwrite "
-                                    + PageFormat.count(c.replaced, "file")
-                                    + c.removalSuffix())
+                    .map(c -> "This would overwrite " + PageFormat.count(c.replaced, "file") + c.removalSuffix())
                     .orElse(
-                            dryRunCounts().filter(c -> c.free >= 0 && c.free < c.bytes).isPresent()
+                            dryRunCounts()
+                                            .filter(c -> c.free >= 0 && c.free < c.bytes)
+                                            .isPresent()
                                     ? "There may not be enough free space"
                                     : "Ready to restore");
         }
         return "Restored "
                 + PageFormat.count(job.progress().files(), "file")
                 + to
-                + (job.warnings() > 0
-                        ? ", with " + PageFormat.count(job.warnings(), "warning")
-                        : "");
+                + (job.warnings() > 0 ? ", with " + PageFormat.count(job.warnings(), "warning") : "");
     }
 
     public String buttonLabel() {
         return "Restore"
                 + dryRunCounts()
-                        .map(c ->
-                                " "
-                                        + PageFormat.count(c.files, "file")
-                                        + (c.replaced > 0
-                                                ? ", overwrite " + PageFormat.count(c.replaced)
-                                                : "")
-                                        + c.removalSuffix())
+                        .map(c -> " "
+                                + PageFormat.count(c.files, "file")
+                                + (c.replaced > 0 ? ", overwrite " + PageFormat.count(c.replaced) : "")
+                                + c.removalSuffix())
                         .orElse("");
     }
 

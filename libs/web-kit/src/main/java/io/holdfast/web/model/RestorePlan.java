@@ -21,14 +21,9 @@ import org.jspecify.annotations.Nullable;
  * @param target the destination folder on that client
  */
 public record RestorePlan(
-        RestoreSelection selection,
-        String client,
-        String target,
-        Overwrite overwrite,
-        boolean delete) {
+        RestoreSelection selection, String client, String target, Overwrite overwrite, boolean delete) {
     /** A restore that removes nothing. */
-    public RestorePlan(
-            RestoreSelection selection, String client, String target, Overwrite overwrite) {
+    public RestorePlan(RestoreSelection selection, String client, String target, Overwrite overwrite) {
         this(selection, client, target, overwrite, false);
     }
 
@@ -78,10 +73,8 @@ public record RestorePlan(
     /** Returns the equivalent {@code holdfast restore} command. */
     public String command() {
         PieceView piece = selection.piece();
-        String backup =
-                piece.piece() + (relativeFolder().isEmpty() ? "" : ":" + selection.folder());
-        List<String> words =
-                new ArrayList<>(List.of("restore", backup, "--to", client, "--target", target));
+        String backup = piece.piece() + (relativeFolder().isEmpty() ? "" : ":" + selection.folder());
+        List<String> words = new ArrayList<>(List.of("restore", backup, "--to", client, "--target", target));
         selection.absolutePaths().forEach(path -> words.addAll(List.of("--include", path)));
         if (overwrite != Overwrite.REFUSE) {
             words.addAll(List.of("--overwrite", overwrite.word()));

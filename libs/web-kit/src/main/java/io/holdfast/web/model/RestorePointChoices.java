@@ -49,33 +49,23 @@ public record RestorePointChoices(
         Map<Requests.PieceFilter, CatalogApi.PieceList> pages = new LinkedHashMap<>();
         Function<Requests.PieceFilter, List<PieceView>> cached =
                 page -> pages.computeIfAbsent(page, api).pieces();
-        Resolution answer =
-                RestorePointResolver.resolve(
-                        () -> BackupPages.from(filter, cached).map(StoredBackup::of),
-                        new Wish(
-                                String.valueOf(filter.client()),
-                                source,
-                                Aim.WHOLE_BACKUP,
-                                null,
-                                unclean,
-                                null),
-                        Micros.of(now));
-        Optional<PieceView> chosen =
-                Optional.ofNullable(answer.backup())
-                        .or(() -> Optional.ofNullable(answer.refusal()).map(Refusal::lastClean))
-                        .flatMap(id ->
-                                BackupPages.from(filter, cached)
-                                        .filter(backup -> backup.piece().equals(id))
-                                        .findFirst());
+        Resolution answer = RestorePointResolver.resolve(
+                () -> BackupPages.from(filter, cached).map(StoredBackup::of),
+                new Wish(String.valueOf(filter.client()), source, Aim.WHOLE_BACKUP, null, unclean, null),
+                Micros.of(now));
+        Optional<PieceView> chosen = Optional.ofNullable(answer.backup())
+                .or(() -> Optional.ofNullable(answer.refusal()).map(Refusal::lastClean))
+                .flatMap(id -> BackupPages.from(filter, cached)
+                        .filter(backup -> backup.piece().equals(id))
+                        .findFirst());
         BackupQuery query = BackupQuery.at(now).containing(source);
-        List<PieceView> offered =
-                Stream.concat(
-                                BackupPages.from(filter, cached)
-                                        .filter(backup -> query.matches(backup.facts()))
-                                        .limit(filter.limit()),
-                                chosen.stream())
-                        .distinct()
-                        .toList();
+        List<PieceView> offered = Stream.concat(
+                        BackupPages.from(filter, cached)
+                                .filter(backup -> query.matches(backup.facts()))
+                                .limit(filter.limit()),
+                        chosen.stream())
+                .distinct()
+                .toList();
         return new RestorePointChoices(
                 offered,
                 chosen,
@@ -105,8 +95,6 @@ public record RestorePointChoices(
     /** The size and labels of a backup, and whether a stand-in made it. */
     public static String details(PieceView backup) {
         BackupFacts facts = backup.facts();
-        return Sizes.of(backup.sizeBytes())
-                + (facts.isOf(Site.DR) ? ", stand-in, " : ", ")
-                + facts.labelWords();
+        return Sizes.of(backup.sizeBytes()) + (facts.isOf(Site.DR) ? ", stand-in, " : ", ") + facts.labelWords();
     }
 }

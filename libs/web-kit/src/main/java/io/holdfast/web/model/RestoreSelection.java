@@ -22,8 +22,7 @@ import java.util.stream.Collectors;
  */
 public record RestoreSelection(PieceView piece, String folder, List<String> names) {
     private static final DateTimeFormatter TIMESTAMP_FORMAT =
-            DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss", Locale.ROOT)
-                    .withZone(ZoneId.systemDefault());
+            DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss", Locale.ROOT).withZone(ZoneId.systemDefault());
 
     /** Throws a USAGE {@link ApiException} if the folder is outside the backup. */
     public RestoreSelection {
@@ -79,9 +78,7 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
     public String suggestedTarget(Instant now) {
         RestoreSelection near = forInPlaceRestore();
         String fresh = "restored-" + TIMESTAMP_FORMAT.format(now);
-        return near.names.isEmpty() && !near.folder.equals("/")
-                ? near.folder + "-" + fresh
-                : join(near.folder, fresh);
+        return near.names.isEmpty() && !near.folder.equals("/") ? near.folder + "-" + fresh : join(near.folder, fresh);
     }
 
     /** Rebases the selection on the nearest folder without escaped bytes, because a restore target must be plain text. */
@@ -114,13 +111,10 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
     public String destinationLink() {
         return path().equals(piece.root()) && "1".equals(piece.optional().get("files"))
                 ? browseLink()
-                : PageLinks.to("/restore/where", "piece", piece.piece(), "folder", folder)
-                        + namesQuery();
+                : PageLinks.to("/restore/where", "piece", piece.piece(), "folder", folder) + namesQuery();
     }
 
     private String namesQuery() {
-        return names.stream()
-                .map(name -> "&name=" + PageLinks.urlEncode(name))
-                .collect(Collectors.joining());
+        return names.stream().map(name -> "&name=" + PageLinks.urlEncode(name)).collect(Collectors.joining());
     }
 }

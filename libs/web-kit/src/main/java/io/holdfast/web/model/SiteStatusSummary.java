@@ -132,8 +132,7 @@ public record SiteStatusSummary(StandingView view) {
 
     /** Formats how long a site has been unreachable, with "at least" if it has not answered since this node started. */
     public String outageDuration(Side side) {
-        return (side.heard() ? "" : "at least ")
-                + PageFormat.duration((double) silentSeconds(side));
+        return (side.heard() ? "" : "at least ") + PageFormat.duration((double) silentSeconds(side));
     }
 
     private long silentSeconds(Side side) {
@@ -144,9 +143,7 @@ public record SiteStatusSummary(StandingView view) {
     public String statusLabel(Side side) {
         boolean isActive = side.equals(active());
         if (isSilent(side) && !isRestarting(side)) {
-            return isActive
-                    ? "silent"
-                    : view.abandoned() ? "given up" : hasFailedOver() ? "lost" : "silent";
+            return isActive ? "silent" : view.abandoned() ? "given up" : hasFailedOver() ? "lost" : "silent";
         }
         if (isTakingOver(side)) {
             return "taking over";

@@ -38,8 +38,7 @@ public abstract class AuthFilter<E extends WebExchange> {
     }
 
     /** Returns the exchange of a request that has reached the filter. */
-    public static <E extends WebExchange> Optional<E> exchange(
-            HttpRequest<?> request, Class<E> exchangeType) {
+    public static <E extends WebExchange> Optional<E> exchange(HttpRequest<?> request, Class<E> exchangeType) {
         return request.getAttribute(EXCHANGE_ATTRIBUTE, exchangeType);
     }
 
@@ -70,8 +69,7 @@ public abstract class AuthFilter<E extends WebExchange> {
     @RequestFilter
     @Order(2)
     @ExecuteOn(TaskExecutors.BLOCKING)
-    public Optional<HttpResponse<?>> checkBody(
-            HttpRequest<?> request, @Body byte @Nullable [] body) {
+    public Optional<HttpResponse<?>> checkBody(HttpRequest<?> request, @Body byte @Nullable [] body) {
         E exchange = exchange(request, exchangeType).orElseThrow();
         exchange.parseBody(body == null ? new byte[0] : body);
         if (exchange.isPublicRoute()) {
@@ -80,14 +78,11 @@ public abstract class AuthFilter<E extends WebExchange> {
         if (exchange.isReadOnly()) {
             return redirect(exchange);
         }
-        return exchange.checkCsrfToken()
-                .or(() -> {
-                    var form =
-                            new RepeatedForms.Submission(
-                                    exchange.csrfToken(), exchange.pathAndQuery(), exchange.body());
-                    request.setAttribute(FORM_ATTRIBUTE, form);
-                    return repeatedForms.begin(form);
-                });
+        return exchange.checkCsrfToken().or(() -> {
+            var form = new RepeatedForms.Submission(exchange.csrfToken(), exchange.pathAndQuery(), exchange.body());
+            request.setAttribute(FORM_ATTRIBUTE, form);
+            return repeatedForms.begin(form);
+        });
     }
 
     @ResponseFilter
@@ -96,10 +91,9 @@ public abstract class AuthFilter<E extends WebExchange> {
         exchange(request, exchangeType).ifPresent(this::finish);
         exchange(request, exchangeType)
                 .filter(page -> page.isSignedIn() && page.isReadOnly() && !page.isRefresh())
-                .filter(_ ->
-                        response.getContentType()
-                                .filter(MediaType.TEXT_HTML_TYPE::matches)
-                                .isPresent())
+                .filter(_ -> response.getContentType()
+                        .filter(MediaType.TEXT_HTML_TYPE::matches)
+                        .isPresent())
                 .ifPresent(page -> repeatedForms.onPageSent(page.csrfToken()));
         request.getAttribute(FORM_ATTRIBUTE, RepeatedForms.Submission.class)
                 .ifPresent(form -> repeatedForms.end(form, response));
@@ -110,18 +104,15 @@ public abstract class AuthFilter<E extends WebExchange> {
     public interface ExchangeBinder<T extends WebExchange>
             extends TypedRequestArgumentBinder<T>, PostponedRequestArgumentBinder<T> {
         @Override
-        default BindingResult<T> bind(
-                ArgumentConversionContext<T> context, HttpRequest<?> request) {
+        default BindingResult<T> bind(ArgumentConversionContext<T> context, HttpRequest<?> request) {
             return () -> exchange(request, argumentType().getType());
         }
     }
 
     /** Installs the limits on browsers' connections. */
-    public abstract static class LimitsInstaller
-            implements BeanCreatedEventListener<NettyServerCustomizer.Registry> {
+    public abstract static class LimitsInstaller implements BeanCreatedEventListener<NettyServerCustomizer.Registry> {
         @Override
-        public NettyServerCustomizer.Registry onCreated(
-                BeanCreatedEvent<NettyServerCustomizer.Registry> event) {
+        public NettyServerCustomizer.Registry onCreated(BeanCreatedEvent<NettyServerCustomizer.Registry> event) {
             event.getBean().register(new BrowserConnectionLimiter());
             return event.getBean();
         }

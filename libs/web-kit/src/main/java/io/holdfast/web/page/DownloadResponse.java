@@ -49,12 +49,11 @@ public final class DownloadResponse extends InputStream {
         BrowseApi.Download download = api.startDownload(new BrowseApi.DownloadRequest(piece, path));
         DownloadResponse body = new DownloadResponse(api, download.id());
         body.fetchNextBlock(); // fetch now, so that an early failure can still show an error page
-        return HttpResponse.ok(
-                        new StreamedFile(
-                                body,
-                                MediaType.APPLICATION_OCTET_STREAM_TYPE,
-                                0,
-                                Objects.requireNonNullElse(download.size(), -1L)))
+        return HttpResponse.ok(new StreamedFile(
+                        body,
+                        MediaType.APPLICATION_OCTET_STREAM_TYPE,
+                        0,
+                        Objects.requireNonNullElse(download.size(), -1L)))
                 .contentType(MediaType.APPLICATION_OCTET_STREAM_TYPE)
                 .header("Cache-Control", "no-store")
                 .header(
@@ -63,8 +62,7 @@ public final class DownloadResponse extends InputStream {
     }
 
     private void fetchNextBlock() {
-        BrowseApi.Block next =
-                api.readDownload(new BrowseApi.BlockRequest(downloadId, fetchedBytes));
+        BrowseApi.Block next = api.readDownload(new BrowseApi.BlockRequest(downloadId, fetchedBytes));
         block = new ByteArrayInputStream(Base64.getDecoder().decode(next.data()));
         fetchedBytes += block.available();
         isLastBlock = next.last();

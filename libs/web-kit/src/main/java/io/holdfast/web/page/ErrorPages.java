@@ -43,21 +43,15 @@ public final class ErrorPages {
      *
      * @param server the server whose log has the details of a bug, such as {@code node l1}
      */
-    public static HttpResponse<?> forException(
-            WebExchange request, Throwable thrown, String server) {
+    public static HttpResponse<?> forException(WebExchange request, Throwable thrown, String server) {
         for (Throwable cause : Throwables.getCausalChain(thrown)) {
             if (cause instanceof ApiException e) {
                 return request.errorPage(
-                        HttpStatus.valueOf(e.httpStatus()),
-                        title(e),
-                        String.valueOf(e.getMessage()),
-                        e.next());
+                        HttpStatus.valueOf(e.httpStatus()), title(e), String.valueOf(e.getMessage()), e.next());
             }
             if (cause instanceof FormatException || cause instanceof HttpException) {
                 return request.errorPage(
-                        cause instanceof HttpStatusException e
-                                ? e.getStatus()
-                                : HttpStatus.BAD_REQUEST,
+                        cause instanceof HttpStatusException e ? e.getStatus() : HttpStatus.BAD_REQUEST,
                         "Invalid request",
                         String.valueOf(cause.getMessage()),
                         "Go back and correct it.");

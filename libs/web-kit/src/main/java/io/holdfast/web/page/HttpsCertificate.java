@@ -32,8 +32,7 @@ public record HttpsCertificate(SslContext tls) {
      * @param folder may hold {@code cert.pem}, followed by its issuers, and an unencrypted {@code key.pem}
      * @param warnings receives the reason if the company's certificate is not usable
      */
-    public static HttpsCertificate of(Path folder, TlsMaterial fallback, Consumer<String> warnings)
-            throws IOException {
+    public static HttpsCertificate of(Path folder, TlsMaterial fallback, Consumer<String> warnings) throws IOException {
         Path chain = folder.resolve("cert.pem");
         Path key = folder.resolve("key.pem");
         if (Files.exists(folder)) {
@@ -52,14 +51,14 @@ public record HttpsCertificate(SslContext tls) {
     }
 
     private static HttpsCertificate of(SslContextBuilder builder) throws IOException {
-        return new HttpsCertificate(builder.protocols("TLSv1.3").sessionCacheSize(64).build());
+        return new HttpsCertificate(
+                builder.protocols("TLSv1.3").sessionCacheSize(64).build());
     }
 
     private static void requireMatchingKey(PrivateKey key, X509Certificate certificate)
             throws GeneralSecurityException {
         Signature signature =
-                Signature.getInstance(
-                        key.getAlgorithm().equals("RSA") ? "SHA256withRSA" : "SHA256withECDSA");
+                Signature.getInstance(key.getAlgorithm().equals("RSA") ? "SHA256withRSA" : "SHA256withECDSA");
         signature.initSign(key);
         byte[] signed = signature.sign();
         signature.initVerify(certificate.getPublicKey());

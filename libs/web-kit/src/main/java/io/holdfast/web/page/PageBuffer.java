@@ -39,8 +39,7 @@ public final class PageBuffer extends OutputStream {
             throw new UncheckedIOException(e);
         }
         if (page.bytesWritten > MAX_BYTES) {
-            throw ApiException.refused(
-                    "This page is too large to be shown.", "Use the holdfast command instead.");
+            throw ApiException.refused("This page is too large to be shown.", "Use the holdfast command instead.");
         }
         return page.buffer.toByteArray();
     }

@@ -20,8 +20,7 @@ public final class PageFormat {
     private PageFormat() {}
 
     private static DateTimeFormatter formatter(String pattern) {
-        return DateTimeFormatter.ofPattern(pattern, Locale.ENGLISH)
-                .withZone(ZoneId.systemDefault());
+        return DateTimeFormatter.ofPattern(pattern, Locale.ENGLISH).withZone(ZoneId.systemDefault());
     }
 
     /** Formats a number as in {@code 12,345}; a negative one as {@code unknown}. */
@@ -41,9 +40,7 @@ public final class PageFormat {
             return String.format(Locale.ROOT, "%.1f s", seconds);
         }
         if (whole < SECONDS_PER_HOUR) {
-            return whole < 2 * SECONDS_PER_MINUTE
-                    ? whole + " s"
-                    : whole / SECONDS_PER_MINUTE + " min";
+            return whole < 2 * SECONDS_PER_MINUTE ? whole + " s" : whole / SECONDS_PER_MINUTE + " min";
         }
         long minutes = whole % SECONDS_PER_HOUR / SECONDS_PER_MINUTE;
         return whole >= 2 * SECONDS_PER_DAY

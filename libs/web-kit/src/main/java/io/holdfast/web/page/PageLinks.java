@@ -22,8 +22,7 @@ public final class PageLinks {
      * @param pairs name, value, name, value; one whose value is null or empty is left out
      */
     public static String to(String path, @Nullable Object... pairs) {
-        StringJoiner query =
-                new StringJoiner("&", path.contains("?") ? "&" : "?", "").setEmptyValue("");
+        StringJoiner query = new StringJoiner("&", path.contains("?") ? "&" : "?", "").setEmptyValue("");
         for (int i = 0; i < pairs.length; i += 2) {
             String value = Objects.toString(pairs[i + 1], "");
             if (!value.isEmpty()) {
@@ -48,8 +47,6 @@ public final class PageLinks {
 
     /** Builds a {@code holdfast} command line that is safe to paste into a shell. */
     public static String command(String... args) {
-        return Stream.of(args)
-                .map(TerminalEscaper::shellQuote)
-                .collect(Collectors.joining(" ", "holdfast ", ""));
+        return Stream.of(args).map(TerminalEscaper::shellQuote).collect(Collectors.joining(" ", "holdfast ", ""));
     }
 }

@@ -30,22 +30,19 @@ public final class PageServer implements AutoCloseable {
      * @param enablingProperty the property that activates its page beans
      * @param startupError the message prefix if the server cannot start, as when the port is in use
      */
-    public static PageServer start(
-            String enablingProperty, String startupError, Endpoint endpoint, Object... beans)
+    public static PageServer start(String enablingProperty, String startupError, Endpoint endpoint, Object... beans)
             throws IOException {
-        ApplicationContext context =
-                ApplicationContext.builder()
-                        .deduceEnvironment(false)
-                        .banner(false)
-                        .singletons(beans)
-                        .properties(settings(enablingProperty, endpoint))
-                        .build();
+        ApplicationContext context = ApplicationContext.builder()
+                .deduceEnvironment(false)
+                .banner(false)
+                .singletons(beans)
+                .properties(settings(enablingProperty, endpoint))
+                .build();
         try {
             return new PageServer(context.start().getBean(EmbeddedServer.class).start());
         } catch (ServerStartupException | BeanInstantiationException e) {
             context.close();
-            throw new IOException(
-                    startupError + ": " + ErrorText.of(Throwables.getRootCause(e)), e);
+            throw new IOException(startupError + ": " + ErrorText.of(Throwables.getRootCause(e)), e);
         }
     }
 

@@ -20,15 +20,13 @@ import java.util.stream.Collectors;
 public final class PageText {
     /** The first group stays as it is: a name in quotes, a path, or a command that the user may copy. */
     private static final Pattern EXACT_FORM_PATTERN =
-            Pattern.compile(
-                    "(?<kept>(?<!\\w)'[^'\\n]{0,300}'|/[^\\s\"]*|holdfast [^\\n;)]*)"
-                            + "|(?<![\\w.,-])(?:(?<time>\\d{4}-\\d\\d-\\d\\dT[\\d:.]{8,18}Z)"
-                            + "|(?<duration>P\\d{1,6}D|PT(?:\\d{1,7}[HMS]){1,3})"
-                            + "|(?<bytes>\\d{1,3}(?:,\\d{3}){1,5}|\\d{4,18}) bytes"
-                            + "|(?<state>SUSPENDED_IN_DR|RETIRED|UNPROTECTED|COMPLETE_WITH_WARNINGS))(?![\\w/-]|\\.\\w)");
+            Pattern.compile("(?<kept>(?<!\\w)'[^'\\n]{0,300}'|/[^\\s\"]*|holdfast [^\\n;)]*)"
+                    + "|(?<![\\w.,-])(?:(?<time>\\d{4}-\\d\\d-\\d\\dT[\\d:.]{8,18}Z)"
+                    + "|(?<duration>P\\d{1,6}D|PT(?:\\d{1,7}[HMS]){1,3})"
+                    + "|(?<bytes>\\d{1,3}(?:,\\d{3}){1,5}|\\d{4,18}) bytes"
+                    + "|(?<state>SUSPENDED_IN_DR|RETIRED|UNPROTECTED|COMPLETE_WITH_WARNINGS))(?![\\w/-]|\\.\\w)");
 
-    private static final String COMMAND =
-            "(?<![^\\s(])(?:holdfast |sudo |systemctl |virsh |--[a-z])";
+    private static final String COMMAND = "(?<![^\\s(])(?:holdfast |sudo |systemctl |virsh |--[a-z])";
     private static final Pattern COMMAND_PATTERN = Pattern.compile(COMMAND);
     private static final Pattern COMMAND_IN_BRACKETS_PATTERN =
             Pattern.compile(" \\([^()]{0,200}?" + COMMAND + "[^()]{0,500}\\)");
@@ -47,15 +45,12 @@ public final class PageText {
 
     /** Rewords a message for a data owner, who has no shell: sentences that name a command are left out. */
     public static String withoutCommands(String message, Function<Moment, String> dateFormat) {
-        String rest =
-                SENTENCE_END_PATTERN
-                        .splitAsStream(COMMAND_IN_BRACKETS_PATTERN.matcher(message).replaceAll(""))
-                        .filter(sentence -> !namesCommand(sentence))
-                        .collect(Collectors.joining(" "))
-                        .replaceFirst(";$", ".");
-        return rest.isEmpty() && !message.isEmpty()
-                ? "The backup team has the details."
-                : of(rest, dateFormat);
+        String rest = SENTENCE_END_PATTERN
+                .splitAsStream(COMMAND_IN_BRACKETS_PATTERN.matcher(message).replaceAll(""))
+                .filter(sentence -> !namesCommand(sentence))
+                .collect(Collectors.joining(" "))
+                .replaceFirst(";$", ".");
+        return rest.isEmpty() && !message.isEmpty() ? "The backup team has the details." : of(rest, dateFormat);
     }
 
     private static String of(String message, Function<Moment, String> dateFormat) {

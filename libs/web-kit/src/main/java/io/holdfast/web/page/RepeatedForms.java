@@ -38,13 +38,12 @@ final class RepeatedForms {
     private final Cache<String, Submission> justSent;
 
     RepeatedForms(InstantSource clock) {
-        Ticker ticker =
-                new Ticker() {
-                    @Override
-                    public long read() {
-                        return TimeUnit.MILLISECONDS.toNanos(clock.millis());
-                    }
-                };
+        Ticker ticker = new Ticker() {
+            @Override
+            public long read() {
+                return TimeUnit.MILLISECONDS.toNanos(clock.millis());
+            }
+        };
         running = bySession(MAX_RUNNING, ticker);
         answered = bySession(REPEAT_WINDOW, ticker);
         justSent = bySession(DOUBLE_CLICK, ticker);
@@ -68,8 +67,7 @@ final class RepeatedForms {
     private record Answer(int status, Map<String, List<String>> headers, Optional<Object> body) {
         HttpResponse<?> toResponse() {
             MutableHttpResponse<Object> response = HttpResponse.status(HttpStatus.valueOf(status));
-            headers.forEach(
-                    (name, values) -> values.forEach(value -> response.header(name, value)));
+            headers.forEach((name, values) -> values.forEach(value -> response.header(name, value)));
             body.ifPresent(response::body);
             return response;
         }
@@ -107,11 +105,10 @@ final class RepeatedForms {
     }
 
     private synchronized Optional<Submission> register(Submission next) {
-        Optional<Submission> first =
-                Optional.ofNullable(running.getIfPresent(next.session()))
-                        .or(() -> Optional.ofNullable(answered.getIfPresent(next.session())))
-                        .or(() -> Optional.ofNullable(justSent.getIfPresent(next.session())))
-                        .filter(latest -> latest.form().equals(next.form()));
+        Optional<Submission> first = Optional.ofNullable(running.getIfPresent(next.session()))
+                .or(() -> Optional.ofNullable(answered.getIfPresent(next.session())))
+                .or(() -> Optional.ofNullable(justSent.getIfPresent(next.session())))
+                .filter(latest -> latest.form().equals(next.form()));
         if (first.isEmpty()) {
             answered.invalidate(next.session());
             running.put(next.session(), next);
@@ -129,18 +126,13 @@ final class RepeatedForms {
     synchronized void end(Submission done, HttpResponse<?> response) {
         Optional<Object> body = response.getBody().map(Object.class::cast);
         // After a server error, the form may have been carried out.
-        boolean isRefusal =
-                response.code() / 100 == 4
-                        || response.code() == HttpStatus.SERVICE_UNAVAILABLE.getCode();
+        boolean isRefusal = response.code() / 100 == 4 || response.code() == HttpStatus.SERVICE_UNAVAILABLE.getCode();
         boolean repeatable = !isRefusal && body.map(byte[].class::isInstance).orElse(true);
         done.answer()
                 .complete(
                         repeatable
-                                ? Optional.of(
-                                        new Answer(
-                                                response.code(),
-                                                response.getHeaders().asMap(),
-                                                body))
+                                ? Optional.of(new Answer(
+                                        response.code(), response.getHeaders().asMap(), body))
                                 : Optional.empty());
         if (running.asMap().remove(done.session(), done) && repeatable) {
             answered.put(done.session(), done);

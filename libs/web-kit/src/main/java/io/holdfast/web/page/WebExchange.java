@@ -52,8 +52,7 @@ public abstract class WebExchange {
     public abstract Instant now();
 
     /** A page that says what went wrong, and what to do next. */
-    public abstract MutableHttpResponse<?> errorPage(
-            HttpStatus code, String title, String what, String next);
+    public abstract MutableHttpResponse<?> errorPage(HttpStatus code, String title, String what, String next);
 
     public boolean isReadOnly() {
         return request.getMethod() == HttpMethod.GET || request.getMethod() == HttpMethod.HEAD;
@@ -75,7 +74,8 @@ public abstract class WebExchange {
             return !site.equals("same-origin") && !site.equals("none");
         }
         String origin = request.getHeaders().get("Origin");
-        return origin != null && !origin.equals("https://" + request.getHeaders().get("Host"));
+        return origin != null
+                && !origin.equals("https://" + request.getHeaders().get("Host"));
     }
 
     public HttpResponse<?> rejectCrossSite() {
@@ -97,8 +97,7 @@ public abstract class WebExchange {
     /** The response for a request without a session; empty if it may proceed. */
     public Optional<HttpResponse<?>> checkAnonymousAccess() {
         if (!isPublicRoute()) {
-            return Optional.of(
-                    redirect(PageLinks.to("/login", "back", isReadOnly() ? pathAndQuery() : null)));
+            return Optional.of(redirect(PageLinks.to("/login", "back", isReadOnly() ? pathAndQuery() : null)));
         }
         return request.getContentLength() > RequestBodyLimiter.SMALL_BODY_BYTES
                 ? Optional.of(HttpResponse.status(HttpStatus.REQUEST_ENTITY_TOO_LARGE))
@@ -111,12 +110,11 @@ public abstract class WebExchange {
                         csrfToken().getBytes(StandardCharsets.UTF_8),
                         field("csrf").getBytes(StandardCharsets.UTF_8))
                 ? Optional.empty()
-                : Optional.of(
-                        errorPage(
-                                HttpStatus.FORBIDDEN,
-                                "Nothing was done",
-                                "This form belongs to another session.",
-                                "Go back, load the page again, and repeat it."));
+                : Optional.of(errorPage(
+                        HttpStatus.FORBIDDEN,
+                        "Nothing was done",
+                        "This form belongs to another session.",
+                        "Go back, load the page again, and repeat it."));
     }
 
     public static void addSecurityHeaders(MutableHttpResponse<?> response) {
@@ -143,13 +141,10 @@ public abstract class WebExchange {
         int maxFields = isSignedIn() ? MAX_FIELDS : MAX_ANONYMOUS_FIELDS;
         if (text.chars().filter(c -> c == '&').count() >= maxFields) {
             throw ApiException.usage(
-                    "The form has more than " + maxFields + " fields.",
-                    "Choose fewer things at once.");
+                    "The form has more than " + maxFields + " fields.", "Choose fewer things at once.");
         }
         try {
-            fields.putAll(
-                    new QueryStringDecoder(text, StandardCharsets.UTF_8, false, MAX_FIELDS, true)
-                            .parameters());
+            fields.putAll(new QueryStringDecoder(text, StandardCharsets.UTF_8, false, MAX_FIELDS, true).parameters());
         } catch (IllegalArgumentException e) {
             throw ApiException.usage("The form is invalid.", "Reload the page.");
         }
@@ -209,17 +204,12 @@ public abstract class WebExchange {
     public MutableHttpResponse<?> redirect(String path) {
         return request.getHeaders().contains("HX-Request")
                 ? HttpResponse.ok().header("HX-Redirect", PageLinks.safeLocalPath(path))
-                : HttpResponse.status(HttpStatus.SEE_OTHER)
-                        .header("Location", PageLinks.safeLocalPath(path));
+                : HttpResponse.status(HttpStatus.SEE_OTHER).header("Location", PageLinks.safeLocalPath(path));
     }
 
     public MutableHttpResponse<?> redirectWithToast(String path, String toast) {
-        String brief =
-                toast.length() > MAX_TOAST_CHARS
-                        ? toast.substring(0, MAX_TOAST_CHARS) + "…"
-                        : toast;
-        return redirect(path)
-                .cookie(toastCookie(URLEncoder.encode(brief, StandardCharsets.UTF_8), 60));
+        String brief = toast.length() > MAX_TOAST_CHARS ? toast.substring(0, MAX_TOAST_CHARS) + "…" : toast;
+        return redirect(path).cookie(toastCookie(URLEncoder.encode(brief, StandardCharsets.UTF_8), 60));
     }
 
     private static Cookie toastCookie(String value, int seconds) {

@@ -21,10 +21,8 @@ public final class TestPki {
     private final CertificateAuthority issuing;
 
     public TestPki(UUID cluster) {
-        issuing =
-                CertificateAuthority.createRoot(
-                                cluster, YEAR, InstantSource.system(), new SecureRandom())
-                        .createMemberIssuer("local", YEAR);
+        issuing = CertificateAuthority.createRoot(cluster, YEAR, InstantSource.system(), new SecureRandom())
+                .createMemberIssuer("local", YEAR);
     }
 
     public CertificateAuthority issuing() {
@@ -47,23 +45,21 @@ public final class TestPki {
     public TlsMaterial expired(String role, String id) {
         var pair = CertificateAuthority.generateKeyPair(new SecureRandom());
         var now = InstantSource.system().instant();
-        return material(
-                new MemberCredentials(
-                        issuing.root(),
-                        issuing.issue(
-                                role,
-                                id,
-                                pair.getPublic(),
-                                now.minus(Duration.ofDays(2)),
-                                now.minus(Duration.ofDays(1)),
-                                List.of()),
-                        pair.getPrivate()));
+        return material(new MemberCredentials(
+                issuing.root(),
+                issuing.issue(
+                        role,
+                        id,
+                        pair.getPublic(),
+                        now.minus(Duration.ofDays(2)),
+                        now.minus(Duration.ofDays(1)),
+                        List.of()),
+                pair.getPrivate()));
     }
 
     /** An operator with these rights. */
     public TlsMaterial operator(String name, String rights) {
-        return material(
-                issuing.withRights(Rights.parse(rights)).enrol("operator", name, YEAR, List.of()));
+        return material(issuing.withRights(Rights.parse(rights)).enrol("operator", name, YEAR, List.of()));
     }
 
     private static TlsMaterial material(MemberCredentials credentials) {

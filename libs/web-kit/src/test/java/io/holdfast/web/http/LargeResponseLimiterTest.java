@@ -11,10 +11,9 @@ class LargeResponseLimiterTest {
     @Test
     void whoAsksTooMuchAtOnceHoldsUpNobodyElse() {
         LargeResponseLimiter turns = new LargeResponseLimiter(Duration.ZERO);
-        List<LargeResponseLimiter.Permit> held =
-                Stream.generate(() -> turns.acquire("ada"))
-                        .limit(LargeResponseLimiter.MAX_REQUESTS_PER_USER)
-                        .toList();
+        List<LargeResponseLimiter.Permit> held = Stream.generate(() -> turns.acquire("ada"))
+                .limit(LargeResponseLimiter.MAX_REQUESTS_PER_USER)
+                .toList();
         assertThatThrownBy(() -> turns.acquire("ada")).hasMessageContaining("requests of yours");
         turns.acquire("bob").close();
         held.getFirst().close();

@@ -31,8 +31,7 @@ class RequestDeadlineHandlerTest {
     }
 
     private void begin() {
-        connection.writeInbound(
-                new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, "/api/v1/holds"));
+        connection.writeInbound(new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, "/api/v1/holds"));
     }
 
     private void answer(HttpResponseStatus status) {

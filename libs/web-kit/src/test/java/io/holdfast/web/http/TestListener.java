@@ -14,13 +14,12 @@ public final class TestListener implements AutoCloseable {
 
     /** A connection from that address; closed when it was refused. */
     public EmbeddedChannel accept(String address, ChannelHandler tls) {
-        EmbeddedChannel channel =
-                new EmbeddedChannel(tls) {
-                    @Override
-                    protected SocketAddress remoteAddress0() {
-                        return new InetSocketAddress(InetAddress.ofLiteral(address), 1);
-                    }
-                };
+        EmbeddedChannel channel = new EmbeddedChannel(tls) {
+            @Override
+            protected SocketAddress remoteAddress0() {
+                return new InetSocketAddress(InetAddress.ofLiteral(address), 1);
+            }
+        };
         listener.writeInbound(channel);
         listener.inboundMessages().clear();
         return channel;

@@ -19,11 +19,11 @@ import org.junit.jupiter.api.Test;
 
 /** The JDK's TLS at both ends. {@code ConsoleAuthFilterTest} has a real port. */
 class TlsRecordLimiterTest {
-    private static final TlsMaterial NODE =
-            new TestPki(new UUID(1, 1)).of(PeerIdentity.NODE_ROLE, "l1");
+    private static final TlsMaterial NODE = new TestPki(new UUID(1, 1)).of(PeerIdentity.NODE_ROLE, "l1");
     private static final SSLContext TLS = NODE.sslContext(Set.of(PeerIdentity.NODE_ROLE));
 
-    @AutoClose private final TestListener listener = new TestListener();
+    @AutoClose
+    private final TestListener listener = new TestListener();
 
     /** All come from one address. */
     private final class Line {
@@ -88,7 +88,9 @@ class TlsRecordLimiterTest {
     void contentPassesHoweverItIsCut() {
         for (int step : new int[] {1, 3, 7, 1_400, 1 << 16}) {
             Line line = new Line(true, step);
-            assertThat(line.carries(1) && line.carries(40_000)).as("by %d", step).isTrue();
+            assertThat(line.carries(1) && line.carries(40_000))
+                    .as("by %d", step)
+                    .isTrue();
         }
     }
 

@@ -11,8 +11,7 @@ class PageBufferTest {
     void aPageIsWholeOrRefused() {
         String most = "ä".repeat(PageBuffer.MAX_BYTES / 2);
 
-        assertThat(PageBuffer.render(out -> out.write(most)).length)
-                .isEqualTo(PageBuffer.MAX_BYTES);
+        assertThat(PageBuffer.render(out -> out.write(most)).length).isEqualTo(PageBuffer.MAX_BYTES);
         assertThatThrownBy(() -> PageBuffer.render(out -> out.append(most).append('!')))
                 .isInstanceOf(ApiException.class)
                 .hasMessageContaining("too large");

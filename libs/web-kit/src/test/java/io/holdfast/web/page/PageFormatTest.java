@@ -26,8 +26,7 @@ class PageFormatTest {
     @Test
     void timesAreRelativeWithinADay() {
         Instant now = Instant.ofEpochSecond(1_000_000);
-        assertThat(PageFormat.relativeTime(Moment.of(999_400_000_000L), now))
-                .isEqualTo("10 min ago");
+        assertThat(PageFormat.relativeTime(Moment.of(999_400_000_000L), now)).isEqualTo("10 min ago");
         assertThat(PageFormat.relativeTime(Moment.of(1_003_600_000_000L), now)).isEqualTo("in 1 h");
         assertThat(PageFormat.relativeTime(Moment.of(500_000_000_000L), now)).contains("Jan 1970");
     }

@@ -26,7 +26,6 @@ class PageLinksTest {
     void anyTextStaysOneValueAndOneWord() {
         assertThat(PageLinks.safeLocalPath(PageLinks.to("/restore", "q", "a&b c", "at", null)))
                 .isEqualTo("/restore?q=a%26b%20c");
-        assertThat(PageLinks.command("find", "it's $(id)", ""))
-                .isEqualTo("holdfast find 'it'\\''s $(id)' ''");
+        assertThat(PageLinks.command("find", "it's $(id)", "")).isEqualTo("holdfast find 'it'\\''s $(id)' ''");
     }
 }

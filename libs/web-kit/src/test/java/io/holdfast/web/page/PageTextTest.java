@@ -10,11 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PageTextTest {
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '`',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
                     keeps backups for P8D instead of P35D, monthly 12.    | keeps backups for 8 days instead of 35 days, monthly 12.
                     locked for P1D, then PT36H or PT1H30M                 | locked for 1 day, then 36 hours or 90 minutes
                     Nothing was written. 76,252,266,496 bytes are free    | Nothing was written. 76.3 GB are free
@@ -29,8 +25,7 @@ class PageTextTest {
     @Test
     void aTimeLosesItsMicroseconds() {
         Moment at = Moment.of(1_795_262_400_000_001L);
-        assertThat(PageText.of("since " + at + ": x"))
-                .isEqualTo("since " + PageFormat.date(at) + ": x");
+        assertThat(PageText.of("since " + at + ": x")).isEqualTo("since " + PageFormat.date(at) + ": x");
     }
 
     @ParameterizedTest
@@ -48,10 +43,7 @@ class PageTextTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     /srv has shrunk. If that is meant: holdfast backup a --accept-missing | /srv has shrunk.
                     It is away; raise --away-limit                                        | It is away.
                     Restore it (holdfast restore a:/srv --target /srv) first.             | Restore it first.

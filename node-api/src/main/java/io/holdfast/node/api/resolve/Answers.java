@@ -25,13 +25,9 @@ final class Answers {
         this.wish = wish;
         String zone = wish.zone();
         try {
-            this.timeFormat =
-                    DateTimeFormatter.ofPattern(
-                                    zone == null
-                                            ? "uuuu-MM-dd'T'HH:mm:ss'Z'"
-                                            : "uuuu-MM-dd HH:mm:ss",
-                                    Locale.ROOT)
-                            .withZone(zone == null ? ZoneOffset.UTC : ZoneId.of(zone));
+            this.timeFormat = DateTimeFormatter.ofPattern(
+                            zone == null ? "uuuu-MM-dd'T'HH:mm:ss'Z'" : "uuuu-MM-dd HH:mm:ss", Locale.ROOT)
+                    .withZone(zone == null ? ZoneOffset.UTC : ZoneId.of(zone));
         } catch (DateTimeException e) {
             throw ApiException.usage("Not a time zone: '" + zone + "'", "Write it as Europe/Paris");
         }
@@ -55,11 +51,12 @@ final class Answers {
                             case FUTURE -> "it is dated in the future";
                             case INCOMPLETE -> "it is incomplete";
                             case PARTIAL ->
-                                    "it is only of " + String.join(", ", backup.facts().sources());
+                                "it is only of "
+                                        + String.join(", ", backup.facts().sources());
                             case NOT_CLEAN -> "it is " + backup.facts().label().word();
                             case UNCONFIRMED ->
-                                    "it is unconfirmed, since its machine (%s) was not in service"
-                                            .formatted(backup.facts().machineName());
+                                "it is unconfirmed, since its machine (%s) was not in service"
+                                        .formatted(backup.facts().machineName());
                             case ENDING -> "it was expired manually";
                         });
     }
@@ -87,30 +84,26 @@ final class Answers {
         return refuse(
                 Reason.NO_DATABASE,
                 "--until replays database logs, but %s is not a database"
-                        .formatted(
-                                wish.client()
-                                        + (wish.source().isEmpty() ? "" : ":" + wish.source())),
+                        .formatted(wish.client() + (wish.source().isEmpty() ? "" : ":" + wish.source())),
                 "Name one, as db1:mariadb://shop, or choose a backup with --at");
     }
 
     Outcome notClean(StoredBackup unclean, Optional<StoredBackup> lastClean) {
-        return new Outcome.Refused(
-                new Refusal(
-                        Reason.NOT_CLEAN,
-                        "The backup of %s, id %s, is %s. %s"
-                                .formatted(
-                                        time(unclean),
-                                        unclean.id(),
-                                        unclean.facts().label().explained(),
-                                        lastClean
-                                                .map(clean ->
-                                                        "The last clean one is of %s, id %s"
-                                                                .formatted(time(clean), clean.id()))
-                                                .orElse("There is no clean one")),
-                        (lastClean.isPresent() ? "Take that with --last-clean. " : "")
-                                + "To take the %s one all the same, name its id"
-                                        .formatted(unclean.facts().label().word()),
-                        lastClean.map(StoredBackup::id).orElse(null)));
+        return new Outcome.Refused(new Refusal(
+                Reason.NOT_CLEAN,
+                "The backup of %s, id %s, is %s. %s"
+                        .formatted(
+                                time(unclean),
+                                unclean.id(),
+                                unclean.facts().label().explained(),
+                                lastClean
+                                        .map(clean ->
+                                                "The last clean one is of %s, id %s".formatted(time(clean), clean.id()))
+                                        .orElse("There is no clean one")),
+                (lastClean.isPresent() ? "Take that with --last-clean. " : "")
+                        + "To take the %s one all the same, name its id"
+                                .formatted(unclean.facts().label().word()),
+                lastClean.map(StoredBackup::id).orElse(null)));
     }
 
     Outcome twoHistories(String source, StoredBackup one, StoredBackup other) {
@@ -125,14 +118,9 @@ final class Answers {
         return "backup %s, made while site %s was active, %s"
                 .formatted(
                         backup.id(),
-                        backup.facts()
-                                .fields()
-                                .getOrDefault("epoch", "?")
-                                .replaceFirst("^\\d+\\.", ""),
+                        backup.facts().fields().getOrDefault("epoch", "?").replaceFirst("^\\d+\\.", ""),
                         backup.coverage()
-                                .map(span ->
-                                        "with WAL from %s to %s"
-                                                .formatted(time(span.from()), time(span.until())))
+                                .map(span -> "with WAL from %s to %s".formatted(time(span.from()), time(span.until())))
                                 .orElse("a base backup of " + time(backup)));
     }
 

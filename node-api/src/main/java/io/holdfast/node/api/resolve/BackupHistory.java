@@ -69,9 +69,7 @@ public interface BackupHistory {
         /** @param status empty if shipping is turned off */
         public static Shipping of(List<Shipper> jobs, Optional<ClientView.Wal> status) {
             return new Shipping(
-                    jobs,
-                    status.map(ClientView.Wal::listing).orElse(false),
-                    status.map(ClientView.Wal::problem));
+                    jobs, status.map(ClientView.Wal::listing).orElse(false), status.map(ClientView.Wal::problem));
         }
     }
 

@@ -31,20 +31,20 @@ public record DumpNotes(Optional<Instant> takenAt, List<String> backupEnds, bool
     private static final Pattern TAKEN_PATTERN = Pattern.compile("taken=([0-9T:-]{19}Z)");
 
     /** Reads the notes in a folder of a backup. */
-    public static DumpNotes list(
-            Function<Requests.Listing, List<EntryView>> ls, UUID backup, String folder) {
+    public static DumpNotes list(Function<Requests.Listing, List<EntryView>> ls, UUID backup, String folder) {
         List<String> names;
         try {
-            names =
-                    ls.apply(new Requests.Listing(backup, folder, false, null, null)).stream()
-                            .map(entry -> entry.path().substring(entry.path().lastIndexOf('/') + 1))
-                            .toList();
+            names = ls.apply(new Requests.Listing(backup, folder, false, null, null)).stream()
+                    .map(entry -> entry.path().substring(entry.path().lastIndexOf('/') + 1))
+                    .toList();
         } catch (ApiException e) {
             return UNKNOWN; // the restoring agent validates the moment too
         }
         return new DumpNotes(
                 parseTakenAt(names),
-                names.stream().filter(name -> name.startsWith(WalSource.BACKUP_END)).toList(),
+                names.stream()
+                        .filter(name -> name.startsWith(WalSource.BACKUP_END))
+                        .toList(),
                 names.isEmpty() || names.contains(BEFORE_FOLDER));
     }
 

@@ -16,10 +16,9 @@ record KeptLogs(BackupHistory history, Answers answers, String database) {
     /** @param walGap the refusal that explains more, if the server's WAL is shipped */
     Outcome find(Instant moment, Service service, Optional<Outcome> walGap) {
         BackupQuery query = BackupQuery.UNDATED.containing(database);
-        List<StoredBackup> all =
-                history.backups()
-                        .filter(one -> query.matches(one.facts()) && !one.facts().isEnding())
-                        .toList();
+        List<StoredBackup> all = history.backups()
+                .filter(one -> query.matches(one.facts()) && !one.facts().isEnding())
+                .toList();
         List<StoredBackup> own = all.stream().filter(service::hasMade).toList();
         Optional<StoredBackup> next = firstEndingAfter(moment, own);
         if (walGap.isPresent() && next.filter(one -> notes(one).mayHaveLogs()).isEmpty()) {
@@ -29,9 +28,7 @@ record KeptLogs(BackupHistory history, Answers answers, String database) {
             return all.isEmpty()
                     ? answers.noBackup()
                     : answers.noLaterBackup(
-                            database,
-                            moment,
-                            Optional.of(service.machineName()).filter(_ -> !own.equals(all)));
+                            database, moment, Optional.of(service.machineName()).filter(_ -> !own.equals(all)));
         }
         return beginsInService(next.get(), own, service)
                 ? new Outcome.Found(next.get(), Optional.of(moment))
@@ -40,20 +37,22 @@ record KeptLogs(BackupHistory history, Answers answers, String database) {
 
     private Optional<StoredBackup> firstEndingAfter(Instant moment, List<StoredBackup> backups) {
         long micros = Micros.of(moment);
-        List<StoredBackup> later =
-                backups.reversed().stream().filter(one -> one.micros() >= micros).toList();
+        List<StoredBackup> later = backups.reversed().stream()
+                .filter(one -> one.micros() >= micros)
+                .toList();
         return backups.stream()
                 .filter(one -> one.micros() < micros)
                 .findFirst()
-                .filter(running ->
-                        notes(running).takenAt().filter(end -> !end.isBefore(moment)).isPresent())
+                .filter(running -> notes(running)
+                        .takenAt()
+                        .filter(end -> !end.isBefore(moment))
+                        .isPresent())
                 // Skip failed dumps, but not shrunken ones: those may cover the very loss to be
                 // undone.
-                .or(() ->
-                        later.stream()
-                                .filter(one ->
-                                        !one.lacks(database) || notes(one).takenAt().isPresent())
-                                .findFirst())
+                .or(() -> later.stream()
+                        .filter(one ->
+                                !one.lacks(database) || notes(one).takenAt().isPresent())
+                        .findFirst())
                 .or(() -> later.stream().findFirst());
     }
 

@@ -55,9 +55,7 @@ public final class RestorePointResolver {
         this.wish = wish;
         this.nowMicros = nowMicros;
         this.limitMicros =
-                wish.aim() == Aim.NEWEST
-                        ? Long.MAX_VALUE
-                        : Objects.requireNonNullElse(wish.micros(), Long.MAX_VALUE);
+                wish.aim() == Aim.NEWEST ? Long.MAX_VALUE : Objects.requireNonNullElse(wish.micros(), Long.MAX_VALUE);
         this.answers = new Answers(wish);
     }
 
@@ -66,20 +64,16 @@ public final class RestorePointResolver {
         RestorePointResolver resolver = new RestorePointResolver(history, wish, nowMicros);
         return switch (resolver.requireClean(resolver.find())) {
             case Outcome.Found(StoredBackup backup, Optional<Instant> until) ->
-                    new Resolution(
-                            backup.id(),
-                            until.map(Moment::at).orElse(null),
-                            null,
-                            resolver.notes,
-                            resolver.pendingWal);
+                new Resolution(
+                        backup.id(), until.map(Moment::at).orElse(null), null, resolver.notes, resolver.pendingWal);
             case Outcome.Refused refused ->
-                    new Resolution(
-                            null,
-                            null,
-                            refused.refusal(),
-                            resolver.notes,
-                            // Later WAL neither is cleaner, nor replaces a base backup.
-                            refused.refusal().reason() == Reason.GAP ? resolver.pendingWal : null);
+                new Resolution(
+                        null,
+                        null,
+                        refused.refusal(),
+                        resolver.notes,
+                        // Later WAL neither is cleaner, nor replaces a base backup.
+                        refused.refusal().reason() == Reason.GAP ? resolver.pendingWal : null);
         };
     }
 
@@ -87,13 +81,12 @@ public final class RestorePointResolver {
         return switch (wish.aim()) {
             case BACKUP -> withWalHint(lastBackup(wish.source()));
             case WHOLE_BACKUP -> lastBackup(wish.source());
-            case NEWEST ->
-                    server().map(this::newestState).orElseGet(() -> lastBackup(wish.source()));
+            case NEWEST -> server().map(this::newestState).orElseGet(() -> lastBackup(wish.source()));
             case STATE_AT -> server().map(this::stateAt).orElseGet(() -> lastBackup(wish.source()));
             case MOMENT ->
-                    database()
-                            .map(database -> explainUnconfirmed(database, atMoment(database)))
-                            .orElseGet(answers::noDatabase);
+                database()
+                        .map(database -> explainUnconfirmed(database, atMoment(database)))
+                        .orElseGet(answers::noDatabase);
         };
     }
 
@@ -102,22 +95,17 @@ public final class RestorePointResolver {
                 && found.backup()
                         .facts()
                         .unconfirmed()
-                        .contains(
-                                found.backup().facts().isLog()
-                                        ? WalSource.of(database)
-                                        : database)) {
-            notes.add(
-                    "Its machine was in service at the wanted moment, and no later log is replayed.");
+                        .contains(found.backup().facts().isLog() ? WalSource.of(database) : database)) {
+            notes.add("Its machine was in service at the wanted moment, and no later log is replayed.");
         }
         return outcome;
     }
 
     /** The named source that the wish means, which may be its client's only source. WAL counts as its server. */
     private Optional<String> database() {
-        Optional<String> path =
-                wish.source().isEmpty()
-                        ? choose(query(""), "").backup().map(one -> one.facts().dataPiece())
-                        : Optional.of(wish.source());
+        Optional<String> path = wish.source().isEmpty()
+                ? choose(query(""), "").backup().map(one -> one.facts().dataPiece())
+                : Optional.of(wish.source());
         return path.flatMap(text -> Source.at(BackupQuery.pathOf(text).replaceFirst("/+$", "")))
                 .map(source -> WalSource.isWal(source) ? WalSource.baseOf(source) : source);
     }
@@ -134,8 +122,7 @@ public final class RestorePointResolver {
     private BackupQuery.Choice<StoredBackup> choose(BackupQuery query, String source) {
         Stream<StoredBackup> backups = history.backups();
         return query.choose(
-                WalSource.isWal(source) ? backups.sorted(StoredBackup.NEWEST_FIRST) : backups,
-                StoredBackup::facts);
+                WalSource.isWal(source) ? backups.sorted(StoredBackup.NEWEST_FIRST) : backups, StoredBackup::facts);
     }
 
     private Outcome lastBackup(String source) {
@@ -153,16 +140,11 @@ public final class RestorePointResolver {
         choice.skipped().forEach((why, newer) -> notes.add(answers.skipped(newer, why)));
         Set<String> folders = new HashSet<>();
         choice.backup()
-                .ifPresent(chosen ->
-                        history.backups()
-                                .takeWhile(other -> other.micros() > chosen.micros())
-                                .filter(other ->
-                                        query.allowsForPart(other.facts())
-                                                && folders.add(other.facts().dataPiece()))
-                                .forEach(newer ->
-                                        notes.add(
-                                                answers.skipped(
-                                                        newer, BackupQuery.Objection.PARTIAL))));
+                .ifPresent(chosen -> history.backups()
+                        .takeWhile(other -> other.micros() > chosen.micros())
+                        .filter(other -> query.allowsForPart(other.facts())
+                                && folders.add(other.facts().dataPiece()))
+                        .forEach(newer -> notes.add(answers.skipped(newer, BackupQuery.Objection.PARTIAL))));
         return choice.backup();
     }
 
@@ -174,9 +156,8 @@ public final class RestorePointResolver {
                 && !found.backup().facts().isLog()) {
             server().map(server -> new ShippedWal(history, answers, server, nowMicros))
                     .filter(wal -> !wal.endsBefore(found.backup()))
-                    .ifPresent(_ ->
-                            notes.add(
-                                    "The WAL after that backup is not replayed. For the moment itself, use --until."));
+                    .ifPresent(_ -> notes.add(
+                            "The WAL after that backup is not replayed. For the moment itself, use --until."));
         }
         return outcome;
     }
@@ -194,9 +175,7 @@ public final class RestorePointResolver {
         notePendingWal(shipping, Instant.MAX);
         shipping.problem()
                 .ifPresent(problem ->
-                        notes.add(
-                                "No WAL is being shipped, so the server may have later commits: "
-                                        + problem));
+                        notes.add("No WAL is being shipped, so the server may have later commits: " + problem));
         return wal.newest(base, cleanOnly).orElseGet(answers::noBackup);
     }
 
@@ -211,12 +190,11 @@ public final class RestorePointResolver {
                         .isPresent()) {
             return lastBackup(server);
         }
-        boolean hasOnlyBackups =
-                !wal.beginsBefore(moment)
-                        || choose(query(server).until(limitMicros), server)
-                                .backup()
-                                .filter(wal::endsBefore)
-                                .isPresent();
+        boolean hasOnlyBackups = !wal.beginsBefore(moment)
+                || choose(query(server).until(limitMicros), server)
+                        .backup()
+                        .filter(wal::endsBefore)
+                        .isPresent();
         if (!hasOnlyBackups) {
             return atMoment(server);
         }
@@ -228,8 +206,7 @@ public final class RestorePointResolver {
 
     private Outcome atMoment(String database) {
         Instant moment = Micros.toInstant(limitMicros);
-        Optional<Service> service =
-                history.serviceAt(database, limitMicros).or(() -> inferService(database));
+        Optional<Service> service = history.serviceAt(database, limitMicros).or(() -> inferService(database));
         if (service.isEmpty()) {
             return answers.unknownMachine(database, moment);
         }
@@ -238,39 +215,34 @@ public final class RestorePointResolver {
             return kept.find(moment, service.get(), Optional.empty());
         }
         ShippedWal wal = new ShippedWal(history, answers, database, nowMicros);
-        return wal.covering(moment, service.get())
-                .orElseGet(() -> {
-                    if (!wal.isLaterThan(moment)) {
-                        notePendingWal(history.shipping(database), moment);
-                    }
-                    return kept.find(moment, service.get(), wal.gapAround(moment, service.get()));
-                });
+        return wal.covering(moment, service.get()).orElseGet(() -> {
+            if (!wal.isLaterThan(moment)) {
+                notePendingWal(history.shipping(database), moment);
+            }
+            return kept.find(moment, service.get(), wal.gapAround(moment, service.get()));
+        });
     }
 
     /** Reads the machine in service from the confirmed backups around the moment; empty if the machine changes there. */
     private Optional<Service> inferService(String database) {
         BackupQuery dumps = query(database);
         BackupQuery wal = WalSource.isBase(database) ? query(WalSource.of(database)) : dumps;
-        List<StoredBackup> confirmed =
-                history.backups()
-                        .filter(one -> dumps.allows(one.facts()) || wal.allows(one.facts()))
-                        .filter(one -> one.facts().fields().containsKey(BackupFacts.MACHINE))
-                        .toList();
+        List<StoredBackup> confirmed = history.backups()
+                .filter(one -> dumps.allows(one.facts()) || wal.allows(one.facts()))
+                .filter(one -> one.facts().fields().containsKey(BackupFacts.MACHINE))
+                .toList();
         List<StoredBackup> before =
                 confirmed.stream().filter(one -> one.micros() < limitMicros).toList();
         Optional<StoredBackup> last = before.stream().findFirst();
-        Optional<StoredBackup> next =
-                confirmed.reversed().stream()
-                        .filter(one -> one.micros() >= limitMicros)
-                        .findFirst()
-                        .filter(_ ->
-                                last.filter(one -> Micros.of(one.walEnd()) >= limitMicros)
-                                        .isEmpty());
-        List<Site> machines =
-                Stream.concat(last.stream(), next.stream())
-                        .flatMap(one -> one.facts().machine().stream())
-                        .distinct()
-                        .toList();
+        Optional<StoredBackup> next = confirmed.reversed().stream()
+                .filter(one -> one.micros() >= limitMicros)
+                .findFirst()
+                .filter(_ -> last.filter(one -> Micros.of(one.walEnd()) >= limitMicros)
+                        .isEmpty());
+        List<Site> machines = Stream.concat(last.stream(), next.stream())
+                .flatMap(one -> one.facts().machine().stream())
+                .distinct()
+                .toList();
         if (machines.size() > 1) {
             return Optional.empty();
         }
@@ -283,18 +255,13 @@ public final class RestorePointResolver {
     }
 
     private void notePendingWal(Shipping shipping, Instant moment) {
-        List<UUID> jobs =
-                shipping.jobs().stream()
-                        .filter(job ->
-                                !Micros.toInstant(job.startedMicros())
-                                        .minus(MAX_WAL_BACKLOG)
-                                        .isAfter(moment))
-                        .map(Shipper::job)
-                        .toList();
-        pendingWal =
-                jobs.isEmpty() && !shipping.isListing()
-                        ? null
-                        : new PendingWal(jobs, shipping.isListing());
+        List<UUID> jobs = shipping.jobs().stream()
+                .filter(job -> !Micros.toInstant(job.startedMicros())
+                        .minus(MAX_WAL_BACKLOG)
+                        .isAfter(moment))
+                .map(Shipper::job)
+                .toList();
+        pendingWal = jobs.isEmpty() && !shipping.isListing() ? null : new PendingWal(jobs, shipping.isListing());
     }
 
     /**
@@ -306,15 +273,11 @@ public final class RestorePointResolver {
             return outcome;
         }
         StoredBackup backup = found.backup();
-        String source =
-                backup.facts().isLog()
-                        ? WalSource.baseOf(backup.facts().dataPiece())
-                        : wish.source();
+        String source = backup.facts().isLog() ? WalSource.baseOf(backup.facts().dataPiece()) : wish.source();
         long stateMicros = found.until().map(Micros::of).orElse(Micros.of(backup.walEnd()));
-        Optional<StoredBackup> base =
-                backup.facts().isLog()
-                        ? choose(query(source).until(stateMicros), source).backup()
-                        : Optional.empty();
+        Optional<StoredBackup> base = backup.facts().isLog()
+                ? choose(query(source).until(stateMicros), source).backup()
+                : Optional.empty();
         return Stream.concat(base.stream(), Stream.of(backup))
                 .filter(one -> !one.facts().isClean())
                 .findFirst()
@@ -326,8 +289,7 @@ public final class RestorePointResolver {
     private Optional<StoredBackup> lastClean() {
         Aim aim = wish.aim() == Aim.MOMENT || wish.aim() == Aim.STATE_AT ? Aim.BACKUP : wish.aim();
         Wish clean = new Wish(wish.client(), wish.source(), aim, wish.micros(), Unclean.SKIP, null);
-        return new RestorePointResolver(history, clean, nowMicros).find()
-                        instanceof Outcome.Found found
+        return new RestorePointResolver(history, clean, nowMicros).find() instanceof Outcome.Found found
                 ? Optional.of(found.backup())
                 : Optional.empty();
     }

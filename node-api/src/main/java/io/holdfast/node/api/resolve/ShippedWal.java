@@ -39,21 +39,16 @@ final class ShippedWal {
         this.server = server;
         this.walQuery = BackupQuery.at(nowMicros).containing(WalSource.of(server));
         BackupQuery baseQuery = walQuery.containing(server);
-        List<StoredBackup> all =
-                history.backups()
-                        .sorted(
-                                Comparator.comparing((StoredBackup backup) ->
-                                                Moment.isToCome(backup.micros(), nowMicros))
-                                        .thenComparing(StoredBackup.NEWEST_FIRST))
-                        .toList();
-        this.wal =
-                all.stream()
-                        .filter(one -> walQuery.matches(one.facts()) && !one.facts().isEnding())
-                        .toList();
-        this.bases =
-                all.stream()
-                        .filter(one -> baseQuery.allows(one.facts()) && !one.lacks(server))
-                        .toList();
+        List<StoredBackup> all = history.backups()
+                .sorted(Comparator.comparing((StoredBackup backup) -> Moment.isToCome(backup.micros(), nowMicros))
+                        .thenComparing(StoredBackup.NEWEST_FIRST))
+                .toList();
+        this.wal = all.stream()
+                .filter(one -> walQuery.matches(one.facts()) && !one.facts().isEnding())
+                .toList();
+        this.bases = all.stream()
+                .filter(one -> baseQuery.allows(one.facts()) && !one.lacks(server))
+                .toList();
     }
 
     private Stream<StoredBackup> confirmed() {
@@ -98,25 +93,21 @@ final class ShippedWal {
                 confirmed().filter(one -> !cleanOnly || one.facts().isClean()).toList();
         // The last confirmed backup names the machine. Its predecessor may have kept shipping after
         // the takeover, as at a site that was cut off.
-        Optional<Service> last =
-                Stream.concat(
-                                candidates.stream().limit(1),
-                                base.filter(one -> !one.lacks(server)).stream())
-                        .min(StoredBackup.NEWEST_FIRST)
-                        .filter(one -> one.facts().fields().containsKey(BackupFacts.MACHINE))
-                        .flatMap(one -> one.facts().machine())
-                        .map(machine -> new Service(machine, 0));
-        List<StoredBackup> own =
-                candidates.stream()
-                        .filter(one -> last.isEmpty() || last.get().hasMade(one))
-                        .toList();
+        Optional<Service> last = Stream.concat(
+                        candidates.stream().limit(1), base.filter(one -> !one.lacks(server)).stream())
+                .min(StoredBackup.NEWEST_FIRST)
+                .filter(one -> one.facts().fields().containsKey(BackupFacts.MACHINE))
+                .flatMap(one -> one.facts().machine())
+                .map(machine -> new Service(machine, 0));
+        List<StoredBackup> own = candidates.stream()
+                .filter(one -> last.isEmpty() || last.get().hasMade(one))
+                .toList();
         if (own.isEmpty()) {
             return base.map(Outcome::whole);
         }
-        return Optional.of(
-                base.filter(one -> !one.lacks(server))
-                        .map(one -> laterOf(own, one))
-                        .orElseGet(() -> Outcome.whole(own.getFirst())));
+        return Optional.of(base.filter(one -> !one.lacks(server))
+                .map(one -> laterOf(own, one))
+                .orElseGet(() -> Outcome.whole(own.getFirst())));
     }
 
     /** WAL is later than a base backup if it passes through that backup's end. */
@@ -132,13 +123,11 @@ final class ShippedWal {
         DumpNotes baseNotes = notes(base);
         List<String> passed = notes(newest).backupEnds();
         // A job with other sources may have ended long after its base backup.
-        Instant baseEnd =
-                baseNotes
-                        .takenAt()
-                        .or(() ->
-                                history.jobEnd(base)
-                                        .filter(_ -> base.facts().sources().size() == 1))
-                        .orElse(Micros.toInstant(base.micros()));
+        Instant baseEnd = baseNotes
+                .takenAt()
+                .or(() ->
+                        history.jobEnd(base).filter(_ -> base.facts().sources().size() == 1))
+                .orElse(Micros.toInstant(base.micros()));
         if (baseNotes.backupEnds().isEmpty() || passed.isEmpty()) {
             // No agent answers, or release 0.3 made them, so only the times are known.
             return Outcome.whole(beganLater || !newest.walEnd().isBefore(baseEnd) ? newest : base);
@@ -146,7 +135,9 @@ final class ShippedWal {
         // The WAL's own base backup may be a newer one that is not chosen, because it has shrunk or
         // expired.
         if (passed.containsAll(baseNotes.backupEnds())
-                || newest.coverage().filter(span -> span.from().isAfter(baseEnd)).isPresent()) {
+                || newest.coverage()
+                        .filter(span -> span.from().isAfter(baseEnd))
+                        .isPresent()) {
             return Outcome.whole(newest);
         }
         List<StoredBackup> afterBase =
@@ -171,13 +162,11 @@ final class ShippedWal {
         SequencedMap<Instant, StoredBackup> byBaseEnd = new LinkedHashMap<>();
         wal.stream()
                 .filter(service::hasMade)
-                .sorted(
-                        Comparator.comparing((StoredBackup one) -> !one.facts().isClean())
-                                .thenComparing(one -> !walQuery.allows(one.facts())))
-                .forEach(one ->
-                        one.coverage()
-                                .filter(span -> span.has(moment))
-                                .ifPresent(span -> byBaseEnd.putIfAbsent(span.from(), one)));
+                .sorted(Comparator.comparing((StoredBackup one) -> !one.facts().isClean())
+                        .thenComparing(one -> !walQuery.allows(one.facts())))
+                .forEach(one -> one.coverage()
+                        .filter(span -> span.has(moment))
+                        .ifPresent(span -> byBaseEnd.putIfAbsent(span.from(), one)));
         if (byBaseEnd.isEmpty()) {
             return Optional.empty();
         }
@@ -186,50 +175,43 @@ final class ShippedWal {
         bases.stream()
                 .filter(base -> base.micros() < Micros.of(moment))
                 .limit(1)
-                .filter(base ->
-                        notes(base)
-                                .takenAt()
-                                .filter(end -> end.isAfter(chosen.getKey()) && !end.isAfter(moment))
-                                .isPresent())
+                .filter(base -> notes(base)
+                        .takenAt()
+                        .filter(end -> end.isAfter(chosen.getKey()) && !end.isAfter(moment))
+                        .isPresent())
                 .forEach(others::add);
-        return Optional.of(
-                others.stream()
-                        .filter(other -> notes(other).hasDivergedFrom(notes(chosen.getValue())))
-                        .findFirst()
-                        .map(other -> answers.twoHistories(server, chosen.getValue(), other))
-                        .orElse(new Outcome.Found(chosen.getValue(), Optional.of(moment))));
+        return Optional.of(others.stream()
+                .filter(other -> notes(other).hasDivergedFrom(notes(chosen.getValue())))
+                .findFirst()
+                .map(other -> answers.twoHistories(server, chosen.getValue(), other))
+                .orElse(new Outcome.Found(chosen.getValue(), Optional.of(moment))));
     }
 
     /** The refusal for a moment that no WAL of the machine in service has; empty if no WAL was shipped. */
     Optional<Outcome> gapAround(Instant moment, Service service) {
-        List<WalSource.Coverage> spans =
-                wal.stream()
-                        .filter(one -> service.hasMade(one) || walQuery.allows(one.facts()))
-                        .flatMap(one -> one.coverage().stream())
-                        .toList();
+        List<WalSource.Coverage> spans = wal.stream()
+                .filter(one -> service.hasMade(one) || walQuery.allows(one.facts()))
+                .flatMap(one -> one.coverage().stream())
+                .toList();
         // The other machine's WAL counts only until this one entered service.
         Instant since = Micros.toInstant(service.sinceMicros());
-        Optional<String> ends =
-                spans.stream()
-                        .filter(span -> !span.from().isAfter(moment))
-                        .map(span -> span.has(moment) ? since : span.until())
-                        .max(Instant::compareTo)
-                        .map(answers::time);
-        Optional<String> begins =
-                spans.stream()
-                        .map(WalSource.Coverage::from)
-                        .filter(moment::isBefore)
-                        .min(Instant::compareTo)
-                        .map(answers::time);
-        return ends.map(end ->
-                        begins.map(next -> "has a gap between " + end + " and " + next)
-                                .orElse("ends at " + end))
+        Optional<String> ends = spans.stream()
+                .filter(span -> !span.from().isAfter(moment))
+                .map(span -> span.has(moment) ? since : span.until())
+                .max(Instant::compareTo)
+                .map(answers::time);
+        Optional<String> begins = spans.stream()
+                .map(WalSource.Coverage::from)
+                .filter(moment::isBefore)
+                .min(Instant::compareTo)
+                .map(answers::time);
+        return ends.map(end -> begins.map(next -> "has a gap between " + end + " and " + next)
+                        .orElse("ends at " + end))
                 .or(() -> begins.map(first -> "restores nothing before " + first))
                 .map(gap -> answers.walGap(server, gap));
     }
 
     private DumpNotes notes(StoredBackup backup) {
-        return notesById.computeIfAbsent(
-                backup.id(), _ -> history.notes(backup, backup.folderOf(server)));
+        return notesById.computeIfAbsent(backup.id(), _ -> history.notes(backup, backup.folderOf(server)));
     }
 }

@@ -13,11 +13,10 @@ import java.util.UUID;
 /** What the resolver knows of one backup. */
 public record StoredBackup(UUID id, long sizeBytes, BackupFacts facts) {
     /** The WAL backups of one job share their time; see {@link WalSource#BY_EXTENT}. */
-    public static final Comparator<StoredBackup> NEWEST_FIRST =
-            Comparator.comparingLong(StoredBackup::micros)
-                    .thenComparingLong(StoredBackup::sizeBytes)
-                    .thenComparing(StoredBackup::walEnd)
-                    .reversed();
+    public static final Comparator<StoredBackup> NEWEST_FIRST = Comparator.comparingLong(StoredBackup::micros)
+            .thenComparingLong(StoredBackup::sizeBytes)
+            .thenComparing(StoredBackup::walEnd)
+            .reversed();
 
     public static StoredBackup of(PieceView view) {
         return new StoredBackup(view.piece(), view.sizeBytes(), view.facts());

@@ -36,30 +36,29 @@ class RestorePointResolverTest {
     private final List<BackupHistory.Shipper> shippers = new ArrayList<>();
     private boolean knowsTakeovers = true;
 
-    private final BackupHistory history =
-            new BackupHistory() {
-                @Override
-                public Stream<StoredBackup> backups() {
-                    return backups.stream().sorted(StoredBackup.NEWEST_FIRST);
-                }
+    private final BackupHistory history = new BackupHistory() {
+        @Override
+        public Stream<StoredBackup> backups() {
+            return backups.stream().sorted(StoredBackup.NEWEST_FIRST);
+        }
 
-                @Override
-                public DumpNotes notes(StoredBackup backup, String folder) {
-                    return notes.getOrDefault(backup.id() + folder, DumpNotes.UNKNOWN);
-                }
+        @Override
+        public DumpNotes notes(StoredBackup backup, String folder) {
+            return notes.getOrDefault(backup.id() + folder, DumpNotes.UNKNOWN);
+        }
 
-                @Override
-                public Optional<Service> serviceAt(String source, long micros) {
-                    return Optional.of(takeovers.floorEntry(micros))
-                            .filter(_ -> knowsTakeovers)
-                            .map(entry -> new Service(entry.getValue(), entry.getKey()));
-                }
+        @Override
+        public Optional<Service> serviceAt(String source, long micros) {
+            return Optional.of(takeovers.floorEntry(micros))
+                    .filter(_ -> knowsTakeovers)
+                    .map(entry -> new Service(entry.getValue(), entry.getKey()));
+        }
 
-                @Override
-                public Shipping shipping(String server) {
-                    return Shipping.of(shippers, Optional.empty());
-                }
-            };
+        @Override
+        public Shipping shipping(String server) {
+            return Shipping.of(shippers, Optional.empty());
+        }
+    };
 
     private static long micros(int minute) {
         return minute * 60_000_000L;
@@ -69,8 +68,7 @@ class RestorePointResolverTest {
         return Instant.ofEpochSecond(minute * 60L);
     }
 
-    private UUID add(
-            String source, String type, int minute, Site machine, Map<String, String> more) {
+    private UUID add(String source, String type, int minute, Site machine, Map<String, String> more) {
         Map<String, String> fields = new HashMap<>(more);
         fields.put(BackupFacts.MACHINE, machine.word());
         if (machine == Site.DR) {
@@ -80,9 +78,7 @@ class RestorePointResolverTest {
             fields.put(BackupFacts.UNCONFIRMED, source);
         }
         UUID id = new UUID(1, backups.size());
-        backups.add(
-                new StoredBackup(
-                        id, 1, new BackupFacts(source, type, micros(minute), "NORMAL", fields)));
+        backups.add(new StoredBackup(id, 1, new BackupFacts(source, type, micros(minute), "NORMAL", fields)));
         return id;
     }
 
@@ -90,16 +86,14 @@ class RestorePointResolverTest {
         UUID id = add(source, "dump/full", minute, machine, Map.of());
         notes.put(
                 id.toString(),
-                new DumpNotes(
-                        Optional.of(at(minute + 1)), List.of("end-" + minute), source.equals(CRM)));
+                new DumpNotes(Optional.of(at(minute + 1)), List.of("end-" + minute), source.equals(CRM)));
         return id;
     }
 
     /** WAL that builds on the base backup of one minute, and passes the ends of others. */
     private UUID wal(int base, int opened, int until, Site machine, int... passed) {
         String covers = new WalSource.Coverage(at(base + 1), at(until)).text();
-        UUID id =
-                add("pgwal://main", "pgwal/log", opened, machine, Map.of(WalSource.COVERS, covers));
+        UUID id = add("pgwal://main", "pgwal/log", opened, machine, Map.of(WalSource.COVERS, covers));
         List<String> ends = new ArrayList<>(List.of("end-" + base));
         for (int minute : passed) {
             ends.add("end-" + minute);
@@ -264,10 +258,7 @@ class RestorePointResolverTest {
         for (BackupMark mark : List.of(BackupMark.SUSPECT, BackupMark.BAD)) {
             markFrom(60, mark);
             for (Resolution answer :
-                    List.of(
-                            newest(CRM),
-                            moment(CRM, 30),
-                            resolve(CRM, Aim.BACKUP, 70, Unclean.REFUSE))) {
+                    List.of(newest(CRM), moment(CRM, 30), resolve(CRM, Aim.BACKUP, 70, Unclean.REFUSE))) {
                 assertRefused(answer, Reason.NOT_CLEAN, "is " + mark.word());
                 assertThat(answer.refusal().lastClean()).isEqualTo(clean);
             }

@@ -64,8 +64,7 @@ public final class AlertDispatcher {
         this(
                 nodeId,
                 dataFolder.resolve("alerts"),
-                new MultiChannelAlertTransport(
-                        nodeId, dataFolder, key, MultiChannelAlertTransport.SEND_TIMEOUT),
+                new MultiChannelAlertTransport(nodeId, dataFolder, key, MultiChannelAlertTransport.SEND_TIMEOUT),
                 stateWriter,
                 reportBuilder,
                 executor,
@@ -134,14 +133,13 @@ public final class AlertDispatcher {
     private AlertOutbox outbox(Resource alert) {
         return outboxes.computeIfAbsent(
                 alert.id(),
-                id ->
-                        new AlertOutbox(
-                                id,
-                                transport,
-                                new SentAlertsFile(sentAlertsFolder.resolve(id + ".json")),
-                                stateWriter,
-                                reportBuilder,
-                                timing.durationOf(Timing.Wait.ALERT_RETRY)));
+                id -> new AlertOutbox(
+                        id,
+                        transport,
+                        new SentAlertsFile(sentAlertsFolder.resolve(id + ".json")),
+                        stateWriter,
+                        reportBuilder,
+                        timing.durationOf(Timing.Wait.ALERT_RETRY)));
     }
 
     /** Returns the alerts that this node cannot send, sorted by name. */
@@ -158,24 +156,13 @@ public final class AlertDispatcher {
      * @return the problem, unless all recipients are known to have received it
      */
     public Optional<String> sendTest(String cluster, Resource alert) {
-        AlertLine test =
-                new AlertLine(
-                        "test",
-                        "node " + nodeId,
-                        "This is only a test: node " + nodeId + " can reach you",
-                        "holdfast status");
+        AlertLine test = new AlertLine(
+                "test", "node " + nodeId, "This is only a test: node " + nodeId + " can reach you", "holdfast status");
         AlertOutbox outbox = outbox(alert);
         outbox.send(
                 alert,
                 new AlertMessage(
-                        UUID.randomUUID(),
-                        cluster,
-                        nodeId,
-                        alert.name(),
-                        List.of(test),
-                        List.of(),
-                        List.of(),
-                        false));
+                        UUID.randomUUID(), cluster, nodeId, alert.name(), List.of(test), List.of(), List.of(), false));
         return outbox.deliveryProblem().map(HostHealthReport.UnsentAlert::why);
     }
 }

@@ -18,43 +18,32 @@ record AlertLine(String kind, String subject, String what, String next) {
     static final String CLIENT_PREFIX = "client ";
 
     /** Most severe first, and cluster problems before client problems, so that clients cannot crowd them out of a message. */
-    static final Comparator<AlertLine> ORDER =
-            Comparator.comparing(AlertLine::severity)
-                    .thenComparing(n -> n.kind().equals(KIND_ALARM))
-                    .thenComparing(AlertLine::isAboutClient)
-                    .thenComparing(AlertLine::key);
+    static final Comparator<AlertLine> ORDER = Comparator.comparing(AlertLine::severity)
+            .thenComparing(n -> n.kind().equals(KIND_ALARM))
+            .thenComparing(AlertLine::isAboutClient)
+            .thenComparing(AlertLine::key);
 
     /** Problems known only to the node that has them. That node reports them even if it is not the leader. */
     private static final Set<String> NODE_LOCAL_KINDS =
-            Set.of(
-                    NO_LEADER,
-                    KIND_ALARM,
-                    "audit-not-kept",
-                    "console",
-                    "index",
-                    "not-pushed",
-                    "stuck");
+            Set.of(NO_LEADER, KIND_ALARM, "audit-not-kept", "console", "index", "not-pushed", "stuck");
 
     /** Kinds whose text may contain client-supplied words after the first {@link #QUOTE_PATTERN} match. */
-    private static final Set<String> QUOTING_KINDS =
-            Set.of(
-                    KIND_ALARM,
-                    "certificate",
-                    "failed-backup",
-                    "group-incomplete",
-                    "not-pushed",
-                    "row-set-aside",
-                    "warned-backup");
+    private static final Set<String> QUOTING_KINDS = Set.of(
+            KIND_ALARM,
+            "certificate",
+            "failed-backup",
+            "group-incomplete",
+            "not-pushed",
+            "row-set-aside",
+            "warned-backup");
 
     /** Group 1 is the trusted start of the text. For an alarm it includes the alarm's kind, which follows the first colon. */
-    private static final Pattern QUOTE_PATTERN =
-            Pattern.compile("^((?:ALARM .*?: )?.*?)(?:: |, \")");
+    private static final Pattern QUOTE_PATTERN = Pattern.compile("^((?:ALARM .*?: )?.*?)(?:: |, \")");
 
     private static final int MAX_CHARS = 500;
 
     /** Kinds whose text may end in a command listing 30 backup ids, which must not be truncated. */
-    private static final Set<String> LISTING_KINDS =
-            Set.of("damage", "deletion-fails", "pool-member");
+    private static final Set<String> LISTING_KINDS = Set.of("damage", "deletion-fails", "pool-member");
 
     private static final int MAX_LISTING_CHARS = 2_200;
     private static final Pattern LINK_PATTERN = Pattern.compile("(?i):(?=//)|(?<=\\bwww)\\.");
@@ -88,9 +77,7 @@ record AlertLine(String kind, String subject, String what, String next) {
     /** Removes client-supplied text, which could make a mail filter drop the whole message. */
     AlertLine withoutClientText() {
         Matcher ours = QUOTE_PATTERN.matcher(what);
-        return QUOTING_KINDS.contains(kind) && ours.find()
-                ? new AlertLine(kind, subject, ours.group(1), next)
-                : this;
+        return QUOTING_KINDS.contains(kind) && ours.find() ? new AlertLine(kind, subject, ours.group(1), next) : this;
     }
 
     /** Identifies the problem for deduplication. Excludes the text, which a client could vary at will. */

@@ -78,14 +78,13 @@ record AlertMessage(
     public String subject() {
         List<AlertLine> about = newProblems.isEmpty() ? resolved : newProblems;
         String moreNote = about.size() > 1 ? ", and " + (about.size() - 1) + " more" : "";
-        String headline =
-                isAllClear()
-                        ? "All problems are resolved"
-                        : "%s %s%s"
-                                .formatted(
-                                        severity().toUpperCase(Locale.ROOT),
-                                        LogSanitizer.of(about.getFirst().key(), 80),
-                                        moreNote);
+        String headline = isAllClear()
+                ? "All problems are resolved"
+                : "%s %s%s"
+                        .formatted(
+                                severity().toUpperCase(Locale.ROOT),
+                                LogSanitizer.of(about.getFirst().key(), 80),
+                                moreNote);
         return "[Holdfast %s] %s%s".formatted(cluster, reminder ? "Still open: " : "", headline);
     }
 
@@ -97,10 +96,9 @@ record AlertMessage(
         for (int i = 0; i < newProblems.size() + resolved.size(); i++) {
             boolean isNew = i < newProblems.size();
             AlertLine notice = isNew ? newProblems.get(i) : resolved.get(i - newProblems.size());
-            String line =
-                    isNew
-                            ? notice.severity() + " " + notice.what() + ". Next: " + notice.next()
-                            : "OVER " + notice.key();
+            String line = isNew
+                    ? notice.severity() + " " + notice.what() + ". Next: " + notice.next()
+                    : "OVER " + notice.key();
             bytes += Json.of(line).print().getBytes(StandardCharsets.UTF_8).length;
             if (i < MAX_LINES && bytes <= MAX_BYTES) {
                 lines.add(line);
@@ -109,19 +107,15 @@ record AlertMessage(
             }
         }
         if (!left.isEmpty()) {
-            lines.add(
-                    left.entrySet().stream()
-                            .map(e -> e.getValue() + " " + e.getKey())
-                            .collect(
-                                    Collectors.joining(
-                                            ", ", "And more: ", ". See: holdfast status")));
+            lines.add(left.entrySet().stream()
+                    .map(e -> e.getValue() + " " + e.getKey())
+                    .collect(Collectors.joining(", ", "And more: ", ". See: holdfast status")));
         }
         if (!stillOpen.isEmpty()) {
-            lines.add(
-                    Counts.of(stillOpen.size(), "earlier problem")
-                            + " may still be open: "
-                            + LogSanitizer.of(String.join(", ", stillOpen), 300)
-                            + ". See: holdfast status");
+            lines.add(Counts.of(stillOpen.size(), "earlier problem")
+                    + " may still be open: "
+                    + LogSanitizer.of(String.join(", ", stillOpen), 300)
+                    + ". See: holdfast status");
         } else if (isAllClear()) {
             lines.add("No open problems for this alert.");
         }
@@ -150,21 +144,21 @@ record AlertMessage(
     }
 
     private static Json items(List<AlertLine> notices) {
-        return Json.array(notices.stream().limit(MAX_JSON_ITEMS).map(AlertMessage::item).toList());
+        return Json.array(
+                notices.stream().limit(MAX_JSON_ITEMS).map(AlertMessage::item).toList());
     }
 
     private static Json item(AlertLine line) {
-        return Json.strings(
-                Map.of(
-                        "kind",
-                        line.kind(),
-                        "subject",
-                        line.subject(),
-                        "severity",
-                        AlertResource.word(line.severity()),
-                        "what",
-                        line.what(),
-                        "next",
-                        line.next()));
+        return Json.strings(Map.of(
+                "kind",
+                line.kind(),
+                "subject",
+                line.subject(),
+                "severity",
+                AlertResource.word(line.severity()),
+                "what",
+                line.what(),
+                "next",
+                line.next()));
     }
 }

@@ -70,11 +70,8 @@ final class AlertOutbox {
 
     /** Returns why the alert cannot be sent. A failure is reported until a send succeeds. */
     Optional<HostHealthReport.UnsentAlert> deliveryProblem() {
-        return configProblem.or(() ->
-                Stream.concat(sendFailure.stream(), deferred.problem().stream())
-                        .reduce((a, b) ->
-                                new HostHealthReport.UnsentAlert(
-                                        a.alert(), a.why() + "; " + b.why())));
+        return configProblem.or(() -> Stream.concat(sendFailure.stream(), deferred.problem().stream())
+                .reduce((a, b) -> new HostHealthReport.UnsentAlert(a.alert(), a.why() + "; " + b.why())));
     }
 
     void deleteState() {
@@ -136,23 +133,21 @@ final class AlertOutbox {
         if (newProblems.isEmpty() && resolved.isEmpty()) {
             rateLimiter.clearPending();
             recordSent(pending, newProblems, ended, false);
-        } else if (rateLimiter.isDue(
-                alert.gather(), newProblems.stream().anyMatch(AlertLine::isUrgent), now)) {
-            AlertMessage message =
-                    new AlertMessage(
-                            messageId(pending, newProblems, resolved),
-                            pending.cluster(),
-                            pending.nodeId,
-                            alert.name(),
-                            mayQuote(newProblems, resolved)
-                                    ? newProblems
-                                    : newProblems.stream()
-                                            .map(AlertLine::withoutClientText)
-                                            .toList(),
-                            resolved,
-                            stillOpen,
-                            pending.isLeader(),
-                            reminds);
+        } else if (rateLimiter.isDue(alert.gather(), newProblems.stream().anyMatch(AlertLine::isUrgent), now)) {
+            AlertMessage message = new AlertMessage(
+                    messageId(pending, newProblems, resolved),
+                    pending.cluster(),
+                    pending.nodeId,
+                    alert.name(),
+                    mayQuote(newProblems, resolved)
+                            ? newProblems
+                            : newProblems.stream()
+                                    .map(AlertLine::withoutClientText)
+                                    .toList(),
+                    resolved,
+                    stillOpen,
+                    pending.isLeader(),
+                    reminds);
             deferred.retry(resource); // so that no alarm arrives after its all-clear
             if (send(resource, message)) {
                 rateLimiter.recordSent(message, now);
@@ -175,28 +170,20 @@ final class AlertOutbox {
         if (!reportRateLimiter.isDue(alert.gather(), true, now)) {
             return;
         }
-        reportRateLimiter.recordFailure(
-                now); // assume failure until it is sent, since building it may throw
+        reportRateLimiter.recordFailure(now); // assume failure until it is sent, since building it may throw
         AlertTimes.Report every = times.report().orElseThrow();
-        ReportMessage message =
-                new ReportMessage(
-                        StateQueries.idOf(alertId + key.get()),
-                        pending.cluster(),
-                        pending.nodeId,
-                        alert.name(),
-                        every,
-                        reportBuilder.apply(ReportPeriods.scope(alert, every)));
+        ReportMessage message = new ReportMessage(
+                StateQueries.idOf(alertId + key.get()),
+                pending.cluster(),
+                pending.nodeId,
+                alert.name(),
+                every,
+                reportBuilder.apply(ReportPeriods.scope(alert, every)));
         if (send(resource, message)) {
             reportRateLimiter.resetBackoff();
             // Keep the recorded epoch, because a report does not announce a failover.
-            unconfirmedRecords =
-                    List.of(
-                            new StateCommand.AlertTold(
-                                    alertId,
-                                    sent.messages() + 1,
-                                    sent.epoch(),
-                                    List.of(key.get()),
-                                    ReportPeriods.sentKeys(sent)));
+            unconfirmedRecords = List.of(new StateCommand.AlertTold(
+                    alertId, sent.messages() + 1, sent.epoch(), List.of(key.get()), ReportPeriods.sentKeys(sent)));
             unconfirmedRecords.forEach(stateWriter);
         }
     }
@@ -249,25 +236,19 @@ final class AlertOutbox {
         }
     }
 
-    private static Optional<HostHealthReport.UnsentAlert> unsentBecause(
-            Resource alert, String why) {
+    private static Optional<HostHealthReport.UnsentAlert> unsentBecause(Resource alert, String why) {
         return Optional.of(new HostHealthReport.UnsentAlert(alert.name(), AlertLine.sanitize(why)));
     }
 
-    private UUID messageId(
-            PendingAlerts pending, List<AlertLine> newProblems, List<AlertLine> resolved) {
+    private UUID messageId(PendingAlerts pending, List<AlertLine> newProblems, List<AlertLine> resolved) {
         boolean personal =
-                Stream.concat(newProblems.stream(), resolved.stream())
-                        .anyMatch(AlertLine::isNodeLocal);
-        List<Object> parts =
-                List.of(
-                        alertId,
-                        pending.state.sentAlerts(alertId).messages(),
-                        personal
-                                ? pending.nodeId + " " + localSentAlerts.sentAlerts().messages()
-                                : "",
-                        keys(newProblems, _ -> true),
-                        keys(resolved, _ -> true));
+                Stream.concat(newProblems.stream(), resolved.stream()).anyMatch(AlertLine::isNodeLocal);
+        List<Object> parts = List.of(
+                alertId,
+                pending.state.sentAlerts(alertId).messages(),
+                personal ? pending.nodeId + " " + localSentAlerts.sentAlerts().messages() : "",
+                keys(newProblems, _ -> true),
+                keys(resolved, _ -> true));
         return StateQueries.idOf(parts.toString());
     }
 
@@ -277,11 +258,9 @@ final class AlertOutbox {
      * @param isReminder if true, the problems' keys are closed and reopened, which resets their time
      */
     private void recordSent(
-            PendingAlerts pending,
-            List<AlertLine> newProblems,
-            List<AlertLine> ended,
-            boolean isReminder) {
-        List<AlertLine> all = Stream.concat(newProblems.stream(), ended.stream()).toList();
+            PendingAlerts pending, List<AlertLine> newProblems, List<AlertLine> ended, boolean isReminder) {
+        List<AlertLine> all =
+                Stream.concat(newProblems.stream(), ended.stream()).toList();
         Epoch epoch = pending.state.epoch();
         if (all.stream().anyMatch(AlertLine::isNodeLocal)) {
             recordCommands(
@@ -295,13 +274,12 @@ final class AlertOutbox {
         if (all.stream().allMatch(AlertLine::isNodeLocal)) {
             return;
         }
-        unconfirmedRecords =
-                recordCommands(
-                        pending.state.sentAlerts(alertId).messages(),
-                        epoch,
-                        keys(newProblems, n -> !n.isNodeLocal() && !n.isEvent()),
-                        keys(ended, n -> !n.isNodeLocal()),
-                        isReminder);
+        unconfirmedRecords = recordCommands(
+                pending.state.sentAlerts(alertId).messages(),
+                epoch,
+                keys(newProblems, n -> !n.isNodeLocal() && !n.isEvent()),
+                keys(ended, n -> !n.isNodeLocal()),
+                isReminder);
         unconfirmedRecords.forEach(stateWriter);
     }
 
@@ -312,17 +290,10 @@ final class AlertOutbox {
         int last = Math.max(begun.size(), gone.size()) / MAX_KEYS_PER_COMMAND;
         for (int i = 0; i <= last; i++) {
             if (isReminder) {
-                entries.add(
-                        new StateCommand.AlertTold(
-                                alertId, before, epoch, List.of(), batch(begun, i)));
+                entries.add(new StateCommand.AlertTold(alertId, before, epoch, List.of(), batch(begun, i)));
             }
-            entries.add(
-                    new StateCommand.AlertTold(
-                            alertId,
-                            i == last ? before + 1 : before,
-                            epoch,
-                            batch(begun, i),
-                            batch(gone, i)));
+            entries.add(new StateCommand.AlertTold(
+                    alertId, i == last ? before + 1 : before, epoch, batch(begun, i), batch(gone, i)));
         }
         return entries;
     }

@@ -25,8 +25,7 @@ final class AlertRateLimiter {
 
     private @Nullable Duration pendingSince;
     private long nowNanos;
-    private final Bucket tokenBucket =
-            TokenBucketFactory.newFullBucket(BURST, REFILL_INTERVAL, () -> nowNanos);
+    private final Bucket tokenBucket = TokenBucketFactory.newFullBucket(BURST, REFILL_INTERVAL, () -> nowNanos);
     private Duration retryAt = Duration.ZERO;
     private int failures;
     private final Duration initialRetryDelay;
@@ -64,9 +63,7 @@ final class AlertRateLimiter {
     void recordSent(AlertMessage message, Duration now) {
         // Cluster problems are reported each time: no client causes them, and the second may be
         // the real one.
-        message.resolved().stream()
-                .filter(n -> !n.isUrgent())
-                .forEach(n -> recentlyResolved.put(n.key(), now));
+        message.resolved().stream().filter(n -> !n.isUrgent()).forEach(n -> recentlyResolved.put(n.key(), now));
         nowNanos = now.toNanos();
         tokenBucket.tryConsumeAsMuchAsPossible(1);
         pendingSince = null;

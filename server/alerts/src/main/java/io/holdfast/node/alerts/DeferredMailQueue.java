@@ -52,13 +52,8 @@ final class DeferredMailQueue {
     /** Returns the problem to show in {@code status} while any message is queued. */
     Optional<HostHealthReport.UnsentAlert> problem() {
         List<Pending> waiting = List.copyOf(queue);
-        String recipients =
-                waiting.stream()
-                        .map(Pending::recipient)
-                        .distinct()
-                        .collect(Collectors.joining(", "));
-        String why =
-                AlertLine.sanitize("the mail server defers " + recipients + "; it is tried again");
+        String recipients = waiting.stream().map(Pending::recipient).distinct().collect(Collectors.joining(", "));
+        String why = AlertLine.sanitize("the mail server defers " + recipients + "; it is tried again");
         return waiting.stream()
                 .findFirst()
                 .map(first -> new HostHealthReport.UnsentAlert(first.message().alert(), why));
@@ -82,12 +77,11 @@ final class DeferredMailQueue {
                 continue;
             }
             try {
-                var _ =
-                        transport.send(
-                                ResourceView.of(alert, 0)
-                                        .with("to", pending.recipient())
-                                        .toResource(),
-                                pending.message());
+                var _ = transport.send(
+                        ResourceView.of(alert, 0)
+                                .with("to", pending.recipient())
+                                .toResource(),
+                        pending.message());
                 queue.remove(pending);
             } catch (IOException e) {
                 failed.add(pending.recipient());

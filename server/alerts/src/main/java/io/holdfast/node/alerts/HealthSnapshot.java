@@ -14,11 +14,7 @@ import java.util.Set;
  * @param peers for each other reachable node that has the cluster state, the names of the alerts that it cannot send
  */
 public record HealthSnapshot(
-        ClusterState state,
-        List<Need> needs,
-        Leader leader,
-        Set<String> silent,
-        Map<String, Set<String>> peers) {
+        ClusterState state, List<Need> needs, Leader leader, Set<String> silent, Map<String, Set<String>> peers) {
     public HealthSnapshot {
         needs = List.copyOf(needs);
         silent = Set.copyOf(silent);

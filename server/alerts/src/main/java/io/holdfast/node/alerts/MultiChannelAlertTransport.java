@@ -85,10 +85,8 @@ final class MultiChannelAlertTransport implements AlertTransport {
             return "";
         }
         return AlertSecretCipher.open(alert, nodeId, key)
-                .orElseThrow(() ->
-                        new IOException(
-                                "its password or URL was not encrypted for this node. Set it: "
-                                        + AlertSecretCipher.setSecretCommand(alert.name())));
+                .orElseThrow(() -> new IOException("its password or URL was not encrypted for this node. Set it: "
+                        + AlertSecretCipher.setSecretCommand(alert.name())));
     }
 
     @Override
@@ -124,41 +122,29 @@ final class MultiChannelAlertTransport implements AlertTransport {
     void sendToOwner(Resource resource, String to, OwnerMessage message) throws IOException {
         AlertResource alert = AlertResource.of(resource);
         String place =
-                alert.allowing(to)
-                        .orElseThrow(() ->
-                                new IOException("the backup team does not allow that address"));
+                alert.allowing(to).orElseThrow(() -> new IOException("the backup team does not allow that address"));
         if (place.endsWith("/")) {
-            var _ =
-                    post(
-                            to,
-                            message.id(),
-                            switch (alert.via()) {
-                                case SLACK -> message.toSlack();
-                                case TEAMS -> message.toTeams();
-                                case MAIL, WEBHOOK, PROGRAM -> message.json();
-                            });
+            var _ = post(
+                    to,
+                    message.id(),
+                    switch (alert.via()) {
+                        case SLACK -> message.toSlack();
+                        case TEAMS -> message.toTeams();
+                        case MAIL, WEBHOOK, PROGRAM -> message.json();
+                    });
             return;
         }
-        var _ =
-                sendMail(
-                        "the mail server",
-                        alert.mail().orElseThrow().onlyTo(to),
-                        secret(resource),
-                        message);
+        var _ = sendMail("the mail server", alert.mail().orElseThrow().onlyTo(to), secret(resource), message);
     }
 
-    private Delivery sendMail(
-            String server, AlertResource.Mail mail, String secret, OutgoingMessage message)
+    private Delivery sendMail(String server, AlertResource.Mail mail, String secret, OutgoingMessage message)
             throws IOException {
-        String password =
-                mail.oauth().isEmpty()
-                        ? secret
-                        : withTimeout(
-                                "the OAuth token endpoint",
-                                secret,
-                                () ->
-                                        OAuthTokenClient.fetch(
-                                                mail.oauth().orElseThrow(), secret, tls()));
+        String password = mail.oauth().isEmpty()
+                ? secret
+                : withTimeout(
+                        "the OAuth token endpoint",
+                        secret,
+                        () -> OAuthTokenClient.fetch(mail.oauth().orElseThrow(), secret, tls()));
         return withTimeout(server, password, () -> SmtpSender.send(mail, password, tls(), message));
     }
 
@@ -170,56 +156,45 @@ final class MultiChannelAlertTransport implements AlertTransport {
         } catch (FormatException e) {
             throw new IOException(e.getMessage(), e);
         }
-        return withTimeout(
-                "webhook at " + hook,
-                secret,
-                () -> {
-                    HttpRequest.Builder request =
-                            HttpRequest.newBuilder(hook.url())
-                                    .header("Content-Type", "application/json; charset=utf-8")
-                                    .header("Idempotency-Key", id.toString())
-                                    .POST(HttpRequest.BodyPublishers.ofString(body.print()));
-                    hook.authorization().ifPresent(value -> request.header("Authorization", value));
-                    HttpClient client =
-                            new ProxyEnvironment(System.getenv())
-                                    .clientOf(hook.url())
-                                    .sslContext(tls())
-                                    .build();
-                    try {
-                        HttpResponse<InputStream> answer =
-                                client.send(
-                                        request.build(), HttpResponse.BodyHandlers.ofInputStream());
-                        answer.body().close();
-                        if (answer.statusCode() / 100 != 2) {
-                            throw new IOException(
-                                    "it answered with HTTP status " + answer.statusCode());
-                        }
-                        return Delivery.COMPLETE;
-                    } finally {
-                        client.shutdownNow();
-                    }
-                });
+        return withTimeout("webhook at " + hook, secret, () -> {
+            HttpRequest.Builder request = HttpRequest.newBuilder(hook.url())
+                    .header("Content-Type", "application/json; charset=utf-8")
+                    .header("Idempotency-Key", id.toString())
+                    .POST(HttpRequest.BodyPublishers.ofString(body.print()));
+            hook.authorization().ifPresent(value -> request.header("Authorization", value));
+            HttpClient client = new ProxyEnvironment(System.getenv())
+                    .clientOf(hook.url())
+                    .sslContext(tls())
+                    .build();
+            try {
+                HttpResponse<InputStream> answer =
+                        client.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
+                answer.body().close();
+                if (answer.statusCode() / 100 != 2) {
+                    throw new IOException("it answered with HTTP status " + answer.statusCode());
+                }
+                return Delivery.COMPLETE;
+            } finally {
+                client.shutdownNow();
+            }
+        });
     }
 
     /** Runs a send with the timeout. Drops the exception's cause, because a library's message may contain the secret. */
-    private <T> T withTimeout(String target, String secret, Callable<T> sending)
-            throws IOException {
+    private <T> T withTimeout(String target, String secret, Callable<T> sending) throws IOException {
         FutureTask<T> task = new FutureTask<>(sending);
         Thread.ofVirtual().name("alert-post").start(task);
         try {
             return task.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            throw new IOException(
-                    "%s did not accept it within %s s; it may or may not arrive"
-                            .formatted(target, timeout.toSeconds()));
+            throw new IOException("%s did not accept it within %s s; it may or may not arrive"
+                    .formatted(target, timeout.toSeconds()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("the node is stopping");
         } catch (ExecutionException e) {
             String redactedFailure =
-                    secret.isEmpty()
-                            ? describeFailure(e)
-                            : describeFailure(e).replace(secret, "...");
+                    secret.isEmpty() ? describeFailure(e) : describeFailure(e).replace(secret, "...");
             throw new IOException(target + ": " + redactedFailure);
         } finally {
             task.cancel(true); // an interrupt closes the socket of a virtual thread
@@ -227,10 +202,9 @@ final class MultiChannelAlertTransport implements AlertTransport {
     }
 
     private String describeFailure(ExecutionException failure) {
-        List<Throwable> causes =
-                Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
-                        .limit(20)
-                        .toList();
+        List<Throwable> causes = Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
+                .limit(20)
+                .toList();
         Predicate<Class<?>> has = type -> causes.stream().anyMatch(type::isInstance);
         if (has.test(UnknownHostException.class) || has.test(UnresolvedAddressException.class)) {
             return "its host name cannot be resolved";
@@ -244,8 +218,7 @@ final class MultiChannelAlertTransport implements AlertTransport {
         Throwable last = causes.getLast();
         String text = ErrorText.of(last).strip();
         return has.test(CertificateException.class)
-                ? "its certificate is not accepted (%s). Add a private CA to %s"
-                        .formatted(text, trustedCaFile)
+                ? "its certificate is not accepted (%s). Add a private CA to %s".formatted(text, trustedCaFile)
                 : text;
     }
 
@@ -254,12 +227,11 @@ final class MultiChannelAlertTransport implements AlertTransport {
         TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
         trust.init((KeyStore) null);
         Set<Certificate> roots =
-                new HashSet<>(
-                        List.of(
-                                ((X509TrustManager) trust.getTrustManagers()[0])
-                                        .getAcceptedIssuers()));
-        for (Path file :
-                SYSTEM_CA_BUNDLES.stream().map(Path::of).filter(Files::isReadable).toList()) {
+                new HashSet<>(List.of(((X509TrustManager) trust.getTrustManagers()[0]).getAcceptedIssuers()));
+        for (Path file : SYSTEM_CA_BUNDLES.stream()
+                .map(Path::of)
+                .filter(Files::isReadable)
+                .toList()) {
             try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
                 roots.addAll(CertificateFactory.getInstance("X.509").generateCertificates(in));
             } catch (CertificateException e) {

@@ -28,16 +28,14 @@ interface OutgoingMessage {
 
     /** Returns the Slack payload, as plain-text blocks. */
     default Json toSlack() {
-        List<Json.Obj> blocks =
-                subjectAndLines()
-                        .gather(Gatherers.windowFixed(LINES_PER_BLOCK))
-                        .map(some ->
-                                objectOfType("plain_text")
-                                        .put("text", String.join("\n", some))
-                                        .put("emoji", false)
-                                        .build())
-                        .map(text -> objectOfType("section").put("text", text).build())
-                        .toList();
+        List<Json.Obj> blocks = subjectAndLines()
+                .gather(Gatherers.windowFixed(LINES_PER_BLOCK))
+                .map(some -> objectOfType("plain_text")
+                        .put("text", String.join("\n", some))
+                        .put("emoji", false)
+                        .build())
+                .map(text -> objectOfType("section").put("text", text).build())
+                .toList();
         return Json.object()
                 .put("text", subject())
                 .put("mrkdwn", false)
@@ -48,25 +46,23 @@ interface OutgoingMessage {
 
     /** Returns the Teams payload: an Adaptive Card of text runs, which unlike text blocks are not parsed as Markdown. */
     default Json toTeams() {
-        List<Json.Obj> body =
-                subjectAndLines()
-                        .map(line -> objectOfType("TextRun").put("text", line).build())
-                        .map(run ->
-                                objectOfType("RichTextBlock")
-                                        .put("inlines", Json.array(List.of(run)))
-                                        .build())
-                        .toList();
-        Json card =
-                objectOfType("AdaptiveCard")
-                        .put("version", "1.2")
-                        .put("body", Json.array(body))
-                        .build();
-        Json attachment =
-                Json.object()
-                        .put("contentType", "application/vnd.microsoft.card.adaptive")
-                        .put("content", card)
-                        .build();
-        return objectOfType("message").put("attachments", Json.array(List.of(attachment))).build();
+        List<Json.Obj> body = subjectAndLines()
+                .map(line -> objectOfType("TextRun").put("text", line).build())
+                .map(run -> objectOfType("RichTextBlock")
+                        .put("inlines", Json.array(List.of(run)))
+                        .build())
+                .toList();
+        Json card = objectOfType("AdaptiveCard")
+                .put("version", "1.2")
+                .put("body", Json.array(body))
+                .build();
+        Json attachment = Json.object()
+                .put("contentType", "application/vnd.microsoft.card.adaptive")
+                .put("content", card)
+                .build();
+        return objectOfType("message")
+                .put("attachments", Json.array(List.of(attachment)))
+                .build();
     }
 
     private Stream<String> subjectAndLines() {

@@ -30,11 +30,9 @@ public record OwnerMessage(UUID id, String cluster, String person, String portal
     /** Sanitizes the cluster name and the lines. */
     public OwnerMessage {
         cluster = AlertLine.sanitize(cluster);
-        news =
-                news.stream()
-                        .map(line ->
-                                new Line(line.kind(), AlertLine.sanitize(line.text()), line.page()))
-                        .toList();
+        news = news.stream()
+                .map(line -> new Line(line.kind(), AlertLine.sanitize(line.text()), line.page()))
+                .toList();
     }
 
     /** Returns the lines that fit. Successful jobs are dropped first. */
@@ -49,8 +47,7 @@ public record OwnerMessage(UUID id, String cluster, String person, String portal
     public String subject() {
         String moreNote = news.size() > 1 ? " And " + (news.size() - 1) + " more" : "";
         return "[Backups at %s] %s%s"
-                .formatted(
-                        cluster, LogSanitizer.of(visibleLines().getFirst().text(), 120), moreNote);
+                .formatted(cluster, LogSanitizer.of(visibleLines().getFirst().text(), 120), moreNote);
     }
 
     @Override
@@ -74,18 +71,10 @@ public record OwnerMessage(UUID id, String cluster, String person, String portal
                 .put("text", text())
                 .put(
                         "news",
-                        Json.array(
-                                visibleLines().stream()
-                                        .map(line ->
-                                                Json.strings(
-                                                        Map.of(
-                                                                "kind",
-                                                                line.kind(),
-                                                                "what",
-                                                                line.text(),
-                                                                "page",
-                                                                portal + line.page())))
-                                        .toList()))
+                        Json.array(visibleLines().stream()
+                                .map(line -> Json.strings(
+                                        Map.of("kind", line.kind(), "what", line.text(), "page", portal + line.page())))
+                                .toList()))
                 .put("newsCount", news.size())
                 .build();
     }

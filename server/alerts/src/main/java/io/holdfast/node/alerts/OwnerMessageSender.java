@@ -22,8 +22,7 @@ public interface OwnerMessageSender {
      * @param key the private key of the node's certificate
      */
     static OwnerMessageSender of(String nodeId, Path dataFolder, PrivateKey key) {
-        return new MultiChannelAlertTransport(
-                        nodeId, dataFolder, key, MultiChannelAlertTransport.SEND_TIMEOUT)
+        return new MultiChannelAlertTransport(nodeId, dataFolder, key, MultiChannelAlertTransport.SEND_TIMEOUT)
                 ::sendToOwner;
     }
 }

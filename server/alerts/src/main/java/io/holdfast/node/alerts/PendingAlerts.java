@@ -36,11 +36,9 @@ final class PendingAlerts {
     static final Duration LEADER_WARM_UP = Duration.ofMinutes(2);
 
     /** Each of these problems masks any other problem with the client's backups. */
-    private static final List<String> NO_BACKUP_KINDS =
-            List.of("failed-backup", "missed-backup", "suspended");
+    private static final List<String> NO_BACKUP_KINDS = List.of("failed-backup", "missed-backup", "suspended");
 
-    private static final Set<String> BAD_BACKUP_KINDS =
-            Set.of("incomplete-backup", "empty-backup", "warned-backup");
+    private static final Set<String> BAD_BACKUP_KINDS = Set.of("incomplete-backup", "empty-backup", "warned-backup");
     private static final Set<String> NO_LEADER_CAUSES = Set.of("active-silent", "waits");
 
     final String nodeId;
@@ -60,41 +58,35 @@ final class PendingAlerts {
         this.state = snapshot.state();
         this.leaderStableFor = leaderStableFor;
         this.nowMicros = Micros.of(now);
-        this.clientsWithOpenJobs =
-                state.openJobs().stream()
-                        .filter(job -> !job.isLogShipping())
-                        .map(JobRecord::client)
-                        .collect(Collectors.toSet());
+        this.clientsWithOpenJobs = state.openJobs().stream()
+                .filter(job -> !job.isLogShipping())
+                .map(JobRecord::client)
+                .collect(Collectors.toSet());
         StateQueries queries = StateQueries.of(state);
         for (StateQueries.Client client : queries.clients()) {
-            clientsBySubject.put(
-                    AlertLine.sanitize(AlertLine.CLIENT_PREFIX + client.name()), client);
+            clientsBySubject.put(AlertLine.sanitize(AlertLine.CLIENT_PREFIX + client.name()), client);
             clientsBySubject.put("agent/" + client.id(), client);
         }
         snapshot.needs().forEach(this::add);
         if (isLeader()) {
             // Skip a job's warning if another problem already points to that job.
-            Set<String> explained =
-                    snapshot.needs().stream().map(Need::next).collect(Collectors.toSet());
+            Set<String> explained = snapshot.needs().stream().map(Need::next).collect(Collectors.toSet());
             BackupFreshness.backupWarnings(queries, now).stream()
                     .filter(n -> !explained.contains(n.next()))
                     .forEach(this::add);
         }
         if (snapshot.leader() == HealthSnapshot.Leader.NONE
                 && leaderStableFor.compareTo(timing.durationOf(Timing.Wait.NO_LEADER_ALERT)) >= 0) {
-            Optional<Need> why =
-                    snapshot.needs().stream()
-                            .filter(n -> NO_LEADER_CAUSES.contains(n.kind()))
-                            .findFirst();
-            add(
-                    new Need(
-                            AlertLine.NO_LEADER,
-                            "cluster",
-                            why.map(Need::what)
-                                    .orElse(
-                                            "Node %s finds no leader at the active site: backups may have stopped"
-                                                    .formatted(nodeId)),
-                            why.map(Need::next).orElse("holdfast status")));
+            Optional<Need> why = snapshot.needs().stream()
+                    .filter(n -> NO_LEADER_CAUSES.contains(n.kind()))
+                    .findFirst();
+            add(new Need(
+                    AlertLine.NO_LEADER,
+                    "cluster",
+                    why.map(Need::what)
+                            .orElse("Node %s finds no leader at the active site: backups may have stopped"
+                                    .formatted(nodeId)),
+                    why.map(Need::next).orElse("holdfast status")));
         }
     }
 
@@ -122,11 +114,8 @@ final class PendingAlerts {
     /** Returns the current problems that this node should report through the alert. */
     List<AlertLine> problemsFor(AlertResource alert) {
         String itself = AlertLine.sanitize("alert " + alert.name() + " at node " + nodeId);
-        boolean anotherWatches =
-                snapshot.peers().entrySet().stream()
-                        .anyMatch(p ->
-                                p.getKey().compareTo(nodeId) < 0
-                                        && !p.getValue().contains(alert.name()));
+        boolean anotherWatches = snapshot.peers().entrySet().stream()
+                .anyMatch(p -> p.getKey().compareTo(nodeId) < 0 && !p.getValue().contains(alert.name()));
         return problemsByKey.values().stream()
                 .filter(n -> covers(alert, n) && !n.subject().equals(itself))
                 .filter(n -> !(anotherWatches && n.kind().equals(AlertLine.NO_LEADER)))
@@ -138,16 +127,15 @@ final class PendingAlerts {
      *
      * @param reportedAt when each was last reported, by key
      */
-    List<AlertLine> dueReminders(
-            AlertTimes times, List<AlertLine> problems, Map<String, Long> reportedAt) {
+    List<AlertLine> dueReminders(AlertTimes times, List<AlertLine> problems, Map<String, Long> reportedAt) {
         // An alarm is an event: it does not last.
-        List<AlertLine> open =
-                problems.stream().filter(n -> !n.kind().equals(AlertLine.KIND_ALARM)).toList();
-        long oldest =
-                open.stream()
-                        .mapToLong(n -> reportedAt.getOrDefault(n.key(), nowMicros))
-                        .min()
-                        .orElse(nowMicros);
+        List<AlertLine> open = problems.stream()
+                .filter(n -> !n.kind().equals(AlertLine.KIND_ALARM))
+                .toList();
+        long oldest = open.stream()
+                .mapToLong(n -> reportedAt.getOrDefault(n.key(), nowMicros))
+                .min()
+                .orElse(nowMicros);
         Duration age = Duration.of(nowMicros - oldest, ChronoUnit.MICROS);
         return times.remind().filter(after -> age.compareTo(after) >= 0).isPresent()
                 ? open.stream().sorted(AlertLine.ORDER).toList()
@@ -163,19 +151,17 @@ final class PendingAlerts {
             Site site = change.epoch().site();
             if (isLeader() && site != before && change.epoch().compareTo(known) > 0) {
                 boolean lost = change.kind().isFailover();
-                moves.add(
-                        new AlertLine(
-                                lost ? AlertLine.KIND_FAILOVER : AlertLine.KIND_SWITCHOVER,
-                                "epoch " + change.epoch(),
-                                "Site %s became active at %s (%s, by %s: %s)"
-                                        .formatted(
-                                                site.word(),
-                                                Instant.ofEpochSecond(
-                                                        record.timeMicros() / 1_000_000),
-                                                AlertResource.word(change.kind()),
-                                                change.operator(),
-                                                change.reason().replaceFirst(": $", "")),
-                                lost ? "holdfast loss-ledger" : "holdfast status"));
+                moves.add(new AlertLine(
+                        lost ? AlertLine.KIND_FAILOVER : AlertLine.KIND_SWITCHOVER,
+                        "epoch " + change.epoch(),
+                        "Site %s became active at %s (%s, by %s: %s)"
+                                .formatted(
+                                        site.word(),
+                                        Instant.ofEpochSecond(record.timeMicros() / 1_000_000),
+                                        AlertResource.word(change.kind()),
+                                        change.operator(),
+                                        change.reason().replaceFirst(": $", "")),
+                        lost ? "holdfast loss-ledger" : "holdfast status"));
             }
             before = site;
         }
@@ -185,13 +171,10 @@ final class PendingAlerts {
     /** Whether the problem passes the alert's severity, owner and group filters. */
     boolean covers(AlertResource alert, AlertLine notice) {
         Optional<ClientResource> client =
-                Optional.ofNullable(clientsBySubject.get(notice.subject()))
-                        .map(StateQueries.Client::view);
+                Optional.ofNullable(clientsBySubject.get(notice.subject())).map(StateQueries.Client::view);
         return notice.severity().compareTo(alert.severity()) <= 0
-                && (alert.owner().isEmpty()
-                        || alert.owner().equals(client.map(ClientResource::owner)))
-                && (alert.group().isEmpty()
-                        || alert.group().equals(client.map(ClientResource::group)));
+                && (alert.owner().isEmpty() || alert.owner().equals(client.map(ClientResource::owner)))
+                && (alert.group().isEmpty() || alert.group().equals(client.map(ClientResource::group)));
     }
 
     /** Whether a reported problem is known to be resolved. One that merely cannot be observed now is not. */
@@ -199,40 +182,33 @@ final class PendingAlerts {
         if (problemsByKey.containsKey(reported.key())) {
             return false;
         }
-        if (NO_BACKUP_KINDS.contains(reported.kind())
-                || BAD_BACKUP_KINDS.contains(reported.kind())) {
+        if (NO_BACKUP_KINDS.contains(reported.kind()) || BAD_BACKUP_KINDS.contains(reported.kind())) {
             StateQueries.Client client = clientsBySubject.get(reported.subject());
-            boolean tries =
-                    client != null
-                            && clientsWithOpenJobs.contains(client.id())
-                            && state.lastGoodBackupMicros(client.id()).orElse(0L) < reportedMicros;
+            boolean tries = client != null
+                    && clientsWithOpenJobs.contains(client.id())
+                    && state.lastGoodBackupMicros(client.id()).orElse(0L) < reportedMicros;
             return !tries
                     && NO_BACKUP_KINDS.stream()
-                            .noneMatch(kind ->
-                                    problemsByKey.containsKey(kind + ": " + reported.subject()));
+                            .noneMatch(kind -> problemsByKey.containsKey(kind + ": " + reported.subject()));
         }
         boolean learnt = leaderStableFor.compareTo(LEADER_WARM_UP) >= 0;
         boolean answers =
-                snapshot.silent().stream()
-                        .noneMatch(node -> reported.subject().endsWith("node " + node));
+                snapshot.silent().stream().noneMatch(node -> reported.subject().endsWith("node " + node));
         return switch (reported.kind()) {
             case AlertLine.NO_LEADER -> snapshot.leader() != HealthSnapshot.Leader.NONE;
             // Alarms are lost on restart, so their absence proves nothing.
             case AlertLine.KIND_ALARM -> nowMicros - reportedMicros > TimeUnit.DAYS.toMicros(1);
             case "not-shipped", "rpo" ->
-                    state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
-                            || state.hasOneSite();
+                state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC || state.hasOneSite();
             case "no-answer" -> answers;
-            case "disk", "clock", "alert-fails", "bucket", "bucket-unlocked", "flood" ->
-                    learnt && answers;
+            case "disk", "clock", "alert-fails", "bucket", "bucket-unlocked", "flood" -> learnt && answers;
             case "damage",
                     "device-elsewhere",
                     "certificate",
                     "unreachable",
                     "row-set-aside",
                     "deletion-fails",
-                    "deletion-waits" ->
-                    learnt && snapshot.silent().isEmpty();
+                    "deletion-waits" -> learnt && snapshot.silent().isEmpty();
             default -> true;
         };
     }

@@ -14,12 +14,7 @@ import java.util.UUID;
  * @param id the same for each attempt to send the report of one period, by any node
  */
 record ReportMessage(
-        UUID id,
-        String cluster,
-        String node,
-        String alert,
-        AlertTimes.Report frequency,
-        AdminReport report)
+        UUID id, String cluster, String node, String alert, AlertTimes.Report frequency, AdminReport report)
         implements ChannelMessage {
     private static final int MAX_CLIENTS = 40;
 

@@ -30,7 +30,9 @@ final class ReportPeriods {
 
     /** Returns the keys of the reports already sent, which the next report's key replaces. */
     static List<String> sentKeys(SentAlerts sentAlerts) {
-        return sentAlerts.open().keySet().stream().filter(ReportPeriods::isReportKey).toList();
+        return sentAlerts.open().keySet().stream()
+                .filter(ReportPeriods::isReportKey)
+                .toList();
     }
 
     /** The key of the report that is due, unless it or a later one was sent. */
@@ -38,10 +40,8 @@ final class ReportPeriods {
         String latest = key(LocalDate.ofInstant(now, times.zone()).plusDays(MAX_DAYS_AHEAD));
         return times.reportDue(now)
                 .map(ReportPeriods::key)
-                .filter(due ->
-                        sentKeys(sentAlerts).stream()
-                                .noneMatch(key ->
-                                        key.compareTo(due) >= 0 && key.compareTo(latest) <= 0));
+                .filter(due -> sentKeys(sentAlerts).stream()
+                        .noneMatch(key -> key.compareTo(due) >= 0 && key.compareTo(latest) <= 0));
     }
 
     private static String key(LocalDate day) {

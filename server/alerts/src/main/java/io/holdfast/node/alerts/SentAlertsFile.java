@@ -53,11 +53,10 @@ public final class SentAlertsFile {
         sentAlerts = sentAlerts.withSent(command, nowMicros);
         Json.Builder open = Json.object();
         sentAlerts.open().forEach((key, at) -> open.put(key, at.longValue()));
-        Json json =
-                Json.object()
-                        .put("messages", sentAlerts.messages())
-                        .put("open", open.build())
-                        .build();
+        Json json = Json.object()
+                .put("messages", sentAlerts.messages())
+                .put("open", open.build())
+                .build();
         try {
             Files.createDirectories(Objects.requireNonNull(file.getParent()));
             DurableFile.write(file, json.print().getBytes(StandardCharsets.UTF_8));

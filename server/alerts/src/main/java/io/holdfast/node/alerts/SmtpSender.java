@@ -36,12 +36,10 @@ import org.jspecify.annotations.Nullable;
 /** Sends a message as plain-text mail. If TLS is configured, it is mandatory and the server's name is verified. */
 final class SmtpSender {
     private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
-    private static final Pattern STATUS_PATTERN =
-            Pattern.compile("[2-5]\\d\\d(?:[ -][245]\\.\\d{1,3}\\.\\d{1,3})?");
+    private static final Pattern STATUS_PATTERN = Pattern.compile("[2-5]\\d\\d(?:[ -][245]\\.\\d{1,3}\\.\\d{1,3})?");
 
     /** Matches SMTP replies that rule out password login: unsupported or weak mechanism (RFC 4954), Exchange Online's codes. */
-    private static final Pattern PASSWORDS_DISABLED_PATTERN =
-            Pattern.compile("(504|534).*|.* 5\\.7\\.(30|139)");
+    private static final Pattern PASSWORDS_DISABLED_PATTERN = Pattern.compile("(504|534).*|.* 5\\.7\\.(30|139)");
 
     private SmtpSender() {}
 
@@ -62,8 +60,7 @@ final class SmtpSender {
                 "<" + outgoing.id() + mail.from().substring(mail.from().indexOf('@')) + ">");
         try (Socket socket = connect(mail.smtp())) {
             SMTPTransport transport = (SMTPTransport) session.getTransport("smtp");
-            transport.connect(
-                    mail.tls() == Tls.IMPLICIT ? wrapInTls(socket, mail.smtp(), tls) : socket);
+            transport.connect(mail.tls() == Tls.IMPLICIT ? wrapInTls(socket, mail.smtp(), tls) : socket);
             try {
                 transport.sendMessage(message, message.getAllRecipients());
             } finally {
@@ -80,11 +77,9 @@ final class SmtpSender {
             List<String> refused = new ArrayList<>(mail.to());
             refused.removeAll(toStrings(e.getValidSentAddresses()));
             refused.removeAll(deferred);
-            String refusal =
-                    "mail server %s refuses %s; the others were notified"
-                            .formatted(mail.smtp(), String.join(", ", refused));
-            return new Delivery(
-                    refused.isEmpty() ? Optional.empty() : Optional.of(refusal), deferred);
+            String refusal = "mail server %s refuses %s; the others were notified"
+                    .formatted(mail.smtp(), String.join(", ", refused));
+            return new Delivery(refused.isEmpty() ? Optional.empty() : Optional.of(refusal), deferred);
         }
     }
 
@@ -103,17 +98,15 @@ final class SmtpSender {
         if (status.startsWith("4")) {
             advice = "The failure is temporary";
         } else if (mail.oauth().isPresent()) {
-            advice =
-                    noMechanism
-                            ? "It does not offer XOAUTH2"
-                            : "Check that the OAuth client may send from this mailbox";
+            advice = noMechanism
+                    ? "It does not offer XOAUTH2"
+                    : "Check that the OAuth client may send from this mailbox";
         } else if (noMechanism || PASSWORDS_DISABLED_PATTERN.matcher(status).matches()) {
             advice = "Password logins may be switched off there: use --oauth-token-url, or a relay";
         } else {
             advice = "Check the password, and that password logins are allowed";
         }
-        return "it rejected the login of user %s (%s). %s"
-                .formatted(mail.user().orElse(""), status, advice);
+        return "it rejected the login of user %s (%s). %s".formatted(mail.user().orElse(""), status, advice);
     }
 
     private static void quit(SMTPTransport transport) {
@@ -129,22 +122,18 @@ final class SmtpSender {
         settings.setProperty("mail.from", mail.from());
         settings.setProperty("mail.smtp.host", mail.smtp().host());
         settings.setProperty("mail.smtp.auth", String.valueOf(mail.user().isPresent()));
-        settings.setProperty(
-                "mail.smtp.auth.mechanisms", mail.oauth().isPresent() ? "XOAUTH2" : "PLAIN LOGIN");
-        settings.setProperty(
-                "mail.smtp.starttls.required", String.valueOf(mail.tls() == Tls.STARTTLS));
+        settings.setProperty("mail.smtp.auth.mechanisms", mail.oauth().isPresent() ? "XOAUTH2" : "PLAIN LOGIN");
+        settings.setProperty("mail.smtp.starttls.required", String.valueOf(mail.tls() == Tls.STARTTLS));
         settings.setProperty("mail.smtp.ssl.checkserveridentity", "true");
         settings.setProperty("mail.smtp.sendpartial", "true");
         settings.setProperty("mail.smtp.quitwait", "false");
         settings.putAll(Map.of("mail.smtp.ssl.socketFactory", tls.getSocketFactory()));
-        return Session.getInstance(
-                settings,
-                new Authenticator() {
-                    @Override
-                    protected PasswordAuthentication getPasswordAuthentication() {
-                        return new PasswordAuthentication(mail.user().orElse(""), password);
-                    }
-                });
+        return Session.getInstance(settings, new Authenticator() {
+            @Override
+            protected PasswordAuthentication getPasswordAuthentication() {
+                return new PasswordAuthentication(mail.user().orElse(""), password);
+            }
+        });
     }
 
     private static Socket connect(Endpoint server) throws IOException {
@@ -156,8 +145,7 @@ final class SmtpSender {
                 // DNS name.
                 socket.connect(
                         new InetSocketAddress(
-                                InetAddress.getByAddress(server.host(), address.getAddress()),
-                                server.requirePort()),
+                                InetAddress.getByAddress(server.host(), address.getAddress()), server.requirePort()),
                         CONNECT_TIMEOUT_MILLIS);
                 return socket;
             } catch (IOException e) {
@@ -168,12 +156,9 @@ final class SmtpSender {
         throw failed;
     }
 
-    private static Socket wrapInTls(Socket plain, Endpoint server, SSLContext tls)
-            throws IOException {
+    private static Socket wrapInTls(Socket plain, Endpoint server, SSLContext tls) throws IOException {
         SSLSocket socket =
-                (SSLSocket)
-                        tls.getSocketFactory()
-                                .createSocket(plain, server.host(), server.requirePort(), true);
+                (SSLSocket) tls.getSocketFactory().createSocket(plain, server.host(), server.requirePort(), true);
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         socket.setSSLParameters(parameters);

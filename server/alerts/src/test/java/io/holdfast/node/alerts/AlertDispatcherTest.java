@@ -59,7 +59,9 @@ class AlertDispatcherTest {
     private static final Need DISK = need("disk", "node d1");
     private static final Need FAILED = need("failed-backup", "client crit");
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private TestCluster cluster = TestCluster.create().put(alert("ops", Map.of()));
     private final List<AlertMessage> sent = new ArrayList<>();
     private final List<ReportMessage> reports = new ArrayList<>();
@@ -83,8 +85,7 @@ class AlertDispatcherTest {
     private static Resource alert(String name, Map<String, String> more) {
         Map<String, String> words = new HashMap<>(more);
         words.put("via", "webhook");
-        return EditableResourceType.ALERT.toResource(
-                new UUID(7, name.hashCode()), name, words, "", Optional.empty());
+        return EditableResourceType.ALERT.toResource(new UUID(7, name.hashCode()), name, words, "", Optional.empty());
     }
 
     private final class Kept implements AlertTransport {
@@ -137,16 +138,14 @@ class AlertDispatcherTest {
     private AlertDispatcher teller() {
         return tellers.computeIfAbsent(
                 node,
-                id ->
-                        new AlertDispatcher(
-                                id,
-                                folder.resolve(id),
-                                transport,
-                                this::write,
-                                this::report,
-                                Runnable::run,
-                                Timing.REAL.withClock(() ->
-                                        Instant.EPOCH.plus(cluster.now(), ChronoUnit.MICROS))));
+                id -> new AlertDispatcher(
+                        id,
+                        folder.resolve(id),
+                        transport,
+                        this::write,
+                        this::report,
+                        Runnable::run,
+                        Timing.REAL.withClock(() -> Instant.EPOCH.plus(cluster.now(), ChronoUnit.MICROS))));
     }
 
     /** The subjects of what is sent in so many minutes in which these needs stand. */
@@ -155,9 +154,7 @@ class AlertDispatcherTest {
         for (int i = 0; i < 2 * minutes; i++) {
             teller().dispatch(
                             cluster.state(),
-                            () ->
-                                    new HealthSnapshot(
-                                            cluster.state(), List.of(needs), leader, silent, peers),
+                            () -> new HealthSnapshot(cluster.state(), List.of(needs), leader, silent, peers),
                             now);
             now = now.plusSeconds(30);
             cluster.pass(Duration.ofSeconds(30));
@@ -224,7 +221,8 @@ class AlertDispatcherTest {
         during(30);
         assertThat(reports).extracting(ReportMessage::id).hasSize(3).doesNotHaveDuplicates();
         assertThat(asked).containsOnly(new AdminReportReader.Scope(1, null, null));
-        assertThat(cluster.state().sentAlerts(alert("ops", Map.of()).id()).open()).hasSize(1);
+        assertThat(cluster.state().sentAlerts(alert("ops", Map.of()).id()).open())
+                .hasSize(1);
     }
 
     @Test
@@ -240,10 +238,9 @@ class AlertDispatcherTest {
             skipTo(12);
         }
         assertThat(reports.stream().skip(1))
-                .extracting(r ->
-                        Instant.parse(r.report().until().iso())
-                                .atZone(ZoneOffset.UTC)
-                                .getDayOfWeek())
+                .extracting(r -> Instant.parse(r.report().until().iso())
+                        .atZone(ZoneOffset.UTC)
+                        .getDayOfWeek())
                 .containsExactly(DayOfWeek.MONDAY, DayOfWeek.MONDAY);
         assertThat(asked).containsOnly(new AdminReportReader.Scope(8, null, "finance"));
     }
@@ -272,17 +269,17 @@ class AlertDispatcherTest {
     @Test
     void timesThatMakeNoSenseAreRefused() {
         Map.of("report", "monthly", "reportAt", "07:00 Mars/Base", "remind", "5m")
-                .forEach((key, value) ->
-                        assertThatThrownBy(() -> alert("ops", Map.of(key, value)))
-                                .hasMessageContaining(value));
+                .forEach((key, value) -> assertThatThrownBy(() -> alert("ops", Map.of(key, value)))
+                        .hasMessageContaining(value));
     }
 
     @Test
     void fortyAreOneMessageAndThenAllIsWell() {
         assertThat(during(1, missed(3))).isEmpty();
-        assertThat(during(60, missed(40)))
-                .containsExactly("CRITICAL missed-backup: client c0, and 39 more");
-        assertThat(sent.getLast().lines()).filteredOn(l -> l.startsWith("CRITICAL")).hasSize(40);
+        assertThat(during(60, missed(40))).containsExactly("CRITICAL missed-backup: client c0, and 39 more");
+        assertThat(sent.getLast().lines())
+                .filteredOn(l -> l.startsWith("CRITICAL"))
+                .hasSize(40);
         assertThat(during(5, missed(39))).containsExactly("OVER missed-backup: client c39");
         assertThat(during(5)).containsExactly("All problems are resolved");
         ClusterState rested = cluster.state();
@@ -294,37 +291,23 @@ class AlertDispatcherTest {
         return new Need(
                 "failed-backup",
                 "client " + client,
-                "Client "
-                        + client
-                        + " has no good backup: the one of today FAILED, \""
-                        + said
-                        + "\"",
+                "Client " + client + " has no good backup: the one of today FAILED, \"" + said + "\"",
                 "holdfast jobs 1");
     }
 
     /** A filter may also drop a message without saying so. */
     @Test
     void aThiefsWordsStandInNoMessageAboutOthersOrOfHisAlarm() {
-        Need alarm =
-                HealthChecks.evaluate(
-                                List.of(
-                                        new HealthChecks.Fact.Alarm(
-                                                "client evil",
-                                                false,
-                                                "ticket",
-                                                1,
-                                                0,
-                                                SPAM + ": " + SPAM)),
-                                0)
-                        .getFirst();
+        Need alarm = HealthChecks.evaluate(
+                        List.of(new HealthChecks.Fact.Alarm("client evil", false, "ticket", 1, 0, SPAM + ": " + SPAM)),
+                        0)
+                .getFirst();
 
         assertThat(during(5, alarm)).hasSize(1);
         assertThat(sent.getLast().text()).contains("ALARM client evil: ticket, 1 time");
         assertThat(during(5, alarm, failed("evil", SPAM), DISK)).hasSize(1);
         assertThat(sent.getLast().text())
-                .contains(
-                        "Client evil has no good backup. Next: holdfast jobs 1",
-                        "node d1 has disk");
+                .contains("Client evil has no good backup. Next: holdfast jobs 1", "node d1 has disk");
         assertThat(attempts).isZero();
     }
 
@@ -334,15 +317,17 @@ class AlertDispatcherTest {
         during(5, honest);
         assertThat(sent.getLast().text()).contains("no such folder");
 
-        assertThat(during(5, honest, failed("evil", SPAM)))
-                .containsExactly("CRITICAL failed-backup: client evil");
+        assertThat(during(5, honest, failed("evil", SPAM))).containsExactly("CRITICAL failed-backup: client evil");
     }
 
     @Test
     void tenThousandProblemsMakeOneShortMessage() {
         assertThat(during(3, missed(10_000))).hasSize(1);
         assertThat(sent.getLast().text()).contains("And more: 9940 missed-backup");
-        assertThat(cluster.reread().state().sentAlerts(alert("ops", Map.of()).id()).open())
+        assertThat(cluster.reread()
+                        .state()
+                        .sentAlerts(alert("ops", Map.of()).id())
+                        .open())
                 .hasSize(10_000);
     }
 
@@ -400,7 +385,10 @@ class AlertDispatcherTest {
         assertThat(during(30, FAILED)).hasSize(1);
         node = "l2";
         during(5, FAILED);
-        assertThat(sent).extracting(AlertMessage::id).hasSize(2).containsOnly(sent.getFirst().id());
+        assertThat(sent)
+                .extracting(AlertMessage::id)
+                .hasSize(2)
+                .containsOnly(sent.getFirst().id());
         writable = true;
         assertThat(during(5, FAILED)).isEmpty();
         node = "l3";
@@ -421,10 +409,7 @@ class AlertDispatcherTest {
 
     @Test
     void aWarnedBackupIsTold() {
-        cluster.end(
-                cluster.backup(TestCluster.CRIT, 1),
-                JobState.COMPLETE_WITH_WARNINGS,
-                "changed while read");
+        cluster.end(cluster.backup(TestCluster.CRIT, 1), JobState.COMPLETE_WITH_WARNINGS, "changed while read");
         assertThat(during(5)).containsExactly("WARNING warned-backup: client crit");
     }
 
@@ -437,7 +422,8 @@ class AlertDispatcherTest {
         Need[] needs = {DISK, FAILED, need("rto", "client noncrit")};
         during(5, needs);
         assertThat(sent)
-                .extracting(l -> l.alert() + l.newProblems().stream().map(AlertLine::kind).toList())
+                .extracting(l -> l.alert()
+                        + l.newProblems().stream().map(AlertLine::kind).toList())
                 .containsExactly(
                         "bob[rto]",
                         "daily[failed-backup, rto]",
@@ -453,21 +439,16 @@ class AlertDispatcherTest {
         broken.add("ops");
         assertThat(during(60, FAILED)).hasSize(1);
         assertThat(attempts).isBetween(10, 20);
-        Need fails =
-                HealthChecks.evaluate(
-                                List.of(
-                                        new HealthChecks.Fact.UnsentAlert(
-                                                "l1", teller().unsentAlerts().getFirst())),
-                                0)
-                        .getFirst();
-        assertThat(fails.line())
-                .isEqualTo(
-                        "Node l1 cannot send alert ops: it is down. Next: holdfast alert test ops");
+        Need fails = HealthChecks.evaluate(
+                        List.of(new HealthChecks.Fact.UnsentAlert(
+                                "l1", teller().unsentAlerts().getFirst())),
+                        0)
+                .getFirst();
+        assertThat(fails.line()).isEqualTo("Node l1 cannot send alert ops: it is down. Next: holdfast alert test ops");
         broken.clear();
         assertThat(during(7, FAILED, fails))
                 .containsExactlyInAnyOrder(
-                        "CRITICAL failed-backup: client crit",
-                        "WARNING alert-fails: alert ops at node l1");
+                        "CRITICAL failed-backup: client crit", "WARNING alert-fails: alert ops at node l1");
         assertThat(teller().unsentAlerts()).isEmpty();
     }
 
@@ -477,9 +458,7 @@ class AlertDispatcherTest {
             during(5, new Need(FAILED.kind(), FAILED.subject(), "words " + i, ""));
             during(5);
         }
-        assertThat(sent)
-                .extracting(AlertMessage::severity)
-                .containsExactly("critical", "over", "critical");
+        assertThat(sent).extracting(AlertMessage::severity).containsExactly("critical", "over", "critical");
         assertThat(during(125)).containsExactly("All problems are resolved");
     }
 
@@ -496,70 +475,56 @@ class AlertDispatcherTest {
     void aGreylistedRecipientGetsTheSameMessagesLaterAndInOrder() throws Exception {
         Set<String> greylisted = ConcurrentHashMap.newKeySet();
         Map<String, List<String>> messageIds = new ConcurrentHashMap<>();
-        SimpleMessageListener inbox =
-                new SimpleMessageListener() {
-                    @Override
-                    public boolean accept(String from, String to) {
-                        return !to.startsWith("gone");
-                    }
+        SimpleMessageListener inbox = new SimpleMessageListener() {
+            @Override
+            public boolean accept(String from, String to) {
+                return !to.startsWith("gone");
+            }
 
-                    @Override
-                    public void deliver(String from, String to, InputStream mail)
-                            throws IOException {
-                        new String(mail.readAllBytes(), StandardCharsets.UTF_8)
-                                .lines()
-                                .filter(line -> line.startsWith("Message-ID:"))
-                                .forEach(
-                                        messageIds.computeIfAbsent(
-                                                        to, _ -> new CopyOnWriteArrayList<>())
-                                                ::add);
-                    }
-                };
-        SMTPServer server =
-                SMTPServer.port(0)
-                        .bindAddress(InetAddress.getLoopbackAddress())
-                        .hostName("mail")
-                        .insertReceivedHeaders(false)
-                        .simpleMessageListener(inbox)
-                        .build();
-        server.getCommandHandler()
-                .addCommand(
-                        new BaseCommand("RCPT", "Greylists.") {
-                            @Override
-                            public void execute(String line, Session session)
-                                    throws IOException, DropConnectionException {
-                                if (greylisted.stream().anyMatch(line::contains)) {
-                                    session.sendResponse("450 4.2.0 Greylisted");
-                                } else {
-                                    new ReceiptCommand().execute(line, session);
-                                }
-                            }
-                        });
+            @Override
+            public void deliver(String from, String to, InputStream mail) throws IOException {
+                new String(mail.readAllBytes(), StandardCharsets.UTF_8)
+                        .lines()
+                        .filter(line -> line.startsWith("Message-ID:"))
+                        .forEach(messageIds.computeIfAbsent(to, _ -> new CopyOnWriteArrayList<>())::add);
+            }
+        };
+        SMTPServer server = SMTPServer.port(0)
+                .bindAddress(InetAddress.getLoopbackAddress())
+                .hostName("mail")
+                .insertReceivedHeaders(false)
+                .simpleMessageListener(inbox)
+                .build();
+        server.getCommandHandler().addCommand(new BaseCommand("RCPT", "Greylists.") {
+            @Override
+            public void execute(String line, Session session) throws IOException, DropConnectionException {
+                if (greylisted.stream().anyMatch(line::contains)) {
+                    session.sendResponse("450 4.2.0 Greylisted");
+                } else {
+                    new ReceiptCommand().execute(line, session);
+                }
+            }
+        });
         server.start();
         try {
-            Map<String, String> mail =
-                    Map.of(
-                            "via",
-                            "mail",
-                            "to",
-                            "a@x\nb@x\ngone@x",
-                            "from",
-                            "backup@x",
-                            "tls",
-                            "none",
-                            "smtp",
-                            "127.0.0.1:" + server.getPortAllocated());
-            cluster =
-                    TestCluster.create()
-                            .put(
-                                    EditableResourceType.ALERT.toResource(
-                                            new UUID(7, 7), "ops", mail, "", Optional.empty()));
-            transport =
-                    new MultiChannelAlertTransport(
-                            "l1",
-                            folder,
-                            CertificateAuthority.generateKeyPair(new SecureRandom()).getPrivate(),
-                            Duration.ofMinutes(2));
+            Map<String, String> mail = Map.of(
+                    "via",
+                    "mail",
+                    "to",
+                    "a@x\nb@x\ngone@x",
+                    "from",
+                    "backup@x",
+                    "tls",
+                    "none",
+                    "smtp",
+                    "127.0.0.1:" + server.getPortAllocated());
+            cluster = TestCluster.create()
+                    .put(EditableResourceType.ALERT.toResource(new UUID(7, 7), "ops", mail, "", Optional.empty()));
+            transport = new MultiChannelAlertTransport(
+                    "l1",
+                    folder,
+                    CertificateAuthority.generateKeyPair(new SecureRandom()).getPrivate(),
+                    Duration.ofMinutes(2));
             greylisted.add("b@x");
             during(4, DISK);
             String status = teller().unsentAlerts().getFirst().why();

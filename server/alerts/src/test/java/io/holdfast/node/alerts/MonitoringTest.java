@@ -26,15 +26,13 @@ class MonitoringTest {
 
     private static void promtool(String... arguments) throws Exception {
         assumeTrue(
-                Stream.of(System.getenv("PATH").split(":"))
-                        .anyMatch(d -> Files.isExecutable(Path.of(d, "promtool"))),
+                Stream.of(System.getenv("PATH").split(":")).anyMatch(d -> Files.isExecutable(Path.of(d, "promtool"))),
                 "needs promtool, of Debian's package prometheus");
-        Process tool =
-                new ProcessBuilder(
-                                Stream.concat(Stream.of("promtool"), Stream.of(arguments)).toList())
-                        .directory(FOLDER.toFile())
-                        .redirectErrorStream(true)
-                        .start();
+        Process tool = new ProcessBuilder(Stream.concat(Stream.of("promtool"), Stream.of(arguments))
+                        .toList())
+                .directory(FOLDER.toFile())
+                .redirectErrorStream(true)
+                .start();
         String said = new String(tool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(tool.waitFor()).as(said).isZero();
     }
@@ -49,8 +47,7 @@ class MonitoringTest {
 
     @Test
     void eachRuleFiresWhenItShould() throws Exception {
-        assertThat(found("rules-test.yml", "alertname=\"(\\w+)"))
-                .containsAll(found("rules.yml", "alert: (\\w+)"));
+        assertThat(found("rules-test.yml", "alertname=\"(\\w+)")).containsAll(found("rules.yml", "alert: (\\w+)"));
         promtool("check", "config", "--syntax-only", "prometheus.yml");
         promtool("test", "rules", "rules-test.yml");
     }
@@ -61,20 +58,13 @@ class MonitoringTest {
         for (JsonView panel :
                 Json.parse(Files.readString(FOLDER.resolve("dashboard.json"))).list("panels")) {
             panel.list("targets")
-                    .forEach(t ->
-                            rules.add(
-                                    Json.strings(
-                                            Map.of(
-                                                    "record",
-                                                    "query" + rules.size(),
-                                                    "expr",
-                                                    t.string("expr")))));
+                    .forEach(t -> rules.add(
+                            Json.strings(Map.of("record", "query" + rules.size(), "expr", t.string("expr")))));
         }
         assertThat(rules).isNotEmpty();
-        Path file =
-                Files.writeString(
-                        temp.resolve("queries.yml"),
-                        "groups: [{name: all, rules: " + Json.array(rules).print() + "}]");
+        Path file = Files.writeString(
+                temp.resolve("queries.yml"),
+                "groups: [{name: all, rules: " + Json.array(rules).print() + "}]");
         promtool("check", "rules", file.toString());
     }
 
@@ -82,9 +72,8 @@ class MonitoringTest {
     void prometheusAndThePageCallTheSameThingsAWarning() throws IOException {
         Set<String> needs = new TreeSet<>(NeedSeverity.WARNINGS);
         needs.removeAll(Set.of("test", "warned-backup", AlertLine.KIND_SWITCHOVER));
-        assertThat(found("rules.yml", "kind[=!]~\"([^\"]+)"))
-                .hasSize(2)
-                .containsOnly(String.join("|", needs));
-        assertThat(found("../../docs/alerts.md", "\\| warning \\|(.*)").getFirst()).contains(needs);
+        assertThat(found("rules.yml", "kind[=!]~\"([^\"]+)")).hasSize(2).containsOnly(String.join("|", needs));
+        assertThat(found("../../docs/alerts.md", "\\| warning \\|(.*)").getFirst())
+                .contains(needs);
     }
 }

@@ -70,23 +70,18 @@ class MultiChannelAlertTransportTest {
     private static final TestPki PKI = new TestPki(new UUID(1, 1));
     private static final KeyPair KEYS = CertificateAuthority.generateKeyPair(new SecureRandom());
     private static final AlertMessage LETTER =
-            letter(
-                    List.of(
-                            new AlertLine(
-                                    "alarm",
-                                    "=?UTF-8?Q?=0A?=\r\nBcc: x@evil.example",
-                                    EVIL,
-                                    "holdfast status")));
+            letter(List.of(new AlertLine("alarm", "=?UTF-8?Q?=0A?=\r\nBcc: x@evil.example", EVIL, "holdfast status")));
 
-    @TempDir Path data;
+    @TempDir
+    Path data;
+
     private final List<AutoCloseable> servers = new ArrayList<>();
     private final List<String> got = new CopyOnWriteArrayList<>();
     private final List<String> logins = new CopyOnWriteArrayList<>();
     private Duration limit = Duration.ofMinutes(2);
 
     private static AlertMessage letter(List<AlertLine> news) {
-        return new AlertMessage(
-                new UUID(1, 2), "acme", "l1", "ops", news, List.of(), List.of(), true);
+        return new AlertMessage(new UUID(1, 2), "acme", "l1", "ops", news, List.of(), List.of(), true);
     }
 
     @BeforeEach
@@ -118,13 +113,11 @@ class MultiChannelAlertTransportTest {
     }
 
     private static Resource alert(Map<String, String> words) {
-        return EditableResourceType.ALERT.toResource(
-                new UUID(7, 7), "ops", words, "", Optional.empty());
+        return EditableResourceType.ALERT.toResource(new UUID(7, 7), "ops", words, "", Optional.empty());
     }
 
     private static Resource sealed(Resource alert, String secret) {
-        return AlertSecretCipher.seal(
-                alert, secret, Map.of("l1", KEYS.getPublic()), new SecureRandom());
+        return AlertSecretCipher.seal(alert, secret, Map.of("l1", KEYS.getPublic()), new SecureRandom());
     }
 
     private static Resource with(Resource alert, String key, String value) {
@@ -133,30 +126,27 @@ class MultiChannelAlertTransportTest {
 
     private static Resource mail(int port, String tls) {
         return sealed(
-                alert(
-                        Map.of(
-                                "via",
-                                "mail",
-                                "to",
-                                "ops@example.org",
-                                "from",
-                                "backup@example.org",
-                                "smtp",
-                                HOST + ":" + port,
-                                "tls",
-                                tls,
-                                "user",
-                                "ada")),
+                alert(Map.of(
+                        "via",
+                        "mail",
+                        "to",
+                        "ops@example.org",
+                        "from",
+                        "backup@example.org",
+                        "smtp",
+                        HOST + ":" + port,
+                        "tls",
+                        tls,
+                        "user",
+                        "ada")),
                 SECRET);
     }
 
     private static SSLContext certified(String host) throws Exception {
-        MemberCredentials own =
-                PKI.issuing().enrol("node", "server", Duration.ofDays(1), List.of(host));
+        MemberCredentials own = PKI.issuing().enrol("node", "server", Duration.ofDays(1), List.of(host));
         KeyStore store = KeyStore.getInstance("JKS");
         store.load(null, null);
-        store.setKeyEntry(
-                "own", own.key(), new char[0], own.chain().toArray(X509Certificate[]::new));
+        store.setKeyEntry("own", own.key(), new char[0], own.chain().toArray(X509Certificate[]::new));
         KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
         keys.init(store, new char[0]);
         SSLContext context = SSLContext.getInstance("TLS");
@@ -165,34 +155,27 @@ class MultiChannelAlertTransportTest {
     }
 
     private int smtp(String tls, String certifiedHost) throws Exception {
-        SMTPServer.Builder builder =
-                SMTPServer.port(0)
-                        .bindAddress(InetAddress.getLoopbackAddress())
-                        .hostName("mail")
-                        .insertReceivedHeaders(false)
-                        .authenticationHandlerFactory(
-                                new EasyAuthenticationHandlerFactory((user, password, _) -> {
-                                    logins.add(user);
-                                    if (!password.equals(SECRET)) {
-                                        throw new LoginFailedException();
-                                    }
-                                }))
-                        .simpleMessageListener(
-                                new SimpleMessageListener() {
-                                    @Override
-                                    public boolean accept(String from, String to) {
-                                        return !to.startsWith("gone");
-                                    }
+        SMTPServer.Builder builder = SMTPServer.port(0)
+                .bindAddress(InetAddress.getLoopbackAddress())
+                .hostName("mail")
+                .insertReceivedHeaders(false)
+                .authenticationHandlerFactory(new EasyAuthenticationHandlerFactory((user, password, _) -> {
+                    logins.add(user);
+                    if (!password.equals(SECRET)) {
+                        throw new LoginFailedException();
+                    }
+                }))
+                .simpleMessageListener(new SimpleMessageListener() {
+                    @Override
+                    public boolean accept(String from, String to) {
+                        return !to.startsWith("gone");
+                    }
 
-                                    @Override
-                                    public void deliver(String from, String to, InputStream mail)
-                                            throws IOException {
-                                        got.add(
-                                                new String(
-                                                        mail.readAllBytes(),
-                                                        StandardCharsets.UTF_8));
-                                    }
-                                });
+                    @Override
+                    public void deliver(String from, String to, InputStream mail) throws IOException {
+                        got.add(new String(mail.readAllBytes(), StandardCharsets.UTF_8));
+                    }
+                });
         if (tls.equals("starttls")) {
             builder.requireTLS().startTlsSocketFactory(certified(certifiedHost));
         } else if (tls.equals("implicit")) {
@@ -210,35 +193,28 @@ class MultiChannelAlertTransportTest {
         assertThat(send(mail(smtp(tls, HOST), tls))).isEmpty();
         assertThat(logins).containsExactly("ada");
         assertThat(got).hasSize(1);
-        MimeMessage mail =
-                new MimeMessage(
-                        (Session) null,
-                        new ByteArrayInputStream(got.getFirst().getBytes(StandardCharsets.UTF_8)));
+        MimeMessage mail = new MimeMessage(
+                (Session) null, new ByteArrayInputStream(got.getFirst().getBytes(StandardCharsets.UTF_8)));
         assertThat(mail.getHeader("Bcc")).isNull();
         assertThat(mail.getSubject())
                 .startsWith("[Holdfast acme] CRITICAL alarm")
                 .doesNotContain("\n");
         assertThat(mail.getMessageID()).contains(LETTER.id().toString());
         assertThat(mail.getContentType()).startsWith("text/plain");
-        assertThat((String) mail.getContent())
-                .hasLineCount(2)
-                .contains("Grüße")
-                .doesNotContain("://", "<");
+        assertThat((String) mail.getContent()).hasLineCount(2).contains("Grüße").doesNotContain("://", "<");
     }
 
     @Test
     void anOwnerGetsMailByTheTeamsServerAtAnAllowedDomainAlone() throws Exception {
         Resource alert = with(mail(smtp("starttls", HOST), "starttls"), "ownersAt", "acme.example");
         OwnerMessageSender sender = OwnerMessageSender.of("l1", data, KEYS.getPrivate());
-        OwnerMessage letter =
-                new OwnerMessage(
-                        new UUID(1, 2),
-                        "acme",
-                        "ada",
-                        "https://portal",
-                        List.of(new OwnerMessage.Line("failed", EVIL, "/jobs/1")));
-        assertThatThrownBy(() -> sender.send(alert, "ada@evil.example", letter))
-                .hasMessageContaining("does not allow");
+        OwnerMessage letter = new OwnerMessage(
+                new UUID(1, 2),
+                "acme",
+                "ada",
+                "https://portal",
+                List.of(new OwnerMessage.Line("failed", EVIL, "/jobs/1")));
+        assertThatThrownBy(() -> sender.send(alert, "ada@evil.example", letter)).hasMessageContaining("does not allow");
         sender.send(alert, "ada@acme.example", letter);
         assertThat(got)
                 .singleElement()
@@ -261,8 +237,7 @@ class MultiChannelAlertTransportTest {
         int port = smtp("none", HOST);
         fails(mail(port, "starttls"), "STARTTLS");
         assertThat(got).isEmpty();
-        assertThatThrownBy(() -> mail(port, "none"))
-                .hasMessageContaining("no password is sent in clear");
+        assertThatThrownBy(() -> mail(port, "none")).hasMessageContaining("no password is sent in clear");
         send(with(with(mail(port, "starttls"), "user", ""), "tls", "none"));
         assertThat(got).hasSize(1);
         assertThat(logins).isEmpty();
@@ -283,22 +258,14 @@ class MultiChannelAlertTransportTest {
         Resource alert = mail(25, "starttls");
         assertThat(alert.toString()).doesNotContain(SECRET);
         assertThat(AlertSecretCipher.open(alert, "d1", KEYS.getPrivate())).isEmpty();
-        assertThat(AlertSecretCipher.open(alert, "l1", PKI.of("node", "l1").key())).isEmpty();
+        assertThat(AlertSecretCipher.open(alert, "l1", PKI.of("node", "l1").key()))
+                .isEmpty();
         Resource other = mail(26, "starttls");
-        Map<String, String> moved =
-                Map.of(
-                        other.optional().keySet().iterator().next(),
-                        alert.optional().values().iterator().next());
+        Map<String, String> moved = Map.of(
+                other.optional().keySet().iterator().next(),
+                alert.optional().values().iterator().next());
         fails(
-                new Resource(
-                        other.id(),
-                        "",
-                        "",
-                        "ops",
-                        other.type(),
-                        other.info(),
-                        Optional.empty(),
-                        moved),
+                new Resource(other.id(), "", "", "ops", other.type(), other.info(), Optional.empty(), moved),
                 "--secret-file");
         assertThat(AlertSecretCipher.isSecretMissing(with(alert, "smtp", "evil.example:25")))
                 .isTrue();
@@ -310,16 +277,15 @@ class MultiChannelAlertTransportTest {
     @Test
     void aServerThatNeverEndsOrNeverBeginsIsLeft() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
-            Thread.ofVirtual()
-                    .start(() -> {
-                        try (Socket peer = server.accept()) {
-                            while (true) {
-                                peer.getOutputStream().write(new byte[4096]);
-                            }
-                        } catch (IOException e) {
-                            // The node has hung up.
-                        }
-                    });
+            Thread.ofVirtual().start(() -> {
+                try (Socket peer = server.accept()) {
+                    while (true) {
+                        peer.getOutputStream().write(new byte[4096]);
+                    }
+                } catch (IOException e) {
+                    // The node has hung up.
+                }
+            });
             fails(mail(server.getLocalPort(), "starttls"), "too long");
             limit = Duration.ofMillis(300);
             fails(mail(server.getLocalPort(), "starttls"), "may or may not arrive");
@@ -327,32 +293,20 @@ class MultiChannelAlertTransportTest {
     }
 
     private Resource hook(String via, int status) throws Exception {
-        HttpsServer server =
-                HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        HttpsServer server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.setHttpsConfigurator(new HttpsConfigurator(certified(HOST)));
-        server.createContext(
-                "/" + SECRET,
-                exchange -> {
-                    logins.add(exchange.getRequestHeaders().getFirst("Authorization"));
-                    got.add(
-                            new String(
-                                    exchange.getRequestBody().readAllBytes(),
-                                    StandardCharsets.UTF_8));
-                    exchange.getResponseHeaders().add("Location", "/" + SECRET);
-                    exchange.sendResponseHeaders(status, -1);
-                    exchange.close();
-                });
+        server.createContext("/" + SECRET, exchange -> {
+            logins.add(exchange.getRequestHeaders().getFirst("Authorization"));
+            got.add(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+            exchange.getResponseHeaders().add("Location", "/" + SECRET);
+            exchange.sendResponseHeaders(status, -1);
+            exchange.close();
+        });
         server.start();
         servers.add(() -> server.stop(0));
         return sealed(
                 alert(Map.of("via", via)),
-                "https://"
-                        + HOST
-                        + ":"
-                        + server.getAddress().getPort()
-                        + "/"
-                        + SECRET
-                        + "\nBearer t");
+                "https://" + HOST + ":" + server.getAddress().getPort() + "/" + SECRET + "\nBearer t");
     }
 
     @Test
@@ -365,16 +319,14 @@ class MultiChannelAlertTransportTest {
                 .extracting(b -> b.get("text").string("type"))
                 .containsOnly("plain_text");
         send(hook("teams", 202));
-        assertThat(
-                        Json.parse(got.getLast())
-                                .list("attachments")
-                                .getFirst()
-                                .get("content")
-                                .list("body"))
+        assertThat(Json.parse(got.getLast())
+                        .list("attachments")
+                        .getFirst()
+                        .get("content")
+                        .list("body"))
                 .extracting(b -> b.list("inlines").getFirst().string("type"))
                 .containsOnly("TextRun");
-        assertThat(got)
-                .allSatisfy(body -> assertThat(body).contains("Grüße").doesNotContain("<!", "://"));
+        assertThat(got).allSatisfy(body -> assertThat(body).contains("Grüße").doesNotContain("<!", "://"));
         assertThat(logins).containsOnly("Bearer t");
         fails(hook("slack", 307), "HTTP status 307");
         assertThat(got).hasSize(4);
@@ -383,15 +335,8 @@ class MultiChannelAlertTransportTest {
     @ParameterizedTest
     @ValueSource(ints = {40, 5_000})
     void theLongestLetterFitsSlackAndTeams(int length) {
-        AlertMessage letter =
-                letter(
-                        Collections.nCopies(
-                                200,
-                                new AlertLine(
-                                        "rpo",
-                                        "client c",
-                                        "\"😀".repeat(length),
-                                        "x".repeat(length))));
+        AlertMessage letter = letter(
+                Collections.nCopies(200, new AlertLine("rpo", "client c", "\"😀".repeat(length), "x".repeat(length))));
         assertThat(letter.toTeams().print().getBytes(StandardCharsets.UTF_8).length)
                 .isLessThan(28_000);
         assertThat(letter.toSlack().list("blocks"))
@@ -406,70 +351,56 @@ class MultiChannelAlertTransportTest {
         Resource alert = alert(Map.of("via", "program", "program", "page"));
         fails(alert, "There is no program page");
         Path hooks = Files.createDirectory(data.resolve("hooks"));
-        Path page =
-                Files.writeString(
-                        hooks.resolve("page"), "#!/bin/sh\ncat > \"$HOLDFAST_SEVERITY\"\n");
+        Path page = Files.writeString(hooks.resolve("page"), "#!/bin/sh\ncat > \"$HOLDFAST_SEVERITY\"\n");
         Files.setPosixFilePermissions(hooks, PosixFilePermissions.fromString("rwx------"));
         Files.setPosixFilePermissions(page, PosixFilePermissions.fromString("rwxrwxrwx"));
         fails(alert, "chmod go-w");
         Files.setPosixFilePermissions(page, PosixFilePermissions.fromString("rwx------"));
         send(alert);
-        assertThat(Json.parse(Files.readString(hooks.resolve("critical"))))
-                .isEqualTo(LETTER.json());
+        assertThat(Json.parse(Files.readString(hooks.resolve("critical")))).isEqualTo(LETTER.json());
         Files.writeString(page, "#!/bin/sh\nexit 3\n");
         fails(alert, "exit code 3");
     }
 
     /** Like Exchange Online: password logins are switched off, and XOAUTH2 takes the mailbox with an access token. */
     private Resource exchange() throws Exception {
-        String expected =
-                "AUTH XOAUTH2 "
-                        + Base64.getEncoder()
-                                .encodeToString(
-                                        ("user=ada\1auth=Bearer " + TOKEN + "\1\1")
-                                                .getBytes(StandardCharsets.UTF_8));
-        SMTPServer server =
-                SMTPServer.port(0)
-                        .bindAddress(InetAddress.getLoopbackAddress())
-                        .hostName("mail")
-                        .insertReceivedHeaders(false)
-                        .requireTLS()
-                        .requireAuth()
-                        .startTlsSocketFactory(certified(HOST))
-                        .messageHandler((_, _, to, _) -> got.add(to))
-                        .authenticationHandlerFactory(
-                                new AuthenticationHandlerFactory() {
-                                    @Override
-                                    public List<String> getAuthenticationMechanisms() {
-                                        return List.of("LOGIN", "XOAUTH2");
-                                    }
+        String expected = "AUTH XOAUTH2 "
+                + Base64.getEncoder()
+                        .encodeToString(("user=ada\1auth=Bearer " + TOKEN + "\1\1").getBytes(StandardCharsets.UTF_8));
+        SMTPServer server = SMTPServer.port(0)
+                .bindAddress(InetAddress.getLoopbackAddress())
+                .hostName("mail")
+                .insertReceivedHeaders(false)
+                .requireTLS()
+                .requireAuth()
+                .startTlsSocketFactory(certified(HOST))
+                .messageHandler((_, _, to, _) -> got.add(to))
+                .authenticationHandlerFactory(new AuthenticationHandlerFactory() {
+                    @Override
+                    public List<String> getAuthenticationMechanisms() {
+                        return List.of("LOGIN", "XOAUTH2");
+                    }
 
-                                    @Override
-                                    public AuthenticationHandler create() {
-                                        return new AuthenticationHandler() {
-                                            @Override
-                                            public Optional<String> auth(
-                                                    String line, MessageContext context)
-                                                    throws RejectException {
-                                                if (!line.equals(expected)) {
-                                                    throw new RejectException(
-                                                            535,
-                                                            (line.contains("XOAUTH2")
-                                                                            ? "5.7.3 "
-                                                                            : "5.7.139 ")
-                                                                    + SECRET);
-                                                }
-                                                return Optional.empty();
-                                            }
+                    @Override
+                    public AuthenticationHandler create() {
+                        return new AuthenticationHandler() {
+                            @Override
+                            public Optional<String> auth(String line, MessageContext context) throws RejectException {
+                                if (!line.equals(expected)) {
+                                    throw new RejectException(
+                                            535, (line.contains("XOAUTH2") ? "5.7.3 " : "5.7.139 ") + SECRET);
+                                }
+                                return Optional.empty();
+                            }
 
-                                            @Override
-                                            public Object getIdentity() {
-                                                return "ada";
-                                            }
-                                        };
-                                    }
-                                })
-                        .build();
+                            @Override
+                            public Object getIdentity() {
+                                return "ada";
+                            }
+                        };
+                    }
+                })
+                .build();
         server.start();
         servers.add(server::stop);
         return mail(server.getPortAllocated(), "starttls");
@@ -477,34 +408,23 @@ class MultiChannelAlertTransportTest {
 
     /** Like the token endpoint of Entra ID. */
     private String tokenUrl() throws Exception {
-        Set<String> expected =
-                Set.of(
-                        "grant_type=client_credentials",
-                        "client_id=app",
-                        "client_secret=" + SECRET + "%2B",
-                        "scope=https%3A%2F%2Foutlook.office365.com%2F.default");
-        HttpsServer server =
-                HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        Set<String> expected = Set.of(
+                "grant_type=client_credentials",
+                "client_id=app",
+                "client_secret=" + SECRET + "%2B",
+                "scope=https%3A%2F%2Foutlook.office365.com%2F.default");
+        HttpsServer server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.setHttpsConfigurator(new HttpsConfigurator(certified(HOST)));
-        server.createContext(
-                "/token",
-                call -> {
-                    String form =
-                            new String(
-                                    call.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
-                    boolean valid = Set.of(form.split("&", -1)).equals(expected);
-                    String answer =
-                            valid
-                                    ? "{\"token_type\":\"Bearer\",\"expires_in\":3599,\"access_token\":\""
-                                            + TOKEN
-                                            + "\"}"
-                                    : "{\"error\":\"invalid_client\",\"error_description\":\"AADSTS7000215: "
-                                            + form
-                                            + "\"}";
-                    call.sendResponseHeaders(valid ? 200 : 401, 0);
-                    call.getResponseBody().write(answer.getBytes(StandardCharsets.UTF_8));
-                    call.close();
-                });
+        server.createContext("/token", call -> {
+            String form = new String(call.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+            boolean valid = Set.of(form.split("&", -1)).equals(expected);
+            String answer = valid
+                    ? "{\"token_type\":\"Bearer\",\"expires_in\":3599,\"access_token\":\"" + TOKEN + "\"}"
+                    : "{\"error\":\"invalid_client\",\"error_description\":\"AADSTS7000215: " + form + "\"}";
+            call.sendResponseHeaders(valid ? 200 : 401, 0);
+            call.getResponseBody().write(answer.getBytes(StandardCharsets.UTF_8));
+            call.close();
+        });
         server.start();
         servers.add(() -> server.stop(0));
         return "https://" + HOST + ":" + server.getAddress().getPort() + "/token";
@@ -520,45 +440,26 @@ class MultiChannelAlertTransportTest {
     @Test
     void logsInWithOAuthClientCredentials() throws Exception {
         Resource alert =
-                sealed(
-                        with(with(exchange(), "oauthTokenUrl", tokenUrl()), "oauthClientId", "app"),
-                        SECRET + "+");
+                sealed(with(with(exchange(), "oauthTokenUrl", tokenUrl()), "oauthClientId", "app"), SECRET + "+");
         assertThat(send(alert)).isEmpty();
         assertThat(got).containsExactly("ops@example.org");
         fails(sealed(alert, SECRET), "HTTP status 401 invalid_client AADSTS7000215");
         fails(sealed(with(alert, "user", "bob"), SECRET + "+"), "535 5.7.3");
-        assertThat(
-                        AlertSecretCipher.isSecretMissing(
-                                with(alert, "oauthTokenUrl", "https://other.example/")))
+        assertThat(AlertSecretCipher.isSecretMissing(with(alert, "oauthTokenUrl", "https://other.example/")))
                 .isTrue();
-        assertThat(
-                        AlertSecretCipher.isSecretMissing(
-                                with(with(alert, "oauthTokenUrl", ""), "oauthClientId", "")))
+        assertThat(AlertSecretCipher.isSecretMissing(with(with(alert, "oauthTokenUrl", ""), "oauthClientId", "")))
                 .isTrue();
-        assertThatThrownBy(() ->
-                        AlertSecretCipher.isSecretMissing(
-                                with(alert, "oauthTokenUrl", "http://other.example/")))
+        assertThatThrownBy(
+                        () -> AlertSecretCipher.isSecretMissing(with(alert, "oauthTokenUrl", "http://other.example/")))
                 .hasMessageContaining("https://");
     }
 
     @Test
     void addressesAreTakenAsMailProgramsShowThem() {
         Function<String, Resource> to =
-                text ->
-                        alert(
-                                Map.of(
-                                        "via",
-                                        "mail",
-                                        "smtp",
-                                        "mail:25",
-                                        "from",
-                                        "Backup <backup@x>",
-                                        "to",
-                                        text));
-        assertThat(
-                        to.apply(
-                                        "\"Doe, J. (j@home)\" <a@x>, b@x; Müller, Eva <c@x>\nmailto:d@x e@x (Night shift);")
-                                .info())
+                text -> alert(Map.of("via", "mail", "smtp", "mail:25", "from", "Backup <backup@x>", "to", text));
+        assertThat(to.apply("\"Doe, J. (j@home)\" <a@x>, b@x; Müller, Eva <c@x>\nmailto:d@x e@x (Night shift);")
+                        .info())
                 .containsEntry("from", "backup@x")
                 .containsEntry("to", "a@x\nb@x\nc@x\nd@x\ne@x");
         for (String wrong : List.of("a@x, ops", "ops, a@x", "Ops <a@x", ",", "a@x@y")) {
@@ -574,11 +475,7 @@ class MultiChannelAlertTransportTest {
                 "\"https://h/in?a=b@c\"\n\nauthorization: Basic b3BzOnBAcytz"
             })
     void aWebhooksPasswordIsSealedInTheFormThatOlderNodesRead(String secret) {
-        assertThat(
-                        AlertSecretCipher.open(
-                                sealed(alert(Map.of("via", "webhook")), secret),
-                                "l1",
-                                KEYS.getPrivate()))
+        assertThat(AlertSecretCipher.open(sealed(alert(Map.of("via", "webhook")), secret), "l1", KEYS.getPrivate()))
                 .contains("https://h/in?a=b@c\nBasic b3BzOnBAcytz");
     }
 }

@@ -17,31 +17,24 @@ import java.util.regex.Pattern;
  */
 public record ActionItem(String text, String button, String page) {
     private static final String CLIENT_PREFIX = "client ";
-    private static final Pattern RESTORE_COMMAND_PATTERN =
-            Pattern.compile("holdfast restore '?([0-9a-f-]{36})");
-    private static final Pattern JOB_COMMAND_PATTERN =
-            Pattern.compile("holdfast jobs [0-9a-f-]{36}");
+    private static final Pattern RESTORE_COMMAND_PATTERN = Pattern.compile("holdfast restore '?([0-9a-f-]{36})");
+    private static final Pattern JOB_COMMAND_PATTERN = Pattern.compile("holdfast jobs [0-9a-f-]{36}");
 
     /** Patterns of command-line wording, each with its replacement on a page. */
-    private static final List<Map.Entry<Pattern, String>> REPLACEMENTS =
-            List.of(
-                    replacement(" \\((holdfast[a-z ]+|--[a-z-]+)\\)", ""),
-                    replacement("(?s)\\. To get it: holdfast restore .*(?=\\. Merge what)", ""),
-                    replacement("^UNPROTECTED: this", "This"),
-                    replacement("^RPO AT RISK", "Not safe at both sites"),
-                    replacement("replication is [A-Z_]+, ", ""),
-                    replacement("data piece", "backup"),
-                    replacement(
-                            "ack policy protection: writes are refused",
-                            "changes are refused until both sites have them"),
-                    replacement(
-                            "was fenced by (?:epoch|failover) \\S+:",
-                            "was replaced by the other site:"),
-                    replacement("has reconciled", "has caught up"),
-                    replacement(" FAILED\\b", " failed"),
-                    replacement(" (CANCELLED|CHECKPOINTED)\\b", " was stopped"),
-                    replacement(" COMPLETE(_WITH_WARNINGS)?\\b", " is incomplete"),
-                    replacement("^ALARM", "Alarm about"));
+    private static final List<Map.Entry<Pattern, String>> REPLACEMENTS = List.of(
+            replacement(" \\((holdfast[a-z ]+|--[a-z-]+)\\)", ""),
+            replacement("(?s)\\. To get it: holdfast restore .*(?=\\. Merge what)", ""),
+            replacement("^UNPROTECTED: this", "This"),
+            replacement("^RPO AT RISK", "Not safe at both sites"),
+            replacement("replication is [A-Z_]+, ", ""),
+            replacement("data piece", "backup"),
+            replacement("ack policy protection: writes are refused", "changes are refused until both sites have them"),
+            replacement("was fenced by (?:epoch|failover) \\S+:", "was replaced by the other site:"),
+            replacement("has reconciled", "has caught up"),
+            replacement(" FAILED\\b", " failed"),
+            replacement(" (CANCELLED|CHECKPOINTED)\\b", " was stopped"),
+            replacement(" COMPLETE(_WITH_WARNINGS)?\\b", " is incomplete"),
+            replacement("^ALARM", "Alarm about"));
 
     private static Map.Entry<Pattern, String> replacement(String regex, String pageText) {
         return Map.entry(Pattern.compile(regex), pageText);
@@ -60,12 +53,10 @@ public record ActionItem(String text, String button, String page) {
 
     private static ActionItem ofNote(String note) {
         return CommandLink.lastIn(note)
-                .map(link ->
-                        new ActionItem(
-                                toPageText(
-                                        note.replaceFirst("[.;] (Next|[Ss]ee): holdfast .*", "")),
-                                link.label(),
-                                link.page()))
+                .map(link -> new ActionItem(
+                        toPageText(note.replaceFirst("[.;] (Next|[Ss]ee): holdfast .*", "")),
+                        link.label(),
+                        link.page()))
                 .orElseGet(() -> new ActionItem(toPageText(note), "", ""));
     }
 
@@ -95,12 +86,9 @@ public record ActionItem(String text, String button, String page) {
                     "unconfirmed",
                     "vanished",
                     "wal-stopped",
-                    "warned-backup" ->
-                    client;
-            case "group-incomplete", "key-waits", "not-pushed", "orphaned", "warm-stopped" ->
-                    command;
-            case "not-certified", "owner-asks" ->
-                    to("Read and answer", PageLinks.to("/do/owner/messages", "0", name));
+                    "warned-backup" -> client;
+            case "group-incomplete", "key-waits", "not-pushed", "orphaned", "warm-stopped" -> command;
+            case "not-certified", "owner-asks" -> to("Read and answer", PageLinks.to("/do/owner/messages", "0", name));
             case "not-theirs" -> to("Choose its owner", PageLinks.to("/do/client/set", "0", name));
             case "stranded-backup" -> to("See what may be lost", "/dr?show=loss");
             case "active-silent", "waits" -> to("Go to takeover", "/takeover");
@@ -116,20 +104,16 @@ public record ActionItem(String text, String button, String page) {
                     "index",
                     "pool-member",
                     "storage-lost",
-                    "record-not-copied" ->
-                    to("See the storage", "/storage");
+                    "record-not-copied" -> to("See the storage", "/storage");
             case "unreachable" ->
-                    need.subject().startsWith("catalog")
-                            ? to("See the catalogs", "/catalogs")
-                            : to("See the storage", "/storage");
+                need.subject().startsWith("catalog")
+                        ? to("See the catalogs", "/catalogs")
+                        : to("See the storage", "/storage");
             case "no-alert" -> to("Add an alert", "/alerts/channel");
             case "alert-fails" ->
-                    to(
-                            "Change the alert",
-                            PageLinks.to(
-                                    "/alerts/channel",
-                                    "alert",
-                                    name.replaceFirst(" at node \\S+$", "")));
+                to(
+                        "Change the alert",
+                        PageLinks.to("/alerts/channel", "alert", name.replaceFirst(" at node \\S+$", "")));
             case "rehearsal-due", "rehearsal-failed" -> to("See the rehearsals", "/dr#rehearsals");
             case "mass-expiry" -> to("See what goes", "/storage#endings");
             case "address-chain" -> to("See the addresses", "/replication");
@@ -137,16 +121,13 @@ public record ActionItem(String text, String button, String page) {
             case "audit-not-kept" -> to("See the audit log", "/audit");
             case "row-set-aside" -> to("See the catalogs", "/catalogs");
             case "clock" -> command.or(() -> to("See the nodes", "/cluster"));
-            case "console", "dial-in", "flood", "no-answer", "site-leaves" ->
-                    to("See the nodes", "/cluster");
+            case "console", "dial-in", "flood", "no-answer", "site-leaves" -> to("See the nodes", "/cluster");
             case "certificate" -> isOfClient ? command : to("See the certificates", "/keys");
             case "portal-ends" -> to("See the portals", "/do/portal/list");
             case "plan-stopped", "plan-test" ->
-                    need.next().startsWith("holdfast plan runs ")
-                            ? to(
-                                    "See the run",
-                                    "/plans/runs/" + PageLinks.urlEncode(lastWord(need.next())))
-                            : to("See the plans", "/plans");
+                need.next().startsWith("holdfast plan runs ")
+                        ? to("See the run", "/plans/runs/" + PageLinks.urlEncode(lastWord(need.next())))
+                        : to("See the plans", "/plans");
             case "approval" -> to("Decide", "/approvals/" + PageLinks.urlEncode(name));
             default -> Optional.empty();
         };

@@ -39,12 +39,11 @@ final class AnswerCache {
     private record Key(String userKey, String queryKey) {}
 
     private final InstantSource clock;
-    private final Map<Key, Slot> slots =
-            CacheBuilder.newBuilder()
-                    .maximumSize(MAX_ENTRIES)
-                    .expireAfterAccess(Duration.ofMinutes(10))
-                    .<Key, Slot>build()
-                    .asMap();
+    private final Map<Key, Slot> slots = CacheBuilder.newBuilder()
+            .maximumSize(MAX_ENTRIES)
+            .expireAfterAccess(Duration.ofMinutes(10))
+            .<Key, Slot>build()
+            .asMap();
 
     AnswerCache(InstantSource clock) {
         this.clock = clock;
@@ -57,31 +56,19 @@ final class AnswerCache {
      * @throws ApiException from {@code loader}; UNAVAILABLE while there is no answer yet
      */
     @SuppressWarnings("unchecked")
-    <T> CachedAnswer<T> get(
-            String userKey,
-            String queryKey,
-            Duration maxAge,
-            Duration maxWait,
-            Supplier<T> loader) {
+    <T> CachedAnswer<T> get(String userKey, String queryKey, Duration maxAge, Duration maxWait, Supplier<T> loader) {
         Slot slot = slots.computeIfAbsent(new Key(userKey, queryKey), _ -> new Slot());
         CachedAnswer<?> lastAnswer = slot.lastAnswer;
         if (lastAnswer != null && isYoungerThan(lastAnswer, maxAge)) {
             return (CachedAnswer<T>) lastAnswer;
         }
         CachedAnswer<?> usable =
-                lastAnswer != null && isYoungerThan(lastAnswer, maxAge.plus(MAX_STALENESS))
-                        ? lastAnswer
-                        : null;
+                lastAnswer != null && isYoungerThan(lastAnswer, maxAge.plus(MAX_STALENESS)) ? lastAnswer : null;
         try {
-            return (CachedAnswer<T>)
-                    slot.load(loader)
-                            .get(
-                                    (usable == null ? FIRST_LOAD_TIMEOUT : maxWait).toMillis(),
-                                    TimeUnit.MILLISECONDS);
+            return (CachedAnswer<T>) slot.load(loader)
+                    .get((usable == null ? FIRST_LOAD_TIMEOUT : maxWait).toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof RuntimeException cause
-                    ? cause
-                    : new IllegalStateException(e);
+            throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (TimeoutException e) {
@@ -89,8 +76,7 @@ final class AnswerCache {
                 return (CachedAnswer<T>) lastAnswer;
             }
         }
-        throw ApiException.unavailable(
-                "The cluster has not answered yet.", "Try again in a moment.");
+        throw ApiException.unavailable("The cluster has not answered yet.", "Try again in a moment.");
     }
 
     /**
@@ -116,9 +102,7 @@ final class AnswerCache {
             return new Freshness(urgent ? Duration.ZERO : pause, changedAt);
         }
         return new Freshness(
-                lastAnswer.requestedAt().isBefore(changedAt.plus(CATALOG_DELAY))
-                        ? CATALOG_DELAY
-                        : UNCHANGED_TTL,
+                lastAnswer.requestedAt().isBefore(changedAt.plus(CATALOG_DELAY)) ? CATALOG_DELAY : UNCHANGED_TTL,
                 changedAt);
     }
 
@@ -148,16 +132,14 @@ final class AnswerCache {
         synchronized CompletableFuture<CachedAnswer<?>> load(Supplier<?> loader) {
             if (pendingLoad == null || pendingLoad.isDone()) {
                 Instant at = clock.instant();
-                pendingLoad =
-                        CompletableFuture.supplyAsync(
-                                () -> {
-                                    CachedAnswer<?> answer =
-                                            new CachedAnswer<Object>(loader.get(), at);
-                                    loadTime = Duration.between(at, clock.instant());
-                                    lastAnswer = answer;
-                                    return answer;
-                                },
-                                Thread::startVirtualThread);
+                pendingLoad = CompletableFuture.supplyAsync(
+                        () -> {
+                            CachedAnswer<?> answer = new CachedAnswer<Object>(loader.get(), at);
+                            loadTime = Duration.between(at, clock.instant());
+                            lastAnswer = answer;
+                            return answer;
+                        },
+                        Thread::startVirtualThread);
             }
             return pendingLoad;
         }

@@ -116,8 +116,7 @@ public final class CommandRun {
             stderr.println("The command could not be completed. The node's log has the details.");
         } finally {
             if (stopped && end != State.DONE) {
-                stderr.println(
-                        "The command was stopped. Work that it started in the cluster continues.");
+                stderr.println("The command was stopped. Work that it started in the cluster continues.");
                 end = State.UNKNOWN;
             }
             out.close();
@@ -201,8 +200,7 @@ public final class CommandRun {
             if (now != State.RUNNING && !stdout().isBlank()) {
                 JsonNode json = (JsonNode) ApiJson.read(stdout(), JsonNode.class);
                 if (now != State.DONE && json.has("error")) {
-                    throw new ApiException(
-                            (ErrorView) ApiJson.read(stdout(), ErrorView.class), null);
+                    throw new ApiException((ErrorView) ApiJson.read(stdout(), ErrorView.class), null);
                 }
                 return type.cast(ApiJson.read(stdout(), type));
             }

@@ -55,7 +55,9 @@ public final class CommandRunner {
         if (!canRun(request, command.commandName())) {
             throw ApiException.forbidden(
                     "As %s you may not %s."
-                            .formatted(request.rights().title(), command.permission().deed()),
+                            .formatted(
+                                    request.rights().title(),
+                                    command.permission().deed()),
                     "Ask an administrator.");
         }
     }
@@ -68,10 +70,7 @@ public final class CommandRunner {
      * @param returnPath the target of that page's back button
      */
     public HttpResponse<?> runAndRedirect(
-            ConsoleRequest request,
-            FilledCommandForm invocation,
-            String confirmation,
-            String returnPath) {
+            ConsoleRequest request, FilledCommandForm invocation, String confirmation, String returnPath) {
         return request.redirect(run(request, invocation, confirmation, false).url(returnPath));
     }
 
@@ -80,11 +79,7 @@ public final class CommandRunner {
      *
      * @throws ApiException the error that the command printed
      */
-    public <T> T runForJson(
-            ConsoleRequest request,
-            FilledCommandForm invocation,
-            String confirmation,
-            Class<T> type) {
+    public <T> T runForJson(ConsoleRequest request, FilledCommandForm invocation, String confirmation, Class<T> type) {
         return run(request, invocation, confirmation, true).parseJson(type);
     }
 
@@ -93,38 +88,25 @@ public final class CommandRunner {
      *
      * @throws ApiException if it is not started: the user lacks the right, a value is invalid, or too many commands are running
      */
-    public CommandRun run(
-            ConsoleRequest request,
-            FilledCommandForm invocation,
-            String confirmation,
-            boolean json) {
+    public CommandRun run(ConsoleRequest request, FilledCommandForm invocation, String confirmation, boolean json) {
         requirePermission(request, invocation.spec());
         invocation.validate();
         Origin origin = request.origin();
         Path context = request.user().contextFile();
-        CommandRun run =
-                start(
-                        request.user().caller(),
-                        invocation,
-                        RUN_TIMEOUT,
-                        (out, err) -> {
-                            try (InServerCommandRunner sandbox =
-                                    new InServerCommandRunner(invocation, context, confirmation)) {
-                                int code = origin.during(() -> sandbox.run(out, err, json));
-                                if (sandbox.isUnconfirmed()) {
-                                    return CommandRun.State.UNCONFIRMED;
-                                }
-                                return sandbox.isAwaitingApproval()
-                                        ? CommandRun.State.WAITING
-                                        : CommandRun.State.of(code);
-                            }
-                        });
+        CommandRun run = start(request.user().caller(), invocation, RUN_TIMEOUT, (out, err) -> {
+            try (InServerCommandRunner sandbox = new InServerCommandRunner(invocation, context, confirmation)) {
+                int code = origin.during(() -> sandbox.run(out, err, json));
+                if (sandbox.isUnconfirmed()) {
+                    return CommandRun.State.UNCONFIRMED;
+                }
+                return sandbox.isAwaitingApproval() ? CommandRun.State.WAITING : CommandRun.State.of(code);
+            }
+        });
         run.await(json ? JSON_TIMEOUT : PAGE_WAIT);
         return run;
     }
 
-    synchronized CommandRun start(
-            Caller user, FilledCommandForm invocation, Duration timeout, CommandRun.Work work) {
+    synchronized CommandRun start(Caller user, FilledCommandForm invocation, Duration timeout, CommandRun.Work work) {
         List<CommandRun> running =
                 runs.stream().filter(r -> r.state() == CommandRun.State.RUNNING).toList();
         long own = running.stream().filter(r -> r.isOwnedBy(user)).count();
@@ -134,10 +116,9 @@ public final class CommandRunner {
                             .formatted(running.size(), own),
                     "Wait for one, or stop one under All commands.");
         }
-        runs.removeIf(earlier ->
-                earlier.isOwnedBy(user)
-                        && earlier.state() == CommandRun.State.UNCONFIRMED
-                        && earlier.spec().equals(invocation.spec())); // superseded by this run
+        runs.removeIf(earlier -> earlier.isOwnedBy(user)
+                && earlier.state() == CommandRun.State.UNCONFIRMED
+                && earlier.spec().equals(invocation.spec())); // superseded by this run
         evictOldRuns(user);
         CommandRun run = new CommandRun(user, invocation);
         runs.add(run);
@@ -162,9 +143,7 @@ public final class CommandRunner {
     }
 
     private void enforceTimeouts(CommandRun run, Duration timeout) {
-        for (Duration time = timeout;
-                run.await(time) == CommandRun.State.RUNNING;
-                time = PAGE_WAIT) {
+        for (Duration time = timeout; run.await(time) == CommandRun.State.RUNNING; time = PAGE_WAIT) {
             run.stop();
         }
         String id = run.id(); // the timer must not retain an evicted run

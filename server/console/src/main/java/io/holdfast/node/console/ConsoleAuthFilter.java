@@ -24,10 +24,7 @@ final class ConsoleAuthFilter extends AuthFilter<ConsoleRequest> {
     private final RequestBodyLimiter bodyLimiter = new RequestBodyLimiter();
     private final List<PageRedirectRule> redirectRules;
 
-    ConsoleAuthFilter(
-            SessionResolver sessions,
-            ConsoleContext context,
-            List<PageRedirectRule> redirectRules) {
+    ConsoleAuthFilter(SessionResolver sessions, ConsoleContext context, List<PageRedirectRule> redirectRules) {
         super(ConsoleRequest.class, context.clock());
         this.sessions = sessions;
         this.context = context;
@@ -43,25 +40,22 @@ final class ConsoleAuthFilter extends AuthFilter<ConsoleRequest> {
     protected Optional<HttpResponse<?>> admit(ConsoleRequest request) {
         HttpRequest<?> httpRequest = request.httpRequest();
         if (request.isForApi() && !request.isPublicRoute()) {
-            HttpResponse<?> error =
-                    request.errorPage(
-                            HttpStatus.NOT_FOUND,
-                            "Not found",
-                            "The API has no call %s %s."
-                                    .formatted(httpRequest.getMethodName(), httpRequest.getPath()),
-                            "The API is described at /api/v1/openapi.yml.");
+            HttpResponse<?> error = request.errorPage(
+                    HttpStatus.NOT_FOUND,
+                    "Not found",
+                    "The API has no call %s %s.".formatted(httpRequest.getMethodName(), httpRequest.getPath()),
+                    "The API is described at /api/v1/openapi.yml.");
             return Optional.of(ErrorPageHandler.preserveResponse(httpRequest, error));
         }
         if (request.isSignedIn()) {
             request.markAuthenticated(request.userName());
             return bodyLimiter.tryAcquire(request.userName(), httpRequest.getContentLength())
                     ? Optional.empty()
-                    : Optional.of(
-                            request.errorPage(
-                                    HttpStatus.TOO_MANY_REQUESTS,
-                                    "Nothing was done",
-                                    "You have sent this node too many large requests.",
-                                    "Try again in a minute, or in a shell."));
+                    : Optional.of(request.errorPage(
+                            HttpStatus.TOO_MANY_REQUESTS,
+                            "Nothing was done",
+                            "You have sent this node too many large requests.",
+                            "Try again in a minute, or in a shell."));
         }
         return request.checkAnonymousAccess();
     }

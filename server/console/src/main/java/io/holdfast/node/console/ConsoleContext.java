@@ -24,10 +24,8 @@ record ConsoleContext(
      * @param origin the browser's address
      */
     NodeApi apiFor(ConsoleUser user, Origin origin) {
-        return Apis.answering(call ->
-                origin.during(() ->
-                        ScopedValue.where(Caller.CURRENT, user.caller())
-                                .call(() -> send(user, call))));
+        return Apis.answering(call -> origin.during(
+                () -> ScopedValue.where(Caller.CURRENT, user.caller()).call(() -> send(user, call))));
     }
 
     private Object send(ConsoleUser user, Apis.Call call) {

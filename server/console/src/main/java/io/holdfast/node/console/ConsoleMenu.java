@@ -20,28 +20,27 @@ public final class ConsoleMenu {
         }
     }
 
-    public static final List<Item> ITEMS =
-            List.of(
-                    new Item("", "/", "overview", "Overview"),
-                    new Item("", "/jobs", "jobs", "Jobs"),
-                    new Item("", "/clients", "client", "Clients"),
-                    new Item("", "/report", "file", "Report"),
-                    new Item("Recover", "/restore", "restore", "Restore"),
-                    new Item("", "/dr", "dr", "Disaster recovery"),
-                    new Item("", "/plans", "play", "Recovery plans"),
-                    new Item("Set up", "/start", "plus", "First steps"),
-                    new Item("", "/policies", "policy", "Policies"),
-                    new Item("", "/replication", "replication", "Replication table"),
-                    new Item("", "/access", "user", "Access"),
-                    new Item("", "/approvals", "check", "Approvals"),
-                    new Item("", "/keys", "seal", "Keys"),
-                    new Item("", "/settings", "gear", "Settings"),
-                    new Item("Inspect", "/storage", "chart", "Storage"),
-                    new Item("", "/catalogs", "folder", "Catalogs"),
-                    new Item("", "/cluster", "group", "Cluster"),
-                    new Item("", "/alerts", "mail", "Alerts"),
-                    new Item("", "/audit", "clock", "Audit log"),
-                    new Item("", "/do", "play", "All commands"));
+    public static final List<Item> ITEMS = List.of(
+            new Item("", "/", "overview", "Overview"),
+            new Item("", "/jobs", "jobs", "Jobs"),
+            new Item("", "/clients", "client", "Clients"),
+            new Item("", "/report", "file", "Report"),
+            new Item("Recover", "/restore", "restore", "Restore"),
+            new Item("", "/dr", "dr", "Disaster recovery"),
+            new Item("", "/plans", "play", "Recovery plans"),
+            new Item("Set up", "/start", "plus", "First steps"),
+            new Item("", "/policies", "policy", "Policies"),
+            new Item("", "/replication", "replication", "Replication table"),
+            new Item("", "/access", "user", "Access"),
+            new Item("", "/approvals", "check", "Approvals"),
+            new Item("", "/keys", "seal", "Keys"),
+            new Item("", "/settings", "gear", "Settings"),
+            new Item("Inspect", "/storage", "chart", "Storage"),
+            new Item("", "/catalogs", "folder", "Catalogs"),
+            new Item("", "/cluster", "group", "Cluster"),
+            new Item("", "/alerts", "mail", "Alerts"),
+            new Item("", "/audit", "clock", "Audit log"),
+            new Item("", "/do", "play", "All commands"));
 
     private ConsoleMenu() {}
 
@@ -69,8 +68,7 @@ public final class ConsoleMenu {
         }
         return switch (path) {
             case "/audit", "/access" -> rights.may(Permission.AUDIT);
-            case "/start", "/replication", "/storage", "/catalogs", "/keys" ->
-                    rights.may(Permission.VIEW);
+            case "/start", "/replication", "/storage", "/catalogs", "/keys" -> rights.may(Permission.VIEW);
             case "/restore" -> rights.maySomewhere(Permission.RESTORE);
             case "/alerts/channel" -> rights.may(Permission.ADMINISTER);
             default -> true;

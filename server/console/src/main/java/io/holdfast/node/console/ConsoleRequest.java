@@ -32,8 +32,7 @@ import org.jspecify.annotations.Nullable;
 /** One request for a console page: the user, and the node as that user sees it. Not thread-safe. */
 public final class ConsoleRequest extends WebExchange {
     private static final TemplateEngine TEMPLATES =
-            TemplateEngine.createPrecompiled(
-                    null, ContentType.Html, ConsoleRequest.class.getClassLoader());
+            TemplateEngine.createPrecompiled(null, ContentType.Html, ConsoleRequest.class.getClassLoader());
 
     private static final Duration STATUS_TTL = Duration.ofSeconds(1);
     private static final Duration PAGE_LOAD_WAIT = Duration.ofMillis(30);
@@ -130,19 +129,17 @@ public final class ConsoleRequest extends WebExchange {
     }
 
     /** Like {@link #cached}, for a part of a page that may fail alone. */
-    public <T> AnswerOrError<T> tryCached(
-            String queryKey, Duration maxAge, Function<NodeApi, T> query) {
+    public <T> AnswerOrError<T> tryCached(String queryKey, Duration maxAge, Function<NodeApi, T> query) {
         return AnswerOrError.of(() -> cached(queryKey, maxAge, query));
     }
 
     /** Whether a restore or run that has ended has an undo copy; false if that is unknown. */
     public boolean isUndoable(UUID id) {
-        return Boolean.TRUE.equals(
-                tryCached(
-                                "undo " + id,
-                                Duration.ofSeconds(2),
-                                api -> !api.undoables(id.toString()).isEmpty())
-                        .value());
+        return Boolean.TRUE.equals(tryCached(
+                        "undo " + id,
+                        Duration.ofSeconds(2),
+                        api -> !api.undoables(id.toString()).isEmpty())
+                .value());
     }
 
     /** Returns the history of the last month, which several pages share. */
@@ -150,19 +147,16 @@ public final class ConsoleRequest extends WebExchange {
         return cachedUntilChange("history", api -> api.history(HistoryApi.Period.MONTH));
     }
 
-    private <T> CachedAnswer<T> cachedAnswer(
-            String queryKey, Duration maxAge, Function<NodeApi, T> query) {
+    private <T> CachedAnswer<T> cachedAnswer(String queryKey, Duration maxAge, Function<NodeApi, T> query) {
         NodeApi api = api();
         Instant freshSince = now().minus(maxAge);
-        CachedAnswer<T> answer =
-                context.answerCache()
-                        .get(
-                                userCacheKey(),
-                                queryKey,
-                                maxAge,
-                                (isRefresh() ? REFRESH_WAIT : PAGE_LOAD_WAIT)
-                                        .minusNanos(System.nanoTime() - startNanos),
-                                () -> query.apply(api));
+        CachedAnswer<T> answer = context.answerCache()
+                .get(
+                        userCacheKey(),
+                        queryKey,
+                        maxAge,
+                        (isRefresh() ? REFRESH_WAIT : PAGE_LOAD_WAIT).minusNanos(System.nanoTime() - startNanos),
+                        () -> query.apply(api));
         return trackStaleness(answer, freshSince);
     }
 
@@ -172,16 +166,14 @@ public final class ConsoleRequest extends WebExchange {
      */
     public <T> T cachedUntilChange(String queryKey, Function<NodeApi, T> query) {
         StatusView now = status();
-        Object inputs =
-                List.of(
-                        now.lineage(),
-                        now.appliedIndex(),
-                        now.protectedIndex(),
-                        now.catalogs(),
-                        now.needs().stream().map(need -> need.kind() + need.subject()).toList());
+        Object inputs = List.of(
+                now.lineage(),
+                now.appliedIndex(),
+                now.protectedIndex(),
+                now.catalogs(),
+                now.needs().stream().map(need -> need.kind() + need.subject()).toList());
         AnswerCache.Freshness wanted =
-                context.answerCache()
-                        .requiredFreshness(userCacheKey(), queryKey, inputs, !isRefresh());
+                context.answerCache().requiredFreshness(userCacheKey(), queryKey, inputs, !isRefresh());
         return trackStaleness(cachedAnswer(queryKey, wanted.maxAge(), query), wanted.changedAt())
                 .value();
     }
@@ -206,30 +198,21 @@ public final class ConsoleRequest extends WebExchange {
      */
     public MutableHttpResponse<?> render(String template, Object model) {
         return html(out ->
-                TEMPLATES.render(
-                        template + ".jte",
-                        Map.of("visit", this, "model", model),
-                        new WriterOutput(out)));
+                TEMPLATES.render(template + ".jte", Map.of("visit", this, "model", model), new WriterOutput(out)));
     }
 
     @Override
-    public MutableHttpResponse<?> errorPage(
-            HttpStatus code, String title, String message, String advice) {
+    public MutableHttpResponse<?> errorPage(HttpStatus code, String title, String message, String advice) {
         if (isForApi()) {
-            ApiException.Kind kind =
-                    code == HttpStatus.NOT_FOUND
-                            ? ApiException.Kind.NOT_FOUND
-                            : code.getCode() < 500
-                                    ? ApiException.Kind.USAGE
-                                    : ApiException.Kind.FAILED;
+            ApiException.Kind kind = code == HttpStatus.NOT_FOUND
+                    ? ApiException.Kind.NOT_FOUND
+                    : code.getCode() < 500 ? ApiException.Kind.USAGE : ApiException.Kind.FAILED;
             String error = ApiJson.print(new ApiException(kind, message, advice).view());
             return HttpResponse.status(code)
                     .body(error.getBytes(StandardCharsets.UTF_8))
                     .contentType(MediaType.APPLICATION_JSON);
         }
-        return render(
-                        "kit/problem",
-                        new ErrorPages.Shown(title, message, advice, canRenderLayout()))
+        return render("kit/problem", new ErrorPages.Shown(title, message, advice, canRenderLayout()))
                 .status(code);
     }
 

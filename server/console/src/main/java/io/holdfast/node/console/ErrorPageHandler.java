@@ -16,15 +16,13 @@ public class ErrorPageHandler {
     @Error(global = true)
     HttpResponse<?> handleException(HttpRequest<?> request, Throwable thrown) {
         return AuthFilter.exchange(request, ConsoleRequest.class)
-                .<HttpResponse<?>>map(exchange ->
-                        ErrorPages.forException(
-                                exchange, thrown, "node " + exchange.nodeInfo().node()))
+                .<HttpResponse<?>>map(exchange -> ErrorPages.forException(
+                        exchange, thrown, "node " + exchange.nodeInfo().node()))
                 .orElse(HttpResponse.badRequest());
     }
 
     /** Marks a response to be sent unchanged. Micronaut would otherwise replace a 404 with the generic not-found page. */
-    public static HttpResponse<?> preserveResponse(
-            HttpRequest<?> request, HttpResponse<?> response) {
+    public static HttpResponse<?> preserveResponse(HttpRequest<?> request, HttpResponse<?> response) {
         request.setAttribute(RESPONSE_ATTRIBUTE, response);
         return response;
     }

@@ -34,14 +34,13 @@ class LayoutController {
     @PublicRoute
     @Get(value = "/events", produces = MediaType.TEXT_EVENT_STREAM)
     HttpResponse<Flux<Event<String>>> streamEvents(ConsoleRequest request) {
-        Flux<Event<String>> events =
-                request.isSignedIn()
-                        ? reloadNotifier.stream()
-                                .startWith("open")
-                                .onBackpressureLatest()
-                                .take(MAX_STREAM_DURATION)
-                                .map(Event::of)
-                        : Flux.empty();
+        Flux<Event<String>> events = request.isSignedIn()
+                ? reloadNotifier.stream()
+                        .startWith("open")
+                        .onBackpressureLatest()
+                        .take(MAX_STREAM_DURATION)
+                        .map(Event::of)
+                : Flux.empty();
         return HttpResponse.ok(events).contentType(MediaType.TEXT_EVENT_STREAM_TYPE);
     }
 
@@ -55,28 +54,17 @@ class LayoutController {
     HttpResponse<?> searchPalette(ConsoleRequest request) {
         String typed = request.field("q").strip();
         String word = Letters.searchable(typed);
-        List<ConsoleMenu.Item> found =
-                Stream.concat(
-                                ConsoleMenu.itemsFor(request.rights()).stream(),
-                                request.status().clients().stream()
-                                        .map(c ->
-                                                new ConsoleMenu.Item(
-                                                        "",
-                                                        PageLinks.clientPage(c.name()),
-                                                        "client",
-                                                        c.name())))
-                        .filter(item -> Letters.searchable(item.name()).contains(word))
-                        .limit(MAX_SEARCH_RESULTS)
-                        .collect(Collectors.toCollection(ArrayList::new));
+        List<ConsoleMenu.Item> found = Stream.concat(
+                        ConsoleMenu.itemsFor(request.rights()).stream(),
+                        request.status().clients().stream()
+                                .map(c -> new ConsoleMenu.Item("", PageLinks.clientPage(c.name()), "client", c.name())))
+                .filter(item -> Letters.searchable(item.name()).contains(word))
+                .limit(MAX_SEARCH_RESULTS)
+                .collect(Collectors.toCollection(ArrayList::new));
         if (word.matches("[0-9a-f-]{36}")) {
             found.add(new ConsoleMenu.Item("", "/jobs/" + word, "jobs", "Job " + word));
         } else if (!word.isEmpty()) {
-            found.add(
-                    new ConsoleMenu.Item(
-                            "",
-                            PageLinks.to("/restore", "q", typed),
-                            "file",
-                            "Files called " + typed));
+            found.add(new ConsoleMenu.Item("", PageLinks.to("/restore", "q", typed), "file", "Files called " + typed));
         }
         return request.render("kit/palette", found);
     }

@@ -18,56 +18,44 @@ class ActionItemTest {
 
     @Test
     void noCommandOptionOrStateIsLeftInWhatStatusSays() {
-        List<Fact> facts =
-                List.of(
-                        new Fact.AtRisk("ASYNC", 1, 2, 3, 4, true, Optional.of(Site.DR)),
-                        new Fact.NotShipped(2, 1, "db1", true),
-                        new Fact.Fenced(Site.LOCAL, "2.dr", Site.DR),
-                        new Fact.Returned(Site.LOCAL, 2),
-                        new Fact.Suspended("db1", 1, Site.DR),
-                        new Fact.PendingApproval(ID, "ada", "expire 1 data piece"));
-        List<ActionItem> all =
-                HealthChecks.evaluate(facts, 3_600_000_000L).stream().map(ActionItem::of).toList();
+        List<Fact> facts = List.of(
+                new Fact.AtRisk("ASYNC", 1, 2, 3, 4, true, Optional.of(Site.DR)),
+                new Fact.NotShipped(2, 1, "db1", true),
+                new Fact.Fenced(Site.LOCAL, "2.dr", Site.DR),
+                new Fact.Returned(Site.LOCAL, 2),
+                new Fact.Suspended("db1", 1, Site.DR),
+                new Fact.PendingApproval(ID, "ada", "expire 1 data piece"));
+        List<ActionItem> all = HealthChecks.evaluate(facts, 3_600_000_000L).stream()
+                .map(ActionItem::of)
+                .toList();
 
         assertThat(all)
                 .hasSameSizeAs(facts)
-                .allSatisfy(todo ->
-                        assertThat(todo.text())
-                                .doesNotContainPattern(
-                                        "holdfast|--|[A-Z]{3}|epoch|piece|ack policy|\\dT\\d"));
+                .allSatisfy(todo -> assertThat(todo.text())
+                        .doesNotContainPattern("holdfast|--|[A-Z]{3}|epoch|piece|ack policy|\\dT\\d"));
         assertThat(all.getLast().page()).isEqualTo("/approvals/" + ID);
     }
 
     @Test
     void aStoppedRunLeadsToItsPage() {
-        Need stopped =
-                new Need("plan-stopped", "plan shop", "It has stopped", "holdfast plan runs " + ID);
+        Need stopped = new Need("plan-stopped", "plan shop", "It has stopped", "holdfast plan runs " + ID);
 
         assertThat(ActionItem.of(stopped).page()).isEqualTo("/plans/runs/" + ID);
     }
 
     @Test
     void aFailedBackupLeadsToItsJobAndKeepsItsAgentsWords() {
-        assertThat(
-                        ActionItem.of(
-                                new Need(
-                                        "failed-backup",
-                                        "client db1",
-                                        "The one of 2026-13-45T00:00:00Z FAILED, \"fsck FAILED (--all)\"",
-                                        "holdfast jobs " + ID)))
-                .isEqualTo(
-                        new ActionItem(
-                                "The one of 2026-13-45T00:00:00Z failed, \"fsck FAILED (--all)\"",
-                                "See why",
-                                "/jobs/" + ID));
+        assertThat(ActionItem.of(new Need(
+                        "failed-backup",
+                        "client db1",
+                        "The one of 2026-13-45T00:00:00Z FAILED, \"fsck FAILED (--all)\"",
+                        "holdfast jobs " + ID)))
+                .isEqualTo(new ActionItem(
+                        "The one of 2026-13-45T00:00:00Z failed, \"fsck FAILED (--all)\"", "See why", "/jobs/" + ID));
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '`',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
                     key-waits        | site dr               | holdfast key release                           | /do/key/release
                     orphaned         | owner a b             | holdfast owner set 'a b' --person USER         | /do/owner/set?0=a%20b
                     warm-stopped     | client db1            | holdfast client warm db1 --overwrite --dry-run | /do/client/warm?0=db1&overwrite=true&dry-run=true
@@ -87,19 +75,16 @@ class ActionItemTest {
 
     @Test
     void aRefusalForAnUnsignedReportLeadsToIt() {
-        assertThat(
-                        CommandLink.lastIn("Review and sign it: holdfast reconcile")
-                                .map(CommandLink::page))
+        assertThat(CommandLink.lastIn("Review and sign it: holdfast reconcile").map(CommandLink::page))
                 .hasValue("/dr#report");
         assertThat(CommandLink.lastIn("Run holdfast init here.")).isEmpty();
     }
 
     @Test
     void oneChangeIsNotCountedAsMany() {
-        assertThat(
-                        HealthChecks.evaluate(List.of(new Fact.Returned(Site.LOCAL, 1)), 0)
-                                .getFirst()
-                                .what())
+        assertThat(HealthChecks.evaluate(List.of(new Fact.Returned(Site.LOCAL, 1)), 0)
+                        .getFirst()
+                        .what())
                 .contains("1 changed resource;");
     }
 }

@@ -39,9 +39,8 @@ class AnswerCacheTest {
         CompletableFuture<String> hangs = new CompletableFuture<>();
         assertThat(recent.get("ada", "status", FRESH, Duration.ZERO, hangs::join))
                 .isEqualTo(new CachedAnswer<>("old", Instant.EPOCH));
-        assertThat(
-                        recent.get("ada", "status", FRESH, Duration.ofMillis(50), () -> "unasked")
-                                .value())
+        assertThat(recent.get("ada", "status", FRESH, Duration.ofMillis(50), () -> "unasked")
+                        .value())
                 .isEqualTo("old");
         hangs.complete("new");
         assertThat(get("ada", hangs::join)).isEqualTo("new");
@@ -51,26 +50,19 @@ class AnswerCacheTest {
     void aRefusalIsNotHiddenBehindAnOldAnswer() {
         get("ada", () -> "old");
         now = now.plus(FRESH);
-        assertThatThrownBy(() ->
-                        get(
-                                "ada",
-                                () -> {
-                                    throw new ApiException(ApiException.Kind.REFUSED, "no", "");
-                                }))
+        assertThatThrownBy(() -> get("ada", () -> {
+                    throw new ApiException(ApiException.Kind.REFUSED, "no", "");
+                }))
                 .isInstanceOf(ApiException.class);
     }
 
     private String kept(int record, boolean urgent, String answer) {
-        Duration fresh = recent.requiredFreshness("ada", "history", record, urgent).maxAge();
-        return recent.get(
-                        "ada",
-                        "history",
-                        fresh,
-                        LONG,
-                        () -> {
-                            now = now.plusMillis(100);
-                            return answer;
-                        })
+        Duration fresh =
+                recent.requiredFreshness("ada", "history", record, urgent).maxAge();
+        return recent.get("ada", "history", fresh, LONG, () -> {
+                    now = now.plusMillis(100);
+                    return answer;
+                })
                 .value();
     }
 

@@ -17,13 +17,12 @@ class CommandRunnerTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static final FilledCommandForm CHECK =
             FilledCommandForm.of("key check", Map.of("passphrase-file", "correct horse"));
-    private static final CommandRun.Work ENDLESS =
-            (_, _) -> {
-                while (!Thread.currentThread().isInterrupted()) {
-                    LockSupport.park();
-                }
-                return CommandRun.State.FAILED;
-            };
+    private static final CommandRun.Work ENDLESS = (_, _) -> {
+        while (!Thread.currentThread().isInterrupted()) {
+            LockSupport.park();
+        }
+        return CommandRun.State.FAILED;
+    };
 
     private final CommandRunner commands = new CommandRunner();
 
@@ -37,15 +36,10 @@ class CommandRunnerTest {
     }
 
     private CommandRun printing(String name, String text) {
-        CommandRun run =
-                commands.start(
-                        person(name),
-                        CHECK,
-                        LONG,
-                        (out, _) -> {
-                            out.print(text);
-                            return CommandRun.State.DONE;
-                        });
+        CommandRun run = commands.start(person(name), CHECK, LONG, (out, _) -> {
+            out.print(text);
+            return CommandRun.State.DONE;
+        });
         assertThat(run.await(LONG)).isEqualTo(CommandRun.State.DONE);
         return run;
     }

@@ -56,8 +56,7 @@ class ConsoleAuthFilterTest {
     private static PageServer server;
     private static int port;
 
-    private record Ada(Caller caller, Path contextFile, String csrfToken)
-            implements ConsoleUser, SessionResolver {
+    private record Ada(Caller caller, Path contextFile, String csrfToken) implements ConsoleUser, SessionResolver {
         @Override
         public RestClient restClient(Endpoint rest) {
             throw new AssertionError("A request has reached the node");
@@ -77,18 +76,14 @@ class ConsoleAuthFilterTest {
             port = free.getLocalPort();
         }
         Endpoint at = Endpoint.of("127.0.0.1", port);
-        server =
-                ConsoleApp.start(
-                        at,
-                        new ConsoleNodeInfo("acme", "l1", "local", at),
-                        HttpsCertificate.of(company, NODE, _ -> {}),
-                        new PageReloadNotifier(),
-                        new Ada(
-                                Caller.operator("ada", Rights.ADMINISTRATOR, null),
-                                company,
-                                "right"),
-                        InstantSource.system(),
-                        Apis.of());
+        server = ConsoleApp.start(
+                at,
+                new ConsoleNodeInfo("acme", "l1", "local", at),
+                HttpsCertificate.of(company, NODE, _ -> {}),
+                new PageReloadNotifier(),
+                new Ada(Caller.operator("ada", Rights.ADMINISTRATOR, null), company, "right"),
+                InstantSource.system(),
+                Apis.of());
     }
 
     private static void save(TlsMaterial tls, Path folder) throws IOException {
@@ -118,14 +113,13 @@ class ConsoleAuthFilterTest {
     }
 
     private static String ask(String route, String headers, String form) throws IOException {
-        return send(
-                route.replaceAll("\\{.*?}", new UUID(1, 1).toString())
-                        + " HTTP/1.1\r\nHost: l1\r\nConnection: close\r\n"
-                        + headers
-                        + "Content-Type: application/x-www-form-urlencoded\r\nContent-Length: "
-                        + form.length()
-                        + "\r\n\r\n"
-                        + form);
+        return send(route.replaceAll("\\{.*?}", new UUID(1, 1).toString())
+                + " HTTP/1.1\r\nHost: l1\r\nConnection: close\r\n"
+                + headers
+                + "Content-Type: application/x-www-form-urlencoded\r\nContent-Length: "
+                + form.length()
+                + "\r\n\r\n"
+                + form);
     }
 
     @Test
@@ -141,17 +135,15 @@ class ConsoleAuthFilterTest {
 
     @Test
     void aFormNeedsItsSessionsTokenAndThisOrigin() throws IOException {
-        for (String route :
-                server.protectedRoutes().stream()
-                        .filter(r -> !r.matches("(GET|HEAD) .*"))
-                        .toList()) {
+        for (String route : server.protectedRoutes().stream()
+                .filter(r -> !r.matches("(GET|HEAD) .*"))
+                .toList()) {
             assertThat(ask(route, SESSION, "")).as(route).contains("belongs to another session");
             assertThat(ask(route, SESSION + "Sec-Fetch-Site: same-site\r\n", "csrf=right"))
                     .as(route)
                     .contains("another website");
         }
-        assertThat(ask("POST /login", "Origin: https://evil.example\r\n", ""))
-                .contains("another website");
+        assertThat(ask("POST /login", "Origin: https://evil.example\r\n", "")).contains("another website");
         assertThat(ask("POST /nowhere", SESSION, "csrf=wrong")).startsWith("HTTP/1.1 403");
         assertThat(ask("POST /nowhere", SESSION, "csrf=%zz")).startsWith("HTTP/1.1 400");
         assertThat(ask("POST /nowhere", SESSION + "Origin: https://l1\r\n", "csrf=right"))
@@ -174,15 +166,13 @@ class ConsoleAuthFilterTest {
     private static int answered(String headers) throws IOException {
         try (SSLSocket socket = connect()) {
             BufferedReader in =
-                    new BufferedReader(
-                            new InputStreamReader(
-                                    socket.getInputStream(), StandardCharsets.ISO_8859_1));
+                    new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.ISO_8859_1));
             for (int answers = 1; answers < 40; answers++) {
                 socket.getOutputStream()
-                        .write(
-                                ("GET /assets/htmx.js HTTP/1.1\r\nHost: l1\r\n" + headers + "\r\n")
-                                        .getBytes(StandardCharsets.UTF_8));
-                List<String> head = in.lines().takeWhile(line -> !line.isEmpty()).toList();
+                        .write(("GET /assets/htmx.js HTTP/1.1\r\nHost: l1\r\n" + headers + "\r\n")
+                                .getBytes(StandardCharsets.UTF_8));
+                List<String> head =
+                        in.lines().takeWhile(line -> !line.isEmpty()).toList();
                 assertThat(head.getFirst()).contains("200");
                 for (String line : head) {
                     if (line.toLowerCase(Locale.ROOT).startsWith("content-length: ")) {
@@ -211,7 +201,8 @@ class ConsoleAuthFilterTest {
         assertThat(ask("POST /login", "Content-Encoding: gzip\r\n", "x")).isEmpty();
         assertThat(send("POST /login HTTP/1.1\r\nHost: l1\r\nTransfer-Encoding: chunked\r\n\r\n"))
                 .isEmpty();
-        assertThat(send("GET /assets/htmx.js HTTP/1.1\r\nHost: l1\r\n\r\n".repeat(20))).isEmpty();
+        assertThat(send("GET /assets/htmx.js HTTP/1.1\r\nHost: l1\r\n\r\n".repeat(20)))
+                .isEmpty();
         assertThat(ask("GET /assets/../logback.xml", "", "")).doesNotContain("200 OK");
     }
 
@@ -229,15 +220,15 @@ class ConsoleAuthFilterTest {
     void aHeadOfVeryManyPartsIsCutBeforeItEnds() throws IOException {
         String begun = "GET /assets/logo.svg HTTP/1.1\r\nHost: l1\r\n";
         assertThat(ask("GET /login", "a:\r\n".repeat(1000), "")).isEmpty();
-        assertThat(ask("GET /login", "Cookie: " + "a=;".repeat(1000) + "\r\n", "")).isEmpty();
-        assertThat(ask("GET /login", "Accept: " + "a/b,".repeat(1000) + "\r\n", "")).isEmpty();
+        assertThat(ask("GET /login", "Cookie: " + "a=;".repeat(1000) + "\r\n", ""))
+                .isEmpty();
+        assertThat(ask("GET /login", "Accept: " + "a/b,".repeat(1000) + "\r\n", ""))
+                .isEmpty();
         assertThat(ask("GET /login?" + "a&".repeat(1000), "", "")).isEmpty();
         try (SSLSocket socket = connect()) {
             socket.setSoTimeout(30_000); // before the request's deadline
             socket.getOutputStream()
-                    .write(
-                            (begun + "\r\n" + begun + "a:\r\n".repeat(1000))
-                                    .getBytes(StandardCharsets.UTF_8));
+                    .write((begun + "\r\n" + begun + "a:\r\n".repeat(1000)).getBytes(StandardCharsets.UTF_8));
             assertThat(catchThrowable(() -> socket.getInputStream().readAllBytes()))
                     .matches(thrown -> !(thrown instanceof SocketTimeoutException));
         }
@@ -254,16 +245,13 @@ class ConsoleAuthFilterTest {
     void whoAsksForNewKeysAgainAndAgainIsCutAndNamed() throws IOException {
         InetAddress his = InetAddress.ofLiteral("127.0.0.2");
         while (!HandshakeLimiter.floods().contains(new Flood(port, "127.0.0.2", ""))) {
-            try (SSLSocket socket =
-                    (SSLSocket)
-                            BROWSER.getSocketFactory().createSocket("127.0.0.1", port, his, 0)) {
-                assertThatIOException()
-                        .isThrownBy(() -> {
-                            for (int i = 0; i < 50_000; i++) {
-                                socket.startHandshake(); // in TLS 1.3 a KeyUpdate, which is
-                                // answered
-                            }
-                        });
+            try (SSLSocket socket = (SSLSocket) BROWSER.getSocketFactory().createSocket("127.0.0.1", port, his, 0)) {
+                assertThatIOException().isThrownBy(() -> {
+                    for (int i = 0; i < 50_000; i++) {
+                        socket.startHandshake(); // in TLS 1.3 a KeyUpdate, which is
+                        // answered
+                    }
+                });
             }
         }
         assertThat(ask("POST /login", "", "x".repeat(9000)))
@@ -276,34 +264,28 @@ class ConsoleAuthFilterTest {
     void aStrangerSendsNoRequestByteByByte() throws IOException {
         String request = "GET /login HTTP/1.1\r\nHost: l1\r\nA: " + "a".repeat(2_000) + "\r\n\r\n";
         try (SSLSocket socket = connect()) {
-            assertThatIOException()
-                    .isThrownBy(() -> {
-                        for (byte each : request.getBytes(StandardCharsets.UTF_8)) {
-                            socket.getOutputStream().write(each);
-                        }
-                        var _ = new DataInputStream(socket.getInputStream()).readByte();
-                    });
+            assertThatIOException().isThrownBy(() -> {
+                for (byte each : request.getBytes(StandardCharsets.UTF_8)) {
+                    socket.getOutputStream().write(each);
+                }
+                var _ = new DataInputStream(socket.getInputStream()).readByte();
+            });
         }
     }
 
     @Test
     void theCompanysCertificateIsShownUnlessItsKeyIsAnothers(@TempDir Path mixed) throws Exception {
         try (SSLSocket socket = connect()) {
-            assertThat(
-                            PeerIdentity.from(
-                                            (X509Certificate)
-                                                    socket.getSession().getPeerCertificates()[0])
-                                    .id())
+            assertThat(PeerIdentity.from((X509Certificate) socket.getSession().getPeerCertificates()[0])
+                            .id())
                     .isEqualTo("company");
         }
         Pem.writeCertificates(
-                mixed.resolve("cert.pem"), PKI.of(PeerIdentity.NODE_ROLE, "other").chain());
+                mixed.resolve("cert.pem"),
+                PKI.of(PeerIdentity.NODE_ROLE, "other").chain());
         Pem.writeKey(mixed.resolve("key.pem"), NODE.key());
         List<String> problems = new ArrayList<>();
         HttpsCertificate.of(mixed, NODE, problems::add);
-        assertThat(problems)
-                .singleElement()
-                .asString()
-                .contains("node's own certificate", "not match the first");
+        assertThat(problems).singleElement().asString().contains("node's own certificate", "not match the first");
     }
 }

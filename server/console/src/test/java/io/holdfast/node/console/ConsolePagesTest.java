@@ -55,21 +55,9 @@ class ConsolePagesTest extends HostedConsole {
 
     private static void addClient(UUID id, String name, Map<String, String> more) {
         Map<String, String> fields = new HashMap<>(more);
-        fields.putAll(
-                Map.of(
-                        "address",
-                        name + ":3456",
-                        "source",
-                        "/home",
-                        "owner",
-                        "ada",
-                        "group",
-                        "standard"));
+        fields.putAll(Map.of("address", name + ":3456", "source", "/home", "owner", "ada", "group", "standard"));
         node.api.resources.add(
-                ResourceView.of(
-                        EditableResourceType.CLIENT.toResource(
-                                id, name, fields, "", Optional.empty()),
-                        1));
+                ResourceView.of(EditableResourceType.CLIENT.toResource(id, name, fields, "", Optional.empty()), 1));
     }
 
     private static String page(String path) throws Exception {
@@ -82,9 +70,7 @@ class ConsolePagesTest extends HostedConsole {
         return http.send(
                 request(ADMIN, path)
                         .header("Content-Type", "application/x-www-form-urlencoded")
-                        .POST(
-                                HttpRequest.BodyPublishers.ofString(
-                                        "csrf=token-" + ADMIN + "&" + form))
+                        .POST(HttpRequest.BodyPublishers.ofString("csrf=token-" + ADMIN + "&" + form))
                         .build(),
                 HttpResponse.BodyHandlers.ofString());
     }
@@ -94,27 +80,24 @@ class ConsolePagesTest extends HostedConsole {
     void everyFormThatIsSentTwiceIsCarriedOutOnce() throws Exception {
         frozenTime = Instant.now();
         node.api.problem = ApiException.unknown("No answer.", "");
-        List<String> routes =
-                console.protectedRoutes().stream()
-                        .filter(route -> !route.matches("(GET|HEAD) .*"))
-                        .toList();
+        List<String> routes = console.protectedRoutes().stream()
+                .filter(route -> !route.matches("(GET|HEAD) .*"))
+                .toList();
         assertThat(routes).contains("POST /takeover", "POST /do/{+words}");
         for (String route : routes) {
-            String path =
-                    route.substring("POST ".length())
-                            .replace("{+words}", "export")
-                            .replace("{version}", "1")
-                            .replaceAll("\\{.*?}", ID.toString());
-            String form =
-                    route.contains("/plans/runs")
-                            ? "action=RETRY"
-                            : "action=BACK_UP&client=crit&piece=" + ID;
+            String path = route.substring("POST ".length())
+                    .replace("{+words}", "export")
+                    .replace("{version}", "1")
+                    .replaceAll("\\{.*?}", ID.toString());
+            String form = route.contains("/plans/runs") ? "action=RETRY" : "action=BACK_UP&client=crit&piece=" + ID;
             int before = CALLS.get();
             HttpResponse<String> first = send(path, form);
             int after = CALLS.get();
             HttpResponse<String> second = send(path, form);
             assertThat(after).as(route).isGreaterThan(before);
-            assertThat(CALLS).as("%s, answered with %s", route, first.statusCode()).hasValue(after);
+            assertThat(CALLS)
+                    .as("%s, answered with %s", route, first.statusCode())
+                    .hasValue(after);
             assertThat(second.statusCode()).as(route).isEqualTo(first.statusCode());
             assertThat(second.body()).as(route).isEqualTo(first.body());
         }
@@ -124,46 +107,34 @@ class ConsolePagesTest extends HostedConsole {
     @Test
     void everyKindOfProblemLeadsToAPageOfItsOwn() throws IOException {
         String manual = Files.readString(Path.of("../../docs/messages.md"));
-        List<String> kinds =
-                Pattern.compile("(?m)^\\| `([^`]+)`")
-                        .matcher(
-                                manual.replaceFirst(
-                                        "(?s).*\n## What needs attention\n(.*?)\n## .*", "$1"))
-                        .results()
-                        .map(row -> row.group(1))
-                        .toList();
-        List<String> pages =
-                console.protectedRoutes().stream()
-                        .filter(route -> route.startsWith("GET "))
-                        .map(route ->
-                                route.substring("GET ".length())
-                                        .replace("{+words}", ".+")
-                                        .replaceAll("\\{.*?}", "[^/]+"))
-                        .toList();
-        assertThat(kinds)
-                .contains("rpo", "approval")
-                .allSatisfy(kind -> {
-                    ActionItem item =
-                            ActionItem.of(
-                                    new StatusView.Need(kind, "thing x", "", "holdfast status"));
-                    assertThat(item.page().replaceFirst("[?#].*", ""))
-                            .as(kind)
-                            .isNotEqualTo("/alerts")
-                            .matches(path -> pages.stream().anyMatch(path::matches));
-                    assertThat(item.isOpenTo(Rights.ADMINISTRATOR)).as(kind).isTrue();
-                });
+        List<String> kinds = Pattern.compile("(?m)^\\| `([^`]+)`")
+                .matcher(manual.replaceFirst("(?s).*\n## What needs attention\n(.*?)\n## .*", "$1"))
+                .results()
+                .map(row -> row.group(1))
+                .toList();
+        List<String> pages = console.protectedRoutes().stream()
+                .filter(route -> route.startsWith("GET "))
+                .map(route -> route.substring("GET ".length())
+                        .replace("{+words}", ".+")
+                        .replaceAll("\\{.*?}", "[^/]+"))
+                .toList();
+        assertThat(kinds).contains("rpo", "approval").allSatisfy(kind -> {
+            ActionItem item = ActionItem.of(new StatusView.Need(kind, "thing x", "", "holdfast status"));
+            assertThat(item.page().replaceFirst("[?#].*", ""))
+                    .as(kind)
+                    .isNotEqualTo("/alerts")
+                    .matches(path -> pages.stream().anyMatch(path::matches));
+            assertThat(item.isOpenTo(Rights.ADMINISTRATOR)).as(kind).isTrue();
+        });
     }
 
     @Test
     void aUserWithAScopeGetsNoLinkThatIsRefused() throws Exception {
-        node.api.needs =
-                List.of(new StatusView.Need("disk", "node l1", "It fills", "holdfast status"));
+        node.api.needs = List.of(new StatusView.Need("disk", "node l1", "It fills", "holdfast status"));
         for (String path : List.of("/", "/alerts")) {
             assertThat(get("viewer:group=standard", path).body())
-                    .contains(
-                            "It fills", "<h2>Recover</h2>", "<h2>Set up</h2>", "href=\"/clients\"")
-                    .doesNotContainPattern(
-                            "href=\"/(start|replication|storage|catalogs|restore|audit|access)\"");
+                    .contains("It fills", "<h2>Recover</h2>", "<h2>Set up</h2>", "href=\"/clients\"")
+                    .doesNotContainPattern("href=\"/(start|replication|storage|catalogs|restore|audit|access)\"");
         }
     }
 
@@ -174,7 +145,8 @@ class ConsolePagesTest extends HostedConsole {
                 .contains("Retire 2 clients?", "since retired: old");
         assertThat(post(ADMIN, "/clients", "action=RESUME" + all).body())
                 .contains("Resume 1 client?", "since not retired: crit, web");
-        assertThat(post(ADMIN, "/clients", "action=MOVE&group=standard&reviewed=1" + all).body())
+        assertThat(post(ADMIN, "/clients", "action=MOVE&group=standard&reviewed=1" + all)
+                        .body())
                 .contains("There is nothing to do")
                 .doesNotContain("btn primary");
         assertThat(node.api.asked).noneMatch(call -> call.startsWith("change"));
@@ -182,26 +154,23 @@ class ConsolePagesTest extends HostedConsole {
 
     @Test
     void aBulkActionThatNeedsApprovalLeadsToTheApprovals() throws Exception {
-        node.api.refusalOfChanges =
-                ApiException.waiting("It waits.", "holdfast approval approve " + ID);
-        assertThat(
-                        send("/clients", "action=RETIRE&client=web&reviewed=1")
-                                .headers()
-                                .firstValue("Location"))
+        node.api.refusalOfChanges = ApiException.waiting("It waits.", "holdfast approval approve " + ID);
+        assertThat(send("/clients", "action=RETIRE&client=web&reviewed=1")
+                        .headers()
+                        .firstValue("Location"))
                 .hasValue("/approvals");
     }
 
     @Test
     void aMoveSaysInWordsThatBackupsAreKeptForLessTime() throws Exception {
-        node.api.forecast =
-                new ForecastView(
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        List.of(),
-                        List.of("Client web: site local keeps backups for P8D instead of P35D."));
+        node.api.forecast = new ForecastView(
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of("Client web: site local keeps backups for P8D instead of P35D."));
         assertThat(post(ADMIN, "/clients", "action=MOVE&group=other&client=web").body())
                 .contains("for 8 days instead of 35 days");
     }
@@ -221,31 +190,20 @@ class ConsolePagesTest extends HostedConsole {
 
     @Test
     void backFromTheCheckKeepsTheChoices() throws Exception {
-        var chosen =
-                new RestoreSelection(
-                        FakeNodeApi.pieceWith(FakeNodeApi.PIECE, Map.of()),
-                        "/home",
-                        List.of("docs", "more"));
-        assertThat(
-                        page(
-                                RestoreDestinationPage.link(
-                                        new RestorePlan(chosen, "web", "/new", Overwrite.REFUSE))))
+        var chosen = new RestoreSelection(
+                FakeNodeApi.pieceWith(FakeNodeApi.PIECE, Map.of()), "/home", List.of("docs", "more"));
+        assertThat(page(RestoreDestinationPage.link(new RestorePlan(chosen, "web", "/new", Overwrite.REFUSE))))
                 .contains(
                         "value=\"other\" checked",
                         "value=\"/new\"",
                         "name=\"client\" value=\"web\"",
                         "2 items of /home");
-        assertThat(
-                        page(
-                                RestoreDestinationPage.link(
-                                        new RestorePlan(chosen, "crit", "/home", Overwrite.NEVER))))
+        assertThat(page(RestoreDestinationPage.link(new RestorePlan(chosen, "crit", "/home", Overwrite.NEVER))))
                 .contains("value=\"missing\" checked");
 
         ANSWERS.put(
                 "ls",
-                Stream.concat(
-                                IntStream.range(0, 60).mapToObj(n -> "a" + n),
-                                Stream.of("docs", "more"))
+                Stream.concat(IntStream.range(0, 60).mapToObj(n -> "a" + n), Stream.of("docs", "more"))
                         .map(name -> new EntryView(name, "file", 0, 0, 0, 0, 0, null, null, null))
                         .toList());
         assertThat(page(chosen.browseLink()))
@@ -256,34 +214,28 @@ class ConsolePagesTest extends HostedConsole {
     @Test
     void aClientsPageHasDatesAndLeadsToWhatCameBackLate() throws Exception {
         var history = node.api.history(HistoryApi.Period.MONTH);
-        node.api.resources.add(
-                ResourceView.of(
-                        EditableResourceType.POLICY.toResource(
-                                new UUID(4, 4),
-                                history.clients().getFirst().policy(),
-                                Map.of("retention", "P8D"),
-                                "",
-                                Optional.empty()),
-                        1));
+        node.api.resources.add(ResourceView.of(
+                EditableResourceType.POLICY.toResource(
+                        new UUID(4, 4),
+                        history.clients().getFirst().policy(),
+                        Map.of("retention", "P8D"),
+                        "",
+                        Optional.empty()),
+                1));
         ANSWERS.put("holds", List.of());
         ANSWERS.put("searchJobs", new JobSearchApi.Found(List.of(), 0, Map.of(), List.of(), null));
-        node.api.needs =
-                List.of(
-                        new StatusView.Need(
-                                "late-backup",
-                                "client crit",
-                                "Production lacks it. To get it: holdfast restore "
-                                        + FakeNodeApi.PIECE
-                                        + " --target FOLDER. Merge what you need, then release it",
-                                "holdfast reconcile release crit"));
+        node.api.needs = List.of(new StatusView.Need(
+                "late-backup",
+                "client crit",
+                "Production lacks it. To get it: holdfast restore "
+                        + FakeNodeApi.PIECE
+                        + " --target FOLDER. Merge what you need, then release it",
+                "holdfast reconcile release crit"));
         assertThat(page("/clients/crit"))
                 .contains(
                         "at least "
                                 + PageFormat.date(
-                                        Moment.at(
-                                                FakeNodeApi.NOON
-                                                        .toInstant()
-                                                        .plus(Duration.ofDays(8)))),
+                                        Moment.at(FakeNodeApi.NOON.toInstant().plus(Duration.ofDays(8)))),
                         "href=\"/restore?piece=" + FakeNodeApi.PIECE,
                         "/do/reconcile/release?0=crit")
                 .doesNotContain("holdfast restore");
@@ -324,15 +276,12 @@ class ConsolePagesTest extends HostedConsole {
     }
 
     private static PlanApi.PlanReadiness plan(String name) {
-        return new PlanApi.PlanReadiness(
-                name, List.of("database", "web"), List.of(ID), List.of(), null, null, null);
+        return new PlanApi.PlanReadiness(name, List.of("database", "web"), List.of(ID), List.of(), null, null, null);
     }
 
-    private static PlanRun run(
-            String plan, String site, PlanRun.State state, PlanRun.Task... tasks) {
+    private static PlanRun run(String plan, String site, PlanRun.State state, PlanRun.Task... tasks) {
         return new PlanRun(
-                new PlanApi.PlanStart(
-                        ID, plan, false, null, false, null, false, false, null, false),
+                new PlanApi.PlanStart(ID, plan, false, null, false, null, false, false, null, false),
                 "ada",
                 site,
                 "2.dr",
@@ -369,12 +318,10 @@ class ConsolePagesTest extends HostedConsole {
         setSites("dr", "STANDBY");
         ANSWERS.put("plans", List.of(plan("blog"), plan("shop")));
         ANSWERS.put("planRuns", List.of());
-        assertThat(post(ADMIN, "/plans/start", "plan=shop&kind=home&trusted=1&word=acne").body())
+        assertThat(post(ADMIN, "/plans/start", "plan=shop&kind=home&trusted=1&word=acne")
+                        .body())
                 .contains(
-                        "That was not acme",
-                        "<option selected>shop",
-                        "value=\"home\" selected",
-                        "value=\"1\" checked");
+                        "That was not acme", "<option selected>shop", "value=\"home\" selected", "value=\"1\" checked");
     }
 
     @Test
@@ -386,17 +333,7 @@ class ConsolePagesTest extends HostedConsole {
                         "shop",
                         "local",
                         PlanRun.State.STOPPED,
-                        new PlanRun.Task(
-                                0,
-                                PlanRun.Kind.LAST_BACKUP,
-                                ID,
-                                "db1",
-                                "dr",
-                                "",
-                                0,
-                                false,
-                                0,
-                                failed)));
+                        new PlanRun.Task(0, PlanRun.Kind.LAST_BACKUP, ID, "db1", "dr", "", 0, false, 0, failed)));
         assertThat(send("/plans/runs/" + ID, "action=SKIP").body())
                 .contains("A skip needs your confirmation", "db1 goes on without what it wrote");
     }
@@ -405,10 +342,7 @@ class ConsolePagesTest extends HostedConsole {
     void theWayHomeLeadsToThePlans() throws Exception {
         setSites("dr", "STANDBY");
         assertThat(page("/dr"))
-                .contains(
-                        "<a href=\"/dr\">Fail back",
-                        "This moves no files",
-                        "href=\"/plans?kind=home\"");
+                .contains("<a href=\"/dr\">Fail back", "This moves no files", "href=\"/plans?kind=home\"");
     }
 
     @Test
@@ -416,17 +350,14 @@ class ConsolePagesTest extends HostedConsole {
         setSites("dr", null);
         assertThat(page("/dr"))
                 .contains("Local joins as the standby", "n2 starts as the standby")
-                .doesNotContain(
-                        "n2 does not answer",
-                        "declare that site lost",
-                        "no contact",
-                        "only it had");
+                .doesNotContain("n2 does not answer", "declare that site lost", "no contact", "only it had");
     }
 
     @Test
     void backupsThatDoNotStartAreNamed() throws Exception {
         node.api.refusalOfChanges = ApiException.refused("It is busy.", "");
-        assertThat(send("/clients", "action=BACK_UP&client=crit&client=web&reviewed=1").body())
+        assertThat(send("/clients", "action=BACK_UP&client=crit&client=web&reviewed=1")
+                        .body())
                 .contains("0 of 2 backups started", "crit: It is busy.", "web: It is busy.");
     }
 

@@ -21,28 +21,20 @@ class FormTemplatesTest {
     private static final Path SHARED = Path.of("../../libs/web-kit/src/main/jte");
     private static final Pattern FORM = Pattern.compile("(?s)<form\\b([^>]*)>.*?</form>");
     private static final Pattern CHOICE =
-            Pattern.compile(
-                    "(?s)<select\\b.*?</select>|<input\\b[^>]*type=\"(?:radio|checkbox|date)\"[^>]*>");
-    private static final Pattern SUBMIT_BUTTON =
-            Pattern.compile("<button\\b(?![^>]*type=\"button\")[^>]*>");
+            Pattern.compile("(?s)<select\\b.*?</select>|<input\\b[^>]*type=\"(?:radio|checkbox|date)\"[^>]*>");
+    private static final Pattern SUBMIT_BUTTON = Pattern.compile("<button\\b(?![^>]*type=\"button\")[^>]*>");
 
     /** Consent is given anew, the list of clients leads to a review, a day leads to a backup, and the rest have only one state. */
-    private static final Pattern NOT_SHOWN_AGAIN =
-            Pattern.compile(
-                    "name=\"(?:accept|overwrite|all|client|day)\"|Group to move to|checkbox\" name=\"system|checked autofocus");
+    private static final Pattern NOT_SHOWN_AGAIN = Pattern.compile(
+            "name=\"(?:accept|overwrite|all|client|day)\"|Group to move to|checkbox\" name=\"system|checked autofocus");
 
     static List<Named<String>> pages() throws IOException {
         List<Named<String>> pages = new ArrayList<>();
-        for (Path folder :
-                List.of(Path.of("src/main/jte"), Path.of("../../owner-portal/src/main/jte"))) {
+        for (Path folder : List.of(Path.of("src/main/jte"), Path.of("../../owner-portal/src/main/jte"))) {
             try (Stream<Path> files = Files.walk(folder)) {
-                files.filter(file ->
-                                Files.isRegularFile(file)
-                                        && read(file)
-                                                .matches(
-                                                        "(?s).*@template\\.(kit\\.)?(page|bare)\\(.*"))
-                        .forEach(file ->
-                                pages.add(Named.of(file.toString(), withFragments(folder, file))));
+                files.filter(file -> Files.isRegularFile(file)
+                                && read(file).matches("(?s).*@template\\.(kit\\.)?(page|bare)\\(.*"))
+                        .forEach(file -> pages.add(Named.of(file.toString(), withFragments(folder, file))));
             }
         }
         assertThat(pages).hasSizeGreaterThan(50);
@@ -55,11 +47,8 @@ class FormTemplatesTest {
                 .matcher(read(template).replace("->", "").replace(" > ", ""))
                 .replaceAll(call -> {
                     String name = call.group(1).replace('.', '/') + ".jte";
-                    return Matcher.quoteReplacement(
-                            withFragments(
-                                    folder,
-                                    (Files.exists(folder.resolve(name)) ? folder : SHARED)
-                                            .resolve(name)));
+                    return Matcher.quoteReplacement(withFragments(
+                            folder, (Files.exists(folder.resolve(name)) ? folder : SHARED).resolve(name)));
                 });
     }
 
@@ -78,8 +67,7 @@ class FormTemplatesTest {
     @ParameterizedTest
     @MethodSource("pages")
     void everyChoiceIsSentWithAForm(String page) {
-        assertThat(all(CHOICE, FORM.matcher(page).replaceAll("")))
-                .allMatch(choice -> choice.contains(" form=\""));
+        assertThat(all(CHOICE, FORM.matcher(page).replaceAll(""))).allMatch(choice -> choice.contains(" form=\""));
     }
 
     @ParameterizedTest
@@ -96,13 +84,11 @@ class FormTemplatesTest {
     void nothingActsBesideAChoiceThatIsNotShownYet(String page) {
         assertThat(all(FORM, page))
                 .filteredOn(form -> form.contains("<select") || form.contains("type=\"date\""))
-                .allMatch(form ->
-                        form.matches(
+                .allMatch(
+                        form -> form.matches(
                                 "(?s)<form[^>]*(method=\"post\"|role=\"search\"|data-shows).*|.*<button class=\"btn primary\">.*"));
         if (page.contains("data-shows")) {
-            String rest =
-                    FORM.matcher(page)
-                            .replaceAll(form -> form.group(1).contains("data-shows") ? "" : "$0");
+            String rest = FORM.matcher(page).replaceAll(form -> form.group(1).contains("data-shows") ? "" : "$0");
             assertThat(page).contains("data-shown");
             assertThat(all(SUBMIT_BUTTON, rest)).allMatch(button -> button.contains("data-shown"));
         }

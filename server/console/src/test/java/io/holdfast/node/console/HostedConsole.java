@@ -53,7 +53,10 @@ public abstract class HostedConsole {
     protected static volatile @Nullable Instant frozenTime;
     private static Endpoint address;
     protected static final String ADMIN = "administrator";
-    @TempDir static Path temp;
+
+    @TempDir
+    static Path temp;
+
     protected static HostedNode node;
     protected static PageServer console;
     protected static HttpClient http;
@@ -79,9 +82,7 @@ public abstract class HostedConsole {
             return request.getHeaders()
                     .findFirst("Role")
                     .map(role ->
-                            new Somebody(
-                                    Caller.operator("user" + TESTS, Rights.parse(role), null),
-                                    "token-" + role));
+                            new Somebody(Caller.operator("user" + TESTS, Rights.parse(role), null), "token-" + role));
         }
     }
 
@@ -94,20 +95,16 @@ public abstract class HostedConsole {
         try (ServerSocket free = new ServerSocket(0)) {
             address = Endpoint.of("127.0.0.1", free.getLocalPort());
         }
-        console =
-                ConsoleApp.start(
-                        address,
-                        new ConsoleNodeInfo(
-                                "acme", "l1", "local", context.nodes().getFirst().rest()),
-                        HttpsCertificate.of(
-                                temp.resolve("none"),
-                                TlsMaterial.load(temp.resolve("cluster/nodes/l1/identity")),
-                                _ -> {}),
-                        new PageReloadNotifier(),
-                        new ByHeader(),
-                        (InstantSource)
-                                () -> Objects.requireNonNullElseGet(frozenTime, Instant::now),
-                        Apis.answering(HostedConsole::answer));
+        console = ConsoleApp.start(
+                address,
+                new ConsoleNodeInfo(
+                        "acme", "l1", "local", context.nodes().getFirst().rest()),
+                HttpsCertificate.of(
+                        temp.resolve("none"), TlsMaterial.load(temp.resolve("cluster/nodes/l1/identity")), _ -> {}),
+                new PageReloadNotifier(),
+                new ByHeader(),
+                (InstantSource) () -> Objects.requireNonNullElseGet(frozenTime, Instant::now),
+                Apis.answering(HostedConsole::answer));
     }
 
     @BeforeEach
@@ -133,8 +130,7 @@ public abstract class HostedConsole {
     }
 
     private static StandingView standing() {
-        List<StandingView.Node> one =
-                List.of(new StandingView.Node("l1", "l1:8443", "ACTIVE", true));
+        List<StandingView.Node> one = List.of(new StandingView.Node("l1", "l1:8443", "ACTIVE", true));
         return new StandingView(
                 "acme",
                 "l1",
@@ -171,22 +167,14 @@ public abstract class HostedConsole {
     }
 
     /** Sends a form, and follows it until its command has ended. */
-    protected static HttpResponse<String> post(String role, String path, String form)
-            throws Exception {
-        HttpResponse<String> answer =
-                http.send(
-                        request(role, path)
-                                .header("Content-Type", "application/x-www-form-urlencoded")
-                                .POST(
-                                        HttpRequest.BodyPublishers.ofString(
-                                                "csrf="
-                                                        + URLEncoder.encode(
-                                                                "token-" + role,
-                                                                StandardCharsets.UTF_8)
-                                                        + "&"
-                                                        + form))
-                                .build(),
-                        HttpResponse.BodyHandlers.ofString());
+    protected static HttpResponse<String> post(String role, String path, String form) throws Exception {
+        HttpResponse<String> answer = http.send(
+                request(role, path)
+                        .header("Content-Type", "application/x-www-form-urlencoded")
+                        .POST(HttpRequest.BodyPublishers.ofString(
+                                "csrf=" + URLEncoder.encode("token-" + role, StandardCharsets.UTF_8) + "&" + form))
+                        .build(),
+                HttpResponse.BodyHandlers.ofString());
         Optional<String> next = answer.headers().firstValue("Location");
         if (next.isEmpty()) {
             return answer;

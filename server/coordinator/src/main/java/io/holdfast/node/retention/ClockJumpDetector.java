@@ -33,9 +33,8 @@ public final class ClockJumpDetector implements AutoCloseable {
     private final InstantSource wallClock;
     private final LongSupplier uptimeMillis;
     private final String bootId;
-    private final ScheduledExecutorService timer =
-            Executors.newSingleThreadScheduledExecutor(
-                    Thread.ofVirtual().name("clock-guard").factory());
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
+            Thread.ofVirtual().name("clock-guard").factory());
     private Reading lastReading;
 
     /** A reading of both clocks. {@code pauseMillis} is the part of past jumps that real time has not caught up with yet. */
@@ -50,17 +49,13 @@ public final class ClockJumpDetector implements AutoCloseable {
         }
     }
 
-    ClockJumpDetector(
-            Path file, InstantSource wallClock, LongSupplier uptimeMillis, String bootId) {
+    ClockJumpDetector(Path file, InstantSource wallClock, LongSupplier uptimeMillis, String bootId) {
         this.file = file;
         this.wallClock = wallClock;
         this.uptimeMillis = uptimeMillis;
         this.bootId = bootId;
         this.lastReading =
-                read(file)
-                        .orElseGet(() ->
-                                new Reading(
-                                        bootId, wallClock.millis(), uptimeMillis.getAsLong(), 0));
+                read(file).orElseGet(() -> new Reading(bootId, wallClock.millis(), uptimeMillis.getAsLong(), 0));
         save();
     }
 
@@ -68,20 +63,16 @@ public final class ClockJumpDetector implements AutoCloseable {
     public static ClockJumpDetector start(Path file, InstantSource wallClock) {
         // On Linux, nanoTime counts from the boot in every process.
         ClockJumpDetector detector =
-                new ClockJumpDetector(
-                        file, wallClock, () -> System.nanoTime() / 1_000_000, bootId());
-        var _ =
-                detector.timer.scheduleWithFixedDelay(
-                        detector::save,
-                        SAVE_INTERVAL_MINUTES,
-                        SAVE_INTERVAL_MINUTES,
-                        TimeUnit.MINUTES);
+                new ClockJumpDetector(file, wallClock, () -> System.nanoTime() / 1_000_000, bootId());
+        var _ = detector.timer.scheduleWithFixedDelay(
+                detector::save, SAVE_INTERVAL_MINUTES, SAVE_INTERVAL_MINUTES, TimeUnit.MINUTES);
         return detector;
     }
 
     private static String bootId() {
         try {
-            return Files.readAllLines(Path.of("/proc/sys/kernel/random/boot_id")).getFirst();
+            return Files.readAllLines(Path.of("/proc/sys/kernel/random/boot_id"))
+                    .getFirst();
         } catch (IOException e) {
             return UUID.randomUUID().toString(); // every start then counts as a reboot
         }
@@ -101,13 +92,7 @@ public final class ClockJumpDetector implements AutoCloseable {
 
     private synchronized void save() {
         long pause = remainingPause().toMillis();
-        String line =
-                "%s %s %s %s\n"
-                        .formatted(
-                                bootId,
-                                lastReading.wallMillis(),
-                                lastReading.uptimeMillis(),
-                                pause);
+        String line = "%s %s %s %s\n".formatted(bootId, lastReading.wallMillis(), lastReading.uptimeMillis(), pause);
         try {
             DurableFile.write(file, line.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
@@ -124,12 +109,8 @@ public final class ClockJumpDetector implements AutoCloseable {
             if (words.length != 4) {
                 throw new IOException("it is damaged");
             }
-            return Optional.of(
-                    new Reading(
-                            words[0],
-                            Long.parseLong(words[1]),
-                            Long.parseLong(words[2]),
-                            Long.parseLong(words[3])));
+            return Optional.of(new Reading(
+                    words[0], Long.parseLong(words[1]), Long.parseLong(words[2]), Long.parseLong(words[3])));
         } catch (IOException | NumberFormatException e) {
             LOG.warn("Cannot read {}, so the present time is trusted: {}", file, e.toString());
             return Optional.empty();

@@ -19,14 +19,12 @@ record ExpiredPieceRules(boolean stays, String reason) {
      * @param heldByOtherSite whether the site that keeps the piece was just seen to store all of it
      * @param onHold whether a legal hold now covers it
      */
-    record Known(
-            boolean irreversible, boolean hasTombstone, boolean heldByOtherSite, boolean onHold) {}
+    record Known(boolean irreversible, boolean hasTombstone, boolean heldByOtherSite, boolean onHold) {}
 
     /** Decides for a site at which the piece has expired ({@link ExpiredPiece#isExpiredAt}). */
     static ExpiredPieceRules of(ExpiredPiece expiry, Site site, Known known) {
         if (!expiry.isExpiredAt(site)) {
-            throw new IllegalArgumentException(
-                    "backup " + expiry.piece() + " has not expired at " + site.word());
+            throw new IllegalArgumentException("backup " + expiry.piece() + " has not expired at " + site.word());
         }
         if (!known.irreversible()) {
             return keep("expired, but the other site has not acknowledged it");
@@ -42,9 +40,7 @@ record ExpiredPieceRules(boolean stays, String reason) {
         }
         return known.heldByOtherSite()
                 ? delete("expired at this site; " + keeper + " keeps it")
-                : keep(
-                        "expired at this site, but the store of %s is not confirmed to hold it"
-                                .formatted(keeper));
+                : keep("expired at this site, but the store of %s is not confirmed to hold it".formatted(keeper));
     }
 
     private static ExpiredPieceRules keep(String reason) {

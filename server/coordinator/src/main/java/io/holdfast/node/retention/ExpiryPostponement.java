@@ -26,8 +26,7 @@ final class ExpiryPostponement {
             String lock = "locked until " + Moment.of(locked);
             return verdict.withRemark(lock).deferExpiry(lock, "locked");
         }
-        if (marks.unresolvedBackups().stream()
-                .anyMatch(open -> record.backupTimeMicros() <= open.timeMicros())) {
+        if (marks.unresolvedBackups().stream().anyMatch(open -> record.backupTimeMicros() <= open.timeMicros())) {
             return verdict.deferExpiry(
                     "its client has a suspect backup, or only bad ones since; see: holdfast status",
                     "possible ransomware");

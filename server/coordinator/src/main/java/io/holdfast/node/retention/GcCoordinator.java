@@ -100,22 +100,20 @@ public final class GcCoordinator {
         this.clockJumpDetector = clockJumpDetector;
         this.stateStore = stateStore;
         this.peerMonitor = peerMonitor;
-        this.retention =
-                new RetentionService(
-                        stateStore,
-                        rpcClients,
-                        isShownProtected,
-                        undeleteDelay,
-                        grace.compareTo(undeleteDelay) < 0 ? grace : undeleteDelay,
-                        clock);
+        this.retention = new RetentionService(
+                stateStore,
+                rpcClients,
+                isShownProtected,
+                undeleteDelay,
+                grace.compareTo(undeleteDelay) < 0 ? grace : undeleteDelay,
+                clock);
         this.holds = new LegalHoldService(stateStore, retention, undeleteDelay, clock);
         this.tombstones = new TombstoneWriter(stateStore, rpcClients);
         this.gcClients = new StoreGcClients(nodeId, stateStore, rpcClients, clock);
         this.site = site;
         this.interval = interval;
         this.preconditions = new GcPreconditions(site, peerMonitor, gcClients, undeleteDelay);
-        this.reporter =
-                new GcReporter(stateStore, rpcClients, tombstones, gcClients, preconditions);
+        this.reporter = new GcReporter(stateStore, rpcClients, tombstones, gcClients, preconditions);
     }
 
     public RetentionService retentionService() {
@@ -164,9 +162,7 @@ public final class GcCoordinator {
                 .forEach(r -> newest.put(r.site() + " " + r.storage(), r));
         return newest.values().stream()
                 .filter(r -> r.outcome().equals("FAILED"))
-                .<Fact>map(r ->
-                        new Fact.CollectionFailed(
-                                r.storage(), r.site(), String.join("; ", r.reasons())))
+                .<Fact>map(r -> new Fact.CollectionFailed(r.storage(), r.site(), String.join("; ", r.reasons())))
                 .toList();
     }
 
@@ -181,19 +177,16 @@ public final class GcCoordinator {
                     .filter(run -> run.getSessions() > 0)
                     .mapToLong(FossilRun::getMadeMicros)
                     .min()
-                    .ifPresent(made ->
-                            facts.add(
-                                    new Fact.Undeletable(
-                                            one.store().recordedAddress().toString(),
-                                            one.store().site(),
-                                            made + status.getGraceMillis() * 1_000,
-                                            blockingClients(queries, status, made))));
+                    .ifPresent(made -> facts.add(new Fact.Undeletable(
+                            one.store().recordedAddress().toString(),
+                            one.store().site(),
+                            made + status.getGraceMillis() * 1_000,
+                            blockingClients(queries, status, made))));
         }
         return facts;
     }
 
-    private static List<String> blockingClients(
-            StateQueries queries, CollectorStatusReply status, long beforeMicros) {
+    private static List<String> blockingClients(StateQueries queries, CollectorStatusReply status, long beforeMicros) {
         return WireCodec.uuids(status.getJobs(), GcService.MAX_IDS).stream()
                 .flatMap(id -> queries.state().job(id).stream())
                 .filter(job -> job.openedMicros() < beforeMicros)
@@ -211,8 +204,7 @@ public final class GcCoordinator {
             return view(runCycle(true));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw ApiException.unknown(
-                    "Interrupted during garbage collection", "See: holdfast gc status");
+            throw ApiException.unknown("Interrupted during garbage collection", "See: holdfast gc status");
         }
     }
 
@@ -234,8 +226,7 @@ public final class GcCoordinator {
         tombstones.writeTombstones(queries, expiries);
         dropCompletedExpiries(queries, responses, ending);
         OptionalLong skew = preconditions.clockSkewMillis(queries.state(), responses);
-        blockedDeletions =
-                new Waits(gcClients.nowMicros(), findBlockedDeletions(queries, responses));
+        blockedDeletions = new Waits(gcClients.nowMicros(), findBlockedDeletions(queries, responses));
         // Pool members that are due for the same step run it together, as one task.
         Map<Due, List<StoreGcClients.Store>> due = new LinkedHashMap<>();
         for (Response store : responses) {
@@ -246,14 +237,12 @@ public final class GcCoordinator {
                     && skew.isPresent()
                     && clockJumpDetector.remainingPause().isZero()) {
                 due.computeIfAbsent(
-                                new Due(store.store().name(), nextStep(queries, store, force)),
-                                _ -> new ArrayList<>())
+                                new Due(store.store().name(), nextStep(queries, store, force)), _ -> new ArrayList<>())
                         .add(store.store());
             }
         }
         for (var stores : due.entrySet()) {
-            StoreGcDriver.execute(
-                    stores.getKey().step(), force, orders(stores.getValue(), skew.orElseThrow()));
+            StoreGcDriver.execute(stores.getKey().step(), force, orders(stores.getValue(), skew.orElseThrow()));
         }
         return queryStores(headers(ending));
     }
@@ -267,25 +256,25 @@ public final class GcCoordinator {
     }
 
     /** Queries all stores for the pieces that only one site keeps, if there are any. */
-    private SurvivingCopyProof querySurvivingCopies(StateQueries queries)
-            throws InterruptedException {
+    private SurvivingCopyProof querySurvivingCopies(StateQueries queries) throws InterruptedException {
         List<ExpiredPiece> kept = SurvivingCopyProof.keptByOneSite(queries.state());
-        return new SurvivingCopyProof(
-                queries, kept.isEmpty() ? List.of() : queryStores(headers(kept)), kept);
+        return new SurvivingCopyProof(queries, kept.isEmpty() ? List.of() : queryStores(headers(kept)), kept);
     }
 
     /** Returns the pieces among {@code rows} that their stores at a site hold. An abandoned site holds nothing. */
-    private Set<UUID> piecesStoredAt(StateQueries queries, Site at, List<CatalogRow> rows)
-            throws InterruptedException {
+    private Set<UUID> piecesStoredAt(StateQueries queries, Site at, List<CatalogRow> rows) throws InterruptedException {
         Set<UUID> held = new HashSet<>();
         if (queries.state().isAbandoned(at)) {
             return held;
         }
         for (List<CatalogRow> some : Lists.partition(rows, GcService.MAX_IDS)) {
-            List<Optional<Endpoint>> stores =
-                    some.stream().map(row -> queries.storageAt(row.record(), at)).toList();
-            List<Response> responses = queryStores(some.stream().map(CatalogRow::header).toList());
-            for (Endpoint name : stores.stream().flatMap(Optional::stream).distinct().toList()) {
+            List<Optional<Endpoint>> stores = some.stream()
+                    .map(row -> queries.storageAt(row.record(), at))
+                    .toList();
+            List<Response> responses =
+                    queryStores(some.stream().map(CatalogRow::header).toList());
+            for (Endpoint name :
+                    stores.stream().flatMap(Optional::stream).distinct().toList()) {
                 StoreGcClients.completeAtAll(responses, name).stream()
                         .filter(i -> stores.get(i).equals(Optional.of(name)))
                         .forEach(i -> held.add(some.get(i).piece()));
@@ -306,10 +295,9 @@ public final class GcCoordinator {
         long time = gcClients.nowMicros();
         // A change of either can unblock sweeps, so the cluster state must first adopt what the
         // catalogs list.
-        List<Number> triggers =
-                List.of(
-                        stateStore.state().resources(Resource.Type.REVOCATION).size(),
-                        stateStore.state().forcedFailoverMicros());
+        List<Number> triggers = List.of(
+                stateStore.state().resources(Resource.Type.REVOCATION).size(),
+                stateStore.state().forcedFailoverMicros());
         boolean trusted = isClockTrusted(responses);
         boolean isNews = trusted && !triggers.equals(lastRetentionTriggers);
         if (!force && !isNews && Math.abs(time - lastRetentionMicros) < Micros.of(interval)) {
@@ -321,8 +309,7 @@ public final class GcCoordinator {
             retention.executePendingExpiries(time);
             var _ = retention.expireDue(time, true, this::piecesStoredAt);
         } else {
-            LOG.info(
-                    "Nothing expires: the clock has jumped, or those of the stores are not known to agree");
+            LOG.info("Nothing expires: the clock has jumped, or those of the stores are not known to agree");
         }
     }
 
@@ -340,22 +327,20 @@ public final class GcCoordinator {
         CollectorStatusReply status = response.status().orElseThrow();
         StoreGcClients.Store store = response.store();
         ClusterState state = queries.state();
-        boolean frozen =
-                !GcPreconditions.freezeReasons(preconditions.standing(queries, store), status)
-                        .isEmpty();
+        boolean frozen = !GcPreconditions.freezeReasons(preconditions.standing(queries, store), status)
+                .isEmpty();
         boolean needsProof = SurvivingCopyProof.isNeededAt(state, store.site());
-        GcScheduler.Step step =
-                force && status.getWorking().isEmpty()
-                        ? GcScheduler.Step.MARK
-                        : GcScheduler.nextStep(
-                                gcClients.nowMicros(),
-                                !status.getWorking().isEmpty(),
-                                frozen && needsProof,
-                                marks(status, state.epoch()),
-                                Duration.ofMillis(status.getGraceMillis()),
-                                interval,
-                                lastAttemptMicros(state, store, GcRun.Work.MARK),
-                                lastAttemptMicros(state, store, needsProof));
+        GcScheduler.Step step = force && status.getWorking().isEmpty()
+                ? GcScheduler.Step.MARK
+                : GcScheduler.nextStep(
+                        gcClients.nowMicros(),
+                        !status.getWorking().isEmpty(),
+                        frozen && needsProof,
+                        marks(status, state.epoch()),
+                        Duration.ofMillis(status.getGraceMillis()),
+                        interval,
+                        lastAttemptMicros(state, store, GcRun.Work.MARK),
+                        lastAttemptMicros(state, store, needsProof));
         if (frozen && needsProof && !GcScheduler.canMarkAgain(status.getRunsCount())) {
             return GcScheduler.Step.NOTHING;
         }
@@ -374,11 +359,7 @@ public final class GcCoordinator {
                 StateQueries now = stateStore.queries();
                 return SurvivingCopyProof.isNeededAt(now.state(), store.site())
                         ? inputsWithProof(now, store)
-                        : Optional.of(
-                                toInputs(
-                                        new SurvivingCopyProof(now, List.of(), List.of()),
-                                        store,
-                                        skewMillis));
+                        : Optional.of(toInputs(new SurvivingCopyProof(now, List.of(), List.of()), store, skewMillis));
             }
 
             @Override
@@ -395,20 +376,17 @@ public final class GcCoordinator {
     }
 
     /** Gathers fresh proof of the pieces that the other site keeps; empty while the expiries are still reversible. */
-    private Optional<StoreGcDriver.Known> inputsWithProof(
-            StateQueries queries, StoreGcClients.Store store) throws InterruptedException {
+    private Optional<StoreGcDriver.Known> inputsWithProof(StateQueries queries, StoreGcClients.Store store)
+            throws InterruptedException {
         if (!areExpiriesIrreversible(queries.state())) {
             return Optional.empty();
         }
         SurvivingCopyProof proof = querySurvivingCopies(queries);
         OptionalLong skew = preconditions.clockSkewMillis(queries.state(), proof.responses());
-        return skew.isEmpty()
-                ? Optional.empty()
-                : Optional.of(toInputs(proof, store, skew.getAsLong()));
+        return skew.isEmpty() ? Optional.empty() : Optional.of(toInputs(proof, store, skew.getAsLong()));
     }
 
-    private StoreGcDriver.Known toInputs(
-            SurvivingCopyProof proof, StoreGcClients.Store store, long skewMillis) {
+    private StoreGcDriver.Known toInputs(SurvivingCopyProof proof, StoreGcClients.Store store, long skewMillis) {
         return proof.toInputs(
                 store,
                 piece -> tombstones.hasTombstone(store.site(), piece),
@@ -419,14 +397,11 @@ public final class GcCoordinator {
     private static List<GcScheduler.Fossils> marks(CollectorStatusReply status, Epoch epoch) {
         return status.getRunsList().stream()
                 .filter(r -> r.getEpoch() == epoch.encoded())
-                .map(r ->
-                        new GcScheduler.Fossils(
-                                r.getMadeMicros(), r.getSessions(), r.getConfirmedBy() != 0))
+                .map(r -> new GcScheduler.Fossils(r.getMadeMicros(), r.getSessions(), r.getConfirmedBy() != 0))
                 .toList();
     }
 
-    private static Optional<Long> lastAttemptMicros(
-            ClusterState state, StoreGcClients.Store store, GcRun.Work work) {
+    private static Optional<Long> lastAttemptMicros(ClusterState state, StoreGcClients.Store store, GcRun.Work work) {
         return runs(state, store, work).map(GcRun::beganMicros).max(Long::compare);
     }
 
@@ -435,55 +410,47 @@ public final class GcCoordinator {
      *
      * @param needsMark whether a mark precedes each sweep; an unsuccessful newest mark then counts as an attempt
      */
-    private static Optional<Long> lastAttemptMicros(
-            ClusterState state, StoreGcClients.Store store, boolean needsMark) {
-        Stream<GcRun> marks =
-                runs(state, store, GcRun.Work.MARK)
-                        .max(Comparator.comparingLong(GcRun::beganMicros))
-                        .filter(_ -> needsMark)
-                        .stream();
+    private static Optional<Long> lastAttemptMicros(ClusterState state, StoreGcClients.Store store, boolean needsMark) {
+        Stream<GcRun> marks = runs(state, store, GcRun.Work.MARK)
+                .max(Comparator.comparingLong(GcRun::beganMicros))
+                .filter(_ -> needsMark)
+                .stream();
         return Stream.concat(marks, runs(state, store, GcRun.Work.SWEEP))
                 .filter(r -> !r.outcome().equals("DONE"))
                 .map(GcRun::beganMicros)
                 .max(Long::compare);
     }
 
-    private static Stream<GcRun> runs(
-            ClusterState state, StoreGcClients.Store store, GcRun.Work work) {
+    private static Stream<GcRun> runs(ClusterState state, StoreGcClients.Store store, GcRun.Work work) {
         return state.gcRuns().stream()
-                .filter(r ->
-                        r.storage().equals(store.recordedAddress())
-                                && r.site() == store.site()
-                                && r.work() == work
-                                && r.epoch().equals(state.epoch()));
+                .filter(r -> r.storage().equals(store.recordedAddress())
+                        && r.site() == store.site()
+                        && r.work() == work
+                        && r.epoch().equals(state.epoch()));
     }
 
     /** Drops the expiries whose pieces have been absent from all stores for the grace period. */
-    private void dropCompletedExpiries(
-            StateQueries queries, List<Response> responses, List<ExpiredPiece> expiries) {
+    private void dropCompletedExpiries(StateQueries queries, List<Response> responses, List<ExpiredPiece> expiries) {
         if (queries.state().abandonedSite().isPresent()
                 || expiries.isEmpty()
                 || !responses.stream().allMatch(Response::reachable)) {
             return;
         }
         long now = gcClients.nowMicros();
-        long grace =
-                responses.stream()
-                                .mapToLong(s -> s.status().orElseThrow().getGraceMillis())
-                                .max()
-                                .orElse(0)
-                        * 1_000;
+        long grace = responses.stream()
+                        .mapToLong(s -> s.status().orElseThrow().getGraceMillis())
+                        .max()
+                        .orElse(0)
+                * 1_000;
         List<UUID> gone = new ArrayList<>();
         List<BitSet> held = responses.stream().map(Response::heldPieces).toList();
         for (int i = 0; i < expiries.size(); i++) {
             UUID piece = expiries.get(i).piece();
             int at = i;
-            boolean absent =
-                    expiries.get(i).isExpiredEverywhere()
-                            && held.stream().noneMatch(h -> h.get(at))
-                            && tombstones.hasTombstone(Site.LOCAL, piece)
-                            && (queries.state().hasOneSite()
-                                    || tombstones.hasTombstone(Site.DR, piece));
+            boolean absent = expiries.get(i).isExpiredEverywhere()
+                    && held.stream().noneMatch(h -> h.get(at))
+                    && tombstones.hasTombstone(Site.LOCAL, piece)
+                    && (queries.state().hasOneSite() || tombstones.hasTombstone(Site.DR, piece));
             if (!absent) {
                 absentSinceMicros.remove(piece);
             } else if (now - absentSinceMicros.computeIfAbsent(piece, _ -> now) > grace) {
@@ -543,8 +510,7 @@ public final class GcCoordinator {
 
     public GcView abandonSite(Requests.Abandon request) {
         Site lost = ApiErrors.parse(() -> Site.ofWord(request.site()), "");
-        boolean answers =
-                peerMonitor.membersAt(lost).stream().anyMatch(PeerMonitor.PeerStatus::reachable);
+        boolean answers = peerMonitor.membersAt(lost).stream().anyMatch(PeerMonitor.PeerStatus::reachable);
         if (answers && lost != site) {
             throw ApiErrors.refusedIn(
                     stateStore.state().epoch(),
@@ -552,11 +518,10 @@ public final class GcCoordinator {
                     "Refused to abandon site " + lost.word() + ": a node of it answers",
                     "Only a site that is permanently lost is abandoned; see: holdfast status");
         }
-        stateStore.submit(
-                new StateCommand.AbandonSite(
-                        lost,
-                        Optional.ofNullable(request.operator()).orElse("operator"),
-                        Optional.ofNullable(request.reason()).orElse("")));
+        stateStore.submit(new StateCommand.AbandonSite(
+                lost,
+                Optional.ofNullable(request.operator()).orElse("operator"),
+                Optional.ofNullable(request.reason()).orElse("")));
         return view();
     }
 
@@ -574,16 +539,10 @@ public final class GcCoordinator {
             }
             OptionalLong skew = preconditions.clockSkewMillis(queries.state(), responses);
             List<RetentionService.Decisions> decisions =
-                    retention.evaluate(
-                            queries,
-                            gcClients.nowMicros(),
-                            isClockTrusted(responses),
-                            this::piecesStoredAt);
+                    retention.evaluate(queries, gcClients.nowMicros(), isClockTrusted(responses), this::piecesStoredAt);
             List<GcPlanView.Store> stores = new ArrayList<>();
             for (Response store : responses) {
-                stores.add(
-                        reporter.plan(
-                                queries, store, proof, decisions, irreversible, skew.orElse(0)));
+                stores.add(reporter.plan(queries, store, proof, decisions, irreversible, skew.orElse(0)));
             }
             return new GcPlanView(stores);
         } catch (InterruptedException e) {

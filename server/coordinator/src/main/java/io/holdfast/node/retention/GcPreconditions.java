@@ -28,8 +28,7 @@ import java.util.TreeSet;
  *
  * @param abandonDelay how long after an operator abandons a site it counts as lost
  */
-record GcPreconditions(
-        Site site, PeerMonitor peerMonitor, StoreGcClients gcClients, Duration abandonDelay) {
+record GcPreconditions(Site site, PeerMonitor peerMonitor, StoreGcClients gcClients, Duration abandonDelay) {
 
     /** What the leader knows of a store's site. */
     GcStanding standing(StateQueries queries, StoreGcClients.Store store) {
@@ -48,15 +47,14 @@ record GcPreconditions(
                 .forEach(m -> pins.add("the repair of storage " + m.storage()));
         state.divergenceReports().stream()
                 .filter(DivergenceReport::isOpen)
-                .forEach(r ->
-                        pins.add(
-                                "the unsigned reconciliation report of site "
-                                        + r.epoch().site().word()));
+                .forEach(r -> pins.add("the unsigned reconciliation report of site "
+                        + r.epoch().site().word()));
         return GcStanding.newBuilder()
                 .setSettled(role.equals("ACTIVE") || role.equals("STANDBY"))
                 .setRole(role)
                 .setOutOfSyncMillis(alone ? 0 : outOfSyncMillis(state))
-                .setForced(state.forcedFailoverMicros() != 0 && abandonedSite(state).isEmpty())
+                .setForced(state.forcedFailoverMicros() != 0
+                        && abandonedSite(state).isEmpty())
                 .addAllPins(pins)
                 .build();
     }
@@ -72,16 +70,14 @@ record GcPreconditions(
     /** Expiry must not wait for the clock of a member that is being removed: a lost one leaves only after its backups expire. */
     private static boolean isLeavingPool(ClusterState state, StoreGcClients.Store store) {
         return PoolQueries.poolAt(state, store.name())
-                .filter(pool ->
-                        pool.goal().members().stream()
-                                .noneMatch(member -> member.endpoint().equals(store.endpoint())))
+                .filter(pool -> pool.goal().members().stream()
+                        .noneMatch(member -> member.endpoint().equals(store.endpoint())))
                 .isPresent();
     }
 
     /** Returns the abandoned site once the delay is over. Until then the site may reappear, which cancels the declaration. */
     Optional<AbandonedSite> abandonedSite(ClusterState state) {
-        return state.abandonedSite()
-                .filter(a -> gcClients.nowMicros() - a.timeMicros() >= Micros.of(abandonDelay));
+        return state.abandonedSite().filter(a -> gcClients.nowMicros() - a.timeMicros() >= Micros.of(abandonDelay));
     }
 
     boolean hasNoOtherSite(ClusterState state) {
@@ -93,10 +89,9 @@ record GcPreconditions(
         if (store.site() == site) {
             return state.pendingSwitchover().isPresent() ? "DRAINING" : "ACTIVE";
         }
-        List<PeerMonitor.PeerStatus> nodes =
-                peerMonitor.membersAt(store.site()).stream()
-                        .filter(PeerMonitor.PeerStatus::reachable)
-                        .toList();
+        List<PeerMonitor.PeerStatus> nodes = peerMonitor.membersAt(store.site()).stream()
+                .filter(PeerMonitor.PeerStatus::reachable)
+                .toList();
         if (nodes.isEmpty()) {
             return "SILENT";
         }
@@ -105,9 +100,7 @@ record GcPreconditions(
             if (!role.equals("STANDBY")) {
                 return role;
             }
-            if (!node.description()
-                    .flatMap(NodeDescription::epoch)
-                    .equals(Optional.of(state.epoch()))) {
+            if (!node.description().flatMap(NodeDescription::epoch).equals(Optional.of(state.epoch()))) {
                 return "STANDBY, and behind the last failover";
             }
         }
@@ -117,10 +110,9 @@ record GcPreconditions(
     /** Returns the recorded time out of sync, or the time since the last contact if that is longer. */
     private long outOfSyncMillis(ClusterState state) {
         long now = gcClients.nowMicros();
-        long recorded =
-                state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
-                        ? 0
-                        : now - state.replicationStatus().sinceMicros();
+        long recorded = state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
+                ? 0
+                : now - state.replicationStatus().sinceMicros();
         long silent = now - peerMonitor.lastContactMicros().orElse(0L);
         return Math.max(recorded, silent) / 1_000;
     }
@@ -129,14 +121,10 @@ record GcPreconditions(
     static List<String> freezeReasons(GcStanding standing, CollectorStatusReply status) {
         List<String> reasons = new ArrayList<>();
         if (!standing.getSettled()) {
-            reasons.add(
-                    "the site is %s and has not settled since the last failover"
-                            .formatted(standing.getRole()));
+            reasons.add("the site is %s and has not settled since the last failover".formatted(standing.getRole()));
         }
         if (standing.getOutOfSyncMillis() > status.getGraceMillis()) {
-            reasons.add(
-                    "replication has not been SYNC for %s s"
-                            .formatted(standing.getOutOfSyncMillis() / 1_000));
+            reasons.add("replication has not been SYNC for %s s".formatted(standing.getOutOfSyncMillis() / 1_000));
         }
         if (standing.getForced()) {
             reasons.add("the failover was forced and the other site is not reconciled");

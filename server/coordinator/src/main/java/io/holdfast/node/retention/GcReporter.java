@@ -67,19 +67,17 @@ record GcReporter(
                 && state.replicationStatus().mode() != ReplicationStatus.Mode.SYNC) {
             waits.add("the other site has not acknowledged the expiries: nothing is marked");
         }
-        long kept = state.expiries().stream().filter(e -> !e.isExpiredEverywhere()).count();
+        long kept =
+                state.expiries().stream().filter(e -> !e.isExpiredEverywhere()).count();
         if (kept >= ClusterState.MAX_KEPT_ELSEWHERE) {
-            waits.add(
-                    kept
-                            + " backups are kept by one site alone, the maximum: others stay at both sites");
+            waits.add(kept + " backups are kept by one site alone, the maximum: others stay at both sites");
         }
         int nowhere = proof.countMissingEverywhere();
         if (nowhere > 0) {
-            waits.add(
-                    Counts.of(nowhere, "backup is", "backups are")
-                            + " to be kept by one site alone, and no store has"
-                            + (nowhere == 1 ? " it" : " them")
-                            + ": look for a storage that lost its disk (holdfast storage list)");
+            waits.add(Counts.of(nowhere, "backup is", "backups are")
+                    + " to be kept by one site alone, and no store has"
+                    + (nowhere == 1 ? " it" : " them")
+                    + ": look for a storage that lost its disk (holdfast storage list)");
         }
         return new GcView(
                 responses.stream().map(s -> view(queries, s)).toList(),
@@ -96,8 +94,7 @@ record GcReporter(
         String storage = seen.store().recordedAddress().toString();
         String endpoint = seen.store().endpoint().toString();
         if (!seen.reachable()) {
-            return new GcView.Store(
-                    site, storage, endpoint, false, "", 0, 0, List.of(), List.of(seen.problem()));
+            return new GcView.Store(site, storage, endpoint, false, "", 0, 0, List.of(), List.of(seen.problem()));
         }
         CollectorStatusReply status = seen.status().orElseThrow();
         return new GcView.Store(
@@ -109,8 +106,7 @@ record GcReporter(
                 status.getGraceMillis() / 1_000,
                 status.getSessions(),
                 status.getRunsList().stream().map(GcReporter::view).toList(),
-                GcPreconditions.freezeReasons(
-                        preconditions.standing(queries, seen.store()), status));
+                GcPreconditions.freezeReasons(preconditions.standing(queries, seen.store()), status));
     }
 
     private static GcView.Mark view(FossilRun run) {
@@ -152,16 +148,14 @@ record GcReporter(
         String site = store.site().word();
         String storage = store.recordedAddress().toString();
         if (!response.reachable()) {
-            return new GcPlanView.Store(
-                    site, storage, response.problem(), 0, 0, List.of(), List.of(), null);
+            return new GcPlanView.Store(site, storage, response.problem(), 0, 0, List.of(), List.of(), null);
         }
         Map<ExpiredPieceRules, List<ChunkId>> fates = new LinkedHashMap<>();
         Map<UUID, String> reasons = new HashMap<>();
         for (RetentionService.Decisions one : decisions) {
             RetentionPlan.Verdict verdict = one.verdict().at(store.site());
             if (verdict.action() != RetentionPlan.Action.GONE) {
-                fates.computeIfAbsent(
-                                new ExpiredPieceRules(true, verdict.kind()), _ -> new ArrayList<>())
+                fates.computeIfAbsent(new ExpiredPieceRules(true, verdict.kind()), _ -> new ArrayList<>())
                         .add(one.row().header());
                 reasons.put(one.row().piece(), verdict.reason());
             }
@@ -169,81 +163,56 @@ record GcReporter(
         Set<UUID> elsewhere = proof.heldByCounterparts(store);
         for (ExpiredPiece expiry : queries.state().expiries()) {
             if (expiry.isExpiredAt(store.site())) {
-                ExpiredPieceRules fate =
-                        proof.decide(
-                                store,
-                                expiry,
-                                elsewhere,
-                                piece -> tombstones.hasTombstone(store.site(), piece),
-                                irreversible);
+                ExpiredPieceRules fate = proof.decide(
+                        store, expiry, elsewhere, piece -> tombstones.hasTombstone(store.site(), piece), irreversible);
                 fates.computeIfAbsent(fate, _ -> new ArrayList<>()).add(expiry.header());
                 reasons.put(expiry.piece(), fate.reason() + ": " + expiry.reason());
             }
         }
-        ExplainRequest.Builder request =
-                ExplainRequest.newBuilder()
-                        .setOrder(gcClients.newOrder(skewMillis))
-                        .setStanding(preconditions.standing(queries, store))
-                        .setUnknown(
-                                FateGroup.newBuilder()
-                                        .setStays(true)
-                                        .setReason(
-                                                "no catalog lists it: it is a state of a running WAL job, its job has only just ended, or only the other site knows it;"
-                                                        + " else see: holdfast catalog rebuild --help"));
-        EndedJobPieces ended =
-                StoreGcClients.endedJobPieces(queries.state(), gcClients.nowMicros());
-        request.addAllEnded(GcClient.toEndedJobs(ended))
-                .addAllRevoked(GcClient.toRevokedClients(ended));
-        fates.forEach((fate, ids) ->
-                request.addGroups(
-                        FateGroup.newBuilder()
-                                .setStays(fate.stays())
-                                .setReason(fate.reason())
-                                .setIds(WireCodec.bytes(ids))));
+        ExplainRequest.Builder request = ExplainRequest.newBuilder()
+                .setOrder(gcClients.newOrder(skewMillis))
+                .setStanding(preconditions.standing(queries, store))
+                .setUnknown(FateGroup.newBuilder()
+                        .setStays(true)
+                        .setReason(
+                                "no catalog lists it: it is a state of a running WAL job, its job has only just ended, or only the other site knows it;"
+                                        + " else see: holdfast catalog rebuild --help"));
+        EndedJobPieces ended = StoreGcClients.endedJobPieces(queries.state(), gcClients.nowMicros());
+        request.addAllEnded(GcClient.toEndedJobs(ended)).addAllRevoked(GcClient.toRevokedClients(ended));
+        fates.forEach((fate, ids) -> request.addGroups(FateGroup.newBuilder()
+                .setStays(fate.stays())
+                .setReason(fate.reason())
+                .setIds(WireCodec.bytes(ids))));
         List<ExplainReply> lines = new ArrayList<>();
         try {
             rpcClients.gcClient(store.endpoint()).explain(request, lines::add);
         } catch (RemoteException e) {
             return new GcPlanView.Store(
-                    site,
-                    storage,
-                    String.valueOf(e.getMessage()),
-                    0,
-                    0,
-                    List.of(),
-                    List.of(),
-                    null);
+                    site, storage, String.valueOf(e.getMessage()), 0, 0, List.of(), List.of(), null);
         }
         List<GcPlanView.Group> groups = new ArrayList<>();
         List<GcPlanView.Piece> pieces = new ArrayList<>();
         for (ExplainReply line : lines) {
             if (line.hasGroup()) {
                 var g = line.getGroup();
-                groups.add(
-                        new GcPlanView.Group(
-                                g.getOutcome(), g.getReason(), g.getFrames(), g.getBytes()));
+                groups.add(new GcPlanView.Group(g.getOutcome(), g.getReason(), g.getFrames(), g.getBytes()));
             }
             if (line.hasPiece()) {
                 var p = line.getPiece();
                 UUID id = WireCodec.uuid(p.getPiece(), "piece");
                 String why = reasons.getOrDefault(id, p.getReason());
-                pieces.add(
-                        new GcPlanView.Piece(id, p.getStays(), why, p.getBytes(), p.getOwnBytes()));
+                pieces.add(new GcPlanView.Piece(id, p.getStays(), why, p.getBytes(), p.getOwnBytes()));
             }
         }
         ExplainTotals all = lines.getFirst().getTotals();
-        return new GcPlanView.Store(
-                site, storage, "", all.getFrames(), all.getBytes(), groups, pieces, cost(all));
+        return new GcPlanView.Store(site, storage, "", all.getFrames(), all.getBytes(), groups, pieces, cost(all));
     }
 
     private static GcPlanView.@Nullable Cost cost(ExplainTotals totals) {
         ExplainCost cost = totals.getCost();
         return totals.hasCost()
                 ? new GcPlanView.Cost(
-                        cost.getRequests(),
-                        cost.getBytesRead(),
-                        cost.getBytesWritten(),
-                        cost.getBytesFreed())
+                        cost.getRequests(), cost.getBytesRead(), cost.getBytesWritten(), cost.getBytesFreed())
                 : null;
     }
 }

@@ -58,7 +58,8 @@ final class GcScheduler {
         if (working) {
             return Step.NOTHING;
         }
-        boolean triedSweep = lastSweep.filter(at -> nowMicros - at < Micros.of(period)).isPresent();
+        boolean triedSweep =
+                lastSweep.filter(at -> nowMicros - at < Micros.of(period)).isPresent();
         if (!frozen && !triedSweep && marks.stream().anyMatch(Fossils::confirmed)) {
             return Step.SWEEP;
         }
@@ -69,7 +70,8 @@ final class GcScheduler {
                 return Step.MARK;
             }
         }
-        boolean triedMark = lastMark.filter(at -> nowMicros - at < Micros.of(period)).isPresent();
+        boolean triedMark =
+                lastMark.filter(at -> nowMicros - at < Micros.of(period)).isPresent();
         return triedMark ? Step.NOTHING : Step.MARK;
     }
 

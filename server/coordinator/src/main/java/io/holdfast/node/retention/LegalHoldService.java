@@ -21,10 +21,7 @@ import java.util.UUID;
  * @param undeleteDelay how long a release can be undone before it takes effect
  */
 public record LegalHoldService(
-        RaftClusterStateStore stateStore,
-        RetentionService retention,
-        Duration undeleteDelay,
-        InstantSource clock) {
+        RaftClusterStateStore stateStore, RetentionService retention, Duration undeleteDelay, InstantSource clock) {
     public List<HoldView> holds() {
         StateQueries queries = stateStore.queries();
         return queries.state().holds().stream().map(h -> view(queries, h)).toList();
@@ -32,23 +29,19 @@ public record LegalHoldService(
 
     public HoldView addHold(Requests.Hold request, UUID id) {
         if ((request.piece() == null) == (request.client() == null)) {
-            throw ApiException.usage(
-                    "A hold needs either a backup or a client", "See: holdfast hold add --help");
+            throw ApiException.usage("A hold needs either a backup or a client", "See: holdfast hold add --help");
         }
         StateQueries queries = stateStore.queries();
         Optional<UUID> piece = Optional.ofNullable(request.piece());
         piece.ifPresent(p -> retention.findRow(queries, p));
         Optional<UUID> client =
-                Optional.ofNullable(request.client())
-                        .map(queries::client)
-                        .map(StateQueries.Client::id);
-        stateStore.submit(
-                new StateCommand.HoldAdd(
-                        id,
-                        piece,
-                        client,
-                        RetentionService.operatorOrDefault(request.operator()),
-                        Optional.ofNullable(request.reason()).orElse("")));
+                Optional.ofNullable(request.client()).map(queries::client).map(StateQueries.Client::id);
+        stateStore.submit(new StateCommand.HoldAdd(
+                id,
+                piece,
+                client,
+                RetentionService.operatorOrDefault(request.operator()),
+                Optional.ofNullable(request.reason()).orElse("")));
         return findHold(stateStore.queries(), id).orElseThrow(() -> holdNotFound(id));
     }
 
@@ -78,8 +71,7 @@ public record LegalHoldService(
     }
 
     private static ApiException holdNotFound(UUID id) {
-        return ApiException.notFound(
-                "There is no hold " + id, "See the holds with: holdfast hold list");
+        return ApiException.notFound("There is no hold " + id, "See the holds with: holdfast hold list");
     }
 
     private static HoldView view(StateQueries queries, LegalHold hold) {

@@ -43,16 +43,16 @@ final class OrphanCatalogRowAdopter {
             return;
         }
         for (UUID client : new ReplicationWaitRules(queries.state()).revokedClients()) {
-            CatalogResponses<CatalogPiece> asked =
-                    CatalogResponses.queryPassiveSite(
-                            rpcClients,
-                            queries,
-                            catalog -> catalog.listAll(CatalogFilter.all().withClient(client)));
+            CatalogResponses<CatalogPiece> asked = CatalogResponses.queryPassiveSite(
+                    rpcClients,
+                    queries,
+                    catalog -> catalog.listAll(CatalogFilter.all().withClient(client)));
             adopt(
                     stateStore,
                     rpcClients,
                     asked.found(),
-                    row -> queries.addressAt(row.endpoint(), queries.activeSite().peer()));
+                    row -> queries.addressAt(
+                            row.endpoint(), queries.activeSite().peer()));
             if (!asked.failures().isEmpty()) {
                 return;
             }
@@ -60,10 +60,7 @@ final class OrphanCatalogRowAdopter {
     }
 
     /** Adds the listed orphans to the cluster state, if their store still has them. */
-    static void adopt(
-            RaftClusterStateStore stateStore,
-            NodeRpcClients rpcClients,
-            List<CatalogPiece> listed) {
+    static void adopt(RaftClusterStateStore stateStore, NodeRpcClients rpcClients, List<CatalogPiece> listed) {
         StateQueries queries = stateStore.queries();
         adopt(
                 stateStore,
@@ -93,10 +90,7 @@ final class OrphanCatalogRowAdopter {
                             job.row().orElseThrow().piece());
                 }
             } catch (RemoteException | ApiException e) {
-                LOG.info(
-                        "The backup of job {} will be registered later: {}",
-                        job.id(),
-                        e.getMessage());
+                LOG.info("The backup of job {} will be registered later: {}", job.id(), e.getMessage());
             }
         }
     }
@@ -108,27 +102,21 @@ final class OrphanCatalogRowAdopter {
                 .filter(piece -> piece.forgotten().isEmpty())
                 .map(CatalogPiece::row)
                 .filter(row -> state.expiry(row.piece()).isEmpty())
-                .filter(row ->
-                        StateQueries.jobIdOf(row.record())
-                                .filter(id ->
-                                        state.job(id)
-                                                .map(job ->
-                                                        job.state() != JobState.OPEN
-                                                                && !job.state().isComplete())
-                                                .orElseGet(() ->
-                                                        awaited.isRevokedSince(
-                                                                        row.record().client(),
-                                                                        row.record()
-                                                                                .backupTimeMicros())
-                                                                && state.forcedFailoverMicros() == 0
-                                                                && !state.isJobDropped(id)))
-                                .isPresent())
-                .flatMap(row ->
-                        CatalogRowBuilder.jobOf(
-                                state,
-                                row,
-                                "Stored and listed just before the job was interrupted; its agent's report is lost.")
-                                .stream())
+                .filter(row -> StateQueries.jobIdOf(row.record())
+                        .filter(id -> state.job(id)
+                                .map(job -> job.state() != JobState.OPEN
+                                        && !job.state().isComplete())
+                                .orElseGet(() -> awaited.isRevokedSince(
+                                                row.record().client(),
+                                                row.record().backupTimeMicros())
+                                        && state.forcedFailoverMicros() == 0
+                                        && !state.isJobDropped(id)))
+                        .isPresent())
+                .flatMap(row -> CatalogRowBuilder.jobOf(
+                        state,
+                        row,
+                        "Stored and listed just before the job was interrupted; its agent's report is lost.")
+                        .stream())
                 .toList();
     }
 }

@@ -48,8 +48,8 @@ final class OrphanPieceFinder {
 
     /** Searches the reachable stores. All catalogs of both sites must respond, since one may be new and incomplete. Blocks. */
     static Found find(NodeRpcClients rpcClients, StateQueries queries, UUID client) {
-        Set<ChunkId> known =
-                new HashSet<>(headers(CatalogResponses.pieces(rpcClients, queries).requireAll()));
+        Set<ChunkId> known = new HashSet<>(
+                headers(CatalogResponses.pieces(rpcClients, queries).requireAll()));
         Map<ChunkId, CatalogRow> passiveOnly = new LinkedHashMap<>();
         listAtPassiveSite(rpcClients, queries, client).stream()
                 .map(CatalogPiece::row)
@@ -64,15 +64,13 @@ final class OrphanPieceFinder {
                     if (active) {
                         passiveOnly.remove(id);
                     }
-                    Optional<PieceHeader> piece =
-                            known.contains(id) ? Optional.empty() : storage.piece(id);
+                    Optional<PieceHeader> piece = known.contains(id) ? Optional.empty() : storage.piece(id);
                     piece.filter(one -> one.id().equals(id) && known.add(id))
                             .filter(one -> one.record().client().equals(client))
                             .ifPresent(found::add);
                 }
             } catch (IOException e) {
-                LOG.warn(
-                        "The backups at {} were not checked: {}", store.endpoint(), e.getMessage());
+                LOG.warn("The backups at {} were not checked: {}", store.endpoint(), e.getMessage());
                 if (active) {
                     passiveOnly.clear();
                 }
@@ -81,8 +79,7 @@ final class OrphanPieceFinder {
         return new Found(found, List.copyOf(passiveOnly.values()));
     }
 
-    private static List<CatalogPiece> listAtPassiveSite(
-            NodeRpcClients rpcClients, StateQueries queries, UUID client) {
+    private static List<CatalogPiece> listAtPassiveSite(NodeRpcClients rpcClients, StateQueries queries, UUID client) {
         return CatalogResponses.queryPassiveSite(
                         rpcClients,
                         queries,
@@ -95,20 +92,17 @@ final class OrphanPieceFinder {
     }
 
     /** Returns the passive site's rows that can be expired: a revoked client's backups that were never protected. Pure. */
-    static List<CatalogRow> expirablePassiveRows(
-            List<CatalogRow> passiveOnly, ClusterState state, long nowMicros) {
+    static List<CatalogRow> expirablePassiveRows(List<CatalogRow> passiveOnly, ClusterState state, long nowMicros) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         return passiveOnly.stream()
-                .filter(row ->
-                        StateQueries.jobIdOf(row.record())
-                                .flatMap(state::job)
-                                .filter(job -> job.isUnprotectedPiece() && !awaited.isAwaited(job))
-                                .isPresent())
+                .filter(row -> StateQueries.jobIdOf(row.record())
+                        .flatMap(state::job)
+                        .filter(job -> job.isUnprotectedPiece() && !awaited.isAwaited(job))
+                        .isPresent())
                 .filter(row -> nowMicros >= RetentionService.lockedUntilMicros(row.record()))
                 .filter(row -> state.holdOn(row.piece(), row.record().client()).isEmpty())
-                .filter(row ->
-                        state.pendingExpiry(row.piece()).isEmpty()
-                                && state.expiry(row.piece()).isEmpty())
+                .filter(row -> state.pendingExpiry(row.piece()).isEmpty()
+                        && state.expiry(row.piece()).isEmpty())
                 .toList();
     }
 
@@ -117,24 +111,20 @@ final class OrphanPieceFinder {
      * to. While a catalog is unreachable, all unlisted pieces wait. Blocks.
      */
     static List<StateCommand.Expiring> recheckDue(
-            RaftClusterStateStore stateStore,
-            NodeRpcClients rpcClients,
-            List<StateCommand.Expiring> due) {
-        Map<Boolean, List<StateCommand.Expiring>> unlisted =
-                due.stream()
-                        .collect(
-                                Collectors.partitioningBy(one ->
-                                        one.piece().equals(ExpiredPiece.unlistedId(one.header()))));
+            RaftClusterStateStore stateStore, NodeRpcClients rpcClients, List<StateCommand.Expiring> due) {
+        Map<Boolean, List<StateCommand.Expiring>> unlisted = due.stream()
+                .collect(Collectors.partitioningBy(one -> one.piece().equals(ExpiredPiece.unlistedId(one.header()))));
         List<StateCommand.Expiring> frames = unlisted.getOrDefault(true, List.of());
-        List<StateCommand.Expiring> ending =
-                new ArrayList<>(unlisted.getOrDefault(false, List.of()));
+        List<StateCommand.Expiring> ending = new ArrayList<>(unlisted.getOrDefault(false, List.of()));
         StateQueries queries = stateStore.queries();
         try {
             Set<ChunkId> known = new HashSet<>();
-            for (UUID client :
-                    frames.stream().map(StateCommand.Expiring::client).distinct().toList()) {
-                known.addAll(
-                        headers(CatalogResponses.pieces(rpcClients, queries, client).requireAll()));
+            for (UUID client : frames.stream()
+                    .map(StateCommand.Expiring::client)
+                    .distinct()
+                    .toList()) {
+                known.addAll(headers(
+                        CatalogResponses.pieces(rpcClients, queries, client).requireAll()));
                 known.addAll(headers(listAtPassiveSite(rpcClients, queries, client)));
                 stateStore
                         .state()
@@ -143,11 +133,8 @@ final class OrphanPieceFinder {
             }
             for (StateCommand.Expiring frame : frames) {
                 if (known.contains(frame.header())) {
-                    stateStore.submit(
-                            new StateCommand.TakeBack(
-                                    List.of(frame.piece()),
-                                    "retention",
-                                    "it is known as a backup by now"));
+                    stateStore.submit(new StateCommand.TakeBack(
+                            List.of(frame.piece()), "retention", "it is known as a backup by now"));
                 } else {
                     ending.add(frame);
                 }
@@ -157,7 +144,9 @@ final class OrphanPieceFinder {
         }
         // An expiry may have been cancelled during the queries.
         ClusterState now = stateStore.state();
-        return ending.stream().filter(one -> now.pendingExpiry(one.piece()).isPresent()).toList();
+        return ending.stream()
+                .filter(one -> now.pendingExpiry(one.piece()).isPresent())
+                .toList();
     }
 
     /**
@@ -170,21 +159,19 @@ final class OrphanPieceFinder {
             List<PieceHeader> found, ClusterState state, long nowMicros, String reason) {
         return found.stream()
                 .filter(piece -> !piece.part() && state.job(piece.job()).isEmpty())
-                .filter(piece ->
-                        state.forcedFailoverMicros() == 0 || state.isJobDropped(piece.job()))
+                .filter(piece -> state.forcedFailoverMicros() == 0 || state.isJobDropped(piece.job()))
                 .filter(piece -> nowMicros >= RetentionService.lockedUntilMicros(piece.record()))
-                .filter(piece ->
-                        state.holdOn(piece.record().piece(), piece.record().client()).isEmpty())
-                .map(piece ->
-                        new StateCommand.Expiring(
-                                ExpiredPiece.unlistedId(piece.id()),
-                                piece.id(),
-                                piece.record().client(),
-                                Optional.empty(),
-                                reason))
-                .filter(one ->
-                        state.pendingExpiry(one.piece()).isEmpty()
-                                && state.expiry(one.piece()).isEmpty())
+                .filter(piece -> state.holdOn(
+                                piece.record().piece(), piece.record().client())
+                        .isEmpty())
+                .map(piece -> new StateCommand.Expiring(
+                        ExpiredPiece.unlistedId(piece.id()),
+                        piece.id(),
+                        piece.record().client(),
+                        Optional.empty(),
+                        reason))
+                .filter(one -> state.pendingExpiry(one.piece()).isEmpty()
+                        && state.expiry(one.piece()).isEmpty())
                 .toList();
     }
 }

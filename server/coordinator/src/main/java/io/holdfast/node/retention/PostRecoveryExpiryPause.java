@@ -17,8 +17,7 @@ import java.util.Optional;
  * after a recovery from a store, and after a forced failover until the lost site's changes are merged. Pure.
  */
 final class PostRecoveryExpiryPause {
-    private static final DerivedValueCache.Key<Boolean> AWAITS_REVIEW_KEY =
-            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<Boolean> AWAITS_REVIEW_KEY = new DerivedValueCache.Key<>();
 
     private PostRecoveryExpiryPause() {}
 
@@ -26,8 +25,7 @@ final class PostRecoveryExpiryPause {
     static long endMicros(ClusterState state, Duration delay) {
         return awaitsReview(state)
                 ? Long.MAX_VALUE
-                : Math.max(
-                        endAfterRecoveryMicros(state, delay), endAfterFailoverMicros(state, delay));
+                : Math.max(endAfterRecoveryMicros(state, delay), endAfterFailoverMicros(state, delay));
     }
 
     private static long endAfterRecoveryMicros(ClusterState state, Duration delay) {
@@ -53,13 +51,10 @@ final class PostRecoveryExpiryPause {
         return state.derived()
                 .get(
                         AWAITS_REVIEW_KEY,
-                        () ->
-                                state.divergenceReports().stream()
-                                        .filter(DivergenceReport::isOpen)
-                                        .flatMap(report -> report.resources().stream())
-                                        .anyMatch(item ->
-                                                ReferentialIntegrity.lacksRetentionChange(
-                                                        state, item)));
+                        () -> state.divergenceReports().stream()
+                                .filter(DivergenceReport::isOpen)
+                                .flatMap(report -> report.resources().stream())
+                                .anyMatch(item -> ReferentialIntegrity.lacksRetentionChange(state, item)));
     }
 
     /** Returns the postponed verdict during the pause; empty after it. */
@@ -67,17 +62,14 @@ final class PostRecoveryExpiryPause {
             ClusterState state, Duration delay, long nowMicros, SiteRetentionPlan.Verdict verdict) {
         long until = endAfterRecoveryMicros(state, delay);
         if (nowMicros < until) {
-            return Optional.of(
-                    verdict.deferExpiry(
-                            "the cluster was recovered from a store; nothing expires before "
-                                    + Moment.of(until),
-                            "the cluster was recovered recently"));
+            return Optional.of(verdict.deferExpiry(
+                    "the cluster was recovered from a store; nothing expires before " + Moment.of(until),
+                    "the cluster was recovered recently"));
         }
         return nowMicros >= endMicros(state, delay) || verdict.expiringSites().isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        verdict.deferExpiry(
-                                "the other site may have a hold or a longer retention; see: holdfast reconcile",
-                                "the other site is not reconciled"));
+                : Optional.of(verdict.deferExpiry(
+                        "the other site may have a hold or a longer retention; see: holdfast reconcile",
+                        "the other site is not reconciled"));
     }
 }

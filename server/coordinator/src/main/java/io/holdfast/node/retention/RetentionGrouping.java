@@ -69,7 +69,8 @@ final class RetentionGrouping {
         backups.stream()
                 .filter(backup -> guestsOf(backup).isPresent())
                 .filter(backup -> !BackupFactsReader.of(queries.state(), backup).isGone())
-                .sorted(Comparator.comparingLong(CatalogRecord::backupTimeMicros).reversed())
+                .sorted(Comparator.comparingLong(CatalogRecord::backupTimeMicros)
+                        .reversed())
                 .forEach(backup -> {
                     for (String source : BackupFacts.of(backup).sources()) {
                         guestIn(backup, source, GuestState.VANISHED, GuestState.ACKNOWLEDGED)
@@ -87,33 +88,26 @@ final class RetentionGrouping {
             return verdict;
         }
         String reason = "the last backup of guest " + guest + ", until that is released";
-        return verdict.withRemark(reason)
-                .deferExpiry(reason, "the last backup of a vanished guest");
+        return verdict.withRemark(reason).deferExpiry(reason, "the last backup of a vanished guest");
     }
 
     private Optional<FoundGuests> guestsOf(CatalogRecord backup) {
         return guestsByClient.computeIfAbsent(
-                backup.client(),
-                id ->
-                        queries.client(id)
-                                .flatMap(client -> FoundGuests.of(queries.state(), client)));
+                backup.client(), id -> queries.client(id).flatMap(client -> FoundGuests.of(queries.state(), client)));
     }
 
     /** Returns the name in a source, if it is a guest of the backup's client in one of these states. */
     private Optional<String> guestIn(CatalogRecord backup, String source, GuestState... states) {
         return guestsOf(backup)
-                .flatMap(guests ->
-                        guests.pattern()
-                                .nameIn(source)
-                                .filter(name ->
-                                        guests.stateOf(name)
-                                                .filter(List.of(states)::contains)
-                                                .isPresent()));
+                .flatMap(guests -> guests.pattern()
+                        .nameIn(source)
+                        .filter(name -> guests.stateOf(name)
+                                .filter(List.of(states)::contains)
+                                .isPresent()));
     }
 
     BackupMarks marksOf(CatalogRecord backup) {
-        return marksByClient.computeIfAbsent(
-                backup.client(), id -> BackupMarks.of(queries.state(), id));
+        return marksByClient.computeIfAbsent(backup.client(), id -> BackupMarks.of(queries.state(), id));
     }
 
     /** Suspect, bad and unconfirmed backups have series of their own, so that they displace no other one. */
@@ -129,8 +123,7 @@ final class RetentionGrouping {
     }
 
     private MachinesInService machinesOf(CatalogRecord backup) {
-        return machinesByClient.computeIfAbsent(
-                backup.client(), id -> MachinesInService.of(queries.state(), id));
+        return machinesByClient.computeIfAbsent(backup.client(), id -> MachinesInService.of(queries.state(), id));
     }
 
     private boolean isConfirmed(CatalogRecord backup) {
@@ -140,12 +133,9 @@ final class RetentionGrouping {
     /** Two backups of one WAL job have the same time. Adding a microsecond per second of WAL makes the longer one sort as newer. */
     static long sortTimeMicros(CatalogRecord backup) {
         long seconds =
-                WalSource.coveredUntil(backup.optional()).getEpochSecond()
-                        - backup.backupTimeMicros() / 1_000_000;
+                WalSource.coveredUntil(backup.optional()).getEpochSecond() - backup.backupTimeMicros() / 1_000_000;
         return backup.backupTimeMicros()
-                + (WalSource.isOf(backup)
-                        ? Math.clamp(seconds, -MAX_TIEBREAK_MICROS, MAX_TIEBREAK_MICROS)
-                        : 0);
+                + (WalSource.isOf(backup) ? Math.clamp(seconds, -MAX_TIEBREAK_MICROS, MAX_TIEBREAK_MICROS) : 0);
     }
 
     private boolean isClean(CatalogRecord backup) {
@@ -154,45 +144,36 @@ final class RetentionGrouping {
 
     Counting countingOf(CatalogRecord backup) {
         Optional<StateQueries.Client> client = queries.client(backup.client());
-        Map<String, List<String>> others =
-                seriesSourcesByClient.getOrDefault(backup.client(), Map.of());
+        Map<String, List<String>> others = seriesSourcesByClient.getOrDefault(backup.client(), Map.of());
         Set<String> coveredSeries = new HashSet<>();
-        if (client.isPresent()
-                && others.size() > 1
-                && isRegular(backup)
-                && isClean(backup)
-                && isConfirmed(backup)) {
+        if (client.isPresent() && others.size() > 1 && isRegular(backup) && isClean(backup) && isConfirmed(backup)) {
             boolean takesAll = takesAll(client.get());
             List<String> own = BackupFacts.of(backup).sources();
             others.forEach((series, sources) -> {
                 if (sources.stream()
-                        .allMatch(source ->
-                                covers(own, source, takesAll)
-                                        || guestIn(backup, source, GuestState.RELEASED)
-                                                .isPresent())) {
+                        .allMatch(source -> covers(own, source, takesAll)
+                                || guestIn(backup, source, GuestState.RELEASED).isPresent())) {
                     coveredSeries.add(series);
                 }
             });
             coveredSeries.remove(RetentionService.seriesKey(backup));
         }
-        if (isClean(backup) && isConfirmed(backup) && !machinesOf(backup).changes().isEmpty()) {
+        if (isClean(backup)
+                && isConfirmed(backup)
+                && !machinesOf(backup).changes().isEmpty()) {
             // Otherwise a machine's last unconfirmed backups would stay for ever.
-            List.copyOf(coveredSeries)
-                    .forEach(series -> coveredSeries.add(series + unconfirmedSuffix(backup)));
+            List.copyOf(coveredSeries).forEach(series -> coveredSeries.add(series + unconfirmedSuffix(backup)));
             coveredSeries.add(seriesKey(backup) + unconfirmedSuffix(backup));
         }
         if (isClean(backup) && !marksOf(backup).entries().isEmpty()) {
             // Otherwise the last bad backups would stay for ever.
-            List.copyOf(coveredSeries)
-                    .forEach(series -> coveredSeries.add(series + UNCLEAN_SUFFIX));
+            List.copyOf(coveredSeries).forEach(series -> coveredSeries.add(series + UNCLEAN_SUFFIX));
             coveredSeries.add(seriesKey(backup) + UNCLEAN_SUFFIX);
         }
         return new Counting(
                 client.flatMap(this::zone),
                 coveredSeries,
-                client.filter(this::locksUntilExpiry).isPresent()
-                        ? RetentionService.lockedUntilMicros(backup)
-                        : 0);
+                client.filter(this::locksUntilExpiry).isPresent() ? RetentionService.lockedUntilMicros(backup) : 0);
     }
 
     private boolean locksUntilExpiry(StateQueries.Client client) {

@@ -65,8 +65,7 @@ import org.slf4j.LoggerFactory;
 public final class RetentionService {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionService.class);
     private static final StateQueries.SiteRetention UNDO_RETENTION =
-            new StateQueries.SiteRetention(
-                    Retention.of(UndoCopy.KEEP), Retention.of(UndoCopy.KEEP), false);
+            new StateQueries.SiteRetention(Retention.of(UndoCopy.KEEP), Retention.of(UndoCopy.KEEP), false);
 
     private final RaftClusterStateStore stateStore;
     private final NodeRpcClients rpcClients;
@@ -98,27 +97,21 @@ public final class RetentionService {
 
     /** Whether the piece with this header has expired at a site. */
     public static boolean isExpired(ClusterState state, ChunkId header, Site site) {
-        return state.expiries().stream()
-                .anyMatch(e -> e.header().equals(header) && e.isExpiredAt(site));
+        return state.expiries().stream().anyMatch(e -> e.header().equals(header) && e.isExpiredAt(site));
     }
 
     /** Whether a site's catalog may accept a row without its piece, because the piece has expired. */
-    public static boolean acceptsRowWithoutPiece(
-            ClusterState state, ChunkId header, Site site, String role) {
+    public static boolean acceptsRowWithoutPiece(ClusterState state, ChunkId header, Site site, String role) {
         return role.equals("STANDBY") && isExpired(state, header, site)
                 // A piece that only the passive site has: its tombstone is written here.
                 || role.equals("ACTIVE")
                         && state.expiries().stream()
-                                .anyMatch(e ->
-                                        e.header().equals(header)
-                                                && e.isExpiredEverywhere()
-                                                && !e.isUnlisted());
+                                .anyMatch(e -> e.header().equals(header) && e.isExpiredEverywhere() && !e.isUnlisted());
     }
 
     /** Finds which pieces a site's stores currently hold completely. An unreachable store holds none. */
     interface Stores {
-        Set<UUID> piecesStoredAt(StateQueries queries, Site site, List<CatalogRow> rows)
-                throws InterruptedException;
+        Set<UUID> piecesStoredAt(StateQueries queries, Site site, List<CatalogRow> rows) throws InterruptedException;
     }
 
     // Expiry by policy
@@ -128,42 +121,29 @@ public final class RetentionService {
      * form separate series, so that they displace no regular backup.
      */
     static String seriesKey(CatalogRecord record) {
-        boolean whole =
-                JobRecord.hasAllSources(record)
-                        && !record.optional().containsKey(JobRecord.LEFT_OUT_KEY);
+        boolean whole = JobRecord.hasAllSources(record) && !record.optional().containsKey(JobRecord.LEFT_OUT_KEY);
         boolean imported = record.optional().containsKey(CatalogRecord.IMPORTED);
         return record.client()
                 + (imported ? " imported" : "")
                 + (UndoCopy.is(record) ? " undo" : "")
                 + (whole ? " " : " in part ")
                 + (imported
-                        ? CatalogRecord.importSeries(
-                                record.piece(), record.dataPiece(), record.optional())
-                        : record.optional()
-                                .getOrDefault(CatalogRecord.SOURCES, record.dataPiece()));
+                        ? CatalogRecord.importSeries(record.piece(), record.dataPiece(), record.optional())
+                        : record.optional().getOrDefault(CatalogRecord.SOURCES, record.dataPiece()));
     }
 
     /** A catalog row with its retention verdict for each site. */
     record Decisions(CatalogRow row, SiteRetentionPlan.Verdict verdict) {}
 
     /** Evaluates retention for all pieces in the active catalogs. A piece that only one site would keep is first verified there. */
-    List<Decisions> evaluate(
-            StateQueries queries, long nowMicros, boolean clockTrusted, Stores stores)
+    List<Decisions> evaluate(StateQueries queries, long nowMicros, boolean clockTrusted, Stores stores)
             throws InterruptedException {
         return evaluate(
-                queries,
-                CatalogResponses.pieces(rpcClients, queries).requireAll(),
-                nowMicros,
-                clockTrusted,
-                stores);
+                queries, CatalogResponses.pieces(rpcClients, queries).requireAll(), nowMicros, clockTrusted, stores);
     }
 
     private List<Decisions> evaluate(
-            StateQueries queries,
-            List<CatalogPiece> catalogued,
-            long nowMicros,
-            boolean clockTrusted,
-            Stores stores)
+            StateQueries queries, List<CatalogPiece> catalogued, long nowMicros, boolean clockTrusted, Stores stores)
             throws InterruptedException {
         Map<UUID, CatalogRow> rows = new HashMap<>();
         List<SiteRetentionPlan.Piece> pieces = new ArrayList<>();
@@ -172,65 +152,51 @@ public final class RetentionService {
         // A backup that has just come back may not have its hold yet.
         Set<UUID> late = new HashSet<>();
         LateBackupHolds.unreleased(queries.state()).forEach(backup -> late.add(backup.piece()));
-        RetentionGrouping grouping =
-                new RetentionGrouping(
-                        queries, catalogued.stream().map(piece -> piece.row().record()).toList());
+        RetentionGrouping grouping = new RetentionGrouping(
+                queries, catalogued.stream().map(piece -> piece.row().record()).toList());
         for (CatalogPiece piece : catalogued) {
             CatalogRecord record = piece.row().record();
             rows.put(piece.row().piece(), piece.row());
             boolean isUndoCopy = UndoCopy.is(record);
             StateQueries.SiteRetention keeping =
-                    isUndoCopy
-                            ? UNDO_RETENTION
-                            : policies.computeIfAbsent(record.client(), queries::retentionOf);
-            pieces.add(
-                    new SiteRetentionPlan.Piece(
-                            record.piece(),
-                            grouping.seriesKey(record),
-                            RetentionGrouping.sortTimeMicros(record),
-                            keeping.local(),
-                            keeping.dr(),
-                            keeping.drMayExpireFirst(),
-                            late.contains(record.piece())
-                                    || queries.state()
-                                            .holdOn(record.piece(), record.client())
-                                            .isPresent(),
-                            // An undo copy is not kept as the newest of its source.
-                            !isUndoCopy
-                                    && StateQueries.jobIdOf(record)
-                                            .filter(lost::contains)
-                                            .isEmpty(),
-                            StateQueries.jobIdOf(record)
-                                    .filter(id -> isProtected(queries, id))
+                    isUndoCopy ? UNDO_RETENTION : policies.computeIfAbsent(record.client(), queries::retentionOf);
+            pieces.add(new SiteRetentionPlan.Piece(
+                    record.piece(),
+                    grouping.seriesKey(record),
+                    RetentionGrouping.sortTimeMicros(record),
+                    keeping.local(),
+                    keeping.dr(),
+                    keeping.drMayExpireFirst(),
+                    late.contains(record.piece())
+                            || queries.state()
+                                    .holdOn(record.piece(), record.client())
                                     .isPresent(),
-                            expiredAt(queries.state().expiry(record.piece())),
-                            grouping.countingOf(record)));
+                    // An undo copy is not kept as the newest of its source.
+                    !isUndoCopy
+                            && StateQueries.jobIdOf(record)
+                                    .filter(lost::contains)
+                                    .isEmpty(),
+                    StateQueries.jobIdOf(record)
+                            .filter(id -> isProtected(queries, id))
+                            .isPresent(),
+                    expiredAt(queries.state().expiry(record.piece())),
+                    grouping.countingOf(record)));
         }
         Function<UUID, CatalogRow> rowOf = id -> Objects.requireNonNull(rows.get(id));
-        Proofs proofs =
-                (site, ids) ->
-                        stores.piecesStoredAt(queries, site, ids.stream().map(rowOf).toList());
-        SiteRetentionPlan plan =
-                plan(pieces, nowMicros, clockTrusted, queries.activeSite(), proofs);
+        Proofs proofs = (site, ids) ->
+                stores.piecesStoredAt(queries, site, ids.stream().map(rowOf).toList());
+        SiteRetentionPlan plan = plan(pieces, nowMicros, clockTrusted, queries.activeSite(), proofs);
         Map<UUID, Long> changed = new HashMap<>();
         List<Decisions> decisions = new ArrayList<>();
         for (SiteRetentionPlan.Verdict verdict : plan.verdicts()) {
             CatalogRow row = rowOf.apply(verdict.piece().id());
             CatalogRecord record = row.record();
             long since = changed.computeIfAbsent(record.client(), queries::retentionChangedMicros);
-            var paused =
-                    PostRecoveryExpiryPause.postpone(
-                            queries.state(), undeleteDelay, nowMicros, verdict);
-            var postponed =
-                    paused.isPresent()
-                            ? paused.get()
-                            : ExpiryPostponement.apply(
-                                    record,
-                                    grouping.marksOf(record),
-                                    verdict,
-                                    since,
-                                    undeleteDelay,
-                                    nowMicros);
+            var paused = PostRecoveryExpiryPause.postpone(queries.state(), undeleteDelay, nowMicros, verdict);
+            var postponed = paused.isPresent()
+                    ? paused.get()
+                    : ExpiryPostponement.apply(
+                            record, grouping.marksOf(record), verdict, since, undeleteDelay, nowMicros);
             decisions.add(new Decisions(row, grouping.keepLastOfGoneGuest(postponed)));
         }
         return decisions;
@@ -252,11 +218,7 @@ public final class RetentionService {
      * leave further pieces to verify.
      */
     static SiteRetentionPlan plan(
-            List<SiteRetentionPlan.Piece> pieces,
-            long nowMicros,
-            boolean clockTrusted,
-            Site active,
-            Proofs proofs)
+            List<SiteRetentionPlan.Piece> pieces, long nowMicros, boolean clockTrusted, Site active, Proofs proofs)
             throws InterruptedException {
         List<SiteRetentionPlan.Piece> known = new ArrayList<>(pieces);
         Map<Site, Set<UUID>> asked = new EnumMap<>(Site.class);
@@ -265,14 +227,12 @@ public final class RetentionService {
             Set<UUID> lacking = new HashSet<>();
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
                 Set<UUID> before = asked.computeIfAbsent(site, _ -> new HashSet<>());
-                List<UUID> alone =
-                        plan.verdicts().stream()
-                                .filter(v ->
-                                        !v.expiringSites().isEmpty()
-                                                && v.keepingSites().equals(Set.of(site)))
-                                .map(v -> v.piece().id())
-                                .filter(before::add)
-                                .toList();
+                List<UUID> alone = plan.verdicts().stream()
+                        .filter(v ->
+                                !v.expiringSites().isEmpty() && v.keepingSites().equals(Set.of(site)))
+                        .map(v -> v.piece().id())
+                        .filter(before::add)
+                        .toList();
                 if (!alone.isEmpty()) {
                     lacking.addAll(alone);
                     lacking.removeAll(proofs.piecesStoredAt(site, alone));
@@ -301,26 +261,20 @@ public final class RetentionService {
         Map<String, List<StateCommand.Expiring>> pieces = new TreeMap<>();
         for (PendingExpiry pending : state.pendingExpiries()) {
             if (pending.isFromRetention()
-                    || Math.max(
-                                    pending.dueMicros(),
-                                    PostRecoveryExpiryPause.endMicros(state, undeleteDelay))
+                    || Math.max(pending.dueMicros(), PostRecoveryExpiryPause.endMicros(state, undeleteDelay))
                             > nowMicros) {
                 continue;
             }
             if (pending.piece().isEmpty()) {
-                stateStore.submit(
-                        new StateCommand.HoldRelease(
-                                pending.id(), pending.who(), pending.reason()));
-            } else if (state.holdOn(pending.id(), pending.piece().get().client()).isEmpty()) {
+                stateStore.submit(new StateCommand.HoldRelease(pending.id(), pending.who(), pending.reason()));
+            } else if (state.holdOn(pending.id(), pending.piece().get().client())
+                    .isEmpty()) {
                 pieces.computeIfAbsent(pending.who(), _ -> new ArrayList<>())
                         .add(pending.piece().get());
             }
         }
         pieces.forEach((operator, all) ->
-                submitExpiries(
-                        OrphanPieceFinder.recheckDue(stateStore, rpcClients, all),
-                        operator,
-                        Optional.empty()));
+                submitExpiries(OrphanPieceFinder.recheckDue(stateStore, rpcClients, all), operator, Optional.empty()));
     }
 
     /**
@@ -340,8 +294,7 @@ public final class RetentionService {
         return count;
     }
 
-    private int expireDue(
-            List<CatalogPiece> pieces, long nowMicros, boolean clockTrusted, Stores stores)
+    private int expireDue(List<CatalogPiece> pieces, long nowMicros, boolean clockTrusted, Stores stores)
             throws InterruptedException {
         StateQueries queries = stateStore.queries();
         Map<Optional<Site>, List<StateCommand.Expiring>> due = new HashMap<>();
@@ -353,30 +306,24 @@ public final class RetentionService {
             }
             Set<Site> expires = one.verdict().expiringSites();
             if (!expires.isEmpty()) {
-                Optional<Site> onlyAt =
-                        one.verdict().keepingSites().isEmpty()
-                                ? Optional.empty()
-                                : expires.stream().findFirst();
+                Optional<Site> onlyAt = one.verdict().keepingSites().isEmpty()
+                        ? Optional.empty()
+                        : expires.stream().findFirst();
                 String reason = one.verdict().at(expires.iterator().next()).reason();
-                due.computeIfAbsent(onlyAt, _ -> new ArrayList<>())
-                        .add(toExpiring(one.row(), reason));
+                due.computeIfAbsent(onlyAt, _ -> new ArrayList<>()).add(toExpiring(one.row(), reason));
             }
         }
-        long remaining =
-                ClusterState.MAX_KEPT_ELSEWHERE
-                        - queries.state().expiries().stream()
-                                .filter(e -> !e.isExpiredEverywhere())
-                                .count();
+        long remaining = ClusterState.MAX_KEPT_ELSEWHERE
+                - queries.state().expiries().stream()
+                        .filter(e -> !e.isExpiredEverywhere())
+                        .count();
         undeletePeriod.cancelExpiries(kept);
-        int count =
-                expireByPolicy(
-                        undeletePeriod.scheduleExpiries(
-                                due.getOrDefault(Optional.<Site>empty(), List.of()), nowMicros),
-                        Optional.empty());
+        int count = expireByPolicy(
+                undeletePeriod.scheduleExpiries(due.getOrDefault(Optional.<Site>empty(), List.of()), nowMicros),
+                Optional.empty());
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
             List<StateCommand.Expiring> there = due.getOrDefault(Optional.of(site), List.of());
-            List<StateCommand.Expiring> some =
-                    there.subList(0, Math.clamp(remaining, 0, there.size()));
+            List<StateCommand.Expiring> some = there.subList(0, Math.clamp(remaining, 0, there.size()));
             if (some.size() < there.size()) {
                 LOG.warn(
                         "{} backups stay at site {}: at most {} may be kept by one site alone",
@@ -390,8 +337,7 @@ public final class RetentionService {
         return count;
     }
 
-    private void submitExpiries(
-            List<StateCommand.Expiring> due, String operator, Optional<Site> onlyAt) {
+    private void submitExpiries(List<StateCommand.Expiring> due, String operator, Optional<Site> onlyAt) {
         for (var some : Lists.partition(due, StateCommand.MAX_EXPIRING_PIECES)) {
             stateStore.submit(new StateCommand.Expire(some, operator, onlyAt));
         }
@@ -410,11 +356,7 @@ public final class RetentionService {
 
     private static StateCommand.Expiring toExpiring(CatalogRow row, String reason) {
         return new StateCommand.Expiring(
-                row.piece(),
-                row.header(),
-                row.record().client(),
-                StateQueries.jobIdOf(row.record()),
-                reason);
+                row.piece(), row.header(), row.record().client(), StateQueries.jobIdOf(row.record()), reason);
     }
 
     RetentionView view(StateQueries queries, long nowMicros, boolean clockTrusted, Stores stores)
@@ -430,26 +372,24 @@ public final class RetentionService {
         return new RetentionView(
                 StateResources.all(queries.state(), Resource.Type.POLICY)
                         .map(PolicyResource::of)
-                        .map(p ->
-                                new RetentionView.Policy(
-                                        p.name(),
-                                        p.retention().toString(),
-                                        clients.getOrDefault(p.name(), 0),
-                                        p.retentionAt(Site.DR).toString(),
-                                        p.drMayExpireFirst()))
+                        .map(p -> new RetentionView.Policy(
+                                p.name(),
+                                p.retention().toString(),
+                                clients.getOrDefault(p.name(), 0),
+                                p.retentionAt(Site.DR).toString(),
+                                p.drMayExpireFirst()))
                         .toList(),
                 evaluate(queries, nowMicros, clockTrusted, stores).stream()
-                        .map(r ->
-                                new RetentionView.Piece(
-                                        r.row().piece(),
-                                        ClientNames.currentName(queries.state(), r.row().record()),
-                                        r.row().record().dataPiece(),
-                                        Moment.of(r.row().record().backupTimeMicros()),
-                                        r.verdict().action().name(),
-                                        reason(
-                                                pendingExpiry(queries.state(), r.row()),
-                                                r.verdict().reason()),
-                                        sites(r.verdict())))
+                        .map(r -> new RetentionView.Piece(
+                                r.row().piece(),
+                                ClientNames.currentName(queries.state(), r.row().record()),
+                                r.row().record().dataPiece(),
+                                Moment.of(r.row().record().backupTimeMicros()),
+                                r.verdict().action().name(),
+                                reason(
+                                        pendingExpiry(queries.state(), r.row()),
+                                        r.verdict().reason()),
+                                sites(r.verdict())))
                         .toList());
     }
 
@@ -462,18 +402,16 @@ public final class RetentionService {
     /** Returns the reason to display: a pending expiry takes precedence over the policy's reason. */
     static String reason(Optional<PendingExpiry> pending, String policyReason) {
         return pending.map(e ->
-                        "%s; it expires at %s, unless that is undone"
-                                .formatted(e.reason(), Moment.of(e.dueMicros())))
+                        "%s; it expires at %s, unless that is undone".formatted(e.reason(), Moment.of(e.dueMicros())))
                 .orElse(policyReason);
     }
 
     private static List<RetentionView.AtSite> sites(SiteRetentionPlan.Verdict verdict) {
         return List.of(Site.LOCAL, Site.DR).stream()
-                .map(site ->
-                        new RetentionView.AtSite(
-                                site.word(),
-                                verdict.at(site).action().name(),
-                                verdict.at(site).reason()))
+                .map(site -> new RetentionView.AtSite(
+                        site.word(),
+                        verdict.at(site).action().name(),
+                        verdict.at(site).reason()))
                 .toList();
     }
 
@@ -496,19 +434,17 @@ public final class RetentionService {
         }
         String client = request.unlistedOf();
         if (client != null) {
-            OrphanPieceFinder.Found found =
-                    OrphanPieceFinder.find(rpcClients, queries, queries.client(client).id());
+            OrphanPieceFinder.Found found = OrphanPieceFinder.find(
+                    rpcClients, queries, queries.client(client).id());
             ClusterState state = stateStore.state();
             Stream.concat(
                             OrphanPieceFinder.expirableOrphans(
                                     found.unlisted(), state, Micros.now(clock), "unlisted, " + why)
                                     .stream(),
-                            OrphanPieceFinder.expirablePassiveRows(
-                                            found.passiveOnly(), state, Micros.now(clock))
+                            OrphanPieceFinder.expirablePassiveRows(found.passiveOnly(), state, Micros.now(clock))
                                     .stream()
                                     .filter(row -> !request.pieces().contains(row.piece()))
-                                    .map(row ->
-                                            toExpiring(row, "at the passive site alone, " + why)))
+                                    .map(row -> toExpiring(row, "at the passive site alone, " + why)))
                     .limit(Requests.MAX_EXPIRING - pieces.size())
                     .forEach(pieces::add);
         }
@@ -523,30 +459,20 @@ public final class RetentionService {
                 undeleteDelay.isZero()
                         ? new StateCommand.Expire(pieces, operator)
                         : new StateCommand.EndLater(
-                                pieces,
-                                Optional.empty(),
-                                Micros.now(clock) + Micros.of(undeleteDelay),
-                                operator,
-                                why));
+                                pieces, Optional.empty(), Micros.now(clock) + Micros.of(undeleteDelay), operator, why));
         ClusterState now = stateStore.state();
         return pieces.stream()
                 .map(StateCommand.Expiring::piece)
-                .flatMap(id ->
-                        now
-                                .pendingExpiry(id)
-                                .map(RetentionService::expiryOf)
-                                .or(() -> now.expiry(id).map(RetentionService::view))
-                                .stream())
+                .flatMap(id -> now
+                        .pendingExpiry(id)
+                        .map(RetentionService::expiryOf)
+                        .or(() -> now.expiry(id).map(RetentionService::view))
+                        .stream())
                 .toList();
     }
 
     private static ExpiryView expiryOf(PendingExpiry pending) {
-        return new ExpiryView(
-                pending.id(),
-                Moment.of(pending.dueMicros()),
-                true,
-                pending.who(),
-                pending.reason());
+        return new ExpiryView(pending.id(), Moment.of(pending.dueMicros()), true, pending.who(), pending.reason());
     }
 
     // Pending expiries
@@ -561,14 +487,14 @@ public final class RetentionService {
 
     public List<EndingView> undelete(Requests.TakeBack request) {
         StateQueries before = stateStore.queries();
-        if (request.ids().stream().allMatch(id -> before.state().pendingExpiry(id).isPresent())) {
+        if (request.ids().stream()
+                .allMatch(id -> before.state().pendingExpiry(id).isPresent())) {
             undeletePeriod.holdUndeleted(request.ids(), operatorOrDefault(request.operator()));
         }
-        stateStore.submit(
-                new StateCommand.TakeBack(
-                        request.ids(),
-                        operatorOrDefault(request.operator()),
-                        Optional.ofNullable(request.reason()).orElse("")));
+        stateStore.submit(new StateCommand.TakeBack(
+                request.ids(),
+                operatorOrDefault(request.operator()),
+                Optional.ofNullable(request.reason()).orElse("")));
         return request.ids().stream()
                 .flatMap(id -> before.state().pendingExpiry(id).stream())
                 .map(e -> view(before, e))
@@ -576,18 +502,14 @@ public final class RetentionService {
     }
 
     private static EndingView view(StateQueries queries, PendingExpiry pending) {
-        Optional<LegalHold> hold =
-                queries.state().holds().stream()
-                        .filter(h -> h.id().equals(pending.id()))
-                        .findFirst();
-        String what =
-                pending.piece()
-                        .map(p -> "backup of " + queries.clientName(p.client()))
-                        .or(() ->
-                                hold.flatMap(LegalHold::client)
-                                        .map(c -> "hold on client " + queries.clientName(c)))
-                        .or(() -> hold.flatMap(LegalHold::piece).map(p -> "hold on backup " + p))
-                        .orElse("hold");
+        Optional<LegalHold> hold = queries.state().holds().stream()
+                .filter(h -> h.id().equals(pending.id()))
+                .findFirst();
+        String what = pending.piece()
+                .map(p -> "backup of " + queries.clientName(p.client()))
+                .or(() -> hold.flatMap(LegalHold::client).map(c -> "hold on client " + queries.clientName(c)))
+                .or(() -> hold.flatMap(LegalHold::piece).map(p -> "hold on backup " + p))
+                .orElse("hold");
         return new EndingView(
                 pending.id(),
                 what,
@@ -598,12 +520,7 @@ public final class RetentionService {
     }
 
     private static ExpiryView view(ExpiredPiece expiry) {
-        return new ExpiryView(
-                expiry.piece(),
-                Moment.of(expiry.timeMicros()),
-                false,
-                expiry.who(),
-                expiry.reason());
+        return new ExpiryView(expiry.piece(), Moment.of(expiry.timeMicros()), false, expiry.who(), expiry.reason());
     }
 
     /** Finds a piece's row even if it has a tombstone, because its data may have reappeared. */
@@ -613,12 +530,11 @@ public final class RetentionService {
             return asked.found().getFirst().row();
         }
         var _ = asked.requireAll(); // throws if a catalog is unreachable, since it may have the row
-        List<CatalogPiece> passive =
-                CatalogResponses.queryPassiveSite(
-                                rpcClients,
-                                queries,
-                                catalog -> catalog.get(piece).stream().toList())
-                        .found();
+        List<CatalogPiece> passive = CatalogResponses.queryPassiveSite(
+                        rpcClients,
+                        queries,
+                        catalog -> catalog.get(piece).stream().toList())
+                .found();
         if (!passive.isEmpty()) {
             return passive.getFirst().row();
         }

@@ -53,8 +53,7 @@ final class StoreGcDriver {
      *
      * @param onDemand whether a mark is to be followed by a sweep at once
      */
-    static void execute(GcScheduler.Step step, boolean onDemand, Orders orders)
-            throws InterruptedException {
+    static void execute(GcScheduler.Step step, boolean onDemand, Orders orders) throws InterruptedException {
         if (step == GcScheduler.Step.NOTHING) {
             return;
         }

@@ -29,8 +29,7 @@ import java.util.stream.Stream;
  * @param responses the stores' responses about the PIECE frames of {@code queriedPieces}
  * @param queriedPieces the expired pieces that one site still keeps, in request order
  */
-record SurvivingCopyProof(
-        StateQueries queries, List<Response> responses, List<ExpiredPiece> queriedPieces) {
+record SurvivingCopyProof(StateQueries queries, List<Response> responses, List<ExpiredPiece> queriedPieces) {
     SurvivingCopyProof {
         responses = List.copyOf(responses);
         queriedPieces = List.copyOf(queriedPieces);
@@ -58,8 +57,7 @@ record SurvivingCopyProof(
 
     /** Whether a site deletes pieces that the other site keeps, which requires proof of those copies. */
     static boolean isNeededAt(ClusterState state, Site site) {
-        return state.expiries().stream()
-                .anyMatch(e -> !e.isExpiredEverywhere() && e.isExpiredAt(site));
+        return state.expiries().stream().anyMatch(e -> !e.isExpiredEverywhere() && e.isExpiredAt(site));
     }
 
     /** Returns the pieces that a store's counterparts at the other site hold completely; empty if that site is abandoned. */
@@ -68,15 +66,13 @@ record SurvivingCopyProof(
         if (queries.state().isAbandoned(keeper)) {
             return Set.of();
         }
-        Set<Endpoint> counterparts =
-                queries.devices().stream()
-                        .filter(d ->
-                                queries.addressAt(d.storage(), store.site())
-                                        .filter(store.name()::equals)
-                                        .isPresent())
-                        .flatMap(d -> queries.addressAt(d.storage(), keeper).stream())
-                        .filter(e -> !e.equals(store.name()))
-                        .collect(Collectors.toSet());
+        Set<Endpoint> counterparts = queries.devices().stream()
+                .filter(d -> queries.addressAt(d.storage(), store.site())
+                        .filter(store.name()::equals)
+                        .isPresent())
+                .flatMap(d -> queries.addressAt(d.storage(), keeper).stream())
+                .filter(e -> !e.equals(store.name()))
+                .collect(Collectors.toSet());
         Set<UUID> held = new HashSet<>();
         for (Endpoint name : counterparts) {
             StoreGcClients.completeAtAll(responses, name).stream()
@@ -94,17 +90,15 @@ record SurvivingCopyProof(
         Set<UUID> heldElsewhere = heldByCounterparts(store);
         return Stream.concat(expiredEverywhere(queries.state()).stream(), queriedPieces.stream())
                 .filter(e -> e.isExpiredAt(store.site()))
-                .filter(e -> !decide(store, e, heldElsewhere, hasTombstone, true).stays())
+                .filter(e ->
+                        !decide(store, e, heldElsewhere, hasTombstone, true).stays())
                 .limit(GcService.MAX_IDS)
                 .toList();
     }
 
     /** Builds the inputs of a GC order for a store; see {@link #deletablePieces}. */
     StoreGcDriver.Known toInputs(
-            StoreGcClients.Store store,
-            Predicate<UUID> hasTombstone,
-            long skewMillis,
-            GcStanding standing) {
+            StoreGcClients.Store store, Predicate<UUID> hasTombstone, long skewMillis, GcStanding standing) {
         List<ExpiredPiece> deletable = deletablePieces(store, hasTombstone);
         return new StoreGcDriver.Known(
                 deletable.stream().map(ExpiredPiece::header).collect(Collectors.toSet()),
@@ -142,10 +136,9 @@ record SurvivingCopyProof(
 
     /** Counts the queried pieces that no store holds; 0 while a store of a site that is not abandoned is unreachable. */
     int countMissingEverywhere() {
-        boolean known =
-                responses.stream()
-                        .filter(s -> !queries.state().isAbandoned(s.store().site()))
-                        .allMatch(Response::reachable);
+        boolean known = responses.stream()
+                .filter(s -> !queries.state().isAbandoned(s.store().site()))
+                .allMatch(Response::reachable);
         if (!known) {
             return 0;
         }

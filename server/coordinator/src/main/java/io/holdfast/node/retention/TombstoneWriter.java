@@ -55,19 +55,15 @@ final class TombstoneWriter {
         Site active = queries.activeSite();
         for (Site site : List.of(active, active.peer())) {
             Set<UUID> tombstoned = Objects.requireNonNull(tombstonesBySite.get(site));
-            expiries.stream()
-                    .filter(ExpiredPiece::isUnlisted)
-                    .forEach(e -> tombstoned.add(e.piece()));
-            List<ExpiredPiece> left =
-                    expiries.stream()
-                            .filter(ExpiredPiece::isExpiredEverywhere)
-                            .filter(e -> !tombstoned.contains(e.piece()))
-                            .toList();
+            expiries.stream().filter(ExpiredPiece::isUnlisted).forEach(e -> tombstoned.add(e.piece()));
+            List<ExpiredPiece> left = expiries.stream()
+                    .filter(ExpiredPiece::isExpiredEverywhere)
+                    .filter(e -> !tombstoned.contains(e.piece()))
+                    .toList();
             if (left.isEmpty()) {
                 continue;
             }
-            for (Endpoint endpoint :
-                    NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)) {
+            for (Endpoint endpoint : NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)) {
                 try {
                     syncCatalog(endpoint, left, write && site == active, tombstoned);
                 } catch (RemoteException e) {
@@ -80,8 +76,7 @@ final class TombstoneWriter {
         }
     }
 
-    private void syncCatalog(
-            Endpoint endpoint, List<ExpiredPiece> expiries, boolean write, Set<UUID> tombstoned)
+    private void syncCatalog(Endpoint endpoint, List<ExpiredPiece> expiries, boolean write, Set<UUID> tombstoned)
             throws RemoteException {
         var catalog = rpcClients.catalog(endpoint);
         for (ExpiredPiece expiry : expiries) {

@@ -23,8 +23,7 @@ record UndeletePeriod(RaftClusterStateStore stateStore, Duration period) {
     private static final int MAX_PENDING_EXPIRIES = ClusterState.MAX_PENDING_EXPIRIES / 2;
 
     /** Records a pending expiry for each backup that has none, and returns the backups to expire now. */
-    List<StateCommand.Expiring> scheduleExpiries(
-            List<StateCommand.Expiring> unwanted, long nowMicros) {
+    List<StateCommand.Expiring> scheduleExpiries(List<StateCommand.Expiring> unwanted, long nowMicros) {
         if (period.isZero()) {
             return unwanted;
         }
@@ -40,23 +39,20 @@ record UndeletePeriod(RaftClusterStateStore stateStore, Duration period) {
                 due.add(one);
             }
         }
-        for (List<StateCommand.Expiring> some :
-                Lists.partition(fresh, StateCommand.MAX_EXPIRING_PIECES)) {
-            stateStore.submit(
-                    new StateCommand.EndLater(
-                            some,
-                            Optional.empty(),
-                            nowMicros + Micros.of(period),
-                            EXPIRY_ACTOR,
-                            PendingExpiry.RETENTION_REASON));
+        for (List<StateCommand.Expiring> some : Lists.partition(fresh, StateCommand.MAX_EXPIRING_PIECES)) {
+            stateStore.submit(new StateCommand.EndLater(
+                    some,
+                    Optional.empty(),
+                    nowMicros + Micros.of(period),
+                    EXPIRY_ACTOR,
+                    PendingExpiry.RETENTION_REASON));
         }
         return due;
     }
 
     /** Cancels retention's pending expiries of backups that their policy keeps again. */
     void cancelExpiries(List<UUID> kept) {
-        for (List<UUID> some :
-                Lists.partition(scheduledAmong(kept), StateCommand.MAX_EXPIRING_PIECES)) {
+        for (List<UUID> some : Lists.partition(scheduledAmong(kept), StateCommand.MAX_EXPIRING_PIECES)) {
             stateStore.submit(new StateCommand.TakeBack(some, EXPIRY_ACTOR, "it is kept again"));
         }
     }
@@ -64,21 +60,21 @@ record UndeletePeriod(RaftClusterStateStore stateStore, Duration period) {
     /** Puts undeleted backups on hold if retention had scheduled their expiry, or the next round would schedule it again. */
     void holdUndeleted(List<UUID> ids, String operator) {
         for (UUID piece : scheduledAmong(ids)) {
-            stateStore.submit(
-                    new StateCommand.HoldAdd(
-                            UUID.randomUUID(),
-                            Optional.of(piece),
-                            Optional.empty(),
-                            operator,
-                            "undeleted after retention had ended it"));
+            stateStore.submit(new StateCommand.HoldAdd(
+                    UUID.randomUUID(),
+                    Optional.of(piece),
+                    Optional.empty(),
+                    operator,
+                    "undeleted after retention had ended it"));
         }
     }
 
     private List<UUID> scheduledAmong(List<UUID> ids) {
         ClusterState state = stateStore.state();
         return ids.stream()
-                .filter(id ->
-                        state.pendingExpiry(id).filter(PendingExpiry::isFromRetention).isPresent())
+                .filter(id -> state.pendingExpiry(id)
+                        .filter(PendingExpiry::isFromRetention)
+                        .isPresent())
                 .distinct()
                 .toList();
     }

@@ -56,8 +56,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
     /** Several times an agent's maximum reconnect delay. */
     private static final Duration REFUSAL_TTL = Duration.ofMinutes(2);
 
-    private static final String WRONG_KEY_MESSAGE =
-            "the machine that connects is not the one that was enrolled last";
+    private static final String WRONG_KEY_MESSAGE = "the machine that connects is not the one that was enrolled last";
 
     /** By client: when a machine with another key last tried to attach, in monotonic nanoseconds. */
     private final Map<UUID, Long> wrongKeyAt = new ConcurrentHashMap<>();
@@ -75,10 +74,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
     private boolean closed;
 
     public DialInListener(
-            NodeConfig config,
-            TlsMaterial tls,
-            Supplier<ClusterState> clusterState,
-            SecurityAlarmSink alarms) {
+            NodeConfig config, TlsMaterial tls, Supplier<ClusterState> clusterState, SecurityAlarmSink alarms) {
         this.nodeId = config.node();
         this.host = config.listen().host();
         this.tls = tls;
@@ -109,12 +105,11 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
             return;
         }
         StateQueries queries = StateQueries.of(state);
-        agents.announceServers(
-                Stream.of(Site.LOCAL, Site.DR)
-                        .flatMap(site -> queries.mbr().nodes(site).stream())
-                        .filter(one -> !one.isStorageNode())
-                        .map(one -> NodeAddress.dialIn(one.rest()))
-                        .toList());
+        agents.announceServers(Stream.of(Site.LOCAL, Site.DR)
+                .flatMap(site -> queries.mbr().nodes(site).stream())
+                .filter(one -> !one.isStorageNode())
+                .map(one -> NodeAddress.dialIn(one.rest()))
+                .toList());
         if (server == null && queries.clients().stream().anyMatch(c -> c.view().roaming())) {
             listen(NodeAddress.dialIn(self.get().rest()).requirePort());
         }
@@ -125,13 +120,12 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
             if (proxy == null) {
                 proxy = new TunnelProxy(agents, id -> whyRefused(id).isPresent());
             }
-            server =
-                    GrpcServerHost.builder(tls)
-                            .alarms(alarms)
-                            .admitting(this::enrolledSince)
-                            .listen(new InetSocketAddress(BindAddressChooser.bindHost(host), port))
-                            .service(agents, DialInService.ROLES)
-                            .start();
+            server = GrpcServerHost.builder(tls)
+                    .alarms(alarms)
+                    .admitting(this::enrolledSince)
+                    .listen(new InetSocketAddress(BindAddressChooser.bindHost(host), port))
+                    .service(agents, DialInService.ROLES)
+                    .start();
             listenProblem = "";
         } catch (IOException e) {
             String why = "Roaming clients cannot reach node " + nodeId + ". " + e.getMessage();
@@ -145,7 +139,8 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
     private Optional<Resource> roamingClient(String id) {
         return Uuids.parse(id)
                 .flatMap(clusterState.get()::resource)
-                .filter(r -> r.resource().type() == Resource.Type.CLIENT && r.asClient().roaming())
+                .filter(r -> r.resource().type() == Resource.Type.CLIENT
+                        && r.asClient().roaming())
                 .map(VersionedResource::resource);
     }
 
@@ -186,18 +181,17 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
     /** Returns why a roaming client's agent is refused, or empty if it is connected or merely offline. */
     private Optional<String> whyRefused(String id) {
         return roamingClient(id)
-                .flatMap(client ->
-                        isRevoked(client)
-                                ? Optional.of("it was revoked")
-                                : Optional.of(WRONG_KEY_MESSAGE)
-                                        .filter(_ -> hasWrongKey(client.id())));
+                .flatMap(client -> isRevoked(client)
+                        ? Optional.of("it was revoked")
+                        : Optional.of(WRONG_KEY_MESSAGE).filter(_ -> hasWrongKey(client.id())));
     }
 
     private boolean isRevoked(Resource client) {
         return tls.revocations()
                 .revokedUntil(PeerIdentity.AGENT_ROLE + "/" + client.id())
-                .filter(until ->
-                        enrolledKey(client).filter(key -> key.since().isAfter(until)).isEmpty())
+                .filter(until -> enrolledKey(client)
+                        .filter(key -> key.since().isAfter(until))
+                        .isEmpty())
                 .isPresent();
     }
 
@@ -254,25 +248,22 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
         return StateQueries.of(clusterState.get())
                 .client(view.id())
                 .filter(client -> client.view().roaming())
-                .map(_ ->
-                        whyRefused(view.id().toString())
-                                .map(view::withRefused)
-                                .orElseGet(() -> view.withConnected(isConnected(view.id()))))
+                .map(_ -> whyRefused(view.id().toString())
+                        .map(view::withRefused)
+                        .orElseGet(() -> view.withConnected(isConnected(view.id()))))
                 .orElse(view);
     }
 
     /** Returns health facts for a failure to listen, and for agents that are refused without having been revoked. */
     public Stream<Fact> healthFacts() {
-        Stream<Need> port =
-                Stream.of(listenProblem)
-                        .filter(why -> !why.isEmpty())
-                        .map(why -> new Need("dial-in", "node " + nodeId, why, "holdfast status"));
-        Stream<Need> clients =
-                wrongKeyAt.keySet().stream()
-                        .filter(this::hasWrongKey)
-                        .flatMap(id -> roamingClient(id.toString()).stream())
-                        .filter(client -> !isRevoked(client))
-                        .map(client -> refusalAlert(client.name(), WRONG_KEY_MESSAGE));
+        Stream<Need> port = Stream.of(listenProblem)
+                .filter(why -> !why.isEmpty())
+                .map(why -> new Need("dial-in", "node " + nodeId, why, "holdfast status"));
+        Stream<Need> clients = wrongKeyAt.keySet().stream()
+                .filter(this::hasWrongKey)
+                .flatMap(id -> roamingClient(id.toString()).stream())
+                .filter(client -> !isRevoked(client))
+                .map(client -> refusalAlert(client.name(), WRONG_KEY_MESSAGE));
         return Stream.concat(port, clients).map(Fact.Stated::new);
     }
 

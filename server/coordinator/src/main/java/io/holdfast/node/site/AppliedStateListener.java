@@ -18,8 +18,7 @@ import java.util.function.Supplier;
  * @param eventSink receives events for the site state machine
  * @param mbrSink receives the newest MBR
  */
-public record AppliedStateListener(
-        Supplier<UUID> currentLineage, Consumer<SiteEvent> eventSink, Consumer<Mbr> mbrSink)
+public record AppliedStateListener(Supplier<UUID> currentLineage, Consumer<SiteEvent> eventSink, Consumer<Mbr> mbrSink)
         implements RaftHostEventListener {
     @Override
     public void applied(UUID lineage, long term, long index, ClusterState state) {
@@ -31,15 +30,13 @@ public record AppliedStateListener(
     }
 
     /** Returns the switchover that has ended a lineage, if any. */
-    static Optional<SiteEvent.SwitchoverApplied> endingSwitchover(
-            UUID lineage, ClusterState state) {
+    static Optional<SiteEvent.SwitchoverApplied> endingSwitchover(UUID lineage, ClusterState state) {
         if (state.epochs().isEmpty()) {
             return Optional.empty();
         }
         StateCommand.EpochChange change = state.epochs().getLast().change();
         return change.lineage().equals(lineage) || change.kind() != EpochChangeKind.PLANNED
                 ? Optional.empty()
-                : Optional.of(
-                        new SiteEvent.SwitchoverApplied(change.epoch(), change.coordinator()));
+                : Optional.of(new SiteEvent.SwitchoverApplied(change.epoch(), change.coordinator()));
     }
 }

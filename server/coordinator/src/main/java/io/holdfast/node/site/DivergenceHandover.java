@@ -31,18 +31,14 @@ final class DivergenceHandover {
     private final Function<UUID, List<LogTail.LogEntry>> closedLogReader;
 
     /** @param closedLogReader the entries of a lineage that this member has closed */
-    DivergenceHandover(
-            String nodeId,
-            PeerMonitor peerMonitor,
-            Function<UUID, List<LogTail.LogEntry>> closedLogReader) {
+    DivergenceHandover(String nodeId, PeerMonitor peerMonitor, Function<UUID, List<LogTail.LogEntry>> closedLogReader) {
         this.nodeId = nodeId;
         this.peerMonitor = peerMonitor;
         this.closedLogReader = closedLogReader;
     }
 
     /** This member's report and unprotected backups for one lineage. Cached once the leader has the preliminary report. */
-    private record HandOver(
-            Epoch epoch, Optional<DivergenceReport> report, List<JobRecord> offered) {}
+    private record HandOver(Epoch epoch, Optional<DivergenceReport> report, List<JobRecord> offered) {}
 
     /** Hands one closed lineage over. Throws until the leader has taken all of it; harmless when repeated. */
     void handOver(Epoch epoch, LogTail tail, PeerMonitor.PeerStatus leader) throws IOException {
@@ -76,8 +72,7 @@ final class DivergenceHandover {
         }
     }
 
-    private HandOver prepare(Epoch epoch, LogTail tail, PeerMonitor.PeerStatus leader)
-            throws IOException {
+    private HandOver prepare(Epoch epoch, LogTail tail, PeerMonitor.PeerStatus leader) throws IOException {
         ClusterState divergedState = tail.materialize();
         UUID active = leader.description().flatMap(NodeDescription::lineage).orElseThrow();
         ClusterState activeState =
@@ -85,16 +80,15 @@ final class DivergenceHandover {
         return new HandOver(
                 epoch,
                 DivergenceDetector.forkOf(tail.lineage(), divergedState, activeState)
-                        .map(fork ->
-                                DivergenceDetector.buildReport(
-                                        nodeId,
-                                        tail.lineage(),
-                                        fork,
-                                        divergedState,
-                                        closedLogReader.apply(tail.lineage()),
-                                        tail.lastTerm(),
-                                        tail.lastIndex(),
-                                        activeState)),
+                        .map(fork -> DivergenceDetector.buildReport(
+                                nodeId,
+                                tail.lineage(),
+                                fork,
+                                divergedState,
+                                closedLogReader.apply(tail.lineage()),
+                                tail.lastTerm(),
+                                tail.lastIndex(),
+                                activeState)),
                 divergedState.unprotectedPieces().stream()
                         .filter(j -> !DivergenceDetector.isCorrupt(j, activeState))
                         .toList());

@@ -34,32 +34,24 @@ record EpochCommitter(
         String reason = forced && command != null ? command.reason : defaultReason(kind);
         String operator = command == null ? "node " + nodeId : command.operator;
         UUID lineage = RaftGroupSpec.idOf(cluster, epoch);
-        ClusterState state =
-                switchSteps.seed(
-                        lineage, epoch, kind, reason, operator, forced ? lastContactMicros() : 0);
+        ClusterState state = switchSteps.seed(lineage, epoch, kind, reason, operator, forced ? lastContactMicros() : 0);
         stateStore.useLineage(lineage);
         commands.recordStep("epoch change", "committed in lineage " + lineage);
         stateStore.submitAfterElection(
-                StateQueries.of(state).suspensionCommand(site),
-                StateQueries.idOf("suspended/" + epoch));
-        commands.recordStep(
-                "rewrite map",
-                site == Site.DR ? "addresses lead to DR" : "addresses lead to local");
+                StateQueries.of(state).suspensionCommand(site), StateQueries.idOf("suspended/" + epoch));
+        commands.recordStep("rewrite map", site == Site.DR ? "addresses lead to DR" : "addresses lead to local");
     }
 
     /** Commits an epoch change within the same lineage (P3). The state machine is notified when it is applied. */
-    void changeEpoch(
-            Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator, UUID operation) {
+    void changeEpoch(Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator, UUID operation) {
         RunningSiteSwitch command = commands.current();
         RunningSiteSwitch asker = command == null || command.result.isDone() ? null : command;
-        String reason =
-                switch (kind) {
-                    case AUTOMATIC ->
-                            "failover: automatic; site %s was lost at node %s and at the witness"
-                                    .formatted(parent.site().word(), nodeId);
-                    case FORCED, PLANNED, FIRST ->
-                            asker != null ? asker.reason : defaultReason(kind);
-                };
+        String reason = switch (kind) {
+            case AUTOMATIC ->
+                "failover: automatic; site %s was lost at node %s and at the witness"
+                        .formatted(parent.site().word(), nodeId);
+            case FORCED, PLANNED, FIRST -> asker != null ? asker.reason : defaultReason(kind);
+        };
         UUID lineage = stateStore.lineage();
         stateStore.changeEpoch(
                 new StateCommand.EpochChange(
@@ -123,41 +115,35 @@ record EpochCommitter(
     }
 
     /** The last write of the drained lineage; returns once the other site has it. */
-    void handOver(Epoch epoch, EpochChangeKind kind, String coordinator)
-            throws IOException, InterruptedException {
+    void handOver(Epoch epoch, EpochChangeKind kind, String coordinator) throws IOException, InterruptedException {
         RunningSiteSwitch command = commands.current();
-        CommittedWrite written =
-                stateStore.submit(
-                        changeToNewLineage(
-                                epoch,
-                                kind,
-                                coordinator,
-                                command == null ? defaultReason(kind) : command.reason,
-                                command == null ? "node " + nodeId : command.operator),
-                        StateQueries.idOf("handover/" + epoch));
+        CommittedWrite written = stateStore.submit(
+                changeToNewLineage(
+                        epoch,
+                        kind,
+                        coordinator,
+                        command == null ? defaultReason(kind) : command.reason,
+                        command == null ? "node " + nodeId : command.operator),
+                StateQueries.idOf("handover/" + epoch));
         while (!stateStore.awaitProtected(written.index(), Duration.ofMillis(500))) {
             if (peerReports.isServing(epoch.site(), epoch)) {
                 break; // the other site applied the entry and took over before its acknowledgement
                 // arrived
             }
             if (!stateStore.isLeader()) {
-                throw new IOException(
-                        "this node is no longer the leader; the next leader continues");
+                throw new IOException("this node is no longer the leader; the next leader continues");
             }
         }
         commands.recordStep(
-                "epoch change", epoch + " committed, and at site " + epoch.site().word());
+                "epoch change",
+                epoch + " committed, and at site " + epoch.site().word());
     }
 
     /** Ends the drained lineage with this site active. Refused if it was already handed over to the other site. */
     void rollBackSwitchover(Epoch epoch, Epoch parent, String coordinator) {
         stateStore.changeEpoch(
                 changeToNewLineage(
-                        epoch,
-                        EpochChangeKind.PLANNED,
-                        coordinator,
-                        "switchover: taken back",
-                        "node " + nodeId),
+                        epoch, EpochChangeKind.PLANNED, coordinator, "switchover: taken back", "node " + nodeId),
                 parent,
                 StateQueries.idOf("take back/" + epoch + "/" + nodeId));
     }

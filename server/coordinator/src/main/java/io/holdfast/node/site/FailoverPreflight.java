@@ -88,36 +88,30 @@ record FailoverPreflight(
 
     /** Returns the reason, if any, why this node cannot take over even with {@code --force}. */
     private Optional<String> refusalReason(SiteState state) {
-        boolean listed =
-                mbr.get().nodes(site).stream()
-                        .anyMatch(n -> n.id().equals(nodeId) && n.host().equals(host));
+        boolean listed = mbr.get().nodes(site).stream()
+                .anyMatch(n -> n.id().equals(nodeId) && n.host().equals(host));
         if (!listed) {
             return Optional.of(
                     "The MBR does not list node %s at %s under site %s: only a node whose own address is listed there may take over. Correct the node's configuration, or the MBR"
                             .formatted(nodeId, host, site.word()));
         }
         if (state.config().isOwnSiteLeaving()) {
-            return Optional.of(
-                    "This site is removed from the cluster, and can no longer take over");
+            return Optional.of("This site is removed from the cluster, and can no longer take over");
         }
         if (!stateStore.state().isSeeded()) {
-            return Optional.of(
-                    "This node has never received the cluster state: there is nothing to take over");
+            return Optional.of("This node has never received the cluster state: there is nothing to take over");
         }
         return switch (state.role()) {
             case STANDBY, AWAIT_CONFIRM, FENCED, RECONCILING -> Optional.empty();
             case DRAINING ->
-                    isHandingOver(state)
-                            ? Optional.empty()
-                            : Optional.of(
-                                    "This site is DRAINING for a switchover; run failover at the"
-                                            + " other one, or wait until the switchover ends");
+                isHandingOver(state)
+                        ? Optional.empty()
+                        : Optional.of("This site is DRAINING for a switchover; run failover at the"
+                                + " other one, or wait until the switchover ends");
             case ACTIVE -> Optional.of("This site is ACTIVE already");
             case WITNESS -> Optional.of("A witness stores no backup and is never active");
             case BOOT, SEALING, PROMOTING ->
-                    Optional.of(
-                            "This site is %s; wait until it is STANDBY (see: holdfast status)"
-                                    .formatted(state.role()));
+                Optional.of("This site is %s; wait until it is STANDBY (see: holdfast status)".formatted(state.role()));
         };
     }
 
@@ -135,20 +129,20 @@ record FailoverPreflight(
     private static Optional<String> forceReason(SiteState state) {
         return switch (state.role()) {
             case FENCED, RECONCILING ->
-                    Optional.of(
-                            ("This site is %s and behind failover %s. Let it join the active site. If that is permanently lost,"
-                                            + " --force continues from what this site has; what only the other one acknowledged is missing until it returns")
-                                    .formatted(state.role(), state.promise()));
+                Optional.of(
+                        ("This site is %s and behind failover %s. Let it join the active site. If that is permanently lost,"
+                                        + " --force continues from what this site has; what only the other one acknowledged is missing until it returns")
+                                .formatted(state.role(), state.promise()));
             case DRAINING ->
-                    Optional.of(
-                            "This site hands over to the other one. If that is lost, --force rolls the switchover back");
-            case BOOT, AWAIT_CONFIRM, STANDBY, ACTIVE, SEALING, PROMOTING, WITNESS ->
-                    Optional.empty();
+                Optional.of(
+                        "This site hands over to the other one. If that is lost, --force rolls the switchover back");
+            case BOOT, AWAIT_CONFIRM, STANDBY, ACTIVE, SEALING, PROMOTING, WITNESS -> Optional.empty();
         };
     }
 
     private static String describePeer(PeerMonitor.PeerStatus peer) {
-        String who = peer.node().id() + " at " + peer.node().host() + ":" + peer.node().sitePort();
+        String who = peer.node().id() + " at " + peer.node().host() + ":"
+                + peer.node().sitePort();
         if (!peer.reachable()) {
             return who + " does not answer";
         }

@@ -59,12 +59,8 @@ public final class LogTailFile {
     public static LogTail read(Path file) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
         int body = bytes.length - 32;
-        if (body < 0
-                || !Arrays.equals(
-                        Sha256.ofPrefix(bytes, body),
-                        Arrays.copyOfRange(bytes, body, bytes.length))) {
-            throw new IOException(
-                    "The archived log tail " + file + " is damaged; restore it from the archive");
+        if (body < 0 || !Arrays.equals(Sha256.ofPrefix(bytes, body), Arrays.copyOfRange(bytes, body, bytes.length))) {
+            throw new IOException("The archived log tail " + file + " is damaged; restore it from the archive");
         }
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes, 0, body));
         if (in.readInt() != MAGIC) {

@@ -115,8 +115,7 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
     }
 
     @Override
-    public boolean askWitness(String candidate, Set<String> lost, long term, long question)
-            throws IOException {
+    public boolean askWitness(String candidate, Set<String> lost, long term, long question) throws IOException {
         return driver.get().handleWitnessQuery(candidate, lost, term, question);
     }
 
@@ -133,8 +132,7 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
     }
 
     @Override
-    public long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join)
-            throws IOException, StaleEpochException {
+    public long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join) throws IOException, StaleEpochException {
         epochGuard.observe(epoch);
         if (join) {
             requireReconciled(epoch);
@@ -149,16 +147,14 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
     /** A member that may have diverged can join only after its changes are archived and handed over. */
     private void requireReconciled(Epoch epoch) throws SubmitException.Unavailable {
         SiteStateMachineDriver bound = driver.get();
-        boolean ready =
-                bound.state().epoch().equals(epoch)
-                        && (bound.state().role() == SiteRole.STANDBY
-                                || bound.state().role() == SiteRole.WITNESS
-                                || bound.state().role() == SiteRole.AWAIT_CONFIRM
-                                || bound.state().role() == SiteRole.ACTIVE);
+        boolean ready = bound.state().epoch().equals(epoch)
+                && (bound.state().role() == SiteRole.STANDBY
+                        || bound.state().role() == SiteRole.WITNESS
+                        || bound.state().role() == SiteRole.AWAIT_CONFIRM
+                        || bound.state().role() == SiteRole.ACTIVE);
         if (!ready) {
             throw new SubmitException.Unavailable(
-                    "This node is not ready to join epoch " + epoch + ": it reconciles first.",
-                    null);
+                    "This node is not ready to join epoch " + epoch + ": it reconciles first.", null);
         }
     }
 
@@ -180,14 +176,15 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
     }
 
     @Override
-    public JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
-            throws IOException {
+    public JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs) throws IOException {
         StateQueries queries = stateStore.queries();
         ReplicationWaitRules awaited = new ReplicationWaitRules(queries.state());
         List<CatalogRecord> lacking = new ArrayList<>();
         for (JobRecord job : jobs) {
-            boolean known =
-                    queries.state().job(job.id()).filter(j -> j.state().isComplete()).isPresent();
+            boolean known = queries.state()
+                    .job(job.id())
+                    .filter(j -> j.state().isComplete())
+                    .isPresent();
             if (lacking.size() < MAX_REPORTED_MISSING
                     && !known
                     && awaited.isAwaited(job)
@@ -199,8 +196,7 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
             throw new SubmitException.Unavailable(
                     "Backups have not arrived yet, among them %s. %s (once more, if it was backed up there after its revocation)"
                             .formatted(
-                                    ReplicationWaitRules.describeClients(lacking),
-                                    ReplicationWaitRules.REVOKE_ADVICE),
+                                    ReplicationWaitRules.describeClients(lacking), ReplicationWaitRules.REVOKE_ADVICE),
                     null);
         }
         return super.mergeJobs(epoch, fromLineage, jobs);

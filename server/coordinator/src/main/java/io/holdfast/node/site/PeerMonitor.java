@@ -119,8 +119,7 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
         try {
             long asked = Micros.now(clock);
             NodeDescription description =
-                    new SiteRpcClient(channel(node), POLL_TIMEOUT)
-                            .describe(Optional.of(epoch.get()));
+                    new SiteRpcClient(channel(node), POLL_TIMEOUT).describe(Optional.of(epoch.get()));
             requirePlausible(node, description);
             long answered = Micros.now(clock);
             long reported = description.machine().clockMicros();
@@ -145,25 +144,19 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
     }
 
     /** Raises an alarm and rejects a response that has the wrong node id or an impossible epoch. */
-    private void requirePlausible(NodeAddress node, NodeDescription reported)
-            throws RemoteException {
+    private void requirePlausible(NodeAddress node, NodeDescription reported) throws RemoteException {
         Epoch own = epoch.get();
-        Optional<Epoch> impossible =
-                Stream.of(reported.promise(), reported.epoch())
-                        .flatMap(Optional::stream)
-                        .filter(e -> !e.mayFollow(own))
-                        .findFirst();
+        Optional<Epoch> impossible = Stream.of(reported.promise(), reported.epoch())
+                .flatMap(Optional::stream)
+                .filter(e -> !e.mayFollow(own))
+                .findFirst();
         if (impossible.isEmpty() && reported.node().equals(node.id())) {
             return;
         }
-        String kind =
-                impossible.isPresent()
-                        ? SecurityAlarmSink.IMPOSSIBLE_EPOCH
-                        : SecurityAlarmSink.WRONG_IDENTITY;
-        String message =
-                impossible
-                        .map(e -> "Node " + node.id() + " says epoch " + e + ", here it is " + own)
-                        .orElseGet(() -> "Node " + node.id() + " calls itself " + reported.node());
+        String kind = impossible.isPresent() ? SecurityAlarmSink.IMPOSSIBLE_EPOCH : SecurityAlarmSink.WRONG_IDENTITY;
+        String message = impossible
+                .map(e -> "Node " + node.id() + " says epoch " + e + ", here it is " + own)
+                .orElseGet(() -> "Node " + node.id() + " calls itself " + reported.node());
         alarms.raise("node " + node.id(), kind, message);
         throw new RemoteException.Unavailable(message, null);
     }
@@ -172,10 +165,8 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
     @Override
     public List<PeerStatus> all() {
         return mbr.get().others(nodeId).stream()
-                .map(n ->
-                        statusByNode.getOrDefault(
-                                n.id(),
-                                new PeerStatus(n, Optional.empty(), 0, 0, false, "not asked yet")))
+                .map(n -> statusByNode.getOrDefault(
+                        n.id(), new PeerStatus(n, Optional.empty(), 0, 0, false, "not asked yet")))
                 .toList();
     }
 
@@ -200,7 +191,9 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
     /** Returns the status of a site's other nodes, excluding storage nodes. */
     @Override
     public List<PeerStatus> membersAt(Site targetSite) {
-        return all().stream().filter(s -> mbr.get().nodes(targetSite).contains(s.node())).toList();
+        return all().stream()
+                .filter(s -> mbr.get().nodes(targetSite).contains(s.node()))
+                .toList();
     }
 
     /** Returns the other site; for the witness, the local site. */

@@ -61,9 +61,8 @@ final class PeerPoller implements Runnable {
                 if (driver.epoch().compareTo(driver.state().promise()) > 0) {
                     // Another node has presented this epoch, and the epoch guard has already
                     // accepted it.
-                    driver.post(
-                            new SiteEvent.HigherEpochSeen(
-                                    driver.state().config().self(), driver.epoch()));
+                    driver.post(new SiteEvent.HigherEpochSeen(
+                            driver.state().config().self(), driver.epoch()));
                 }
                 tick();
                 if (!isClusterIdle(peers)) {
@@ -91,11 +90,10 @@ final class PeerPoller implements Runnable {
         }
         // A failed poll ends the idle mode, and several fast polls must still fit in before
         // replication counts as lost.
-        long millis =
-                Math.clamp(
-                        driver.state().config().degradeMillis() * 4 / 10,
-                        SiteStateMachineDriver.POLL_INTERVAL.toMillis(),
-                        MAX_IDLE_INTERVAL_MILLIS);
+        long millis = Math.clamp(
+                driver.state().config().degradeMillis() * 4 / 10,
+                SiteStateMachineDriver.POLL_INTERVAL.toMillis(),
+                MAX_IDLE_INTERVAL_MILLIS);
         // Only the active site applies that timeout.
         driver.idleBackoff()
                 .sleep(
@@ -118,9 +116,8 @@ final class PeerPoller implements Runnable {
                 && state.pendingSwitchover().isEmpty()
                 && state.openJobs().isEmpty()
                 && peers.stream()
-                        .allMatch(p ->
-                                p.reachable()
-                                        && p.description().filter(this::isInSync).isPresent());
+                        .allMatch(p -> p.reachable()
+                                && p.description().filter(this::isInSync).isPresent());
     }
 
     private boolean isInSync(NodeDescription peer) {
@@ -149,17 +146,12 @@ final class PeerPoller implements Runnable {
             return;
         }
         Epoch epoch = peer.epoch().orElse(promise);
-        Epoch lineage =
-                peer.lineage()
-                        .map(id ->
-                                driver.lineageEpoch(
-                                        id, promise.compareTo(epoch) > 0 ? promise : epoch))
-                        .orElse(epoch);
+        Epoch lineage = peer.lineage()
+                .map(id -> driver.lineageEpoch(id, promise.compareTo(epoch) > 0 ? promise : epoch))
+                .orElse(epoch);
         SiteStateMachineConfig config = driver.state().config();
         // A lineage spans several epochs only if the cluster has, or once had, a witness.
         boolean shared = config.profile().hasWitness() || config.revision() > 1;
-        driver.post(
-                new SiteEvent.PeerReport(
-                        peer.node(), promise, role, epoch, shared ? lineage : epoch, round));
+        driver.post(new SiteEvent.PeerReport(peer.node(), promise, role, epoch, shared ? lineage : epoch, round));
     }
 }

@@ -53,9 +53,7 @@ public final class PostRecoveryFailover implements AutoCloseable {
 
     /** Saves a cluster state in a node's data folder, as if the node had closed its lineage. */
     public static void saveTail(Path dataDir, LogTail tail) throws IOException {
-        LogTailFile.write(
-                Files.createDirectories(dataDir.resolve("site")).resolve("tail-" + tail.lineage()),
-                tail);
+        LogTailFile.write(Files.createDirectories(dataDir.resolve("site")).resolve("tail-" + tail.lineage()), tail);
     }
 
     /** Reads the saved log tails that have not been handed over to another site. */
@@ -71,8 +69,7 @@ public final class PostRecoveryFailover implements AutoCloseable {
     }
 
     /** Saves the operator's instruction to take over with an epoch higher than {@code above}. */
-    public static void writeOrder(Path dataDir, Epoch above, String operator, String reason)
-            throws IOException {
+    public static void writeOrder(Path dataDir, Epoch above, String operator, String reason) throws IOException {
         DurableFile.write(
                 dataDir.resolve(ORDER_FILE),
                 Json.object()
@@ -92,22 +89,19 @@ public final class PostRecoveryFailover implements AutoCloseable {
             SiteDependencies.PeerReports peerReports)
             throws IOException {
         PostRecoveryFailover start =
-                new PostRecoveryFailover(
-                        dataDir.resolve(ORDER_FILE), driver, switchService, peerReports);
+                new PostRecoveryFailover(dataDir.resolve(ORDER_FILE), driver, switchService, peerReports);
         if (Files.exists(start.orderFile)) {
             JsonView order = Json.parse(Files.readString(start.orderFile)).view();
             Epoch above = Epoch.parse(order.string("above"));
             Requests.Failover request =
-                    new Requests.Failover(
-                            true, order.string("operator"), order.string("reason"), null);
+                    new Requests.Failover(true, order.string("operator"), order.string("reason"), null);
             Thread.ofVirtual().name("recovered-start").start(() -> start.run(above, request));
         }
         return start;
     }
 
     private void run(Epoch above, Requests.Failover request) {
-        LOG.info(
-                "This node was recovered or moved: it takes over when a majority of its site answers");
+        LOG.info("This node was recovered or moved: it takes over when a majority of its site answers");
         try {
             int tries = 0;
             while (!closed.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -116,11 +110,10 @@ public final class PostRecoveryFailover implements AutoCloseable {
                     Files.delete(orderFile);
                     return;
                 }
-                long answering =
-                        1
-                                + peerReports.membersAt(driver.site()).stream()
-                                        .filter(PeerMonitor.PeerStatus::reachable)
-                                        .count();
+                long answering = 1
+                        + peerReports.membersAt(driver.site()).stream()
+                                .filter(PeerMonitor.PeerStatus::reachable)
+                                .count();
                 if (state.role() == SiteRole.STANDBY
                         && answering >= state.config().ownQuorum()
                         && tries < MAX_ATTEMPTS) {
@@ -128,10 +121,7 @@ public final class PostRecoveryFailover implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            LOG.warn(
-                    "Could not delete the completed takeover order {}: {}",
-                    orderFile,
-                    e.toString());
+            LOG.warn("Could not delete the completed takeover order {}: {}", orderFile, e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -139,7 +129,9 @@ public final class PostRecoveryFailover implements AutoCloseable {
 
     private void takeOver(Requests.Failover request, int attempt) {
         try {
-            LOG.warn("Recovered: active in epoch {}", switchService.failover(request).epoch());
+            LOG.warn(
+                    "Recovered: active in epoch {}",
+                    switchService.failover(request).epoch());
         } catch (ApiException e) {
             LOG.error(
                     "Takeover attempt {} of {} failed; a restart allows more attempts: {}",

@@ -127,10 +127,9 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
             term = 0;
         }
         boolean open = raft.isOpen(currentLineage);
-        boolean wide =
-                open
-                        && siteState.get().config().profile().hasWitness()
-                        && isStretched(mbr.get(), raft.members(currentLineage));
+        boolean wide = open
+                && siteState.get().config().profile().hasWitness()
+                && isStretched(mbr.get(), raft.members(currentLineage));
         if (stretched == null || wide != stretched) {
             stretched = wide;
             eventSink.accept(new SiteEvent.GroupShape(wide));
@@ -157,8 +156,7 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
             return;
         }
         StateCommand.EpochChange newest = state.epochs().getLast().change();
-        boolean inThis =
-                newest.lineage().equals(currentLineage) && !isFirstOfLineage(state, newest);
+        boolean inThis = newest.lineage().equals(currentLineage) && !isFirstOfLineage(state, newest);
         if (newest.epoch().compareTo(siteState.get().epoch()) > 0) {
             if (inThis) {
                 eventSink.accept(new SiteEvent.EpochApplied(newest.epoch(), newest.coordinator()));
@@ -171,9 +169,8 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
             lastAutoFailover = setting;
             eventSink.accept(setting);
         }
-        boolean safe =
-                state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
-                        && state.awaitedPieces().isEmpty();
+        boolean safe = state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
+                && state.awaitedPieces().isEmpty();
         if (backupsProtected == null || safe != backupsProtected) {
             backupsProtected = safe;
             eventSink.accept(new SiteEvent.DataStanding(safe));
@@ -230,9 +227,7 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
         long sent = System.nanoTime();
         if (raft.confirmLeadership(lineageId, currentTerm)) {
             leaseListener.accept(sent);
-            eventSink.accept(
-                    new SiteEvent.RaftMajority(
-                            currentTerm, (System.nanoTime() - sent) / 1_000_000));
+            eventSink.accept(new SiteEvent.RaftMajority(currentTerm, (System.nanoTime() - sent) / 1_000_000));
         }
     }
 

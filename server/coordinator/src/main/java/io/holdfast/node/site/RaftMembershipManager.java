@@ -23,11 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /** Manages the members and voters of the active site's Raft group. Runs on the leader, in one thread. */
 public record RaftMembershipManager(
-        Site site,
-        RaftHost raft,
-        RaftClusterStateStore stateStore,
-        PeerMonitor peerMonitor,
-        Supplier<Mbr> mbr) {
+        Site site, RaftHost raft, RaftClusterStateStore stateStore, PeerMonitor peerMonitor, Supplier<Mbr> mbr) {
     private static final Logger LOG = LoggerFactory.getLogger(RaftMembershipManager.class);
 
     /** Adds every ready node to the Raft group, as a voter or listener according to the active site's layout. */
@@ -38,8 +34,7 @@ public record RaftMembershipManager(
         // The other site must learn that the witness is leaving, so its adoption does not wait for
         // the witness.
         boolean leaves =
-                mbr.get().leaving().isPresent()
-                        && !RaftGroupMonitor.isStretched(mbr.get(), raft.members(lineage));
+                mbr.get().leaving().isPresent() && !RaftGroupMonitor.isStretched(mbr.get(), raft.members(lineage));
         if (mbr.get().has(Site.WITNESS) && !leaves) {
             adoptStretched(lineage, epoch);
             return;
@@ -58,25 +53,24 @@ public record RaftMembershipManager(
 
     /** Keeps each storage node in the group as a listener for as long as the MBR lists it. */
     private void syncStorageNodes(UUID lineage, Epoch epoch) {
-        Predicate<RaftMember> stays = m -> m.voter() || mbr.get().node(m.nodeId()).isPresent();
+        Predicate<RaftMember> stays =
+                m -> m.voter() || mbr.get().node(m.nodeId()).isPresent();
         if (stateStore.isLeader() && !raft.members(lineage).stream().allMatch(stays)) {
             try {
-                raft.changeMembers(lineage, members -> members.stream().filter(stays).toList());
+                raft.changeMembers(
+                        lineage, members -> members.stream().filter(stays).toList());
             } catch (IOException e) {
                 LOG.info("A node that was removed still listens: {}", e.getMessage());
             }
         }
         for (PeerMonitor.PeerStatus peer : peerMonitor.all()) {
             if (peer.node().isStorageNode() && peer.reachable() && stateStore.isLeader()) {
-                peer.description()
-                        .ifPresent(description ->
-                                tryToAdopt(lineage, epoch, peer.node(), description));
+                peer.description().ifPresent(description -> tryToAdopt(lineage, epoch, peer.node(), description));
             }
         }
     }
 
-    private void tryToAdopt(
-            UUID lineage, Epoch epoch, NodeAddress node, NodeDescription description) {
+    private void tryToAdopt(UUID lineage, Epoch epoch, NodeAddress node, NodeDescription description) {
         try {
             adopt(lineage, epoch, node, description);
         } catch (RemoteException e) {
@@ -86,13 +80,12 @@ public record RaftMembershipManager(
         }
     }
 
-    private void adopt(UUID lineage, Epoch epoch, NodeAddress node, NodeDescription description)
-            throws IOException {
+    private void adopt(UUID lineage, Epoch epoch, NodeAddress node, NodeDescription description) throws IOException {
         List<RaftMember> currentMembers = raft.members(lineage);
-        Optional<RaftMember> member =
-                currentMembers.stream().filter(m -> m.nodeId().equals(node.id())).findFirst();
-        boolean belongs =
-                member.isPresent() && member.get().incarnation().equals(description.incarnation());
+        Optional<RaftMember> member = currentMembers.stream()
+                .filter(m -> m.nodeId().equals(node.id()))
+                .findFirst();
+        boolean belongs = member.isPresent() && member.get().incarnation().equals(description.incarnation());
         RaftMember next = membershipFor(mbr.get(), site, currentMembers, node, description);
         if (belongs && node.isStorageNode() && isReady(description, epoch)) {
             reopen(node, description, new RaftGroupSpec(lineage, currentMembers), epoch);
@@ -117,12 +110,11 @@ public record RaftMembershipManager(
 
     private boolean isReady(NodeDescription description, Epoch epoch) {
         boolean ours = description.site() == site;
-        boolean stable =
-                switch (description.state()) {
-                    case "STANDBY", "WITNESS" -> true;
-                    case "ACTIVE", "AWAIT_CONFIRM" -> ours;
-                    default -> false;
-                };
+        boolean stable = switch (description.state()) {
+            case "STANDBY", "WITNESS" -> true;
+            case "ACTIVE", "AWAIT_CONFIRM" -> ours;
+            default -> false;
+        };
         return stable
                 && description.admitted()
                 && description.promise().filter(p -> p.compareTo(epoch) <= 0).isPresent();
@@ -143,27 +135,21 @@ public record RaftMembershipManager(
             }
             Optional<NodeDescription> description = peer.description();
             Optional<UUID> incarnation = description.map(NodeDescription::incarnation);
-            boolean there =
-                    currentMembers.stream()
-                            .filter(m -> m.voter() && m.nodeId().equals(peer.node().id()))
-                            .anyMatch(m -> incarnation.equals(Optional.of(m.incarnation())));
+            boolean there = currentMembers.stream()
+                    .filter(m -> m.voter() && m.nodeId().equals(peer.node().id()))
+                    .anyMatch(m -> incarnation.equals(Optional.of(m.incarnation())));
             if (there) {
                 if (peer.reachable() && isReady(description.get(), epoch)) {
-                    reopen(
-                            peer.node(),
-                            description.get(),
-                            new RaftGroupSpec(lineage, currentMembers),
-                            epoch);
+                    reopen(peer.node(), description.get(), new RaftGroupSpec(lineage, currentMembers), epoch);
                 }
                 continue;
             }
             if (peer.reachable() && description.isPresent() && isReady(description.get(), epoch)) {
-                missing.add(
-                        SiteSwitchSteps.member(
-                                peer.node(),
-                                description.get(),
-                                true,
-                                leaderPriority(peer.node(), description.get().site())));
+                missing.add(SiteSwitchSteps.member(
+                        peer.node(),
+                        description.get(),
+                        true,
+                        leaderPriority(peer.node(), description.get().site())));
                 nodes.add(peer.node());
             } else if (!stretched) {
                 return; // all or none
@@ -177,9 +163,7 @@ public record RaftMembershipManager(
         members.addAll(missing);
         try {
             for (NodeAddress node : nodes) {
-                peerMonitor
-                        .client(node)
-                        .openLineage(new RaftGroupSpec(lineage, members), epoch, true);
+                peerMonitor.client(node).openLineage(new RaftGroupSpec(lineage, members), epoch, true);
             }
             raft.addMembers(lineage, missing);
             LOG.info("Adopted as voters: {}", missing);
@@ -191,8 +175,7 @@ public record RaftMembershipManager(
     }
 
     /** Reopens the lineage on a node that had left it for a new one. The node continues with the log that it closed. */
-    private void reopen(
-            NodeAddress node, NodeDescription description, RaftGroupSpec spec, Epoch epoch) {
+    private void reopen(NodeAddress node, NodeDescription description, RaftGroupSpec spec, Epoch epoch) {
         if (description.lineage().equals(Optional.of(spec.lineage()))) {
             return;
         }
@@ -209,43 +192,31 @@ public record RaftMembershipManager(
         if (nodeSite == Site.WITNESS) {
             return 0;
         }
-        return nodeSite == site
-                ? 1 + SiteSwitchSteps.leaderPriority(mbr.get().nodes(site), node.id())
-                : 1;
+        return nodeSite == site ? 1 + SiteSwitchSteps.leaderPriority(mbr.get().nodes(site), node.id()) : 1;
     }
 
     /** Returns a node's vote and priority in a two-site (P2) group, given the current members. */
     public static RaftMember membershipFor(
-            Mbr mbr,
-            Site site,
-            List<RaftMember> currentMembers,
-            NodeAddress node,
-            NodeDescription description) {
+            Mbr mbr, Site site, List<RaftMember> currentMembers, NodeAddress node, NodeDescription description) {
         if (node.isStorageNode()) {
             return SiteSwitchSteps.member(node, description, false, 0);
         }
         if (description.site() == site) {
             return SiteSwitchSteps.member(
-                    node,
-                    description,
-                    true,
-                    SiteSwitchSteps.leaderPriority(mbr.nodes(site), node.id()));
+                    node, description, true, SiteSwitchSteps.leaderPriority(mbr.nodes(site), node.id()));
         }
-        List<RaftMember> others =
-                currentMembers.stream().filter(m -> !m.nodeId().equals(node.id())).toList();
-        boolean voter =
-                VoterLayout.passiveMayVote(
-                        mbr.nodes(site.peer()).size(),
-                        countVoters(mbr, site, others),
-                        countVoters(mbr, site.peer(), others));
+        List<RaftMember> others = currentMembers.stream()
+                .filter(m -> !m.nodeId().equals(node.id()))
+                .toList();
+        boolean voter = VoterLayout.passiveMayVote(
+                mbr.nodes(site.peer()).size(), countVoters(mbr, site, others), countVoters(mbr, site.peer(), others));
         return SiteSwitchSteps.member(node, description, voter, 0);
     }
 
     private static int countVoters(Mbr mbr, Site voterSite, List<RaftMember> members) {
-        return (int)
-                members.stream()
-                        .filter(RaftMember::voter)
-                        .filter(m -> mbr.siteOf(m.nodeId()).equals(Optional.of(voterSite)))
-                        .count();
+        return (int) members.stream()
+                .filter(RaftMember::voter)
+                .filter(m -> mbr.siteOf(m.nodeId()).equals(Optional.of(voterSite)))
+                .count();
     }
 }

@@ -46,10 +46,9 @@ public final class SiteDependencies {
         /** Whether a site was seen active, with a leader, in an epoch. */
         default boolean isServing(Site site, Epoch epoch) {
             return answersAt(site)
-                    .anyMatch(node ->
-                            node.state().equals(SiteRole.ACTIVE.name())
-                                    && node.leader()
-                                    && node.epoch().equals(Optional.of(epoch)));
+                    .anyMatch(node -> node.state().equals(SiteRole.ACTIVE.name())
+                            && node.leader()
+                            && node.epoch().equals(Optional.of(epoch)));
         }
 
         Optional<Long> lastContactMicros();
@@ -65,15 +64,13 @@ public final class SiteDependencies {
         Epoch askPromise(String member, String candidate, Epoch epoch) throws RemoteException;
 
         /** Whether the witness cannot reach these members either. */
-        boolean askWitness(String witness, Set<String> lost, long term, long requestId)
-                throws RemoteException;
+        boolean askWitness(String witness, Set<String> lost, long term, long requestId) throws RemoteException;
 
         /** Transfers this node's Raft leadership to a member of a site. */
         void transferLeadership(UUID lineage, Site preferred) throws IOException;
 
         /** Retries {@link #transferLeadership} until it succeeds or is no longer wanted. Blocks; logs only the first failure. */
-        default void transferLeadershipWhile(
-                BooleanSupplier wanted, Supplier<UUID> lineage, Site preferred) {
+        default void transferLeadershipWhile(BooleanSupplier wanted, Supplier<UUID> lineage, Site preferred) {
             for (int attempt = 1; wanted.getAsBoolean(); attempt++) {
                 try {
                     transferLeadership(lineage.get(), preferred);
@@ -110,12 +107,7 @@ public final class SiteDependencies {
 
         /** @param lastContactMicros when the lost site last responded; 0 if no site was lost */
         ClusterState seed(
-                UUID lineage,
-                Epoch epoch,
-                EpochChangeKind kind,
-                String reason,
-                String operator,
-                long lastContactMicros)
+                UUID lineage, Epoch epoch, EpochChangeKind kind, String reason, String operator, long lastContactMicros)
                 throws IOException, InterruptedException;
 
         void reconcile(Epoch epoch, List<PeerMonitor.PeerStatus> peers) throws IOException;

@@ -70,8 +70,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final Set<SiteRole> SETTLED_ROLES =
-            Set.of(SiteRole.ACTIVE, SiteRole.STANDBY, SiteRole.WITNESS);
+    private static final Set<SiteRole> SETTLED_ROLES = Set.of(SiteRole.ACTIVE, SiteRole.STANDBY, SiteRole.WITNESS);
 
     private static final long EXPIRED_LEASE_AGE_NANOS = Duration.ofDays(1).toNanos();
     private static final Logger LOG = LoggerFactory.getLogger(SiteStateMachineDriver.class);
@@ -90,18 +89,14 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     private final EpochCommitter epochCommitter;
     private final SwitchoverDrain switchoverDrain;
     private final LinkedBlockingQueue<SiteEvent> events = new LinkedBlockingQueue<>();
-    private final Map<String, CompletableFuture<Optional<Epoch>>> pendingPromises =
-            new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<Optional<Epoch>>> pendingPromises = new ConcurrentHashMap<>();
 
     /** Single-threaded, so that replication states are committed in the order in which they were decided. */
-    private final ExecutorService replicationExecutor =
-            Executors.newSingleThreadExecutor(
-                    Thread.ofVirtual().name("site-replication").factory());
+    private final ExecutorService replicationExecutor = Executors.newSingleThreadExecutor(
+            Thread.ofVirtual().name("site-replication").factory());
 
-    private final Map<Long, CompletableFuture<Boolean>> pendingWitnessQueries =
-            new ConcurrentHashMap<>();
-    private final AtomicLong leaseStartNanos =
-            new AtomicLong(System.nanoTime() - EXPIRED_LEASE_AGE_NANOS);
+    private final Map<Long, CompletableFuture<Boolean>> pendingWitnessQueries = new ConcurrentHashMap<>();
+    private final AtomicLong leaseStartNanos = new AtomicLong(System.nanoTime() - EXPIRED_LEASE_AGE_NANOS);
     private final AtomicLong witnessQueryIds = new AtomicLong();
     private final AtomicBoolean rollingBack = new AtomicBoolean();
     private final IdleBackoff backoff;
@@ -141,22 +136,10 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         this.services = services;
         this.state = SiteState.booting(config);
         this.commands = new SwitchCommands(config.self(), stateStore, this::state, this::epoch);
-        this.epochCommitter =
-                new EpochCommitter(
-                        config.self(),
-                        config.site(),
-                        cluster,
-                        stateStore,
-                        peerReports,
-                        switchSteps,
-                        commands);
+        this.epochCommitter = new EpochCommitter(
+                config.self(), config.site(), cluster, stateStore, peerReports, switchSteps, commands);
         this.switchoverDrain =
-                new SwitchoverDrain(
-                        config.self(),
-                        stateStore,
-                        services,
-                        commands::current,
-                        commands::recordStep);
+                new SwitchoverDrain(config.self(), stateStore, services, commands::current, commands::recordStep);
     }
 
     SwitchCommands commands() {
@@ -169,28 +152,23 @@ public final class SiteStateMachineDriver implements AutoCloseable {
      * @param afterPoll runs after each poll of the other nodes
      */
     void start(SiteRoleFile durable, Runnable afterPoll) {
-        SiteRole role =
-                switch (durable.role()) {
-                    case "ACTIVE", "DRAINING" -> SiteRole.ACTIVE;
-                    case "FENCED", "RECONCILING" -> SiteRole.FENCED;
-                    case "SEALING" -> SiteRole.SEALING;
-                    default -> SiteRole.STANDBY;
-                };
+        SiteRole role = switch (durable.role()) {
+            case "ACTIVE", "DRAINING" -> SiteRole.ACTIVE;
+            case "FENCED", "RECONCILING" -> SiteRole.FENCED;
+            case "SEALING" -> SiteRole.SEALING;
+            default -> SiteRole.STANDBY;
+        };
         Epoch lineage = lineageEpoch(durable.lineage(), durable.epoch());
         stateStore.useLineage(lineageOf(lineage));
-        post(
-                new SiteEvent.Booted(
-                        config.site() == Site.WITNESS && role == SiteRole.STANDBY
-                                ? SiteRole.WITNESS
-                                : role,
-                        durable.epoch(),
-                        lineage,
-                        epochGuard.max(),
-                        switchSteps.promisedTo(),
-                        System.currentTimeMillis())); // unique per start, unlike a test's clock
+        post(new SiteEvent.Booted(
+                config.site() == Site.WITNESS && role == SiteRole.STANDBY ? SiteRole.WITNESS : role,
+                durable.epoch(),
+                lineage,
+                epochGuard.max(),
+                switchSteps.promisedTo(),
+                System.currentTimeMillis())); // unique per start, unlike a test's clock
         eventThread = Thread.ofPlatform().name("site-machine").start(this::runEventLoop);
-        threads.start(
-                "peer-watch", new PeerPoller(this, stateStore, peerReports, services, afterPoll));
+        threads.start("peer-watch", new PeerPoller(this, stateStore, peerReports, services, afterPoll));
     }
 
     // Current state
@@ -246,12 +224,11 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             return WriteAckRules.Lead.COMMANDS;
         }
         SiteState now = state;
-        boolean again =
-                now.group().stretched()
-                        && switch (now.role()) {
-                            case ACTIVE, DRAINING, AWAIT_CONFIRM -> true;
-                            default -> false;
-                        };
+        boolean again = now.group().stretched()
+                && switch (now.role()) {
+                    case ACTIVE, DRAINING, AWAIT_CONFIRM -> true;
+                    default -> false;
+                };
         return again ? WriteAckRules.Lead.LAPSED : WriteAckRules.Lead.LOST;
     }
 
@@ -305,8 +282,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
 
     /** An agent or a storage reports a higher epoch. Only nodes are trusted with this. */
     public void onHigherEpoch(Epoch seen) {
-        LOG.warn(
-                "An agent or a storage obeys epoch {}; this node knows {}", seen, epochGuard.max());
+        LOG.warn("An agent or a storage obeys epoch {}; this node knows {}", seen, epochGuard.max());
         post(new SiteEvent.HigherEpochSeen("", seen));
     }
 
@@ -317,8 +293,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
      */
     Optional<Epoch> handlePromiseRequest(String candidate, Epoch epoch) throws IOException {
         CompletableFuture<Optional<Epoch>> answer =
-                pendingPromises.computeIfAbsent(
-                        candidate + "/" + epoch, _ -> new CompletableFuture<>());
+                pendingPromises.computeIfAbsent(candidate + "/" + epoch, _ -> new CompletableFuture<>());
         post(new SiteEvent.PromiseAsked(candidate, epoch));
         try {
             return awaitDecision(answer, 10, "The site machine did not answer for epoch " + epoch);
@@ -332,8 +307,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
      *
      * @return whether the witness cannot reach these members either
      */
-    boolean handleWitnessQuery(String candidate, Set<String> lost, long term, long requestId)
-            throws IOException {
+    boolean handleWitnessQuery(String candidate, Set<String> lost, long term, long requestId) throws IOException {
         long number = witnessQueryIds.incrementAndGet();
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
         pendingWitnessQueries.put(number, answer);
@@ -342,22 +316,20 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         try {
             return awaitDecision(answer, 1, "no answer");
         } catch (IOException e) {
-            throw new SubmitException.Unavailable(
-                    "This node is not a witness in question " + requestId + ".", e);
+            throw new SubmitException.Unavailable("This node is not a witness in question " + requestId + ".", e);
         } finally {
             pendingWitnessQueries.remove(number);
         }
     }
 
-    private static <T> T awaitDecision(
-            CompletableFuture<T> answer, int seconds, String errorMessage) throws IOException {
+    private static <T> T awaitDecision(CompletableFuture<T> answer, int seconds, String errorMessage)
+            throws IOException {
         try {
             return answer.get(seconds, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
-        } catch (java.util.concurrent.ExecutionException
-                | java.util.concurrent.TimeoutException e) {
+        } catch (java.util.concurrent.ExecutionException | java.util.concurrent.TimeoutException e) {
             throw new IOException(errorMessage, e);
         }
     }
@@ -392,12 +364,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 if (SETTLED_ROLES.contains(state.role())) {
                     problems = new ConcurrentSkipListMap<>();
                 }
-                LOG.info(
-                        "Site {}: {} -> {} by {}",
-                        config.site().word(),
-                        before.role(),
-                        state.role(),
-                        event);
+                LOG.info("Site {}: {} -> {} by {}", config.site().word(), before.role(), state.role(), event);
             }
             for (SiteEffect effect : decision.effects()) {
                 try {
@@ -422,9 +389,8 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         commands.onFailed(command, failed.toString(), cause);
         if (!closed) { // closing interrupts a write
             LOG.error("Effect {} failed", failed, cause);
-            onFatal.accept(
-                    "A step of the failover protocol has failed (%s): %s"
-                            .formatted(failed.getClass().getSimpleName(), ErrorText.of(cause)));
+            onFatal.accept("A step of the failover protocol has failed (%s): %s"
+                    .formatted(failed.getClass().getSimpleName(), ErrorText.of(cause)));
         }
     }
 
@@ -437,59 +403,37 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 post(new SiteEvent.PromiseDurable(config.self(), epoch));
             }
             case SiteEffect.PersistRole(SiteRole role, Epoch epoch, Epoch lineage) ->
-                    new SiteRoleFile(role.name(), epoch, lineageOf(lineage)).write(roleFile);
+                new SiteRoleFile(role.name(), epoch, lineageOf(lineage)).write(roleFile);
             case SiteEffect.CloseAckGate(Epoch epoch) -> ackSender.closeGateBelow(epoch);
             case SiteEffect.AskConfirmation _, SiteEffect.SendReport _ -> {
                 // Nothing to do: the peer poller's Describe calls cover both.
             }
             case SiteEffect.AskPromises(Set<String> members, Epoch epoch) ->
-                    runForSwitch("promises", () -> askPromises(members, epoch));
+                runForSwitch("promises", () -> askPromises(members, epoch));
             case SiteEffect.GrantPromise(String candidate, Epoch epoch) ->
-                    completePromiseRequest(candidate, epoch, Optional.empty());
-            case SiteEffect.RefusePromise(String candidate, Epoch promise) ->
-                    refusePromiseRequests(candidate, promise);
+                completePromiseRequest(candidate, epoch, Optional.empty());
+            case SiteEffect.RefusePromise(String candidate, Epoch promise) -> refusePromiseRequests(candidate, promise);
             case SiteEffect.ReadTails(Epoch epoch, Set<String> members) ->
-                    runForAttempt(
-                            "tails",
-                            epoch,
-                            () -> {
-                                SiteDependencies.Steps.Logs read =
-                                        switchSteps.readTails(epoch, members);
-                                commands.recordStep("read tails", read.summary());
-                                post(
-                                        new SiteEvent.TailsRead(
-                                                epoch,
-                                                members,
-                                                read.members(),
-                                                read.newestEpoch()));
-                            });
-            case SiteEffect.CloseLineage(Epoch except) ->
-                    switchSteps.closeLineages(lineageOf(except));
+                runForAttempt("tails", epoch, () -> {
+                    SiteDependencies.Steps.Logs read = switchSteps.readTails(epoch, members);
+                    commands.recordStep("read tails", read.summary());
+                    post(new SiteEvent.TailsRead(epoch, members, read.members(), read.newestEpoch()));
+                });
+            case SiteEffect.CloseLineage(Epoch except) -> switchSteps.closeLineages(lineageOf(except));
             case SiteEffect.OpenLineage(Epoch epoch) ->
-                    runForAttempt(
-                            "lineage",
-                            epoch,
-                            () -> {
-                                switchSteps.openLineage(
-                                        lineageOf(epoch), epoch, config.ownQuorum());
-                                commands.recordStep("open lineage", lineageOf(epoch).toString());
-                                post(new SiteEvent.LineageOpen(epoch));
-                            });
+                runForAttempt("lineage", epoch, () -> {
+                    switchSteps.openLineage(lineageOf(epoch), epoch, config.ownQuorum());
+                    commands.recordStep("open lineage", lineageOf(epoch).toString());
+                    post(new SiteEvent.LineageOpen(epoch));
+                });
             case SiteEffect.SeedLineage _ -> {
                 // Seeding and the change of epoch are one visible step: see CommitEpochChange.
             }
-            case SiteEffect.CommitEpochChange(
-                            Epoch epoch,
-                            Epoch _,
-                            EpochChangeKind kind,
-                            String coordinator) ->
-                    runForAttempt(
-                            "epoch change",
-                            epoch,
-                            () -> {
-                                commitEpochChange(epoch, kind, coordinator);
-                                post(new SiteEvent.EpochChangeCommitted(epoch));
-                            });
+            case SiteEffect.CommitEpochChange(Epoch epoch, Epoch _, EpochChangeKind kind, String coordinator) ->
+                runForAttempt("epoch change", epoch, () -> {
+                    commitEpochChange(epoch, kind, coordinator);
+                    post(new SiteEvent.EpochChangeCommitted(epoch));
+                });
             case SiteEffect.StartServices(Epoch epoch) -> {
                 stateStore.useLineage(lineageOf(state.lineage()));
                 services.enable(epoch);
@@ -499,68 +443,45 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             }
             case SiteEffect.StopServices() -> services.disable();
             case SiteEffect.Drain(Epoch epoch) ->
-                    runBeforeBarrier(
-                            "drain",
-                            epoch,
-                            () -> switchoverDrain.drain(epoch),
-                            new SiteEvent.Drained());
+                runBeforeBarrier("drain", epoch, () -> switchoverDrain.drain(epoch), new SiteEvent.Drained());
             case SiteEffect.AwaitBarrier(Epoch epoch) ->
-                    runBeforeBarrier(
-                            "barrier",
-                            epoch,
-                            () -> switchoverDrain.awaitBarrier(epoch),
-                            new SiteEvent.BarrierReached());
-            case SiteEffect.AbortDrain(Epoch epoch) ->
-                    runForSwitch("abort", () -> epochCommitter.abortDrain(epoch));
+                runBeforeBarrier(
+                        "barrier", epoch, () -> switchoverDrain.awaitBarrier(epoch), new SiteEvent.BarrierReached());
+            case SiteEffect.AbortDrain(Epoch epoch) -> runForSwitch("abort", () -> epochCommitter.abortDrain(epoch));
             case SiteEffect.TakeBack(Epoch epoch, Epoch parent, String coordinator) ->
-                    rollBackSwitchover(epoch, parent, coordinator);
-            case SiteEffect.BeginReconcile(Epoch epoch) ->
-                    runInBackground("reconcile", () -> reconcile(epoch));
+                rollBackSwitchover(epoch, parent, coordinator);
+            case SiteEffect.BeginReconcile(Epoch epoch) -> runInBackground("reconcile", () -> reconcile(epoch));
             case SiteEffect.JoinLineage(Epoch epoch, Epoch lineage) -> {
                 stateStore.useLineage(lineageOf(lineage));
                 LOG.info("Waits to be adopted in epoch {}, lineage of {}", epoch, lineage);
             }
             case SiteEffect.CommitReplication(ReplicationState replication) ->
-                    replicationExecutor.execute(
-                            withErrorHandling(
-                                    "replication state",
-                                    OnFailure.LOG,
-                                    () -> {
-                                        services.commitReplication(replication);
-                                        post(new SiteEvent.ReplicationCommitted(replication));
-                                    },
-                                    () -> true));
+                replicationExecutor.execute(withErrorHandling(
+                        "replication state",
+                        OnFailure.LOG,
+                        () -> {
+                            services.commitReplication(replication);
+                            post(new SiteEvent.ReplicationCommitted(replication));
+                        },
+                        () -> true));
             case SiteEffect.AllowUnprotectedAcks() -> {
                 // Nothing to do: see SiteState.mayAckUnprotected.
             }
             case SiteEffect.CaptureBarrier() ->
-                    runInBackground(
-                            "catch-up",
-                            () -> {
-                                if (services.awaitCaughtUp()) {
-                                    post(new SiteEvent.CaughtUp());
-                                }
-                            });
+                runInBackground("catch-up", () -> {
+                    if (services.awaitCaughtUp()) {
+                        post(new SiteEvent.CaughtUp());
+                    }
+                });
             case SiteEffect.Refuse(String reason) -> commands.onRefused(command, reason);
             case SiteEffect.Ignore ignored -> LOG.debug("Ignored: {}", ignored.reason());
-            case SiteEffect.ChangeEpoch(
-                            Epoch epoch,
-                            Epoch parent,
-                            EpochChangeKind kind,
-                            String coordinator) ->
-                    runForAttempt(
-                            "epoch change",
-                            epoch,
-                            () -> changeEpoch(epoch, parent, kind, coordinator));
+            case SiteEffect.ChangeEpoch(Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator) ->
+                runForAttempt("epoch change", epoch, () -> changeEpoch(epoch, parent, kind, coordinator));
             case SiteEffect.OpenAckGate _ -> {
                 // The sender compares the applied epoch with the promise, and both are the new one.
             }
-            case SiteEffect.AskWitness(
-                            String witness,
-                            Set<String> lost,
-                            long term,
-                            long requestId) ->
-                    threads.start("site-witness", () -> askWitness(witness, lost, term, requestId));
+            case SiteEffect.AskWitness(String witness, Set<String> lost, long term, long requestId) ->
+                threads.start("site-witness", () -> askWitness(witness, lost, term, requestId));
             case SiteEffect.AnswerWitness(String _, boolean lost, long _, long requestId) -> {
                 CompletableFuture<Boolean> waiting = pendingWitnessQueries.get(requestId);
                 if (waiting != null) {
@@ -577,8 +498,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
 
     /** Runs blocking work on another thread. Its failure fails the running failover or switchover. */
     private void runForSwitch(String name, Work work) {
-        threads.start(
-                "site-" + name, withErrorHandling(name, OnFailure.FAIL_SWITCH, work, () -> true));
+        threads.start("site-" + name, withErrorHandling(name, OnFailure.FAIL_SWITCH, work, () -> true));
     }
 
     /** Runs work that no failover or switchover depends on. */
@@ -593,9 +513,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
 
     /** Like {@link #runForSwitch}, but a failure is only logged once the attempt at this epoch is over. */
     private void runForAttempt(String name, Epoch epoch, Work work) {
-        threads.start(
-                "site-" + name,
-                withErrorHandling(name, OnFailure.FAIL_SWITCH, work, () -> isAttempting(epoch)));
+        threads.start("site-" + name, withErrorHandling(name, OnFailure.FAIL_SWITCH, work, () -> isAttempting(epoch)));
     }
 
     private interface Step {
@@ -605,26 +523,22 @@ public final class SiteStateMachineDriver implements AutoCloseable {
 
     /** Runs a switchover step that precedes any promise. If it fails, this site stays active. */
     private void runBeforeBarrier(String name, Epoch epoch, Step step, SiteEvent done) {
-        runForAttempt(
-                name,
-                epoch,
-                () -> {
-                    try {
-                        post(step.run() ? done : new SiteEvent.BarrierTimeout());
-                    } catch (RuntimeException e) {
-                        LOG.warn("The switchover to {} is given up", epoch, e);
-                        commands.onFailed(commands.current(), name, e);
-                        post(new SiteEvent.BarrierTimeout());
-                    }
-                });
+        runForAttempt(name, epoch, () -> {
+            try {
+                post(step.run() ? done : new SiteEvent.BarrierTimeout());
+            } catch (RuntimeException e) {
+                LOG.warn("The switchover to {} is given up", epoch, e);
+                commands.onFailed(commands.current(), name, e);
+                post(new SiteEvent.BarrierTimeout());
+            }
+        });
     }
 
     private boolean isAttempting(Epoch epoch) {
         return state.attempt().filter(a -> a.epoch().equals(epoch)).isPresent();
     }
 
-    private Runnable withErrorHandling(
-            String name, OnFailure onFailure, Work work, BooleanSupplier wanted) {
+    private Runnable withErrorHandling(String name, OnFailure onFailure, Work work, BooleanSupplier wanted) {
         Map<String, String> reported = problems;
         return () -> {
             try {
@@ -646,8 +560,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         };
     }
 
-    private void completePromiseRequest(
-            String candidate, Epoch epoch, Optional<Epoch> existingPromise) {
+    private void completePromiseRequest(String candidate, Epoch epoch, Optional<Epoch> existingPromise) {
         CompletableFuture<Optional<Epoch>> waiting = pendingPromises.get(candidate + "/" + epoch);
         if (waiting != null) {
             waiting.complete(existingPromise);
@@ -680,10 +593,8 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 }
                 LOG.warn("Member {} has granted {}, but saved only {}", member, epoch, saved);
             } catch (RemoteException.Refused e) {
-                post(
-                        new SiteEvent.PromiseRefused(
-                                member,
-                                e.maxEpoch().filter(m -> m.mayFollow(epoch)).orElse(epoch)));
+                post(new SiteEvent.PromiseRefused(
+                        member, e.maxEpoch().filter(m -> m.mayFollow(epoch)).orElse(epoch)));
                 return;
             } catch (RemoteException e) {
                 LOG.info("Member {} does not promise {} yet: {}", member, epoch, e.getMessage());
@@ -702,8 +613,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     }
 
     /** Retries while the handover is wanted: all members of this site have promised, so no other will proceed. */
-    private void handOver(Epoch epoch, EpochChangeKind kind, String coordinator)
-            throws InterruptedException {
+    private void handOver(Epoch epoch, EpochChangeKind kind, String coordinator) throws InterruptedException {
         while (!closed && isAttempting(epoch)) {
             try {
                 epochCommitter.handOver(epoch, kind, coordinator);
@@ -722,17 +632,15 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         if (!rollingBack.compareAndSet(false, true)) {
             return;
         }
-        threads.start(
-                "site-take-back",
-                () -> {
-                    try {
-                        epochCommitter.rollBackSwitchover(epoch, parent, coordinator);
-                    } catch (RuntimeException e) {
-                        LOG.info("The switchover is not rolled back: {}", e.getMessage());
-                    } finally {
-                        rollingBack.set(false);
-                    }
-                });
+        threads.start("site-take-back", () -> {
+            try {
+                epochCommitter.rollBackSwitchover(epoch, parent, coordinator);
+            } catch (RuntimeException e) {
+                LOG.info("The switchover is not rolled back: {}", e.getMessage());
+            } finally {
+                rollingBack.set(false);
+            }
+        });
     }
 
     private static void throwUnlessRetryable(ApiException e) {
@@ -760,11 +668,8 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     /** Each tick asks again, so a lost response needs no handling. */
     private void askWitness(String witness, Set<String> lost, long term, long requestId) {
         try {
-            post(
-                    new SiteEvent.WitnessAnswered(
-                            switchSteps.askWitness(witness, lost, term, requestId),
-                            term,
-                            requestId));
+            post(new SiteEvent.WitnessAnswered(
+                    switchSteps.askWitness(witness, lost, term, requestId), term, requestId));
         } catch (RemoteException | RuntimeException e) {
             LOG.info("The witness does not answer: {}", e.getMessage());
         }
@@ -775,19 +680,15 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         preferredSite = site;
         threads.start(
                 "site-prefer",
-                () ->
-                        switchSteps.transferLeadershipWhile(
-                                () -> !closed && stateStore.isLeader() && preferredSite == site,
-                                stateStore::lineage,
-                                site));
+                () -> switchSteps.transferLeadershipWhile(
+                        () -> !closed && stateStore.isLeader() && preferredSite == site, stateStore::lineage, site));
     }
 
     private void reconcile(Epoch epoch) throws InterruptedException {
         Map<String, String> reported = problems;
         while (!closed && state.role() == SiteRole.RECONCILING) {
             try {
-                switchSteps.reconcile(
-                        epoch, peerReports.membersAt(PeerMonitor.counterpartOf(config.site())));
+                switchSteps.reconcile(epoch, peerReports.membersAt(PeerMonitor.counterpartOf(config.site())));
                 post(new SiteEvent.ReconcileDone(epoch));
                 return;
             } catch (IOException | RuntimeException e) {

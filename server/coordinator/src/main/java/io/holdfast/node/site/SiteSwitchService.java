@@ -98,30 +98,26 @@ public final class SiteSwitchService {
         if (site == Site.WITNESS) {
             throw commands.refusal("a witness stores no backup and is never active");
         }
-        RunningSiteSwitch command =
-                commands.beginOrJoin(
-                        request.operation(),
-                        "failover: " + request.reason(),
-                        request.operator(),
-                        request.force() && FailoverPreflight.isHandingOver(driver.state()),
-                        SwitchoverTimeouts.DEFAULT);
+        RunningSiteSwitch command = commands.beginOrJoin(
+                request.operation(),
+                "failover: " + request.reason(),
+                request.operator(),
+                request.force() && FailoverPreflight.isHandingOver(driver.state()),
+                SwitchoverTimeouts.DEFAULT);
         if (!command.result.isDone() && command.steps().isEmpty()) {
             PreflightView before = preflight();
             command.recordStep("pre-flight", String.join("; ", before.seen()));
             if (before.verdict() == PreflightView.Verdict.REFUSED
                     || before.verdict() == PreflightView.Verdict.NEEDS_FORCE && !request.force()) {
-                SwitchCommands.fail(
-                        command, commands.refusal(String.join("; ", before.refusals())));
+                SwitchCommands.fail(command, commands.refusal(String.join("; ", before.refusals())));
             } else {
-                List<SiteEvent.Sight> sights =
-                        peerReports
-                                .answersAt(site.peer())
-                                .map(d ->
-                                        new SiteEvent.Sight(
-                                                d.node(),
-                                                SiteRole.valueOf(d.state()),
-                                                d.promise().orElse(command.fromEpoch)))
-                                .toList();
+                List<SiteEvent.Sight> sights = peerReports
+                        .answersAt(site.peer())
+                        .map(d -> new SiteEvent.Sight(
+                                d.node(),
+                                SiteRole.valueOf(d.state()),
+                                d.promise().orElse(command.fromEpoch)))
+                        .toList();
                 driver.post(new SiteEvent.OperatorFailover(request.force(), sights));
             }
         }
@@ -149,12 +145,8 @@ public final class SiteSwitchService {
      */
     private void continueAloneIfWaived() {
         SiteState state = driver.state();
-        boolean waits =
-                state.role() == SiteRole.AWAIT_CONFIRM
-                        && !state.group().stretched()
-                        && stateStore.isLeader();
-        Optional<SiteWaitWaiver> waiver =
-                waits ? SiteWaitWaiver.of(stateStore.state(), site) : Optional.empty();
+        boolean waits = state.role() == SiteRole.AWAIT_CONFIRM && !state.group().stretched() && stateStore.isLeader();
+        Optional<SiteWaitWaiver> waiver = waits ? SiteWaitWaiver.of(stateStore.state(), site) : Optional.empty();
         if (waiver.isEmpty()) {
             aloneSinceNanos = 0;
             return;
@@ -164,9 +156,8 @@ public final class SiteSwitchService {
             aloneSinceNanos = now;
         } else if (now - aloneSinceNanos > CONTINUE_ALONE_DELAY.toNanos()) {
             aloneSinceNanos = now;
-            Requests.Failover request =
-                    new Requests.Failover(
-                            false, waiver.get().operator(), waiver.get().reason(), null);
+            Requests.Failover request = new Requests.Failover(
+                    false, waiver.get().operator(), waiver.get().reason(), null);
             Thread.ofVirtual().name("go-on-alone").start(() -> continueAlone(request));
         }
     }
@@ -244,33 +235,31 @@ public final class SiteSwitchService {
         }
         ReturnedSiteViews.requireReportsSigned(stateStore.state(), driver.role());
         StateQueries before = stateStore.queries();
-        List<String> suspendedBefore =
-                ApiViewFactory.suspendedClients(before, site).stream().map(s -> s.name()).toList();
-        RunningSiteSwitch command =
-                commands.beginOrJoin(
-                        request.operation(),
-                        "switchover: " + request.reason(),
-                        request.operator(),
-                        false,
-                        SwitchoverTimeouts.of(request));
+        List<String> suspendedBefore = ApiViewFactory.suspendedClients(before, site).stream()
+                .map(s -> s.name())
+                .toList();
+        RunningSiteSwitch command = commands.beginOrJoin(
+                request.operation(),
+                "switchover: " + request.reason(),
+                request.operator(),
+                false,
+                SwitchoverTimeouts.of(request));
         if (!command.result.isDone() && command.steps().isEmpty()) {
             peerReports.pollAll();
-            String coordinator =
-                    peerReports.membersAt(target).stream()
-                            .filter(PeerMonitor.PeerStatus::reachable)
-                            .filter(p -> p.description().filter(this::isStandby).isPresent())
-                            .map(p -> p.node().id())
-                            .findFirst()
-                            .orElse("nobody at site " + target.word());
+            String coordinator = peerReports.membersAt(target).stream()
+                    .filter(PeerMonitor.PeerStatus::reachable)
+                    .filter(p -> p.description().filter(this::isStandby).isPresent())
+                    .map(p -> p.node().id())
+                    .findFirst()
+                    .orElse("nobody at site " + target.word());
             command.recordStep("pre-flight", "coordinator " + coordinator);
-            driver.post(
-                    new SiteEvent.OperatorSwitchover(
-                            coordinator,
-                            services.isLagBounded(),
-                            peerReports.membersAt(site).stream()
-                                    .filter(p -> !p.reachable())
-                                    .map(p -> p.node().id())
-                                    .collect(Collectors.toSet())));
+            driver.post(new SiteEvent.OperatorSwitchover(
+                    coordinator,
+                    services.isLagBounded(),
+                    peerReports.membersAt(site).stream()
+                            .filter(p -> !p.reachable())
+                            .map(p -> p.node().id())
+                            .collect(Collectors.toSet())));
         }
         Epoch opened = await(command, "switchover", command.timeouts.total());
         awaitTarget(command, target, opened);
@@ -283,12 +272,11 @@ public final class SiteSwitchService {
                 command.fromEpoch.toString(),
                 opened.toString(),
                 command.fromLineage,
-                driver.state().group().stretched()
-                        ? stateStore.lineage()
-                        : driver.lineageOf(opened),
+                driver.state().group().stretched() ? stateStore.lineage() : driver.lineageOf(opened),
                 ApiViewFactory.resolvedIdentifiers(queries),
                 suspendedBefore.stream()
-                        .filter(n -> ApiViewFactory.backedUpClients(queries, target).contains(n))
+                        .filter(n ->
+                                ApiViewFactory.backedUpClients(queries, target).contains(n))
                         .toList(),
                 ApiViewFactory.suspendedClients(queries, target));
     }
@@ -298,8 +286,7 @@ public final class SiteSwitchService {
         long deadline = System.nanoTime() + COMMAND_TIMEOUT.toNanos();
         while (System.nanoTime() < deadline) {
             if (peerReports.isServing(target, opened)) {
-                command.recordStep(
-                        "activate", "site " + target.word() + " serves in epoch " + opened);
+                command.recordStep("activate", "site " + target.word() + " serves in epoch " + opened);
                 return;
             }
             try {
@@ -310,8 +297,7 @@ public final class SiteSwitchService {
             }
         }
         throw ApiException.unknown(
-                "Epoch %s is committed, but site %s was not seen active"
-                        .formatted(opened, target.word()),
+                "Epoch %s is committed, but site %s was not seen active".formatted(opened, target.word()),
                 "See: holdfast status; if it stays so, run failover at site " + target.word());
     }
 }

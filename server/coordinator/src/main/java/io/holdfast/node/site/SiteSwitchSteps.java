@@ -70,8 +70,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     private static final Duration RETRY_DELAY = Duration.ofMillis(50);
 
     /** Matches the log files of closed lineages, whether or not they were handed over. */
-    private static final Pattern CLOSED_LOG_PATTERN =
-            Pattern.compile("(tail|reconciled)-[0-9a-f-]{36}");
+    private static final Pattern CLOSED_LOG_PATTERN = Pattern.compile("(tail|reconciled)-[0-9a-f-]{36}");
 
     private final String nodeId;
     private final Site site;
@@ -117,8 +116,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         this.peerMonitor = peerMonitor;
         this.eligibility = eligibility;
         this.roleFile = roleFile;
-        this.divergenceHandover =
-                new DivergenceHandover(nodeId, peerMonitor, this::readArchivedLog);
+        this.divergenceHandover = new DivergenceHandover(nodeId, peerMonitor, this::readArchivedLog);
         this.folder = Files.createDirectories(folder);
     }
 
@@ -139,21 +137,17 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                     .findFirst()
                     .orElse("");
         } catch (IOException e) {
-            LOG.warn(
-                    "Cannot read which candidate holds the promise; it will not be granted again",
-                    e);
+            LOG.warn("Cannot read which candidate holds the promise; it will not be granted again", e);
             return "?";
         }
     }
 
     /** Durably writes the candidate first, then the promise. The standing promise keeps its candidate, in case the second write fails. */
     @Override
-    public void persistPromise(Epoch epoch, String candidate)
-            throws IOException, StaleEpochException {
+    public void persistPromise(Epoch epoch, String candidate) throws IOException, StaleEpochException {
         Epoch standing = epochGuard.max();
         String candidates = "%s %s\n%s %s\n".formatted(epoch, candidate, standing, promisedTo());
-        DurableFile.write(
-                folder.resolve("promised-to"), candidates.getBytes(StandardCharsets.UTF_8));
+        DurableFile.write(folder.resolve("promised-to"), candidates.getBytes(StandardCharsets.UTF_8));
         epochGuard.promise(epoch);
         ackSender.closeGateBelow(epoch);
     }
@@ -164,8 +158,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     }
 
     @Override
-    public boolean askWitness(String witness, Set<String> lost, long term, long requestId)
-            throws RemoteException {
+    public boolean askWitness(String witness, Set<String> lost, long term, long requestId) throws RemoteException {
         NodeAddress node = node(witness);
         return new SiteRpcClient(peerMonitor.channel(node), PeerMonitor.POLL_TIMEOUT)
                 .askWitness(nodeId, lost, term, requestId);
@@ -189,15 +182,11 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 failed = e;
             }
         }
-        throw failed == null
-                ? new IOException("site " + preferred.word() + " has no voter in " + lineage)
-                : failed;
+        throw failed == null ? new IOException("site " + preferred.word() + " has no voter in " + lineage) : failed;
     }
 
     private NodeAddress node(String id) {
-        return mbr.get()
-                .node(id)
-                .orElseThrow(() -> new IllegalStateException("The MBR lists no node " + id));
+        return mbr.get().node(id).orElseThrow(() -> new IllegalStateException("The MBR lists no node " + id));
     }
 
     // Log tails
@@ -213,20 +202,15 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
             }
             wanted.removeAll(tailsByMember.keySet());
         }
-        List<MemberResult<LogTail>> asked =
-                callInParallel(wanted, member -> fetchTail(member, epoch));
+        List<MemberResult<LogTail>> asked = callInParallel(wanted, member -> fetchTail(member, epoch));
         synchronized (tailsByMember) {
             Map<String, String> text = new TreeMap<>();
             boolean still = tailsEpoch.equals(Optional.of(epoch));
             for (MemberResult<LogTail> one : asked) {
-                one.failure()
-                        .ifPresent(why -> {
-                            text.put(one.member(), "not read: " + why.getMessage());
-                            LOG.warn(
-                                    "The log of {} could not be read: {}",
-                                    one.member(),
-                                    why.getMessage());
-                        });
+                one.failure().ifPresent(why -> {
+                    text.put(one.member(), "not read: " + why.getMessage());
+                    LOG.warn("The log of {} could not be read: {}", one.member(), why.getMessage());
+                });
                 if (still && one.result().isPresent()) {
                     tailsByMember.put(one.member(), one.result().get());
                 }
@@ -235,8 +219,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 return new Logs(Set.of(), new Epoch(0, site), "not wanted any more");
             }
             winningTail = LogTail.newest(List.copyOf(tailsByMember.values()));
-            tailsByMember.forEach(
-                    (of, tail) -> text.put(of, tail.lastTerm() + ":" + tail.lastIndex()));
+            tailsByMember.forEach((of, tail) -> text.put(of, tail.lastTerm() + ":" + tail.lastIndex()));
             return new Logs(
                     Set.copyOf(tailsByMember.keySet()),
                     winningTail.map(tail -> tail.materialize().epoch()).orElse(new Epoch(0, site)),
@@ -265,18 +248,16 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         T call(String member) throws IOException;
     }
 
-    private record MemberResult<T>(
-            String member, Optional<T> result, Optional<IOException> failure) {}
+    private record MemberResult<T>(String member, Optional<T> result, Optional<IOException> failure) {}
 
     /** Calls all members in parallel, and returns each one's result or failure. */
-    private static <T> List<MemberResult<T>> callInParallel(
-            Collection<String> members, MemberCall<T> request) throws IOException {
+    private static <T> List<MemberResult<T>> callInParallel(Collection<String> members, MemberCall<T> request)
+            throws IOException {
         List<Callable<MemberResult<T>>> calls = new ArrayList<>();
         for (String member : members) {
             calls.add(() -> {
                 try {
-                    return new MemberResult<>(
-                            member, Optional.of(request.call(member)), Optional.empty());
+                    return new MemberResult<>(member, Optional.of(request.call(member)), Optional.empty());
                 } catch (IOException e) {
                     return new MemberResult<>(member, Optional.empty(), Optional.of(e));
                 }
@@ -305,9 +286,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     LogTail tailToPromoteFrom() throws IOException {
         if (!eligibility.isAdmitted()) {
             throw new SubmitException.Unavailable(
-                    "Node %s has lost its log, and no leader has counted the new one yet."
-                            .formatted(nodeId),
-                    null);
+                    "Node %s has lost its log, and no leader has counted the new one yet.".formatted(nodeId), null);
         }
         return newestTail();
     }
@@ -319,7 +298,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     LogTail newestTail() throws IOException {
         Optional<SiteRoleFile> now = SiteRoleFile.read(roleFile);
         if (now.isPresent() && raft.isOpen(now.get().lineage())) {
-            LogTail tail = raft.readTail(now.get().lineage()).withJoinedEpoch(now.get().epoch());
+            LogTail tail =
+                    raft.readTail(now.get().lineage()).withJoinedEpoch(now.get().epoch());
             if (tail.rank().isPresent()) {
                 return tail;
             }
@@ -329,20 +309,16 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
             ownTails.add(raft.readTail(lineage));
         }
         try (var files = Files.list(folder)) {
-            for (Path file :
-                    files.filter(f ->
-                                    CLOSED_LOG_PATTERN
-                                            .matcher(f.getFileName().toString())
-                                            .matches())
-                            .toList()) {
+            for (Path file : files.filter(f -> CLOSED_LOG_PATTERN
+                            .matcher(f.getFileName().toString())
+                            .matches())
+                    .toList()) {
                 ownTails.add(LogTailFile.read(file));
             }
         }
         return LogTail.newest(ownTails)
-                .orElseThrow(() ->
-                        new SubmitException.Unavailable(
-                                "Node " + nodeId + " has no complete copy of the cluster state.",
-                                null));
+                .orElseThrow(() -> new SubmitException.Unavailable(
+                        "Node " + nodeId + " has no complete copy of the cluster state.", null));
     }
 
     /** Returns the winning tail for an epoch; empty if none was read, or seeding is done. */
@@ -413,28 +389,26 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         members.add(raft.localMember(true, leaderPriority(siteNodes, nodeId)));
         List<PeerMonitor.PeerStatus> seen = peerMonitor.pollAll();
         for (PeerMonitor.PeerStatus peer : seen) {
-            boolean ours = siteNodes.stream().anyMatch(n -> n.id().equals(peer.node().id()));
+            boolean ours =
+                    siteNodes.stream().anyMatch(n -> n.id().equals(peer.node().id()));
             if (ours && peer.reachable()) {
-                members.add(
-                        member(
-                                peer.node(),
-                                peer.description().orElseThrow(),
-                                true,
-                                leaderPriority(siteNodes, peer.node().id())));
+                members.add(member(
+                        peer.node(),
+                        peer.description().orElseThrow(),
+                        true,
+                        leaderPriority(siteNodes, peer.node().id())));
                 others.add(peer.node().id());
             }
         }
         if (members.size() < quorum) {
-            throw new IOException(
-                    "Only %s of %s members of site %s answer; %s are needed"
-                            .formatted(members.size(), siteNodes.size(), site.word(), quorum));
+            throw new IOException("Only %s of %s members of site %s answer; %s are needed"
+                    .formatted(members.size(), siteNodes.size(), site.word(), quorum));
         }
         RaftGroupSpec spec = new RaftGroupSpec(lineage, members);
         closeLineages(lineage);
         raft.createLineage(spec);
         for (MemberResult<Long> one :
-                callInParallel(
-                        others, m -> peerMonitor.client(node(m)).openLineage(spec, epoch, false))) {
+                callInParallel(others, m -> peerMonitor.client(node(m)).openLineage(spec, epoch, false))) {
             if (one.failure().isPresent()) {
                 throw one.failure().get();
             }
@@ -450,10 +424,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         for (String kind : List.of("tail-", "reconciled-")) {
             Path file = folder.resolve(kind + lineage);
             if (Files.exists(file)) {
-                Files.move(
-                        file,
-                        folder.resolve("reopened-" + lineage),
-                        StandardCopyOption.REPLACE_EXISTING);
+                Files.move(file, folder.resolve("reopened-" + lineage), StandardCopyOption.REPLACE_EXISTING);
                 LOG.info("Lineage {} continues here with the log that was closed", lineage);
             }
         }
@@ -464,25 +435,15 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         return siteNodes.getFirst().id().equals(id) ? 2 : 1;
     }
 
-    public static RaftMember member(
-            NodeAddress node, NodeDescription description, boolean voter, int priority) {
+    public static RaftMember member(NodeAddress node, NodeDescription description, boolean voter, int priority) {
         return new RaftMember(
-                node.id(),
-                description.incarnation(),
-                Endpoint.of(node.host(), node.raftPort()),
-                voter,
-                priority);
+                node.id(), description.incarnation(), Endpoint.of(node.host(), node.raftPort()), voter, priority);
     }
 
     /** Seeds the new lineage from the winning tail, atomically with the epoch change. */
     @Override
     public ClusterState seed(
-            UUID lineage,
-            Epoch epoch,
-            EpochChangeKind kind,
-            String reason,
-            String operator,
-            long lastContactMicros)
+            UUID lineage, Epoch epoch, EpochChangeKind kind, String reason, String operator, long lastContactMicros)
             throws IOException, InterruptedException {
         Optional<LogTail> tail = tailToSeed(epoch);
         if (tail.isEmpty() && raft.isOpen(lineage) && isSeeded(raft, lineage, epoch)) {
@@ -491,8 +452,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         if (tail.isEmpty()) {
             throw new IllegalStateException("no tail was read for " + epoch);
         }
-        ClusterState seeded =
-                seed(raft, tail.get(), lineage, epoch, kind, reason, operator, lastContactMicros);
+        ClusterState seeded = seed(raft, tail.get(), lineage, epoch, kind, reason, operator, lastContactMicros);
         clearTails(); // the lineage has it now
         return seeded;
     }
@@ -536,23 +496,19 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     }
 
     /** Atomically seeds a new cluster's first state with the output of {@code init}. */
-    public void seedInitialState(
-            UUID lineage, Epoch epoch, Mbr initialMbr, List<Resource> resources, long nowMicros)
+    public void seedInitialState(UUID lineage, Epoch epoch, Mbr initialMbr, List<Resource> resources, long nowMicros)
             throws IOException, CommandRefusedException {
         StateCommand.EpochChange first = StateCommand.EpochChange.first(epoch, lineage, "init");
         List<StateCommand> commands = new ArrayList<>();
         commands.add(first);
         commands.add(new StateCommand.PutMbr(initialMbr));
         ReferentialIntegrity.inDependencyOrder(resources)
-                .forEach(r ->
-                        commands.add(new StateCommand.PutResource(r, StateCommand.MUST_NOT_EXIST)));
+                .forEach(r -> commands.add(new StateCommand.PutResource(r, StateCommand.MUST_NOT_EXIST)));
         ClusterState state = ClusterState.empty();
         long index = 0;
         for (StateCommand command : commands) {
             LogEntryResult applied =
-                    state.apply(
-                            new CommandEntry(UUID.randomUUID(), epoch, nowMicros, command),
-                            ++index);
+                    state.apply(new CommandEntry(UUID.randomUUID(), epoch, nowMicros, command), ++index);
             if (applied.reply() instanceof CommandReply.Refused refused) {
                 throw new IOException("What init wrote is refused: " + refused.message());
             }
@@ -603,8 +559,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         }
     }
 
-    private static PeerMonitor.PeerStatus leaderOf(List<PeerMonitor.PeerStatus> peers)
-            throws IOException {
+    private static PeerMonitor.PeerStatus leaderOf(List<PeerMonitor.PeerStatus> peers) throws IOException {
         return peers.stream()
                 .filter(PeerMonitor.PeerStatus::reachable)
                 .filter(p -> p.description().filter(NodeDescription::leader).isPresent())
@@ -614,7 +569,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
 
     private List<Path> unreconciledTailFiles() throws IOException {
         try (var files = Files.list(folder)) {
-            return files.filter(f -> f.getFileName().toString().startsWith("tail-")).toList();
+            return files.filter(f -> f.getFileName().toString().startsWith("tail-"))
+                    .toList();
         }
     }
 
@@ -625,7 +581,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     public Optional<ClusterState> stateOfLastClosedLineage() {
         try {
             for (UUID lineage : raft.openLineages()) {
-                if (raft.state(lineage).isSeeded() || raft.readTail(lineage).rank().isPresent()) {
+                if (raft.state(lineage).isSeeded()
+                        || raft.readTail(lineage).rank().isPresent()) {
                     return Optional.empty();
                 }
             }

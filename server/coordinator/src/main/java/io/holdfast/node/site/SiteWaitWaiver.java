@@ -15,23 +15,19 @@ record SiteWaitWaiver(String operator, String reason) {
     static Optional<SiteWaitWaiver> of(ClusterState state, Site ownSite) {
         String other = "site " + ownSite.peer().word();
         if (state.isAbandoned(ownSite.peer())) {
-            return state.abandonedSite()
-                    .map(a -> new SiteWaitWaiver(a.who(), other + " was declared lost"));
+            return state.abandonedSite().map(a -> new SiteWaitWaiver(a.who(), other + " was declared lost"));
         }
         if (!state.hasOneSite()
                 && !state.hasSyncedDr()
                 && ownSite == Site.LOCAL
                 && state.jobs().stream().noneMatch(JobRecord::isProtected)) {
-            return Optional.of(
-                    new SiteWaitWaiver("site add", other + " is new, and has no backup yet"));
+            return Optional.of(new SiteWaitWaiver("site add", other + " is new, and has no backup yet"));
         }
         if (state.forcedFailoverMicros() == 0 || state.epoch().site() != ownSite) {
             return Optional.empty();
         }
         StateCommand.EpochChange taken = state.epochs().getLast().change();
         return Optional.of(
-                new SiteWaitWaiver(
-                        taken.operator(),
-                        other + " was abandoned, and has not been in sync since"));
+                new SiteWaitWaiver(taken.operator(), other + " was abandoned, and has not been in sync since"));
     }
 }

@@ -56,10 +56,7 @@ public final class SurvivorMonitor implements AutoCloseable {
 
     /** @param isServing whether this node leads the active site */
     public SurvivorMonitor(
-            Site site,
-            ClusterStateStore stateStore,
-            NodeRpcClients rpcClients,
-            BooleanSupplier isServing) {
+            Site site, ClusterStateStore stateStore, NodeRpcClients rpcClients, BooleanSupplier isServing) {
         this.site = site;
         this.stateStore = stateStore;
         this.rpcClients = rpcClients;
@@ -118,14 +115,12 @@ public final class SurvivorMonitor implements AutoCloseable {
     private void probe(Client client, Epoch epoch) {
         try {
             Endpoint at = client.view().address();
-            BooleanSupplier handshake =
-                    () -> rpcClients.isAgentReachable(at, client.id(), HANDSHAKE_TIMEOUT);
+            BooleanSupplier handshake = () -> rpcClients.isAgentReachable(at, client.id(), HANDSHAKE_TIMEOUT);
             boolean before = probes.hasAnswered(client);
             // Handshake only once, since it costs as much as fifty connects. Each job checks the
             // certificate anyway.
-            boolean answers =
-                    withPermit(connectPermits, () -> NodeRpcClients.isListening(at))
-                            && (before || withPermit(handshakePermits, handshake));
+            boolean answers = withPermit(connectPermits, () -> NodeRpcClients.isListening(at))
+                    && (before || withPermit(handshakePermits, handshake));
             probes.record(client, epoch, answers, System.nanoTime());
             if (answers && !stateStore.queries().isSurvivor(client)) {
                 wakeUp.release();
@@ -137,8 +132,7 @@ public final class SurvivorMonitor implements AutoCloseable {
         }
     }
 
-    private static boolean withPermit(Semaphore permits, BooleanSupplier work)
-            throws InterruptedException {
+    private static boolean withPermit(Semaphore permits, BooleanSupplier work) throws InterruptedException {
         permits.acquire();
         try {
             return work.getAsBoolean();
@@ -169,19 +163,16 @@ public final class SurvivorMonitor implements AutoCloseable {
         PreflightView view = check.get();
         await(startNanos, probesInFlight::isEmpty);
         StateQueries after = withExpectedSurvivors(before);
-        List<String> names =
-                after.clients().stream().filter(after::isSurvivor).map(c -> c.name()).toList();
-        String seen =
-                "own agents answer for %d of %s without a stand-in%s%s"
-                        .formatted(
-                                names.size(),
-                                Counts.of(before.possibleSurvivors().size(), "client"),
-                                names.isEmpty() || names.size() > MAX_NAMED_CLIENTS
-                                        ? ""
-                                        : ": " + String.join(", ", names),
-                                probesInFlight.isEmpty()
-                                        ? ""
-                                        : "; still waiting for " + probesInFlight.size());
+        List<String> names = after.clients().stream()
+                .filter(after::isSurvivor)
+                .map(c -> c.name())
+                .toList();
+        String seen = "own agents answer for %d of %s without a stand-in%s%s"
+                .formatted(
+                        names.size(),
+                        Counts.of(before.possibleSurvivors().size(), "client"),
+                        names.isEmpty() || names.size() > MAX_NAMED_CLIENTS ? "" : ": " + String.join(", ", names),
+                        probesInFlight.isEmpty() ? "" : "; still waiting for " + probesInFlight.size());
         return view.withClients(
                         ApiViewFactory.backedUpClients(after, site),
                         ApiViewFactory.suspendedClients(after, site),
@@ -214,14 +205,12 @@ public final class SurvivorMonitor implements AutoCloseable {
         await(System.nanoTime(), () -> stateStore.state().survivors().size() >= possible);
         StateQueries after = stateStore.queries();
         return view.withClients(
-                ApiViewFactory.resolvedIdentifiers(after),
-                ApiViewFactory.suspendedClients(after, Site.DR));
+                ApiViewFactory.resolvedIdentifiers(after), ApiViewFactory.suspendedClients(after, Site.DR));
     }
 
     private void await(long startNanos, BooleanSupplier done) {
         try {
-            while (!done.getAsBoolean()
-                    && System.nanoTime() - startNanos < COMMAND_WAIT.toNanos()) {
+            while (!done.getAsBoolean() && System.nanoTime() - startNanos < COMMAND_WAIT.toNanos()) {
                 Thread.sleep(POLL_INTERVAL);
             }
         } catch (InterruptedException e) {

@@ -33,8 +33,7 @@ final class SurvivorProbes {
     private static final Duration INTERVAL_PER_CLIENT = Duration.ofMillis(5);
 
     /** @param changedNanos when the outcome last changed */
-    private record Result(
-            Endpoint address, Epoch epoch, boolean answered, long changedNanos, long probedNanos) {}
+    private record Result(Endpoint address, Epoch epoch, boolean answered, long changedNanos, long probedNanos) {}
 
     private final Map<UUID, Result> resultsByClient = new HashMap<>();
 
@@ -43,13 +42,10 @@ final class SurvivorProbes {
         return dueUnless(
                 queries,
                 nowNanos,
-                last ->
-                        nowNanos - last.probedNanos()
-                                < (last.answered()
-                                        ? PROBE_INTERVAL.toNanos()
-                                        : Math.min(
-                                                (nowNanos - last.changedNanos()) / 10,
-                                                PROBE_INTERVAL.toNanos())));
+                last -> nowNanos - last.probedNanos()
+                        < (last.answered()
+                                ? PROBE_INTERVAL.toNanos()
+                                : Math.min((nowNanos - last.changedNanos()) / 10, PROBE_INTERVAL.toNanos())));
     }
 
     /** The clients to probe for a pre-flight, which must not rest on an old answer. */
@@ -57,37 +53,27 @@ final class SurvivorProbes {
         return dueUnless(queries, nowNanos, _ -> false);
     }
 
-    private List<Client> dueUnless(
-            StateQueries queries, long nowNanos, Predicate<Result> isCurrent) {
+    private List<Client> dueUnless(StateQueries queries, long nowNanos, Predicate<Result> isCurrent) {
         Epoch epoch = queries.state().epoch();
         List<Client> candidates = queries.possibleSurvivors();
         resultsByClient.keySet().retainAll(ids(candidates, _ -> true));
-        long shortest =
-                Math.max(
-                        MIN_PROBE_INTERVAL.toNanos(),
-                        INTERVAL_PER_CLIENT.toNanos() * candidates.size());
+        long shortest = Math.max(MIN_PROBE_INTERVAL.toNanos(), INTERVAL_PER_CLIENT.toNanos() * candidates.size());
         return candidates.stream()
-                .filter(client ->
-                        lastResult(client)
-                                .filter(last -> last.epoch().equals(epoch))
-                                .filter(last ->
-                                        nowNanos - last.probedNanos() < shortest
-                                                || isCurrent.test(last))
-                                .isEmpty())
+                .filter(client -> lastResult(client)
+                        .filter(last -> last.epoch().equals(epoch))
+                        .filter(last -> nowNanos - last.probedNanos() < shortest || isCurrent.test(last))
+                        .isEmpty())
                 .sorted(Comparator.comparing(client -> !client.view().critical()))
                 .toList();
     }
 
     /** @param epoch the epoch in which the probe began */
     synchronized void record(Client client, Epoch epoch, boolean answered, long nowNanos) {
-        long changedNanos =
-                lastResult(client)
-                        .filter(last -> last.answered() == answered && last.epoch().equals(epoch))
-                        .map(Result::changedNanos)
-                        .orElse(nowNanos);
-        resultsByClient.put(
-                client.id(),
-                new Result(client.view().address(), epoch, answered, changedNanos, nowNanos));
+        long changedNanos = lastResult(client)
+                .filter(last -> last.answered() == answered && last.epoch().equals(epoch))
+                .map(Result::changedNanos)
+                .orElse(nowNanos);
+        resultsByClient.put(client.id(), new Result(client.view().address(), epoch, answered, changedNanos, nowNanos));
     }
 
     /** Whether the client's newest probe was answered, in any epoch. */
@@ -99,7 +85,8 @@ final class SurvivorProbes {
     synchronized Set<UUID> reachableClients(StateQueries queries, long nowNanos) {
         return ids(
                 queries.possibleSurvivors(),
-                client -> recentResult(client, nowNanos).filter(Result::answered).isPresent());
+                client ->
+                        recentResult(client, nowNanos).filter(Result::answered).isPresent());
     }
 
     /**
@@ -108,40 +95,29 @@ final class SurvivorProbes {
      */
     synchronized Set<UUID> survivors(StateQueries queries, long nowNanos) {
         Set<UUID> busy =
-                queries.state().openJobs().stream()
-                        .map(JobRecord::client)
-                        .collect(Collectors.toSet());
-        return ids(
-                queries.possibleSurvivors(),
-                client -> {
-                    Optional<Result> last =
-                            lastResult(client)
-                                    .filter(r -> r.epoch().equals(queries.state().epoch()));
-                    boolean lost =
-                            last.filter(r ->
-                                            !r.answered()
-                                                    && nowNanos - r.changedNanos()
-                                                            >= SUSPEND_TIMEOUT.toNanos())
-                                    .isPresent();
-                    return queries.isSurvivor(client)
-                            ? !lost || busy.contains(client.id())
-                            : last.filter(Result::answered).isPresent();
-                });
+                queries.state().openJobs().stream().map(JobRecord::client).collect(Collectors.toSet());
+        return ids(queries.possibleSurvivors(), client -> {
+            Optional<Result> last = lastResult(client)
+                    .filter(r -> r.epoch().equals(queries.state().epoch()));
+            boolean lost = last.filter(r -> !r.answered() && nowNanos - r.changedNanos() >= SUSPEND_TIMEOUT.toNanos())
+                    .isPresent();
+            return queries.isSurvivor(client)
+                    ? !lost || busy.contains(client.id())
+                    : last.filter(Result::answered).isPresent();
+        });
     }
 
     /** Whether every client is either a recorded survivor or was recently found silent. */
     synchronized boolean areAllClassified(StateQueries queries, long nowNanos) {
         return queries.possibleSurvivors().stream()
-                .allMatch(client ->
-                        queries.isSurvivor(client)
-                                || recentResult(client, nowNanos)
-                                        .filter(r -> !r.answered())
-                                        .isPresent());
+                .allMatch(client -> queries.isSurvivor(client)
+                        || recentResult(client, nowNanos)
+                                .filter(r -> !r.answered())
+                                .isPresent());
     }
 
     private Optional<Result> recentResult(Client client, long nowNanos) {
-        return lastResult(client)
-                .filter(last -> nowNanos - last.probedNanos() < SUSPEND_TIMEOUT.toNanos());
+        return lastResult(client).filter(last -> nowNanos - last.probedNanos() < SUSPEND_TIMEOUT.toNanos());
     }
 
     private Optional<Result> lastResult(Client client) {

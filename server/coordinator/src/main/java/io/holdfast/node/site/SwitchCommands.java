@@ -28,10 +28,7 @@ final class SwitchCommands {
     private @Nullable RunningSiteSwitch lastFinishedCommand;
 
     SwitchCommands(
-            String nodeId,
-            ClusterStateStore stateStore,
-            Supplier<SiteState> siteState,
-            Supplier<Epoch> newestEpoch) {
+            String nodeId, ClusterStateStore stateStore, Supplier<SiteState> siteState, Supplier<Epoch> newestEpoch) {
         this.nodeId = nodeId;
         this.stateStore = stateStore;
         this.siteState = siteState;
@@ -64,17 +61,12 @@ final class SwitchCommands {
                 return command;
             }
             if (!rollsBack) {
-                throw refusal(
-                        "another change of the active site is in progress ("
-                                + command.reason
-                                + ")");
+                throw refusal("another change of the active site is in progress (" + command.reason + ")");
             }
             fail(command, refusal("it was rolled back by a forced failover"));
         }
         Epoch from = siteState.get().epoch();
-        runningCommand =
-                new RunningSiteSwitch(
-                        operation, reason, operator, from, stateStore.lineage(), timeouts);
+        runningCommand = new RunningSiteSwitch(operation, reason, operator, from, stateStore.lineage(), timeouts);
         return runningCommand;
     }
 
@@ -87,14 +79,12 @@ final class SwitchCommands {
         RunningSiteSwitch command = current();
         if (command != null) {
             command.result.completeExceptionally(
-                    ApiException.unknown(
-                            "Node " + nodeId + " is stopping", "See: holdfast status"));
+                    ApiException.unknown("Node " + nodeId + " is stopping", "See: holdfast status"));
         }
     }
 
     synchronized Optional<RunningSiteSwitch> find(UUID operation) {
-        return Stream.concat(
-                        Stream.ofNullable(runningCommand), Stream.ofNullable(lastFinishedCommand))
+        return Stream.concat(Stream.ofNullable(runningCommand), Stream.ofNullable(lastFinishedCommand))
                 .filter(c -> c.operation.equals(operation))
                 .findFirst();
     }
@@ -113,16 +103,9 @@ final class SwitchCommands {
     void onRefused(@Nullable RunningSiteSwitch command, String reason) {
         if (command != null && !command.result.isDone()) {
             // A switchover is refused while replication lags too far behind.
-            boolean lags =
-                    siteState.get().role() == SiteRole.ACTIVE
-                            && !stateStore.state().awaitedPieces().isEmpty();
-            fail(
-                    command,
-                    refusal(
-                            reason
-                                    + (lags
-                                            ? SwitchoverDrain.describeBacklog(stateStore.state())
-                                            : "")));
+            boolean lags = siteState.get().role() == SiteRole.ACTIVE
+                    && !stateStore.state().awaitedPieces().isEmpty();
+            fail(command, refusal(reason + (lags ? SwitchoverDrain.describeBacklog(stateStore.state()) : "")));
         }
     }
 
@@ -133,17 +116,11 @@ final class SwitchCommands {
     }
 
     /** Called after each step of the state machine, with the command that was running when the step began. */
-    void onStep(
-            @Nullable RunningSiteSwitch command,
-            SiteState before,
-            SiteState after,
-            SiteEvent event) {
+    void onStep(@Nullable RunningSiteSwitch command, SiteState before, SiteState after, SiteEvent event) {
         if (command == null || command.result.isDone() || before.role() == after.role()) {
             return;
         }
-        if (before.role() == SiteRole.DRAINING
-                && after.role() == SiteRole.STANDBY
-                && event instanceof SiteEvent.Tick) {
+        if (before.role() == SiteRole.DRAINING && after.role() == SiteRole.STANDBY && event instanceof SiteEvent.Tick) {
             fail(
                     command,
                     ApiException.unknown(
@@ -158,24 +135,22 @@ final class SwitchCommands {
         switch (after.role()) {
             case SEALING -> command.recordStep("seal", "collects votes for the failover");
             case PROMOTING ->
-                    command.recordStep(
-                            before.role() == SiteRole.SEALING ? "promises" : "lease",
-                            before.role() == SiteRole.SEALING
-                                    ? "durable on a quorum: " + formatPromises(after)
-                                    : "waits for the old leader's lease to expire");
+                command.recordStep(
+                        before.role() == SiteRole.SEALING ? "promises" : "lease",
+                        before.role() == SiteRole.SEALING
+                                ? "durable on a quorum: " + formatPromises(after)
+                                : "waits for the old leader's lease to expire");
             case ACTIVE -> {
-                boolean taken =
-                        before.role() == SiteRole.PROMOTING
-                                || before.role() == SiteRole.AWAIT_CONFIRM
-                                        && after.epoch().compareTo(command.fromEpoch) > 0;
+                boolean taken = before.role() == SiteRole.PROMOTING
+                        || before.role() == SiteRole.AWAIT_CONFIRM
+                                && after.epoch().compareTo(command.fromEpoch) > 0;
                 // An aborted switchover is completed by abortDrain, since the cluster state is
                 // draining until then.
                 if (taken) {
                     completeSwitch(command, after.epoch());
                 }
             }
-            case FENCED, RECONCILING ->
-                    fail(command, refusal("a higher epoch was seen: " + after.promise()));
+            case FENCED, RECONCILING -> fail(command, refusal("a higher epoch was seen: " + after.promise()));
             case BOOT, AWAIT_CONFIRM, STANDBY, DRAINING, WITNESS -> {}
         }
     }
@@ -183,7 +158,9 @@ final class SwitchCommands {
     /** Whether the switchover's epoch was committed here, or seen active at the other site. */
     private static boolean isHandedOver(SiteState before, SiteState after) {
         return after.role() != SiteRole.ACTIVE
-                && before.attempt().filter(a -> a.epoch().equals(after.promise())).isPresent();
+                && before.attempt()
+                        .filter(a -> a.epoch().equals(after.promise()))
+                        .isPresent();
     }
 
     private static String formatPromises(SiteState state) {
@@ -198,26 +175,16 @@ final class SwitchCommands {
     /** Ends a switchover whose drain was taken back. */
     void onAborted(@Nullable RunningSiteSwitch command) {
         if (command != null && !command.result.isDone()) {
-            fail(
-                    command,
-                    refusal(
-                            command.abortReason == null
-                                    ? barrierTimeoutMessage(command)
-                                    : command.abortReason));
+            fail(command, refusal(command.abortReason == null ? barrierTimeoutMessage(command) : command.abortReason));
         }
     }
 
     private String barrierTimeoutMessage(RunningSiteSwitch command) {
-        String checkpointNote =
-                command.checkpointedJobs.isEmpty()
-                        ? ""
-                        : ", with a new job for each that was checkpointed (%s)"
-                                .formatted(command.checkpointedJobs.size());
+        String checkpointNote = command.checkpointedJobs.isEmpty()
+                ? ""
+                : ", with a new job for each that was checkpointed (%s)".formatted(command.checkpointedJobs.size());
         return "the other site did not catch up within %s s; the switchover is rolled back, and epoch %s continues%s."
-                        .formatted(
-                                command.timeouts.barrier().toSeconds(),
-                                command.fromEpoch,
-                                checkpointNote)
+                        .formatted(command.timeouts.barrier().toSeconds(), command.fromEpoch, checkpointNote)
                 + " Repair the WAN link, or wait for replication to finish, then run switchover again; --barrier waits longer."
                 + SwitchoverDrain.describeBacklog(stateStore.state());
     }

@@ -148,12 +148,11 @@ public final class SwitchoverDrain {
 
     /** Records and counts the backups that were checkpointed. Others may have ended by themselves. */
     private int recordCheckpointed(@Nullable RunningSiteSwitch command, Stops stops) {
-        List<UUID> stopped =
-                stops.requestedJobs.stream()
-                        .flatMap(id -> stateStore.state().job(id).stream())
-                        .filter(job -> job.state() == JobState.CHECKPOINTED && job.isBackup())
-                        .map(JobRecord::id)
-                        .toList();
+        List<UUID> stopped = stops.requestedJobs.stream()
+                .flatMap(id -> stateStore.state().job(id).stream())
+                .filter(job -> job.state() == JobState.CHECKPOINTED && job.isBackup())
+                .map(JobRecord::id)
+                .toList();
         if (command != null) {
             command.checkpointedJobs.addAll(stopped);
         }
@@ -192,16 +191,14 @@ public final class SwitchoverDrain {
         String abortReason(List<JobRecord> open) {
             StateQueries queries = stateStore.queries();
             return open.stream()
-                            .map(j ->
-                                    "%s job %s of client %s did not stop within %s s: its agent %s %s"
-                                            .formatted(
-                                                    j.kind(),
-                                                    j.id(),
-                                                    queries.clientName(j.client()),
-                                                    SwitchoverTimeouts.STOP_TIMEOUT.toSeconds(),
-                                                    services.agentOf(j),
-                                                    responsesByJob.getOrDefault(
-                                                            j.id(), "does not answer")))
+                            .map(j -> "%s job %s of client %s did not stop within %s s: its agent %s %s"
+                                    .formatted(
+                                            j.kind(),
+                                            j.id(),
+                                            queries.clientName(j.client()),
+                                            SwitchoverTimeouts.STOP_TIMEOUT.toSeconds(),
+                                            services.agentOf(j),
+                                            responsesByJob.getOrDefault(j.id(), "does not answer")))
                             .collect(Collectors.joining("; "))
                     + ". The switchover is rolled back. Repair the agent or cancel the job, then run switchover again";
         }
@@ -211,9 +208,7 @@ public final class SwitchoverDrain {
     public static boolean isStale(PendingSwitchover drain, Instant now) {
         Instant since = Micros.toInstant(drain.sinceMicros());
         Duration timeout =
-                drain.limitMillis() == 0
-                        ? SwitchoverTimeouts.DEFAULT.total()
-                        : Duration.ofMillis(drain.limitMillis());
+                drain.limitMillis() == 0 ? SwitchoverTimeouts.DEFAULT.total() : Duration.ofMillis(drain.limitMillis());
         return now.isAfter(since.plus(timeout));
     }
 
@@ -234,25 +229,24 @@ public final class SwitchoverDrain {
     private static String summarizeByClient(List<JobRecord> jobs) {
         Map<String, LongSummaryStatistics> byClient = new TreeMap<>();
         for (JobRecord job : jobs) {
-            byClient.computeIfAbsent(
-                            job.row().orElseThrow().clientName(), _ -> new LongSummaryStatistics())
+            byClient.computeIfAbsent(job.row().orElseThrow().clientName(), _ -> new LongSummaryStatistics())
                     .accept(job.totals().bytesStored());
         }
         return byClient.entrySet().stream()
                 .sorted(Comparator.comparingLong(client -> -client.getValue().getSum()))
                 .limit(MAX_NAMED_CLIENTS)
-                .map(client ->
-                        "%s of client %s, %s"
-                                .formatted(
-                                        client.getValue().getCount(),
-                                        client.getKey(),
-                                        Sizes.of(client.getValue().getSum())))
+                .map(client -> "%s of client %s, %s"
+                        .formatted(
+                                client.getValue().getCount(),
+                                client.getKey(),
+                                Sizes.of(client.getValue().getSum())))
                 .collect(Collectors.joining("; "));
     }
 
     /** Waits until the other site has everything. @return false when it took too long */
     boolean awaitBarrier(Epoch next) throws InterruptedException {
-        long deadline = System.nanoTime() + timeoutsOf(currentCommand.get()).barrier().toNanos();
+        long deadline =
+                System.nanoTime() + timeoutsOf(currentCommand.get()).barrier().toNanos();
         for (long left = 1; left > 0; left = deadline - System.nanoTime()) {
             if (!isStillPending(next)) {
                 setAbortReason(currentCommand.get(), ROLLED_BACK_MESSAGE);
@@ -261,7 +255,8 @@ public final class SwitchoverDrain {
             if (isInSync(Duration.ofNanos(deadline - System.nanoTime()))) {
                 stepListener.accept(
                         "barrier",
-                        "chunks, catalog and cluster state are at site " + next.site().word());
+                        "chunks, catalog and cluster state are at site "
+                                + next.site().word());
                 return true;
             }
             Thread.sleep(POLL_INTERVAL);
@@ -278,9 +273,7 @@ public final class SwitchoverDrain {
         } catch (TimeoutException e) {
             return false;
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof RuntimeException failed
-                    ? failed
-                    : new IllegalStateException(e.getCause());
+            throw e.getCause() instanceof RuntimeException failed ? failed : new IllegalStateException(e.getCause());
         }
     }
 }

@@ -36,10 +36,7 @@ import org.slf4j.LoggerFactory;
 
 /** Adds and removes sites and storage nodes, and moves nodes, by the steps of {@link TopologyChangeSteps}. Runs on the leader of the active site; blocks. */
 public record TopologyManager(
-        RaftHost raft,
-        RaftClusterStateStore stateStore,
-        PeerMonitor peerMonitor,
-        Supplier<SiteState> siteState) {
+        RaftHost raft, RaftClusterStateStore stateStore, PeerMonitor peerMonitor, Supplier<SiteState> siteState) {
     private static final Logger LOG = LoggerFactory.getLogger(TopologyManager.class);
 
     /** Shorter than the REST caller's timeout. */
@@ -52,8 +49,7 @@ public record TopologyManager(
         String node = request.node();
         if (Boolean.TRUE.equals(request.move())) {
             if (node == null || request.hosts().size() != 1) {
-                throw ApiException.usage(
-                        "A move names one node and one host", "See: holdfast node move --help");
+                throw ApiException.usage("A move names one node and one host", "See: holdfast node move --help");
             }
             String host = Endpoint.ofHost(request.hosts().getFirst()).host();
             return MbrFormat.toJson(moveNode(node, host, operator)).print();
@@ -67,8 +63,7 @@ public record TopologyManager(
         }
         if (site == Site.LOCAL) {
             throw ApiException.usage(
-                    "Site local cannot be added or removed: every cluster has it",
-                    "Name dr or witness");
+                    "Site local cannot be added or removed: every cluster has it", "Name dr or witness");
         }
         return MbrFormat.toJson(
                         request.hosts().isEmpty()
@@ -96,15 +91,13 @@ public record TopologyManager(
             requireHosts(current, site, hosts);
             commitMbr(current.withSite(site, nodes), true, operator, "added site " + site.word());
         } else if (!current.nodes(site).equals(nodes) || hasJoined(nodes)) {
-            String currentHosts =
-                    String.join(", ", current.nodes(site).stream().map(NodeAddress::host).toList());
+            String currentHosts = String.join(
+                    ", ", current.nodes(site).stream().map(NodeAddress::host).toList());
             throw ApiException.refused(
-                    "Cluster %s has site %s already, at %s"
-                            .formatted(current.name(), site.word(), currentHosts),
+                    "Cluster %s has site %s already, at %s".formatted(current.name(), site.word(), currentHosts),
                     "To put it elsewhere, first: holdfast site remove " + site.word());
         }
-        awaitPropagation(
-                () -> mbr().has(site), site != Site.DR, "Site " + site.word() + " is listed");
+        awaitPropagation(() -> mbr().has(site), site != Site.DR, "Site " + site.word() + " is listed");
         return mbr();
     }
 
@@ -114,17 +107,14 @@ public record TopologyManager(
         if (current.node(id).filter(node -> node.host().equals(host)).isPresent()) {
             return current;
         }
-        NodeMoveRules.refusal(stateStore.state(), id, host)
-                .ifPresent(no -> {
-                    throw ApiException.refused(
-                            "Node " + id + " is not moved: " + no.why(), no.advice());
-                });
+        NodeMoveRules.refusal(stateStore.state(), id, host).ifPresent(no -> {
+            throw ApiException.refused("Node " + id + " is not moved: " + no.why(), no.advice());
+        });
         if (current.siteOf(id).equals(Optional.of(current.activeSite()))
                 || peerMonitor.pollAll().stream()
                         .anyMatch(seen -> seen.reachable() && seen.node().id().equals(id))) {
             throw ApiException.refused(
-                    "Node " + id + " is not moved: it is running",
-                    "Stop it first; see: holdfast node move --help");
+                    "Node " + id + " is not moved: it is running", "Stop it first; see: holdfast node move --help");
         }
         commitMbr(current.withHost(id, host), false, operator, "moved node " + id + " to " + host);
         return mbr();
@@ -143,11 +133,9 @@ public record TopologyManager(
             requireUnusedNameAndHost(current, node);
             List<NodeAddress> nodes = new ArrayList<>(current.allNodes(site));
             nodes.add(node);
-            commitMbr(
-                    current.withSite(site, nodes), needsOtherSite(), operator, "added node " + id);
+            commitMbr(current.withSite(site, nodes), needsOtherSite(), operator, "added node " + id);
         }
-        awaitPropagation(
-                () -> mbr().node(id).isPresent(), needsOtherSite(), "Node " + id + " is listed");
+        awaitPropagation(() -> mbr().node(id).isPresent(), needsOtherSite(), "Node " + id + " is listed");
         return mbr();
     }
 
@@ -164,10 +152,9 @@ public record TopologyManager(
                             + taken.get().id());
         }
         for (Site later : List.of(Site.DR, Site.WITNESS)) {
-            int count =
-                    current.has(later)
-                            ? 0
-                            : later == Site.DR ? current.nodes(Site.LOCAL).size() : 1;
+            int count = current.has(later)
+                    ? 0
+                    : later == Site.DR ? current.nodes(Site.LOCAL).size() : 1;
             if (IntStream.rangeClosed(1, count)
                     .anyMatch(n -> ClusterPlan.nodeId(later, n).equals(node.id()))) {
                 throw ApiException.usage(
@@ -220,11 +207,9 @@ public record TopologyManager(
         List<DeviceResource> devices = stateStore.queries().devices();
         for (String host : hosts) {
             requireNotFormerHost(current, host);
-            if (current.nodeAt(host).isPresent()
-                    || devices.stream().anyMatch(d -> d.ip().equals(host))) {
+            if (current.nodeAt(host).isPresent() || devices.stream().anyMatch(d -> d.ip().equals(host))) {
                 throw ApiException.usage(
-                        "Host " + host + " belongs to another site of this cluster",
-                        "Name a machine at another place");
+                        "Host " + host + " belongs to another site of this cluster", "Name a machine at another place");
             }
         }
     }
@@ -242,22 +227,14 @@ public record TopologyManager(
                 // site's nodes
             }
             throw ApiException.notFound(
-                    "Cluster " + current.name() + " has no site " + site.word(),
-                    "See: holdfast node list");
+                    "Cluster " + current.name() + " has no site " + site.word(), "See: holdfast node list");
         }
         if (current.leaving().isEmpty()) {
-            commitMbr(
-                    current.withLeaving(site),
-                    needsOtherSite(),
-                    operator,
-                    "removes site " + site.word());
+            commitMbr(current.withLeaving(site), needsOtherSite(), operator, "removes site " + site.word());
         } else if (current.leaving().get() != site) {
             throw removalInProgress(current);
         }
-        awaitPropagation(
-                () -> !mbr().has(site),
-                needsOtherSite(),
-                "Site " + site.word() + " is being removed");
+        awaitPropagation(() -> !mbr().has(site), needsOtherSite(), "Site " + site.word() + " is being removed");
         return mbr();
     }
 
@@ -272,26 +249,22 @@ public record TopologyManager(
                 "See what that waits for: holdfast site remove " + site);
     }
 
-    private void commitMbr(
-            Mbr next, boolean includeOtherSite, String operator, String auditAction) {
+    private void commitMbr(Mbr next, boolean includeOtherSite, String operator, String auditAction) {
         peerMonitor.pollAll();
         Set<String> lagging = laggingNodes(next.revision() - 1, includeOtherSite);
         if (!lagging.isEmpty()) {
             throw ApiException.refused(
-                    "Refused to change the sites: every node has to take part, and "
-                            + describeLagging(lagging),
+                    "Refused to change the sites: every node has to take part, and " + describeLagging(lagging),
                     next.leaving().isPresent() && next.activeSite() == Site.LOCAL
                             ? "Start or upgrade them. If site dr is permanently lost, or never started, first: holdfast site abandon dr"
                             : "Start or upgrade them; see: holdfast node list");
         }
         stateStore.submit(new StateCommand.PutMbr(next));
-        stateStore.submit(
-                new StateCommand.AuditNote(operator, auditAction, "revision " + next.revision()));
+        stateStore.submit(new StateCommand.AuditNote(operator, auditAction, "revision " + next.revision()));
     }
 
     private static String describeLagging(Set<String> lagging) {
-        return "these are unreachable, behind, or of an older version: "
-                + String.join(", ", lagging);
+        return "these are unreachable, behind, or of an older version: " + String.join(", ", lagging);
     }
 
     private Set<String> laggingNodes(long revision, boolean includeOtherSite) {
@@ -305,12 +278,10 @@ public record TopologyManager(
                                 node.mbrRevision(), node.promise().get()));
             }
         }
-        return TopologyChangeSteps.laggingMembers(
-                siteState.get(), revision, reports, includeOtherSite);
+        return TopologyChangeSteps.laggingMembers(siteState.get(), revision, reports, includeOtherSite);
     }
 
-    private void awaitPropagation(
-            BooleanSupplier written, boolean includeOtherSite, String progressMessage) {
+    private void awaitPropagation(BooleanSupplier written, boolean includeOtherSite, String progressMessage) {
         long began = System.nanoTime();
         while (true) {
             boolean stands = written.getAsBoolean();
@@ -320,11 +291,9 @@ public record TopologyManager(
             }
             if (System.nanoTime() - began > PROPAGATION_TIMEOUT.toNanos()
                     || Thread.currentThread().isInterrupted()) {
-                String laggingNote =
-                        lagging.isEmpty() ? "" : "; of the nodes, " + describeLagging(lagging);
+                String laggingNote = lagging.isEmpty() ? "" : "; of the nodes, " + describeLagging(lagging);
                 throw ApiException.unknown(
-                        "%s, and the change is not complete%s"
-                                .formatted(progressMessage, laggingNote),
+                        "%s, and the change is not complete%s".formatted(progressMessage, laggingNote),
                         "Run the same command again; see: holdfast node list");
             }
             LockSupport.parkNanos(SiteStateMachineDriver.POLL_INTERVAL.toNanos());
@@ -335,7 +304,8 @@ public record TopologyManager(
     public void finishSiteRemoval() {
         Mbr current = mbr();
         Optional<Site> leaving = current.leaving();
-        if (leaving.isEmpty() || !laggingNodes(current.revision(), needsOtherSite()).isEmpty()) {
+        if (leaving.isEmpty()
+                || !laggingNodes(current.revision(), needsOtherSite()).isEmpty()) {
             return;
         }
         Mbr next = current.withSite(leaving.get(), List.of());
@@ -353,10 +323,9 @@ public record TopologyManager(
     private static List<RaftMember> remainingMembers(Mbr next, List<RaftMember> members) {
         return members.stream()
                 .filter(m -> next.node(m.nodeId()).isPresent())
-                .map(m ->
-                        next.siteOf(m.nodeId()).equals(Optional.of(next.activeSite()))
-                                ? m
-                                : new RaftMember(m.nodeId(), m.incarnation(), m.raft(), false, 0))
+                .map(m -> next.siteOf(m.nodeId()).equals(Optional.of(next.activeSite()))
+                        ? m
+                        : new RaftMember(m.nodeId(), m.incarnation(), m.raft(), false, 0))
                 .toList();
     }
 }

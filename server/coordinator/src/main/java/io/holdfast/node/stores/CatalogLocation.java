@@ -42,14 +42,12 @@ public final class CatalogLocation {
     }
 
     /** Adds a catalog to the {@code node.yml} of a node that has none. The file is changed only if the result loads. */
-    public static void assign(NodeConfig node, String name, int port)
-            throws IOException, ConfigException {
+    public static void assign(NodeConfig node, String name, int port) throws IOException, ConfigException {
         Path file = node.file().toRealPath();
         Path next = Path.of(node.file() + ".next");
-        byte[] text =
-                NodeYamlEditor.withCatalogServerRole(
-                                TextFiles.decode(InputFiles.read(file)), node.roles(), name, port)
-                        .getBytes(StandardCharsets.UTF_8);
+        byte[] text = NodeYamlEditor.withCatalogServerRole(
+                        TextFiles.decode(InputFiles.read(file)), node.roles(), name, port)
+                .getBytes(StandardCharsets.UTF_8);
         DurableFile.write(next, text);
         try {
             var _ = NodeConfig.load(next);

@@ -45,28 +45,24 @@ final class CatalogPruner {
         previousCandidates = candidates;
     }
 
-    private List<PolledCatalog> databasesAt(StateQueries queries, Site site)
-            throws RemoteException {
+    private List<PolledCatalog> databasesAt(StateQueries queries, Site site) throws RemoteException {
         List<PolledCatalog> all = new ArrayList<>();
-        for (Endpoint endpoint :
-                NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)) {
+        for (Endpoint endpoint : NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)) {
             CatalogClient client = rpcClients.catalog(endpoint);
             all.add(new PolledCatalog(client, client.status()));
         }
         return all;
     }
 
-    private void sweep(
-            List<PolledCatalog> databases, List<PolledCatalog> others, Set<UUID> candidates)
+    private void sweep(List<PolledCatalog> databases, List<PolledCatalog> others, Set<UUID> candidates)
             throws RemoteException {
         for (PolledCatalog one : databases) {
             UUID origin = one.status().database();
             // With one site nobody reads the outbox: a database that comes later gets a copy.
-            long applied =
-                    others.stream()
-                            .mapToLong(o -> prunableSeq(o.status(), origin))
-                            .min()
-                            .orElse(one.status().lastSeq());
+            long applied = others.stream()
+                    .mapToLong(o -> prunableSeq(o.status(), origin))
+                    .min()
+                    .orElse(one.status().lastSeq());
             sweep(one.client(), applied, candidates);
         }
     }
@@ -82,15 +78,15 @@ final class CatalogPruner {
                 .reduce(status.appliedSeq(origin), Math::min);
     }
 
-    private void sweep(CatalogClient catalog, long outboxUpTo, Set<UUID> candidates)
-            throws RemoteException {
+    private void sweep(CatalogClient catalog, long outboxUpTo, Set<UUID> candidates) throws RemoteException {
         List<UUID> swept = List.of();
         Optional<UUID> after = Optional.empty();
         List<UUID> forgotten;
         do {
             forgotten = catalog.sweep(swept, outboxUpTo, after);
             ClusterState state = clusterState.get();
-            List<UUID> ended = forgotten.stream().filter(p -> state.expiry(p).isEmpty()).toList();
+            List<UUID> ended =
+                    forgotten.stream().filter(p -> state.expiry(p).isEmpty()).toList();
             candidates.addAll(ended);
             swept = ended.stream().filter(previousCandidates::contains).toList();
             after = forgotten.isEmpty() ? after : Optional.of(forgotten.getLast());

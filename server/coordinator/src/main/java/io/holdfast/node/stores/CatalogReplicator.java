@@ -75,8 +75,7 @@ public final class CatalogReplicator {
     private final Timing timing;
 
     /** @param clusterState the newest local state, which on the leader includes all writes of earlier leaders */
-    public CatalogReplicator(
-            Supplier<ClusterState> clusterState, NodeRpcClients rpcClients, Timing timing) {
+    public CatalogReplicator(Supplier<ClusterState> clusterState, NodeRpcClients rpcClients, Timing timing) {
         this.clusterState = clusterState;
         this.rpcClients = rpcClients;
         this.pruner = new CatalogPruner(clusterState, rpcClients);
@@ -126,9 +125,7 @@ public final class CatalogReplicator {
                     // A database that several catalogs share has rows of them all.
                     Optional<String> originFilter =
                             catalogs.size() == 1 ? Optional.empty() : Optional.of(catalog.name());
-                    if (!queries.state()
-                            .unprotectedPieces()
-                            .isEmpty()) { // the other site may not have these rows
+                    if (!queries.state().unprotectedPieces().isEmpty()) { // the other site may not have these rows
                         seedFromClusterState(queries, here.get());
                     }
                     inSync &= replicate(here.get(), there.get(), originFilter);
@@ -172,8 +169,7 @@ public final class CatalogReplicator {
      *
      * @param originFilter if present, a target at the local site gets only the rows of this catalog
      */
-    private boolean replicate(End from, End to, Optional<String> originFilter)
-            throws RemoteException, Silent {
+    private boolean replicate(End from, End to, Optional<String> originFilter) throws RemoteException, Silent {
         Optional<String> wanted = originFilter.filter(_ -> to.site() == Site.LOCAL);
         CatalogStatus source = from.status();
         CatalogStatus target = to.status();
@@ -185,23 +181,18 @@ public final class CatalogReplicator {
             for (CatalogStatus.DeferredChange row : waiting) {
                 if (row.seq() > 0) {
                     CatalogClient.OutboxPage page = from.client().readOutbox(row.seq() - 1, 1);
-                    var _ =
-                            to.client()
-                                    .apply(page.database(), filterByOrigin(wanted, page.entries()));
+                    var _ = to.client().apply(page.database(), filterByOrigin(wanted, page.entries()));
                 }
             }
             if (waiting.size() >= CatalogStatus.MAX_REPORTED_DEFERRED
                     && waiting.getLast().seq() > 0) {
                 // There may be more deferred entries, behind a compromised client's that never
                 // become applicable.
-                long after =
-                        Math.max(waiting.getLast().seq(), retryCursorByLink.getOrDefault(link, 0L));
+                long after = Math.max(waiting.getLast().seq(), retryCursorByLink.getOrDefault(link, 0L));
                 int entries = Math.clamp(applied - after, 0, BATCH_SIZE);
                 if (entries > 0) {
                     CatalogClient.OutboxPage page = from.client().readOutbox(after, entries);
-                    var _ =
-                            to.client()
-                                    .apply(page.database(), filterByOrigin(wanted, page.entries()));
+                    var _ = to.client().apply(page.database(), filterByOrigin(wanted, page.entries()));
                     after += page.entries().size();
                 }
                 retryCursorByLink.put(link, after < applied ? after : 0);
@@ -221,8 +212,7 @@ public final class CatalogReplicator {
                 return false;
             }
             try {
-                applied =
-                        to.client().apply(page.database(), filterByOrigin(wanted, page.entries()));
+                applied = to.client().apply(page.database(), filterByOrigin(wanted, page.entries()));
             } catch (RemoteException.Unavailable parked) {
                 if (!parked.fromServer() || !isUnawaitedTail(page.entries(), source, to.site())) {
                     throw parked;
@@ -236,28 +226,26 @@ public final class CatalogReplicator {
         return hasAwaitedRows(from, to, moves ? deferredChanges(source, to.status()) : waiting);
     }
 
-    private static List<CatalogStatus.DeferredChange> deferredChanges(
-            CatalogStatus source, CatalogStatus target) {
-        return target.aside().stream().filter(a -> a.origin().equals(source.database())).toList();
+    private static List<CatalogStatus.DeferredChange> deferredChanges(CatalogStatus source, CatalogStatus target) {
+        return target.aside().stream()
+                .filter(a -> a.origin().equals(source.database()))
+                .toList();
     }
 
     /**
      * Whether the target has a row for each deferred piece that {@link ReplicationWaitRules} waits for. A conflicting row
      * counts: waiting cannot resolve it and a client can cause it, so it is reported but does not prevent SYNC.
      */
-    private boolean hasAwaitedRows(End from, End to, List<CatalogStatus.DeferredChange> rows)
-            throws RemoteException {
+    private boolean hasAwaitedRows(End from, End to, List<CatalogStatus.DeferredChange> rows) throws RemoteException {
         if (rows.isEmpty()) {
             return true;
         }
         ClusterState state = clusterState.get();
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         // Saves calls for the pieces that the cluster state already excludes.
-        Set<UUID> givenUp =
-                piecesOf(
-                        state.unprotectedPieces().stream()
-                                .filter(job -> !awaited.isAwaited(job))
-                                .toList());
+        Set<UUID> givenUp = piecesOf(state.unprotectedPieces().stream()
+                .filter(job -> !awaited.isAwaited(job))
+                .toList());
         for (CatalogStatus.DeferredChange row : rows) {
             if (!givenUp.contains(row.piece())
                     && to.client().get(row.piece()).isEmpty()
@@ -282,28 +270,21 @@ public final class CatalogReplicator {
     }
 
     private static Set<UUID> piecesOf(List<JobRecord> jobs) {
-        return jobs.stream()
-                .map(job -> job.row().orElseThrow().piece())
-                .collect(Collectors.toSet());
+        return jobs.stream().map(job -> job.row().orElseThrow().piece()).collect(Collectors.toSet());
     }
 
     /** Replaces the rows of other catalogs with placeholders. */
-    private static List<OutboxEntry> filterByOrigin(
-            Optional<String> catalog, List<OutboxEntry> entries) {
+    private static List<OutboxEntry> filterByOrigin(Optional<String> catalog, List<OutboxEntry> entries) {
         if (catalog.isEmpty()) {
             return entries;
         }
         return entries.stream()
-                .map(entry ->
-                        entry.change()
-                                .writtenRow()
-                                .filter(row -> !row.record().originCatalog().equals(catalog.get()))
-                                .map(row ->
-                                        new OutboxEntry(
-                                                entry.seq(),
-                                                entry.epoch(),
-                                                new CatalogChange.Elsewhere(row.piece())))
-                                .orElse(entry))
+                .map(entry -> entry.change()
+                        .writtenRow()
+                        .filter(row -> !row.record().originCatalog().equals(catalog.get()))
+                        .map(row ->
+                                new OutboxEntry(entry.seq(), entry.epoch(), new CatalogChange.Elsewhere(row.piece())))
+                        .orElse(entry))
                 .toList();
     }
 
@@ -318,26 +299,16 @@ public final class CatalogReplicator {
      * Offers all rows of each revoked client until none is pending. The outbox does not deliver rows that a full copy skipped,
      * and a new leader does not know which those are.
      */
-    private void copySkippedRows(End from, End to, Link link, Optional<String> originFilter)
-            throws RemoteException {
+    private void copySkippedRows(End from, End to, Link link, Optional<String> originFilter) throws RemoteException {
         Set<UUID> clients = skippedClientsByLink.get(link);
         Set<UUID> still = new HashSet<>();
-        for (UUID client :
-                clients == null
-                        ? new ReplicationWaitRules(clusterState.get()).revokedClients()
-                        : clients) {
+        for (UUID client : clients == null ? new ReplicationWaitRules(clusterState.get()).revokedClients() : clients) {
             Optional<PageToken> next = Optional.empty();
             do {
-                CatalogPage page =
-                        from.client()
-                                .list(
-                                        copyFilter(originFilter).withClient(client),
-                                        next,
-                                        BATCH_SIZE);
+                CatalogPage page = from.client().list(copyFilter(originFilter).withClient(client), next, BATCH_SIZE);
                 next = page.next();
                 if (!page.pieces().isEmpty()
-                        && to.client().copy(link.origin(), page.pieces(), OptionalLong.empty())
-                                > 0) {
+                        && to.client().copy(link.origin(), page.pieces(), OptionalLong.empty()) > 0) {
                     still.add(client);
                 }
             } while (next.isPresent());
@@ -371,14 +342,8 @@ public final class CatalogReplicator {
                 var _ = to.client().copy(source.database(), others, OptionalLong.empty());
             }
             boolean whole = next.isEmpty() && waiting == 0;
-            waiting +=
-                    to.client()
-                            .copy(
-                                    source.database(),
-                                    wanted,
-                                    whole
-                                            ? OptionalLong.of(source.lastSeq())
-                                            : OptionalLong.empty());
+            waiting += to.client()
+                    .copy(source.database(), wanted, whole ? OptionalLong.of(source.lastSeq()) : OptionalLong.empty());
             copied += wanted.size();
         } while (next.isPresent());
         if (copied > 0) {
@@ -394,13 +359,10 @@ public final class CatalogReplicator {
 
     /** Fills an empty database with the rows in the cluster state. The rest comes from the other site. */
     private void seedFromClusterState(StateQueries queries, End here) {
-        Set<String> own =
-                queries.catalogs().stream()
-                        .filter(c ->
-                                queries.addressAt(c.address(), here.site())
-                                        .equals(Optional.of(here.endpoint())))
-                        .map(CatalogResource::name)
-                        .collect(Collectors.toSet());
+        Set<String> own = queries.catalogs().stream()
+                .filter(c -> queries.addressAt(c.address(), here.site()).equals(Optional.of(here.endpoint())))
+                .map(CatalogResource::name)
+                .collect(Collectors.toSet());
         try {
             CatalogStatus status = here.client().status();
             if (status.lastSeq() > 0 || !status.applied().isEmpty() || status.pieces() > 0) {
@@ -408,8 +370,7 @@ public final class CatalogReplicator {
             }
             List<CatalogRow> rows = new ArrayList<>();
             for (JobRecord job : queries.state().jobs()) {
-                Optional<CatalogRecord> row =
-                        job.row().filter(r -> own.contains(r.originCatalog()));
+                Optional<CatalogRecord> row = job.row().filter(r -> own.contains(r.originCatalog()));
                 if (row.isPresent() && job.pieceHeader().isPresent() && !job.isExpired()) {
                     rows.add(new CatalogRow(row.get(), job.pieceHeader().get()));
                 }
@@ -419,10 +380,7 @@ public final class CatalogReplicator {
                 added += here.client().rebuild(batch);
             }
             if (added > 0) {
-                LOG.warn(
-                        "Catalog {} is new: {} backups are known from the cluster state",
-                        here.endpoint(),
-                        added);
+                LOG.warn("Catalog {} is new: {} backups are known from the cluster state", here.endpoint(), added);
             }
         } catch (RemoteException | ApiException e) {
             LOG.debug("Catalog {} does not answer: {}", here.endpoint(), e.getMessage());
@@ -447,9 +405,8 @@ public final class CatalogReplicator {
                 link,
                 waiting.stream()
                         .filter(a -> !(a.awaitsPiece() && underWay.contains(a.piece())))
-                        .map(a ->
-                                "The row of backup %s is set aside at catalog %s, others continue: %s"
-                                        .formatted(a.piece(), link.to(), a.reason()))
+                        .map(a -> "The row of backup %s is set aside at catalog %s, others continue: %s"
+                                .formatted(a.piece(), link.to(), a.reason()))
                         .toList());
     }
 
@@ -460,14 +417,15 @@ public final class CatalogReplicator {
 
     /** Describes the rows that the receiving catalogs had deferred in the latest round. */
     public List<String> deferredRowMessages() {
-        return deferredMessagesByLink.values().stream().flatMap(List::stream).sorted().toList();
+        return deferredMessagesByLink.values().stream()
+                .flatMap(List::stream)
+                .sorted()
+                .toList();
     }
 
     /** The rows that are set aside, and the catalogs that did not answer in the newest round. */
     public List<Fact> facts() {
-        return Stream.<Fact>concat(
-                        deferredRowMessages().stream().map(Fact.SetAside::new),
-                        outages.facts().stream())
+        return Stream.<Fact>concat(deferredRowMessages().stream().map(Fact.SetAside::new), outages.facts().stream())
                 .toList();
     }
 }

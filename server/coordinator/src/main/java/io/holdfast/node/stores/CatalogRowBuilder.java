@@ -65,11 +65,10 @@ public final class CatalogRowBuilder {
 
     /** Pre-scans a frame before the first {@link #next}, so that only a WAL job's last frame becomes a new backup. */
     public void preview(PieceHeader header) {
-        boolean mayCount =
-                WalCheckpoints.isCheckpoint(header)
-                        || state.job(header.job())
-                                .filter(job -> job.state() != JobState.OPEN)
-                                .isEmpty();
+        boolean mayCount = WalCheckpoints.isCheckpoint(header)
+                || state.job(header.job())
+                        .filter(job -> job.state() != JobState.OPEN)
+                        .isEmpty();
         if (WalSource.isOf(header.record()) && !header.part() && mayCount) {
             lastFrameByWalJob.merge(header.job(), header, WalCheckpoints::later);
         }
@@ -79,36 +78,26 @@ public final class CatalogRowBuilder {
     public Found next(PieceHeader header) {
         ChunkId id = header.id();
         // An adopted checkpoint of WAL has a job of its own.
-        Optional<JobRecord> job =
-                JobPlanner.findBackupJob(state, header.record().piece())
-                        .filter(JobRecord::isLogShipping)
-                        .or(() -> state.job(header.job()));
+        Optional<JobRecord> job = JobPlanner.findBackupJob(
+                        state, header.record().piece())
+                .filter(JobRecord::isLogShipping)
+                .or(() -> state.job(header.job()));
         Kind jobKind =
-                job.isEmpty()
-                        ? state.isJobDropped(header.job()) ? Kind.RECORDED : Kind.UNKNOWN
-                        : kind(job.get(), id);
+                job.isEmpty() ? state.isJobDropped(header.job()) ? Kind.RECORDED : Kind.UNKNOWN : kind(job.get(), id);
         boolean isCheckpoint = WalCheckpoints.isCheckpoint(header);
-        Kind kind =
-                isCheckpoint && job.flatMap(JobRecord::row).isEmpty()
-                        ? checkpointKind(header, jobKind)
-                        : jobKind;
+        Kind kind = isCheckpoint && job.flatMap(JobRecord::row).isEmpty() ? checkpointKind(header, jobKind) : jobKind;
         if (header.part() || kind == Kind.LEFT_BEHIND) {
             return new Found(header, Kind.LEFT_BEHIND, new CatalogRow(header.record(), id));
         }
         if (!seenPieces.add(header.record().piece())) {
             if (duplicateCount++ == 0) {
-                firstDuplicate =
-                        "backup %s of client %s"
-                                .formatted(header.record().piece(), header.record().clientName());
+                firstDuplicate = "backup %s of client %s"
+                        .formatted(header.record().piece(), header.record().clientName());
             }
             return new Found(header, Kind.TWIN, new CatalogRow(header.record(), id));
         }
-        CatalogRecord row =
-                job.flatMap(JobRecord::row)
-                        .orElseGet(() ->
-                                isCheckpoint
-                                        ? WalCheckpoints.row(header).record()
-                                        : rowFromHeader(header, kind));
+        CatalogRecord row = job.flatMap(JobRecord::row)
+                .orElseGet(() -> isCheckpoint ? WalCheckpoints.row(header).record() : rowFromHeader(header, kind));
         if (JobRecord.hasAllSources(row)
                 && !row.optional().containsKey(CatalogRecord.IMPORTED)
                 && !row.optional().containsKey(JobRecord.PARTIAL_KEY)) {
@@ -138,24 +127,18 @@ public final class CatalogRowBuilder {
         if (job.state() == JobState.OPEN) {
             return Kind.RUNNING;
         }
-        return job.row().isPresent() && job.pieceHeader().equals(Optional.of(id))
-                ? Kind.RECORDED
-                : Kind.LEFT_BEHIND;
+        return job.row().isPresent() && job.pieceHeader().equals(Optional.of(id)) ? Kind.RECORDED : Kind.LEFT_BEHIND;
     }
 
     /** Returns the cluster state's rows for pieces whose frames were not found. */
     public List<CatalogRow> rowsWithoutFrames() {
         Set<UUID> lost = state.lostPieces();
         return state.jobs().stream()
-                .filter(job ->
-                        job.row().isPresent()
-                                && job.pieceHeader().isPresent()
-                                && !lost.contains(job.id()))
-                .filter(job ->
-                        !job.isExpired()
-                                || state.expiry(job.row().orElseThrow().piece()).isPresent())
-                .map(job ->
-                        new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow()))
+                .filter(job -> job.row().isPresent() && job.pieceHeader().isPresent() && !lost.contains(job.id()))
+                .filter(job -> !job.isExpired()
+                        || state.expiry(job.row().orElseThrow().piece()).isPresent())
+                .map(job -> new CatalogRow(
+                        job.row().orElseThrow(), job.pieceHeader().orElseThrow()))
                 .filter(row -> !seenPieces.contains(row.piece()))
                 .toList();
     }
@@ -169,30 +152,29 @@ public final class CatalogRowBuilder {
         if (known.isEmpty() && (id.isEmpty() || client.isEmpty())) {
             return Optional.empty();
         }
-        return Optional.of(
-                new JobRecord(
-                        known.isPresent()
-                                ? known.get().job()
-                                : JobPlanner.reconstructBackup(row, client.get().view(), id.get()),
-                        "backup",
-                        row.client(),
-                        known.map(JobRecord::level)
-                                .orElseGet(() -> row.type().substring(row.type().indexOf('/') + 1)),
-                        known.map(JobRecord::epoch).orElseGet(() -> epochOf(state, row)),
-                        known.map(JobRecord::openedMicros).orElse(row.backupTimeMicros()),
-                        JobState.COMPLETE_WITH_WARNINGS,
-                        known.map(JobRecord::endedMicros).orElse(row.backupTimeMicros()),
-                        Optional.of(row),
-                        Optional.of(listed.header()),
-                        new JobTotals(fileCount(row), 0, row.sizeBytes(), 0, 0, 0, 1),
-                        message,
-                        EndReason.OTHER,
-                        Optional.empty(),
-                        0,
-                        true,
-                        0,
-                        known.flatMap(JobRecord::continues),
-                        known.flatMap(JobRecord::continuedBy)));
+        return Optional.of(new JobRecord(
+                known.isPresent()
+                        ? known.get().job()
+                        : JobPlanner.reconstructBackup(row, client.get().view(), id.get()),
+                "backup",
+                row.client(),
+                known.map(JobRecord::level)
+                        .orElseGet(() -> row.type().substring(row.type().indexOf('/') + 1)),
+                known.map(JobRecord::epoch).orElseGet(() -> epochOf(state, row)),
+                known.map(JobRecord::openedMicros).orElse(row.backupTimeMicros()),
+                JobState.COMPLETE_WITH_WARNINGS,
+                known.map(JobRecord::endedMicros).orElse(row.backupTimeMicros()),
+                Optional.of(row),
+                Optional.of(listed.header()),
+                new JobTotals(fileCount(row), 0, row.sizeBytes(), 0, 0, 0, 1),
+                message,
+                EndReason.OTHER,
+                Optional.empty(),
+                0,
+                true,
+                0,
+                known.flatMap(JobRecord::continues),
+                known.flatMap(JobRecord::continuedBy)));
     }
 
     private static Epoch epochOf(ClusterState state, CatalogRecord row) {
@@ -206,9 +188,7 @@ public final class CatalogRowBuilder {
     /** Returns a row's file count; 0 if the field, which an agent wrote, is not a number. */
     public static long fileCount(CatalogRecord row) {
         String reported = row.optional().getOrDefault(FILES_KEY, "");
-        return reported.matches("[0-9]{1,18}")
-                ? AgentReportTruncator.clampCount(Long.parseLong(reported))
-                : 0;
+        return reported.matches("[0-9]{1,18}") ? AgentReportTruncator.clampCount(Long.parseLong(reported)) : 0;
     }
 
     private CatalogRecord rowFromHeader(PieceHeader header, Kind kind) {
@@ -218,21 +198,18 @@ public final class CatalogRowBuilder {
         fields.put("root", header.root().toString());
         fields.put(FILES_KEY, Long.toString(fileCount(reported)));
         CatalogRecord before = newestGoodByClient.get(reported.client());
-        boolean lacks =
-                kind == Kind.RECORDED
-                        ? state.lastGoodBackupMicros(reported.client())
-                                .filter(good -> good < reported.backupTimeMicros())
-                                .isPresent()
-                        : before != null
-                                && (fileCount(reported) * 2 < fileCount(before)
-                                        || reported.sizeBytes() < before.sizeBytes() / 2);
+        boolean lacks = kind == Kind.RECORDED
+                ? state.lastGoodBackupMicros(reported.client())
+                        .filter(good -> good < reported.backupTimeMicros())
+                        .isPresent()
+                : before != null
+                        && (fileCount(reported) * 2 < fileCount(before)
+                                || reported.sizeBytes() < before.sizeBytes() / 2);
         if (lacks
                 && !WalSource.isOf(reported)
                 && !fields.containsKey(CatalogRecord.IMPORTED)
                 && !fields.containsKey(JobRecord.PARTIAL_KEY)) {
-            fields.put(
-                    JobRecord.MISSING_SOURCES_KEY,
-                    fields.getOrDefault(CatalogRecord.SOURCES, reported.dataPiece()));
+            fields.put(JobRecord.MISSING_SOURCES_KEY, fields.getOrDefault(CatalogRecord.SOURCES, reported.dataPiece()));
         }
         return reported.with(AgentReportTruncator.clampCount(reported.sizeBytes()), fields);
     }

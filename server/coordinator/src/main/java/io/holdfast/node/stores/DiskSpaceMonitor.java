@@ -64,8 +64,7 @@ public final class DiskSpaceMonitor {
                     long free = store.getUsableSpace();
                     Sample sample = new Sample(now, free);
                     Sample last = samples.peekLast();
-                    if (last == null
-                            || Math.abs(now - last.micros()) >= Micros.of(SAMPLE_INTERVAL)) {
+                    if (last == null || Math.abs(now - last.micros()) >= Micros.of(SAMPLE_INTERVAL)) {
                         samples.add(sample);
                         if (samples.size() > MAX_SAMPLES) {
                             samples.remove();
@@ -86,9 +85,8 @@ public final class DiskSpaceMonitor {
     /** Returns the disk that holds one of the monitored folders. */
     public synchronized Optional<Disk> diskOf(Path folder) {
         return disks().stream()
-                .filter(disk ->
-                        disk.folder()
-                                .equals(firstFolderOnDisk.getOrDefault(folder, folder).toString()))
+                .filter(disk -> disk.folder()
+                        .equals(firstFolderOnDisk.getOrDefault(folder, folder).toString()))
                 .findFirst();
     }
 
@@ -101,8 +99,6 @@ public final class DiskSpaceMonitor {
         }
         double left = (double) newest.freeBytes() / used * elapsed;
         // More than ten years counts as never.
-        return left > Duration.ofDays(3650).toMillis() * 1000.0
-                ? 0
-                : newest.micros() + Math.round(left);
+        return left > Duration.ofDays(3650).toMillis() * 1000.0 ? 0 : newest.micros() + Math.round(left);
     }
 }

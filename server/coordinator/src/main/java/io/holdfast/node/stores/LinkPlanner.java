@@ -40,8 +40,7 @@ final class LinkPlanner {
     }
 
     /** @param stores the reports of the sending site's stores, by address; empty for a store that does not report */
-    static LinkView view(
-            LinkResource link, Site to, Instant now, Map<String, Optional<ShipFlow>> stores) {
+    static LinkView view(LinkResource link, Site to, Instant now, Map<String, Optional<ShipFlow>> stores) {
         Long limit = link.rateAt(now).orElse(null);
         boolean office = link.isOfficeTime(now);
         for (var store : new TreeMap<>(stores).entrySet()) {
@@ -55,12 +54,12 @@ final class LinkPlanner {
                         "storage " + store.getKey() + " does not report its backlog");
             }
         }
-        List<ShipFlow> laggingFlows =
-                stores.values().stream()
-                        .flatMap(Optional::stream)
-                        .filter(flow -> flow.backlogBytes() > 0)
-                        .toList();
-        long backlogBytes = laggingFlows.stream().mapToLong(ShipFlow::backlogBytes).sum();
+        List<ShipFlow> laggingFlows = stores.values().stream()
+                .flatMap(Optional::stream)
+                .filter(flow -> flow.backlogBytes() > 0)
+                .toList();
+        long backlogBytes =
+                laggingFlows.stream().mapToLong(ShipFlow::backlogBytes).sum();
         if (laggingFlows.isEmpty()) {
             return new LinkView(to.word(), limit, office, 0L, null, null);
         }
@@ -81,18 +80,17 @@ final class LinkPlanner {
     private record Unknown(String why) implements Estimate {}
 
     /** Estimates when the backlog will have been sent, applying the rate limits of office hours and nights in turn. */
-    private static Estimate estimate(
-            LinkResource link, Instant now, List<ShipFlow> laggingFlows, long backlogBytes) {
+    private static Estimate estimate(LinkResource link, Instant now, List<ShipFlow> laggingFlows, long backlogBytes) {
         if (!laggingFlows.stream().allMatch(ShipFlow::moving)) {
             return new Unknown("replication is not making progress");
         }
         // A store that keeps running into its limit shows that the link carries that much.
-        long proven =
-                laggingFlows.stream().anyMatch(ShipFlow::limited) ? link.rateAt(now).orElse(0L) : 0;
-        long measured =
-                laggingFlows.stream().allMatch(flow -> flow.linkSpeed() > 0)
-                        ? laggingFlows.stream().mapToLong(ShipFlow::linkSpeed).sum()
-                        : 0;
+        long proven = laggingFlows.stream().anyMatch(ShipFlow::limited)
+                ? link.rateAt(now).orElse(0L)
+                : 0;
+        long measured = laggingFlows.stream().allMatch(flow -> flow.linkSpeed() > 0)
+                ? laggingFlows.stream().mapToLong(ShipFlow::linkSpeed).sum()
+                : 0;
         if (proven == 0 && measured == 0) {
             return new Unknown("the speed has not been measured yet");
         }
@@ -104,9 +102,7 @@ final class LinkPlanner {
                 return new Unknown("the speed outside office hours has not been measured yet");
             }
             long speed =
-                    Math.min(
-                            limit.orElse(Long.MAX_VALUE),
-                            measured == 0 ? Long.MAX_VALUE : Math.max(measured, proven));
+                    Math.min(limit.orElse(Long.MAX_VALUE), measured == 0 ? Long.MAX_VALUE : Math.max(measured, proven));
             Instant until = link.nextChange(from).orElse(horizon);
             double fits = Duration.between(from, until).toMillis() / 1e3 * speed;
             if (left <= fits) {

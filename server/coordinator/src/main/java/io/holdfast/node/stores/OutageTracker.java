@@ -21,15 +21,10 @@ public final class OutageTracker {
     public synchronized void update(Map<Endpoint, Site> unreachable, long nowMicros) {
         Map<Endpoint, Long> since = new HashMap<>();
         outages.forEach(f -> since.put(f.endpoint(), Math.min(f.sinceMicros(), nowMicros)));
-        outages =
-                unreachable.entrySet().stream()
-                        .map(s ->
-                                new Fact.Unanswered(
-                                        serviceType,
-                                        s.getKey(),
-                                        s.getValue(),
-                                        since.getOrDefault(s.getKey(), nowMicros)))
-                        .toList();
+        outages = unreachable.entrySet().stream()
+                .map(s -> new Fact.Unanswered(
+                        serviceType, s.getKey(), s.getValue(), since.getOrDefault(s.getKey(), nowMicros)))
+                .toList();
     }
 
     /** The endpoints that did not respond in the latest round. */

@@ -25,15 +25,12 @@ final class PieceStatusLookup {
     private static final int MAX_CACHED_PIECES = 10_000;
 
     private final Function<UUID, CatalogResponses<CatalogPiece>> catalogLookup;
-    private final WeakMemoizer<ClusterState, BiPredicate<UUID, Long>> revokedSinceCache =
-            new WeakMemoizer<>();
-    private final WeakMemoizer<ClusterState, Map<ChunkId, UUID>> expiringRevokedCache =
-            new WeakMemoizer<>();
-    private final Cache<ChunkId, PieceStatus> statusCache =
-            CacheBuilder.newBuilder()
-                    .maximumSize(MAX_CACHED_PIECES)
-                    .expireAfterWrite(Duration.ofMinutes(1))
-                    .build();
+    private final WeakMemoizer<ClusterState, BiPredicate<UUID, Long>> revokedSinceCache = new WeakMemoizer<>();
+    private final WeakMemoizer<ClusterState, Map<ChunkId, UUID>> expiringRevokedCache = new WeakMemoizer<>();
+    private final Cache<ChunkId, PieceStatus> statusCache = CacheBuilder.newBuilder()
+            .maximumSize(MAX_CACHED_PIECES)
+            .expireAfterWrite(Duration.ofMinutes(1))
+            .build();
 
     /** @param catalogLookup queries the catalogs for a piece */
     PieceStatusLookup(Function<UUID, CatalogResponses<CatalogPiece>> catalogLookup) {
@@ -73,14 +70,11 @@ final class PieceStatusLookup {
     Set<ChunkId> retainedRevokedPieces(ClusterState state, Instant now) {
         BiPredicate<UUID, Long> since = revokedSinceCache.get(state, ClusterState::revokedSince);
         return state.jobs().stream()
-                .filter(job ->
-                        job.row()
-                                .filter(row -> since.test(row.client(), row.backupTimeMicros()))
-                                .filter(row ->
-                                        StorageClusterStateView.Ended.isLocked(row, now)
-                                                || state.holdOn(row.piece(), row.client())
-                                                        .isPresent())
-                                .isPresent())
+                .filter(job -> job.row()
+                        .filter(row -> since.test(row.client(), row.backupTimeMicros()))
+                        .filter(row -> StorageClusterStateView.Ended.isLocked(row, now)
+                                || state.holdOn(row.piece(), row.client()).isPresent())
+                        .isPresent())
                 .flatMap(job -> job.pieceHeader().stream())
                 .collect(Collectors.toSet());
     }
@@ -90,32 +84,24 @@ final class PieceStatusLookup {
         state.jobs().stream()
                 .filter(job -> job.pieceHeader().filter(pieces::contains).isPresent())
                 .flatMap(job -> job.row().stream())
-                .forEach(row ->
-                        backups.add(
-                                row,
-                                StorageClusterStateView.Ended.isLocked(row, now)
-                                        ? BrokenBackups.Kind.LOCKED
-                                        : state.holdOn(row.piece(), row.client()).isPresent()
-                                                ? BrokenBackups.Kind.HELD
-                                                : BrokenBackups.Kind.LISTED));
+                .forEach(row -> backups.add(
+                        row,
+                        StorageClusterStateView.Ended.isLocked(row, now)
+                                ? BrokenBackups.Kind.LOCKED
+                                : state.holdOn(row.piece(), row.client()).isPresent()
+                                        ? BrokenBackups.Kind.HELD
+                                        : BrokenBackups.Kind.LISTED));
         return backups;
     }
 
     Map<ChunkId, UUID> expiringRevokedPieces(ClusterState state) {
-        return expiringRevokedCache.get(
-                state,
-                _ -> {
-                    BiPredicate<UUID, Long> since =
-                            revokedSinceCache.get(state, ClusterState::revokedSince);
-                    return state.pendingExpiries().stream()
-                            .flatMap(ending -> ending.piece().stream())
-                            .filter(piece -> since.test(piece.client(), 0L))
-                            .filter(piece -> state.holdOn(piece.piece(), piece.client()).isEmpty())
-                            .collect(
-                                    Collectors.toMap(
-                                            piece -> piece.header(),
-                                            piece -> piece.client(),
-                                            (one, _) -> one));
-                });
+        return expiringRevokedCache.get(state, _ -> {
+            BiPredicate<UUID, Long> since = revokedSinceCache.get(state, ClusterState::revokedSince);
+            return state.pendingExpiries().stream()
+                    .flatMap(ending -> ending.piece().stream())
+                    .filter(piece -> since.test(piece.client(), 0L))
+                    .filter(piece -> state.holdOn(piece.piece(), piece.client()).isEmpty())
+                    .collect(Collectors.toMap(piece -> piece.header(), piece -> piece.client(), (one, _) -> one));
+        });
     }
 }

@@ -53,8 +53,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Runs this node's storage as a pool member once the cluster state assigns it. Opens no connections before that. Thread-safe. */
-public final class PoolMemberRunner
-        implements PoolAssignment, StorageClusterStateView, AutoCloseable {
+public final class PoolMemberRunner implements PoolAssignment, StorageClusterStateView, AutoCloseable {
     private static final Duration BUSY_POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(10);
 
@@ -110,22 +109,19 @@ public final class PoolMemberRunner
         this.contexts = WireCodec.contexts(tls.identity().cluster(), epoch);
         this.channels = new ChannelCache(tls, alarms);
         this.clock = clock;
-        this.rebalancer =
-                new PoolRebalancer(
-                        tls.identity().id(),
-                        store,
-                        this,
-                        member -> new PoolMemberClient(channel(member), contexts),
-                        otherSiteStore,
-                        () -> writerCount.getAsInt(),
-                        clock);
-        this.grid =
-                new PoolGridMembership(
-                        tls.identity().id(),
-                        rebalancer,
-                        (hosts, worker) ->
-                                GridEngine.load().start(tls, hosts, workDir, worker, alarms),
-                        System::nanoTime);
+        this.rebalancer = new PoolRebalancer(
+                tls.identity().id(),
+                store,
+                this,
+                member -> new PoolMemberClient(channel(member), contexts),
+                otherSiteStore,
+                () -> writerCount.getAsInt(),
+                clock);
+        this.grid = new PoolGridMembership(
+                tls.identity().id(),
+                rebalancer,
+                (hosts, worker) -> GridEngine.load().start(tls, hosts, workDir, worker, alarms),
+                System::nanoTime);
         store.setPoolMembership(rebalancer);
     }
 
@@ -188,9 +184,8 @@ public final class PoolMemberRunner
         StateQueries queries = StateQueries.of(clusterState.get());
         Optional<Endpoint> name = pool().map(PoolResource::storage);
         return queries.devices().stream()
-                .filter(device ->
-                        !device.storages().isEmpty()
-                                && queries.addressAt(device.storage(), site).equals(name))
+                .filter(device -> !device.storages().isEmpty()
+                        && queries.addressAt(device.storage(), site).equals(name))
                 .mapToLong(DeviceResource::moveRate)
                 .min()
                 .orElse(DeviceResource.MOVE_RATE);
@@ -205,16 +200,11 @@ public final class PoolMemberRunner
         EndedJobs known = cachedEnded;
         if (known.minute() != minute
                 || known.state() != state && !known.state().expiries().equals(state.expiries())) {
-            Set<ChunkId> expired =
-                    state.expiries().stream()
-                            .filter(expiry -> expiry.isExpiredAt(site))
-                            .map(ExpiredPiece::header)
-                            .collect(Collectors.toSet());
-            known =
-                    new EndedJobs(
-                            state,
-                            minute,
-                            new Ended(expired, StoreGcClients.endedJobPieces(state, now)));
+            Set<ChunkId> expired = state.expiries().stream()
+                    .filter(expiry -> expiry.isExpiredAt(site))
+                    .map(ExpiredPiece::header)
+                    .collect(Collectors.toSet());
+            known = new EndedJobs(state, minute, new Ended(expired, StoreGcClients.endedJobPieces(state, now)));
         }
         cachedEnded = new EndedJobs(state, minute, known.ended());
         return known.ended();

@@ -45,10 +45,7 @@ public record PoolReconciler(
     public interface Absences {
         /** Returns the absences to record among the device's configured members. Blocks. */
         List<AbsentMember> find(
-                StateQueries queries,
-                DeviceResource device,
-                PoolResource pool,
-                List<PoolMap.Member> configured)
+                StateQueries queries, DeviceResource device, PoolResource pool, List<PoolMap.Member> configured)
                 throws IOException, InterruptedException;
     }
 
@@ -62,7 +59,9 @@ public record PoolReconciler(
                 stateStore,
                 PoolReconciler::place,
                 // Any member can be queried, because no step is taken unless all respond.
-                pool -> rpcClients.poolMember(pool.goal().members().getFirst().endpoint()).census(),
+                pool -> rpcClients
+                        .poolMember(pool.goal().members().getFirst().endpoint())
+                        .census(),
                 absences);
     }
 
@@ -106,18 +105,10 @@ public record PoolReconciler(
         }
     }
 
-    private void updateGoal(
-            StateQueries queries,
-            DeviceResource device,
-            Endpoint name,
-            List<PoolMap.Member> configured)
+    private void updateGoal(StateQueries queries, DeviceResource device, Endpoint name, List<PoolMap.Member> configured)
             throws IOException, InterruptedException {
-        PoolResource pool =
-                PoolQueries.poolAt(queries.state(), name)
-                        .orElseGet(() ->
-                                PoolResource.of(
-                                        new PoolMap.Member(
-                                                NodeRpcClients.nodeAt(queries.mbr(), name), name)));
+        PoolResource pool = PoolQueries.poolAt(queries.state(), name)
+                .orElseGet(() -> PoolResource.of(new PoolMap.Member(NodeRpcClients.nodeAt(queries.mbr(), name), name)));
         List<AbsentMember> absent = absences.find(queries, device, pool, configured);
         writeIfChanged(
                 queries.state(),
@@ -127,28 +118,24 @@ public record PoolReconciler(
     }
 
     /** Stores a changed pool, provided that its resource still has the version in {@code state}. */
-    private void writeIfChanged(
-            ClusterState state, PoolResource before, PoolResource next, List<AbsentMember> absent) {
+    private void writeIfChanged(ClusterState state, PoolResource before, PoolResource next, List<AbsentMember> absent) {
         if (next.equals(before) && absent.equals(PoolQueries.absentMembers(state, before))) {
             return;
         }
         Optional<VersionedResource> old =
                 state.resource(Resource.Type.POOL, next.storage().toString());
-        stateStore.submit(
-                new StateCommand.PutResource(
-                        AbsentMember.addTo(
-                                next.toResource(
-                                        old.map(one -> one.resource().id())
-                                                .orElseGet(UUID::randomUUID)),
-                                absent),
-                        old.map(VersionedResource::version).orElse(StateCommand.MUST_NOT_EXIST)));
+        stateStore.submit(new StateCommand.PutResource(
+                AbsentMember.addTo(
+                        next.toResource(old.map(one -> one.resource().id()).orElseGet(UUID::randomUUID)), absent),
+                old.map(VersionedResource::version).orElse(StateCommand.MUST_NOT_EXIST)));
         LOG.info(
                 "The pool at {} is {}, with {} as its goal{}",
                 next.storage(),
                 next.state(),
                 next.goal(),
                 absent.stream()
-                        .map(one -> "; %s is absent, %s".formatted(one.node(), one.state().word()))
+                        .map(one -> "; %s is absent, %s"
+                                .formatted(one.node(), one.state().word()))
                         .collect(Collectors.joining()));
     }
 }

@@ -51,8 +51,7 @@ import javax.crypto.spec.SecretKeySpec;
  * @param settings the sections of its {@code node.yml} that are machine-independent
  * @param tail the cluster state
  */
-public record StateBackupFile(
-        String node, Instant written, Epoch promise, String settings, LogTail tail) {
+public record StateBackupFile(String node, Instant written, Epoch promise, String settings, LogTail tail) {
     private static final byte[] MAGIC = "HFR1".getBytes(StandardCharsets.US_ASCII);
     private static final int HEADER_BYTES = 36;
     private static final int TAG_BYTES = 16;
@@ -70,12 +69,13 @@ public record StateBackupFile(
         out.writeLong(tail.lastIndex());
         out.writeUTF(node);
         out.writeUTF(settings);
-        ByteString plain =
-                ByteString.copyFrom(fields.toByteArray()).concat(tail.materialize().toBytes());
+        ByteString plain = ByteString.copyFrom(fields.toByteArray())
+                .concat(tail.materialize().toBytes());
         byte[] salt = new byte[HEADER_BYTES - MAGIC.length];
         random.nextBytes(salt);
-        ByteBuffer file =
-                ByteBuffer.allocate(HEADER_BYTES + plain.size() + TAG_BYTES).put(MAGIC).put(salt);
+        ByteBuffer file = ByteBuffer.allocate(HEADER_BYTES + plain.size() + TAG_BYTES)
+                .put(MAGIC)
+                .put(salt);
         try {
             Cipher cipher = cipher(Cipher.ENCRYPT_MODE, clusterKey, file.array());
             for (ByteBuffer part : plain.asReadOnlyByteBufferList()) {
@@ -93,15 +93,13 @@ public record StateBackupFile(
      * @throws IOException if it is malformed, was modified, or belongs to another cluster
      */
     public static StateBackupFile open(byte[] file, PrivateKey clusterKey) throws IOException {
-        if (file.length < HEADER_BYTES + TAG_BYTES
-                || !Arrays.equals(MAGIC, Arrays.copyOf(file, MAGIC.length))) {
+        if (file.length < HEADER_BYTES + TAG_BYTES || !Arrays.equals(MAGIC, Arrays.copyOf(file, MAGIC.length))) {
             throw new IOException("it is damaged, or of a newer program");
         }
         byte[] plain;
         try {
-            plain =
-                    cipher(Cipher.DECRYPT_MODE, clusterKey, file)
-                            .doFinal(file, HEADER_BYTES, file.length - HEADER_BYTES);
+            plain = cipher(Cipher.DECRYPT_MODE, clusterKey, file)
+                    .doFinal(file, HEADER_BYTES, file.length - HEADER_BYTES);
         } catch (GeneralSecurityException e) {
             throw new IOException("it is damaged, or of another cluster", e);
         }
@@ -121,13 +119,9 @@ public record StateBackupFile(
                 new LogTail(lineage, term, index, ByteString.readFrom(in), List.of(), term, index));
     }
 
-    private static Cipher cipher(int mode, PrivateKey clusterKey, byte[] file)
-            throws GeneralSecurityException {
+    private static Cipher cipher(int mode, PrivateKey clusterKey, byte[] file) throws GeneralSecurityException {
         // Use the scalar, because the key's encoding may differ between JDKs.
-        byte[] secret =
-                clusterKey instanceof ECPrivateKey ec
-                        ? ec.getS().toByteArray()
-                        : clusterKey.getEncoded();
+        byte[] secret = clusterKey instanceof ECPrivateKey ec ? ec.getS().toByteArray() : clusterKey.getEncoded();
         Mac mac = Mac.getInstance("HmacSHA256");
         mac.init(new SecretKeySpec(secret, "HmacSHA256"));
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
@@ -143,8 +137,7 @@ public record StateBackupFile(
      *
      * @param onUnreadable receives a message for each file that cannot be read
      */
-    public static Optional<StateBackupFile> read(
-            Path store, PrivateKey clusterKey, Consumer<String> onUnreadable) {
+    public static Optional<StateBackupFile> read(Path store, PrivateKey clusterKey, Consumer<String> onUnreadable) {
         for (Path file : files(store)) {
             try {
                 UnreadableFileExplainer.requireReadable(file);
@@ -155,8 +148,7 @@ public record StateBackupFile(
             } catch (NoSuchFileException e) {
                 // Never written, or being rotated right now.
             } catch (IOException e) {
-                onUnreadable.accept(
-                        "The saved cluster state " + file + " cannot be read: " + ErrorText.of(e));
+                onUnreadable.accept("The saved cluster state " + file + " cannot be read: " + ErrorText.of(e));
             }
         }
         return Optional.empty();
@@ -164,9 +156,7 @@ public record StateBackupFile(
 
     /** Returns the paths of a store's copies, newest first. */
     static List<Path> files(Path store) {
-        return List.of(
-                store.resolve(FolderChunkStore.STATE_FILE_PREFIX),
-                store.resolve(PREVIOUS_FILE_NAME));
+        return List.of(store.resolve(FolderChunkStore.STATE_FILE_PREFIX), store.resolve(PREVIOUS_FILE_NAME));
     }
 
     /**

@@ -76,25 +76,18 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
         }
 
         boolean isAtLeast(Position other) {
-            return lineage.equals(other.lineage)
-                    && (term > other.term || term == other.term && index >= other.index);
+            return lineage.equals(other.lineage) && (term > other.term || term == other.term && index >= other.index);
         }
     }
 
     /** For a node with a store; nothing is written before {@link #start}. */
-    public StateBackupWriter(
-            NodeConfig config,
-            StateSource source,
-            Supplier<Epoch> promisedEpoch,
-            InstantSource clock)
+    public StateBackupWriter(NodeConfig config, StateSource source, Supplier<Epoch> promisedEpoch, InstantSource clock)
             throws IOException {
         this.node = config.node();
         this.storeFolder = new NodeStoreBinding(config).storeFolder();
         this.keysWriter = new StoreKeysWriter(storeFolder, config.mbr(), clock);
         this.clusterKey = ClusterFolderLayout.readClusterKey(config.identity());
-        this.settings =
-                NodeYamlEditor.portableSettings(
-                        TextFiles.decode(Files.readAllBytes(config.file())));
+        this.settings = NodeYamlEditor.portableSettings(TextFiles.decode(Files.readAllBytes(config.file())));
         this.source = source;
         this.promisedEpoch = promisedEpoch;
         this.clock = clock;
@@ -147,16 +140,13 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
             if (loadStoredPosition()
                     .filter(there -> there.isAtLeast(Position.of(tail)))
                     .isEmpty()) {
-                bytes =
-                        new StateBackupFile(
-                                        node, clock.instant(), promisedEpoch.get(), settings, tail)
-                                .write(storeFolder, clusterKey, random);
+                bytes = new StateBackupFile(node, clock.instant(), promisedEpoch.get(), settings, tail)
+                        .write(storeFolder, clusterKey, random);
                 storedPosition = Optional.of(Position.of(tail));
             }
             keysWriter.update(Objects.requireNonNullElseGet(latestState, tail::materialize));
             facts = List.of();
-            return Duration.ofMillis(
-                    Math.max(MIN_WRITE_INTERVAL.toMillis(), bytes / MAX_BYTES_PER_MILLI));
+            return Duration.ofMillis(Math.max(MIN_WRITE_INTERVAL.toMillis(), bytes / MAX_BYTES_PER_MILLI));
         } catch (SubmitException.Unavailable e) {
             return MIN_WRITE_INTERVAL; // between lineages; the next one's entries trigger a write
         } catch (IOException | RuntimeException e) {
@@ -179,8 +169,7 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
     private Optional<Position> loadStoredPosition() throws IOException {
         if (!storeChecked) {
             storedPosition =
-                    StateBackupFile.read(storeFolder, clusterKey, LOG::warn)
-                            .map(copy -> Position.of(copy.tail()));
+                    StateBackupFile.read(storeFolder, clusterKey, LOG::warn).map(copy -> Position.of(copy.tail()));
             for (Path file : StateBackupFile.files(storeFolder)) {
                 if (storedPosition.isEmpty() && Files.exists(file)) {
                     Files.move(file, Path.of(file + ".unread-" + clock.millis()));

@@ -79,13 +79,11 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         if (failoverOf(queries, device).filter(FailedOverStorage::isActive).isPresent()) {
             return view(queries, device, false);
         }
-        Endpoint other =
-                queries.addressAt(device.storage(), active.peer())
-                        .orElseThrow(() ->
-                                refusal(
-                                        "Storage %s has no counterpart at site %s"
-                                                .formatted(device.storage(), active.peer().word()),
-                                        "Add a row with: holdfast replication add --help"));
+        Endpoint other = queries.addressAt(device.storage(), active.peer())
+                .orElseThrow(() -> refusal(
+                        "Storage %s has no counterpart at site %s"
+                                .formatted(device.storage(), active.peer().word()),
+                        "Add a row with: holdfast replication add --help"));
         StorageView before = view(queries, device, false);
         if (before.other() == null || !before.other().reachable()) {
             throw refusal(
@@ -97,13 +95,12 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
                     "The store at " + before.home().endpoint() + " answers",
                     "Repeat with --force when you know that its disk is lost");
         }
-        stateStore.submit(
-                new StateCommand.StorageFailover(
-                        device.storage(),
-                        active.peer(),
-                        lostJobs(queries, device, other),
-                        operator(request),
-                        Optional.ofNullable(request.reason()).orElse("")));
+        stateStore.submit(new StateCommand.StorageFailover(
+                device.storage(),
+                active.peer(),
+                lostJobs(queries, device, other),
+                operator(request),
+                Optional.ofNullable(request.reason()).orElse("")));
         return view(stateStore.queries(), device, false);
     }
 
@@ -114,15 +111,14 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
      * @param locator returns where a piece was stored
      */
     static Map<UUID, ChunkId> piecesAtRisk(
-            ClusterState state,
-            DeviceResource device,
-            Function<ExpiredPiece, Optional<String>> locator) {
+            ClusterState state, DeviceResource device, Function<ExpiredPiece, Optional<String>> locator) {
         Map<UUID, ChunkId> atRisk = new LinkedHashMap<>();
         state.unprotectedPieces().stream()
                 .filter(j -> isAt(j.row().orElseThrow().location(), device))
                 .forEach(j -> atRisk.put(j.id(), j.pieceHeader().orElseThrow()));
         state.expiries().stream()
-                .filter(e -> e.soleKeepingSite().equals(Optional.of(state.epoch().site())))
+                .filter(e ->
+                        e.soleKeepingSite().equals(Optional.of(state.epoch().site())))
                 .filter(e -> locator.apply(e).filter(at -> isAt(at, device)).isPresent())
                 .forEach(e -> e.job().ifPresent(id -> atRisk.put(id, e.header())));
         return atRisk;
@@ -131,32 +127,28 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
     /** Returns a lookup of where an expired piece was stored. Queries the catalogs if a job has been dropped. */
     private Function<ExpiredPiece, Optional<String>> pieceLocator(StateQueries queries) {
         ClusterState state = queries.state();
-        boolean forgotten =
-                state.expiries().stream()
-                        .filter(e -> !e.isExpiredEverywhere())
-                        .anyMatch(e -> e.job().flatMap(state::job).isEmpty());
+        boolean forgotten = state.expiries().stream()
+                .filter(e -> !e.isExpiredEverywhere())
+                .anyMatch(e -> e.job().flatMap(state::job).isEmpty());
         Map<UUID, String> locations = new HashMap<>();
         if (forgotten) {
             catalogRows(queries)
                     .forEach(row -> locations.put(row.piece(), row.record().location()));
         }
-        return e ->
-                e.job()
-                        .flatMap(state::job)
-                        .flatMap(JobRecord::row)
-                        .map(CatalogRecord::location)
-                        .or(() -> Optional.ofNullable(locations.get(e.piece())));
+        return e -> e.job()
+                .flatMap(state::job)
+                .flatMap(JobRecord::row)
+                .map(CatalogRecord::location)
+                .or(() -> Optional.ofNullable(locations.get(e.piece())));
     }
 
     /** Returns the jobs of {@link #piecesAtRisk} whose pieces the other store lacks. */
     private List<UUID> lostJobs(StateQueries queries, DeviceResource device, Endpoint other) {
-        return filterByPresence(
-                piecesAtRisk(queries.state(), device, pieceLocator(queries)), other, false);
+        return filterByPresence(piecesAtRisk(queries.state(), device, pieceLocator(queries)), other, false);
     }
 
     /** Returns the jobs whose frames a store has or, if {@code present} is false, lacks. */
-    private List<UUID> filterByPresence(
-            Map<UUID, ChunkId> frames, Endpoint store, boolean present) {
+    private List<UUID> filterByPresence(Map<UUID, ChunkId> frames, Endpoint store, boolean present) {
         Set<ChunkId> missing = missingFrames(store, List.copyOf(frames.values()));
         return frames.entrySet().stream()
                 .filter(e -> missing.contains(e.getValue()) != present)
@@ -169,8 +161,7 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
     public StorageView failback(Requests.StorageMove request) {
         StateQueries queries = stateStore.queries();
         DeviceResource device = findDevice(queries, request.device());
-        Optional<FailedOverStorage> move =
-                failoverOf(queries, device).filter(FailedOverStorage::isActive);
+        Optional<FailedOverStorage> move = failoverOf(queries, device).filter(FailedOverStorage::isActive);
         if (move.isEmpty()) {
             return view(queries, device, false);
         }
@@ -183,10 +174,12 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         if (now.piecesMissing() != 0) {
             requireAwaitedPieces(queries, device, homeSite(queries, move));
         }
-        Endpoint home = queries.addressAt(device.storage(), homeSite(queries, move)).orElseThrow();
+        Endpoint home =
+                queries.addressAt(device.storage(), homeSite(queries, move)).orElseThrow();
         PoolQueries.poolAt(queries.state(), home).ifPresent(this::requirePoolInSync);
-        List<JobRecord> running =
-                queries.state().openJobs().stream().filter(job -> uses(job, device)).toList();
+        List<JobRecord> running = queries.state().openJobs().stream()
+                .filter(job -> uses(job, device))
+                .toList();
         if (!running.isEmpty()) {
             throw refusal(
                     "Job %s of client %s uses the store of site %s"
@@ -196,11 +189,8 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
                                     now.servedAt()),
                     "Wait until it has ended, or cancel it; see: holdfast jobs");
         }
-        stateStore.submit(
-                new StateCommand.StorageFailback(
-                        device.storage(),
-                        recoveredJobs(queries, move.get(), home),
-                        operator(request)));
+        stateStore.submit(new StateCommand.StorageFailback(
+                device.storage(), recoveredJobs(queries, move.get(), home), operator(request)));
         return view(stateStore.queries(), device, true);
     }
 
@@ -211,18 +201,13 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         }
         Map<String, PoolSyncStatus> statuses;
         try {
-            statuses =
-                    PoolResponses.of(
-                                    pool.map().nodes(),
-                                    PoolResponses.SHORT_GRACE,
-                                    node ->
-                                            rpcClients
-                                                    .poolMember(
-                                                            pool.member(node)
-                                                                    .orElseThrow()
-                                                                    .endpoint())
-                                                    .syncStatus())
-                            .successes();
+            statuses = PoolResponses.of(
+                            pool.map().nodes(),
+                            PoolResponses.SHORT_GRACE,
+                            node -> rpcClients
+                                    .poolMember(pool.member(node).orElseThrow().endpoint())
+                                    .syncStatus())
+                    .successes();
         } catch (RemoteException e) {
             throw unavailable("The pool at " + pool.storage(), e);
         }
@@ -244,15 +229,15 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         List<CatalogRow> expected = expectedRows(queries, device, home);
         Set<ChunkId> missing = missingFrames(store, headers(expected));
         if (home == Site.DR) {
-            restoreDroppedJobs(
-                    expected.stream().filter(row -> missing.contains(row.header())).toList());
+            restoreDroppedJobs(expected.stream()
+                    .filter(row -> missing.contains(row.header()))
+                    .toList());
         }
         Optional<String> lacks = describeBlockers(stateStore.state(), expected, missing, home);
         if (lacks.isPresent()) {
             throw refusal(
                     "The store at " + store + " lacks " + lacks.get(),
-                    "They are being copied; see: holdfast storage list. "
-                            + ReplicationWaitRules.REVOKE_ADVICE);
+                    "They are being copied; see: holdfast storage list. " + ReplicationWaitRules.REVOKE_ADVICE);
         }
     }
 
@@ -262,40 +247,29 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         notAtDr.stream()
                 .filter(row -> awaited.isLeftElsewhere(row.record(), Site.DR))
-                .filter(row ->
-                        state.expiry(row.piece()).isEmpty()
-                                && StateQueries.jobIdOf(row.record())
-                                        .flatMap(stateStore.state()::job)
-                                        .isEmpty())
-                .flatMap(row ->
-                        CatalogRowBuilder.jobOf(
-                                state,
-                                row,
-                                "Stored at site local while the store of DR was lost; its report is forgotten.")
-                                .stream())
-                .forEach(job ->
-                        stateStore.submit(
-                                new StateCommand.PieceRecovered(job, stateStore.lineage())));
+                .filter(row -> state.expiry(row.piece()).isEmpty()
+                        && StateQueries.jobIdOf(row.record())
+                                .flatMap(stateStore.state()::job)
+                                .isEmpty())
+                .flatMap(row -> CatalogRowBuilder.jobOf(
+                        state, row, "Stored at site local while the store of DR was lost; its report is forgotten.")
+                        .stream())
+                .forEach(job -> stateStore.submit(new StateCommand.PieceRecovered(job, stateStore.lineage())));
     }
 
     /** Describes the missing pieces that block a failback; empty if there are none. */
     static Optional<String> describeBlockers(
             ClusterState state, List<CatalogRow> expected, Set<ChunkId> missing, Site home) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
-        List<CatalogRecord> rows =
-                expected.stream()
-                        .filter(row -> missing.contains(row.header()))
-                        .map(CatalogRow::record)
-                        .filter(row -> awaited.isAwaited(row, home))
-                        .toList();
+        List<CatalogRecord> rows = expected.stream()
+                .filter(row -> missing.contains(row.header()))
+                .map(CatalogRow::record)
+                .filter(row -> awaited.isAwaited(row, home))
+                .toList();
         return rows.isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        "%s of %s backups: %s"
-                                .formatted(
-                                        rows.size(),
-                                        expected.size(),
-                                        ReplicationWaitRules.describeClients(rows)));
+                : Optional.of("%s of %s backups: %s"
+                        .formatted(rows.size(), expected.size(), ReplicationWaitRules.describeClients(rows)));
     }
 
     private static List<ChunkId> headers(List<CatalogRow> rows) {
@@ -306,15 +280,8 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
     static Map<UUID, ChunkId> headersByJob(ClusterState state, List<UUID> jobs) {
         Map<UUID, ChunkId> frames = new LinkedHashMap<>();
         Set<UUID> wanted = new HashSet<>(jobs);
-        state.expiries()
-                .forEach(e ->
-                        e.job()
-                                .filter(wanted::contains)
-                                .ifPresent(id -> frames.put(id, e.header())));
-        jobs.forEach(id ->
-                state.job(id)
-                        .flatMap(JobRecord::pieceHeader)
-                        .ifPresent(header -> frames.put(id, header)));
+        state.expiries().forEach(e -> e.job().filter(wanted::contains).ifPresent(id -> frames.put(id, e.header())));
+        jobs.forEach(id -> state.job(id).flatMap(JobRecord::pieceHeader).ifPresent(header -> frames.put(id, header)));
         return frames;
     }
 
@@ -325,12 +292,9 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         Optional<FailedOverStorage> failover = move.filter(FailedOverStorage::isActive);
         Site home = homeSite(queries, failover);
         Optional<Endpoint> there = queries.addressAt(device.storage(), home);
-        StorageView.Store homeStore =
-                there.map(e -> storeView(home, e))
-                        .orElseGet(() ->
-                                new StorageView.Store(home.word(), "no mapping", false, -1, -1));
-        List<ChunkId> expected =
-                countPieces ? headers(expectedRows(queries, device, home)) : List.of();
+        StorageView.Store homeStore = there.map(e -> storeView(home, e))
+                .orElseGet(() -> new StorageView.Store(home.word(), "no mapping", false, -1, -1));
+        List<ChunkId> expected = countPieces ? headers(expectedRows(queries, device, home)) : List.of();
         return new StorageView(
                 device.name(),
                 device.storage().toString(),
@@ -356,8 +320,7 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
     private StorageView.Store storeView(Site site, Endpoint endpoint) {
         try {
             StoreStatus s = rpcClients.storage(endpoint).status();
-            return new StorageView.Store(
-                    site.word(), endpoint.toString(), true, s.frames(), s.frameBytes());
+            return new StorageView.Store(site.word(), endpoint.toString(), true, s.frames(), s.frameBytes());
         } catch (RemoteException e) {
             return new StorageView.Store(site.word(), endpoint.toString(), false, -1, -1);
         }
@@ -368,12 +331,13 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         Set<UUID> lost = queries.state().lostPieces();
         return catalogRows(queries).stream()
                 .filter(row -> isAt(row.record().location(), device))
-                .filter(row -> StateQueries.jobIdOf(row.record()).filter(lost::contains).isEmpty())
-                .filter(row ->
-                        queries.state()
-                                .expiry(row.piece())
-                                .filter(e -> e.isExpiredAt(home))
-                                .isEmpty())
+                .filter(row -> StateQueries.jobIdOf(row.record())
+                        .filter(lost::contains)
+                        .isEmpty())
+                .filter(row -> queries.state()
+                        .expiry(row.piece())
+                        .filter(e -> e.isExpiredAt(home))
+                        .isEmpty())
                 .toList();
     }
 
@@ -418,8 +382,7 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
         }
     }
 
-    private static Optional<FailedOverStorage> failoverOf(
-            StateQueries queries, DeviceResource device) {
+    private static Optional<FailedOverStorage> failoverOf(StateQueries queries, DeviceResource device) {
         return queries.state().failedOverStorages().stream()
                 .filter(m -> m.storage().equals(device.storage()))
                 .findFirst();
@@ -427,15 +390,12 @@ public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcCl
 
     private static DeviceResource findDevice(StateQueries queries, String nameOrAddress) {
         return queries.devices().stream()
-                .filter(d ->
-                        d.name().equals(nameOrAddress)
-                                || d.ip().equals(nameOrAddress)
-                                || d.storage().toString().equals(nameOrAddress))
+                .filter(d -> d.name().equals(nameOrAddress)
+                        || d.ip().equals(nameOrAddress)
+                        || d.storage().toString().equals(nameOrAddress))
                 .findFirst()
-                .orElseThrow(() ->
-                        ApiException.notFound(
-                                "There is no storage '" + nameOrAddress + "'",
-                                "See the storages with: holdfast storage list"));
+                .orElseThrow(() -> ApiException.notFound(
+                        "There is no storage '" + nameOrAddress + "'", "See the storages with: holdfast storage list"));
     }
 
     private static String operator(Requests.StorageMove request) {

@@ -81,10 +81,7 @@ public final class StoreGcClients {
     private final UnknownJobs unknownJobs = new UnknownJobs();
 
     public StoreGcClients(
-            String nodeId,
-            RaftClusterStateStore stateStore,
-            NodeRpcClients rpcClients,
-            InstantSource clock) {
+            String nodeId, RaftClusterStateStore stateStore, NodeRpcClients rpcClients, InstantSource clock) {
         this.nodeId = nodeId;
         this.stateStore = stateStore;
         this.rpcClients = rpcClients;
@@ -123,8 +120,7 @@ public final class StoreGcClients {
      * @param skewMillis a lower bound on the difference between its clock and the leader's; 0 without a response
      * @param problem why it did not respond
      */
-    public record Response(
-            Store store, Optional<CollectorStatusReply> status, long skewMillis, String problem) {
+    public record Response(Store store, Optional<CollectorStatusReply> status, long skewMillis, String problem) {
         public boolean reachable() {
             return status.isPresent();
         }
@@ -151,7 +147,8 @@ public final class StoreGcClients {
         Map<Endpoint, Store> stores = new LinkedHashMap<>();
         for (DeviceResource device : queries.devices()) {
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
-                for (Endpoint name : queries.addressAt(device.storage(), site).stream().toList()) {
+                for (Endpoint name :
+                        queries.addressAt(device.storage(), site).stream().toList()) {
                     for (Endpoint at : PoolQueries.stores(queries.state(), name)) {
                         stores.putIfAbsent(at, new Store(device, site, at, name));
                     }
@@ -162,8 +159,7 @@ public final class StoreGcClients {
     }
 
     /** Queries the stores in parallel. {@code ids} are the PIECE frames to look for. */
-    public List<Response> queryStatus(List<Store> stores, List<ChunkId> ids)
-            throws InterruptedException {
+    public List<Response> queryStatus(List<Store> stores, List<ChunkId> ids) throws InterruptedException {
         List<Response> responses = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<Response>> answers = new ArrayList<>();
@@ -193,10 +189,9 @@ public final class StoreGcClients {
 
     /** Returns the largest clock difference; empty if any store outside an abandoned site is unreachable. */
     public static OptionalLong skewMillis(List<Response> responses, Optional<Site> abandoned) {
-        boolean known =
-                responses.stream()
-                        .filter(s -> !abandoned.equals(Optional.of(s.store().site())))
-                        .allMatch(Response::reachable);
+        boolean known = responses.stream()
+                .filter(s -> !abandoned.equals(Optional.of(s.store().site())))
+                .allMatch(Response::reachable);
         return known && !responses.isEmpty()
                 ? responses.stream().mapToLong(Response::skewMillis).max()
                 : OptionalLong.empty();
@@ -215,25 +210,20 @@ public final class StoreGcClients {
      * client is revoked. Omits jobs for which reconciliation found two pieces, since an operator must inspect those.
      */
     public static EndedJobPieces endedJobPieces(ClusterState state, long nowMicros) {
-        Set<UUID> disputed =
-                state.divergenceReports().stream()
-                        .flatMap(report -> report.jobs().stream())
-                        .filter(job -> job.fate() == DivergentJob.Fate.CORRUPTION)
-                        .map(DivergentJob::job)
-                        .collect(Collectors.toSet());
-        List<JobRecord> over =
-                state.jobs().stream()
-                        .filter(job -> job.isBackup() && !disputed.contains(job.id()))
-                        .filter(job -> hasEndedFor(job, nowMicros, LEFTOVER_GRACE))
-                        .toList();
+        Set<UUID> disputed = state.divergenceReports().stream()
+                .flatMap(report -> report.jobs().stream())
+                .filter(job -> job.fate() == DivergentJob.Fate.CORRUPTION)
+                .map(DivergentJob::job)
+                .collect(Collectors.toSet());
+        List<JobRecord> over = state.jobs().stream()
+                .filter(job -> job.isBackup() && !disputed.contains(job.id()))
+                .filter(job -> hasEndedFor(job, nowMicros, LEFTOVER_GRACE))
+                .toList();
         return new EndedJobPieces(
                 over.stream()
-                        .collect(
-                                Collectors.toMap(
-                                        JobRecord::id,
-                                        job ->
-                                                job.pieceHeader()
-                                                        .filter(_ -> job.state().isComplete()))),
+                        .collect(Collectors.toMap(
+                                JobRecord::id,
+                                job -> job.pieceHeader().filter(_ -> job.state().isComplete()))),
                 new ReplicationWaitRules(state).revokedUntil());
     }
 
@@ -253,10 +243,10 @@ public final class StoreGcClients {
         /** Returns the jobs with sessions at a store that ended more than {@link #SESSION_GRACE} ago. */
         public synchronized List<UUID> staleJobs(
                 ClusterState state, Endpoint store, Collection<UUID> jobs, long nowMicros) {
-            firstSeenMicros
-                    .keySet()
-                    .removeIf(at -> at.store().equals(store) && !jobs.contains(at.job()));
-            return jobs.stream().filter(id -> isStale(state, store, id, nowMicros)).toList();
+            firstSeenMicros.keySet().removeIf(at -> at.store().equals(store) && !jobs.contains(at.job()));
+            return jobs.stream()
+                    .filter(id -> isStale(state, store, id, nowMicros))
+                    .toList();
         }
 
         private boolean isStale(ClusterState state, Endpoint store, UUID id, long nowMicros) {
@@ -271,13 +261,11 @@ public final class StoreGcClients {
 
     /** Ends the sessions that have outlived their jobs by {@link #SESSION_GRACE}, or they would block deletion forever. */
     public void endStaleSessions(StateQueries queries, Response response) {
-        List<UUID> over =
-                unknownJobs.staleJobs(
-                        queries.state(),
-                        response.store().endpoint(),
-                        WireCodec.uuids(
-                                response.status().orElseThrow().getJobs(), GcService.MAX_IDS),
-                        nowMicros());
+        List<UUID> over = unknownJobs.staleJobs(
+                queries.state(),
+                response.store().endpoint(),
+                WireCodec.uuids(response.status().orElseThrow().getJobs(), GcService.MAX_IDS),
+                nowMicros());
         if (over.isEmpty()) {
             return;
         }
@@ -307,18 +295,13 @@ public final class StoreGcClients {
     }
 
     /** Runs a sweep on the stores of one storage address, and waits. */
-    public void sweep(List<Store> stores, long skewMillis, GcStanding standing)
-            throws InterruptedException {
-        var _ =
-                runOnStores(
-                        stores,
-                        GcRun.Work.SWEEP,
-                        task ->
-                                task.setSweep(
-                                        SweepRequest.newBuilder()
-                                                .setOrder(newOrder(skewMillis))
-                                                .setStanding(standing)),
-                        (client, run) -> client.sweep(run, newOrder(skewMillis), standing));
+    public void sweep(List<Store> stores, long skewMillis, GcStanding standing) throws InterruptedException {
+        var _ = runOnStores(
+                stores,
+                GcRun.Work.SWEEP,
+                task -> task.setSweep(
+                        SweepRequest.newBuilder().setOrder(newOrder(skewMillis)).setStanding(standing)),
+                (client, run) -> client.sweep(run, newOrder(skewMillis), standing));
     }
 
     private interface Order {
@@ -327,30 +310,20 @@ public final class StoreGcClients {
 
     /** Sends a GC order as a task of the stores' grid, and directly to those that the grid does not reach. */
     private List<Store> runOnStores(
-            List<Store> stores,
-            GcRun.Work work,
-            UnaryOperator<PoolTaskRequest.Builder> asTask,
-            Order direct)
+            List<Store> stores, GcRun.Work work, UnaryOperator<PoolTaskRequest.Builder> asTask, Order direct)
             throws InterruptedException {
         Map<Endpoint, UUID> runs = new HashMap<>();
         for (Store store : stores) {
             UUID run = UUID.randomUUID();
-            stateStore.submit(
-                    new StateCommand.GcBegin(
-                            run, store.recordedAddress(), store.site(), work, nodeId),
-                    run);
+            stateStore.submit(new StateCommand.GcBegin(run, store.recordedAddress(), store.site(), work, nodeId), run);
             runs.put(store.endpoint(), run);
         }
-        PoolTaskClient task =
-                rpcClients
-                        .poolTask(runs.keySet())
-                        .begin(UUID.randomUUID(), asTask.apply(PoolTaskRequest.newBuilder()), runs);
+        PoolTaskClient task = rpcClients
+                .poolTask(runs.keySet())
+                .begin(UUID.randomUUID(), asTask.apply(PoolTaskRequest.newBuilder()), runs);
         List<Callable<GcClient.Work>> jobs = new ArrayList<>();
         for (Store store : stores) {
-            Order order =
-                    task.runsAt(store.endpoint())
-                            ? (_, _) -> task.awaitGcResult(store.endpoint())
-                            : direct;
+            Order order = task.runsAt(store.endpoint()) ? (_, _) -> task.awaitGcResult(store.endpoint()) : direct;
             if (stores.size() > 1) {
                 LOG.info(
                         "{} of {}: {}",
@@ -372,17 +345,13 @@ public final class StoreGcClients {
                 }
             }
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof RuntimeException known
-                    ? known
-                    : new IllegalStateException(e);
+            throw e.getCause() instanceof RuntimeException known ? known : new IllegalStateException(e);
         }
         return done;
     }
 
     private void recordOutcome(Store store, GcRun.Work work, UUID run, GcClient.Work done) {
-        stateStore.submit(
-                new StateCommand.GcEnd(
-                        run, done.outcome(), done.reasons(), done.frames(), done.bytes()));
+        stateStore.submit(new StateCommand.GcEnd(run, done.outcome(), done.reasons(), done.frames(), done.bytes()));
         LOG.info(
                 "{} of the store at {}: {}, {} frames, {} bytes {}",
                 work,
@@ -400,9 +369,7 @@ public final class StoreGcClients {
                 AgentReportTruncator.truncateLine(result.outcome()),
                 // A single reason may end in a command with many ids.
                 result.reasons().size() == 1
-                        ? List.of(
-                                LogSanitizer.of(
-                                        result.reasons().getFirst(), BrokenBackups.MAX_CHARS))
+                        ? List.of(LogSanitizer.of(result.reasons().getFirst(), BrokenBackups.MAX_CHARS))
                         : result.reasons().stream()
                                 .limit(MAX_REASONS)
                                 .map(AgentReportTruncator::truncateLine)
@@ -420,8 +387,7 @@ public final class StoreGcClients {
                 CollectorStatusReply status = client.status(List.of());
                 done = GcClient.lastResult(status).filter(w -> w.run().equals(run));
                 if (done.isEmpty() && !status.getWorking().equals(WireCodec.bytes(run))) {
-                    return unsuccessfulRun(
-                            run, "UNKNOWN", "the storage was started again meanwhile");
+                    return unsuccessfulRun(run, "UNKNOWN", "the storage was started again meanwhile");
                 }
             }
             return done.get();
@@ -429,12 +395,11 @@ public final class StoreGcClients {
             if (e instanceof RemoteException.Refused refused) {
                 stateStore.onRefusal("storage " + store.endpoint(), refused);
             }
-            String outcome =
-                    switch (e) {
-                        case RemoteException.Refused _ -> "REFUSED";
-                        case RemoteException.Unavailable _ -> "FAILED";
-                        case RemoteException.Unknown _ -> "UNKNOWN";
-                    };
+            String outcome = switch (e) {
+                case RemoteException.Refused _ -> "REFUSED";
+                case RemoteException.Unavailable _ -> "FAILED";
+                case RemoteException.Unknown _ -> "UNKNOWN";
+            };
             return unsuccessfulRun(run, outcome, String.valueOf(e.getMessage()));
         }
     }

@@ -38,26 +38,23 @@ final class StoreKeysWriter {
     /** Rewrites the files if the MBR or a domain key has changed. The first call also repairs a missing or damaged copy. */
     void update(ClusterState state) throws IOException {
         String mbr = TextFiles.decode(Files.readAllBytes(mbrFile));
-        List<Resource> domains =
-                state.resources(Resource.Type.DOMAIN_KEY).stream().map(r -> r.resource()).toList();
+        List<Resource> domains = state.resources(Resource.Type.DOMAIN_KEY).stream()
+                .map(r -> r.resource())
+                .toList();
         StoreKeysFile before = lastWritten;
         if (before != null && before.mbr().equals(mbr) && writtenDomains.equals(domains)) {
             return;
         }
         UUID cluster = MbrFormat.parseUnverified(mbr).cluster();
-        Optional<StoreKeysFile> known =
-                Optional.ofNullable(before)
-                        .or(() -> StoreKeysFile.read(storeFolder, LOG::warn))
-                        .filter(found -> found.cluster().equals(cluster));
-        StoreKeysFile next =
-                new StoreKeysFile(
-                                cluster,
-                                mbr,
-                                known.map(StoreKeysFile::recoveryKeys).orElse(Map.of()),
-                                known.flatMap(StoreKeysFile::keyring))
-                        .withDomainKeys(
-                                domains.stream().map(DomainKeyResource::of).toList(),
-                                state.epoch());
+        Optional<StoreKeysFile> known = Optional.ofNullable(before)
+                .or(() -> StoreKeysFile.read(storeFolder, LOG::warn))
+                .filter(found -> found.cluster().equals(cluster));
+        StoreKeysFile next = new StoreKeysFile(
+                        cluster,
+                        mbr,
+                        known.map(StoreKeysFile::recoveryKeys).orElse(Map.of()),
+                        known.flatMap(StoreKeysFile::keyring))
+                .withDomainKeys(domains.stream().map(DomainKeyResource::of).toList(), state.epoch());
         for (Path copy : StoreKeysFile.copyPaths(storeFolder)) {
             write(copy, next);
         }

@@ -54,42 +54,30 @@ public final class StoreRepairService implements AutoCloseable {
         this.store = store;
         this.rebalancer = member.rebalancer();
         FrameRepairer repairer =
-                new FrameRepairer(
-                        store,
-                        rebalancer.repairSource(),
-                        piece -> member.budget(member.payer(piece)));
+                new FrameRepairer(store, rebalancer.repairSource(), piece -> member.budget(member.payer(piece)));
         store.setRepairer(repairer);
-        this.scrubber =
-                new StoreScrubber(
-                        store,
-                        repairer,
-                        // In a pool, the rebalancer checks for missing pieces.
-                        () ->
-                                rebalancer.isPooled()
-                                        ? Optional.of(Set.of())
-                                        : protectedPieces(stateStore.state(), endpoint, site)
-                                                .map(pieces ->
-                                                        Sets.difference(
-                                                                pieces,
-                                                                member.givenUpPieces().keySet())),
-                        member::unexpirablePieces,
-                        rebalancer::isPooled,
-                        folder,
-                        store.bucketUploader()
-                                .map(bucket ->
-                                        StoreScrubber.Options.DEFAULT.withFixedPeriod(
-                                                bucket.settings().scrub()))
-                                .orElse(StoreScrubber.Options.DEFAULT),
-                        clock);
+        this.scrubber = new StoreScrubber(
+                store,
+                repairer,
+                // In a pool, the rebalancer checks for missing pieces.
+                () -> rebalancer.isPooled()
+                        ? Optional.of(Set.of())
+                        : protectedPieces(stateStore.state(), endpoint, site)
+                                .map(pieces -> Sets.difference(
+                                        pieces, member.givenUpPieces().keySet())),
+                member::unexpirablePieces,
+                rebalancer::isPooled,
+                folder,
+                store.bucketUploader()
+                        .map(bucket -> StoreScrubber.Options.DEFAULT.withFixedPeriod(
+                                bucket.settings().scrub()))
+                        .orElse(StoreScrubber.Options.DEFAULT),
+                clock);
 
         member.grid().registerScrubber(scrubber);
-        Supplier<Set<ChunkId>> recorded =
-                () -> expectedPieces(stateStore.state(), endpoint, site, store.incarnation());
+        Supplier<Set<ChunkId>> recorded = () -> expectedPieces(stateStore.state(), endpoint, site, store.incarnation());
         this.verifier =
-                new StoreVerifier(
-                        store,
-                        repairer,
-                        () -> Sets.union(recorded.get(), rebalancer.expectedPieces()));
+                new StoreVerifier(store, repairer, () -> Sets.union(recorded.get(), rebalancer.expectedPieces()));
     }
 
     /** Returns the store's damage and informational notes, which are sent to the other nodes. */
@@ -121,8 +109,8 @@ public final class StoreRepairService implements AutoCloseable {
      */
     static List<String> noSpaceNotes(StoreScrubber scrubber) {
         return scrubber.optionalNoSpace().stream()
-                .map(why ->
-                        why
+                .map(
+                        why -> why
                                 + ". That client is revoked, and a lock or a hold keeps the backup. It may be shown DR_PROTECTED, and only the other site has all of it: free up space")
                 .toList();
     }
@@ -130,22 +118,19 @@ public final class StoreRepairService implements AutoCloseable {
     /** Returns a description of the store's damage; empty if none is known. */
     static List<String> describeDamage(StoreScrubber.Report report) {
         if (!report.lost().isEmpty()) {
-            Map.Entry<ChunkId, String> first = report.lost().entrySet().iterator().next();
-            return List.of(
-                    "damaged at both sites: %s%d chunks, for example %s (%s). The next backup"
-                                    .formatted(
-                                            report.lost().size() < StoreScrubber.MAX_REPORTED
-                                                    ? ""
-                                                    : "at least ",
-                                            report.lost().size(),
-                                            first.getKey(),
-                                            first.getValue())
-                            + " of each client stores again what its sources still have");
+            Map.Entry<ChunkId, String> first =
+                    report.lost().entrySet().iterator().next();
+            return List.of("damaged at both sites: %s%d chunks, for example %s (%s). The next backup"
+                            .formatted(
+                                    report.lost().size() < StoreScrubber.MAX_REPORTED ? "" : "at least ",
+                                    report.lost().size(),
+                                    first.getKey(),
+                                    first.getValue())
+                    + " of each client stores again what its sources still have");
         }
         if (report.noSpace().isPresent()) {
-            return List.of(
-                    report.noSpace().get()
-                            + ". Free up space; or revoke the client, and expire such backups: holdfast expire --help");
+            return List.of(report.noSpace().get()
+                    + ". Free up space; or revoke the client, and expire such backups: holdfast expire --help");
         }
         return report.hasDamage()
                 ? List.of(
@@ -158,8 +143,7 @@ public final class StoreRepairService implements AutoCloseable {
      * Returns the PIECE frames that a store must have: those of protected backups that have expired at neither site. Empty
      * until the node has a cluster state.
      */
-    public static Optional<Set<ChunkId>> protectedPieces(
-            ClusterState state, Endpoint endpoint, Site site) {
+    public static Optional<Set<ChunkId>> protectedPieces(ClusterState state, Endpoint endpoint, Site site) {
         if (!state.isSeeded()) {
             return Optional.empty();
         }
@@ -169,9 +153,8 @@ public final class StoreRepairService implements AutoCloseable {
     /** Excludes a revoked client's pieces that a store took over without, because fetching them could fill its disk. */
     private static Predicate<JobRecord> protectedFilter(ClusterState state, Site site) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
-        return job ->
-                job.isProtected()
-                        && job.row().filter(row -> awaited.isLeftAtDr(row, site)).isEmpty();
+        return job -> job.isProtected()
+                && job.row().filter(row -> awaited.isLeftAtDr(row, site)).isEmpty();
     }
 
     /** Returns {@link #protectedPieces} plus the pieces made at this site, of which each pool member has a share. */
@@ -180,11 +163,9 @@ public final class StoreRepairService implements AutoCloseable {
             return Set.of();
         }
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
-        Predicate<JobRecord> madeHere =
-                job ->
-                        job.isUnprotectedPiece()
-                                && job.epoch().site() == site
-                                && !awaited.isLeftElsewhere(job.row().orElseThrow(), site);
+        Predicate<JobRecord> madeHere = job -> job.isUnprotectedPiece()
+                && job.epoch().site() == site
+                && !awaited.isLeftElsewhere(job.row().orElseThrow(), site);
         return pieces(state, endpoint, site, protectedFilter(state, site).or(madeHere));
     }
 
@@ -193,8 +174,7 @@ public final class StoreRepairService implements AutoCloseable {
      *
      * @throws IllegalStateException until the node has a cluster state, since an empty store would appear complete
      */
-    static Set<ChunkId> expectedPieces(
-            ClusterState state, Endpoint endpoint, Site site, UUID store) {
+    static Set<ChunkId> expectedPieces(ClusterState state, Endpoint endpoint, Site site, UUID store) {
         if (!state.isSeeded()) {
             throw new IllegalStateException(
                     "cannot know what it should have: its node has not read the cluster state yet");
@@ -204,24 +184,21 @@ public final class StoreRepairService implements AutoCloseable {
         return pieces(state, endpoint, site, protectedFilter(state, site).or(storedHere));
     }
 
-    private static Set<ChunkId> pieces(
-            ClusterState state, Endpoint endpoint, Site site, Predicate<JobRecord> filter) {
+    private static Set<ChunkId> pieces(ClusterState state, Endpoint endpoint, Site site, Predicate<JobRecord> filter) {
         StateQueries queries = StateQueries.of(state);
         Set<UUID> lost = state.lostPieces();
         // A leaving member gets no new pieces, and the others are responsible for the old ones.
         Optional<Endpoint> name =
-                PoolQueries.storageAddressOf(state, endpoint)
-                        .filter(_ -> !PoolQueries.isLeaving(state, endpoint));
+                PoolQueries.storageAddressOf(state, endpoint).filter(_ -> !PoolQueries.isLeaving(state, endpoint));
         Set<ChunkId> pieces = new HashSet<>();
         for (JobRecord job : state.jobs()) {
-            boolean here =
-                    filter.test(job)
-                            && !job.isExpired()
-                            && !lost.contains(job.id())
-                            && job.row()
-                                    .flatMap(row -> queries.storageAt(row, site))
-                                    .filter(at -> name.equals(Optional.of(at)))
-                                    .isPresent();
+            boolean here = filter.test(job)
+                    && !job.isExpired()
+                    && !lost.contains(job.id())
+                    && job.row()
+                            .flatMap(row -> queries.storageAt(row, site))
+                            .filter(at -> name.equals(Optional.of(at)))
+                            .isPresent();
             if (here) {
                 job.pieceHeader().ifPresent(pieces::add);
             }

@@ -142,18 +142,13 @@ public final class StoreReplicationService implements AutoCloseable {
     }
 
     private void run(SiteStateMachineDriver driver, Runnable beforeEachRound) {
-        Runnable round =
-                () -> {
-                    beforeEachRound.run();
-                    updateShipper(driver);
-                };
+        Runnable round = () -> {
+            beforeEachRound.run();
+            updateShipper(driver);
+        };
         IdleBackoff backoff = driver.idleBackoff();
         backoff.repeat(
-                POLL_INTERVAL,
-                IDLE_POLL_INTERVAL,
-                () -> closed,
-                round,
-                e -> LOG.warn("Shipping: {}", e.toString(), e));
+                POLL_INTERVAL, IDLE_POLL_INTERVAL, () -> closed, round, e -> LOG.warn("Shipping: {}", e.toString(), e));
     }
 
     /** Points the shipper at the peer that the resource DB names now, and lets it run or pause. */
@@ -179,8 +174,7 @@ public final class StoreReplicationService implements AutoCloseable {
         if (now != null) {
             now.setRateLimit(rateShare(driver));
             if (now.flow().limited()) {
-                driver.idleBackoff()
-                        .recordActivity(); // rate shares and office hours are tracked only while
+                driver.idleBackoff().recordActivity(); // rate shares and office hours are tracked only while
                 // the node is not idle
             }
             now.setIdle(driver.idleBackoff().isIdle());
@@ -194,38 +188,27 @@ public final class StoreReplicationService implements AutoCloseable {
                         now.pause();
                     }
                 }
-                case ACTIVE, DRAINING, STANDBY, SEALING, PROMOTING, FENCED, RECONCILING, WITNESS ->
-                        now.resume();
+                case ACTIVE, DRAINING, STANDBY, SEALING, PROMOTING, FENCED, RECONCILING, WITNESS -> now.resume();
             }
         }
     }
 
     private long rateShare(SiteStateMachineDriver driver) {
         return LinkPlanner.rateShare(
-                LinkPlanner.limits(stateStore.state()),
-                clock.instant(),
-                otherFlows(driver.peers()));
+                LinkPlanner.limits(stateStore.state()), clock.instant(), otherFlows(driver.peers()));
     }
 
     private FrameShipper newShipper(Target to) {
         Map<Endpoint, StorageClient> clients = new LinkedHashMap<>();
         to.stores().forEach(at -> clients.put(at, dial(at)));
         Map<String, FrameRepairer.RemoteStore> others = new LinkedHashMap<>();
-        clients.forEach((at, client) ->
-                others.put("storage " + at, new RemoteRepairSource(client, options)));
-        repairSource =
-                others.size() == 1
-                        ? others.values().iterator().next()
-                        : new FallbackStoreChain(() -> others);
+        clients.forEach((at, client) -> others.put("storage " + at, new RemoteRepairSource(client, options)));
+        repairSource = others.size() == 1 ? others.values().iterator().next() : new FallbackStoreChain(() -> others);
         Function<Endpoint, StorageClient> client = at -> Objects.requireNonNull(clients.get(at));
-        StorageTarget storage =
-                to.map()
-                        .<StorageTarget>map(map ->
-                                new PoolClient(
-                                        map,
-                                        member -> client.apply(member.endpoint()),
-                                        new RemotePoolIncarnation(folder)))
-                        .orElseGet(() -> client.apply(to.storage()));
+        StorageTarget storage = to.map()
+                .<StorageTarget>map(map -> new PoolClient(
+                        map, member -> client.apply(member.endpoint()), new RemotePoolIncarnation(folder)))
+                .orElseGet(() -> client.apply(to.storage()));
         return new FrameShipper(
                 store.orElseThrow(),
                 to.storage().toString(),
@@ -237,24 +220,21 @@ public final class StoreReplicationService implements AutoCloseable {
                         () -> unreplicatedPieces(stateStore.state(), to.storage(), site.peer()),
                         () -> shipPriorities(stateStore.state(), site.peer()),
                         this::isExpiredAtOtherSite,
-                        () ->
-                                !recentlyRevokedClients(stateStore.state(), clock.instant())
-                                        .isEmpty()),
+                        () -> !recentlyRevokedClients(stateStore.state(), clock.instant())
+                                .isEmpty()),
                 clock,
                 System::nanoTime);
     }
 
     private StorageClient dial(Endpoint at) {
-        ManagedChannel opened =
-                GrpcTls.channel(
-                        at,
-                        Objects.requireNonNull(tls, "storage identity"),
-                        PeerIdentity.STORAGE_ROLE,
-                        NodeRpcClients.nodeAt(mbr.get(), at),
-                        alarms);
+        ManagedChannel opened = GrpcTls.channel(
+                at,
+                Objects.requireNonNull(tls, "storage identity"),
+                PeerIdentity.STORAGE_ROLE,
+                NodeRpcClients.nodeAt(mbr.get(), at),
+                alarms);
         channels.add(opened);
-        return new StorageClient(
-                opened, WireCodec.contexts(cluster, epoch), options.toClientOptions());
+        return new StorageClient(opened, WireCodec.contexts(cluster, epoch), options.toClientOptions());
     }
 
     /** Only for pool members: the others shipped their shares of an expired piece long ago, and would not complete it again. */
@@ -262,8 +242,7 @@ public final class StoreReplicationService implements AutoCloseable {
         ClusterState state = stateStore.state();
         return ownEndpoint.flatMap(at -> PoolQueries.ofStore(state, at)).isPresent()
                 && state.expiries().stream()
-                        .anyMatch(expiry ->
-                                expiry.header().equals(piece) && expiry.isExpiredAt(site.peer()));
+                        .anyMatch(expiry -> expiry.header().equals(piece) && expiry.isExpiredAt(site.peer()));
     }
 
     /**
@@ -285,26 +264,19 @@ public final class StoreReplicationService implements AutoCloseable {
         Mbr newest = mbr.get();
         if (cachedTarget.state() != state || cachedTarget.mbr() != newest) {
             StateQueries queries = StateQueries.of(state);
-            Optional<Endpoint> name =
-                    ownEndpoint.flatMap(at -> PoolQueries.storageAddressOf(state, at));
-            cachedTarget =
-                    new Mapped(
-                            state,
-                            newest,
-                            queries.devices().stream()
-                                    .filter(d ->
-                                            name.isPresent()
-                                                    && queries.addressAt(d.storage(), site)
-                                                            .map(newest::current)
-                                                            .equals(name))
-                                    .findFirst()
-                                    .flatMap(d -> queries.addressAt(d.storage(), site.peer()))
-                                    .map(newest::current)
-                                    .map(at ->
-                                            new Target(
-                                                    at,
-                                                    PoolQueries.poolMap(state, at),
-                                                    PoolQueries.stores(state, at))));
+            Optional<Endpoint> name = ownEndpoint.flatMap(at -> PoolQueries.storageAddressOf(state, at));
+            cachedTarget = new Mapped(
+                    state,
+                    newest,
+                    queries.devices().stream()
+                            .filter(d -> name.isPresent()
+                                    && queries.addressAt(d.storage(), site)
+                                            .map(newest::current)
+                                            .equals(name))
+                            .findFirst()
+                            .flatMap(d -> queries.addressAt(d.storage(), site.peer()))
+                            .map(newest::current)
+                            .map(at -> new Target(at, PoolQueries.poolMap(state, at), PoolQueries.stores(state, at))));
         }
         return cachedTarget.target();
     }
@@ -313,11 +285,10 @@ public final class StoreReplicationService implements AutoCloseable {
     static List<ChunkId> unreplicatedPieces(ClusterState state, Endpoint storage, Site at) {
         StateQueries queries = StateQueries.of(state);
         return state.awaitedPieces().stream()
-                .filter(job ->
-                        job.row()
-                                .flatMap(row -> queries.storageAt(row, at))
-                                .filter(storage::equals)
-                                .isPresent())
+                .filter(job -> job.row()
+                        .flatMap(row -> queries.storageAt(row, at))
+                        .filter(storage::equals)
+                        .isPresent())
                 .flatMap(job -> job.pieceHeader().stream())
                 .toList();
     }
@@ -326,9 +297,8 @@ public final class StoreReplicationService implements AutoCloseable {
     public static Set<String> recentlyRevokedClients(ClusterState state, Instant now) {
         return new ReplicationWaitRules(state)
                 .revokedUntil().entrySet().stream()
-                        .filter(until ->
-                                until.getValue()
-                                        > now.minus(RECENT_REVOCATION_PERIOD).getEpochSecond())
+                        .filter(until -> until.getValue()
+                                > now.minus(RECENT_REVOCATION_PERIOD).getEpochSecond())
                         .map(until -> until.getKey().toString())
                         .collect(Collectors.toSet());
     }
@@ -336,11 +306,10 @@ public final class StoreReplicationService implements AutoCloseable {
     /** Ranks pieces for replication: a site needs the complete, awaited backups that it keeps. A revoked client's go last. */
     static Function<PieceHeader, FrameShipper.Claim> shipPriorities(ClusterState state, Site at) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
-        Set<ChunkId> expired =
-                state.expiries().stream()
-                        .filter(expiry -> expiry.isExpiredAt(at))
-                        .map(ExpiredPiece::header)
-                        .collect(Collectors.toSet());
+        Set<ChunkId> expired = state.expiries().stream()
+                .filter(expiry -> expiry.isExpiredAt(at))
+                .map(ExpiredPiece::header)
+                .collect(Collectors.toSet());
         return piece -> {
             CatalogRecord row = piece.record();
             if (piece.part() || expired.contains(piece.id()) || !awaited.isAwaited(row, at)) {
@@ -378,8 +347,7 @@ public final class StoreReplicationService implements AutoCloseable {
         String error = now.lastError().isEmpty() ? "" : ": " + now.lastError();
         return now.state() == ShipStatus.State.CAUGHT_UP
                 ? "ok"
-                : "%s to %s, %s bytes behind%s"
-                        .formatted(now.state(), now.peer(), now.lagBytes(), error);
+                : "%s to %s, %s bytes behind%s".formatted(now.state(), now.peer(), now.lagBytes(), error);
     }
 
     /** Returns the other store's catch-up progress, and this store's damage. */
@@ -401,19 +369,16 @@ public final class StoreReplicationService implements AutoCloseable {
         ClusterState state = stateStore.state();
         StateQueries queries = StateQueries.of(state);
         Map<String, Optional<ShipFlow>> stores = new LinkedHashMap<>();
-        List<Endpoint> storages = queries.devices().stream().map(DeviceResource::storage).toList();
+        List<Endpoint> storages =
+                queries.devices().stream().map(DeviceResource::storage).toList();
         for (Endpoint name : NodeRpcClients.resolveAll(queries, storages, active)) {
             for (Endpoint at : PoolQueries.stores(state, name)) {
-                stores.put(
-                        at.toString(),
-                        ownEndpoint.equals(Optional.of(at)) ? flow() : flowOf(at, peerMonitor));
+                stores.put(at.toString(), ownEndpoint.equals(Optional.of(at)) ? flow() : flowOf(at, peerMonitor));
             }
         }
         return stores.isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        LinkPlanner.view(
-                                LinkPlanner.limits(state), active.peer(), clock.instant(), stores));
+                : Optional.of(LinkPlanner.view(LinkPlanner.limits(state), active.peer(), clock.instant(), stores));
     }
 
     private Optional<ShipFlow> flowOf(Endpoint storage, PeerMonitor peerMonitor) {
@@ -429,9 +394,8 @@ public final class StoreReplicationService implements AutoCloseable {
     private List<ShipFlow> otherFlows(List<PeerMonitor.PeerStatus> peers) {
         long since = Micros.of(clock.instant().minus(IDLE_POLL_INTERVAL));
         return peers.stream()
-                .filter(seen ->
-                        seen.lastSeenMicros() > since
-                                && mbr.get().allNodes(site).contains(seen.node()))
+                .filter(seen -> seen.lastSeenMicros() > since
+                        && mbr.get().allNodes(site).contains(seen.node()))
                 .flatMap(seen -> seen.description().stream())
                 .flatMap(description -> description.shipping().flow().stream())
                 .toList();

@@ -38,9 +38,7 @@ public final class WalCheckpoints {
         fields.put("files", Long.toString(CatalogRowBuilder.fileCount(original)));
         fields.put("root", checkpoint.root().toString());
         // A job that is reconstructed from this row takes its piece id from the location.
-        String location =
-                original.location()
-                        .replaceFirst("piece:[0-9a-f-]{36}", "piece:" + original.piece());
+        String location = original.location().replaceFirst("piece:[0-9a-f-]{36}", "piece:" + original.piece());
         return new CatalogRow(
                 new CatalogRecord(
                         original.piece(),
@@ -60,7 +58,6 @@ public final class WalCheckpoints {
 
     /** Builds the job record for a checkpoint's {@link #row}; empty if its client is gone. */
     public static Optional<JobRecord> jobOf(ClusterState state, CatalogRow row) {
-        return CatalogRowBuilder.jobOf(
-                state, row, "The WAL that was stored when its job was interrupted.");
+        return CatalogRowBuilder.jobOf(state, row, "The WAL that was stored when its job was interrupted.");
     }
 }

@@ -35,18 +35,14 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
     void adoptInterrupted(StateQueries queries, JobRecord job) throws IOException {
         Endpoint storage = queries.toPhysical(JobPlanner.output(job)).endpoint();
         Search search =
-                new Search(
-                        Set.of(job.id()),
-                        endedBefore(queries.state(), job.client(), job.openedMicros()),
-                        Set.of());
+                new Search(Set.of(job.id()), endedBefore(queries.state(), job.client(), job.openedMicros()), Set.of());
         for (PieceHeader checkpoint : lastCheckpoints(queries.state(), storage, search)) {
             adopt(queries, checkpoint);
         }
     }
 
     /** The last checkpoints that a returned site has of a client's unfinished jobs. It may have shipped WAL long after it was cut off. */
-    List<PieceHeader> findReturned(
-            StateQueries queries, DivergenceReport report, UUID client, Endpoint storage)
+    List<PieceHeader> findReturned(StateQueries queries, DivergenceReport report, UUID client, Endpoint storage)
             throws IOException {
         ClusterState state = queries.state();
         Map<UUID, Long> unfinished = WalJobRules.unfinishedAt(report, state, client);
@@ -55,16 +51,12 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
             return List.of();
         }
         Set<ChunkId> later =
-                headers(
-                        state.jobsOf(client).stream()
-                                .filter(job -> job.openedMicros() > report.timeMicros()));
+                headers(state.jobsOf(client).stream().filter(job -> job.openedMicros() > report.timeMicros()));
         return lastCheckpoints(
                 state,
                 returned.get(),
                 new Search(
-                        unfinished.keySet(),
-                        endedBefore(state, client, Collections.min(unfinished.values())),
-                        later));
+                        unfinished.keySet(), endedBefore(state, client, Collections.min(unfinished.values())), later));
     }
 
     /**
@@ -73,8 +65,9 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
      * @return false if it has not yet reached the active site's store
      */
     boolean adoptReturned(StateQueries queries, PieceHeader checkpoint) throws IOException {
-        Endpoint storage =
-                queries.toPhysical(Identifier.parse(checkpoint.record().location())).endpoint();
+        Endpoint storage = queries.toPhysical(
+                        Identifier.parse(checkpoint.record().location()))
+                .endpoint();
         boolean hasArrived = rpcClients.storage(storage).holds(checkpoint.job(), checkpoint.id());
         if (hasArrived) {
             adopt(queries, checkpoint);
@@ -87,10 +80,8 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
         if (JobPlanner.findBackupJob(stateStore.state(), row.piece()).isEmpty()
                 && stateStore.state().expiry(row.piece()).isEmpty()) {
             rpcClients.catalogOf(queries, row.record()).record(row);
-            stateStore.submit(
-                    new StateCommand.PieceRecovered(
-                            WalCheckpoints.jobOf(queries.state(), row).orElseThrow(),
-                            stateStore.lineage()));
+            stateStore.submit(new StateCommand.PieceRecovered(
+                    WalCheckpoints.jobOf(queries.state(), row).orElseThrow(), stateStore.lineage()));
         }
     }
 
@@ -99,10 +90,9 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
 
     /** Returns backups that bound the search. Omits merged or unprotected ones, which may be stored after the checkpoints. */
     private static Set<ChunkId> endedBefore(ClusterState state, UUID client, long micros) {
-        return headers(
-                state.jobsOf(client).stream()
-                        .filter(job -> job.isProtected() || state.hasOneSite())
-                        .filter(job -> !job.recovered() && job.endedMicros() < micros));
+        return headers(state.jobsOf(client).stream()
+                .filter(job -> job.isProtected() || state.hasOneSite())
+                .filter(job -> !job.recovered() && job.endedMicros() < micros));
     }
 
     private static Set<ChunkId> headers(Stream<JobRecord> jobs) {
@@ -110,27 +100,22 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
     }
 
     /** Reads a store's pieces backwards. @return the last whole checkpoint of each job that has one */
-    private List<PieceHeader> lastCheckpoints(ClusterState state, Endpoint storage, Search search)
-            throws IOException {
+    private List<PieceHeader> lastCheckpoints(ClusterState state, Endpoint storage, Search search) throws IOException {
         IOException failure = new IOException("Storage " + storage + " has no store");
         for (Endpoint store : PoolQueries.stores(state, storage)) {
             try {
                 PoolMemberClient member = rpcClients.poolMember(store);
                 Set<UUID> wanted = new HashSet<>(search.jobs());
                 List<PieceHeader> found = new ArrayList<>();
-                for (ChunkId id :
-                        member.pieces().stream()
-                                .takeWhile(one -> !search.later().contains(one))
-                                .toList()
-                                .reversed()) {
+                for (ChunkId id : member.pieces().stream()
+                        .takeWhile(one -> !search.later().contains(one))
+                        .toList()
+                        .reversed()) {
                     if (wanted.isEmpty() || search.earlier().contains(id)) {
                         break;
                     }
-                    Optional<PieceHeader> header =
-                            member.piece(id)
-                                    .filter(piece ->
-                                            wanted.contains(piece.job())
-                                                    && WalCheckpoints.isCheckpoint(piece));
+                    Optional<PieceHeader> header = member.piece(id)
+                            .filter(piece -> wanted.contains(piece.job()) && WalCheckpoints.isCheckpoint(piece));
                     if (header.isPresent()
                             && rpcClients.storage(storage).holds(header.get().job(), id)) {
                         wanted.remove(header.get().job());

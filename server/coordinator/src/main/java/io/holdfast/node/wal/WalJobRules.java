@@ -35,8 +35,7 @@ import java.util.stream.Stream;
  * @param bases the server's base backup jobs, whatever their outcome
  * @param server for example {@code pgbase://main}
  */
-record WalJobRules(
-        List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord> bases, String server) {
+record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord> bases, String server) {
     /** While no WAL follows a base backup, the delay before the next one quadruples each time, up to {@link #MAX_BASE_DELAY}. */
     private static final Duration INITIAL_BASE_DELAY = Duration.ofSeconds(15);
 
@@ -59,18 +58,18 @@ record WalJobRules(
     private static final Duration FULL_JOB_DURATION = Duration.ofMinutes(55);
 
     static WalJobRules of(ClusterState state, UUID client, String source) {
-        List<JobRecord> all =
-                state.jobsOf(client).stream()
-                        .filter(job -> job.isLogShipping() && sourceOf(job).equals(source))
-                        .toList();
+        List<JobRecord> all = state.jobsOf(client).stream()
+                .filter(job -> job.isLogShipping() && sourceOf(job).equals(source))
+                .toList();
         return new WalJobRules(
                 all.stream().filter(job -> !job.recovered()).toList(),
-                all.stream().filter(job -> job.row().isPresent() && !job.isExpired()).toList(),
+                all.stream()
+                        .filter(job -> job.row().isPresent() && !job.isExpired())
+                        .toList(),
                 state.jobsOf(client).stream()
                         .filter(JobRecord::isLiveBackup)
                         .filter(job ->
-                                Source.allOf(JobPlanner.input(job))
-                                        .contains(Source.parse(WalSource.baseOf(source))))
+                                Source.allOf(JobPlanner.input(job)).contains(Source.parse(WalSource.baseOf(source))))
                         .toList(),
                 WalSource.baseOf(source));
     }
@@ -102,9 +101,7 @@ record WalJobRules(
                 unfinished.put(job.id(), job.openedMicros());
             }
         }
-        report.jobs().stream()
-                .filter(job -> job.state().isComplete())
-                .forEach(job -> unfinished.remove(job.job()));
+        report.jobs().stream().filter(job -> job.state().isComplete()).forEach(job -> unfinished.remove(job.job()));
         return unfinished;
     }
 
@@ -119,9 +116,7 @@ record WalJobRules(
 
     /** The newest attempt at a base backup, if it has ended without one. */
     Optional<JobRecord> failedBase() {
-        return bases.stream()
-                .findFirst()
-                .filter(job -> job.state() != JobState.OPEN && !hasBase(job));
+        return bases.stream().findFirst().filter(job -> job.state() != JobState.OPEN && !hasBase(job));
     }
 
     /** Whether a base backup completed too late for the most recently ended WAL job. */
@@ -129,7 +124,8 @@ record WalJobRules(
         return jobs.stream()
                 .filter(job -> job.state() != JobState.OPEN)
                 .limit(1)
-                .anyMatch(job -> lastBase().filter(base -> isTooLateFor(job, base)).isPresent());
+                .anyMatch(job ->
+                        lastBase().filter(base -> isTooLateFor(job, base)).isPresent());
     }
 
     boolean isBaseRunning() {
@@ -158,14 +154,13 @@ record WalJobRules(
             return true;
         }
         long shipped = pieces.isEmpty() ? 0 : pieces.getFirst().endedMicros();
-        long fruitless =
-                bases.stream().takeWhile(job -> job.openedMicros() > shipped).limit(10).count();
-        long pauseMillis =
-                fruitless < (failedBase().isPresent() ? 1 : 2)
-                        ? 0
-                        : Math.min(
-                                INITIAL_BASE_DELAY.toMillis() << 2 * (fruitless - 1),
-                                MAX_BASE_DELAY.toMillis());
+        long fruitless = bases.stream()
+                .takeWhile(job -> job.openedMicros() > shipped)
+                .limit(10)
+                .count();
+        long pauseMillis = fruitless < (failedBase().isPresent() ? 1 : 2)
+                ? 0
+                : Math.min(INITIAL_BASE_DELAY.toMillis() << 2 * (fruitless - 1), MAX_BASE_DELAY.toMillis());
         return now.toEpochMilli() - bases.getFirst().endedMicros() / 1000 >= pauseMillis;
     }
 
@@ -182,14 +177,12 @@ record WalJobRules(
         return jobs.stream()
                 .findFirst()
                 .filter(job -> job.state() != JobState.OPEN)
-                .filter(job ->
-                        pieces.isEmpty() || pieces.getFirst().openedMicros() < job.openedMicros());
+                .filter(job -> pieces.isEmpty() || pieces.getFirst().openedMicros() < job.openedMicros());
     }
 
     boolean isDue(Epoch epoch, Instant now) {
         if (jobs.isEmpty()) {
-            return lastBase().isPresent()
-                    && !isBaseRunning(); // a WAL job would fail without a base backup
+            return lastBase().isPresent() && !isBaseRunning(); // a WAL job would fail without a base backup
         }
         JobRecord last = jobs.getFirst();
         if (openJob().isPresent() || isBaseRunning() && pieces.isEmpty()) {
@@ -199,13 +192,13 @@ record WalJobRules(
         if (!last.epoch().equals(epoch) || hasNewBase()) {
             return true;
         }
-        return now.toEpochMilli() - last.endedMicros() / 1000 >= delayAfter(last).toMillis();
+        return now.toEpochMilli() - last.endedMicros() / 1000
+                >= delayAfter(last).toMillis();
     }
 
     /** Whether a base backup ended too late to help a job: after its start if it has failed, else after its end. */
     private static boolean isTooLateFor(JobRecord job, JobRecord base) {
-        return base.endedMicros()
-                > (job.state() == JobState.FAILED ? job.openedMicros() : job.endedMicros());
+        return base.endedMicros() > (job.state() == JobState.FAILED ? job.openedMicros() : job.endedMicros());
     }
 
     private Duration delayAfter(JobRecord last) {
@@ -213,9 +206,7 @@ record WalJobRules(
         // Earlier failures must not hold up a server that works again.
         if (jobs.stream()
                         .takeWhile(job -> job.openedMicros() > hourBefore)
-                        .filter(job ->
-                                last.state() != JobState.COMPLETE
-                                        || job.state() == JobState.COMPLETE)
+                        .filter(job -> last.state() != JobState.COMPLETE || job.state() == JobState.COMPLETE)
                         .count()
                 >= MAX_JOBS_PER_HOUR) {
             return THROTTLE_DELAY;
@@ -226,8 +217,10 @@ record WalJobRules(
         if (last.state() == JobState.COMPLETE || last.state() == JobState.CANCELLED) {
             return RESTART_DELAY;
         }
-        long failures =
-                jobs.stream().takeWhile(job -> job.state() == JobState.FAILED).limit(10).count();
+        long failures = jobs.stream()
+                .takeWhile(job -> job.state() == JobState.FAILED)
+                .limit(10)
+                .count();
         Duration pause = INITIAL_RETRY_DELAY.multipliedBy(1L << Math.max(0, failures - 1));
         return pause.compareTo(MAX_RETRY_DELAY) < 0 ? pause : MAX_RETRY_DELAY;
     }
@@ -242,15 +235,12 @@ record WalJobRules(
         return jobs.stream()
                 .filter(job -> job.state() != JobState.OPEN)
                 .findFirst()
-                .flatMap(job ->
-                        switch (job.state()) {
-                            case FAILED -> Optional.of(job.message());
-                            case COMPLETE_WITH_WARNINGS ->
-                                    Optional.of(
-                                            "job %s has ended with a warning, as when the server stops"
-                                                    .formatted(job.id()));
-                            default -> Optional.empty();
-                        });
+                .flatMap(job -> switch (job.state()) {
+                    case FAILED -> Optional.of(job.message());
+                    case COMPLETE_WITH_WARNINGS ->
+                        Optional.of("job %s has ended with a warning, as when the server stops".formatted(job.id()));
+                    default -> Optional.empty();
+                });
     }
 
     /** The newest moment that a catalogued backup restores. */
@@ -258,9 +248,7 @@ record WalJobRules(
         return pieces.stream()
                 .filter(job -> !atBothSites || job.isProtected())
                 .map(job -> job.row().orElseThrow())
-                .max(
-                        Comparator.comparingLong(CatalogRecord::backupTimeMicros)
-                                .thenComparing(WalSource.BY_EXTENT))
+                .max(Comparator.comparingLong(CatalogRecord::backupTimeMicros).thenComparing(WalSource.BY_EXTENT))
                 .map(row -> WalSource.coveredUntil(row.optional()));
     }
 }

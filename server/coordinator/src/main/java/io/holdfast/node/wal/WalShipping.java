@@ -136,9 +136,7 @@ public final class WalShipping {
                 for (Site machine : MACHINES) {
                     WalJobRules rules = all.forMachine(machine, client.view());
                     rules.jobs().stream().limit(1).forEach(job -> newest.add(job.id()));
-                    attempt(
-                            client.id(),
-                            () -> resume(queries, client, machine, rules, startBackup));
+                    attempt(client.id(), () -> resume(queries, client, machine, rules, startBackup));
                 }
                 attempt(client.id(), () -> adoptReturned(queries, client, source));
             }
@@ -161,12 +159,10 @@ public final class WalShipping {
     }
 
     private void trackJob(StateQueries queries, JobRecord job) throws IOException {
-        boolean wanted =
-                queries.client(job.client())
-                                .filter(c ->
-                                        c.view().walSources().contains(WalJobRules.sourceOf(job)))
-                                .isPresent()
-                        && !hasServiceChanged(queries.state(), job);
+        boolean wanted = queries.client(job.client())
+                        .filter(c -> c.view().walSources().contains(WalJobRules.sourceOf(job)))
+                        .isPresent()
+                && !hasServiceChanged(queries.state(), job);
         if (!wanted
                 || hasOldKeys(queries, job)
                 || queries.state().pendingSwitchover().isPresent()) {
@@ -188,12 +184,12 @@ public final class WalShipping {
                     .findPiece(
                             queries.toPhysical(JobPlanner.output(job)).endpoint(),
                             WireCodec.chunkId(reported.getCheckpoint()))
-                    .ifPresent(piece -> domainsByJob.put(job.id(), piece.header().domain()));
+                    .ifPresent(
+                            piece -> domainsByJob.put(job.id(), piece.header().domain()));
         }
-        Optional<Endpoint> other =
-                queries.addressAt(storage, queries.activeSite().peer())
-                        .filter(there ->
-                                !queries.currentAddress(storage).equals(Optional.of(there)));
+        Optional<Endpoint> other = queries.addressAt(
+                        storage, queries.activeSite().peer())
+                .filter(there -> !queries.currentAddress(storage).equals(Optional.of(there)));
         // The other site adopts a checkpoint only of a job that it knows.
         if (!pending.isEmpty()
                 && other.isPresent()
@@ -227,8 +223,7 @@ public final class WalShipping {
         return MachinesInService.addressedMachine(client.view(), queries.activeSite());
     }
 
-    private static boolean allowsAutomaticBase(
-            StateQueries queries, Client client, WalJobRules rules) {
+    private static boolean allowsAutomaticBase(StateQueries queries, Client client, WalJobRules rules) {
         return WalJobRules.of(queries.state(), client.id(), WalSource.of(rules.server()))
                 .isActiveMachineBackedUp(client.view(), queries.state().epoch());
     }
@@ -240,9 +235,8 @@ public final class WalShipping {
                 && queries.client(job.client())
                         .filter(client -> !queries.domainKey(client).domain().equals(domain))
                         .flatMap(client -> queries.state().resource(client.id()))
-                        .filter(stored ->
-                                DedupDomainMoveSender.deliverableMove(queries, stored.resource())
-                                        .isPresent())
+                        .filter(stored -> DedupDomainMoveSender.deliverableMove(queries, stored.resource())
+                                .isPresent())
                         .isPresent();
     }
 
@@ -252,10 +246,9 @@ public final class WalShipping {
                 .filter(job -> job.state() != JobState.OPEN)
                 .limit(1)
                 .anyMatch(job -> {
-                    Outcome outcome =
-                            progressTracker.hasOutcome(job.id())
-                                    ? progressTracker.viewFromMemory(job.id()).outcome()
-                                    : null;
+                    Outcome outcome = progressTracker.hasOutcome(job.id())
+                            ? progressTracker.viewFromMemory(job.id()).outcome()
+                            : null;
                     return hasOldKeys(queries, job)
                             || outcome != null && outcome.getTotals().getNeedsBaseBackup();
                 });
@@ -265,18 +258,16 @@ public final class WalShipping {
         return rules.interruptedJob().filter(job -> !adoptedJobs.contains(job.id()));
     }
 
-    private void adoptReturned(StateQueries queries, Client client, String source)
-            throws IOException {
+    private void adoptReturned(StateQueries queries, Client client, String source) throws IOException {
         for (DivergenceReport report : recentReturns(queries.state())) {
             Return key = new Return(report.lineage(), report.lastIndex(), client.id());
             List<PieceHeader> found = awaitedCheckpoints.get(key);
             if (found == null) {
-                found =
-                        adopter.findReturned(
-                                queries,
-                                report,
-                                client.id(),
-                                JobPlanner.location(plan(queries, client, source)).endpoint());
+                found = adopter.findReturned(
+                        queries,
+                        report,
+                        client.id(),
+                        JobPlanner.location(plan(queries, client, source)).endpoint());
             }
             List<PieceHeader> awaited = new ArrayList<>();
             for (PieceHeader checkpoint : found) {
@@ -292,8 +283,7 @@ public final class WalShipping {
     private List<DivergenceReport> recentReturns(ClusterState state) {
         return state.divergenceReports().stream()
                 .filter(_ -> state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC)
-                .filter(report ->
-                        clock.millis() - report.timeMicros() / 1000 < MAX_RETURN_AGE.toMillis())
+                .filter(report -> clock.millis() - report.timeMicros() / 1000 < MAX_RETURN_AGE.toMillis())
                 .toList();
     }
 
@@ -303,11 +293,7 @@ public final class WalShipping {
     }
 
     private void resume(
-            StateQueries queries,
-            Client client,
-            Site machine,
-            WalJobRules rules,
-            Consumer<Requests.Backup> startBackup)
+            StateQueries queries, Client client, Site machine, WalJobRules rules, Consumer<Requests.Backup> startBackup)
             throws IOException {
         String source = WalSource.of(rules.server());
         ClusterState state = queries.state();
@@ -335,26 +321,16 @@ public final class WalShipping {
             return;
         }
         boolean needsBase = needsBase(queries, rules);
-        if (needsBase
-                && !isOther
-                && allowsAutomaticBase(queries, client, rules)
-                && rules.isBaseDue(clock.instant())) {
-            LOG.info(
-                    "Client {} gets a base backup, since {} cannot be continued",
-                    client.name(),
-                    source);
-            startBackup.accept(
-                    new Requests.Backup(client.name(), WalSource.baseOf(source), "full", null));
-        } else if (!(needsBase && rules.isBaseRunning())
-                && rules.isDue(state.epoch(), clock.instant())) {
+        if (needsBase && !isOther && allowsAutomaticBase(queries, client, rules) && rules.isBaseDue(clock.instant())) {
+            LOG.info("Client {} gets a base backup, since {} cannot be continued", client.name(), source);
+            startBackup.accept(new Requests.Backup(client.name(), WalSource.baseOf(source), "full", null));
+        } else if (!(needsBase && rules.isBaseRunning()) && rules.isDue(state.epoch(), clock.instant())) {
             Job job = plan(queries, client, source);
             JobPlanner.requireRunnable(queries, client, job);
             if (isOther) {
                 job = JobMachine.onOtherMachine(job, Moment.at(clock.instant()).micros());
             }
-            stateStore.submit(
-                    new StateCommand.JobOpened(job, "backup", client.id(), WalSource.LEVEL),
-                    job.id());
+            stateStore.submit(new StateCommand.JobOpened(job, "backup", client.id(), WalSource.LEVEL), job.id());
             jobRunner.follow(job.id());
         }
     }
@@ -376,25 +352,16 @@ public final class WalShipping {
 
     private ClientView.Wal view(StateQueries queries, Client client, String source) {
         WalJobRules all = WalJobRules.of(queries.state(), client.id(), source);
-        WalJobRules serving =
-                all.forMachine(
-                        machineInService(queries.state(), client.id(), source), client.view());
-        WalJobRules rules =
-                serving.openJob().isPresent()
-                        ? serving
-                        : all.forMachine(addressedMachine(queries, client), client.view());
+        WalJobRules serving = all.forMachine(machineInService(queries.state(), client.id(), source), client.view());
+        WalJobRules rules = serving.openJob().isPresent()
+                ? serving
+                : all.forMachine(addressedMachine(queries, client), client.view());
         Optional<WalProgress> live = rules.openJob().map(job -> progressByJob.get(job.id()));
         Double stored = lagSeconds(live, WalProgress::storedUntil, all.coveredUntil(false));
-        Optional<String> problem =
-                queries.noBackupReason(client, queries.activeSite())
-                        .or(() ->
-                                live.isEmpty()
-                                        ? blockingReason(queries, client, rules)
-                                        : Optional.empty())
-                        .or(() ->
-                                Optional.of("no job has stored any for minutes")
-                                        .filter(_ ->
-                                                stored != null && stored > MAX_LAG.toSeconds()));
+        Optional<String> problem = queries.noBackupReason(client, queries.activeSite())
+                .or(() -> live.isEmpty() ? blockingReason(queries, client, rules) : Optional.empty())
+                .or(() -> Optional.of("no job has stored any for minutes")
+                        .filter(_ -> stored != null && stored > MAX_LAG.toSeconds()));
         return new ClientView.Wal(
                 WalSource.baseOf(source),
                 stored,
@@ -406,20 +373,16 @@ public final class WalShipping {
     /** Whether a client has stored WAL that is not a backup yet, because its job was interrupted. */
     private boolean isAdoptionPending(ClusterState state, Client client, WalJobRules rules) {
         return MACHINES.stream()
-                        .anyMatch(machine ->
-                                jobToAdopt(rules.forMachine(machine, client.view())).isPresent())
+                        .anyMatch(machine -> jobToAdopt(rules.forMachine(machine, client.view()))
+                                .isPresent())
                 || recentReturns(state).stream()
-                        .map(report ->
-                                new Return(report.lineage(), report.lastIndex(), client.id()))
+                        .map(report -> new Return(report.lineage(), report.lastIndex(), client.id()))
                         .anyMatch(key -> !List.of().equals(awaitedCheckpoints.get(key)));
     }
 
-    private Optional<String> blockingReason(
-            StateQueries queries, Client client, WalJobRules rules) {
+    private Optional<String> blockingReason(StateQueries queries, Client client, WalJobRules rules) {
         boolean hasTakenOver =
-                rules.jobs().isEmpty()
-                        && rules.bases().isEmpty()
-                        && addressedMachine(queries, client) == Site.DR;
+                rules.jobs().isEmpty() && rules.bases().isEmpty() && addressedMachine(queries, client) == Site.DR;
         if (!needsBase(queries, rules) && !hasTakenOver) {
             return rules.blockingReason();
         }
@@ -429,31 +392,23 @@ public final class WalShipping {
         } else if (rules.isBaseRunning()) {
             next = ", which is running";
         } else if (allowsAutomaticBase(queries, client, rules)) {
-            next =
-                    ", which starts by itself"
-                            + rules.failedBase()
-                                    .map(job ->
-                                            ". The last attempt has failed; see: holdfast jobs "
-                                                    + job.id())
-                                    .orElse("");
+            next = ", which starts by itself"
+                    + rules.failedBase()
+                            .map(job -> ". The last attempt has failed; see: holdfast jobs " + job.id())
+                            .orElse("");
         } else {
             next =
                     ". The newest one is of the client's other machine. Once this one has the right data: holdfast backup "
                             + client.name();
         }
-        String why =
-                rules.jobs().stream().limit(1).anyMatch(job -> hasOldKeys(queries, job))
-                        ? "The client has new keys. WAL is shipped again after a new base backup"
-                        : rules.blockingReason()
-                                .filter(_ -> !hasTakenOver)
-                                .orElse("It needs a new base backup");
+        String why = rules.jobs().stream().limit(1).anyMatch(job -> hasOldKeys(queries, job))
+                ? "The client has new keys. WAL is shipped again after a new base backup"
+                : rules.blockingReason().filter(_ -> !hasTakenOver).orElse("It needs a new base backup");
         return Optional.of(why + next);
     }
 
     private @Nullable Double lagSeconds(
-            Optional<WalProgress> live,
-            Function<WalProgress, Optional<Instant>> until,
-            Optional<Instant> catalogued) {
+            Optional<WalProgress> live, Function<WalProgress, Optional<Instant>> until, Optional<Instant> catalogued) {
         return live.flatMap(until)
                 .or(() -> catalogued)
                 .map(moment ->

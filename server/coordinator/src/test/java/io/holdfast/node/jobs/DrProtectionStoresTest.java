@@ -13,7 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class DrProtectionStoresTest {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     @Test
     void aRevokedClientsPieceMustBeAtTheActiveSiteToo() throws Exception {
@@ -21,13 +22,14 @@ class DrProtectionStoresTest {
             RealSites.Piece piece = sites.completed(1);
             sites.cluster.apply(sites.cluster.revocation(TestCluster.CRIT));
             sites.dr.stores(piece);
-            DrProtectionRecorder marker =
-                    new DrProtectionRecorder(sites.lead(), sites.peers(), () -> false);
+            DrProtectionRecorder marker = new DrProtectionRecorder(sites.lead(), sites.peers(), () -> false);
             List<JobRecord> waiting = sites.cluster.state().unprotectedPieces();
 
-            assertThat(marker.storedAtBothSites(sites.cluster.lookup(), waiting)).isEmpty();
+            assertThat(marker.storedAtBothSites(sites.cluster.lookup(), waiting))
+                    .isEmpty();
             sites.local.stores(piece);
-            assertThat(marker.storedAtBothSites(sites.cluster.lookup(), waiting)).hasSize(1);
+            assertThat(marker.storedAtBothSites(sites.cluster.lookup(), waiting))
+                    .hasSize(1);
         }
     }
 }

@@ -121,7 +121,9 @@ class JobRunnerTest {
     private static final String NODE = "127.10.11.44";
     private static final TestPki PKI = new TestPki(TestCluster.CLUSTER);
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private final List<AutoCloseable> open = new ArrayList<>();
     private final List<Epoch> higher = new CopyOnWriteArrayList<>();
     private final SecurityAlarmLog alarms = new SecurityAlarmLog(InstantSource.system());
@@ -141,8 +143,7 @@ class JobRunnerTest {
     private JobRunner.Preparation preparation = (_, _) -> {};
 
     /** Why the fake agent does not stop a job; null when it does. */
-    private volatile @Nullable StatusRuntimeException notStopping =
-            Status.UNIMPLEMENTED.asRuntimeException();
+    private volatile @Nullable StatusRuntimeException notStopping = Status.UNIMPLEMENTED.asRuntimeException();
 
     private CatalogDatabase catalog;
     private int storagePort;
@@ -156,40 +157,23 @@ class JobRunnerTest {
     @BeforeEach
     void serve() throws Exception {
         guard = EpochGuard.create(temp.resolve("promise"), TestCluster.FIRST);
-        catalog =
-                own(
-                        CatalogDatabase.open(
-                                CatalogDatabaseConfig.embedded(
-                                        Files.createDirectory(temp.resolve("catalog")))));
+        catalog = own(
+                CatalogDatabase.open(CatalogDatabaseConfig.embedded(Files.createDirectory(temp.resolve("catalog")))));
         TlsMaterial storage = PKI.of(PeerIdentity.STORAGE_ROLE, "l1");
-        StorageService service =
-                own(
-                        new StorageService(
-                                store,
-                                guard,
-                                storage,
-                                () -> Set.of("127.10.11.45"),
-                                StorageLimits.DEFAULT,
-                                alarms));
-        storagePort =
-                own(GrpcServerHost.builder(storage)
-                                .listen(new InetSocketAddress(NODE, 0))
-                                .service(service, StorageService.ROLES)
-                                .service(new Ending(service))
-                                .start())
-                        .port();
-        catalogPort =
-                own(GrpcServerHost.builder(node)
-                                .listen(new InetSocketAddress(NODE, 0))
-                                .service(
-                                        new CatalogService(
-                                                catalog,
-                                                TestCluster.CLUSTER,
-                                                guard,
-                                                PiecePresenceCheck.ACCEPT_ALL,
-                                                alarms))
-                                .start())
-                        .port();
+        StorageService service = own(
+                new StorageService(store, guard, storage, () -> Set.of("127.10.11.45"), StorageLimits.DEFAULT, alarms));
+        storagePort = own(GrpcServerHost.builder(storage)
+                        .listen(new InetSocketAddress(NODE, 0))
+                        .service(service, StorageService.ROLES)
+                        .service(new Ending(service))
+                        .start())
+                .port();
+        catalogPort = own(GrpcServerHost.builder(node)
+                        .listen(new InetSocketAddress(NODE, 0))
+                        .service(new CatalogService(
+                                catalog, TestCluster.CLUSTER, guard, PiecePresenceCheck.ACCEPT_ALL, alarms))
+                        .start())
+                .port();
     }
 
     @AfterEach
@@ -209,8 +193,7 @@ class JobRunnerTest {
         return backups(1, certificate, agent);
     }
 
-    private RaftClusterStateStore backups(int jobs, TlsMaterial certificate, Agent agent)
-            throws Exception {
+    private RaftClusterStateStore backups(int jobs, TlsMaterial certificate, Agent agent) throws Exception {
         return follow(
                 cluster -> {
                     for (int i = 1; i <= jobs; i++) {
@@ -221,61 +204,28 @@ class JobRunnerTest {
                 agent);
     }
 
-    private RaftClusterStateStore follow(
-            Consumer<TestCluster> jobs, TlsMaterial certificate, Agent agent) throws Exception {
-        int port =
-                own(GrpcServerHost.builder(certificate)
-                                .listen(new InetSocketAddress("127.10.11.22", 0))
-                                .service(new Fake(agent, chatter, notStopping))
-                                .start())
-                        .port();
-        TestCluster cluster =
-                TestCluster.create()
-                        .put(
-                                TestCluster.client("crit", "127.10.11.22:" + port, "")
-                                        .toResource(TestCluster.CRIT))
-                        .put(
-                                new DeviceResource(
-                                                "disk",
-                                                "127.10.11.45",
-                                                Endpoint.of(NODE, storagePort),
-                                                TestCluster.LOCATION)
-                                        .toResource(new UUID(0x64, 2)))
-                        .put(
-                                new CatalogResource("main", Endpoint.of(NODE, catalogPort), false)
-                                        .toResource(new UUID(0xca, 1)));
+    private RaftClusterStateStore follow(Consumer<TestCluster> jobs, TlsMaterial certificate, Agent agent)
+            throws Exception {
+        int port = own(GrpcServerHost.builder(certificate)
+                        .listen(new InetSocketAddress("127.10.11.22", 0))
+                        .service(new Fake(agent, chatter, notStopping))
+                        .start())
+                .port();
+        TestCluster cluster = TestCluster.create()
+                .put(TestCluster.client("crit", "127.10.11.22:" + port, "").toResource(TestCluster.CRIT))
+                .put(new DeviceResource("disk", "127.10.11.45", Endpoint.of(NODE, storagePort), TestCluster.LOCATION)
+                        .toResource(new UUID(0x64, 2)))
+                .put(new CatalogResource("main", Endpoint.of(NODE, catalogPort), false).toResource(new UUID(0xca, 1)));
         jobs.accept(cluster);
         raft = raft();
         seed(raft, cluster);
-        RaftClusterStateStore log =
-                new RaftClusterStateStore(
-                        raft,
-                        TestCluster.LOCAL_LINEAGE,
-                        guard::max,
-                        higher::add,
-                        alarms,
-                        MixedVersionGuard.NONE);
-        peers =
-                own(
-                        new NodeRpcClients(
-                                node,
-                                guard::max,
-                                TestCluster::mbr,
-                                alarms,
-                                InstantSource.system(),
-                                ClusterState::empty));
+        RaftClusterStateStore log = new RaftClusterStateStore(
+                raft, TestCluster.LOCAL_LINEAGE, guard::max, higher::add, alarms, MixedVersionGuard.NONE);
+        peers = own(new NodeRpcClients(
+                node, guard::max, TestCluster::mbr, alarms, InstantSource.system(), ClusterState::empty));
         journal = new JobProgressTracker(temp.resolve("logs"), InstantSource.system());
-        JobRunner runner =
-                own(
-                        new JobRunner(
-                                log,
-                                peers,
-                                journal,
-                                alarms,
-                                () -> true,
-                                preparation,
-                                lostAfter,
-                                () -> agentLostAfter));
+        JobRunner runner = own(
+                new JobRunner(log, peers, journal, alarms, () -> true, preparation, lostAfter, () -> agentLostAfter));
         eventually("the record is here", () -> log.isLeader() && log.state().isSeeded());
         runner.start();
         leader = runner;
@@ -289,26 +239,22 @@ class JobRunnerTest {
             port = socket.getLocalPort();
         }
         Path folder = temp.resolve("raft");
-        RaftHost raft =
-                own(
-                        RaftHost.start(
-                                "l1",
-                                RaftStorageIncarnation.readOrCreate(folder, UUID::randomUUID),
-                                folder,
-                                Endpoint.of(NODE, port),
-                                node,
-                                RaftSettings.LOOPBACK,
-                                InstantSource.system(),
-                                why -> {}));
-        raft.createLineage(
-                new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.localMember(true, 1))));
+        RaftHost raft = own(RaftHost.start(
+                "l1",
+                RaftStorageIncarnation.readOrCreate(folder, UUID::randomUUID),
+                folder,
+                Endpoint.of(NODE, port),
+                node,
+                RaftSettings.LOOPBACK,
+                InstantSource.system(),
+                why -> {}));
+        raft.createLineage(new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.localMember(true, 1))));
         return raft;
     }
 
     private static void seed(RaftHost raft, TestCluster cluster) throws Exception {
         StateCommand.EpochChange first =
-                StateCommand.EpochChange.first(
-                        TestCluster.FIRST, TestCluster.LOCAL_LINEAGE, "init");
+                StateCommand.EpochChange.first(TestCluster.FIRST, TestCluster.LOCAL_LINEAGE, "init");
         Polling.seed(raft, TestCluster.LOCAL_LINEAGE, SeedSnapshot.of(cluster.state(), first));
     }
 
@@ -342,10 +288,7 @@ class JobRunnerTest {
             Outcome outcome;
             try {
                 outcome =
-                        (cancelled
-                                        ? Outcome.newBuilder().setState(Outcome.State.CANCELLED)
-                                        : agent.run(order))
-                                .build();
+                        (cancelled ? Outcome.newBuilder().setState(Outcome.State.CANCELLED) : agent.run(order)).build();
             } catch (Exception e) {
                 events.onError(RpcErrors.fromHandler(e));
                 return;
@@ -369,8 +312,7 @@ class JobRunnerTest {
         }
 
         @Override
-        public void acknowledge(
-                AcknowledgeRequest request, StreamObserver<AcknowledgeReply> reply) {
+        public void acknowledge(AcknowledgeRequest request, StreamObserver<AcknowledgeReply> reply) {
             reply.onNext(AcknowledgeReply.getDefaultInstance());
             reply.onCompleted();
         }
@@ -386,10 +328,9 @@ class JobRunnerTest {
 
         @Override
         public void endJobs(EndJobsRequest request, StreamObserver<EndJobsReply> reply) {
-            reply.onNext(
-                    EndJobsReply.newBuilder()
-                            .addAllSent(storage.endJobs(WireCodec.uuids(request.getJobs(), 1)))
-                            .build());
+            reply.onNext(EndJobsReply.newBuilder()
+                    .addAllSent(storage.endJobs(WireCodec.uuids(request.getJobs(), 1)))
+                    .build());
             reply.onCompleted();
         }
     }
@@ -402,8 +343,7 @@ class JobRunnerTest {
     })
     void aRestoreSaysWhatTheCatalogKnowsUnlessTheManifestListsTheOmissions(
             String field, long listed, JobState state, String message) throws Exception {
-        JobRecord restore =
-                endedRestore(cluster -> openRestore(cluster, Map.of(field, "3")), listed);
+        JobRecord restore = endedRestore(cluster -> openRestore(cluster, Map.of(field, "3")), listed);
         assertThat(restore.message()).matches(message);
         assertThat(restore.state()).isEqualTo(state);
     }
@@ -418,37 +358,21 @@ class JobRunnerTest {
         "lacks, postgres://shop, 0, COMPLETE, ''"
     })
     void aSystemsRestoreWarnsOfFoldersWithoutTheirCurrentFiles(
-            String field, String value, long listed, JobState state, String message)
-            throws Exception {
+            String field, String value, long listed, JobState state, String message) throws Exception {
         Map<String, String> fields =
-                Map.of(
-                        CatalogRecord.SOURCES,
-                        "/\n/srv\npostgres://shop\nrescue://system",
-                        field,
-                        value);
-        JobRecord restore =
-                endedRestore(
-                        cluster ->
-                                openRestore(
-                                        cluster,
-                                        fields,
-                                        ClientResource.RESCUE_SOURCE,
-                                        "rescue:/system"),
-                        listed);
+                Map.of(CatalogRecord.SOURCES, "/\n/srv\npostgres://shop\nrescue://system", field, value);
+        JobRecord restore = endedRestore(
+                cluster -> openRestore(cluster, fields, ClientResource.RESCUE_SOURCE, "rescue:/system"), listed);
         assertThat(restore.message()).matches(message);
         assertThat(restore.state()).isEqualTo(state);
     }
 
     /** Runs a restore that its agent completes, with {@code leftOut} omissions in the manifest. */
     private JobRecord endedRestore(Consumer<TestCluster> restore, long leftOut) throws Exception {
-        return ended(
-                follow(
-                        restore,
-                        crit(),
-                        _ ->
-                                Outcome.newBuilder()
-                                        .setState(Outcome.State.COMPLETED)
-                                        .setLeftOut(leftOut)));
+        return ended(follow(
+                restore,
+                crit(),
+                _ -> Outcome.newBuilder().setState(Outcome.State.COMPLETED).setLeftOut(leftOut)));
     }
 
     private void openRestore(TestCluster cluster, Map<String, String> fieldsOfBackup) {
@@ -456,28 +380,22 @@ class JobRunnerTest {
     }
 
     private void openRestore(
-            TestCluster cluster,
-            Map<String, String> fieldsOfBackup,
-            String target,
-            @Nullable String from) {
+            TestCluster cluster, Map<String, String> fieldsOfBackup, String target, @Nullable String from) {
         JobRecord backup = cluster.complete(cluster.backup(TestCluster.CRIT, 2), 7, fieldsOfBackup);
         CatalogRecord row = backup.row().orElseThrow();
-        assertThatCode(() ->
-                        catalog.record(
-                                TestCluster.FIRST,
-                                new CatalogRow(row, backup.pieceHeader().orElseThrow())))
+        assertThatCode(() -> catalog.record(
+                        TestCluster.FIRST,
+                        new CatalogRow(row, backup.pieceHeader().orElseThrow())))
                 .doesNotThrowAnyException();
-        var _ =
-                cluster.open(
-                        JobPlanner.restore(
-                                row,
-                                cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
-                                RestoreSpec.to(target)
-                                        .withPaths(Objects.toString(from, ""), List.of()),
-                                TestCluster.jobId(1)),
-                        "restore",
-                        TestCluster.CRIT,
-                        "");
+        var _ = cluster.open(
+                JobPlanner.restore(
+                        row,
+                        cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
+                        RestoreSpec.to(target).withPaths(Objects.toString(from, ""), List.of()),
+                        TestCluster.jobId(1)),
+                "restore",
+                TestCluster.CRIT,
+                "");
     }
 
     private static Outcome.Builder completed(ChunkId header) {
@@ -500,42 +418,31 @@ class JobRunnerTest {
         }
         byte[] node = root.frame();
         PieceFields fields = order.getBackup().getFields();
-        PieceHeader header =
-                PieceHeader.seal(
-                        new CatalogRecord(
-                                WireCodec.uuid(order.getBackup().getPiece(), "piece"),
-                                WireCodec.uuid(fields.getClient(), "client"),
-                                fields.getClientName(),
-                                fields.getDataPiece(),
-                                fields.getType(),
-                                fields.getOwner(),
-                                fields.getLocation(),
-                                fields.getBackupTimeMicros(),
-                                fields.getExpiryMicros(),
-                                0,
-                                fields.getOriginCatalog(),
-                                fields.getOptionalMap()),
-                        WireCodec.uuid(order.getJob(), "job"),
-                        part,
-                        Chunking.DEFAULT,
-                        root.reference(),
-                        keys);
+        PieceHeader header = PieceHeader.seal(
+                new CatalogRecord(
+                        WireCodec.uuid(order.getBackup().getPiece(), "piece"),
+                        WireCodec.uuid(fields.getClient(), "client"),
+                        fields.getClientName(),
+                        fields.getDataPiece(),
+                        fields.getType(),
+                        fields.getOwner(),
+                        fields.getLocation(),
+                        fields.getBackupTimeMicros(),
+                        fields.getExpiryMicros(),
+                        0,
+                        fields.getOriginCatalog(),
+                        fields.getOptionalMap()),
+                WireCodec.uuid(order.getJob(), "job"),
+                part,
+                Chunking.DEFAULT,
+                root.reference(),
+                keys);
         ManagedChannel channel =
-                GrpcTls.channel(
-                        Endpoint.of(NODE, storagePort),
-                        as,
-                        PeerIdentity.STORAGE_ROLE,
-                        "l1",
-                        alarms);
+                GrpcTls.channel(Endpoint.of(NODE, storagePort), as, PeerIdentity.STORAGE_ROLE, "l1", alarms);
         try {
-            StorageClient client =
-                    new StorageClient(channel, order::getContext, StorageClient.Options.DEFAULT);
-            StorageSession session =
-                    client.openSession(
-                            WireCodec.uuid(order.getJob(), "job"),
-                            order.getOutput(),
-                            Purpose.BACKUP,
-                            order.getTicket());
+            StorageClient client = new StorageClient(channel, order::getContext, StorageClient.Options.DEFAULT);
+            StorageSession session = client.openSession(
+                    WireCodec.uuid(order.getJob(), "job"), order.getOutput(), Purpose.BACKUP, order.getTicket());
             try (StorageClient.PutStream put = client.put(session)) {
                 put.put(node);
                 put.finish();
@@ -548,11 +455,10 @@ class JobRunnerTest {
     }
 
     private void assertAlarm(String subject, String kind) {
-        assertThat(alarms.alarms())
-                .anySatisfy(alarm -> {
-                    assertThat(alarm.subject()).isEqualTo(subject);
-                    assertThat(alarm.kind()).isEqualTo(kind);
-                });
+        assertThat(alarms.alarms()).anySatisfy(alarm -> {
+            assertThat(alarm.subject()).isEqualTo(subject);
+            assertThat(alarm.kind()).isEqualTo(kind);
+        });
     }
 
     @Test
@@ -569,65 +475,52 @@ class JobRunnerTest {
     @Test
     void whatAJobHasSentIsCountedByItsStorageAndItsTicketEndsWithIt() throws Exception {
         List<JobOrder> orders = new CopyOnWriteArrayList<>();
-        JobRecord job =
-                ended(
-                        backup(
-                                crit(),
-                                order -> {
-                                    orders.add(order);
-                                    store(crit(), order, true);
-                                    return Outcome.newBuilder()
-                                            .setState(Outcome.State.FAILED)
-                                            .setTotals(
-                                                    Progress.newBuilder().setBytesStored(1L << 45));
-                                }));
+        JobRecord job = ended(backup(crit(), order -> {
+            orders.add(order);
+            store(crit(), order, true);
+            return Outcome.newBuilder()
+                    .setState(Outcome.State.FAILED)
+                    .setTotals(Progress.newBuilder().setBytesStored(1L << 45));
+        }));
 
         assertThat(job.totals().bytesStored()).as("one small node").isBetween(1L, 200L);
-        assertThatThrownBy(() -> store(crit(), orders.getFirst()))
-                .hasMessageContaining("has ended");
+        assertThatThrownBy(() -> store(crit(), orders.getFirst())).hasMessageContaining("has ended");
     }
 
     @Test
     void whoHasUsedUpHisQuotaGetsNoTicket() throws Exception {
-        RaftClusterStateStore log =
-                follow(
-                        cluster -> {
-                            cluster.set(TestCluster.CRIT, Map.of("quota", "1MB"));
-                            cluster.pass(
-                                    Duration.between(
-                                            Instant.ofEpochMilli(cluster.now() / 1000),
-                                            Instant.now()));
-                            cluster.apply(
-                                    new StateCommand.JobEnded(
-                                            cluster.backup(TestCluster.CRIT, 2).id(),
-                                            JobState.FAILED,
-                                            Optional.empty(),
-                                            Optional.empty(),
-                                            JobTotals.NONE.withBytesStored(1_000_000),
-                                            "",
-                                            Optional.empty()));
-                            var _ = cluster.backup(TestCluster.CRIT, 1);
-                        },
-                        crit(),
-                        order -> completed(store(crit(), order)));
+        RaftClusterStateStore log = follow(
+                cluster -> {
+                    cluster.set(TestCluster.CRIT, Map.of("quota", "1MB"));
+                    cluster.pass(Duration.between(Instant.ofEpochMilli(cluster.now() / 1000), Instant.now()));
+                    cluster.apply(new StateCommand.JobEnded(
+                            cluster.backup(TestCluster.CRIT, 2).id(),
+                            JobState.FAILED,
+                            Optional.empty(),
+                            Optional.empty(),
+                            JobTotals.NONE.withBytesStored(1_000_000),
+                            "",
+                            Optional.empty()));
+                    var _ = cluster.backup(TestCluster.CRIT, 1);
+                },
+                crit(),
+                order -> completed(store(crit(), order)));
 
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
-        assertThat(job(log).message())
-                .contains("has used up its quota", "holdfast client set crit --quota");
+        assertThat(job(log).message()).contains("has used up its quota", "holdfast client set crit --quota");
     }
 
     @Test
     void aJobThatIsCancelledInItsPushEndsThatAndDoesNotBegin() throws Exception {
         CountDownLatch pushes = new CountDownLatch(1);
         notStopping = null;
-        preparation =
-                (_, _) -> {
-                    CountDownLatch stopped = new CountDownLatch(1);
-                    Context.current().addListener(_ -> stopped.countDown(), Runnable::run);
-                    pushes.countDown();
-                    stopped.await();
-                    throw new ApiException(ApiException.Kind.REFUSED, "no method", "");
-                };
+        preparation = (_, _) -> {
+            CountDownLatch stopped = new CountDownLatch(1);
+            Context.current().addListener(_ -> stopped.countDown(), Runnable::run);
+            pushes.countDown();
+            stopped.await();
+            throw new ApiException(ApiException.Kind.REFUSED, "no method", "");
+        };
         TlsMaterial crit = crit();
         RaftClusterStateStore log = backup(crit, order -> completed(store(crit, order)));
         pushes.await();
@@ -641,13 +534,8 @@ class JobRunnerTest {
     @Test
     void whatAnAgentCallsTheRootIsNotAsked() throws Exception {
         TlsMaterial crit = crit();
-        JobRecord job =
-                ended(
-                        backup(
-                                crit,
-                                order ->
-                                        completed(store(crit, order))
-                                                .setRoot(ByteString.copyFrom(new byte[60_000]))));
+        JobRecord job = ended(
+                backup(crit, order -> completed(store(crit, order)).setRoot(ByteString.copyFrom(new byte[60_000]))));
         assertThat(job.state()).isEqualTo(JobState.COMPLETE);
         assertThat(job.row().orElseThrow().optional().get("root")).hasSize(64);
     }
@@ -656,18 +544,11 @@ class JobRunnerTest {
     @Test
     void ofALongStoryTheBeginningIsKept() throws Exception {
         String story = "x".repeat(900_000);
-        JobRecord job =
-                ended(
-                        backup(
-                                crit(),
-                                order ->
-                                        Outcome.newBuilder()
-                                                .setState(Outcome.State.FAILED)
-                                                .setMessage(story)));
+        JobRecord job = ended(backup(
+                crit(),
+                order -> Outcome.newBuilder().setState(Outcome.State.FAILED).setMessage(story)));
         assertThat(job.state()).isEqualTo(JobState.FAILED);
-        assertThat(job.message())
-                .hasSizeBetween(
-                        AgentReportTruncator.MAX_CHARS, AgentReportTruncator.MAX_CHARS + 100);
+        assertThat(job.message()).hasSizeBetween(AgentReportTruncator.MAX_CHARS, AgentReportTruncator.MAX_CHARS + 100);
     }
 
     @Test
@@ -675,16 +556,12 @@ class JobRunnerTest {
         AtomicInteger now = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
         CyclicBarrier together = new CyclicBarrier(JobSlots.MAX_JOBS_PER_CLIENT);
-        RaftClusterStateStore log =
-                backups(
-                        2 * JobSlots.MAX_JOBS_PER_CLIENT,
-                        crit(),
-                        order -> {
-                            most.accumulateAndGet(now.incrementAndGet(), Math::max);
-                            together.await();
-                            now.decrementAndGet();
-                            return Outcome.newBuilder().setState(Outcome.State.FAILED);
-                        });
+        RaftClusterStateStore log = backups(2 * JobSlots.MAX_JOBS_PER_CLIENT, crit(), order -> {
+            most.accumulateAndGet(now.incrementAndGet(), Math::max);
+            together.await();
+            now.decrementAndGet();
+            return Outcome.newBuilder().setState(Outcome.State.FAILED);
+        });
         eventually("all have ended", () -> log.state().openJobs().isEmpty());
         assertThat(most).hasValue(JobSlots.MAX_JOBS_PER_CLIENT);
     }
@@ -694,25 +571,19 @@ class JobRunnerTest {
         notStopping = null;
         Set<UUID> begun = ConcurrentHashMap.newKeySet();
         CountDownLatch end = new CountDownLatch(1);
-        RaftClusterStateStore log =
-                backups(
-                        JobSlots.MAX_JOBS_PER_CLIENT + 1,
-                        crit(),
-                        order -> {
-                            begun.add(WireCodec.uuid(order.getJob(), "job"));
-                            end.await();
-                            return Outcome.newBuilder().setState(Outcome.State.FAILED);
-                        });
+        RaftClusterStateStore log = backups(JobSlots.MAX_JOBS_PER_CLIENT + 1, crit(), order -> {
+            begun.add(WireCodec.uuid(order.getJob(), "job"));
+            end.await();
+            return Outcome.newBuilder().setState(Outcome.State.FAILED);
+        });
         eventually(
                 "one job waits",
-                () ->
-                        begun.size() == JobSlots.MAX_JOBS_PER_CLIENT
-                                && leader.waitReasons().count() == 1);
-        JobRecord waiting =
-                log.state().openJobs().stream()
-                        .filter(job -> !begun.contains(job.id()))
-                        .findFirst()
-                        .orElseThrow();
+                () -> begun.size() == JobSlots.MAX_JOBS_PER_CLIENT
+                        && leader.waitReasons().count() == 1);
+        JobRecord waiting = log.state().openJobs().stream()
+                .filter(job -> !begun.contains(job.id()))
+                .findFirst()
+                .orElseThrow();
 
         leader.cancel(waiting);
 
@@ -727,24 +598,17 @@ class JobRunnerTest {
     /** Else it would go on for ever, twice a second, until the record has no other jobs. */
     @Test
     void withoutAPlannedMoveNoneStopsABackupAgainAndAgain() throws Exception {
-        RaftClusterStateStore log =
-                follow(
-                        cluster -> {
-                            JobRecord first =
-                                    cluster.end(
-                                            cluster.backup(TestCluster.CRIT, 1),
-                                            JobState.CHECKPOINTED,
-                                            "");
-                            cluster.apply(
-                                    JobDrainPlanner.successor(
-                                            cluster.lookup(),
-                                            first,
-                                            cluster.lookup().client("crit")));
-                        },
-                        crit(),
-                        order -> Outcome.newBuilder().setState(Outcome.State.CHECKPOINTED));
+        RaftClusterStateStore log = follow(
+                cluster -> {
+                    JobRecord first = cluster.end(cluster.backup(TestCluster.CRIT, 1), JobState.CHECKPOINTED, "");
+                    cluster.apply(JobDrainPlanner.successor(
+                            cluster.lookup(), first, cluster.lookup().client("crit")));
+                },
+                crit(),
+                order -> Outcome.newBuilder().setState(Outcome.State.CHECKPOINTED));
         eventually("the successor ends", () -> log.state().openJobs().isEmpty());
-        JobRecord successor = log.state().job(job(log).continuedBy().orElseThrow()).orElseThrow();
+        JobRecord successor =
+                log.state().job(job(log).continuedBy().orElseThrow()).orElseThrow();
         assertThat(successor.state()).isEqualTo(JobState.FAILED);
         assertThat(JobDrainPlanner.resumableBackups(log.state())).isEmpty();
         assertAlarm("client crit", SecurityAlarmSink.FALSE_REPORT);
@@ -754,14 +618,11 @@ class JobRunnerTest {
     void whatWasCancelledGetsNoSuccessorWhateverItsAgentSays() throws Exception {
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch cancelled = new CountDownLatch(1);
-        RaftClusterStateStore log =
-                backup(
-                        crit(),
-                        order -> {
-                            begun.countDown();
-                            cancelled.await();
-                            return Outcome.newBuilder().setState(Outcome.State.CHECKPOINTED);
-                        });
+        RaftClusterStateStore log = backup(crit(), order -> {
+            begun.countDown();
+            cancelled.await();
+            return Outcome.newBuilder().setState(Outcome.State.CHECKPOINTED);
+        });
         begun.await();
         assertThatThrownBy(() -> leader.cancel(job(log))).isInstanceOf(RemoteException.class);
         cancelled.countDown();
@@ -783,25 +644,19 @@ class JobRunnerTest {
     void whoDoesNotStopHoldsNobodyUp() throws Exception {
         CountDownLatch never = new CountDownLatch(1);
         CountDownLatch begun = new CountDownLatch(1);
-        RaftClusterStateStore log =
-                backup(
-                        crit(),
-                        order -> {
-                            begun.countDown();
-                            never.await();
-                            return completed(TestCluster.chunkId(7));
-                        });
+        RaftClusterStateStore log = backup(crit(), order -> {
+            begun.countDown();
+            never.await();
+            return completed(TestCluster.chunkId(7));
+        });
         begun.await();
         assertThatThrownBy(() -> leader.checkpoint(job(log))).isInstanceOf(RemoteException.class);
         leader.endTimedOutJobs(System.nanoTime());
         assertThat(job(log).state()).isEqualTo(JobState.OPEN);
-        eventually(
-                "the job ends without its agent",
-                () -> {
-                    leader.endTimedOutJobs(
-                            System.nanoTime() + AgentTimeouts.STOP_TIMEOUT.toNanos());
-                    return job(log).state() != JobState.OPEN;
-                });
+        eventually("the job ends without its agent", () -> {
+            leader.endTimedOutJobs(System.nanoTime() + AgentTimeouts.STOP_TIMEOUT.toNanos());
+            return job(log).state() != JobState.OPEN;
+        });
         assertThat(job(log).state()).isEqualTo(JobState.CHECKPOINTED);
         assertThat(job(log).message()).contains("it may still be running");
         eventually("nobody follows it", leader::isIdle);
@@ -819,28 +674,20 @@ class JobRunnerTest {
 
     @Test
     void aBackupThatNobodyStoredConfirmsNoMachine() throws Exception {
-        RaftClusterStateStore log =
-                follow(
-                        cluster -> {
-                            cluster.apply(
-                                    MachinesInService.of(cluster.state(), TestCluster.CRIT)
-                                            .withMachineInService(
-                                                    List.of("/data"), Site.DR, 0, _ -> 0)
-                                            .toCommand());
-                            var _ =
-                                    cluster.complete(
-                                            cluster.backup(TestCluster.CRIT, 2),
-                                            7,
-                                            Map.of(BackupFacts.STAND_IN, "true"));
-                            var _ = cluster.backup(TestCluster.CRIT, 1);
-                        },
-                        crit(),
-                        _ -> completed(TestCluster.chunkId(7)).addUpToDate("/data"));
+        RaftClusterStateStore log = follow(
+                cluster -> {
+                    cluster.apply(MachinesInService.of(cluster.state(), TestCluster.CRIT)
+                            .withMachineInService(List.of("/data"), Site.DR, 0, _ -> 0)
+                            .toCommand());
+                    var _ = cluster.complete(
+                            cluster.backup(TestCluster.CRIT, 2), 7, Map.of(BackupFacts.STAND_IN, "true"));
+                    var _ = cluster.backup(TestCluster.CRIT, 1);
+                },
+                crit(),
+                _ -> completed(TestCluster.chunkId(7)).addUpToDate("/data"));
 
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
-        assertThat(
-                        MachinesInService.of(log.state(), TestCluster.CRIT)
-                                .machineAt("/data", Long.MAX_VALUE))
+        assertThat(MachinesInService.of(log.state(), TestCluster.CRIT).machineAt("/data", Long.MAX_VALUE))
                 .isEqualTo(Site.DR);
     }
 
@@ -873,26 +720,25 @@ class JobRunnerTest {
         }
         byte[] node = root.frame();
         var _ = store.append(nobody, node, 0, node.length);
-        PieceHeader header =
-                PieceHeader.seal(
-                        new CatalogRecord(
-                                new UUID(1, 1),
-                                TestCluster.NONCRIT,
-                                "victim",
-                                "/data",
-                                "files/full",
-                                "ann",
-                                "x",
-                                1,
-                                2,
-                                3,
-                                "main",
-                                java.util.Map.of()),
-                        new UUID(2, 2),
-                        false,
-                        Chunking.DEFAULT,
-                        root.reference(),
-                        keys);
+        PieceHeader header = PieceHeader.seal(
+                new CatalogRecord(
+                        new UUID(1, 1),
+                        TestCluster.NONCRIT,
+                        "victim",
+                        "/data",
+                        "files/full",
+                        "ann",
+                        "x",
+                        1,
+                        2,
+                        3,
+                        "main",
+                        java.util.Map.of()),
+                new UUID(2, 2),
+                false,
+                Chunking.DEFAULT,
+                root.reference(),
+                keys);
         assertThat(store.commitPiece(nobody, header.frame())).isEmpty();
         return header;
     }
@@ -901,41 +747,27 @@ class JobRunnerTest {
     void whoeverAnswersAtAClientsAddressIsNotThatClient() throws Exception {
         String evil = TestCluster.NONCRIT.toString();
         AtomicInteger ordered = new AtomicInteger();
-        JobRecord job =
-                ended(
-                        backup(
-                                PKI.of(PeerIdentity.AGENT_ROLE, evil),
-                                order -> {
-                                    ordered.incrementAndGet();
-                                    return completed(TestCluster.chunkId(7));
-                                }));
+        JobRecord job = ended(backup(PKI.of(PeerIdentity.AGENT_ROLE, evil), order -> {
+            ordered.incrementAndGet();
+            return completed(TestCluster.chunkId(7));
+        }));
         assertThat(job.state()).isEqualTo(JobState.FAILED);
-        assertThat(job.message())
-                .contains("Refused client noncrit: it answered at", "instead of client crit");
+        assertThat(job.message()).contains("Refused client noncrit: it answered at", "instead of client crit");
         assertThat(ordered).hasValue(0);
-        assertThat(alarms.alarms())
-                .singleElement()
-                .satisfies(alarm -> {
-                    assertThat(alarm.kind()).isEqualTo(SecurityAlarmSink.WRONG_IDENTITY);
-                    assertThat(alarm.subject()).startsWith("address 127.10.11.22:");
-                    assertThat(alarm.message()).contains(evil);
-                });
+        assertThat(alarms.alarms()).singleElement().satisfies(alarm -> {
+            assertThat(alarm.kind()).isEqualTo(SecurityAlarmSink.WRONG_IDENTITY);
+            assertThat(alarm.subject()).startsWith("address 127.10.11.22:");
+            assertThat(alarm.message()).contains(evil);
+        });
     }
 
     @Test
     void theEpochThatAnAgentAnswersIsNotBelieved() throws Exception {
         AtomicInteger ordered = new AtomicInteger();
-        RaftClusterStateStore log =
-                backup(
-                        crit(),
-                        order -> {
-                            ordered.incrementAndGet();
-                            throw RpcErrors.status(
-                                    ErrorDetail.Code.STALE_EPOCH,
-                                    "stale",
-                                    "",
-                                    new Epoch(2, Site.DR));
-                        });
+        RaftClusterStateStore log = backup(crit(), order -> {
+            ordered.incrementAndGet();
+            throw RpcErrors.status(ErrorDetail.Code.STALE_EPOCH, "stale", "", new Epoch(2, Site.DR));
+        });
         eventually("it is asked again", () -> ordered.get() >= 3);
         assertThat(higher).isEmpty();
         assertThat(job(log).state()).isEqualTo(JobState.OPEN);
@@ -948,13 +780,11 @@ class JobRunnerTest {
     void theEpochInAnAgentsCancelReplyIsNotTrusted() throws Exception {
         CountDownLatch pushes = new CountDownLatch(1);
         CountDownLatch cancelled = new CountDownLatch(1);
-        notStopping =
-                RpcErrors.status(ErrorDetail.Code.STALE_EPOCH, "stale", "", new Epoch(2, Site.DR));
-        preparation =
-                (_, _) -> {
-                    pushes.countDown();
-                    cancelled.await();
-                };
+        notStopping = RpcErrors.status(ErrorDetail.Code.STALE_EPOCH, "stale", "", new Epoch(2, Site.DR));
+        preparation = (_, _) -> {
+            pushes.countDown();
+            cancelled.await();
+        };
         TlsMaterial crit = crit();
         RaftClusterStateStore log = backup(crit, order -> completed(store(crit, order)));
         pushes.await();
@@ -962,7 +792,8 @@ class JobRunnerTest {
 
         assertThatThrownBy(() -> leader.cancel(job(log)))
                 .isInstanceOfSatisfying(
-                        RemoteException.Refused.class, e -> assertThat(e.maxEpoch()).isEmpty());
+                        RemoteException.Refused.class,
+                        e -> assertThat(e.maxEpoch()).isEmpty());
         cancelled.countDown();
 
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
@@ -975,30 +806,22 @@ class JobRunnerTest {
     void manyLongReportsDoNotFillTheRecord() throws Exception {
         TlsMaterial crit = crit();
         String story = "x".repeat(3_900);
-        RaftClusterStateStore log =
-                follow(
-                        cluster -> {
-                            for (int i = 2; i < 7; i++) {
-                                var _ =
-                                        cluster.end(
-                                                cluster.backup(TestCluster.CRIT, i),
-                                                JobState.FAILED,
-                                                "x"
-                                                        .repeat(
-                                                                AgentReportQuota
-                                                                                        .MAX_CHARS_PER_CLIENT
-                                                                                / 5
-                                                                        + 1));
-                            }
-                            var _ = cluster.backup(TestCluster.CRIT, 1, "incremental");
-                        },
-                        crit,
-                        order ->
-                                completed(store(crit, order))
-                                        .setMessage(story)
-                                        .addMounted("/data/db")
-                                        .addMounted("/data/" + story)
-                                        .addHalfRestored("/data/" + story));
+        RaftClusterStateStore log = follow(
+                cluster -> {
+                    for (int i = 2; i < 7; i++) {
+                        var _ = cluster.end(
+                                cluster.backup(TestCluster.CRIT, i),
+                                JobState.FAILED,
+                                "x".repeat(AgentReportQuota.MAX_CHARS_PER_CLIENT / 5 + 1));
+                    }
+                    var _ = cluster.backup(TestCluster.CRIT, 1, "incremental");
+                },
+                crit,
+                order -> completed(store(crit, order))
+                        .setMessage(story)
+                        .addMounted("/data/db")
+                        .addMounted("/data/" + story)
+                        .addHalfRestored("/data/" + story));
         JobRecord job = ended(log);
         assertThat(job.message()).hasSizeLessThan(400);
         assertThat(job.row().orElseThrow().optional())
@@ -1017,19 +840,9 @@ class JobRunnerTest {
         RaftClusterStateStore log = follow(cutOff::add, crit(), _ -> Outcome.newBuilder());
         TestCluster there = cutOff.getFirst();
         JobRecord flood = there.complete(there.backup(TestCluster.CRIT, 1));
-        NodeSiteStatus status =
-                new NodeSiteStatus(
-                        Site.LOCAL,
-                        "ACTIVE",
-                        Optional.of(log.lineage()),
-                        0,
-                        "test",
-                        ShipReport.NONE,
-                        HostHealthReport.NONE,
-                        0);
-        NodeSiteRpcHandler site =
-                new NodeSiteRpcHandler(
-                        raft, guard, null, () -> status, null, log, peers, null, null);
+        NodeSiteStatus status = new NodeSiteStatus(
+                Site.LOCAL, "ACTIVE", Optional.of(log.lineage()), 0, "test", ShipReport.NONE, HostHealthReport.NONE, 0);
+        NodeSiteRpcHandler site = new NodeSiteRpcHandler(raft, guard, null, () -> status, null, log, peers, null, null);
         UUID lineage = UUID.randomUUID();
         assertThatThrownBy(() -> site.mergeJobs(TestCluster.FIRST, lineage, List.of(flood)))
                 .hasMessageContaining("not arrived yet, among them 1 of client crit")
@@ -1050,24 +863,18 @@ class JobRunnerTest {
         node.setRevocations(revoked);
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch cut = new CountDownLatch(1);
-        RaftClusterStateStore log =
-                backup(
-                        crit(),
-                        _ -> {
-                            io.grpc.Context.current()
-                                    .addListener(_ -> cut.countDown(), Runnable::run);
-                            begun.countDown();
-                            cut.await();
-                            return completed(TestCluster.chunkId(7));
-                        });
+        RaftClusterStateStore log = backup(crit(), _ -> {
+            io.grpc.Context.current().addListener(_ -> cut.countDown(), Runnable::run);
+            begun.countDown();
+            cut.await();
+            return completed(TestCluster.chunkId(7));
+        });
         begun.await();
-        revoked.addAll(
-                List.of(
-                        Revocation.sign(
-                                        PKI.of(PeerIdentity.OPERATOR_ROLE, "ada"),
-                                        List.of("agent/" + TestCluster.CRIT),
-                                        InstantSource.system())
-                                .text()));
+        revoked.addAll(List.of(Revocation.sign(
+                        PKI.of(PeerIdentity.OPERATOR_ROLE, "ada"),
+                        List.of("agent/" + TestCluster.CRIT),
+                        InstantSource.system())
+                .text()));
         leader.endTimedOutJobs(System.nanoTime());
         eventually("the agent is cut", () -> cut.getCount() == 0);
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
@@ -1077,23 +884,18 @@ class JobRunnerTest {
     @Test
     void deadAgentsHoldUpNoLivingOne() throws Exception {
         int dead = 300;
-        RaftClusterStateStore log =
-                follow(
-                        cluster -> {
-                            for (int i = 1; i <= dead; i++) {
-                                UUID id = new UUID(0xdead, i);
-                                cluster.put(
-                                        TestCluster.client(
-                                                        "dead" + i,
-                                                        "127.10.11.99:" + (20_000 + i),
-                                                        "")
-                                                .toResource(id));
-                                var _ = cluster.backup(id, i);
-                            }
-                            var _ = cluster.backup(TestCluster.CRIT, dead + 1);
-                        },
-                        crit(),
-                        order -> completed(store(crit(), order)));
+        RaftClusterStateStore log = follow(
+                cluster -> {
+                    for (int i = 1; i <= dead; i++) {
+                        UUID id = new UUID(0xdead, i);
+                        cluster.put(TestCluster.client("dead" + i, "127.10.11.99:" + (20_000 + i), "")
+                                .toResource(id));
+                        var _ = cluster.backup(id, i);
+                    }
+                    var _ = cluster.backup(TestCluster.CRIT, dead + 1);
+                },
+                crit(),
+                order -> completed(store(crit(), order)));
         eventually(
                 "the living one is backed up",
                 () -> log.state().lastGoodBackupMicros(TestCluster.CRIT).isPresent());
@@ -1104,13 +906,11 @@ class JobRunnerTest {
     void aDeadStorageIsNamedAndNotWaitedForWithoutEnd() throws Exception {
         storagePort = 1;
         lostAfter = Duration.ofSeconds(1);
-        RaftClusterStateStore log =
-                backup(
-                        crit(),
-                        _ ->
-                                Outcome.newBuilder()
-                                        .setState(Outcome.State.COMPLETED)
-                                        .setPieceHeader(WireCodec.bytes(TestCluster.chunkId(1))));
+        RaftClusterStateStore log = backup(
+                crit(),
+                _ -> Outcome.newBuilder()
+                        .setState(Outcome.State.COMPLETED)
+                        .setPieceHeader(WireCodec.bytes(TestCluster.chunkId(1))));
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
         assertThat(job(log).message()).contains("Storage " + NODE + ":1 did not answer");
         assertThat(journal.view(job(log).id()).lines())
@@ -1127,11 +927,7 @@ class JobRunnerTest {
         RaftClusterStateStore log = backup(crit(), order -> completed(store(crit(), order)));
         eventually(
                 "it says why it waits",
-                () ->
-                        journal.view(job(log).id())
-                                .progress()
-                                .getPhase()
-                                .equals("waits for catalog main"));
+                () -> journal.view(job(log).id()).progress().getPhase().equals("waits for catalog main"));
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
         assertThat(job(log).message()).contains("Catalog main did not answer");
         assertThat(journal.view(job(log).id()).lines())
@@ -1142,24 +938,18 @@ class JobRunnerTest {
     @Test
     void aFirstBackupByHandSaysInPlainWordsThatNoAgentListens() throws Exception {
         UUID id = new UUID(0xdead, 1);
-        RaftClusterStateStore log =
-                follow(
-                        cluster -> {
-                            cluster.put(
-                                    TestCluster.client("new", "127.10.11.99:20001", "")
-                                            .toResource(id));
-                            var _ = cluster.backup(id, 1);
-                        },
-                        crit(),
-                        _ -> Outcome.newBuilder());
+        RaftClusterStateStore log = follow(
+                cluster -> {
+                    cluster.put(
+                            TestCluster.client("new", "127.10.11.99:20001", "").toResource(id));
+                    var _ = cluster.backup(id, 1);
+                },
+                crit(),
+                _ -> Outcome.newBuilder());
         UUID job = job(log).id();
         eventually(
                 "it says why it waits",
-                () ->
-                        journal.view(job)
-                                .progress()
-                                .getPhase()
-                                .equals("waits for its agent, which does not answer"));
+                () -> journal.view(job).progress().getPhase().equals("waits for its agent, which does not answer"));
         leader.failFast(job);
         assertThat(ended(log).message())
                 .endsWith(

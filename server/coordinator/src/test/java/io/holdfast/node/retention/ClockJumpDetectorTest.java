@@ -9,7 +9,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ClockJumpDetectorTest {
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
+
     private Instant wall = Instant.parse("2027-01-01T00:00:00Z");
     private long uptime;
 

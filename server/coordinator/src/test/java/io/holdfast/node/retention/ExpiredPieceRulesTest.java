@@ -11,8 +11,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class ExpiredPieceRulesTest {
-    private static final ExpiredPieceRules.Known ALL =
-            new ExpiredPieceRules.Known(true, true, true, false);
+    private static final ExpiredPieceRules.Known ALL = new ExpiredPieceRules.Known(true, true, true, false);
 
     private static ExpiredPiece expiry(Optional<Site> onlyAt) {
         return new ExpiredPiece(
@@ -32,13 +31,9 @@ class ExpiredPieceRulesTest {
 
     @Test
     void whatExpiredEverywhereGoesWithItsTombstone() {
-        assertThat(atLocal(Optional.empty(), ALL))
-                .isEqualTo(new ExpiredPieceRules(false, "expired"));
-        assertThat(
-                        atLocal(
-                                        Optional.empty(),
-                                        new ExpiredPieceRules.Known(true, true, false, true))
-                                .stays())
+        assertThat(atLocal(Optional.empty(), ALL)).isEqualTo(new ExpiredPieceRules(false, "expired"));
+        assertThat(atLocal(Optional.empty(), new ExpiredPieceRules.Known(true, true, false, true))
+                        .stays())
                 .isFalse();
         assertThat(atLocal(Optional.empty(), new ExpiredPieceRules.Known(true, false, true, false)))
                 .matches(ExpiredPieceRules::stays)
@@ -49,8 +44,7 @@ class ExpiredPieceRulesTest {
 
     @Test
     void nothingGoesThatAForcedMoveCouldBringBack() {
-        for (Optional<Site> onlyAt :
-                java.util.List.of(Optional.<Site>empty(), Optional.of(Site.LOCAL))) {
+        for (Optional<Site> onlyAt : java.util.List.of(Optional.<Site>empty(), Optional.of(Site.LOCAL))) {
             assertThat(atLocal(onlyAt, new ExpiredPieceRules.Known(false, true, true, false)))
                     .matches(ExpiredPieceRules::stays)
                     .extracting(ExpiredPieceRules::reason)
@@ -78,8 +72,7 @@ class ExpiredPieceRulesTest {
 
     @Test
     void theSiteThatKeepsItIsNotAsked() {
-        assertThatThrownBy(
-                        () -> ExpiredPieceRules.of(expiry(Optional.of(Site.LOCAL)), Site.DR, ALL))
+        assertThatThrownBy(() -> ExpiredPieceRules.of(expiry(Optional.of(Site.LOCAL)), Site.DR, ALL))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("has not expired at dr");
     }

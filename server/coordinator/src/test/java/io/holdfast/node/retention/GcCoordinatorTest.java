@@ -30,12 +30,11 @@ class GcCoordinatorTest {
 
     @Test
     void aFailedMarkNeedsSomebodyUntilThatStoreIsMarked() {
-        List<GcRun> runs =
-                List.of(
-                        mark(Site.LOCAL, 3, "DONE"),
-                        mark(Site.LOCAL, 1, "FAILED"),
-                        mark(Site.DR, 2, "FAILED"),
-                        mark(Site.DR, 4, "WAITS"));
+        List<GcRun> runs = List.of(
+                mark(Site.LOCAL, 3, "DONE"),
+                mark(Site.LOCAL, 1, "FAILED"),
+                mark(Site.DR, 2, "FAILED"),
+                mark(Site.DR, 4, "WAITS"));
         assertThat(HealthChecks.evaluate(GcCoordinator.failures(runs, TestCluster.FIRST), 0))
                 .singleElement()
                 .satisfies(n -> assertThat(n.what()).contains("site dr", "a chunk is missing"));

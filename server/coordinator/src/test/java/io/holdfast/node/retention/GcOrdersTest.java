@@ -45,8 +45,7 @@ class GcOrdersTest {
     private static final Endpoint SECOND = Endpoint.parse("127.10.11.47:6543");
 
     private final TestCluster cluster = TestCluster.create();
-    private final JobRecord job =
-            cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
+    private final JobRecord job = cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
     private final ChunkId piece = job.pieceHeader().orElseThrow();
 
     /** The stores that hold the piece, those that answer but know of damage, and those that are silent. */
@@ -67,7 +66,9 @@ class GcOrdersTest {
         List<ExpiredPiece> asked = SurvivingCopyProof.keptByOneSite(lookup.state());
         return new SurvivingCopyProof(
                 lookup,
-                StoreGcClients.stores(lookup).stream().map(s -> seen(s, asked.size())).toList(),
+                StoreGcClients.stores(lookup).stream()
+                        .map(s -> seen(s, asked.size()))
+                        .toList(),
                 asked);
     }
 
@@ -78,11 +79,10 @@ class GcOrdersTest {
                 store,
                 silent.contains(store.endpoint())
                         ? Optional.empty()
-                        : Optional.of(
-                                CollectorStatusReply.newBuilder()
-                                        .setHeld(WireCodec.bytes(bits, asked))
-                                        .setSound(!damaged.contains(store.endpoint()))
-                                        .build()),
+                        : Optional.of(CollectorStatusReply.newBuilder()
+                                .setHeld(WireCodec.bytes(bits, asked))
+                                .setSound(!damaged.contains(store.endpoint()))
+                                .build()),
                 0,
                 "");
     }
@@ -100,13 +100,10 @@ class GcOrdersTest {
         JobRecord open = cluster.backup(TestCluster.CRIT, 2);
         ChunkId another = ChunkId.of(new byte[ChunkId.BYTES]);
         long hour = 3_600_000_000L;
-        assertThat(
-                        StoreGcClients.endedJobPieces(cluster.state(), job.endedMicros() + hour)
-                                .pieces())
+        assertThat(StoreGcClients.endedJobPieces(cluster.state(), job.endedMicros() + hour)
+                        .pieces())
                 .isEmpty();
-        EndedJobPieces ended =
-                StoreGcClients.endedJobPieces(
-                        cluster.state(), job.endedMicros() + hour + 1_000_000);
+        EndedJobPieces ended = StoreGcClients.endedJobPieces(cluster.state(), job.endedMicros() + hour + 1_000_000);
         assertThat(ended.isOrphaned(job.id(), another)).isTrue();
         assertThat(ended.isOrphaned(job.id(), piece)).isFalse();
         assertThat(ended.isOrphaned(open.id(), another)).isFalse();
@@ -117,21 +114,19 @@ class GcOrdersTest {
     void aJobThatFailedKeepsNothing() {
         JobRecord failed = cluster.backup(TestCluster.CRIT, 2);
         ChunkId reported = ChunkId.of(new byte[ChunkId.BYTES]);
-        cluster.apply(
-                new StateCommand.JobEnded(
-                        failed.id(),
-                        JobState.FAILED,
-                        Optional.empty(),
-                        Optional.of(reported),
-                        JobTotals.NONE,
-                        "",
-                        Optional.empty()));
+        cluster.apply(new StateCommand.JobEnded(
+                failed.id(),
+                JobState.FAILED,
+                Optional.empty(),
+                Optional.of(reported),
+                JobTotals.NONE,
+                "",
+                Optional.empty()));
         long later = cluster.now() + 2 * 3_600_000_000L;
-        assertThat(
-                        StoreGcClients.endedJobPieces(cluster.state(), later)
-                                .isOrphaned(failed.id(), reported))
+        assertThat(StoreGcClients.endedJobPieces(cluster.state(), later).isOrphaned(failed.id(), reported))
                 .isTrue();
-        assertThat(StoreGcClients.endedJobPieces(cluster.state(), later).revoked()).isEmpty();
+        assertThat(StoreGcClients.endedJobPieces(cluster.state(), later).revoked())
+                .isEmpty();
 
         cluster.apply(cluster.revocation(TestCluster.CRIT));
         EndedJobPieces ended = StoreGcClients.endedJobPieces(cluster.state(), later);
@@ -194,8 +189,7 @@ class GcOrdersTest {
         assertThat(letGo(LOCAL_STORE)).as("its own copy alone").isEmpty();
         holding.add(DR_STORE);
         cluster.apply(
-                new StateCommand.HoldAdd(
-                        new UUID(8, 8), job.row().map(r -> r.piece()), Optional.empty(), "a", "r"));
+                new StateCommand.HoldAdd(new UUID(8, 8), job.row().map(r -> r.piece()), Optional.empty(), "a", "r"));
         assertThat(letGo(LOCAL_STORE)).as("on hold").isEmpty();
     }
 
@@ -211,9 +205,7 @@ class GcOrdersTest {
     }
 
     private void abandonDr() {
-        cluster.apply(
-                new StateCommand.ReplStateChange(
-                        new ReplicationStatus(ReplicationStatus.Mode.ASYNC, 1, 1)));
+        cluster.apply(new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.ASYNC, 1, 1)));
         cluster.apply(new StateCommand.AbandonSite(Site.DR, "ada", "fire"));
     }
 
@@ -228,9 +220,8 @@ class GcOrdersTest {
 
     @Test
     void everyStoreThatSharesACounterpartIsAsked() {
-        cluster.put(
-                        new DeviceResource("disk2", "127.10.11.46", SECOND, TestCluster.LOCATION)
-                                .toResource(new UUID(0x64, 3)))
+        cluster.put(new DeviceResource("disk2", "127.10.11.46", SECOND, TestCluster.LOCATION)
+                        .toResource(new UUID(0x64, 3)))
                 .put(new ReplicationResource(SECOND, DR_STORE).toResource(new UUID(0x4e, 9)));
         cluster.expireAt(Site.DR, job);
         holding.remove(LOCAL_STORE);
@@ -250,13 +241,7 @@ class GcOrdersTest {
 
         @Override
         public Optional<StoreGcDriver.Known> gatherInputs() {
-            return Optional.of(
-                    holdings()
-                            .toInputs(
-                                    at(LOCAL_STORE),
-                                    _ -> false,
-                                    0,
-                                    GcStanding.getDefaultInstance()));
+            return Optional.of(holdings().toInputs(at(LOCAL_STORE), _ -> false, 0, GcStanding.getDefaultInstance()));
         }
 
         @Override
@@ -279,16 +264,15 @@ class GcOrdersTest {
 
         /** The round after the second mark. */
         Local round() throws InterruptedException {
-            Step step =
-                    GcScheduler.nextStep(
-                            10,
-                            false,
-                            false,
-                            List.of(new GcScheduler.Fossils(0, 0, true)),
-                            Duration.ZERO,
-                            Duration.ofHours(1),
-                            Optional.of(9L),
-                            Optional.empty());
+            Step step = GcScheduler.nextStep(
+                    10,
+                    false,
+                    false,
+                    List.of(new GcScheduler.Fossils(0, 0, true)),
+                    Duration.ZERO,
+                    Duration.ofHours(1),
+                    Optional.of(9L),
+                    Optional.empty());
             assertThat(step).isEqualTo(Step.SWEEP);
             StoreGcDriver.execute(step, false, this);
             return this;
@@ -358,9 +342,7 @@ class GcOrdersTest {
     void aPieceThatACatalogListsIsNotLeftToNobody() {
         JobRecord cut = cluster.backup(TestCluster.CRIT, 2);
         CatalogRow row =
-                new CatalogRow(
-                        JobPlanner.catalogRow(cluster.lookup(), cut, 1, Map.of()),
-                        TestCluster.chunkId(2));
+                new CatalogRow(JobPlanner.catalogRow(cluster.lookup(), cut, 1, Map.of()), TestCluster.chunkId(2));
         List<CatalogPiece> listed = List.of(new CatalogPiece(row, Optional.empty()));
         assertThat(OrphanCatalogRowAdopter.unrecordedJobs(cluster.state(), listed))
                 .as("while it runs")
@@ -368,16 +350,14 @@ class GcOrdersTest {
         cluster.end(cut, JobState.CANCELLED, "Interrupted");
 
         OrphanCatalogRowAdopter.unrecordedJobs(cluster.state(), listed)
-                .forEach(found ->
-                        cluster.apply(
-                                new StateCommand.PieceRecovered(
-                                        found, TestCluster.mbr().lineage())));
+                .forEach(found -> cluster.apply(
+                        new StateCommand.PieceRecovered(found, TestCluster.mbr().lineage())));
 
-        assertThat(
-                        StoreGcClients.endedJobPieces(cluster.state(), Long.MAX_VALUE)
-                                .isOrphaned(cut.id(), row.header()))
+        assertThat(StoreGcClients.endedJobPieces(cluster.state(), Long.MAX_VALUE)
+                        .isOrphaned(cut.id(), row.header()))
                 .isFalse();
         assertThat(cluster.job(cut.id()).isUnprotectedPiece()).isTrue();
-        assertThat(OrphanCatalogRowAdopter.unrecordedJobs(cluster.state(), listed)).isEmpty();
+        assertThat(OrphanCatalogRowAdopter.unrecordedJobs(cluster.state(), listed))
+                .isEmpty();
     }
 }

@@ -31,16 +31,15 @@ class GcSchedulerTest {
 
     @Test
     void aStoreAtWorkIsLeftAlone() {
-        assertThat(
-                        GcScheduler.nextStep(
-                                NOW,
-                                true,
-                                false,
-                                List.of(new Fossils(0, 0, true)),
-                                GRACE,
-                                EVERY,
-                                Optional.empty(),
-                                Optional.empty()))
+        assertThat(GcScheduler.nextStep(
+                        NOW,
+                        true,
+                        false,
+                        List.of(new Fossils(0, 0, true)),
+                        GRACE,
+                        EVERY,
+                        Optional.empty(),
+                        Optional.empty()))
                 .isEqualTo(Step.NOTHING);
     }
 
@@ -79,7 +78,6 @@ class GcSchedulerTest {
     }
 
     private static Step frozen(List<Fossils> marks, long mark) {
-        return GcScheduler.nextStep(
-                NOW, false, true, marks, GRACE, EVERY, Optional.of(mark), Optional.empty());
+        return GcScheduler.nextStep(NOW, false, true, marks, GRACE, EVERY, Optional.of(mark), Optional.empty());
     }
 }

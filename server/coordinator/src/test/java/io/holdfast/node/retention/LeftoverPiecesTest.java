@@ -43,7 +43,9 @@ import org.junit.jupiter.api.io.TempDir;
 class LeftoverPiecesTest {
     private static final Duration WEEK = Duration.ofDays(7);
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private RealSites sites;
     private RaftClusterStateStore log;
     private NodeRpcClients peers;
@@ -62,14 +64,8 @@ class LeftoverPiecesTest {
     private void lead() throws Exception {
         log = sites.lead();
         peers = sites.peers();
-        retention =
-                new RetentionService(
-                        log,
-                        peers,
-                        JobRecord::isProtected,
-                        WEEK,
-                        Duration.ofDays(1),
-                        InstantSource.system());
+        retention = new RetentionService(
+                log, peers, JobRecord::isProtected, WEEK, Duration.ofDays(1), InstantSource.system());
     }
 
     private List<UUID> expireClient() {
@@ -79,8 +75,7 @@ class LeftoverPiecesTest {
     }
 
     private void aWeekLater() {
-        retention.executePendingExpiries(
-                Instant.now().plus(WEEK).plusSeconds(1).toEpochMilli() * 1_000);
+        retention.executePendingExpiries(Instant.now().plus(WEEK).plusSeconds(1).toEpochMilli() * 1_000);
     }
 
     private static UUID name(Piece piece) {
@@ -92,16 +87,12 @@ class LeftoverPiecesTest {
         TombstoneWriter tombstones = new TombstoneWriter(log, peers);
         tombstones.writeTombstones(lookup, log.state().expiries());
         StoreGcClients collectors = new StoreGcClients("l1", log, peers, InstantSource.system());
-        GcStanding calm = GcStanding.newBuilder().setSettled(true).setRole("ACTIVE").build();
+        GcStanding calm =
+                GcStanding.newBuilder().setSettled(true).setRole("ACTIVE").build();
         for (StoreGcClients.Store store : StoreGcClients.stores(lookup)) {
-            Set<ChunkId> expired =
-                    new SurvivingCopyProof(lookup, List.of(), List.of())
-                            .toInputs(
-                                    store,
-                                    piece -> tombstones.hasTombstone(store.site(), piece),
-                                    0,
-                                    calm)
-                            .expired();
+            Set<ChunkId> expired = new SurvivingCopyProof(lookup, List.of(), List.of())
+                    .toInputs(store, piece -> tombstones.hasTombstone(store.site(), piece), 0, calm)
+                    .expired();
             assertThat(collectors.mark(List.of(store), 0, expired)).containsExactly(store);
             assertThat(collectors.mark(List.of(store), 0, expired)).containsExactly(store);
             collectors.sweep(List.of(store), 0, calm);
@@ -122,8 +113,7 @@ class LeftoverPiecesTest {
         sites.dr.stores(all);
         lead();
 
-        assertThat(expireClient())
-                .containsExactlyInAnyOrder(name(left), name(takenBack), name(rebuilt), name(twin));
+        assertThat(expireClient()).containsExactlyInAnyOrder(name(left), name(takenBack), name(rebuilt), name(twin));
         collect();
         assertThat(all).as("within the week").allMatch(sites.local::holds);
         var _ = retention.undelete(new Requests.TakeBack(List.of(name(takenBack)), "ada", ""));
@@ -163,24 +153,18 @@ class LeftoverPiecesTest {
         Piece unheardOf = sites.ofNoJob(TestCluster.CRIT, 3);
         Piece[] all = {handedOver, interrupted, unheardOf};
         lead();
-        CatalogReplicator pump =
-                new CatalogReplicator(
-                        log::state,
-                        peers,
-                        Timing.REAL.with(Timing.Wait.CATALOG_SWEEP, Duration.ofDays(1)));
+        CatalogReplicator pump = new CatalogReplicator(
+                log::state, peers, Timing.REAL.with(Timing.Wait.CATALOG_SWEEP, Duration.ofDays(1)));
         assertThat(pump.runOnce()).isTrue();
         sites.dr.stores(all).lists(all);
-        assertThatThrownBy(this::expireClient)
-                .as("they are on their way")
-                .hasMessageContaining("No store");
+        assertThatThrownBy(this::expireClient).as("they are on their way").hasMessageContaining("No store");
 
         log.submit(sites.cluster.pass(Duration.ofHours(1)).revocation(TestCluster.CRIT));
         var _ = retention.expireDue(TestCluster.START, true, (_, _, _) -> Set.of());
         assertThat(log.state().unprotectedPieces()).hasSize(3);
         assertThat(log.state().awaitedPieces()).isEmpty();
 
-        assertThat(expireClient())
-                .containsExactlyInAnyOrder(handedOver.id(), interrupted.id(), unheardOf.id());
+        assertThat(expireClient()).containsExactlyInAnyOrder(handedOver.id(), interrupted.id(), unheardOf.id());
         aWeekLater();
         assertThat(log.state().unprotectedPieces()).isEmpty();
         assertThat(pump.runOnce()).isTrue();
@@ -188,7 +172,10 @@ class LeftoverPiecesTest {
         assertThat(pump.runOnce()).isTrue();
         collect();
         assertThat(all).noneMatch(sites.dr::holds);
-        assertThat(sites.dr.catalog().list(CatalogFilter.all(), Optional.empty(), 9).pieces())
+        assertThat(sites.dr
+                        .catalog()
+                        .list(CatalogFilter.all(), Optional.empty(), 9)
+                        .pieces())
                 .isEmpty();
         assertThat(CatalogResponses.pieces(peers, StateQueries.of(log.state())).requireAll())
                 .isEmpty();
@@ -219,7 +206,9 @@ class LeftoverPiecesTest {
         lead();
         retentionOnDay(500);
         retentionOnDay(1);
-        assertThat(retention.pendingExpiries()).as("the policy keeps them again").isEmpty();
+        assertThat(retention.pendingExpiries())
+                .as("the policy keeps them again")
+                .isEmpty();
 
         retentionOnDay(500);
         assertThat(retention.pendingExpiries())
@@ -228,9 +217,7 @@ class LeftoverPiecesTest {
         var _ = retention.undelete(new Requests.TakeBack(List.of(takenBack.id()), "ada", ""));
         retentionOnDay(501);
 
-        assertThat(log.state().expiries())
-                .extracting(ExpiredPiece::piece)
-                .containsExactly(ended.id());
+        assertThat(log.state().expiries()).extracting(ExpiredPiece::piece).containsExactly(ended.id());
         var holds = new LegalHoldService(log, retention, Duration.ZERO, InstantSource.system());
         assertThat(holds.holds()).extracting(HoldView::piece).containsExactly(takenBack.id());
         assertThat(retention.pendingExpiries()).isEmpty();

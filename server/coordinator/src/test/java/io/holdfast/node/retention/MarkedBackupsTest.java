@@ -30,7 +30,9 @@ class MarkedBackupsTest {
     @BeforeEach
     void eightNights() {
         for (int night = 1; night <= 8; night++) {
-            rows.add(cluster.complete(cluster.backup(TestCluster.CRIT, night)).row().orElseThrow());
+            rows.add(cluster.complete(cluster.backup(TestCluster.CRIT, night))
+                    .row()
+                    .orElseThrow());
             cluster.pass(Duration.ofDays(1));
         }
     }
@@ -41,17 +43,13 @@ class MarkedBackupsTest {
 
     private void suspect(int index) {
         cluster.apply(
-                marks().withSuspect(
-                                rows.get(index).piece(),
-                                rows.get(index).backupTimeMicros(),
-                                "some reason")
+                marks().withSuspect(rows.get(index).piece(), rows.get(index).backupTimeMicros(), "some reason")
                         .toCommand());
     }
 
     private void judge(int index, boolean good) {
         cluster.apply(
-                marks().withJudgement(
-                                rows.get(index).piece(), rows.get(index).backupTimeMicros(), good)
+                marks().withJudgement(rows.get(index).piece(), rows.get(index).backupTimeMicros(), good)
                         .toCommand());
     }
 
@@ -60,11 +58,10 @@ class MarkedBackupsTest {
         return String.join(
                 "",
                 rows.stream()
-                        .map(row ->
-                                marks().markOf(row)
-                                        .map(BackupMark::word)
-                                        .orElse("-")
-                                        .substring(0, 1))
+                        .map(row -> marks().markOf(row)
+                                .map(BackupMark::word)
+                                .orElse("-")
+                                .substring(0, 1))
                         .toList());
     }
 
@@ -72,31 +69,23 @@ class MarkedBackupsTest {
         RetentionGrouping grouping = new RetentionGrouping(cluster.lookup(), rows);
         Retention policy = Retention.parse("last 2");
         List<UUID> ids = rows.stream().map(CatalogRecord::piece).toList();
-        var pieces =
-                rows.stream()
-                        .map(row ->
-                                new SiteRetentionPlan.Piece(
-                                        row.piece(),
-                                        grouping.seriesKey(row),
-                                        row.backupTimeMicros(),
-                                        policy,
-                                        policy,
-                                        false,
-                                        false,
-                                        true,
-                                        true,
-                                        Set.of(),
-                                        grouping.countingOf(row)))
-                        .toList();
+        var pieces = rows.stream()
+                .map(row -> new SiteRetentionPlan.Piece(
+                        row.piece(),
+                        grouping.seriesKey(row),
+                        row.backupTimeMicros(),
+                        policy,
+                        policy,
+                        false,
+                        false,
+                        true,
+                        true,
+                        Set.of(),
+                        grouping.countingOf(row)))
+                .toList();
         return SiteRetentionPlan.of(pieces, cluster.now(), true, Site.LOCAL).verdicts().stream()
-                .map(verdict ->
-                        ExpiryPostponement.apply(
-                                rows.get(ids.indexOf(verdict.piece().id())),
-                                marks(),
-                                verdict,
-                                0,
-                                Duration.ZERO,
-                                cluster.now()))
+                .map(verdict -> ExpiryPostponement.apply(
+                        rows.get(ids.indexOf(verdict.piece().id())), marks(), verdict, 0, Duration.ZERO, cluster.now()))
                 .filter(verdict -> !verdict.keepingSites().isEmpty())
                 .map(verdict -> ids.indexOf(verdict.piece().id()))
                 .sorted()
@@ -161,14 +150,9 @@ class MarkedBackupsTest {
     }
 
     private void putIntoService(Site machine, int index) {
-        cluster.apply(
-                MachinesInService.of(cluster.reread().state(), TestCluster.CRIT)
-                        .withMachineInService(
-                                List.of("/data"),
-                                machine,
-                                rows.get(index).backupTimeMicros(),
-                                _ -> 0)
-                        .toCommand());
+        cluster.apply(MachinesInService.of(cluster.reread().state(), TestCluster.CRIT)
+                .withMachineInService(List.of("/data"), machine, rows.get(index).backupTimeMicros(), _ -> 0)
+                .toCommand());
     }
 
     @Test
@@ -177,12 +161,10 @@ class MarkedBackupsTest {
         suspect(5);
         judge(2, true);
         assertThat(shown()).isEqualTo("--g--sss");
-        assertThat(
-                        HealthChecks.evaluate(
-                                BackupMarkHealthChecks.facts(cluster.lookup()), cluster.now()))
+        assertThat(HealthChecks.evaluate(BackupMarkHealthChecks.facts(cluster.lookup()), cluster.now()))
                 .singleElement()
-                .satisfies(need ->
-                        assertThat(need.next()).isEqualTo("holdfast mark " + rows.get(5).piece()));
+                .satisfies(need -> assertThat(need.next())
+                        .isEqualTo("holdfast mark " + rows.get(5).piece()));
     }
 
     @Test

@@ -36,32 +36,28 @@ class OrphanPieceFinderTest {
     }
 
     private List<StateCommand.Expiring> toEnd(PieceHeader... found) {
-        return OrphanPieceFinder.expirableOrphans(
-                List.of(found), cluster.state(), cluster.now(), "left");
+        return OrphanPieceFinder.expirableOrphans(List.of(found), cluster.state(), cluster.now(), "left");
     }
 
     @Test
     void onlyWholePiecesOfForgottenJobsEndAndEachOnce() {
         PieceHeader left = frame(TestCluster.jobId(7), false);
-        List<StateCommand.Expiring> ended =
-                toEnd(frame(known.id(), false), frame(TestCluster.jobId(7), true), left);
+        List<StateCommand.Expiring> ended = toEnd(frame(known.id(), false), frame(TestCluster.jobId(7), true), left);
         assertThat(ended).extracting(StateCommand.Expiring::header).containsExactly(left.id());
 
         cluster.apply(new StateCommand.Expire(ended, "ada"));
         assertThat(toEnd(left)).isEmpty();
-        assertThat(cluster.state().expiry(left.record().piece())).as("the reported one").isEmpty();
+        assertThat(cluster.state().expiry(left.record().piece()))
+                .as("the reported one")
+                .isEmpty();
         assertThat(cluster.job(known.id()).isExpired()).isFalse();
     }
 
     @Test
     void whatTheLostSiteMayStillHandOverStays() {
         ClusterState forced = cluster.failover(new Epoch(2, Site.DR)).state();
-        assertThat(
-                        OrphanPieceFinder.expirableOrphans(
-                                List.of(frame(TestCluster.jobId(7), false)),
-                                forced,
-                                cluster.now(),
-                                "left"))
+        assertThat(OrphanPieceFinder.expirableOrphans(
+                        List.of(frame(TestCluster.jobId(7), false)), forced, cluster.now(), "left"))
                 .isEmpty();
     }
 
@@ -72,7 +68,8 @@ class OrphanPieceFinderTest {
         TombstoneWriter tombstones = new TombstoneWriter(null, null); // it must ask nobody
         tombstones.writeTombstones(cluster.lookup(), expiries);
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
-            assertThat(tombstones.hasTombstone(site, expiries.getFirst().piece())).isTrue();
+            assertThat(tombstones.hasTombstone(site, expiries.getFirst().piece()))
+                    .isTrue();
         }
     }
 }

@@ -17,8 +17,7 @@ class PostRecoveryExpiryPauseTest {
     private static final UUID POLICY = new UUID(0x70, 1);
 
     private final TestCluster lost = TestCluster.create();
-    private final TestCluster active =
-            lost.failover(new Epoch(2, Site.DR)).pass(Duration.ofDays(1));
+    private final TestCluster active = lost.failover(new Epoch(2, Site.DR)).pass(Duration.ofDays(1));
 
     private boolean isPaused() {
         return active.now() < PostRecoveryExpiryPause.endMicros(active.state(), DELAY);
@@ -51,9 +50,8 @@ class PostRecoveryExpiryPauseTest {
 
     @Test
     void aReplacedSiteIsNotAwaited() {
-        active.apply(
-                new StateCommand.ReplStateChange(
-                        new ReplicationStatus(ReplicationStatus.Mode.CATCHUP, active.now(), 0)));
+        active.apply(new StateCommand.ReplStateChange(
+                new ReplicationStatus(ReplicationStatus.Mode.CATCHUP, active.now(), 0)));
         assertThat(isPaused()).isFalse();
     }
 }

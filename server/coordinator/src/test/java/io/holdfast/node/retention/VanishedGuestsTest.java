@@ -36,7 +36,8 @@ class VanishedGuestsTest {
         fields.put(
                 "sourceFiles",
                 String.join(
-                        "\n", sources.stream().map(s -> s.equals(failed) ? "-1" : "1").toList()));
+                        "\n",
+                        sources.stream().map(s -> s.equals(failed) ? "-1" : "1").toList()));
         if (!failed.isEmpty()) {
             fields.put(JobRecord.MISSING_SOURCES_KEY, failed);
         }
@@ -54,22 +55,20 @@ class VanishedGuestsTest {
         RetentionGrouping grouping = new RetentionGrouping(cluster.lookup(), rows);
         Retention policy = Retention.parse("last 1");
         List<UUID> ids = rows.stream().map(CatalogRecord::piece).toList();
-        var pieces =
-                rows.stream()
-                        .map(row ->
-                                new SiteRetentionPlan.Piece(
-                                        row.piece(),
-                                        grouping.seriesKey(row),
-                                        row.backupTimeMicros(),
-                                        policy,
-                                        policy,
-                                        false,
-                                        false,
-                                        true,
-                                        true,
-                                        Set.of(),
-                                        grouping.countingOf(row)))
-                        .toList();
+        var pieces = rows.stream()
+                .map(row -> new SiteRetentionPlan.Piece(
+                        row.piece(),
+                        grouping.seriesKey(row),
+                        row.backupTimeMicros(),
+                        policy,
+                        policy,
+                        false,
+                        false,
+                        true,
+                        true,
+                        Set.of(),
+                        grouping.countingOf(row)))
+                .toList();
         return SiteRetentionPlan.of(pieces, cluster.now(), true, Site.LOCAL).verdicts().stream()
                 .map(grouping::keepLastOfGoneGuest)
                 .filter(verdict -> !verdict.keepingSites().isEmpty())

@@ -16,21 +16,19 @@ class AppliedStateListenerTest {
 
     @Test
     void aLineageThatGoesOnIsNotHandedOver() {
-        assertThat(
-                        AppliedStateListener.endingSwitchover(
-                                TestCluster.LOCAL_LINEAGE, ClusterState.empty()))
+        assertThat(AppliedStateListener.endingSwitchover(TestCluster.LOCAL_LINEAGE, ClusterState.empty()))
                 .isEmpty();
-        assertThat(
-                        AppliedStateListener.endingSwitchover(
-                                TestCluster.LOCAL_LINEAGE, TestCluster.create().state()))
+        assertThat(AppliedStateListener.endingSwitchover(
+                        TestCluster.LOCAL_LINEAGE, TestCluster.create().state()))
                 .isEmpty();
     }
 
     /** The words are an operator's: they may name anybody, and any kind of change. */
     @Test
     void aPlannedMoveNamesWhoGoesOnWhateverItsReasonSays() {
-        ClusterState state =
-                TestCluster.create().switchover(DR, "failover drill coordinator=d9").state();
+        ClusterState state = TestCluster.create()
+                .switchover(DR, "failover drill coordinator=d9")
+                .state();
         assertThat(AppliedStateListener.endingSwitchover(TestCluster.LOCAL_LINEAGE, state))
                 .contains(new SiteEvent.SwitchoverApplied(DR, "d1"));
         assertThat(ReturnedSiteViews.lastForcedFailover(state))

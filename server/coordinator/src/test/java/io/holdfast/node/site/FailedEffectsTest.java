@@ -30,18 +30,12 @@ class FailedEffectsTest {
     private static final Epoch TAKEN = new Epoch(2, Site.DR);
     private static final IOException FULL = new IOException("No space left on device");
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private FakeSite standby(Set<String> members, long attemptMillis) throws Exception {
-        var config =
-                new SiteStateMachineConfig(
-                        Site.DR,
-                        "d1",
-                        members,
-                        Set.of("l1"),
-                        SiteStateMachineConfig.DEFAULT_DEGRADE_MILLIS,
-                        1,
-                        attemptMillis);
+        var config = new SiteStateMachineConfig(
+                Site.DR, "d1", members, Set.of("l1"), SiteStateMachineConfig.DEFAULT_DEGRADE_MILLIS, 1, attemptMillis);
         FakeSite dr = new FakeSite(temp, config, FIRST).start(SiteRole.STANDBY, FIRST);
         dr.awaitRole(SiteRole.STANDBY);
         return dr;
@@ -52,9 +46,7 @@ class FailedEffectsTest {
     }
 
     private static void failOver(FakeSite site) {
-        var _ =
-                site.operations.failover(
-                        new Requests.Failover(true, "ada", "fire", UUID.randomUUID()));
+        var _ = site.operations.failover(new Requests.Failover(true, "ada", "fire", UUID.randomUUID()));
     }
 
     private static void awaitStop(FakeSite site) {
@@ -100,14 +92,13 @@ class FailedEffectsTest {
     @Test
     void aPromiseThatIsOvertakenStopsNothing() throws Exception {
         try (FakeSite dr = standby("d1", "d2", "d3")) {
-            dr.beforePromise =
-                    () -> {
-                        try {
-                            dr.guard.promise(new Epoch(3, Site.LOCAL));
-                        } catch (Exception e) {
-                            throw new AssertionError(e);
-                        }
-                    };
+            dr.beforePromise = () -> {
+                try {
+                    dr.guard.promise(new Epoch(3, Site.LOCAL));
+                } catch (Exception e) {
+                    throw new AssertionError(e);
+                }
+            };
             var _ = dr.controller.handlePromiseRequest("d2", TAKEN);
             assertThat(dr.fatal).isEmpty();
         }
@@ -119,9 +110,7 @@ class FailedEffectsTest {
         try (FakeSite dr = standby("d1", "d2")) {
             dr.promiseOfOthers = _ -> FIRST;
             CompletableFuture<Void> done = CompletableFuture.runAsync(() -> failOver(dr));
-            FakeSite.eventually(
-                    "d2 is asked again",
-                    () -> Collections.frequency(dr.did, "ask d2 for 2.dr") > 1);
+            FakeSite.eventually("d2 is asked again", () -> Collections.frequency(dr.did, "ask d2 for 2.dr") > 1);
             assertThat(dr.controller.state().role()).isEqualTo(SiteRole.SEALING);
 
             dr.promiseOfOthers = asked -> asked;
@@ -136,9 +125,11 @@ class FailedEffectsTest {
             assertThatThrownBy(() -> failOver(dr)).hasMessageContaining("the port is taken");
             dr.noLineage = Optional.empty();
             FakeSite.eventually(
-                    "the attempt has ended", () -> dr.controller.state().attempt().isEmpty());
+                    "the attempt has ended",
+                    () -> dr.controller.state().attempt().isEmpty());
             failOver(dr);
-            FakeSite.eventually("no problem is left", () -> dr.controller.problem().isEmpty());
+            FakeSite.eventually(
+                    "no problem is left", () -> dr.controller.problem().isEmpty());
         }
     }
 
@@ -151,7 +142,8 @@ class FailedEffectsTest {
                     "the problem is shown", () -> dr.controller.problem().contains("nobody leads"));
             dr.replicationFails = false;
             dr.controller.post(new SiteEvent.RaftLeading(7));
-            FakeSite.eventually("no problem is left", () -> dr.controller.problem().isEmpty());
+            FakeSite.eventually(
+                    "no problem is left", () -> dr.controller.problem().isEmpty());
         }
     }
 }

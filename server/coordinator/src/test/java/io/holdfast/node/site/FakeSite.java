@@ -99,38 +99,33 @@ public final class FakeSite
         this(folder, config, promise, TestCluster.mbr());
     }
 
-    FakeSite(Path folder, SiteStateMachineConfig config, Epoch promise, Mbr mbr)
-            throws IOException {
+    FakeSite(Path folder, SiteStateMachineConfig config, Epoch promise, Mbr mbr) throws IOException {
         this.config = config;
         this.mbr = mbr;
         guard = EpochGuard.create(folder.resolve("promise"), promise);
         roleFile = folder.resolve("role.json");
-        sender =
-                new SiteAckSender(
-                        config.self(), UUID.randomUUID(), promise, _ -> Optional.empty(), _ -> {});
-        controller =
-                new SiteStateMachineDriver(
-                        config,
-                        mbr.cluster(),
-                        roleFile,
-                        guard,
-                        sender,
-                        this,
-                        this,
-                        this,
-                        this,
-                        new IdleBackoff(System::nanoTime, Timing.REAL),
-                        fatal::add);
-        operations =
-                new SiteSwitchService(
-                        config.self(),
-                        mbr.node(config.self()).orElseThrow().host(),
-                        config.site(),
-                        this,
-                        this,
-                        this,
-                        () -> this.mbr,
-                        controller);
+        sender = new SiteAckSender(config.self(), UUID.randomUUID(), promise, _ -> Optional.empty(), _ -> {});
+        controller = new SiteStateMachineDriver(
+                config,
+                mbr.cluster(),
+                roleFile,
+                guard,
+                sender,
+                this,
+                this,
+                this,
+                this,
+                new IdleBackoff(System::nanoTime, Timing.REAL),
+                fatal::add);
+        operations = new SiteSwitchService(
+                config.self(),
+                mbr.node(config.self()).orElseThrow().host(),
+                config.site(),
+                this,
+                this,
+                this,
+                () -> this.mbr,
+                controller);
     }
 
     /** A site of one member in the two-node cluster of the worked example, with short times. */
@@ -156,30 +151,27 @@ public final class FakeSite
     /** A node answers from now on, as this. */
     void answers(String node, SiteRole role, Epoch epoch, Epoch promise, boolean leader) {
         NodeAddress address = mbr.node(node).orElseThrow();
-        NodeDescription description =
-                new NodeDescription(
-                        node,
-                        UUID.randomUUID(),
-                        mbr.siteOf(node).orElseThrow(),
-                        role.name(),
-                        Optional.of(epoch),
-                        Optional.of(promise),
-                        true,
-                        Optional.of(RaftGroupSpec.idOf(mbr.cluster(), epoch)),
-                        1,
-                        1,
-                        1,
-                        0,
-                        leader,
-                        "SYNC",
-                        0,
-                        "test",
-                        ShipReport.NONE,
-                        HostHealthReport.NONE,
-                        1);
-        seen.put(
+        NodeDescription description = new NodeDescription(
                 node,
-                new PeerMonitor.PeerStatus(address, Optional.of(description), 1, 0, true, ""));
+                UUID.randomUUID(),
+                mbr.siteOf(node).orElseThrow(),
+                role.name(),
+                Optional.of(epoch),
+                Optional.of(promise),
+                true,
+                Optional.of(RaftGroupSpec.idOf(mbr.cluster(), epoch)),
+                1,
+                1,
+                1,
+                0,
+                leader,
+                "SYNC",
+                0,
+                "test",
+                ShipReport.NONE,
+                HostHealthReport.NONE,
+                1);
+        seen.put(node, new PeerMonitor.PeerStatus(address, Optional.of(description), 1, 0, true, ""));
     }
 
     void isSilent(String node) {
@@ -239,18 +231,13 @@ public final class FakeSite
             throw new ApiException(ApiException.Kind.UNAVAILABLE, "nobody leads", "wait");
         }
         submitted.add(command);
-        if (command instanceof StateCommand.SwitchPrepare
-                || command instanceof StateCommand.SwitchAbort) {
-            state =
-                    state.apply(
-                                    new CommandEntry(
-                                            operation, state.epoch(), TestCluster.START, command),
-                                    submitted.size())
-                            .state();
+        if (command instanceof StateCommand.SwitchPrepare || command instanceof StateCommand.SwitchAbort) {
+            state = state.apply(
+                            new CommandEntry(operation, state.epoch(), TestCluster.START, command), submitted.size())
+                    .state();
         }
         did.add("submit " + command.getClass().getSimpleName());
-        return new CommittedWrite(
-                lineage, submitted.size(), 1, new CommandReply.Done(submitted.size()));
+        return new CommittedWrite(lineage, submitted.size(), 1, new CommandReply.Done(submitted.size()));
     }
 
     @Override
@@ -281,11 +268,8 @@ public final class FakeSite
     public List<PeerMonitor.PeerStatus> all() {
         List<PeerMonitor.PeerStatus> all = new ArrayList<>();
         for (NodeAddress node : mbr.others(config.self())) {
-            all.add(
-                    seen.getOrDefault(
-                            node.id(),
-                            new PeerMonitor.PeerStatus(
-                                    node, Optional.empty(), 0, 0, false, "silent")));
+            all.add(seen.getOrDefault(
+                    node.id(), new PeerMonitor.PeerStatus(node, Optional.empty(), 0, 0, false, "silent")));
         }
         return all;
     }
@@ -308,8 +292,7 @@ public final class FakeSite
     }
 
     @Override
-    public void persistPromise(Epoch epoch, String candidate)
-            throws IOException, StaleEpochException {
+    public void persistPromise(Epoch epoch, String candidate) throws IOException, StaleEpochException {
         beforePromise.run();
         failIfDiskDoes();
         guard.promise(epoch);
@@ -323,8 +306,7 @@ public final class FakeSite
     }
 
     @Override
-    public boolean askWitness(String witness, Set<String> lost, long term, long question)
-            throws RemoteException {
+    public boolean askWitness(String witness, Set<String> lost, long term, long question) throws RemoteException {
         did.add("ask " + witness + " about " + lost);
         return witnessLost;
     }
@@ -365,12 +347,7 @@ public final class FakeSite
 
     @Override
     public ClusterState seed(
-            UUID opened,
-            Epoch epoch,
-            EpochChangeKind kind,
-            String reason,
-            String operator,
-            long lastContactMicros) {
+            UUID opened, Epoch epoch, EpochChangeKind kind, String reason, String operator, long lastContactMicros) {
         did.add("seed " + epoch + " " + reason);
         return state;
     }

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 class LogTailFileTest {
     private static final UUID LINEAGE = new UUID(0xf000_0000_0000_0001L, 0x8000_0000_0000_0002L);
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private static LogTail small() {
         return new LogTail(
@@ -76,19 +77,11 @@ class LogTailFileTest {
         TestCluster cluster = TestCluster.create();
         ByteString before = cluster.state().toBytes();
         StateCommand note = new StateCommand.AuditNote("ada", "looked", "disk");
-        CommandEntry entry =
-                new CommandEntry(new UUID(9, 9), TestCluster.FIRST, cluster.now(), note);
+        CommandEntry entry = new CommandEntry(new UUID(9, 9), TestCluster.FIRST, cluster.now(), note);
         Path file = temp.resolve("tail-1");
         LogTailFile.write(
                 file,
-                new LogTail(
-                        LINEAGE,
-                        1,
-                        100,
-                        before,
-                        List.of(new LogTail.LogEntry(1, 101, entry.toBytes())),
-                        1,
-                        101));
+                new LogTail(LINEAGE, 1, 100, before, List.of(new LogTail.LogEntry(1, 101, entry.toBytes())), 1, 101));
         assertThat(LogTailFile.read(file).materialize())
                 .isEqualTo(cluster.state().apply(entry, 101).state())
                 .isNotEqualTo(cluster.state());

@@ -32,7 +32,9 @@ class SiteControllerWitnessTest {
     private static final Epoch TAKEN = new Epoch(2, Site.DR);
     private static final long LEASE = 600;
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private @Nullable FakeSite site;
 
     @AfterEach
@@ -54,9 +56,7 @@ class SiteControllerWitnessTest {
                         Site.DR,
                         two.nodes(Site.DR),
                         Site.WITNESS,
-                        List.of(
-                                new NodeAddress(
-                                        "w1", "127.90.0.9", 8443, 9871, 9872, Set.of("witness")))),
+                        List.of(new NodeAddress("w1", "127.90.0.9", 8443, 9871, 9872, Set.of("witness")))),
                 two.resourceDb(),
                 two.defaultCatalog(),
                 two.methodRepository(),
@@ -66,29 +66,20 @@ class SiteControllerWitnessTest {
     }
 
     private FakeSite start(Site where, SiteRole durable) throws Exception {
-        FailoverProfile p3 =
-                new FailoverProfile(
-                        FailoverProfile.Kind.P3,
-                        "w1",
-                        400,
-                        LEASE,
-                        100,
-                        true,
-                        FailoverProfile.Requires.METADATA);
+        FailoverProfile p3 = new FailoverProfile(
+                FailoverProfile.Kind.P3, "w1", 400, LEASE, 100, true, FailoverProfile.Requires.METADATA);
         boolean local = where == Site.LOCAL;
-        SiteStateMachineConfig config =
-                where == Site.WITNESS
-                        ? new SiteStateMachineConfig(
-                                where, "w1", Set.of("l1"), Set.of("d1"), 1000, 1, 60_000, p3)
-                        : new SiteStateMachineConfig(
-                                where,
-                                local ? "l1" : "d1",
-                                Set.of(local ? "l1" : "d1"),
-                                Set.of(local ? "d1" : "l1"),
-                                1000,
-                                1,
-                                60_000,
-                                p3);
+        SiteStateMachineConfig config = where == Site.WITNESS
+                ? new SiteStateMachineConfig(where, "w1", Set.of("l1"), Set.of("d1"), 1000, 1, 60_000, p3)
+                : new SiteStateMachineConfig(
+                        where,
+                        local ? "l1" : "d1",
+                        Set.of(local ? "l1" : "d1"),
+                        Set.of(local ? "d1" : "l1"),
+                        1000,
+                        1,
+                        60_000,
+                        p3);
         FakeSite started = new FakeSite(temp, config, FIRST, mbr());
         started.lineage = started.controller.lineageOf(FIRST);
         site = started.start(durable, FIRST);
@@ -133,15 +124,12 @@ class SiteControllerWitnessTest {
         dr.witnessLost = true;
         dr.controller.post(new SiteEvent.RaftLeading(5));
         FakeSite.eventually(
-                "a change of epoch",
-                () -> dr.submitted.stream().anyMatch(StateCommand.EpochChange.class::isInstance));
+                "a change of epoch", () -> dr.submitted.stream().anyMatch(StateCommand.EpochChange.class::isInstance));
         assertThat(dr.did).contains("ask w1 about [l1]");
-        StateCommand.EpochChange change =
-                (StateCommand.EpochChange)
-                        dr.submitted.stream()
-                                .filter(StateCommand.EpochChange.class::isInstance)
-                                .findFirst()
-                                .orElseThrow();
+        StateCommand.EpochChange change = (StateCommand.EpochChange) dr.submitted.stream()
+                .filter(StateCommand.EpochChange.class::isInstance)
+                .findFirst()
+                .orElseThrow();
         assertThat(change.epoch()).isEqualTo(TAKEN);
         assertThat(change.lineage()).isEqualTo(dr.controller.lineageOf(FIRST));
         assertThat(change.kind()).isEqualTo(EpochChangeKind.AUTOMATIC);
@@ -193,17 +181,16 @@ class SiteControllerWitnessTest {
         FakeSite.eventually(
                 "it hears of local",
                 () -> witness.controller.state().group().heard().containsKey("l1"));
-        assertThat(witness.controller.handleWitnessQuery("d1", Set.of("l1"), 5, 1)).isFalse();
+        assertThat(witness.controller.handleWitnessQuery("d1", Set.of("l1"), 5, 1))
+                .isFalse();
         witness.isSilent("l1");
-        FakeSite.eventually(
-                "local is lost",
-                () -> {
-                    try {
-                        return witness.controller.handleWitnessQuery("d1", Set.of("l1"), 5, 2);
-                    } catch (IOException e) {
-                        throw new java.io.UncheckedIOException(e);
-                    }
-                });
+        FakeSite.eventually("local is lost", () -> {
+            try {
+                return witness.controller.handleWitnessQuery("d1", Set.of("l1"), 5, 2);
+            } catch (IOException e) {
+                throw new java.io.UncheckedIOException(e);
+            }
+        });
     }
 
     /** A start after a takeover: its lineage is older than its epoch. */
@@ -211,8 +198,7 @@ class SiteControllerWitnessTest {
     void theLineageOfADurableRoleIsFoundAgain() throws Exception {
         FakeSite local = new FakeSite(temp, FakeSite.small(Site.LOCAL), TAKEN);
         site = local;
-        local.operations.start(
-                new SiteRoleFile("STANDBY", TAKEN, local.controller.lineageOf(FIRST)));
+        local.operations.start(new SiteRoleFile("STANDBY", TAKEN, local.controller.lineageOf(FIRST)));
         local.awaitRole(SiteRole.STANDBY);
         assertThat(local.controller.state().lineage()).isEqualTo(FIRST);
         assertThat(local.lineage()).isEqualTo(local.controller.lineageOf(FIRST));

@@ -49,7 +49,9 @@ class SiteStateMachineDriverTest {
     private static final Epoch FIRST = TestCluster.FIRST;
     private static final Epoch TAKEN = new Epoch(2, Site.DR);
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private @Nullable FakeSite site;
 
     @AfterEach
@@ -59,8 +61,7 @@ class SiteStateMachineDriverTest {
         }
     }
 
-    private FakeSite start(Site where, SiteRole durable, Epoch epoch, Epoch promise)
-            throws IOException {
+    private FakeSite start(Site where, SiteRole durable, Epoch epoch, Epoch promise) throws IOException {
         FakeSite started = new FakeSite(temp, FakeSite.small(where), promise).start(durable, epoch);
         site = started;
         return started;
@@ -129,23 +130,17 @@ class SiteStateMachineDriverTest {
         NodeAddress l1 = dr.mbr.node("l1").orElseThrow();
         NodeAddress d1 = dr.mbr.node("d1").orElseThrow();
         NodeAddress other = at(d1, "d2", "127.50.4.5");
-        for (Map<Site, List<NodeAddress>> sites :
-                List.of(
-                        Map.of(
-                                Site.LOCAL,
-                                List.of(l1),
-                                Site.DR,
-                                List.of(at(d1, "d1", "127.9.9.9"))),
-                        Map.of(Site.LOCAL, List.of(l1), Site.DR, List.of(other)),
-                        Map.of(Site.LOCAL, List.of(l1, d1), Site.DR, List.of(other)))) {
+        for (Map<Site, List<NodeAddress>> sites : List.of(
+                Map.of(Site.LOCAL, List.of(l1), Site.DR, List.of(at(d1, "d1", "127.9.9.9"))),
+                Map.of(Site.LOCAL, List.of(l1), Site.DR, List.of(other)),
+                Map.of(Site.LOCAL, List.of(l1, d1), Site.DR, List.of(other)))) {
             dr.mbr = with(dr.mbr, sites);
             PreflightView before = dr.operations.preflight();
             assertThat(before.verdict()).isEqualTo(PreflightView.Verdict.REFUSED);
             for (boolean force : new boolean[] {false, true}) {
                 assertThatThrownBy(() -> dr.operations.failover(failover(force)))
                         .isInstanceOf(ApiException.class)
-                        .hasMessageContaining(
-                                "The MBR does not list node d1 at 127.50.4.4 under site dr");
+                        .hasMessageContaining("The MBR does not list node d1 at 127.50.4.4 under site dr");
             }
         }
         assertThat(dr.controller.state().role()).isEqualTo(SiteRole.STANDBY);
@@ -155,8 +150,7 @@ class SiteStateMachineDriverTest {
     }
 
     private static NodeAddress at(NodeAddress node, String id, String host) {
-        return new NodeAddress(
-                id, host, node.restPort(), node.raftPort(), node.sitePort(), node.roles());
+        return new NodeAddress(id, host, node.restPort(), node.raftPort(), node.sitePort(), node.roles());
     }
 
     private static Mbr with(Mbr mbr, Map<Site, List<NodeAddress>> sites) {
@@ -190,13 +184,11 @@ class SiteStateMachineDriverTest {
     void afterARestartItGoesOnAloneWhereTheOtherSiteWasDeclaredLost() throws Exception {
         FakeSite local = start(Site.LOCAL, SiteRole.ACTIVE, FIRST, FIRST);
         local.awaitRole(SiteRole.AWAIT_CONFIRM);
-        local.state =
-                TestCluster.create()
-                        .apply(new StateCommand.AbandonSite(Site.DR, "ada", "burnt"))
-                        .state();
+        local.state = TestCluster.create()
+                .apply(new StateCommand.AbandonSite(Site.DR, "ada", "burnt"))
+                .state();
         local.awaitRole(SiteRole.ACTIVE);
-        assertThat(local.did)
-                .anyMatch(d -> d.startsWith("seed") && d.contains("site dr was declared lost"));
+        assertThat(local.did).anyMatch(d -> d.startsWith("seed") && d.contains("site dr was declared lost"));
     }
 
     /** A server of the DR site that restarts in the midst of a disaster: nobody need wake an operator for it. */
@@ -206,8 +198,7 @@ class SiteStateMachineDriverTest {
         dr.awaitRole(SiteRole.AWAIT_CONFIRM);
         dr.state = TestCluster.create().failover(TAKEN).state();
         dr.awaitRole(SiteRole.ACTIVE);
-        assertThat(dr.did)
-                .anyMatch(d -> d.startsWith("seed") && d.contains("site local was abandoned"));
+        assertThat(dr.did).anyMatch(d -> d.startsWith("seed") && d.contains("site local was abandoned"));
     }
 
     /** What both sites have could have gone on at the other one: then somebody has to say that it did not. */
@@ -248,8 +239,7 @@ class SiteStateMachineDriverTest {
         local.controller.post(new SiteEvent.HigherEpochSeen("d1", TAKEN));
         local.awaitRole(SiteRole.FENCED);
         Requests.Failover forced = failover(true);
-        CompletableFuture<FailoverView> done =
-                CompletableFuture.supplyAsync(() -> local.operations.failover(forced));
+        CompletableFuture<FailoverView> done = CompletableFuture.supplyAsync(() -> local.operations.failover(forced));
         FakeSite.eventually(
                 "the failover has begun",
                 () -> local.operations.switchProgress(forced.operation()).isPresent());
@@ -262,8 +252,7 @@ class SiteStateMachineDriverTest {
     void aPlannedMoveThatCannotBePreparedIsGivenUp() throws Exception {
         FakeSite local = inSync();
         local.unavailable.put(StateCommand.SwitchPrepare.class, 1);
-        Requests.Switchover move =
-                new Requests.Switchover("dr", "ada", "tidy", UUID.randomUUID(), null, null);
+        Requests.Switchover move = new Requests.Switchover("dr", "ada", "tidy", UUID.randomUUID(), null, null);
         assertThatThrownBy(() -> local.operations.switchover(move))
                 .isInstanceOf(ApiException.class)
                 .hasMessageContaining("nobody leads");
@@ -286,13 +275,11 @@ class SiteStateMachineDriverTest {
     void aDrainIsLeftBehindWhenItsTimeIsOver() {
         Instant began = Instant.parse("2026-11-22T10:00:00Z");
         PendingSwitchover drain =
-                new PendingSwitchover(
-                        Site.DR, ChronoUnit.MICROS.between(Instant.EPOCH, began), "", "", 0);
+                new PendingSwitchover(Site.DR, ChronoUnit.MICROS.between(Instant.EPOCH, began), "", "", 0);
         assertThat(SwitchoverDrain.isStale(drain, began.plusSeconds(200))).isFalse();
         assertThat(SwitchoverDrain.isStale(drain, began.plusSeconds(301))).isTrue();
-        PendingSwitchover longer =
-                new PendingSwitchover(
-                        Site.DR, drain.sinceMicros(), "", "", Duration.ofHours(1).toMillis());
+        PendingSwitchover longer = new PendingSwitchover(
+                Site.DR, drain.sinceMicros(), "", "", Duration.ofHours(1).toMillis());
         assertThat(SwitchoverDrain.isStale(longer, began.plusSeconds(301))).isFalse();
         assertThat(SwitchoverDrain.isStale(longer, began.plusSeconds(3601))).isTrue();
     }
@@ -304,12 +291,11 @@ class SiteStateMachineDriverTest {
         TestCluster cluster = TestCluster.create();
         JobRecord running = cluster.backup(TestCluster.CRIT, 1);
         local.state = cluster.state();
-        local.checkpoint =
-                job -> {
-                    cluster.apply(new StateCommand.SwitchPrepare(Site.DR, "tidy", "ada", 0));
-                    cluster.end(job, JobState.CHECKPOINTED, "Checkpointed");
-                    local.state = cluster.state();
-                };
+        local.checkpoint = job -> {
+            cluster.apply(new StateCommand.SwitchPrepare(Site.DR, "tidy", "ada", 0));
+            cluster.end(job, JobState.CHECKPOINTED, "Checkpointed");
+            local.state = cluster.state();
+        };
         CompletableFuture<SwitchoverView> move = moveWithoutDrain(local);
         local.awaitRole(SiteRole.STANDBY);
         local.answers("d1", SiteRole.ACTIVE, TAKEN, TAKEN, true);
@@ -325,14 +311,13 @@ class SiteStateMachineDriverTest {
     void aMoveThatIsNotLevelInTimeIsTakenBack() throws Exception {
         FakeSite local = inSync();
         CountDownLatch released = new CountDownLatch(1);
-        local.level =
-                () -> {
-                    try {
-                        return !released.await(60, TimeUnit.SECONDS);
-                    } catch (InterruptedException e) {
-                        return false;
-                    }
-                };
+        local.level = () -> {
+            try {
+                return !released.await(60, TimeUnit.SECONDS);
+            } catch (InterruptedException e) {
+                return false;
+            }
+        };
         CompletableFuture<SwitchoverView> move = moveWithoutDrain(local);
         assertThatThrownBy(() -> move.get(30, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
@@ -354,8 +339,7 @@ class SiteStateMachineDriverTest {
         local.state = cluster.state();
         local.level = () -> false;
         assertThatThrownBy(() -> moveWithoutDrain(local).get(30, TimeUnit.SECONDS))
-                .hasMessageContaining(
-                        "not there: 2 of client noncrit, 500 B; 1 of client crit, 250 B")
+                .hasMessageContaining("not there: 2 of client noncrit, 500 B; 1 of client crit, 250 B")
                 .hasMessageContaining("--barrier")
                 .hasMessageContaining("holdfast client revoke");
 
@@ -381,12 +365,10 @@ class SiteStateMachineDriverTest {
     @Test
     void aMoveThatTheRecordDoesNotWaitForIsTakenBack() throws Exception {
         FakeSite local = inSync();
-        local.level =
-                () -> {
-                    local.submit(
-                            new StateCommand.SwitchAbort("who had prepared it did not end it"));
-                    return false;
-                };
+        local.level = () -> {
+            local.submit(new StateCommand.SwitchAbort("who had prepared it did not end it"));
+            return false;
+        };
         CompletableFuture<SwitchoverView> move = moveWithoutDrain(local);
         assertThatThrownBy(() -> move.get(30, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
@@ -397,8 +379,7 @@ class SiteStateMachineDriverTest {
 
     private static CompletableFuture<SwitchoverView> moveWithoutDrain(FakeSite local) {
         return CompletableFuture.supplyAsync(() ->
-                local.operations.switchover(
-                        new Requests.Switchover("dr", "ada", "tidy", UUID.randomUUID(), 0, 1)));
+                local.operations.switchover(new Requests.Switchover("dr", "ada", "tidy", UUID.randomUUID(), 0, 1)));
     }
 
     /** T8f: the target is lost between the last entry of a planned move and its promotion. */
@@ -434,27 +415,22 @@ class SiteStateMachineDriverTest {
         local.answers("d1", SiteRole.ACTIVE, TAKEN, TAKEN, true);
         List<StepView> all = move.get(30, TimeUnit.SECONDS).steps();
         assertThat(all).startsWith(under.steps().toArray(StepView[]::new));
-        assertThat(local.operations.switchProgress(operation).map(MoveView::steps)).contains(all);
+        assertThat(local.operations.switchProgress(operation).map(MoveView::steps))
+                .contains(all);
     }
 
     /** Begins a planned move to DR and waits for its last entry. */
-    private static CompletableFuture<?> movePastItsBarrier(FakeSite local)
-            throws InterruptedException {
+    private static CompletableFuture<?> movePastItsBarrier(FakeSite local) throws InterruptedException {
         return movePastItsBarrier(local, UUID.randomUUID());
     }
 
-    private static CompletableFuture<SwitchoverView> movePastItsBarrier(
-            FakeSite local, UUID operation) throws InterruptedException {
-        CompletableFuture<SwitchoverView> move =
-                CompletableFuture.supplyAsync(() ->
-                        local.operations.switchover(
-                                new Requests.Switchover(
-                                        "dr", "ada", "tidy", operation, null, null)));
+    private static CompletableFuture<SwitchoverView> movePastItsBarrier(FakeSite local, UUID operation)
+            throws InterruptedException {
+        CompletableFuture<SwitchoverView> move = CompletableFuture.supplyAsync(
+                () -> local.operations.switchover(new Requests.Switchover("dr", "ada", "tidy", operation, null, null)));
         FakeSite.eventually(
                 "the last entry of the move",
-                () ->
-                        local.submitted.stream()
-                                .anyMatch(StateCommand.EpochChange.class::isInstance));
+                () -> local.submitted.stream().anyMatch(StateCommand.EpochChange.class::isInstance));
         return move;
     }
 
@@ -463,8 +439,7 @@ class SiteStateMachineDriverTest {
         local.answers("d1", SiteRole.STANDBY, FIRST, FIRST, false);
         local.awaitRole(SiteRole.ACTIVE);
         local.inTime = true;
-        FakeSite.eventually(
-                "SYNC", () -> local.controller.state().replication() == ReplicationState.SYNC);
+        FakeSite.eventually("SYNC", () -> local.controller.state().replication() == ReplicationState.SYNC);
         return local;
     }
 
@@ -510,14 +485,12 @@ class SiteStateMachineDriverTest {
         assertThat(local.did).contains("reconcile 2.dr");
         assertThat(local.controller.activeLeader()).contains("d1");
         SiteRoleFile rests = new SiteRoleFile("STANDBY", TAKEN, local.controller.lineageOf(TAKEN));
-        FakeSite.eventually(
-                "the durable role is STANDBY",
-                () -> {
-                    try {
-                        return SiteRoleFile.read(local.roleFile).equals(Optional.of(rests));
-                    } catch (IOException e) {
-                        throw new java.io.UncheckedIOException(e);
-                    }
-                });
+        FakeSite.eventually("the durable role is STANDBY", () -> {
+            try {
+                return SiteRoleFile.read(local.roleFile).equals(Optional.of(rests));
+            } catch (IOException e) {
+                throw new java.io.UncheckedIOException(e);
+            }
+        });
     }
 }

@@ -46,7 +46,9 @@ class SiteSwitchStepsTest {
     private static final Epoch SECOND = new Epoch(2, Site.DR);
     private static final UUID NEXT = RaftGroupSpec.idOf(TestCluster.CLUSTER, SECOND);
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private RaftHost raft;
     private SiteAckSender sender;
     private ChannelCache channels;
@@ -59,31 +61,21 @@ class SiteSwitchStepsTest {
     void start() throws Exception {
         TlsMaterial tls = new TestPki(TestCluster.CLUSTER).of("node", "d1");
         guard = EpochGuard.create(temp.resolve("promise"), TestCluster.FIRST);
-        sender =
-                new SiteAckSender(
-                        "d1", UUID.randomUUID(), guard.max(), _ -> Optional.empty(), _ -> {});
-        raft =
-                RaftHost.start(
-                        "d1",
-                        RaftStorageIncarnation.readOrCreate(temp.resolve("raft"), UUID::randomUUID),
-                        temp.resolve("raft"),
-                        Endpoint.of("127.0.0.1", freePort()),
-                        tls,
-                        RaftSettings.LOOPBACK,
-                        InstantSource.system(),
-                        why -> {
-                            throw new AssertionError(why);
-                        });
+        sender = new SiteAckSender("d1", UUID.randomUUID(), guard.max(), _ -> Optional.empty(), _ -> {});
+        raft = RaftHost.start(
+                "d1",
+                RaftStorageIncarnation.readOrCreate(temp.resolve("raft"), UUID::randomUUID),
+                temp.resolve("raft"),
+                Endpoint.of("127.0.0.1", freePort()),
+                tls,
+                RaftSettings.LOOPBACK,
+                InstantSource.system(),
+                why -> {
+                    throw new AssertionError(why);
+                });
         channels = new ChannelCache(tls);
-        watch =
-                new PeerMonitor(
-                        "d1",
-                        Site.DR,
-                        TestCluster::mbr,
-                        guard::max,
-                        channels,
-                        (_, _, _) -> {},
-                        InstantSource.system());
+        watch = new PeerMonitor(
+                "d1", Site.DR, TestCluster::mbr, guard::max, channels, (_, _, _) -> {}, InstantSource.system());
         actions = actions();
         admission.admit();
     }
@@ -118,8 +110,7 @@ class SiteSwitchStepsTest {
         }
     }
 
-    private void seed(UUID lineage, ClusterState state, StateCommand.EpochChange change)
-            throws Exception {
+    private void seed(UUID lineage, ClusterState state, StateCommand.EpochChange change) throws Exception {
         raft.createLineage(new RaftGroupSpec(lineage, List.of(raft.localMember(true, 1))));
         Polling.seed(raft, lineage, SeedSnapshot.of(state, change));
     }
@@ -128,8 +119,7 @@ class SiteSwitchStepsTest {
         seed(
                 TestCluster.LOCAL_LINEAGE,
                 TestCluster.create().state(),
-                StateCommand.EpochChange.first(
-                        TestCluster.FIRST, TestCluster.LOCAL_LINEAGE, "init"));
+                StateCommand.EpochChange.first(TestCluster.FIRST, TestCluster.LOCAL_LINEAGE, "init"));
     }
 
     /** An interrupted switchover goes on only if its node still knows that it holds the promise. */
@@ -149,7 +139,9 @@ class SiteSwitchStepsTest {
     @Test
     void aMemberThatWaitsForItsSeedShowsTheLineageBefore() throws Exception {
         seedFirst();
-        assertThat(actions.stateOfLastClosedLineage()).as("an open lineage has it").isEmpty();
+        assertThat(actions.stateOfLastClosedLineage())
+                .as("an open lineage has it")
+                .isEmpty();
         actions.closeLineages(NEXT);
         ClusterState left = actions.stateOfLastClosedLineage().orElseThrow();
         raft.joinLineage(new RaftGroupSpec(NEXT, List.of(raft.localMember(true, 1))));
@@ -167,28 +159,13 @@ class SiteSwitchStepsTest {
         actions.readTails(SECOND, Set.of("d1"));
         actions.closeLineages(NEXT);
         raft.createLineage(new RaftGroupSpec(NEXT, List.of(raft.localMember(true, 1))));
-        ClusterState seeded =
-                actions.seed(NEXT, SECOND, EpochChangeKind.FORCED, "failover: fire", "ada", 4711);
+        ClusterState seeded = actions.seed(NEXT, SECOND, EpochChangeKind.FORCED, "failover: fire", "ada", 4711);
         assertThat(seeded.epoch()).isEqualTo(SECOND);
         assertThat(seeded.epochs().getLast().change().lastContactMicros()).isEqualTo(4711);
-        assertThat(
-                        actions.seed(
-                                        NEXT,
-                                        SECOND,
-                                        EpochChangeKind.FORCED,
-                                        "failover: fire",
-                                        "ada",
-                                        4711)
-                                .epoch())
+        assertThat(actions.seed(NEXT, SECOND, EpochChangeKind.FORCED, "failover: fire", "ada", 4711)
+                        .epoch())
                 .isEqualTo(SECOND);
-        assertThatThrownBy(() ->
-                        actions.seed(
-                                NEXT,
-                                new Epoch(3, Site.DR),
-                                EpochChangeKind.FORCED,
-                                "again",
-                                "ada",
-                                0))
+        assertThatThrownBy(() -> actions.seed(NEXT, new Epoch(3, Site.DR), EpochChangeKind.FORCED, "again", "ada", 0))
                 .as("nothing was read for it")
                 .isInstanceOf(IllegalStateException.class);
     }
@@ -201,8 +178,7 @@ class SiteSwitchStepsTest {
         seed(
                 NEXT,
                 actions.newestTail().materialize(),
-                actions.newestTail()
-                        .fork(SECOND, NEXT, EpochChangeKind.FORCED, "failover: fire", "ada", 0));
+                actions.newestTail().fork(SECOND, NEXT, EpochChangeKind.FORCED, "failover: fire", "ada", 0));
         assertThat(actions.newestTail().lineage()).isEqualTo(NEXT);
         actions.closeLineages(new UUID(1, 1));
         assertThat(actions.newestTail().lineage()).isEqualTo(NEXT);
@@ -216,32 +192,26 @@ class SiteSwitchStepsTest {
         seedFirst();
         LogTail left = actions.newestTail();
         actions.closeLineages(NEXT);
-        seed(
-                NEXT,
-                left.materialize(),
-                left.fork(SECOND, NEXT, EpochChangeKind.FORCED, "failover: fire", "ada", 0));
+        seed(NEXT, left.materialize(), left.fork(SECOND, NEXT, EpochChangeKind.FORCED, "failover: fire", "ada", 0));
         actions.closeLineages(TestCluster.LOCAL_LINEAGE);
         Epoch third = new Epoch(3, Site.LOCAL);
-        new SiteRoleFile("STANDBY", third, TestCluster.LOCAL_LINEAGE)
-                .write(temp.resolve("role.json"));
+        new SiteRoleFile("STANDBY", third, TestCluster.LOCAL_LINEAGE).write(temp.resolve("role.json"));
         actions.prepareReopen(TestCluster.LOCAL_LINEAGE);
-        raft.joinLineage(
-                new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.localMember(true, 1))));
+        raft.joinLineage(new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.localMember(true, 1))));
         LogTail back = actions.newestTail();
         assertThat(back.lineage()).isEqualTo(TestCluster.LOCAL_LINEAGE);
         assertThat(back.joinedEpoch()).isEqualTo(third);
         assertThat(back.materialize()).isEqualTo(left.materialize());
         actions.closeLineages(new UUID(1, 1));
-        assertThat(temp.resolve("site").resolve("tail-" + TestCluster.LOCAL_LINEAGE)).exists();
+        assertThat(temp.resolve("site").resolve("tail-" + TestCluster.LOCAL_LINEAGE))
+                .exists();
     }
 
     @Test
     void aMemberWithoutARecordIsNotRead() throws Exception {
         SiteDependencies.Steps.Logs none = actions.readTails(SECOND, Set.of("d1"));
         assertThat(none.members()).isEmpty();
-        assertThat(none.summary())
-                .contains("d1 not read: ")
-                .contains("has no complete copy of the cluster state");
+        assertThat(none.summary()).contains("d1 not read: ").contains("has no complete copy of the cluster state");
     }
 
     /** Its lost storage may have acknowledged what the new one has not got yet. */
@@ -256,7 +226,8 @@ class SiteSwitchStepsTest {
         assertThat(restarted.newestTail().rank()).as("it has one").isPresent();
         admission.admit();
         assertThat(restarted.readTails(SECOND, Set.of("d1")).members()).containsExactly("d1");
-        assertThat(PromotionEligibilityTracker.of(temp.resolve("raft")).isAdmitted()).isTrue();
+        assertThat(PromotionEligibilityTracker.of(temp.resolve("raft")).isAdmitted())
+                .isTrue();
     }
 
     /** One that promised later is read besides; nobody is read twice, and a later promotion reads anew. */

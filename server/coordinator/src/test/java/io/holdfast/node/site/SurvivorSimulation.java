@@ -34,8 +34,7 @@ class SurvivorSimulation {
     private static final Instant NIGHTLY = Instant.parse("2023-11-15T02:30:00Z");
     private static final int CLIENTS = 6;
     private static final int STEP_SECONDS = 5;
-    private static final long ADMITTED =
-            SurvivorProbes.PROBE_INTERVAL.toSeconds() + 2 * STEP_SECONDS;
+    private static final long ADMITTED = SurvivorProbes.PROBE_INTERVAL.toSeconds() + 2 * STEP_SECONDS;
     private static final long SUSPENDED = ADMITTED + SurvivorProbes.SUSPEND_TIMEOUT.toSeconds();
 
     private static final class Machine {
@@ -54,7 +53,8 @@ class SurvivorSimulation {
         }
 
         Resource resource() {
-            return TestCluster.client(name, address, hasStandIn ? standIn() : "").toResource(id);
+            return TestCluster.client(name, address, hasStandIn ? standIn() : "")
+                    .toResource(id);
         }
 
         String standIn() {
@@ -84,8 +84,7 @@ class SurvivorSimulation {
         }
         Instant start = NIGHTLY.minus(Duration.ofMinutes(10));
         JobScheduler scheduler =
-                new FakeLeader(this::backUp)
-                        .scheduler(() -> cluster.state(), () -> start.plusSeconds(seconds));
+                new FakeLeader(this::backUp).scheduler(() -> cluster.state(), () -> start.plusSeconds(seconds));
 
         takeOver();
         for (; seconds < 1800; seconds += STEP_SECONDS) {
@@ -111,21 +110,13 @@ class SurvivorSimulation {
             }
             case 1 -> {
                 standInsOnly = !standInsOnly;
-                UUID group =
-                        cluster.state()
-                                .resource(Resource.Type.GROUP, "daily")
-                                .orElseThrow()
-                                .resource()
-                                .id();
-                cluster.put(
-                        new GroupResource(
-                                        "daily",
-                                        "nightly",
-                                        "month",
-                                        "disk",
-                                        standInsOnly,
-                                        List.of())
-                                .toResource(group));
+                UUID group = cluster.state()
+                        .resource(Resource.Type.GROUP, "daily")
+                        .orElseThrow()
+                        .resource()
+                        .id();
+                cluster.put(new GroupResource("daily", "nightly", "month", "disk", standInsOnly, List.of())
+                        .toResource(group));
                 restartClocks();
             }
             case 2 -> {
@@ -169,8 +160,7 @@ class SurvivorSimulation {
         StateQueries lookup = cluster.lookup();
         for (StateQueries.Client client : probes.dueClients(lookup, nanos())) {
             Machine machine = machines.get(client.id());
-            probes.record(
-                    client, lookup.state().epoch(), machine != null && machine.alive, nanos());
+            probes.record(client, lookup.state().epoch(), machine != null && machine.alive, nanos());
         }
         Set<UUID> survivors = probes.survivors(lookup, nanos());
         if (!survivors.equals(lookup.state().survivors())) {
@@ -194,14 +184,10 @@ class SurvivorSimulation {
         long unchanged = seconds - machine.unchangedSince;
         if (machine.hasStandIn) {
             assertThat(dialled).contains(machine.standIn());
-        } else if (standInsOnly
-                || !machine.wasAliveInEpoch
-                || !machine.alive && unchanged > SUSPENDED) {
+        } else if (standInsOnly || !machine.wasAliveInEpoch || !machine.alive && unchanged > SUSPENDED) {
             assertThat(dialled).as("%s after %d s", machine.name, seconds).isEmpty();
         } else if (machine.alive && unchanged > ADMITTED) {
-            assertThat(dialled)
-                    .as("%s after %d s", machine.name, seconds)
-                    .contains(machine.address);
+            assertThat(dialled).as("%s after %d s", machine.name, seconds).contains(machine.address);
         }
     }
 

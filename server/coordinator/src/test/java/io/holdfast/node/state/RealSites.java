@@ -124,17 +124,10 @@ public final class RealSites implements AutoCloseable {
         dr = place(Site.DR, "d1", "127.50.4.4");
         Endpoint main = Endpoint.of(local.storage().host(), local.catalogHost().port());
         Endpoint copy = Endpoint.of(dr.storage().host(), dr.catalogHost().port());
-        cluster.put(
-                        new ReplicationResource(local.storage(), dr.storage())
-                                .toResource(new UUID(0x4e, 11)))
+        cluster.put(new ReplicationResource(local.storage(), dr.storage()).toResource(new UUID(0x4e, 11)))
                 .put(new ReplicationResource(main, copy).toResource(new UUID(0x4e, 12)))
-                .put(
-                        new DeviceResource(
-                                        "disk",
-                                        "127.10.11.45",
-                                        local.storage(),
-                                        TestCluster.LOCATION)
-                                .toResource(new UUID(0x64, 2)))
+                .put(new DeviceResource("disk", "127.10.11.45", local.storage(), TestCluster.LOCATION)
+                        .toResource(new UUID(0x64, 2)))
                 .put(new CatalogResource("main", main, false).toResource(new UUID(0xca, 1)))
                 .apply(new StateCommand.DeedsNoted("l1", List.of(), false));
     }
@@ -145,86 +138,60 @@ public final class RealSites implements AutoCloseable {
     }
 
     private Place place(Site site, String node, String host) throws IOException {
-        Path home = Files.createDirectories(folder.resolve(node).resolve("catalog")).getParent();
-        FolderChunkStore store =
-                own(
-                        FolderChunkStore.open(
-                                home.resolve("store"),
-                                new FolderChunkStore.Options(
-                                        1 << 20,
-                                        new GcState.Config(Duration.ZERO, Duration.ofMinutes(5)))));
+        Path home =
+                Files.createDirectories(folder.resolve(node).resolve("catalog")).getParent();
+        FolderChunkStore store = own(FolderChunkStore.open(
+                home.resolve("store"),
+                new FolderChunkStore.Options(1 << 20, new GcState.Config(Duration.ZERO, Duration.ofMinutes(5)))));
         EpochGuard guard = EpochGuard.create(home.resolve("promise"), TestCluster.FIRST);
         TlsMaterial tls = PKI.of(PeerIdentity.STORAGE_ROLE, node);
-        StorageService storage =
-                own(new StorageService(store, guard, tls, Set::of, StorageLimits.DEFAULT, UNHEARD));
-        GcService collector =
-                own(
-                        new GcService(
+        StorageService storage = own(new StorageService(store, guard, tls, Set::of, StorageLimits.DEFAULT, UNHEARD));
+        GcService collector = own(new GcService(
+                store,
+                own(new StoreVerifier(
+                        store,
+                        new FrameRepairer(store, (_, _) -> {}, _ -> FrameRepairer.Budget.unlimited(store)),
+                        Set::of)),
+                storage,
+                guard,
+                TestCluster.CLUSTER,
+                _ -> new GcService.Local(true, "ACTIVE", Set.of()),
+                InstantSource.system(),
+                UNHEARD));
+        PoolMemberRunner member = own(new PoolMemberRunner(
+                store,
+                Endpoint.of(host, 1),
+                site,
+                cluster::state,
+                tls,
+                guard::max,
+                (_, _) -> {},
+                _ -> new CatalogResponses<>(List.of(), Map.of(), 0),
+                () -> false,
+                home,
+                UNHEARD,
+                InstantSource.system()));
+        GrpcServerHost stores = own(GrpcServerHost.builder(tls)
+                .listen(new InetSocketAddress(host, 0))
+                .service(storage, StorageService.ROLES)
+                .service(collector, GcService.ROLES)
+                .service(
+                        new PoolService(
                                 store,
-                                own(
-                                        new StoreVerifier(
-                                                store,
-                                                new FrameRepairer(
-                                                        store,
-                                                        (_, _) -> {},
-                                                        _ -> FrameRepairer.Budget.unlimited(store)),
-                                                Set::of)),
-                                storage,
-                                guard,
-                                TestCluster.CLUSTER,
-                                _ -> new GcService.Local(true, "ACTIVE", Set.of()),
-                                InstantSource.system(),
-                                UNHEARD));
-        PoolMemberRunner member =
-                own(
-                        new PoolMemberRunner(
-                                store,
-                                Endpoint.of(host, 1),
-                                site,
-                                cluster::state,
-                                tls,
-                                guard::max,
-                                (_, _) -> {},
-                                _ -> new CatalogResponses<>(List.of(), Map.of(), 0),
-                                () -> false,
-                                home,
-                                UNHEARD,
-                                InstantSource.system()));
-        GrpcServerHost stores =
-                own(
-                        GrpcServerHost.builder(tls)
-                                .listen(new InetSocketAddress(host, 0))
-                                .service(storage, StorageService.ROLES)
-                                .service(collector, GcService.ROLES)
-                                .service(
-                                        new PoolService(
-                                                store,
-                                                member.rebalancer(),
-                                                Map::of,
-                                                new RequestContextCheck(
-                                                        TestCluster.CLUSTER, guard, UNHEARD)),
-                                        PoolService.ROLES)
-                                .start());
-        CatalogDatabase catalog =
-                own(CatalogDatabase.open(CatalogDatabaseConfig.embedded(home.resolve("catalog"))));
-        PiecePresenceCheck gate =
-                header ->
-                        store.holds(header)
-                                || RetentionService.acceptsRowWithoutPiece(
-                                        log.state(),
-                                        header,
-                                        site,
-                                        log.state().epoch().site() == site ? "ACTIVE" : "STANDBY");
-        GrpcServerHost rows =
-                own(
-                        GrpcServerHost.builder(PKI.of(PeerIdentity.NODE_ROLE, node))
-                                .listen(new InetSocketAddress(host, 0))
-                                .service(
-                                        new CatalogService(
-                                                catalog, TestCluster.CLUSTER, guard, gate, UNHEARD))
-                                .start());
-        return new Place(
-                home.resolve("store"), store, Endpoint.of(host, stores.port()), catalog, rows);
+                                member.rebalancer(),
+                                Map::of,
+                                new RequestContextCheck(TestCluster.CLUSTER, guard, UNHEARD)),
+                        PoolService.ROLES)
+                .start());
+        CatalogDatabase catalog = own(CatalogDatabase.open(CatalogDatabaseConfig.embedded(home.resolve("catalog"))));
+        PiecePresenceCheck gate = header -> store.holds(header)
+                || RetentionService.acceptsRowWithoutPiece(
+                        log.state(), header, site, log.state().epoch().site() == site ? "ACTIVE" : "STANDBY");
+        GrpcServerHost rows = own(GrpcServerHost.builder(PKI.of(PeerIdentity.NODE_ROLE, node))
+                .listen(new InetSocketAddress(host, 0))
+                .service(new CatalogService(catalog, TestCluster.CLUSTER, guard, gate, UNHEARD))
+                .start());
+        return new Place(home.resolve("store"), store, Endpoint.of(host, stores.port()), catalog, rows);
     }
 
     /** A piece that a job could commit; another one each time. */
@@ -241,15 +208,9 @@ public final class RealSites implements AutoCloseable {
 
     public static Piece piece(UUID job, CatalogRecord row) {
         try (ChunkSealer sealer = new ChunkSealer(KEYS)) {
-            ChunkSealer.Sealed node =
-                    sealer.node(
-                            UUID.randomUUID()
-                                    .toString()
-                                    .getBytes(java.nio.charset.StandardCharsets.UTF_8),
-                            List.of());
-            return new Piece(
-                    node.frame(),
-                    PieceHeader.seal(row, job, false, Chunking.DEFAULT, node.reference(), KEYS));
+            ChunkSealer.Sealed node = sealer.node(
+                    UUID.randomUUID().toString().getBytes(java.nio.charset.StandardCharsets.UTF_8), List.of());
+            return new Piece(node.frame(), PieceHeader.seal(row, job, false, Chunking.DEFAULT, node.reference(), KEYS));
         }
     }
 
@@ -257,15 +218,14 @@ public final class RealSites implements AutoCloseable {
     public Piece completed(int number) {
         JobRecord job = cluster.backup(TestCluster.CRIT, number);
         Piece piece = piece(job);
-        cluster.apply(
-                new StateCommand.JobEnded(
-                        job.id(),
-                        JobState.COMPLETE,
-                        Optional.of(piece.row().record()),
-                        Optional.of(piece.row().header()),
-                        JobTotals.NONE,
-                        "",
-                        Optional.empty()));
+        cluster.apply(new StateCommand.JobEnded(
+                job.id(),
+                JobState.COMPLETE,
+                Optional.of(piece.row().record()),
+                Optional.of(piece.row().header()),
+                JobTotals.NONE,
+                "",
+                Optional.empty()));
         return piece;
     }
 
@@ -277,27 +237,19 @@ public final class RealSites implements AutoCloseable {
             at = Endpoint.of(local.storage().host(), socket.getLocalPort());
         }
         Path home = folder.resolve("raft");
-        RaftHost raft =
-                own(
-                        RaftHost.start(
-                                "l1",
-                                RaftStorageIncarnation.readOrCreate(home, UUID::randomUUID),
-                                home,
-                                at,
-                                PKI.of(PeerIdentity.NODE_ROLE, "l1"),
-                                RaftSettings.LOOPBACK,
-                                InstantSource.system(),
-                                _ -> {}));
+        RaftHost raft = own(RaftHost.start(
+                "l1",
+                RaftStorageIncarnation.readOrCreate(home, UUID::randomUUID),
+                home,
+                at,
+                PKI.of(PeerIdentity.NODE_ROLE, "l1"),
+                RaftSettings.LOOPBACK,
+                InstantSource.system(),
+                _ -> {}));
         StateCommand.EpochChange change = cluster.state().epochs().getLast().change();
         raft.createLineage(new RaftGroupSpec(change.lineage(), List.of(raft.localMember(true, 1))));
-        log =
-                new RaftClusterStateStore(
-                        raft,
-                        change.lineage(),
-                        change::epoch,
-                        _ -> {},
-                        UNHEARD,
-                        MixedVersionGuard.NONE);
+        log = new RaftClusterStateStore(
+                raft, change.lineage(), change::epoch, _ -> {}, UNHEARD, MixedVersionGuard.NONE);
         FakeSite.eventually("a leader", log::isLeader);
         FakeSite.eventually("the record", () -> isSeeded(raft, change));
         return log;
@@ -313,14 +265,13 @@ public final class RealSites implements AutoCloseable {
     }
 
     public NodeRpcClients peers() {
-        return own(
-                new NodeRpcClients(
-                        PKI.of(PeerIdentity.NODE_ROLE, "l1"),
-                        () -> log.state().epoch(),
-                        TestCluster::mbr,
-                        UNHEARD,
-                        InstantSource.system(),
-                        ClusterState::empty));
+        return own(new NodeRpcClients(
+                PKI.of(PeerIdentity.NODE_ROLE, "l1"),
+                () -> log.state().epoch(),
+                TestCluster::mbr,
+                UNHEARD,
+                InstantSource.system(),
+                ClusterState::empty));
     }
 
     @Override

@@ -61,7 +61,9 @@ class CatalogReplicatorTest {
     private static final String LOCAL = "127.10.11.44";
     private static final String DR = "127.50.4.4";
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private final List<AutoCloseable> open = new ArrayList<>();
     private final SecurityAlarmLog alarms = new SecurityAlarmLog(InstantSource.system());
 
@@ -107,31 +109,25 @@ class CatalogReplicatorTest {
 
     private Served catalog(String host, String node) throws Exception {
         Path folder = Files.createTempDirectory(temp, node);
-        CatalogDatabase database =
-                own(CatalogDatabase.open(CatalogDatabaseConfig.embedded(folder)));
+        CatalogDatabase database = own(CatalogDatabase.open(CatalogDatabaseConfig.embedded(folder)));
         EpochGuard guard = EpochGuard.create(folder.resolve("promise"), TestCluster.FIRST);
         PiecePresenceCheck gate = header -> !missing.contains(header);
-        int port =
-                own(GrpcServerHost.builder(PKI.of(PeerIdentity.NODE_ROLE, node))
-                                .listen(new InetSocketAddress(host, 0))
-                                .service(
-                                        new CatalogService(
-                                                database, TestCluster.CLUSTER, guard, gate, alarms),
-                                        Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.OPERATOR_ROLE))
-                                .start())
-                        .port();
+        int port = own(GrpcServerHost.builder(PKI.of(PeerIdentity.NODE_ROLE, node))
+                        .listen(new InetSocketAddress(host, 0))
+                        .service(
+                                new CatalogService(database, TestCluster.CLUSTER, guard, gate, alarms),
+                                Set.of(PeerIdentity.NODE_ROLE, PeerIdentity.OPERATOR_ROLE))
+                        .start())
+                .port();
         return new Served(database, Endpoint.of(host, port));
     }
 
     /** A new database at the local site for a catalog; DR's one serves it there. */
     private Served local(String name, int number) throws Exception {
         Served served = catalog(LOCAL, "l1");
-        cluster.put(
-                new CatalogResource(name, served.endpoint(), false)
-                        .toResource(new UUID(0xca, number)));
-        cluster.put(
-                new ReplicationResource(served.endpoint(), dr.endpoint())
-                        .toResource(new UUID(0x4e, 100L + served.endpoint().port().orElseThrow())));
+        cluster.put(new CatalogResource(name, served.endpoint(), false).toResource(new UUID(0xca, number)));
+        cluster.put(new ReplicationResource(served.endpoint(), dr.endpoint())
+                .toResource(new UUID(0x4e, 100L + served.endpoint().port().orElseThrow())));
         return served;
     }
 
@@ -193,21 +189,18 @@ class CatalogReplicatorTest {
     }
 
     private NodeRpcClients peers() {
-        return own(
-                new NodeRpcClients(
-                        PKI.of(PeerIdentity.NODE_ROLE, "l1"),
-                        () -> TestCluster.FIRST,
-                        TestCluster::mbr,
-                        alarms,
-                        InstantSource.system(),
-                        ClusterState::empty));
+        return own(new NodeRpcClients(
+                PKI.of(PeerIdentity.NODE_ROLE, "l1"),
+                () -> TestCluster.FIRST,
+                TestCluster::mbr,
+                alarms,
+                InstantSource.system(),
+                ClusterState::empty));
     }
 
     private CatalogReplicator pumpOfANewLeader() {
         return new CatalogReplicator(
-                () -> cluster.state(),
-                peers(),
-                Timing.REAL.with(Timing.Wait.CATALOG_SWEEP, Duration.ofNanos(1)));
+                () -> cluster.state(), peers(), Timing.REAL.with(Timing.Wait.CATALOG_SWEEP, Duration.ofNanos(1)));
     }
 
     @Test
@@ -216,8 +209,7 @@ class CatalogReplicatorTest {
         JobRecord collected = cluster.complete(cluster.backup(TestCluster.CRIT, 2));
         missing.add(collected.pieceHeader().orElseThrow());
         Served alone = catalog(LOCAL, "l1");
-        cluster.put(
-                new CatalogResource("main", alone.endpoint(), false).toResource(new UUID(0xca, 1)));
+        cluster.put(new CatalogResource("main", alone.endpoint(), false).toResource(new UUID(0xca, 1)));
         assertThat(pump.runOnce()).isFalse();
         assertThat(alone.pieces()).containsExactly(kept.row().orElseThrow().piece());
     }
@@ -247,10 +239,7 @@ class CatalogReplicatorTest {
         assertThat(pump.runOnce()).isFalse();
 
         assertThat(dr.pieces()).containsExactly(piece(8));
-        assertThat(pump.deferredRowMessages())
-                .singleElement()
-                .asString()
-                .contains(piece(7).toString());
+        assertThat(pump.deferredRowMessages()).singleElement().asString().contains(piece(7).toString());
     }
 
     /** It may have written more than DR will ever take. */
@@ -367,9 +356,7 @@ class CatalogReplicatorTest {
         assertThat(pump.runOnce()).isTrue();
         JobRecord open = cluster.backup(TestCluster.CRIT, 1);
         CatalogRow row =
-                new CatalogRow(
-                        JobPlanner.catalogRow(cluster.lookup(), open, 1000, Map.of()),
-                        TestCluster.chunkId(1));
+                new CatalogRow(JobPlanner.catalogRow(cluster.lookup(), open, 1000, Map.of()), TestCluster.chunkId(1));
         missing.add(row.header());
         main.record(row);
         assertThat(pump.runOnce()).isFalse();
@@ -428,26 +415,23 @@ class CatalogReplicatorTest {
 
     private void move(UUID client, String catalog) {
         Resource was = cluster.state().resource(client).orElseThrow().resource();
-        cluster.put(
-                new Resource(
-                        client,
-                        was.domain(),
-                        was.category(),
-                        was.name(),
-                        was.type(),
-                        was.info(),
-                        Optional.of(catalog),
-                        was.optional()));
+        cluster.put(new Resource(
+                client,
+                was.domain(),
+                was.category(),
+                was.name(),
+                was.type(),
+                was.info(),
+                Optional.of(catalog),
+                was.optional()));
     }
 
     private boolean isNeeded(String catalog) {
         return new MergedCatalogReader(peers(), cluster.lookup(), Site.LOCAL)
-                .isNeeded(
-                        CatalogResource.of(
-                                cluster.state()
-                                        .resource(Resource.Type.CATALOG, catalog)
-                                        .orElseThrow()
-                                        .resource()));
+                .isNeeded(CatalogResource.of(cluster.state()
+                        .resource(Resource.Type.CATALOG, catalog)
+                        .orElseThrow()
+                        .resource()));
     }
 
     @Test
@@ -467,10 +451,8 @@ class CatalogReplicatorTest {
         assertThat(pump.runOnce()).isTrue();
         assertThat(old.pieces()).containsExactly(rowOf(before).piece());
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
-            assertThat(
-                            new MergedCatalogReader(peers(), cluster.lookup(), site)
-                                    .newestFromAll(
-                                            CatalogFilter.all().withClient(TestCluster.CRIT), 9))
+            assertThat(new MergedCatalogReader(peers(), cluster.lookup(), site)
+                            .newestFromAll(CatalogFilter.all().withClient(TestCluster.CRIT), 9))
                     .containsExactly(after, rowOf(before));
         }
 
@@ -488,9 +470,7 @@ class CatalogReplicatorTest {
     private void silent(String name, int number) {
         Endpoint nobody = Endpoint.of(LOCAL, number);
         cluster.put(new CatalogResource(name, nobody, false).toResource(new UUID(0xca, number)));
-        cluster.put(
-                new ReplicationResource(nobody, dr.endpoint())
-                        .toResource(new UUID(0x4e, 50L + number)));
+        cluster.put(new ReplicationResource(nobody, dr.endpoint()).toResource(new UUID(0x4e, 50L + number)));
     }
 
     private static CatalogRow rowOf(JobRecord job) {
@@ -499,15 +479,12 @@ class CatalogReplicatorTest {
 
     @Test
     void theHistoryHasAllBackupsThatShareTheTimeAtAPagesEnd() throws Exception {
-        CatalogRow[] rows =
-                IntStream.range(0, 210)
-                        .mapToObj(n -> row(n, "main", TestCluster.CRIT, TestCluster.START + n / 7))
-                        .toArray(CatalogRow[]::new);
+        CatalogRow[] rows = IntStream.range(0, 210)
+                .mapToObj(n -> row(n, "main", TestCluster.CRIT, TestCluster.START + n / 7))
+                .toArray(CatalogRow[]::new);
         local("main", 1).record(rows);
 
-        assertThat(
-                        new MergedCatalogReader(peers(), cluster.lookup(), Site.LOCAL)
-                                .history(TestCluster.CRIT))
+        assertThat(new MergedCatalogReader(peers(), cluster.lookup(), Site.LOCAL).history(TestCluster.CRIT))
                 .containsExactlyInAnyOrder(rows);
     }
 
@@ -524,24 +501,19 @@ class CatalogReplicatorTest {
 
         MergedCatalogReader.Rows known = all.newestAvailable(CatalogFilter.all(), 10);
 
-        assertThat(known.rows())
-                .extracting(CatalogRow::piece)
-                .containsExactly(unshipped.piece(), piece(2), piece(1));
-        assertThat(known.unreachable())
-                .singleElement()
-                .satisfies(one -> {
-                    assertThat(one.catalog()).isEqualTo("main");
-                    assertThat(one.standIn()).isEqualTo("dr");
-                });
-        assertThat(
-                        all.newestAvailable(CatalogFilter.all().withClient(TestCluster.NONCRIT), 10)
-                                .rows())
+        assertThat(known.rows()).extracting(CatalogRow::piece).containsExactly(unshipped.piece(), piece(2), piece(1));
+        assertThat(known.unreachable()).singleElement().satisfies(one -> {
+            assertThat(one.catalog()).isEqualTo("main");
+            assertThat(one.standIn()).isEqualTo("dr");
+        });
+        assertThat(all.newestAvailable(CatalogFilter.all().withClient(TestCluster.NONCRIT), 10)
+                        .rows())
                 .isEmpty();
-        assertThatThrownBy(() -> all.newestFromAll(CatalogFilter.all(), 10))
-                .hasMessageContaining("did not answer");
+        assertThatThrownBy(() -> all.newestFromAll(CatalogFilter.all(), 10)).hasMessageContaining("did not answer");
         assertThat(peers.catalogRow(cluster.lookup(), piece(2))).isEqualTo(row(2, "main"));
         assertThat(peers.catalogRow(cluster.lookup(), unshipped.piece())).isEqualTo(unshipped);
-        assertThatThrownBy(() -> peers.catalogRow(cluster.lookup(), rowOf(expired).piece()))
+        assertThatThrownBy(
+                        () -> peers.catalogRow(cluster.lookup(), rowOf(expired).piece()))
                 .isInstanceOf(RemoteException.class);
         assertThat(all.isNeeded(cluster.lookup().catalogs().getFirst()))
                 .as("as DR tells of main")
@@ -631,7 +603,8 @@ class CatalogReplicatorTest {
     @Test
     void oneRowBeforeManyTombstonesBlocksNoOtherClient() throws Exception {
         Served main = local("main", 1);
-        List<CatalogRow> old = IntStream.range(100, 600).mapToObj(n -> row(n, "main")).toList();
+        List<CatalogRow> old =
+                IntStream.range(100, 600).mapToObj(n -> row(n, "main")).toList();
         var _ = main.database().rebuildFrom(TestCluster.FIRST, old.stream());
         assertThat(pump.runOnce()).isTrue();
         unshipped(main, "main", 1_000, 1);

@@ -15,9 +15,7 @@ class DiskSpaceMonitorTest {
 
     @Test
     void aDiskIsFullWhenItGoesOnLikeThat() {
-        assertThat(
-                        DiskSpaceMonitor.forecastFullMicros(
-                                new Sample(0, 500), new Sample(2 * DAY, 300)))
+        assertThat(DiskSpaceMonitor.forecastFullMicros(new Sample(0, 500), new Sample(2 * DAY, 300)))
                 .isEqualTo(5 * DAY);
         assertThat(DiskSpaceMonitor.forecastFullMicros(new Sample(0, 500), new Sample(2 * DAY, 0)))
                 .isEqualTo(2 * DAY);
@@ -25,36 +23,24 @@ class DiskSpaceMonitorTest {
 
     @Test
     void nobodyCanTellFromAnHourNorOfADiskThatGetsEmptier() {
-        assertThat(
-                        DiskSpaceMonitor.forecastFullMicros(
-                                new Sample(0, 500), new Sample(DAY / 24, 300)))
+        assertThat(DiskSpaceMonitor.forecastFullMicros(new Sample(0, 500), new Sample(DAY / 24, 300)))
                 .isZero();
-        assertThat(
-                        DiskSpaceMonitor.forecastFullMicros(
-                                new Sample(0, 500), new Sample(2 * DAY, 500)))
+        assertThat(DiskSpaceMonitor.forecastFullMicros(new Sample(0, 500), new Sample(2 * DAY, 500)))
                 .isZero();
-        assertThat(
-                        DiskSpaceMonitor.forecastFullMicros(
-                                new Sample(0, 500), new Sample(2 * DAY, 700)))
+        assertThat(DiskSpaceMonitor.forecastFullMicros(new Sample(0, 500), new Sample(2 * DAY, 700)))
                 .isZero();
-        assertThat(
-                        DiskSpaceMonitor.forecastFullMicros(
-                                new Sample(0, Long.MAX_VALUE), new Sample(DAY, 1L << 62)))
+        assertThat(DiskSpaceMonitor.forecastFullMicros(new Sample(0, Long.MAX_VALUE), new Sample(DAY, 1L << 62)))
                 .isPositive();
     }
 
     @Test
     void twoFoldersOfOneDiskAreOneAndAMissingOneIsNone(@TempDir Path folder) {
-        DiskSpaceMonitor watch =
-                new DiskSpaceMonitor(
-                        List.of(folder, folder.resolveSibling("."), folder.resolve("none")),
-                        InstantSource.system());
-        assertThat(watch.disks())
-                .singleElement()
-                .satisfies(disk -> {
-                    assertThat(disk.folder()).isEqualTo(folder.toString());
-                    assertThat(disk.freeBytes()).isBetween(1L, disk.totalBytes());
-                    assertThat(disk.fullMicros()).isZero();
-                });
+        DiskSpaceMonitor watch = new DiskSpaceMonitor(
+                List.of(folder, folder.resolveSibling("."), folder.resolve("none")), InstantSource.system());
+        assertThat(watch.disks()).singleElement().satisfies(disk -> {
+            assertThat(disk.folder()).isEqualTo(folder.toString());
+            assertThat(disk.freeBytes()).isBetween(1L, disk.totalBytes());
+            assertThat(disk.fullMicros()).isZero();
+        });
     }
 }

@@ -70,15 +70,13 @@ import org.junit.jupiter.api.io.TempDir;
 class FloodBeforeFailbackTest {
     private static final Endpoint HOME = Endpoint.parse(TestCluster.STORAGE);
     private static final UUID SESSION = UUID.randomUUID();
-    private static final CertificateAuthority AUTHORITY =
-            CertificateAuthority.createRoot(
-                            TestCluster.CLUSTER,
-                            Duration.ofDays(9),
-                            InstantSource.system(),
-                            new SecureRandom())
-                    .createMemberIssuer("local", Duration.ofDays(9));
+    private static final CertificateAuthority AUTHORITY = CertificateAuthority.createRoot(
+                    TestCluster.CLUSTER, Duration.ofDays(9), InstantSource.system(), new SecureRandom())
+            .createMemberIssuer("local", Duration.ofDays(9));
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private final TestCluster cluster = TestCluster.create();
     private final MemoryChunkStore other = new MemoryChunkStore(UUID.randomUUID());
     private final List<CatalogRow> rows = new ArrayList<>();
@@ -91,8 +89,7 @@ class FloodBeforeFailbackTest {
         }
     }
 
-    private JobRecord backUp(UUID client, int number, int chunks, ChunkStore... stores)
-            throws Exception {
+    private JobRecord backUp(UUID client, int number, int chunks, ChunkStore... stores) throws Exception {
         JobRecord job = cluster.backup(client, number);
         CatalogRecord row = JobPlanner.catalogRow(cluster.lookup(), job, 1000, Map.of());
         ClientKeys keys = TestCluster.keys(client);
@@ -108,9 +105,8 @@ class FloodBeforeFailbackTest {
             ChunkSealer.Sealed root =
                     sealer.node(new byte[1], frames.stream().map(Frame::id).toList());
             frames.add(root.frame());
-            header =
-                    PieceHeader.seal(row, job.id(), false, Chunking.DEFAULT, root.reference(), keys)
-                            .frame();
+            header = PieceHeader.seal(row, job.id(), false, Chunking.DEFAULT, root.reference(), keys)
+                    .frame();
         }
         for (ChunkStore store : stores) {
             for (byte[] frame : frames) {
@@ -118,154 +114,112 @@ class FloodBeforeFailbackTest {
             }
             assertThat(store.commitPiece(SESSION, header)).isEmpty();
         }
-        cluster.apply(
-                new StateCommand.JobEnded(
-                        job.id(),
-                        JobState.COMPLETE,
-                        Optional.of(row),
-                        Optional.of(Frame.id(header)),
-                        JobTotals.NONE,
-                        "",
-                        Optional.empty()));
+        cluster.apply(new StateCommand.JobEnded(
+                job.id(),
+                JobState.COMPLETE,
+                Optional.of(row),
+                Optional.of(Frame.id(header)),
+                JobTotals.NONE,
+                "",
+                Optional.empty()));
         rows.add(new CatalogRow(row, Frame.id(header)));
         return cluster.job(job.id());
     }
 
     private static TlsMaterial member(String id) throws Exception {
         return TlsMaterial.of(
-                AUTHORITY.enrol(PeerIdentity.STORAGE_ROLE, id, Duration.ofDays(1), List.of()),
-                InstantSource.system());
+                AUTHORITY.enrol(PeerIdentity.STORAGE_ROLE, id, Duration.ofDays(1), List.of()), InstantSource.system());
     }
 
     private FrameShipper shipTo(ChunkStore store, Endpoint storage, Site site) throws Exception {
-        StorageService service =
-                new StorageService(
-                        store,
-                        EpochGuard.create(folder.resolve("epoch"), TestCluster.FIRST),
-                        member("to"),
-                        Set::of,
-                        StorageLimits.DEFAULT,
-                        (_, _, _) -> {});
+        StorageService service = new StorageService(
+                store,
+                EpochGuard.create(folder.resolve("epoch"), TestCluster.FIRST),
+                member("to"),
+                Set::of,
+                StorageLimits.DEFAULT,
+                (_, _, _) -> {});
         open.add(service);
-        GrpcServerHost host =
-                GrpcServerHost.builder(member("to"))
-                        .listen(new InetSocketAddress("127.0.0.1", 0))
-                        .service(service, StorageService.ROLES)
-                        .start();
+        GrpcServerHost host = GrpcServerHost.builder(member("to"))
+                .listen(new InetSocketAddress("127.0.0.1", 0))
+                .service(service, StorageService.ROLES)
+                .start();
         open.add(host::abort);
-        ManagedChannel channel =
-                GrpcTls.channel(
-                        Endpoint.of("127.0.0.1", host.port()),
-                        member("from"),
-                        Set.of(PeerIdentity.STORAGE_ROLE));
+        ManagedChannel channel = GrpcTls.channel(
+                Endpoint.of("127.0.0.1", host.port()), member("from"), Set.of(PeerIdentity.STORAGE_ROLE));
         open.add(channel::shutdownNow);
         Duration soon = Duration.ofMillis(100);
         Instant now = Instant.ofEpochSecond(cluster.now() / 1_000_000);
-        FrameShipper shipper =
-                new FrameShipper(
-                        other,
-                        "peer",
-                        new StorageClient(
-                                channel,
-                                WireCodec.contexts(TestCluster.CLUSTER, () -> TestCluster.FIRST),
-                                new StorageClient.Options(
-                                        Duration.ofSeconds(20), Duration.ofSeconds(20), 1 << 20)),
-                        () -> TestCluster.FIRST,
-                        folder.resolve("cursors"),
-                        new ShipOptions(
-                                64,
-                                1 << 20,
-                                soon,
-                                soon,
-                                Duration.ofSeconds(20),
-                                soon,
-                                soon,
-                                soon,
-                                Duration.ofMinutes(5)),
-                        new ShipPriorities(
-                                () ->
-                                        StoreReplicationService.unreplicatedPieces(
-                                                cluster.state(), storage, site),
-                                () -> StoreReplicationService.shipPriorities(cluster.state(), site),
-                                _ -> false,
-                                () ->
-                                        !StoreReplicationService.recentlyRevokedClients(
-                                                        cluster.state(), now)
-                                                .isEmpty()),
-                        InstantSource.system(),
-                        System::nanoTime);
+        FrameShipper shipper = new FrameShipper(
+                other,
+                "peer",
+                new StorageClient(
+                        channel,
+                        WireCodec.contexts(TestCluster.CLUSTER, () -> TestCluster.FIRST),
+                        new StorageClient.Options(Duration.ofSeconds(20), Duration.ofSeconds(20), 1 << 20)),
+                () -> TestCluster.FIRST,
+                folder.resolve("cursors"),
+                new ShipOptions(
+                        64, 1 << 20, soon, soon, Duration.ofSeconds(20), soon, soon, soon, Duration.ofMinutes(5)),
+                new ShipPriorities(
+                        () -> StoreReplicationService.unreplicatedPieces(cluster.state(), storage, site),
+                        () -> StoreReplicationService.shipPriorities(cluster.state(), site),
+                        _ -> false,
+                        () -> !StoreReplicationService.recentlyRevokedClients(cluster.state(), now)
+                                .isEmpty()),
+                InstantSource.system(),
+                System::nanoTime);
         open.add(shipper);
         return shipper.start();
     }
 
     private StoreScrubber scrub(CollectableStore store, Endpoint storage, Site site) {
-        FrameRepairer.RemoteStore far =
-                (ids, sink) -> {
-                    for (ChunkId id : ids) {
-                        sink.accept(other.read(id));
-                    }
-                };
-        ClientBudgets budgets =
-                new ClientBudgets(
-                        StorageLimits.DEFAULT,
-                        resource -> FreeSpace.of(store.usage(), resource),
-                        System::nanoTime,
-                        Instant.EPOCH);
-        PieceStatusLookup words =
-                new PieceStatusLookup(_ -> new CatalogResponses<>(List.of(), Map.of(), 0));
-        StoreScrubber scrub =
-                new StoreScrubber(
-                        store,
-                        new FrameRepairer(
-                                store,
-                                far,
-                                piece -> budgets.of(piece.record().client().toString())),
-                        () -> StoreRepairService.protectedPieces(cluster.state(), storage, site),
-                        () -> words.retainedRevokedPieces(cluster.state(), Instant.now()),
-                        () -> false,
-                        folder.resolve("marks"),
-                        new StoreScrubber.Options(
-                                Duration.ofDays(30),
-                                1 << 30,
-                                Duration.ofMillis(20),
-                                Duration.ofMillis(200),
-                                true),
-                        InstantSource.system());
+        FrameRepairer.RemoteStore far = (ids, sink) -> {
+            for (ChunkId id : ids) {
+                sink.accept(other.read(id));
+            }
+        };
+        ClientBudgets budgets = new ClientBudgets(
+                StorageLimits.DEFAULT,
+                resource -> FreeSpace.of(store.usage(), resource),
+                System::nanoTime,
+                Instant.EPOCH);
+        PieceStatusLookup words = new PieceStatusLookup(_ -> new CatalogResponses<>(List.of(), Map.of(), 0));
+        StoreScrubber scrub = new StoreScrubber(
+                store,
+                new FrameRepairer(
+                        store, far, piece -> budgets.of(piece.record().client().toString())),
+                () -> StoreRepairService.protectedPieces(cluster.state(), storage, site),
+                () -> words.retainedRevokedPieces(cluster.state(), Instant.now()),
+                () -> false,
+                folder.resolve("marks"),
+                new StoreScrubber.Options(
+                        Duration.ofDays(30), 1 << 30, Duration.ofMillis(20), Duration.ofMillis(200), true),
+                InstantSource.system());
         open.add(scrub);
         return scrub.start();
     }
 
     /** On what seems to be a disk of 20 MB. */
     private CollectableStore small() throws Exception {
-        FolderChunkStore real =
-                FolderChunkStore.open(
-                        folder.resolve("store"), new FolderChunkStore.Options(1 << 20));
+        FolderChunkStore real = FolderChunkStore.open(folder.resolve("store"), new FolderChunkStore.Options(1 << 20));
         open.add(real);
         AtomicLong used = new AtomicLong();
-        return (CollectableStore)
-                Proxy.newProxyInstance(
-                        getClass().getClassLoader(),
-                        new Class<?>[] {CollectableStore.class},
-                        (_, method, arguments) -> {
-                            if (method.getName().equals("usage")) {
-                                return new ChunkStore.Usage(
-                                        0,
-                                        used.get(),
-                                        1,
-                                        20_000_000 - used.get(),
-                                        20_000_000,
-                                        1 << 20);
-                            }
-                            try {
-                                Object result = method.invoke(real, arguments);
-                                if (method.getName().equals("append") && result.equals(true)) {
-                                    used.addAndGet((int) arguments[3]);
-                                }
-                                return result;
-                            } catch (InvocationTargetException e) {
-                                throw e.getCause();
-                            }
-                        });
+        return (CollectableStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {CollectableStore.class}, (_, method, arguments) -> {
+                    if (method.getName().equals("usage")) {
+                        return new ChunkStore.Usage(0, used.get(), 1, 20_000_000 - used.get(), 20_000_000, 1 << 20);
+                    }
+                    try {
+                        Object result = method.invoke(real, arguments);
+                        if (method.getName().equals("append") && result.equals(true)) {
+                            used.addAndGet((int) arguments[3]);
+                        }
+                        return result;
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
     }
 
     private static void await(Callable<Boolean> what) {
@@ -289,8 +243,7 @@ class FloodBeforeFailbackTest {
     @Test
     void aNewStoreGetsOthersBackupsBehindARevokedClients() throws Exception {
         cluster.markProtected(backUp(TestCluster.NONCRIT, 1, 5, other));
-        cluster.apply(
-                new StateCommand.StorageFailover(HOME, Site.DR, List.of(), "ada", "disk died"));
+        cluster.apply(new StateCommand.StorageFailover(HOME, Site.DR, List.of(), "ada", "disk died"));
         cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
         cluster.markProtected(backUp(TestCluster.NONCRIT, 3, 500, other));
         cluster.apply(cluster.revocation(TestCluster.CRIT));
@@ -350,9 +303,8 @@ class FloodBeforeFailbackTest {
         FrameShipper shipper =
                 shipTo(dr, cluster.lookup().addressAt(HOME, Site.DR).orElseThrow(), Site.DR);
 
-        await(() ->
-                shipper.status().lastError().contains("No space left")
-                        && dr.holds(rows.getLast().header()));
+        await(() -> shipper.status().lastError().contains("No space left")
+                && dr.holds(rows.getLast().header()));
         assertThat(dr.holds(rows.getLast().header())).isTrue();
         assertThat(shipper.status().lastError()).contains("No space left");
     }
@@ -366,13 +318,8 @@ class FloodBeforeFailbackTest {
                 scrub(dr, cluster.lookup().addressAt(HOME, Site.DR).orElseThrow(), Site.DR);
         await(() -> scrub.report().lastCompleted().isAfter(Instant.EPOCH));
         cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
-        cluster.apply(
-                new StateCommand.HoldAdd(
-                        new UUID(7, 7),
-                        Optional.empty(),
-                        Optional.of(TestCluster.CRIT),
-                        "ada",
-                        "a case"));
+        cluster.apply(new StateCommand.HoldAdd(
+                new UUID(7, 7), Optional.empty(), Optional.of(TestCluster.CRIT), "ada", "a case"));
         await(() -> scrub.report().noSpace().isPresent());
         assertThat(scrub.report().hasDamage()).isTrue();
 
@@ -398,7 +345,8 @@ class FloodBeforeFailbackTest {
 
         cluster.markProtected(backUp(TestCluster.NONCRIT, 3, 5, other));
 
-        await(() -> scrub.report().noSpace().isPresent() && home.holds(rows.getLast().header()));
+        await(() -> scrub.report().noSpace().isPresent()
+                && home.holds(rows.getLast().header()));
         assertThat(home.usage().freeBytes()).isGreaterThan(home.usage().reservedBytes());
         assertThat(StoreRepairService.describeDamage(scrub.report()))
                 .singleElement()

@@ -35,15 +35,7 @@ class LinkPlannerTest {
             info.put(fields[i], fields[i + 1]);
         }
         return ResourceFields.canonical(
-                new Resource(
-                        new UUID(0x11, 7),
-                        "",
-                        "",
-                        name,
-                        Resource.Type.LINK,
-                        info,
-                        Optional.empty(),
-                        Map.of()));
+                new Resource(new UUID(0x11, 7), "", "", name, Resource.Type.LINK, info, Optional.empty(), Map.of()));
     }
 
     private static LinkResource link(String... fields) {
@@ -71,31 +63,15 @@ class LinkPlannerTest {
         assertThat(OFFICE.rateAt(FRIDAY)).contains(MB);
         assertThat(OFFICE.rateAt(FRIDAY.plusSeconds(3_600))).isEmpty();
         assertThat(OFFICE.rateAt(FRIDAY.plusSeconds(86_400))).isEmpty();
-        assertThat(OFFICE.nextChange(FRIDAY.plusSeconds(3_600)))
-                .contains(Instant.parse("2026-03-30T06:00:00Z"));
+        assertThat(OFFICE.nextChange(FRIDAY.plusSeconds(3_600))).contains(Instant.parse("2026-03-30T06:00:00Z"));
         LinkResource night =
-                link(
-                        "rate",
-                        "80Mbit",
-                        "officeRate",
-                        "1MB",
-                        "officeHours",
-                        "22:00-06:00",
-                        "officeDays",
-                        "Friday");
+                link("rate", "80Mbit", "officeRate", "1MB", "officeHours", "22:00-06:00", "officeDays", "Friday");
         assertThat(night.rateAt(Instant.parse("2026-03-28T05:59:00Z"))).contains(MB);
         assertThat(night.rateAt(Instant.parse("2026-03-27T05:59:00Z"))).contains(10 * MB);
-        assertThat(resource("dr", "officeRate", "1 MB/s", "officeDays", "Sun - Thu").info())
-                .isEqualTo(
-                        Map.of(
-                                "officeRate",
-                                "1MB",
-                                "officeDays",
-                                "mon-thu,sun",
-                                "officeHours",
-                                "08:00-18:00",
-                                "zone",
-                                "UTC"));
+        assertThat(resource("dr", "officeRate", "1 MB/s", "officeDays", "Sun - Thu")
+                        .info())
+                .isEqualTo(Map.of(
+                        "officeRate", "1MB", "officeDays", "mon-thu,sun", "officeHours", "08:00-18:00", "zone", "UTC"));
     }
 
     @Test
@@ -107,8 +83,7 @@ class LinkPlannerTest {
                 .hasMessageContaining("--office-rate");
         assertThatThrownBy(() -> link("officeRate", "1MB", "officeDays", "mon,"))
                 .hasMessageContaining("days of the week");
-        assertThatThrownBy(() -> resource("wan", "rate", "1MB"))
-                .hasMessageContaining("a cluster has one link");
+        assertThatThrownBy(() -> resource("wan", "rate", "1MB")).hasMessageContaining("a cluster has one link");
     }
 
     @Test
@@ -117,9 +92,7 @@ class LinkPlannerTest {
         assertThat(LinkPlanner.rateShare(OFFICE, FRIDAY, List.of(idle))).isEqualTo(MB);
         assertThat(LinkPlanner.rateShare(OFFICE, FRIDAY, List.of(idle, limited(MB, 0))))
                 .isEqualTo(MB / 2);
-        assertThat(
-                        LinkPlanner.rateShare(
-                                OFFICE, FRIDAY.plusSeconds(3_600), List.of(limited(MB, 0))))
+        assertThat(LinkPlanner.rateShare(OFFICE, FRIDAY.plusSeconds(3_600), List.of(limited(MB, 0))))
                 .isEqualTo(FrameShipper.NO_LIMIT);
     }
 
@@ -157,13 +130,6 @@ class LinkPlannerTest {
         assertThat(view(link("rate", "1MB"), limited(MB * MB * 100, 0)).unknown())
                 .contains("more than a year");
         assertThat(LinkPlanner.view(OFFICE, Site.DR, FRIDAY, Map.of("l2:6543", Optional.empty())))
-                .isEqualTo(
-                        new LinkView(
-                                "dr",
-                                MB,
-                                true,
-                                null,
-                                null,
-                                "storage l2:6543 does not report its backlog"));
+                .isEqualTo(new LinkView("dr", MB, true, null, null, "storage l2:6543 does not report its backlog"));
     }
 }

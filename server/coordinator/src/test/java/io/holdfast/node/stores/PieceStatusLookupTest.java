@@ -28,8 +28,7 @@ class PieceStatusLookupTest {
     @Test
     @SuppressWarnings("ReachabilityFenceUsage") // nothing is needed after a failed assertion
     void noStateOfTheRecordIsKeptForHavingBeenAskedAbout() {
-        PieceStatusLookup words =
-                new PieceStatusLookup(_ -> new CatalogResponses<>(List.of(), Map.of(), 0));
+        PieceStatusLookup words = new PieceStatusLookup(_ -> new CatalogResponses<>(List.of(), Map.of(), 0));
         WeakReference<ClusterState> asked = askedOnce(words);
 
         for (int i = 0; i < 5 && !asked.refersTo(null); i++) {
@@ -53,41 +52,28 @@ class PieceStatusLookupTest {
         ChunkId reported = job.pieceHeader().orElseThrow();
         ChunkId other = TestCluster.chunkId(77);
         List<CatalogPiece> rows =
-                List.of(
-                        new CatalogPiece(
-                                new CatalogRow(job.row().orElseThrow(), reported),
-                                Optional.empty()));
+                List.of(new CatalogPiece(new CatalogRow(job.row().orElseThrow(), reported), Optional.empty()));
         Map<Endpoint, RemoteException> silent =
                 Map.of(Endpoint.of("c2", 1), new RemoteException.Unavailable("down", null));
 
-        assertThat(
-                        PieceStatusLookup.fromCatalogs(
-                                new CatalogResponses<>(rows, silent, 2), reported))
+        assertThat(PieceStatusLookup.fromCatalogs(new CatalogResponses<>(rows, silent, 2), reported))
                 .isEqualTo(PieceStatus.LISTED);
         assertThat(PieceStatusLookup.fromCatalogs(new CatalogResponses<>(rows, Map.of(), 2), other))
                 .isEqualTo(PieceStatus.UNLISTED);
         assertThat(PieceStatusLookup.fromCatalogs(new CatalogResponses<>(rows, silent, 2), other))
                 .isEqualTo(PieceStatus.UNKNOWN);
-        assertThat(
-                        PieceStatusLookup.fromCatalogs(
-                                new CatalogResponses<>(List.of(), Map.of(), 0), other))
+        assertThat(PieceStatusLookup.fromCatalogs(new CatalogResponses<>(List.of(), Map.of(), 0), other))
                 .isEqualTo(PieceStatus.UNKNOWN);
     }
 
     @Test
     void aPieceIsUnendableWhenItsClientIsRevokedAndAHoldKeepsIt() {
-        PieceStatusLookup words =
-                new PieceStatusLookup(_ -> new CatalogResponses<>(List.of(), Map.of(), 0));
+        PieceStatusLookup words = new PieceStatusLookup(_ -> new CatalogResponses<>(List.of(), Map.of(), 0));
         TestCluster cluster = TestCluster.create();
         JobRecord held = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
         var _ = cluster.complete(cluster.backup(TestCluster.CRIT, 2));
-        cluster.apply(
-                new StateCommand.HoldAdd(
-                        new UUID(8, 8),
-                        held.row().map(row -> row.piece()),
-                        Optional.empty(),
-                        "ada",
-                        "case"));
+        cluster.apply(new StateCommand.HoldAdd(
+                new UUID(8, 8), held.row().map(row -> row.piece()), Optional.empty(), "ada", "case"));
         assertThat(words.retainedRevokedPieces(cluster.state(), Instant.EPOCH)).isEmpty();
 
         cluster.apply(cluster.pass(Duration.ofHours(1)).revocation(TestCluster.CRIT));

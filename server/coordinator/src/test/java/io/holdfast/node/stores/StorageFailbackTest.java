@@ -28,10 +28,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** DR is active and its storage comes home: real stores, catalogs and record. */
 @Tag("slow")
 class StorageFailbackTest {
-    private static final Requests.StorageMove HOME =
-            new Requests.StorageMove("disk", false, "ada", "");
+    private static final Requests.StorageMove HOME = new Requests.StorageMove("disk", false, "ada", "");
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private RealSites sites;
 
     @BeforeEach
@@ -39,8 +40,7 @@ class StorageFailbackTest {
         sites = new RealSites(temp);
         sites.cluster.switchover(new Epoch(2, Site.DR));
         sites.cluster.apply(
-                new StateCommand.StorageFailover(
-                        sites.local.storage(), Site.LOCAL, List.of(), "ada", "fire"));
+                new StateCommand.StorageFailover(sites.local.storage(), Site.LOCAL, List.of(), "ada", "fire"));
     }
 
     @AfterEach
@@ -68,19 +68,17 @@ class StorageFailbackTest {
 
     @Test
     void aPoolWhoseMembersHaveNotLookedForTheirSharesKeepsItAway() throws Exception {
-        PoolResource pool =
-                PoolResource.of(new PoolMap.Member("d1", sites.dr.storage()))
-                        .wish(
-                                List.of(
-                                        new PoolMap.Member("d1", sites.dr.storage()),
-                                        new PoolMap.Member("l1", sites.local.storage())),
-                                PoolMap.RENDEZVOUS)
-                        .switched()
-                        .drained();
+        PoolResource pool = PoolResource.of(new PoolMap.Member("d1", sites.dr.storage()))
+                .wish(
+                        List.of(
+                                new PoolMap.Member("d1", sites.dr.storage()),
+                                new PoolMap.Member("l1", sites.local.storage())),
+                        PoolMap.RENDEZVOUS)
+                .switched()
+                .drained();
         sites.cluster.put(pool.toResource(new UUID(0x9001, 1)));
         StorageFailoverManager moves = new StorageFailoverManager(sites.lead(), sites.peers());
         assertThatThrownBy(() -> moves.failback(HOME))
-                .hasMessageContaining(
-                        "storage d1 of the pool, which does not have all of its share");
+                .hasMessageContaining("storage d1 of the pool, which does not have all of its share");
     }
 }

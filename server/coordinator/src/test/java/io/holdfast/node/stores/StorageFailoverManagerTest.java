@@ -24,11 +24,9 @@ class StorageFailoverManagerTest {
     private static final Endpoint STORAGE = Endpoint.parse(TestCluster.STORAGE);
 
     private final TestCluster local = TestCluster.create();
-    private final JobRecord job =
-            local.markProtected(local.complete(local.backup(TestCluster.CRIT, 1)));
+    private final JobRecord job = local.markProtected(local.complete(local.backup(TestCluster.CRIT, 1)));
 
-    private static Map<UUID, ?> atStake(
-            TestCluster cluster, Function<ExpiredPiece, Optional<String>> located) {
+    private static Map<UUID, ?> atStake(TestCluster cluster, Function<ExpiredPiece, Optional<String>> located) {
         DeviceResource device = cluster.lookup().devices().getFirst();
         return StorageFailoverManager.piecesAtRisk(cluster.state(), device, located);
     }
@@ -50,10 +48,9 @@ class StorageFailoverManagerTest {
 
     /** What keeps the storage away while its store misses the piece of one job. */
     private Optional<String> lacks(Site home, JobRecord missing) {
-        CatalogRow row =
-                new CatalogRow(missing.row().orElseThrow(), missing.pieceHeader().orElseThrow());
-        return StorageFailoverManager.describeBlockers(
-                local.state(), List.of(row), Set.of(row.header()), home);
+        CatalogRow row = new CatalogRow(
+                missing.row().orElseThrow(), missing.pieceHeader().orElseThrow());
+        return StorageFailoverManager.describeBlockers(local.state(), List.of(row), Set.of(row.header()), home);
     }
 
     private JobRecord madeWhileServedAt(Site site) {
@@ -69,7 +66,9 @@ class StorageFailoverManagerTest {
         local.apply(local.revocation(TestCluster.CRIT));
 
         assertThat(lacks(Site.LOCAL, flood)).isEmpty();
-        assertThat(lacks(Site.LOCAL, job)).as("its older backups had room there").isPresent();
+        assertThat(lacks(Site.LOCAL, job))
+                .as("its older backups had room there")
+                .isPresent();
         local.apply(new StateCommand.StorageFailback(STORAGE, List.of(), "ada"));
         assertThat(StoreRepairService.protectedPieces(local.state(), STORAGE, Site.LOCAL))
                 .as("nor is the store called damaged")
@@ -100,7 +99,8 @@ class StorageFailoverManagerTest {
     void aPoolWhoseMemberLeavesDoesNotMissWhatARevokedClientWroteAtDr() {
         var _ = madeWhileServedAt(Site.DR);
         var _ = local.complete(local.backup(TestCluster.CRIT, 3));
-        assertThat(StoreRepairService.sitePieces(local.state(), STORAGE, Site.LOCAL)).hasSize(3);
+        assertThat(StoreRepairService.sitePieces(local.state(), STORAGE, Site.LOCAL))
+                .hasSize(3);
         local.apply(local.revocation(TestCluster.CRIT));
         assertThat(StoreRepairService.sitePieces(local.state(), STORAGE, Site.LOCAL))
                 .containsExactly(job.pieceHeader().orElseThrow());
@@ -110,30 +110,19 @@ class StorageFailoverManagerTest {
     void aLostPieceOfAForgottenJobIsKnownByItsExpiry() {
         JobRecord forgotten = local.complete(local.backup(TestCluster.CRIT, 2));
         UUID unknown = new UUID(0x10b, 77);
-        local.apply(
-                new StateCommand.Expire(
-                        List.of(
-                                new StateCommand.Expiring(
-                                        new UUID(0x91ece, 77),
-                                        TestCluster.chunkId(77),
-                                        TestCluster.CRIT,
-                                        Optional.of(unknown),
-                                        "old")),
-                        "retention",
-                        Optional.of(Site.LOCAL)));
-        assertThat(
-                        StorageFailoverManager.headersByJob(
-                                local.state(), List.of(forgotten.id(), unknown)))
-                .isEqualTo(
-                        Map.of(
-                                forgotten.id(),
-                                forgotten.pieceHeader().orElseThrow(),
-                                unknown,
-                                TestCluster.chunkId(77)));
-        assertThat(StorageFailoverManager.isLost(local.state(), TestCluster.chunkId(77))).isFalse();
-        local.apply(
-                new StateCommand.StorageFailover(
-                        Endpoint.parse(TestCluster.STORAGE), Site.DR, List.of(unknown), "a", "r"));
-        assertThat(StorageFailoverManager.isLost(local.state(), TestCluster.chunkId(77))).isTrue();
+        local.apply(new StateCommand.Expire(
+                List.of(new StateCommand.Expiring(
+                        new UUID(0x91ece, 77), TestCluster.chunkId(77), TestCluster.CRIT, Optional.of(unknown), "old")),
+                "retention",
+                Optional.of(Site.LOCAL)));
+        assertThat(StorageFailoverManager.headersByJob(local.state(), List.of(forgotten.id(), unknown)))
+                .isEqualTo(Map.of(
+                        forgotten.id(), forgotten.pieceHeader().orElseThrow(), unknown, TestCluster.chunkId(77)));
+        assertThat(StorageFailoverManager.isLost(local.state(), TestCluster.chunkId(77)))
+                .isFalse();
+        local.apply(new StateCommand.StorageFailover(
+                Endpoint.parse(TestCluster.STORAGE), Site.DR, List.of(unknown), "a", "r"));
+        assertThat(StorageFailoverManager.isLost(local.state(), TestCluster.chunkId(77)))
+                .isTrue();
     }
 }

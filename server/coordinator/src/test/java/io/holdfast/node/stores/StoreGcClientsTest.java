@@ -15,8 +15,7 @@ class StoreGcClientsTest {
         UUID run = UUID.randomUUID();
         String large = "x\ny".repeat(1_000_000);
         GcClient.Work brief =
-                StoreGcClients.truncate(
-                        new GcClient.Work(run, large, Collections.nCopies(10_000, large), -1, -1));
+                StoreGcClients.truncate(new GcClient.Work(run, large, Collections.nCopies(10_000, large), -1, -1));
         assertThat(brief.run()).isEqualTo(run);
         assertThat(brief.frames()).isPositive();
         assertThat(brief.bytes()).isPositive();

@@ -41,11 +41,11 @@ class StoreRepairServiceTest {
         JobRecord _ = cluster.complete(cluster.backup(TestCluster.CRIT, 3), 3);
         JobRecord forgotten = protectedPiece(4);
         cluster.expire(forgotten)
-                .apply(
-                        new StateCommand.ExpirySettled(
-                                List.of(forgotten.row().orElseThrow().piece())));
+                .apply(new StateCommand.ExpirySettled(
+                        List.of(forgotten.row().orElseThrow().piece())));
 
-        assertThat(proven(STORAGE, Site.LOCAL)).contains(Set.of(kept.pieceHeader().orElseThrow()));
+        assertThat(proven(STORAGE, Site.LOCAL))
+                .contains(Set.of(kept.pieceHeader().orElseThrow()));
         Endpoint atDr = cluster.lookup().addressAt(STORAGE, Site.DR).orElseThrow();
         assertThat(proven(atDr, Site.DR)).contains(Set.of(kept.pieceHeader().orElseThrow()));
         assertThat(proven(Endpoint.parse("127.9.9.9:1"), Site.DR)).contains(Set.of());
@@ -54,10 +54,9 @@ class StoreRepairServiceTest {
     @Test
     void theSiteThatHasMadeAPieceShouldHaveItBeforeItIsProtected() {
         ChunkId both = protectedPiece(1).pieceHeader().orElseThrow();
-        ChunkId made =
-                cluster.complete(cluster.backup(TestCluster.CRIT, 2), 3)
-                        .pieceHeader()
-                        .orElseThrow();
+        ChunkId made = cluster.complete(cluster.backup(TestCluster.CRIT, 2), 3)
+                .pieceHeader()
+                .orElseThrow();
         Endpoint atDr = cluster.lookup().addressAt(STORAGE, Site.DR).orElseThrow();
         assertThat(StoreRepairService.sitePieces(cluster.state(), STORAGE, Site.LOCAL))
                 .containsOnly(both, made);
@@ -70,19 +69,16 @@ class StoreRepairServiceTest {
         ChunkId piece = protectedPiece(1).pieceHeader().orElseThrow();
         Member stays = new Member("l1", STORAGE);
         Member leaves = new Member("l4", Endpoint.parse("127.10.11.48:6543"));
-        PoolResource shrinking =
-                PoolResource.of(stays)
-                        .wish(List.of(stays, leaves), PoolMap.RENDEZVOUS)
-                        .switched()
-                        .wish(List.of(stays), PoolMap.RENDEZVOUS);
+        PoolResource shrinking = PoolResource.of(stays)
+                .wish(List.of(stays, leaves), PoolMap.RENDEZVOUS)
+                .switched()
+                .wish(List.of(stays), PoolMap.RENDEZVOUS);
         cluster.put(shrinking.toResource(new UUID(9, 9)));
         assertThat(proven(leaves.endpoint(), Site.LOCAL)).contains(Set.of(piece));
 
         cluster.put(shrinking.switched().toResource(new UUID(9, 9)));
         assertThat(proven(leaves.endpoint(), Site.LOCAL)).contains(Set.of());
-        assertThat(
-                        StoreRepairService.expectedPieces(
-                                cluster.state(), leaves.endpoint(), Site.LOCAL, new UUID(1, 1)))
+        assertThat(StoreRepairService.expectedPieces(cluster.state(), leaves.endpoint(), Site.LOCAL, new UUID(1, 1)))
                 .isEmpty();
         assertThat(proven(STORAGE, Site.LOCAL)).contains(Set.of(piece));
     }
@@ -96,27 +92,16 @@ class StoreRepairServiceTest {
     @Test
     void whatIsWrongIsOneSentenceWithWhatToDo() {
         ChunkId id = ChunkId.of(new byte[32]);
-        assertThat(
-                        StoreRepairService.describeDamage(
-                                new StoreScrubber.Report(
-                                        Instant.EPOCH, 9, 0, 0, Map.of(), Optional.empty())))
+        assertThat(StoreRepairService.describeDamage(
+                        new StoreScrubber.Report(Instant.EPOCH, 9, 0, 0, Map.of(), Optional.empty())))
                 .isEmpty();
-        assertThat(
-                        StoreRepairService.describeDamage(
-                                new StoreScrubber.Report(
-                                        Instant.EPOCH, 0, 2, 0, Map.of(), Optional.empty())))
+        assertThat(StoreRepairService.describeDamage(
+                        new StoreScrubber.Report(Instant.EPOCH, 0, 2, 0, Map.of(), Optional.empty())))
                 .singleElement()
                 .asString()
                 .contains("2 chunks are damaged", "being repaired");
-        assertThat(
-                        StoreRepairService.describeDamage(
-                                new StoreScrubber.Report(
-                                        Instant.EPOCH,
-                                        0,
-                                        1,
-                                        0,
-                                        Map.of(id, "damaged"),
-                                        Optional.empty())))
+        assertThat(StoreRepairService.describeDamage(
+                        new StoreScrubber.Report(Instant.EPOCH, 0, 1, 0, Map.of(id, "damaged"), Optional.empty())))
                 .singleElement()
                 .asString()
                 .contains("damaged at both sites", id.toString(), "The next backup");
@@ -125,8 +110,7 @@ class StoreRepairServiceTest {
     @Test
     void withoutARecordNoStoreIsVerified() {
         assertThatThrownBy(() ->
-                        StoreRepairService.expectedPieces(
-                                ClusterState.empty(), STORAGE, Site.LOCAL, new UUID(1, 1)))
+                        StoreRepairService.expectedPieces(ClusterState.empty(), STORAGE, Site.LOCAL, new UUID(1, 1)))
                 .hasMessageContaining("cluster state");
     }
 }

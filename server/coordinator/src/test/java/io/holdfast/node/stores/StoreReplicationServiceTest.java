@@ -16,8 +16,7 @@ class StoreReplicationServiceTest {
     @Test
     void whatIsNotProtectedYetIsExpectedWhereItsStorageIsServedAtTheOtherSite() {
         JobRecord made = cluster.complete(cluster.backup(TestCluster.CRIT, 1), 3);
-        JobRecord _ =
-                cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 2), 3));
+        JobRecord _ = cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 2), 3));
         JobRecord _ = cluster.backup(TestCluster.CRIT, 3);
         Endpoint atDr = cluster.lookup().addressAt(STORAGE, Site.DR).orElseThrow();
         assertThat(StoreReplicationService.unreplicatedPieces(cluster.state(), atDr, Site.DR))

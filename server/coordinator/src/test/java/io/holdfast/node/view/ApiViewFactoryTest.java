@@ -46,7 +46,9 @@ class ApiViewFactoryTest {
     private static final Epoch DR = new Epoch(2, Site.DR);
     private static final Optional<Long> CONTACT = Optional.of(TestCluster.START);
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private JobProgressTracker journal;
 
     @BeforeEach
@@ -67,10 +69,8 @@ class ApiViewFactoryTest {
 
     private static final RpoAtRisk RISK = new RpoAtRisk(Moment.of(TestCluster.START), 3, 4096);
 
-    private static JobView.Safety safety(
-            TestCluster cluster, JobRecord job, boolean shown, boolean recorded) {
-        return ApiViewFactory.safety(
-                cluster.lookup(), job, shown, recorded, !recorded, recorded ? null : RISK);
+    private static JobView.Safety safety(TestCluster cluster, JobRecord job, boolean shown, boolean recorded) {
+        return ApiViewFactory.safety(cluster.lookup(), job, shown, recorded, !recorded, recorded ? null : RISK);
     }
 
     private static LossLedgerView ledger(TestCluster cluster) {
@@ -109,8 +109,7 @@ class ApiViewFactoryTest {
         assertThat(view.protection()).isEqualTo(Protection.UNPROTECTED);
         assertThat(view.protectedAt()).isNull();
         assertThat(view.protectedSeconds()).isNull();
-        assertThat(view.progress())
-                .isEqualTo(new JobView.Progress("send", 4, 0, 90, 80, 40, 30, 2, 0, 1, 2.0, null));
+        assertThat(view.progress()).isEqualTo(new JobView.Progress("send", 4, 0, 90, 80, 40, 30, 2, 0, 1, 2.0, null));
         assertThat(view.log()).containsExactly(new JobView.LogLine("INFO", "", "begins"));
         assertThat(view(cluster, job, false, false).log()).isEmpty();
     }
@@ -124,9 +123,7 @@ class ApiViewFactoryTest {
         assertThat(view.ended()).isEqualTo(Moment.of(job.endedMicros()));
         assertThat(view.protection()).isEqualTo(Protection.UNPROTECTED);
         assertThat(view.progress())
-                .isEqualTo(
-                        new JobView.Progress(
-                                "", 7, 3, 500, 400, 250, 250, 0, 1000, 4.0, 1.0, null));
+                .isEqualTo(new JobView.Progress("", 7, 3, 500, 400, 250, 250, 0, 1000, 4.0, 1.0, null));
     }
 
     @Test
@@ -134,8 +131,7 @@ class ApiViewFactoryTest {
         TestCluster cluster = TestCluster.create();
         JobRecord job = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
         JobRecord marked = cluster.markProtected(job);
-        assertThat(view(cluster, marked, false, false).protection())
-                .isEqualTo(Protection.UNPROTECTED);
+        assertThat(view(cluster, marked, false, false).protection()).isEqualTo(Protection.UNPROTECTED);
         JobView view = view(cluster, marked, true, false);
         assertThat(view.protection()).isEqualTo(Protection.DR_PROTECTED);
         assertThat(view.protectedAt()).isEqualTo(Moment.of(marked.protectedMicros()));
@@ -145,8 +141,7 @@ class ApiViewFactoryTest {
     @Test
     void whatMadeNoPieceCannotBeProtected() {
         TestCluster cluster = TestCluster.create();
-        JobRecord failed =
-                cluster.end(cluster.backup(TestCluster.CRIT, 1), JobState.FAILED, "disk full");
+        JobRecord failed = cluster.end(cluster.backup(TestCluster.CRIT, 1), JobState.FAILED, "disk full");
         JobView view = view(cluster, failed, false, false);
         assertThat(view.state()).isEqualTo(JobView.State.FAILED);
         assertThat(view.message()).isEqualTo("disk full");
@@ -158,17 +153,17 @@ class ApiViewFactoryTest {
         TestCluster local = TestCluster.create();
         JobRecord made = local.complete(local.backup(TestCluster.CRIT, 1));
         TestCluster cluster = local.failover(DR);
-        JobRecord job =
-                cluster.open(
-                        JobPlanner.restore(
-                                made.row().orElseThrow(),
-                                cluster.lookup().client("crit"),
-                                RestoreSpec.to("/target"),
-                                TestCluster.jobId(2)),
-                        "restore",
-                        TestCluster.CRIT,
-                        "");
-        journal.recordOutcome(job.id(), Outcome.newBuilder().setFirstByteMillis(17).build());
+        JobRecord job = cluster.open(
+                JobPlanner.restore(
+                        made.row().orElseThrow(),
+                        cluster.lookup().client("crit"),
+                        RestoreSpec.to("/target"),
+                        TestCluster.jobId(2)),
+                "restore",
+                TestCluster.CRIT,
+                "");
+        journal.recordOutcome(
+                job.id(), Outcome.newBuilder().setFirstByteMillis(17).build());
         JobView view = view(cluster, job, false, false);
         assertThat(view.level()).isNull();
         assertThat(view.epoch()).isEqualTo("2.dr");
@@ -187,21 +182,20 @@ class ApiViewFactoryTest {
         JobRecord failed = cluster.end(cluster.backup(TestCluster.CRIT, 2), JobState.FAILED, "No.");
         cluster.expire(done).delete(TestCluster.CRIT);
         assertThat(view(cluster, done, false, false).clientName()).isEqualTo("crit");
-        assertThat(view(cluster, failed, false, false).clientName())
-                .isEqualTo(TestCluster.CRIT.toString());
+        assertThat(view(cluster, failed, false, false).clientName()).isEqualTo(TestCluster.CRIT.toString());
     }
 
     @Test
     void aPieceThatWasLostWithItsStorageSaysSo() {
         TestCluster cluster = TestCluster.create();
         JobRecord job = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
-        CatalogRow row = new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow());
+        CatalogRow row =
+                new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow());
         assertThat(ApiViewFactory.piece(cluster.lookup(), row, job, false).state())
                 .isEqualTo("NORMAL");
         assertThat(StorageFailoverManager.isLost(cluster.state(), row.header())).isFalse();
-        cluster.apply(
-                new StateCommand.StorageFailover(
-                        Endpoint.parse(TestCluster.STORAGE), Site.DR, List.of(job.id()), "a", "r"));
+        cluster.apply(new StateCommand.StorageFailover(
+                Endpoint.parse(TestCluster.STORAGE), Site.DR, List.of(job.id()), "a", "r"));
         assertThat(ApiViewFactory.piece(cluster.lookup(), row, job, false).state())
                 .isEqualTo("LOST");
         assertThat(StorageFailoverManager.isLost(cluster.state(), row.header())).isTrue();
@@ -212,16 +206,12 @@ class ApiViewFactoryTest {
     @ParameterizedTest
     @CsvSource({"P30D,false,false", "'last 3, monthly 12',true,true", "forever,true,false"})
     void aPieceSaysWhetherItsPolicyWillDecide(String keeps, boolean isOpen, boolean byPolicy) {
-        TestCluster cluster =
-                TestCluster.create()
-                        .put(
-                                new PolicyResource(
-                                                "month",
-                                                Retention.parse(keeps),
-                                                PolicyResource.GreenAt.LOCAL)
-                                        .toResource(new UUID(0x70, 1)));
+        TestCluster cluster = TestCluster.create()
+                .put(new PolicyResource("month", Retention.parse(keeps), PolicyResource.GreenAt.LOCAL)
+                        .toResource(new UUID(0x70, 1)));
         JobRecord job = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
-        CatalogRow row = new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow());
+        CatalogRow row =
+                new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow());
         PieceView view = ApiViewFactory.piece(cluster.lookup(), row, job, true);
         assertThat(view.expiry() == null).isEqualTo(isOpen);
         assertThat(view.byPolicy()).isEqualTo(byPolicy);
@@ -230,9 +220,9 @@ class ApiViewFactoryTest {
     @Test
     void aPieceThatOneSiteKeepsIsNeitherExpiredNorLost() {
         TestCluster cluster = TestCluster.create();
-        JobRecord job =
-                cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
-        CatalogRow row = new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow());
+        JobRecord job = cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
+        CatalogRow row =
+                new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow());
         assertThat(ApiViewFactory.piece(cluster.lookup(), row, job, true).keptAt())
                 .containsExactly("local", "dr");
         cluster.expireAt(Site.LOCAL, job);
@@ -241,10 +231,13 @@ class ApiViewFactoryTest {
         assertThat(view.keptAt()).containsExactly("dr");
         assertThat(view.protection()).isEqualTo(Protection.DR_PROTECTED);
         assertThat(view.location().physical()).startsWith("127.50.4.4:3456");
-        assertThat(ApiViewFactory.previewLossLedger(cluster.state(), Optional.empty()).entries())
+        assertThat(ApiViewFactory.previewLossLedger(cluster.state(), Optional.empty())
+                        .entries())
                 .isEmpty();
-        assertThat(RetentionService.isExpired(cluster.state(), row.header(), Site.LOCAL)).isTrue();
-        assertThat(RetentionService.isExpired(cluster.state(), row.header(), Site.DR)).isFalse();
+        assertThat(RetentionService.isExpired(cluster.state(), row.header(), Site.LOCAL))
+                .isTrue();
+        assertThat(RetentionService.isExpired(cluster.state(), row.header(), Site.DR))
+                .isFalse();
 
         // It is simply there after a failover, and the ledger does not know it.
         TestCluster active = cluster.failover(DR);
@@ -261,9 +254,9 @@ class ApiViewFactoryTest {
     @Test
     void whatDrHasLetGoIsNotProtectedAndTheLedgerListsIt() {
         TestCluster cluster = greenAt(PolicyResource.GreenAt.DR_DATA);
-        JobRecord job =
-                cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
-        CatalogRow row = new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow());
+        JobRecord job = cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
+        CatalogRow row =
+                new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow());
         assertThat(safety(cluster, job, true, true).green()).isTrue();
         cluster.expireAt(Site.DR, job);
         PieceView piece = ApiViewFactory.piece(cluster.lookup(), row, job, true);
@@ -278,7 +271,8 @@ class ApiViewFactoryTest {
         assertThat(safety.green()).isFalse();
         assertThat(safety.waitsFor()).isNull();
 
-        assertThat(ApiViewFactory.previewLossLedger(cluster.state(), Optional.empty()).entries())
+        assertThat(ApiViewFactory.previewLossLedger(cluster.state(), Optional.empty())
+                        .entries())
                 .singleElement()
                 .satisfies(e -> {
                     assertThat(e.job()).isEqualTo(job.id());
@@ -294,9 +288,7 @@ class ApiViewFactoryTest {
 
     private static TestCluster greenAt(PolicyResource.GreenAt level) {
         TestCluster cluster = TestCluster.create();
-        cluster.put(
-                new PolicyResource("month", Retention.FOREVER, level)
-                        .toResource(new UUID(0x70, 1)));
+        cluster.put(new PolicyResource("month", Retention.FOREVER, level).toResource(new UUID(0x70, 1)));
         return cluster;
     }
 
@@ -309,11 +301,7 @@ class ApiViewFactoryTest {
         "DR_DATA,false,true,dr-log,false", "DR_DATA,true,true,dr-data,true"
     })
     void aBackupIsGreenOnlyAtTheLevelOfItsPolicy(
-            PolicyResource.GreenAt policy,
-            boolean shown,
-            boolean recorded,
-            String reached,
-            boolean green) {
+            PolicyResource.GreenAt policy, boolean shown, boolean recorded, String reached, boolean green) {
         TestCluster cluster = greenAt(policy);
         JobRecord job = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
         JobView.Safety safety = safety(cluster, job, shown, recorded);
@@ -336,13 +324,8 @@ class ApiViewFactoryTest {
         assertThat(safety.reached()).isEqualTo("none");
         assertThat(safety.waitsFor()).isNull();
         JobRecord lost = cluster.complete(cluster.backup(TestCluster.CRIT, 2));
-        cluster.apply(
-                new StateCommand.StorageFailover(
-                        Endpoint.parse(TestCluster.STORAGE),
-                        Site.DR,
-                        List.of(lost.id()),
-                        "a",
-                        "r"));
+        cluster.apply(new StateCommand.StorageFailover(
+                Endpoint.parse(TestCluster.STORAGE), Site.DR, List.of(lost.id()), "a", "r"));
         assertThat(safety(cluster, lost, false, true).green()).isFalse();
         assertThat(safety(cluster, lost, false, true).waitsFor()).isNull();
     }
@@ -364,8 +347,7 @@ class ApiViewFactoryTest {
     void clientsWithoutDrAddressAreSuspendedAndTheOthersGoOn() {
         StateQueries lookup = TestCluster.create().lookup();
         assertThat(ApiViewFactory.suspendedClients(lookup, Site.LOCAL)).isEmpty();
-        assertThat(ApiViewFactory.backedUpClients(lookup, Site.LOCAL))
-                .containsExactlyInAnyOrder("crit", "noncrit");
+        assertThat(ApiViewFactory.backedUpClients(lookup, Site.LOCAL)).containsExactlyInAnyOrder("crit", "noncrit");
         assertThat(ApiViewFactory.suspendedClients(lookup, Site.DR))
                 .extracting(SuspendedView::name)
                 .containsExactly("noncrit");
@@ -374,8 +356,8 @@ class ApiViewFactoryTest {
 
     @Test
     void identifiersInUseAreShownLogicalAndDialled() {
-        List<IdentifierView> shown =
-                ApiViewFactory.resolvedIdentifiers(TestCluster.create().failover(DR).lookup());
+        List<IdentifierView> shown = ApiViewFactory.resolvedIdentifiers(
+                TestCluster.create().failover(DR).lookup());
         assertThat(shown)
                 .extracting(IdentifierView::logical)
                 .containsExactlyInAnyOrder(
@@ -398,7 +380,8 @@ class ApiViewFactoryTest {
     @Test
     void whatNothingMapsIsNamedBeforeAFailover() {
         TestCluster cluster = TestCluster.create();
-        assertThat(ApiViewFactory.unmappedIdentifiers(cluster.lookup(), Site.LOCAL)).isEmpty();
+        assertThat(ApiViewFactory.unmappedIdentifiers(cluster.lookup(), Site.LOCAL))
+                .isEmpty();
         assertThat(ApiViewFactory.unmappedIdentifiers(cluster.lookup(), Site.DR))
                 .extracting(IdentifierView::logical)
                 .containsExactly("127.10.11.23:3456?READ?/data");
@@ -423,17 +406,15 @@ class ApiViewFactoryTest {
     @Test
     void theLedgerNamesWhatEachSourceGoesBackTo() {
         TestCluster cluster = lossy();
-        long kept =
-                cluster.state()
-                        .jobsOf(TestCluster.CRIT)
-                        .getLast()
-                        .row()
-                        .orElseThrow()
-                        .backupTimeMicros();
-        var expected =
-                List.of(
-                        new LossLedgerView.SourcePoint("noncrit", "/data", null, false),
-                        new LossLedgerView.SourcePoint("crit", "/data", Moment.of(kept), false));
+        long kept = cluster.state()
+                .jobsOf(TestCluster.CRIT)
+                .getLast()
+                .row()
+                .orElseThrow()
+                .backupTimeMicros();
+        var expected = List.of(
+                new LossLedgerView.SourcePoint("noncrit", "/data", null, false),
+                new LossLedgerView.SourcePoint("crit", "/data", Moment.of(kept), false));
         assertThat(ApiViewFactory.previewLossLedger(cluster.state(), CONTACT).sources())
                 .isEqualTo(expected);
         assertThat(ledger(cluster.failover(DR)).sources()).isEqualTo(expected);
@@ -453,9 +434,7 @@ class ApiViewFactoryTest {
         assertThat(ledger.complete()).isFalse();
         assertThat(ledger.entries())
                 .extracting(LossLedgerView.Entry::job, LossLedgerView.Entry::state)
-                .containsExactly(
-                        tuple(TestCluster.jobId(2), "UNPROTECTED"),
-                        tuple(TestCluster.jobId(3), "OPEN"));
+                .containsExactly(tuple(TestCluster.jobId(2), "UNPROTECTED"), tuple(TestCluster.jobId(3), "OPEN"));
     }
 
     /** Once the lost site is back it is heard of every second, and a restart forgets when it was. */
@@ -515,10 +494,7 @@ class ApiViewFactoryTest {
         LossLedgerView ledger = ledger(active);
         assertThat(ledger.complete()).isTrue();
         assertThat(ledger.entries())
-                .extracting(
-                        LossLedgerView.Entry::job,
-                        LossLedgerView.Entry::state,
-                        LossLedgerView.Entry::resolution)
+                .extracting(LossLedgerView.Entry::job, LossLedgerView.Entry::state, LossLedgerView.Entry::resolution)
                 .containsExactly(
                         tuple(TestCluster.jobId(2), "UNPROTECTED", "MERGED"),
                         tuple(TestCluster.jobId(3), "OPEN", "MERGED"),
@@ -557,10 +533,8 @@ class ApiViewFactoryTest {
     void whatAnEarlierFailoverBroughtBackIsNotInTheLedgerOfALaterOne() {
         TestCluster lost = lossy();
         TestCluster active = lost.failover(DR);
-        active.apply(
-                new StateCommand.PieceRecovered(
-                        lost.complete(lost.backup(TestCluster.CRIT, 5)),
-                        TestCluster.LOCAL_LINEAGE));
+        active.apply(new StateCommand.PieceRecovered(
+                lost.complete(lost.backup(TestCluster.CRIT, 5)), TestCluster.LOCAL_LINEAGE));
         active.markProtected(active.job(TestCluster.jobId(2)));
         active.markProtected(active.job(TestCluster.jobId(5)));
         active.switchover(new Epoch(3, Site.LOCAL));
@@ -568,8 +542,6 @@ class ApiViewFactoryTest {
         LossLedgerView ledger = ledger(active.failover(new Epoch(4, Site.DR)));
         assertThat(ledger.epoch()).isEqualTo("4.dr");
         assertThat(ledger.complete()).isFalse();
-        assertThat(ledger.entries())
-                .extracting(LossLedgerView.Entry::job)
-                .containsExactly(TestCluster.jobId(7));
+        assertThat(ledger.entries()).extracting(LossLedgerView.Entry::job).containsExactly(TestCluster.jobId(7));
     }
 }

@@ -59,15 +59,14 @@ class WalJobRulesTest {
     }
 
     private void fail(JobRecord job) {
-        cluster.apply(
-                new StateCommand.JobEnded(
-                        job.id(),
-                        JobState.FAILED,
-                        Optional.empty(),
-                        Optional.empty(),
-                        JobTotals.NONE,
-                        "no server",
-                        Optional.empty()));
+        cluster.apply(new StateCommand.JobEnded(
+                job.id(),
+                JobState.FAILED,
+                Optional.empty(),
+                Optional.empty(),
+                JobTotals.NONE,
+                "no server",
+                Optional.empty()));
     }
 
     @Test
@@ -138,7 +137,8 @@ class WalJobRulesTest {
 
     @Test
     void aStandInsFirstBaseBackupDoesNotStartByItself() {
-        ClientResource client = cluster.lookup().client(TestCluster.CRIT).orElseThrow().view();
+        ClientResource client =
+                cluster.lookup().client(TestCluster.CRIT).orElseThrow().view();
         cluster.complete(openBase());
         assertThat(rules().isActiveMachineBackedUp(client, TestCluster.FIRST)).isTrue();
         Epoch atDr = new Epoch(2, Site.DR);

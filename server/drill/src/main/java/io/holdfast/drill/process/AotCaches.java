@@ -62,9 +62,7 @@ public record AotCaches(Path home) {
     List<String> jvmOptions(Program program) {
         String file = "@" + home.resolve("ops/jvm").resolve(program.lowerCase() + ".options");
         try {
-            return isFresh(program)
-                    ? List.of(file, "-XX:AOTCache=" + cacheFile(program))
-                    : List.of(file);
+            return isFresh(program) ? List.of(file, "-XX:AOTCache=" + cacheFile(program)) : List.of(file);
         } catch (IOException e) {
             return List.of(file); // the cache is optional
         }
@@ -92,7 +90,8 @@ public record AotCaches(Path home) {
         try (Stream<Path> files = Files.list(libFolder())) {
             return Stream.concat(
                             Stream.of(nodeJar()),
-                            files.filter(file -> file.toString().endsWith(".jar")).sorted())
+                            files.filter(file -> file.toString().endsWith(".jar"))
+                                    .sorted())
                     .toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

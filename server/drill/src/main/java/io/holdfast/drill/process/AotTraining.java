@@ -48,8 +48,7 @@ public final class AotTraining {
     }
 
     private interface TrainingRun {
-        void train(AotCaches caches)
-                throws IOException, CliDriver.CommandFailed, InterruptedException;
+        void train(AotCaches caches) throws IOException, CliDriver.CommandFailed, InterruptedException;
     }
 
     /**
@@ -68,8 +67,7 @@ public final class AotTraining {
      * @param processes stops the training cluster with this JVM, and keeps its logs
      * @return whether training was needed, in which case the checkout has new files
      */
-    public static boolean prepare(
-            Path workFolder, ClusterProcesses processes, Consumer<String> progress)
+    public static boolean prepare(Path workFolder, ClusterProcesses processes, Consumer<String> progress)
             throws InterruptedException {
         return prepare(
                 line -> {
@@ -88,11 +86,8 @@ public final class AotTraining {
         }
         try {
             Files.createDirectories(caches.cacheFolder());
-            try (FileChannel file =
-                            FileChannel.open(
-                                    caches.cacheFolder().resolve("lock"),
-                                    StandardOpenOption.CREATE,
-                                    StandardOpenOption.WRITE);
+            try (FileChannel file = FileChannel.open(
+                            caches.cacheFolder().resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                     FileLock _ = file.lock()) {
                 if (caches.isFresh(Program.SERVER) && caches.isFresh(Program.AGENT)) {
                     return false;
@@ -112,8 +107,7 @@ public final class AotTraining {
     private static void trainInTempFolder(AotCaches caches)
             throws IOException, CliDriver.CommandFailed, InterruptedException {
         Path workFolder = Files.createTempDirectory(TempFolders.base(), "holdfast-training-");
-        try (ClusterProcesses processes =
-                new ClusterProcesses(workFolder.resolve("logs"), () -> delete(workFolder))) {
+        try (ClusterProcesses processes = new ClusterProcesses(workFolder.resolve("logs"), () -> delete(workFolder))) {
             train(caches, workFolder, processes);
         } finally {
             delete(workFolder);
@@ -147,33 +141,21 @@ public final class AotTraining {
         for (int i = 0; i < FILE_COUNT; i++) {
             TreeMutator.writeRandom(source.resolve("file-" + i), 2000L * i, i);
         }
-        Path passphrase =
-                Files.writeString(workFolder.resolve("passphrase"), UUID.randomUUID() + "\n");
-        cli.init(
-                "p2-small",
-                passphrase,
-                "--local",
-                "127.77.1.44",
-                "--device",
-                "127.77.1.45",
-                "--dr",
-                "127.77.2.4");
-        processes.start(
-                LOCAL_PROCESS, withCacheOutput(programs.server("l1"), Program.SERVER), workFolder);
+        Path passphrase = Files.writeString(workFolder.resolve("passphrase"), UUID.randomUUID() + "\n");
+        cli.init("p2-small", passphrase, "--local", "127.77.1.44", "--device", "127.77.1.45", "--dr", "127.77.2.4");
+        processes.start(LOCAL_PROCESS, withCacheOutput(programs.server("l1"), Program.SERVER), workFolder);
         processes.start(DR_PROCESS, programs.server("d1"), workFolder);
         await(cli::status, status -> status.role().equals("ACTIVE") && status.leader() != null);
         cli.addClient("crit", source, "--address", "127.77.1.22:3456");
-        processes.start(
-                AGENT_PROCESS,
-                withCacheOutput(programs.agent("crit-local"), Program.AGENT),
-                workFolder);
+        processes.start(AGENT_PROCESS, withCacheOutput(programs.agent("crit-local"), Program.AGENT), workFolder);
         await(cli::status, status -> status.replication().equals("SYNC"));
         backUp();
         for (int i = 0; i < FILE_COUNT; i += 5) {
             TreeMutator.writeRandom(source.resolve("file-" + i), 3000L * i, FILE_COUNT + i);
         }
         UUID piece = backUp();
-        UUID restore = cli.startRestore(piece, "crit", workFolder.resolve("restored")).id();
+        UUID restore =
+                cli.startRestore(piece, "crit", workFolder.resolve("restored")).id();
         await(() -> cli.job(restore), job -> job.state() != JobView.State.OPEN);
         stopAndSaveCache(AGENT_PROCESS, Program.AGENT);
         stopAndSaveCache(LOCAL_PROCESS, Program.SERVER);
@@ -194,24 +176,16 @@ public final class AotTraining {
         extended.removeIf(option -> option.startsWith("-XX:AOTCache="));
         // These must follow the program's own options. Only G1 can write objects to a cache; any
         // collector can read them.
-        extended.addAll(
-                2,
-                List.of(
-                        "-XX:AOTCacheOutput=" + cacheOutput(program),
-                        "-XX:-UseSerialGC",
-                        "-XX:+UseG1GC"));
+        extended.addAll(2, List.of("-XX:AOTCacheOutput=" + cacheOutput(program), "-XX:-UseSerialGC", "-XX:+UseG1GC"));
         return extended;
     }
 
     /** Stops a program gracefully, and installs the cache that it wrote. */
-    private void stopAndSaveCache(String name, Program program)
-            throws IOException, InterruptedException {
+    private void stopAndSaveCache(String name, Program program) throws IOException, InterruptedException {
         Process process = processes.get(name).process();
         process.destroy();
-        if (!process.waitFor(STEP_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                || !Files.exists(cacheOutput(program))) {
-            throw new IOException(
-                    name + " left no cache: " + String.join(" | ", processes.logTail(name, 3)));
+        if (!process.waitFor(STEP_TIMEOUT_SECONDS, TimeUnit.SECONDS) || !Files.exists(cacheOutput(program))) {
+            throw new IOException(name + " left no cache: " + String.join(" | ", processes.logTail(name, 3)));
         }
         Path into = caches.cacheFile(program);
         Path beside = into.resolveSibling(into.getFileName() + ".new");
@@ -223,8 +197,7 @@ public final class AotTraining {
         return workFolder.resolve(program + ".aot");
     }
 
-    private static <T> T await(Callable<T> query, Predicate<T> condition)
-            throws IOException, InterruptedException {
+    private static <T> T await(Callable<T> query, Predicate<T> condition) throws IOException, InterruptedException {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(STEP_TIMEOUT_SECONDS);
         String last = "nothing was answered";
         while (System.nanoTime() < end) {

@@ -29,8 +29,9 @@ import java.util.stream.Collectors;
  * through these commands.
  */
 public class CliDriver {
-    protected static final ObjectMapper JSON =
-            JsonMapper.builder().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
+    protected static final ObjectMapper JSON = JsonMapper.builder()
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .build();
 
     /** The exit codes of success, with or without warnings. */
     private static final Set<Integer> SUCCESS_CODES =
@@ -53,10 +54,8 @@ public class CliDriver {
         private final int exit;
 
         public CommandFailed(String command, int exit, String output) {
-            super(
-                    "$ %s\nended with exit code %s%s"
-                            .formatted(
-                                    command, exit, output.isBlank() ? "" : ": " + output.strip()));
+            super("$ %s\nended with exit code %s%s"
+                    .formatted(command, exit, output.isBlank() ? "" : ": " + output.strip()));
             this.exit = exit;
         }
 
@@ -76,15 +75,10 @@ public class CliDriver {
      * @param clusterFolder the folder that {@code init} creates, which contains the operator's context
      */
     public CliDriver(Holdfast runner, Consumer<String> echo, Path clusterFolder) {
-        this(
-                runner,
-                echo,
-                clusterFolder,
-                clusterFolder.resolve("operator").resolve("context.json"));
+        this(runner, echo, clusterFolder, clusterFolder.resolve("operator").resolve("context.json"));
     }
 
-    protected CliDriver(
-            Holdfast runner, Consumer<String> echo, Path clusterFolder, Path contextFile) {
+    protected CliDriver(Holdfast runner, Consumer<String> echo, Path clusterFolder, Path contextFile) {
         this.contextFile = contextFile;
         this.runner = runner;
         this.echo = echo;
@@ -92,27 +86,25 @@ public class CliDriver {
     }
 
     /** Runs {@code init}, which creates the cluster's files. */
-    public void init(String profile, Path passphraseFile, String... extraArgs)
-            throws CommandFailed {
-        runEchoed(
-                concat(
-                        new String[] {
-                            "init",
-                            clusterFolder.toString(),
-                            "--name",
-                            "drill",
-                            "--profile",
-                            profile,
-                            "--passphrase-file",
-                            passphraseFile.toString()
-                        },
-                        extraArgs));
+    public void init(String profile, Path passphraseFile, String... extraArgs) throws CommandFailed {
+        runEchoed(concat(
+                new String[] {
+                    "init",
+                    clusterFolder.toString(),
+                    "--name",
+                    "drill",
+                    "--profile",
+                    profile,
+                    "--passphrase-file",
+                    passphraseFile.toString()
+                },
+                extraArgs));
     }
 
     /** Attaches a bucket to a node's store. {@code bucketArgs} are the bucket's location and connection options. */
-    public void attachBucket(String node, List<String> bucketArgs, String... extraArgs)
-            throws CommandFailed {
-        String config = new ProgramCommandLines(clusterFolder).serverConfig(node).toString();
+    public void attachBucket(String node, List<String> bucketArgs, String... extraArgs) throws CommandFailed {
+        String config =
+                new ProgramCommandLines(clusterFolder).serverConfig(node).toString();
         runEchoed(concat(concat(storageArgs("attach", bucketArgs), "--config", config), extraArgs));
     }
 
@@ -127,10 +119,7 @@ public class CliDriver {
 
     /** Adds a client, and creates its agents' folders. */
     public void addClient(String name, Path source, String... extraArgs) throws CommandFailed {
-        runEchoed(
-                concat(
-                        new String[] {"client", "add", name, "--source", source.toString()},
-                        extraArgs));
+        runEchoed(concat(new String[] {"client", "add", name, "--source", source.toString()}, extraArgs));
     }
 
     /** Returns the status from the most up-to-date node. */
@@ -141,32 +130,22 @@ public class CliDriver {
     /** Runs a backup, and waits until it is complete at the active site. */
     public JobView backup(String client, boolean full) throws CommandFailed {
         return full
-                ? runEchoedJson(
-                        new TypeReference<>() {}, "backup", client, "--full", "--wait-for", "local")
+                ? runEchoedJson(new TypeReference<>() {}, "backup", client, "--full", "--wait-for", "local")
                 : runEchoedJson(new TypeReference<>() {}, "backup", client, "--wait-for", "local");
     }
 
     /** Starts a backup without waiting for it. */
     public JobView startBackup(String client, String... extraArgs) throws CommandFailed {
-        return runEchoedJson(
-                new TypeReference<>() {},
-                concat(new String[] {"backup", client, "--no-wait"}, extraArgs));
+        return runEchoedJson(new TypeReference<>() {}, concat(new String[] {"backup", client, "--no-wait"}, extraArgs));
     }
 
     /** Starts a restore without waiting for it. */
-    public JobView startRestore(UUID piece, String client, Path target, String... extraArgs)
-            throws CommandFailed {
+    public JobView startRestore(UUID piece, String client, Path target, String... extraArgs) throws CommandFailed {
         return runEchoedJson(
                 new TypeReference<>() {},
                 concat(
                         new String[] {
-                            "restore",
-                            piece.toString(),
-                            "--to",
-                            client,
-                            "--target",
-                            target.toString(),
-                            "--no-wait"
+                            "restore", piece.toString(), "--to", client, "--target", target.toString(), "--no-wait"
                         },
                         extraArgs));
     }
@@ -223,7 +202,10 @@ public class CliDriver {
         /** Whether the pool has exactly these members, and is not rebalancing. */
         public boolean isSteadyWith(Set<String> nodes) {
             return state.equals("steady")
-                    && members.stream().map(Member::node).collect(Collectors.toSet()).equals(nodes);
+                    && members.stream()
+                            .map(Member::node)
+                            .collect(Collectors.toSet())
+                            .equals(nodes);
         }
     }
 
@@ -234,8 +216,7 @@ public class CliDriver {
 
     public SwitchoverView switchover(String to, String... extraArgs) throws CommandFailed {
         return runEchoedJson(
-                new TypeReference<>() {},
-                concat(new String[] {"switchover", "--to", to, "--yes"}, extraArgs));
+                new TypeReference<>() {}, concat(new String[] {"switchover", "--to", to, "--yes"}, extraArgs));
     }
 
     protected static String[] concat(String[] first, String... extraArgs) {
@@ -275,9 +256,7 @@ public class CliDriver {
         if (!SUCCESS_CODES.contains(output.exit())) {
             // A failed job gives its reason in the result.
             throw new CommandFailed(
-                    commandLine(args),
-                    output.exit(),
-                    output.err().isBlank() ? output.out() : output.err());
+                    commandLine(args), output.exit(), output.err().isBlank() ? output.out() : output.err());
         }
         return output.out();
     }
@@ -290,11 +269,7 @@ public class CliDriver {
         if (!args[0].equals("init") && !isBucketCommand(all)) {
             all.addAll(List.of("--context", contextFile.toString()));
         }
-        int exit =
-                runner.run(
-                        new PrintWriter(out, true),
-                        new PrintWriter(err, true),
-                        all.toArray(String[]::new));
+        int exit = runner.run(new PrintWriter(out, true), new PrintWriter(err, true), all.toArray(String[]::new));
         return new Result(exit, out.toString(), err.toString());
     }
 

@@ -35,13 +35,12 @@ public final class ClusterProcesses implements AutoCloseable {
      */
     public ClusterProcesses(Path logFolder, Runnable onShutdown) throws IOException {
         this.logFolder = Files.createDirectories(logFolder);
-        this.shutdownHook =
-                new Thread(
-                        () -> {
-                            shutDown();
-                            onShutdown.run();
-                        },
-                        "end-the-cluster");
+        this.shutdownHook = new Thread(
+                () -> {
+                    shutDown();
+                    onShutdown.run();
+                },
+                "end-the-cluster");
         Runtime.getRuntime().addShutdownHook(shutdownHook);
     }
 
@@ -160,7 +159,8 @@ public final class ClusterProcesses implements AutoCloseable {
         return names.stream()
                 .filter(name -> !isAlive(name))
                 .findFirst()
-                .map(name -> name + " has ended with exit code " + get(name).process().exitValue());
+                .map(name -> name + " has ended with exit code "
+                        + get(name).process().exitValue());
     }
 
     /** The last lines of the newest log of a process. */

@@ -18,7 +18,8 @@ public final class ProgramCommandLines {
     /** @param clusterFolder the folder that {@code init} created */
     public ProgramCommandLines(Path clusterFolder) {
         this.clusterFolder = clusterFolder;
-        this.javaExecutable = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        this.javaExecutable =
+                Path.of(System.getProperty("java.home"), "bin", "java").toString();
         this.aotCaches = AotCaches.ofCurrentCheckout();
         this.classPath = System.getProperty("java.class.path");
     }
@@ -31,14 +32,13 @@ public final class ProgramCommandLines {
     public List<String> server(String node, String... jvmOptions) {
         List<String> command = javaCommand(AotCaches.Program.SERVER);
         command.addAll(List.of(jvmOptions));
-        command.addAll(
-                List.of(
-                        "-cp",
-                        aotCaches.map(AotCaches::serverClassPath).orElse(classPath),
-                        "io.holdfast.node.cli.HoldfastCommand",
-                        "server",
-                        "--config",
-                        serverConfig(node).toString()));
+        command.addAll(List.of(
+                "-cp",
+                aotCaches.map(AotCaches::serverClassPath).orElse(classPath),
+                "io.holdfast.node.cli.HoldfastCommand",
+                "server",
+                "--config",
+                serverConfig(node).toString()));
         return command;
     }
 
@@ -72,10 +72,7 @@ public final class ProgramCommandLines {
     /** Returns {@code java} with the JVM options of a program, as a list to add to. */
     public List<String> javaCommand(AotCaches.Program program) {
         List<String> command = new ArrayList<>(List.of(javaExecutable));
-        command.addAll(
-                aotCaches
-                        .map(caches -> caches.jvmOptions(program))
-                        .orElseGet(() -> fallbackOptions(program)));
+        command.addAll(aotCaches.map(caches -> caches.jvmOptions(program)).orElseGet(() -> fallbackOptions(program)));
         // Native libraries are unpacked into the temporary folder, and a killed process leaves them
         // behind.
         command.add("-Djava.io.tmpdir=" + clusterFolder);
@@ -84,11 +81,10 @@ public final class ProgramCommandLines {
 
     /** Returns the JVM options to use without a built checkout, with no more heap than the build's options allow. */
     private static List<String> fallbackOptions(AotCaches.Program program) {
-        String heap =
-                switch (program) {
-                    case SERVER -> "-Xmx512m";
-                    case AGENT -> "-Xmx256m";
-                };
+        String heap = switch (program) {
+            case SERVER -> "-Xmx512m";
+            case AGENT -> "-Xmx256m";
+        };
         return List.of(
                 heap,
                 "--enable-native-access=ALL-UNNAMED",

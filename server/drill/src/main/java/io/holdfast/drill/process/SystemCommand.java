@@ -23,12 +23,10 @@ public final class SystemCommand {
         builder.redirectInput(ProcessBuilder.Redirect.from(new java.io.File("/dev/null")));
         Process process = builder.start();
         try {
-            String output =
-                    new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
-                throw new IOException(
-                        "no end after " + TIMEOUT_SECONDS + " s: " + List.of(command));
+                throw new IOException("no end after " + TIMEOUT_SECONDS + " s: " + List.of(command));
             }
             return new Result(process.exitValue(), output.strip());
         } catch (InterruptedException e) {
@@ -40,8 +38,7 @@ public final class SystemCommand {
 
     /** Wraps a command so that it runs in the network namespace of a process. */
     public static List<String> inNamespace(long pid, List<String> command) {
-        return Stream.concat(
-                        Stream.of("nsenter", "--net=/proc/" + pid + "/ns/net"), command.stream())
+        return Stream.concat(Stream.of("nsenter", "--net=/proc/" + pid + "/ns/net"), command.stream())
                 .toList();
     }
 
@@ -53,9 +50,7 @@ public final class SystemCommand {
         Result result = run(command);
         if (!result.succeeded()) {
             throw new IOException(
-                    "%s: exit %s: %s"
-                            .formatted(
-                                    String.join(" ", command), result.exitCode(), result.output()));
+                    "%s: exit %s: %s".formatted(String.join(" ", command), result.exitCode(), result.output()));
         }
         return result.output();
     }

@@ -20,14 +20,10 @@ public final class TempFolders {
 
     static Path base(@Nullable String configured) throws IOException {
         Path base =
-                Path.of(
-                        configured == null || configured.isBlank()
-                                ? System.getProperty("java.io.tmpdir")
-                                : configured);
+                Path.of(configured == null || configured.isBlank() ? System.getProperty("java.io.tmpdir") : configured);
         if (!Files.isDirectory(base)) {
             throw new IOException(
-                    "Temporary files belong in %s, which is no folder; set TMPDIR to one"
-                            .formatted(base));
+                    "Temporary files belong in %s, which is no folder; set TMPDIR to one".formatted(base));
         }
         return base.toRealPath();
     }

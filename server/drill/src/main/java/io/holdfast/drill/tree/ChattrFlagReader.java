@@ -13,43 +13,30 @@ import java.lang.invoke.MethodHandle;
  * synchronous. The JDK knows no such flags, so this calls the C library. Linux. Thread-safe.
  */
 final class ChattrFlagReader {
-    private static final int COMPARED_FLAGS_MASK =
-            0x8 | 0x10 | 0x20 | 0x40 | 0x80 | 0x10000 | 0x800000;
+    private static final int COMPARED_FLAGS_MASK = 0x8 | 0x10 | 0x20 | 0x40 | 0x80 | 0x10000 | 0x800000;
     private static final long FS_IOC_GETFLAGS = 0x80086601L;
     private static final int NONBLOCK_CLOEXEC = 04000 | 02000000;
 
-    private static final MethodHandle OPEN =
-            variadicHandle(
-                    "open",
-                    2,
-                    FunctionDescriptor.of(
-                            ValueLayout.JAVA_INT,
-                            ValueLayout.ADDRESS,
-                            ValueLayout.JAVA_INT,
-                            ValueLayout.JAVA_INT));
-    private static final MethodHandle IOCTL =
-            variadicHandle(
-                    "ioctl",
-                    2,
-                    FunctionDescriptor.of(
-                            ValueLayout.JAVA_INT,
-                            ValueLayout.JAVA_INT,
-                            ValueLayout.JAVA_LONG,
-                            ValueLayout.ADDRESS));
+    private static final MethodHandle OPEN = variadicHandle(
+            "open",
+            2,
+            FunctionDescriptor.of(
+                    ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
+    private static final MethodHandle IOCTL = variadicHandle(
+            "ioctl",
+            2,
+            FunctionDescriptor.of(
+                    ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_LONG, ValueLayout.ADDRESS));
     private static final MethodHandle CLOSE =
-            variadicHandle(
-                    "close", 1, FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
+            variadicHandle("close", 1, FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
 
     private ChattrFlagReader() {}
 
     @SuppressWarnings("restricted") // the C library has no safer API
-    private static MethodHandle variadicHandle(
-            String name, int firstVariadicArg, FunctionDescriptor descriptor) {
+    private static MethodHandle variadicHandle(String name, int firstVariadicArg, FunctionDescriptor descriptor) {
         Linker linker = Linker.nativeLinker();
         return linker.downcallHandle(
-                linker.defaultLookup().findOrThrow(name),
-                descriptor,
-                Linker.Option.firstVariadicArg(firstVariadicArg));
+                linker.defaultLookup().findOrThrow(name), descriptor, Linker.Option.firstVariadicArg(firstVariadicArg));
     }
 
     /**

@@ -53,11 +53,10 @@ final class RawFileNames {
             return new String(bytes, from, to - from, StandardCharsets.US_ASCII);
         }
         try {
-            String text =
-                    StandardCharsets.UTF_8
-                            .newDecoder()
-                            .decode(ByteBuffer.wrap(bytes, from, to - from))
-                            .toString();
+            String text = StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(bytes, from, to - from))
+                    .toString();
             if (text.indexOf('\\') < 0 && text.chars().noneMatch(Character::isISOControl)) {
                 return text;
             }

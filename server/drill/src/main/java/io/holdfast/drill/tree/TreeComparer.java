@@ -36,8 +36,7 @@ public final class TreeComparer {
      * @param differences every difference, sorted by path
      * @param notCompared for each kind of thing that was not compared: what, how often, why
      */
-    public record Report(
-            long paths, long bytes, List<TreeDifference> differences, List<String> notCompared) {
+    public record Report(long paths, long bytes, List<TreeDifference> differences, List<String> notCompared) {
         public Report {
             differences = List.copyOf(differences);
             notCompared = List.copyOf(notCompared);
@@ -65,17 +64,14 @@ public final class TreeComparer {
                 compare(path, left, right, found, skipped);
             }
         }
-        List<String> notCompared =
-                skipped.entrySet().stream().map(e -> e.getKey() + ": " + e.getValue()).toList();
+        List<String> notCompared = skipped.entrySet().stream()
+                .map(e -> e.getKey() + ": " + e.getValue())
+                .toList();
         return new Report(expected.entries().size(), expected.bytes(), found, notCompared);
     }
 
     private void compare(
-            String path,
-            TreeEntry left,
-            TreeEntry right,
-            List<TreeDifference> found,
-            SortedMap<String, Long> skipped) {
+            String path, TreeEntry left, TreeEntry right, List<TreeDifference> found, SortedMap<String, Long> skipped) {
         Collector differ = new Collector(path, found);
         if (left.type() != right.type()) {
             differ.addIf(true, Kind.TYPE, describeType(left), describeType(right));
@@ -106,21 +102,14 @@ public final class TreeComparer {
                     left.uid() + ":" + left.gid(),
                     right.uid() + ":" + right.gid());
         } else {
-            skipped.merge(
-                    "owner of files that belong to others (only root can restore it)",
-                    1L,
-                    Long::sum);
+            skipped.merge("owner of files that belong to others (only root can restore it)", 1L, Long::sum);
         }
         differ.addIf(
                 !left.modified().equals(right.modified()),
                 Kind.MTIME,
                 left.modified().toString(),
                 right.modified().toString());
-        differ.addIf(
-                !left.target().equals(right.target()),
-                Kind.LINK_TARGET,
-                left.target(),
-                right.target());
+        differ.addIf(!left.target().equals(right.target()), Kind.LINK_TARGET, left.target(), right.target());
         differ.addIf(
                 !left.linkedWith().equals(right.linkedWith()),
                 Kind.HARD_LINK,
@@ -137,8 +126,7 @@ public final class TreeComparer {
                 Integer.toHexString(left.flags()),
                 Integer.toHexString(right.flags()));
         SortedMap<String, String> leftAttributes = comparableAttributes(left.attributes(), skipped);
-        SortedMap<String, String> rightAttributes =
-                comparableAttributes(right.attributes(), new TreeMap<>());
+        SortedMap<String, String> rightAttributes = comparableAttributes(right.attributes(), new TreeMap<>());
         differ.addIf(
                 !leftAttributes.equals(rightAttributes),
                 Kind.XATTR,
@@ -175,8 +163,6 @@ public final class TreeComparer {
     }
 
     private static String describeHardLink(TreeEntry entry) {
-        return entry.linkedWith().isEmpty()
-                ? "a single link"
-                : "the same file as " + entry.linkedWith();
+        return entry.linkedWith().isEmpty() ? "a single link" : "the same file as " + entry.linkedWith();
     }
 }

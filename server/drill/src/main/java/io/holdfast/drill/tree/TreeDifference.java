@@ -42,10 +42,6 @@ public record TreeDifference(String path, Kind kind, String expected, String act
     @Override
     public String toString() {
         return "%s: %s, expected %s, found %s"
-                .formatted(
-                        path,
-                        kind.name().toLowerCase(java.util.Locale.ROOT).replace('_', ' '),
-                        expected,
-                        actual);
+                .formatted(path, kind.name().toLowerCase(java.util.Locale.ROOT).replace('_', ' '), expected, actual);
     }
 }

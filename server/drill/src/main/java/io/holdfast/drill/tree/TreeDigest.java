@@ -43,15 +43,16 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
 
     /** Returns the number of regular files. */
     public long files() {
-        return entries.values().stream().filter(e -> e.type() == TreeEntry.Type.FILE).count();
+        return entries.values().stream()
+                .filter(e -> e.type() == TreeEntry.Type.FILE)
+                .count();
     }
 
     /** Bytes of content; a file with several names counts once. */
     public long bytes() {
         return entries.entrySet().stream()
-                .filter(e ->
-                        e.getValue().linkedWith().isEmpty()
-                                || e.getValue().linkedWith().equals(e.getKey()))
+                .filter(e -> e.getValue().linkedWith().isEmpty()
+                        || e.getValue().linkedWith().equals(e.getKey()))
                 .mapToLong(e -> e.getValue().size())
                 .sum();
     }
@@ -130,22 +131,16 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
                     folders.addLast(path);
                     entries.put(key, metadata);
                 }
-                case FILE ->
-                        pendingDigests.put(key, executor.submit(() -> withContent(path, metadata)));
-                case SYMLINK, FIFO, SOCKET, BLOCK_DEVICE, CHARACTER_DEVICE, OTHER ->
-                        entries.put(key, metadata);
+                case FILE -> pendingDigests.put(key, executor.submit(() -> withContent(path, metadata)));
+                case SYMLINK, FIFO, SOCKET, BLOCK_DEVICE, CHARACTER_DEVICE, OTHER -> entries.put(key, metadata);
             }
-            if (metadata.type() != TreeEntry.Type.DIRECTORY
-                    && (int) longAttribute(attributes, "nlink") > 1) {
-                Inode inode =
-                        new Inode(
-                                longAttribute(attributes, "dev"), longAttribute(attributes, "ino"));
+            if (metadata.type() != TreeEntry.Type.DIRECTORY && (int) longAttribute(attributes, "nlink") > 1) {
+                Inode inode = new Inode(longAttribute(attributes, "dev"), longAttribute(attributes, "ino"));
                 pathsByInode.computeIfAbsent(inode, _ -> new ArrayList<>()).add(key);
             }
         }
 
-        private static TreeEntry readMetadata(
-                Path path, byte[] bytes, Map<String, Object> attributes) {
+        private static TreeEntry readMetadata(Path path, byte[] bytes, Map<String, Object> attributes) {
             int mode = (int) longAttribute(attributes, "mode");
             TreeEntry.Type type = TreeEntry.Type.ofMode(mode);
             Optional<String> unread = Optional.empty();
@@ -163,8 +158,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
             } catch (IOException e) {
                 unread = Optional.of(String.valueOf(e.getMessage()));
             }
-            boolean device =
-                    type == TreeEntry.Type.BLOCK_DEVICE || type == TreeEntry.Type.CHARACTER_DEVICE;
+            boolean device = type == TreeEntry.Type.BLOCK_DEVICE || type == TreeEntry.Type.CHARACTER_DEVICE;
             return new TreeEntry(
                     type,
                     mode & 07777,
@@ -251,8 +245,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
             for (List<String> group : pathsByInode.values()) {
                 if (group.size() > 1) {
                     String first = Collections.min(group);
-                    group.forEach(
-                            key -> entries.computeIfPresent(key, (_, e) -> e.linkedWith(first)));
+                    group.forEach(key -> entries.computeIfPresent(key, (_, e) -> e.linkedWith(first)));
                 }
             }
         }

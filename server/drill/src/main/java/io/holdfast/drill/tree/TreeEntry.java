@@ -70,19 +70,7 @@ public record TreeEntry(
     /** Returns a copy that is marked as a hard link to {@code first}. */
     TreeEntry linkedWith(String first) {
         return new TreeEntry(
-                type,
-                mode,
-                uid,
-                gid,
-                modified,
-                size,
-                sha256,
-                target,
-                device,
-                first,
-                flags,
-                attributes,
-                unread);
+                type, mode, uid, gid, modified, size, sha256, target, device, first, flags, attributes, unread);
     }
 
     static SortedMap<String, String> toHexValues(SortedMap<String, byte[]> raw) {

@@ -109,24 +109,22 @@ public final class TreeMutator {
         Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
         changes.forEach(c -> counts.merge(c.kind(), 1, Integer::sum));
         List<String> words = new ArrayList<>();
-        counts.forEach((kind, n) ->
-                words.add(
-                        n
-                                + " "
-                                + switch (kind) {
-                                    case EDIT -> "edited";
-                                    case APPEND -> "grown";
-                                    case TRUNCATE -> "cut short";
-                                    case ADD -> "added";
-                                    case DELETE -> "deleted";
-                                    case RENAME -> "renamed";
-                                    case RENAME_FOLDER -> "folder renamed";
-                                    case HARD_LINK -> "hard-linked";
-                                    case SYMLINK -> "symlinked";
-                                    case XATTR -> "given an xattr";
-                                    case MODE -> "chmod";
-                                    case TOUCH -> "touched";
-                                }));
+        counts.forEach((kind, n) -> words.add(n
+                + " "
+                + switch (kind) {
+                    case EDIT -> "edited";
+                    case APPEND -> "grown";
+                    case TRUNCATE -> "cut short";
+                    case ADD -> "added";
+                    case DELETE -> "deleted";
+                    case RENAME -> "renamed";
+                    case RENAME_FOLDER -> "folder renamed";
+                    case HARD_LINK -> "hard-linked";
+                    case SYMLINK -> "symlinked";
+                    case XATTR -> "given an xattr";
+                    case MODE -> "chmod";
+                    case TOUCH -> "touched";
+                }));
         return String.join(", ", words);
     }
 
@@ -148,34 +146,31 @@ public final class TreeMutator {
     /** Lists the writable files, or else folders, sorted so that the order is the same on every machine. */
     private List<Path> listWritable(boolean files) throws IOException {
         List<Path> found = new ArrayList<>();
-        Files.walkFileTree(
-                root,
-                new SimpleFileVisitor<>() {
-                    @Override
-                    public FileVisitResult preVisitDirectory(
-                            Path folder, BasicFileAttributes attributes) {
-                        if (!files && Files.isWritable(folder)) {
-                            found.add(folder);
-                        }
-                        return FileVisitResult.CONTINUE;
-                    }
+        Files.walkFileTree(root, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
+                if (!files && Files.isWritable(folder)) {
+                    found.add(folder);
+                }
+                return FileVisitResult.CONTINUE;
+            }
 
-                    @Override
-                    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                        if (files
-                                && attributes.isRegularFile()
-                                && Files.isWritable(file)
-                                && Files.isWritable(file.resolveSibling(""))) {
-                            found.add(file);
-                        }
-                        return FileVisitResult.CONTINUE;
-                    }
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                if (files
+                        && attributes.isRegularFile()
+                        && Files.isWritable(file)
+                        && Files.isWritable(file.resolveSibling(""))) {
+                    found.add(file);
+                }
+                return FileVisitResult.CONTINUE;
+            }
 
-                    @Override
-                    public FileVisitResult visitFileFailed(Path file, IOException unreadable) {
-                        return FileVisitResult.CONTINUE;
-                    }
-                });
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException unreadable) {
+                return FileVisitResult.CONTINUE;
+            }
+        });
         found.sort(Comparator.comparing(Path::toString));
         return found;
     }
@@ -264,10 +259,9 @@ public final class TreeMutator {
     }
 
     private void renameFolder(List<Path> folders) throws IOException {
-        List<Path> below =
-                folders.stream()
-                        .filter(f -> !f.equals(root) && Files.isWritable(f.resolveSibling("")))
-                        .toList();
+        List<Path> below = folders.stream()
+                .filter(f -> !f.equals(root) && Files.isWritable(f.resolveSibling("")))
+                .toList();
         if (!below.isEmpty()) {
             Path folder = pickRandom(below);
             Path to = folder.resolveSibling(newName("folder"));
@@ -289,8 +283,7 @@ public final class TreeMutator {
     }
 
     private void setXattr(Path file) throws IOException {
-        UserDefinedFileAttributeView view =
-                Files.getFileAttributeView(file, UserDefinedFileAttributeView.class);
+        UserDefinedFileAttributeView view = Files.getFileAttributeView(file, UserDefinedFileAttributeView.class);
         if (view != null && Files.getFileStore(file).supportsFileAttributeView("user")) {
             byte[] value = ("of " + label).getBytes(StandardCharsets.UTF_8);
             view.write("holdfast.drill", ByteBuffer.wrap(value));

@@ -27,25 +27,19 @@ final class XattrReader {
     private static final int EOPNOTSUPP = 95;
 
     private static final StructLayout CALL_STATE_LAYOUT = Linker.Option.captureStateLayout();
-    private static final VarHandle ERRNO =
-            CALL_STATE_LAYOUT.varHandle(MemoryLayout.PathElement.groupElement("errno"));
-    private static final MethodHandle LLISTXATTR =
-            downcallHandle(
-                    "llistxattr",
-                    FunctionDescriptor.of(
-                            ValueLayout.JAVA_LONG,
-                            ValueLayout.ADDRESS,
-                            ValueLayout.ADDRESS,
-                            ValueLayout.JAVA_LONG));
-    private static final MethodHandle LGETXATTR =
-            downcallHandle(
-                    "lgetxattr",
-                    FunctionDescriptor.of(
-                            ValueLayout.JAVA_LONG,
-                            ValueLayout.ADDRESS,
-                            ValueLayout.ADDRESS,
-                            ValueLayout.ADDRESS,
-                            ValueLayout.JAVA_LONG));
+    private static final VarHandle ERRNO = CALL_STATE_LAYOUT.varHandle(MemoryLayout.PathElement.groupElement("errno"));
+    private static final MethodHandle LLISTXATTR = downcallHandle(
+            "llistxattr",
+            FunctionDescriptor.of(
+                    ValueLayout.JAVA_LONG, ValueLayout.ADDRESS, ValueLayout.ADDRESS, ValueLayout.JAVA_LONG));
+    private static final MethodHandle LGETXATTR = downcallHandle(
+            "lgetxattr",
+            FunctionDescriptor.of(
+                    ValueLayout.JAVA_LONG,
+                    ValueLayout.ADDRESS,
+                    ValueLayout.ADDRESS,
+                    ValueLayout.ADDRESS,
+                    ValueLayout.JAVA_LONG));
 
     private XattrReader() {}
 
@@ -53,8 +47,7 @@ final class XattrReader {
     private static MethodHandle downcallHandle(String name, FunctionDescriptor descriptor) {
         Linker linker = Linker.nativeLinker();
         SymbolLookup libc = linker.defaultLookup();
-        return linker.downcallHandle(
-                libc.findOrThrow(name), descriptor, Linker.Option.captureCallState("errno"));
+        return linker.downcallHandle(libc.findOrThrow(name), descriptor, Linker.Option.captureCallState("errno"));
     }
 
     /**
@@ -89,17 +82,15 @@ final class XattrReader {
 
     /** Reads an attribute's value, or the list of names if {@code name} is NULL, enlarging the buffer as needed. */
     private static byte[] readWithGrowingBuffer(
-            Arena arena, MemorySegment state, MemorySegment file, MemorySegment name)
-            throws IOException {
+            Arena arena, MemorySegment state, MemorySegment file, MemorySegment name) throws IOException {
         boolean list = name.equals(MemorySegment.NULL);
         for (long size = 512; size <= 1 << 20; size *= 4) {
             MemorySegment buffer = arena.allocate(size);
             long length;
             try {
-                length =
-                        list
-                                ? (long) LLISTXATTR.invokeExact(state, file, buffer, size)
-                                : (long) LGETXATTR.invokeExact(state, file, name, buffer, size);
+                length = list
+                        ? (long) LLISTXATTR.invokeExact(state, file, buffer, size)
+                        : (long) LGETXATTR.invokeExact(state, file, name, buffer, size);
             } catch (Throwable impossible) {
                 throw new IllegalStateException("call into the C library", impossible);
             }

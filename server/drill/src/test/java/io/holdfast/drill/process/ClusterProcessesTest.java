@@ -13,7 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterProcessesTest {
     private static final List<String> SLEEP = List.of("sh", "-c", "echo up; exec sleep 600");
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private ClusterProcesses processes() throws Exception {
         return new ClusterProcesses(folder.resolve("logs"), () -> {});
@@ -37,8 +38,7 @@ class ClusterProcessesTest {
     void aKilledProcessCanBeStartedAgainWithAnotherLog() throws Exception {
         try (ClusterProcesses processes = processes()) {
             Path first = processes.start("one", SLEEP, folder).log();
-            assertThatThrownBy(() -> processes.start("one", SLEEP, folder))
-                    .hasMessageContaining("runs already");
+            assertThatThrownBy(() -> processes.start("one", SLEEP, folder)).hasMessageContaining("runs already");
             processes.kill(List.of("one"));
             assertThat(processes.isAlive("one")).isFalse();
             assertThat(processes.describeFirstExited(List.of("one")))
@@ -55,14 +55,13 @@ class ClusterProcessesTest {
         try (ClusterProcesses processes = processes()) {
             Process one = processes.start("one", SLEEP, folder).process();
             AtomicReference<Throwable> said = new AtomicReference<>();
-            Thread starter =
-                    new Thread(() -> {
-                        try {
-                            processes.start("late", SLEEP, folder);
-                        } catch (IOException e) {
-                            said.set(e);
-                        }
-                    });
+            Thread starter = new Thread(() -> {
+                try {
+                    processes.start("late", SLEEP, folder);
+                } catch (IOException e) {
+                    said.set(e);
+                }
+            });
             synchronized (processes) {
                 starter.start();
                 while (starter.getState() != Thread.State.BLOCKED) {

@@ -26,10 +26,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Plants one difference of each kind into a copy of a tree, and finds it and nothing else. */
 class TreeComparerTest {
-    private static final FileTime DAY =
-            FileTime.from(Instant.parse("2024-02-29T12:00:00.123456789Z"));
+    private static final FileTime DAY = FileTime.from(Instant.parse("2024-02-29T12:00:00.123456789Z"));
 
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
+
     private Path left;
     private Path right;
 
@@ -49,11 +50,10 @@ class TreeComparerTest {
     }
 
     private void copyAll() throws Exception {
-        int exit =
-                new ProcessBuilder("cp", "-a", left.toString(), right.toString())
-                        .inheritIO()
-                        .start()
-                        .waitFor();
+        int exit = new ProcessBuilder("cp", "-a", left.toString(), right.toString())
+                .inheritIO()
+                .start()
+                .waitFor();
         assertThat(exit).isZero();
     }
 
@@ -80,8 +80,7 @@ class TreeComparerTest {
     }
 
     private static void attribute(Path file, String name, String value) throws IOException {
-        UserDefinedFileAttributeView view =
-                Files.getFileAttributeView(file, UserDefinedFileAttributeView.class);
+        UserDefinedFileAttributeView view = Files.getFileAttributeView(file, UserDefinedFileAttributeView.class);
         try {
             view.write(name, ByteBuffer.wrap(value.getBytes(StandardCharsets.UTF_8)));
         } catch (IOException e) {
@@ -113,12 +112,10 @@ class TreeComparerTest {
 
     @Test
     void fileThatBecameFolderIsReported() throws Exception {
-        quietly(
-                right,
-                () -> {
-                    Files.delete(right.resolve("big"));
-                    Files.createDirectory(right.resolve("big"));
-                });
+        quietly(right, () -> {
+            Files.delete(right.resolve("big"));
+            Files.createDirectory(right.resolve("big"));
+        });
         finds(Kind.TYPE, "big");
     }
 
@@ -136,8 +133,7 @@ class TreeComparerTest {
 
     @Test
     void modeIsCompared() throws Exception {
-        Files.setPosixFilePermissions(
-                right.resolve("sub/b.txt"), PosixFilePermissions.fromString("rwxr-x---"));
+        Files.setPosixFilePermissions(right.resolve("sub/b.txt"), PosixFilePermissions.fromString("rwxr-x---"));
         finds(Kind.MODE, "sub/b.txt");
     }
 
@@ -151,8 +147,7 @@ class TreeComparerTest {
     @Test
     void ownerIsCompared() throws Exception {
         assumeTrue((int) Files.getAttribute(right, "unix:uid") == 0, "only root gives files away");
-        Files.setAttribute(
-                right.resolve("sub/b.txt"), "unix:uid", 12345, LinkOption.NOFOLLOW_LINKS);
+        Files.setAttribute(right.resolve("sub/b.txt"), "unix:uid", 12345, LinkOption.NOFOLLOW_LINKS);
         finds(Kind.OWNER, "sub/b.txt");
     }
 
@@ -166,10 +161,7 @@ class TreeComparerTest {
 
     @Test
     void timeOfASymbolicLinkAndOfAFolderIsCompared() throws Exception {
-        Files.getFileAttributeView(
-                        right.resolve("link"),
-                        BasicFileAttributeView.class,
-                        LinkOption.NOFOLLOW_LINKS)
+        Files.getFileAttributeView(right.resolve("link"), BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
                 .setTimes(DAY, null, null);
         finds(Kind.MTIME, "link");
         Files.setLastModifiedTime(right.resolve("sub/deep"), DAY);
@@ -205,23 +197,15 @@ class TreeComparerTest {
 
     @Test
     void targetOfASymbolicLinkIsCompared() throws Exception {
-        BasicFileAttributeView view =
-                Files.getFileAttributeView(
-                        left.resolve("link"),
-                        BasicFileAttributeView.class,
-                        LinkOption.NOFOLLOW_LINKS);
+        BasicFileAttributeView view = Files.getFileAttributeView(
+                left.resolve("link"), BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
         FileTime time = view.readAttributes().lastModifiedTime();
-        quietly(
-                right,
-                () -> {
-                    Files.delete(right.resolve("link"));
-                    Files.createSymbolicLink(right.resolve("link"), Path.of("a.txt"));
-                    Files.getFileAttributeView(
-                                    right.resolve("link"),
-                                    BasicFileAttributeView.class,
-                                    LinkOption.NOFOLLOW_LINKS)
-                            .setTimes(time, null, null);
-                });
+        quietly(right, () -> {
+            Files.delete(right.resolve("link"));
+            Files.createSymbolicLink(right.resolve("link"), Path.of("a.txt"));
+            Files.getFileAttributeView(right.resolve("link"), BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+                    .setTimes(time, null, null);
+        });
         finds(Kind.LINK_TARGET, "link");
     }
 
@@ -229,18 +213,14 @@ class TreeComparerTest {
     void hardLinkThatBecameACopyIsReported() throws Exception {
         Path copy = right.resolve("sub/deep/also-a");
         FileTime time = Files.getLastModifiedTime(copy);
-        quietly(
-                right.resolve("sub/deep"),
-                () -> {
-                    Files.delete(copy);
-                    Files.writeString(copy, "first");
-                    Files.setLastModifiedTime(copy, time);
-                });
+        quietly(right.resolve("sub/deep"), () -> {
+            Files.delete(copy);
+            Files.writeString(copy, "first");
+            Files.setLastModifiedTime(copy, time);
+        });
         List<TreeDifference> found = compare().differences();
         assertThat(found).extracting(TreeDifference::kind).containsOnly(Kind.HARD_LINK);
-        assertThat(found)
-                .extracting(TreeDifference::path)
-                .containsExactly("a.txt", "sub/deep/also-a");
+        assertThat(found).extracting(TreeDifference::path).containsExactly("a.txt", "sub/deep/also-a");
     }
 
     @Test
@@ -308,44 +288,39 @@ class TreeComparerTest {
         TreeDigest whole = TreeDigest.of(left);
         SortedMap<String, TreeEntry> foreign = new TreeMap<>();
         whole.entries()
-                .forEach((path, e) ->
-                        foreign.put(
-                                path,
-                                new TreeEntry(
-                                        e.type(),
-                                        e.mode(),
-                                        4711,
-                                        e.gid(),
-                                        e.modified(),
-                                        e.size(),
-                                        e.sha256(),
-                                        e.target(),
-                                        e.device(),
-                                        e.linkedWith(),
-                                        e.flags(),
-                                        path.equals("big")
-                                                ? new TreeMap<>(
-                                                        java.util.Map.of(
-                                                                "security.capability", "00"))
-                                                : e.attributes(),
-                                        e.unread())));
-        TreeComparer.Report asUser =
-                new TreeComparer(1000, 1000).compare(new TreeDigest(foreign), whole);
+                .forEach((path, e) -> foreign.put(
+                        path,
+                        new TreeEntry(
+                                e.type(),
+                                e.mode(),
+                                4711,
+                                e.gid(),
+                                e.modified(),
+                                e.size(),
+                                e.sha256(),
+                                e.target(),
+                                e.device(),
+                                e.linkedWith(),
+                                e.flags(),
+                                path.equals("big")
+                                        ? new TreeMap<>(java.util.Map.of("security.capability", "00"))
+                                        : e.attributes(),
+                                e.unread())));
+        TreeComparer.Report asUser = new TreeComparer(1000, 1000).compare(new TreeDigest(foreign), whole);
         assertThat(asUser.isIdentical()).isTrue();
         assertThat(asUser.notCompared())
                 .containsExactly(
                         "attribute security.capability (only root can restore it): 1",
                         "owner of files that belong to others (only root can restore it): 9");
         TreeComparer.Report asRoot = new TreeComparer(0, 0).compare(new TreeDigest(foreign), whole);
-        assertThat(asRoot.differences())
-                .extracting(TreeDifference::kind)
-                .contains(Kind.OWNER, Kind.XATTR);
+        assertThat(asRoot.differences()).extracting(TreeDifference::kind).contains(Kind.OWNER, Kind.XATTR);
     }
 
     @Test
     void specialFilesHaveATypeAndNoContent() throws Exception {
-        int exit =
-                new ProcessBuilder("mkfifo", left.resolve("sub/pipe").toString()).start().waitFor();
+        int exit = new ProcessBuilder("mkfifo", left.resolve("sub/pipe").toString())
+                .start()
+                .waitFor();
         assertThat(exit).isZero();
         TreeEntry pipe = TreeDigest.of(left).entries().get("sub/pipe");
         assertThat(pipe.type()).isEqualTo(TreeEntry.Type.FIFO);

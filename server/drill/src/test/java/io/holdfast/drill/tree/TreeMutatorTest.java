@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class TreeMutatorTest {
-    @TempDir Path folder;
+    @TempDir
+    Path folder;
 
     private Path tree(String name) throws Exception {
         Path root = Files.createDirectories(folder.resolve(name));

@@ -20,17 +20,15 @@ final class AlarmHealthChecks {
         if (nowMicros - f.lastMicros() > Micros.of(MAX_ALARM_AGE)) {
             return Optional.empty();
         }
-        String what =
-                "ALARM %s: %s, %s, last at %s: %s"
-                        .formatted(
-                                f.subject(),
-                                f.kind(),
-                                Counts.of(f.count(), "time"),
-                                HealthChecks.formatTime(f.lastMicros()),
-                                f.message());
+        String what = "ALARM %s: %s, %s, last at %s: %s"
+                .formatted(
+                        f.subject(),
+                        f.kind(),
+                        Counts.of(f.count(), "time"),
+                        HealthChecks.formatTime(f.lastMicros()),
+                        f.message());
         String next = "holdfast certificates";
-        if (f.kind().equals(SecurityAlarmSink.FALSE_REPORT)
-                && f.subject().startsWith(CLIENT_PREFIX)) {
+        if (f.kind().equals(SecurityAlarmSink.FALSE_REPORT) && f.subject().startsWith(CLIENT_PREFIX)) {
             String client = f.subject().substring(CLIENT_PREFIX.length());
             if (f.ofDevice()) {
                 what +=

@@ -68,18 +68,16 @@ public final class BackupFreshness {
             }
             Site active = state.epoch().site();
             boolean suspended = queries.suspensionReason(client, active).isPresent();
-            Optional<Instant> started =
-                    startTimes
-                            .latestExpectedStart(client, HealthChecks.BACKUP_START_GRACE)
-                            .filter(due -> Micros.of(due) >= scheduledSinceMicros(queries, client));
+            Optional<Instant> started = startTimes
+                    .latestExpectedStart(client, HealthChecks.BACKUP_START_GRACE)
+                    .filter(due -> Micros.of(due) >= scheduledSinceMicros(queries, client));
             long goodMicros = newestGoodMicros(state, client.id(), now).orElse(0L);
             JobRecord last = newestFinishedBackup(state, client, now).orElse(null);
             if (client.view().roaming()) {
                 long since = Math.max(goodMicros, BackupStartTimes.addedMicros(client.id()));
                 if (Micros.of(now) - since > Micros.of(client.view().awayLimit())) {
-                    facts.add(
-                            ClientHealthChecks.roamingTooLong(
-                                    client.view(), goodMicros, revoked.contains(client.id())));
+                    facts.add(ClientHealthChecks.roamingTooLong(
+                            client.view(), goodMicros, revoked.contains(client.id())));
                 }
                 started = Optional.empty();
             }
@@ -88,26 +86,25 @@ public final class BackupFreshness {
             } else if (started.filter(due -> Micros.of(due) > goodMicros).isPresent()) {
                 facts.add(scheduledBackupFact(state, client, goodMicros, started.get(), open));
             } else if (last != null && !last.isGoodBackup() && last.openedMicros() > goodMicros) {
-                facts.add(
-                        new Fact.NotGood(
-                                client.name(), goodMicros, last.openedMicros(), toRun(last)));
+                facts.add(new Fact.NotGood(client.name(), goodMicros, last.openedMicros(), toRun(last)));
             } else if (last != null && unreadableCount(last) > 0) {
-                facts.add(
-                        ClientHealthChecks.unreadableFiles(
-                                client.name(),
-                                unreadableCount(last),
-                                last.openedMicros(),
-                                last.id().toString()));
+                facts.add(ClientHealthChecks.unreadableFiles(
+                        client.name(),
+                        unreadableCount(last),
+                        last.openedMicros(),
+                        last.id().toString()));
             } else if (last != null
                     && last.state() == JobState.COMPLETE_WITH_WARNINGS
                     && last.totals().files() == 0) {
-                facts.add(ClientHealthChecks.emptyBackup(client.name(), last.id().toString()));
+                facts.add(
+                        ClientHealthChecks.emptyBackup(client.name(), last.id().toString()));
             }
             if (last != null
                     && last.row()
                             .filter(r -> r.optional().containsKey(JobRecord.AFTER_FAILED_KEY))
                             .isPresent()) {
-                facts.add(ClientHealthChecks.postHookFailed(client.name(), last.id().toString()));
+                facts.add(ClientHealthChecks.postHookFailed(
+                        client.name(), last.id().toString()));
             }
         }
         for (Client client : queries.clients()) {
@@ -122,16 +119,14 @@ public final class BackupFreshness {
             boolean away = state.replicationStatus().mode() != ReplicationStatus.Mode.SYNC;
             if (rpo != null
                     && !client.view().roaming()
-                    && ((away ? rpo.isLate(Micros.of(now)) : rpo.isMissed(Micros.of(now)))
-                            || rpo.isTooSlow())) {
-                facts.add(
-                        new Fact.Rpo(
-                                client.name(),
-                                client.view().group(),
-                                rpo.target(),
-                                Micros.of(now) - rpo.lastGreenMicros(),
-                                rpo.backupDuration(),
-                                rpo.isTooSlow()));
+                    && ((away ? rpo.isLate(Micros.of(now)) : rpo.isMissed(Micros.of(now))) || rpo.isTooSlow())) {
+                facts.add(new Fact.Rpo(
+                        client.name(),
+                        client.view().group(),
+                        rpo.target(),
+                        Micros.of(now) - rpo.lastGreenMicros(),
+                        rpo.backupDuration(),
+                        rpo.isTooSlow()));
             }
         }
         Map<UUID, RtoCompliance> rtoByClient = RtoCompliance.byClient(queries);
@@ -139,13 +134,8 @@ public final class BackupFreshness {
             RtoCompliance rto = rtoByClient.get(client.id());
             if (rto != null && rto.isMissed()) {
                 RtoCompliance.Measured measured = rto.measured().orElseThrow();
-                facts.add(
-                        ClientHealthChecks.rtoMissed(
-                                client.name(),
-                                client.view().group(),
-                                rto.target(),
-                                measured.duration(),
-                                measured.atMicros()));
+                facts.add(ClientHealthChecks.rtoMissed(
+                        client.name(), client.view().group(), rto.target(), measured.duration(), measured.atMicros()));
             }
         }
         Map<UUID, Long> stranded = strandedMicrosByClient(state);
@@ -170,31 +160,26 @@ public final class BackupFreshness {
     /** Returns, for each client whose newest good backup is stranded at the lost site, when that backup began. */
     private static Map<UUID, Long> strandedMicrosByClient(ClusterState state) {
         return strandedJobs(state).stream()
-                .filter(job ->
-                        state.lastGoodBackupMicros(job.client())
-                                .equals(Optional.of(job.openedMicros())))
+                .filter(job -> state.lastGoodBackupMicros(job.client()).equals(Optional.of(job.openedMicros())))
                 .collect(Collectors.toMap(JobRecord::client, JobRecord::openedMicros, Math::max));
     }
 
     /** For each client, when the newest good backup began that the active site is known to have. */
-    public static Function<UUID, Optional<Long>> newestRestorableMicros(
-            ClusterState state, Instant now) {
+    public static Function<UUID, Optional<Long>> newestRestorableMicros(ClusterState state, Instant now) {
         Set<UUID> clients = strandedMicrosByClient(state).keySet();
         return client -> {
-            Optional<Long> newest =
-                    clients.contains(client)
-                            ? state.jobsOf(client).stream()
-                                    .filter(job -> job.isGoodBackup() && job.isProtected())
-                                    .map(JobRecord::openedMicros)
-                                    .findFirst()
-                            : newestGoodMicros(state, client, now);
+            Optional<Long> newest = clients.contains(client)
+                    ? state.jobsOf(client).stream()
+                            .filter(job -> job.isGoodBackup() && job.isProtected())
+                            .map(JobRecord::openedMicros)
+                            .findFirst()
+                    : newestGoodMicros(state, client, now);
             return newest.flatMap(began -> newestConfirmedMicros(state, client, began));
         };
     }
 
     /** Returns the start of the newest confirmed good backup at or before {@code beganMicros}. */
-    private static Optional<Long> newestConfirmedMicros(
-            ClusterState state, UUID client, long beganMicros) {
+    private static Optional<Long> newestConfirmedMicros(ClusterState state, UUID client, long beganMicros) {
         Optional<Long> newest = Optional.of(beganMicros);
         for (JobRecord job : state.jobsOf(client)) {
             if (job.isGoodBackup() && job.openedMicros() <= beganMicros) {
@@ -220,14 +205,14 @@ public final class BackupFreshness {
     }
 
     /** Returns the newest completed or failed backup of all of a client's sources. */
-    private static Optional<JobRecord> newestFinishedBackup(
-            ClusterState state, Client client, Instant now) {
+    private static Optional<JobRecord> newestFinishedBackup(ClusterState state, Client client, Instant now) {
         for (JobRecord job : state.jobsOf(client.id())) {
             if (job.isLiveBackup()
                     && !Moment.isToCome(job.openedMicros(), Micros.of(now))
                     && (job.state().isComplete() || job.state() == JobState.FAILED)
                     && !(JobMachine.isOnOtherMachine(job)
-                            && MachineHealthChecks.unconfirmedSources(state, client).isEmpty())
+                            && MachineHealthChecks.unconfirmedSources(state, client)
+                                    .isEmpty())
                     && JobPlanner.coversAllSources(JobPlanner.input(job), client.view())) {
                 return Optional.of(job);
             }
@@ -239,13 +224,10 @@ public final class BackupFreshness {
     public static List<Need> backupWarnings(StateQueries queries, Instant now) {
         return queries.clients().stream()
                 .filter(client -> !client.view().retired())
-                .flatMap(client ->
-                        newestFinishedBackup(queries.state(), client, now)
-                                .filter(job -> job.state() == JobState.COMPLETE_WITH_WARNINGS)
-                                .map(job ->
-                                        ClientHealthChecks.backupWithWarnings(
-                                                client.name(), toRun(job)))
-                                .stream())
+                .flatMap(client -> newestFinishedBackup(queries.state(), client, now)
+                        .filter(job -> job.state() == JobState.COMPLETE_WITH_WARNINGS)
+                        .map(job -> ClientHealthChecks.backupWithWarnings(client.name(), toRun(job)))
+                        .stream())
                 .toList();
     }
 
@@ -277,10 +259,7 @@ public final class BackupFreshness {
         Function<UUID, Optional<Long>> restorable = newestRestorableMicros(queries.state(), now);
         for (Client client : queries.clients()) {
             if (!client.view().retired()) {
-                long since =
-                        restorable
-                                .apply(client.id())
-                                .orElseGet(() -> BackupStartTimes.addedMicros(client.id()));
+                long since = restorable.apply(client.id()).orElseGet(() -> BackupStartTimes.addedMicros(client.id()));
                 ages.put(client.name(), Math.max(0, (Micros.of(now) - since) / 1e6));
             }
         }
@@ -290,9 +269,8 @@ public final class BackupFreshness {
     /** Returns the names of the clients that the active site backs up by schedule. */
     public static Set<String> scheduledClientNames(StateQueries queries) {
         return queries.clients().stream()
-                .filter(c ->
-                        queries.noBackupReason(c, queries.activeSite()).isEmpty()
-                                && JobScheduler.backupScheduleOf(queries, c).isPresent())
+                .filter(c -> queries.noBackupReason(c, queries.activeSite()).isEmpty()
+                        && JobScheduler.backupScheduleOf(queries, c).isPresent())
                 .map(c -> c.name())
                 .collect(Collectors.toCollection(TreeSet::new));
     }
@@ -305,35 +283,31 @@ public final class BackupFreshness {
         BackupStartTimes startTimes = new BackupStartTimes(queries, now);
         Set<UUID> revoked = revokedClients(queries.state());
         return queries.clients().stream()
-                .map(c ->
-                        client(
-                                queries,
-                                c,
-                                startTimes.nextDueTime(c).map(Micros::of),
-                                restorable.apply(c.id()),
-                                Optional.ofNullable(rpoByClient.get(c.id())),
-                                Optional.ofNullable(rtoByClient.get(c.id())),
-                                revoked.contains(c.id()),
-                                now))
+                .map(c -> client(
+                        queries,
+                        c,
+                        startTimes.nextDueTime(c).map(Micros::of),
+                        restorable.apply(c.id()),
+                        Optional.ofNullable(rpoByClient.get(c.id())),
+                        Optional.ofNullable(rtoByClient.get(c.id())),
+                        revoked.contains(c.id()),
+                        now))
                 .toList();
     }
 
     /** Returns the revoked clients that have not enrolled a new agent. */
     private static Set<UUID> revokedClients(ClusterState state) {
         Set<UUID> revoked = new HashSet<>();
-        new ReplicationWaitRules(state)
-                .revokedUntil()
-                .forEach((id, second) -> {
-                    Instant until = Instant.ofEpochSecond(second);
-                    try {
-                        state.resource(id)
-                                .filter(client ->
-                                        AgentPublicKey.areAllRevoked(client.resource(), until))
-                                .ifPresent(_ -> revoked.add(id));
-                    } catch (FormatException e) {
-                        revoked.add(id); // no agent can authenticate with a malformed key
-                    }
-                });
+        new ReplicationWaitRules(state).revokedUntil().forEach((id, second) -> {
+            Instant until = Instant.ofEpochSecond(second);
+            try {
+                state.resource(id)
+                        .filter(client -> AgentPublicKey.areAllRevoked(client.resource(), until))
+                        .ifPresent(_ -> revoked.add(id));
+            } catch (FormatException e) {
+                revoked.add(id); // no agent can authenticate with a malformed key
+            }
+        });
         return revoked;
     }
 
@@ -366,13 +340,11 @@ public final class BackupFreshness {
             boolean revoked,
             Instant now) {
         Optional<String> unbacked = queries.noBackupReason(client, queries.activeSite());
-        Optional<Moment> next =
-                nextStart
-                        .filter(_ -> unbacked.isEmpty())
-                        .map(at ->
-                                rpo.map(p -> Math.min(at, Math.max(Micros.of(now), p.dueMicros())))
-                                        .orElse(at))
-                        .map(Moment::of);
+        Optional<Moment> next = nextStart
+                .filter(_ -> unbacked.isEmpty())
+                .map(at -> rpo.map(p -> Math.min(at, Math.max(Micros.of(now), p.dueMicros())))
+                        .orElse(at))
+                .map(Moment::of);
         String idle = unbacked.orElse("its group has no backup schedule");
         return new ClientView(
                 client.id(),
@@ -389,12 +361,10 @@ public final class BackupFreshness {
                 null);
     }
 
-    private static Optional<ClientView.Quota> quota(
-            StateQueries queries, Client client, Instant now) {
+    private static Optional<ClientView.Quota> quota(StateQueries queries, Client client, Instant now) {
         try {
             return ClientUploadQuota.of(queries, client, Micros.of(now))
-                    .map(q ->
-                            new ClientView.Quota(q.limit(), q.sent(), Moment.of(q.sinceMicros())));
+                    .map(q -> new ClientView.Quota(q.limit(), q.sent(), Moment.of(q.sinceMicros())));
         } catch (ApiException e) {
             return Optional.empty(); // its group or policy is gone, which is reported elsewhere
         }
@@ -406,7 +376,8 @@ public final class BackupFreshness {
         return Stream.of(
                         state.resource(client.id()),
                         state.resource(Resource.Type.GROUP, client.view().group()),
-                        state.resource(Resource.Type.SCHEDULE, queries.group(client).schedule()))
+                        state.resource(
+                                Resource.Type.SCHEDULE, queries.group(client).schedule()))
                 .flatMap(Optional::stream)
                 .mapToLong(r -> state.rescheduledMicros(r.resource().id()))
                 .reduce(BackupStartTimes.addedMicros(client.id()), Math::max);

@@ -14,8 +14,7 @@ import java.util.List;
  */
 public final class BackupFreshnessCache {
     private static final Duration CACHE_TTL = Duration.ofSeconds(30);
-    private static final DerivedValueCache.Key<CachedFacts> CACHE_KEY =
-            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<CachedFacts> CACHE_KEY = new DerivedValueCache.Key<>();
 
     private record CachedFacts(Instant at, List<Fact> facts) {}
 
@@ -29,15 +28,9 @@ public final class BackupFreshnessCache {
                 .derived()
                 .get(
                         CACHE_KEY,
-                        found ->
-                                Glance.isCurrent()
-                                        && Duration.between(found.at(), now)
-                                                        .abs()
-                                                        .compareTo(CACHE_TTL)
-                                                < 0,
-                        () ->
-                                new CachedFacts(
-                                        now, List.copyOf(BackupFreshness.facts(queries, now))))
+                        found -> Glance.isCurrent()
+                                && Duration.between(found.at(), now).abs().compareTo(CACHE_TTL) < 0,
+                        () -> new CachedFacts(now, List.copyOf(BackupFreshness.facts(queries, now))))
                 .facts();
     }
 }

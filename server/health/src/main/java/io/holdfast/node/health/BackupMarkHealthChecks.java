@@ -18,7 +18,8 @@ public final class BackupMarkHealthChecks {
         for (BackupMarks marks : BackupMarks.all(queries.state()).toList()) {
             Optional<StateQueries.Client> client = queries.client(marks.client());
             if (client.isPresent() && !marks.unresolvedBackups().isEmpty()) {
-                facts.add(markedBackup(client.get().name(), marks.unresolvedBackups().getFirst()));
+                facts.add(markedBackup(
+                        client.get().name(), marks.unresolvedBackups().getFirst()));
             }
         }
         return facts;

@@ -21,8 +21,7 @@ public final class BucketHealthChecks {
         List<Need> needs = new ArrayList<>();
         f.bucket()
                 .filter(bucket -> !bucket.trouble().isEmpty())
-                .filter(bucket ->
-                        nowMicros - bucket.sinceMicros() >= Micros.of(HealthChecks.OUTAGE_GRACE))
+                .filter(bucket -> nowMicros - bucket.sinceMicros() >= Micros.of(HealthChecks.OUTAGE_GRACE))
                 .ifPresent(bucket -> needs.add(uploadsFailing(f.node(), bucket)));
         f.bucket()
                 .filter(bucket -> bucket.trouble().isEmpty() && bucket.sinceMicros() > 0)
@@ -33,7 +32,9 @@ public final class BucketHealthChecks {
                 .ifPresent(bucket -> needs.add(unlocked(f.node(), bucket)));
         String location = f.bucket().map(HostHealthReport.BucketState::location).orElse("");
         for (DeviceResource device : f.devices()) {
-            if (device.bucket().filter(wanted -> !wanted.toString().equals(location)).isPresent()) {
+            if (device.bucket()
+                    .filter(wanted -> !wanted.toString().equals(location))
+                    .isPresent()) {
                 needs.add(locationMismatch(f.node(), device, location));
             }
         }
@@ -62,8 +63,7 @@ public final class BucketHealthChecks {
                                 f.node(),
                                 HealthChecks.formatTime(bucket.sinceMicros()),
                                 Sizes.of(bucket.waitingBytes()),
-                                SpaceHealthChecks.describeTopSenders(
-                                        f.senders(), bucket.waitingBytes() / 2)),
+                                SpaceHealthChecks.describeTopSenders(f.senders(), bucket.waitingBytes() / 2)),
                 "holdfast jobs");
     }
 
@@ -88,8 +88,7 @@ public final class BucketHealthChecks {
                                 node,
                                 location.isEmpty()
                                         ? "on its disk. Give it the bucket and its key, on its machine, and start it again"
-                                        : "in %s, and a node has one bucket for all its devices"
-                                                .formatted(location)),
+                                        : "in %s, and a node has one bucket for all its devices".formatted(location)),
                 location.isEmpty()
                         ? "holdfast storage attach %s --config /srv/holdfast/nodes/%s/node.yml"
                                 .formatted(device.bucket().orElseThrow(), node)

@@ -22,24 +22,22 @@ final class ClientHealthChecks {
 
     static Optional<Need> agentUnreachable(Fact.AgentSilent f, long nowMicros) {
         if (f.neverReached()) {
-            return Optional.of(
-                    new Need(
-                            "agent-silent",
-                            "client " + f.client(),
-                            "Client %s has no backup, and its agent at %s has not answered yet. Install and start it, or correct the address"
-                                    .formatted(f.client(), f.address()),
-                            "holdfast client show " + f.client()));
+            return Optional.of(new Need(
+                    "agent-silent",
+                    "client " + f.client(),
+                    "Client %s has no backup, and its agent at %s has not answered yet. Install and start it, or correct the address"
+                            .formatted(f.client(), f.address()),
+                    "holdfast client show " + f.client()));
         }
         if (nowMicros - f.sinceMicros() < Micros.of(AGENT_UNREACHABLE_GRACE)) {
             return Optional.empty();
         }
-        return Optional.of(
-                new Need(
-                        "agent-silent",
-                        "client " + f.client(),
-                        "The agent of client %s at %s has not answered since %s: its next backup will fail. Start it, or its machine"
-                                .formatted(f.client(), f.address(), formatTime(f.sinceMicros())),
-                        "holdfast client show " + f.client()));
+        return Optional.of(new Need(
+                "agent-silent",
+                "client " + f.client(),
+                "The agent of client %s at %s has not answered since %s: its next backup will fail. Start it, or its machine"
+                        .formatted(f.client(), f.address(), formatTime(f.sinceMicros())),
+                "holdfast client show " + f.client()));
     }
 
     static Optional<Need> scheduledBackupMissing(Fact.Backup f) {
@@ -47,36 +45,26 @@ final class ClientHealthChecks {
         if (running || f.goodMicros() >= f.dueMicros()) {
             return Optional.empty();
         }
-        Optional<String> before =
-                f.openMicros()
-                        .map(began ->
-                                "was skipped: the one started at %s is still running"
-                                        .formatted(formatTime(began)));
+        Optional<String> before = f.openMicros()
+                .map(began -> "was skipped: the one started at %s is still running".formatted(formatTime(began)));
         String outcome = f.run().map(Run::summary).or(() -> before).orElse("was missed");
-        return Optional.of(
-                new Need(
-                        f.run().isEmpty() ? "missed-backup" : "failed-backup",
-                        "client " + f.client(),
-                        "%s: the backup scheduled for %s %s"
-                                .formatted(
-                                        noGoodBackupMessage(f.client(), f.goodMicros()),
-                                        formatTime(f.dueMicros()),
-                                        outcome),
-                        f.openMicros().isPresent()
-                                ? "holdfast jobs"
-                                : f.run()
-                                        .map(run -> "holdfast jobs " + run.job())
-                                        .orElse("holdfast backup " + f.client()),
-                        f.run().map(run -> run.reason().word()).orElse(null)));
+        return Optional.of(new Need(
+                f.run().isEmpty() ? "missed-backup" : "failed-backup",
+                "client " + f.client(),
+                "%s: the backup scheduled for %s %s"
+                        .formatted(noGoodBackupMessage(f.client(), f.goodMicros()), formatTime(f.dueMicros()), outcome),
+                f.openMicros().isPresent()
+                        ? "holdfast jobs"
+                        : f.run().map(run -> "holdfast jobs " + run.job()).orElse("holdfast backup " + f.client()),
+                f.run().map(run -> run.reason().word()).orElse(null)));
     }
 
     static Fact roamingTooLong(ClientResource roaming, long goodMicros, boolean revoked) {
-        String why =
-                revoked
-                        ? "it is revoked. Enrol it again, or retire it"
-                        : "it roams, and its limit of "
-                                + TimeSpan.of(roaming.awayLimit())
-                                + " has passed. Connect it to the network, or raise --away-limit";
+        String why = revoked
+                ? "it is revoked. Enrol it again, or retire it"
+                : "it roams, and its limit of "
+                        + TimeSpan.of(roaming.awayLimit())
+                        + " has passed. Connect it to the network, or raise --away-limit";
         return Fact.stated(
                 "missed-backup",
                 "client " + roaming.name(),
@@ -140,11 +128,10 @@ final class ClientHealthChecks {
     }
 
     static Need rpoMissed(Fact.Rpo f) {
-        String tooSlowNote =
-                f.tooSlow()
-                        ? ". Its backups take %s, so the RPO cannot be met: raise it, or back up less"
-                                .formatted(formatDuration(Micros.of(f.backupDuration())))
-                        : "";
+        String tooSlowNote = f.tooSlow()
+                ? ". Its backups take %s, so the RPO cannot be met: raise it, or back up less"
+                        .formatted(formatDuration(Micros.of(f.backupDuration())))
+                : "";
         return new Need(
                 "rpo",
                 "client " + f.client(),
@@ -163,8 +150,7 @@ final class ClientHealthChecks {
      *
      * @param atMicros when the restore began on which the estimate is based
      */
-    static Fact rtoMissed(
-            String client, String group, Duration target, Duration restoreDuration, long atMicros) {
+    static Fact rtoMissed(String client, String group, Duration target, Duration restoreDuration, long atMicros) {
         return Fact.stated(
                 "rto",
                 "client " + client,

@@ -29,8 +29,7 @@ public final class GroupRestoreHealthChecks {
                 .forEach(job -> last.put(job.terms().to(), job));
         return last.values().stream()
                 .filter(job -> job.state() == GroupState.INCOMPLETE)
-                .filter(job ->
-                        nowMicros - job.progress().endedMicros() <= Micros.of(MAX_REPORTED_AGE))
+                .filter(job -> nowMicros - job.progress().endedMicros() <= Micros.of(MAX_REPORTED_AGE))
                 .map(job -> incomplete(job.toView(state, false), job.progress().endedMicros()))
                 .toList();
     }

@@ -13,21 +13,14 @@ public final class GuestHealthChecks {
     public static List<HealthChecks.Fact> facts(StateQueries queries) {
         return queries.clients().stream()
                 .filter(client -> !client.view().retired())
-                .flatMap(client ->
-                        FoundGuests.of(queries.state(), client)
-                                .flatMap(GuestHealthChecks::check)
-                                .stream())
+                .flatMap(client -> FoundGuests.of(queries.state(), client).flatMap(GuestHealthChecks::check).stream())
                 .<HealthChecks.Fact>map(HealthChecks.Fact.Stated::new)
                 .toList();
     }
 
     private static Optional<StatusView.Need> check(FoundGuests guests) {
         return guests.vanishedMessage()
-                .map(message ->
-                        new StatusView.Need(
-                                "vanished",
-                                "client " + guests.client().name(),
-                                message,
-                                guests.listCommand()));
+                .map(message -> new StatusView.Need(
+                        "vanished", "client " + guests.client().name(), message, guests.listCommand()));
     }
 }

@@ -93,8 +93,7 @@ public final class HealthChecks {
          * @param sinceMicros when one last responded
          * @param automatic whether failover happens automatically once the witness agrees
          */
-        record ActiveSilent(Site active, long sinceMicros, boolean automatic, boolean wasHeard)
-                implements Fact {}
+        record ActiveSilent(Site active, long sinceMicros, boolean automatic, boolean wasHeard) implements Fact {}
 
         /**
          * Changes and data that are at the active site only.
@@ -148,8 +147,7 @@ public final class HealthChecks {
          * @param type {@code storage} or {@code catalog}
          * @param endpoint where it is dialled
          */
-        record Unanswered(String type, Endpoint endpoint, Site site, long sinceMicros)
-                implements Fact {}
+        record Unanswered(String type, Endpoint endpoint, Site site, long sinceMicros) implements Fact {}
 
         /**
          * Backups that have not reached the other site, although its nodes respond. Time and client are those of the oldest.
@@ -157,19 +155,17 @@ public final class HealthChecks {
          * @param awaited false if only revoked clients' backups remain; until then those are omitted, so that they hide no
          *     others
          */
-        record NotShipped(int pieces, long endedMicros, String client, boolean awaited)
-                implements Fact {
+        record NotShipped(int pieces, long endedMicros, String client, boolean awaited) implements Fact {
             public static Optional<NotShipped> of(ClusterState state) {
                 List<JobRecord> awaited = state.awaitedPieces();
                 List<JobRecord> behind = awaited.isEmpty() ? state.unprotectedPieces() : awaited;
                 return behind.stream()
                         .min(Comparator.comparingLong(JobRecord::endedMicros))
-                        .map(oldest ->
-                                new NotShipped(
-                                        behind.size(),
-                                        oldest.endedMicros(),
-                                        ClientNames.currentName(state, oldest.row().orElseThrow()),
-                                        !awaited.isEmpty()));
+                        .map(oldest -> new NotShipped(
+                                behind.size(),
+                                oldest.endedMicros(),
+                                ClientNames.currentName(state, oldest.row().orElseThrow()),
+                                !awaited.isEmpty()));
             }
         }
 
@@ -200,10 +196,7 @@ public final class HealthChecks {
 
         /** A node's disk. For a store's disk, also whether it refuses backups, and the clients that have uploaded most. */
         record Disk(
-                String node,
-                HostHealthReport.Disk disk,
-                boolean refuses,
-                List<SpaceHealthChecks.HeavySender> senders)
+                String node, HostHealthReport.Disk disk, boolean refuses, List<SpaceHealthChecks.HeavySender> senders)
                 implements Fact {}
 
         /** A store's bucket, if any, with the devices that the store serves and the clients that have uploaded most. */
@@ -227,8 +220,7 @@ public final class HealthChecks {
         record Flooded(String node, Flood flood, Optional<String> client) implements Fact {}
 
         /** A client whose agent's address accepts no connections. */
-        record AgentSilent(String client, Endpoint address, long sinceMicros, boolean neverReached)
-                implements Fact {}
+        record AgentSilent(String client, Endpoint address, long sinceMicros, boolean neverReached) implements Fact {}
 
         /** A problem that is already worded for display. */
         record Stated(Need need) implements Fact {}
@@ -252,12 +244,7 @@ public final class HealthChecks {
          * @param run the outcome of that start; empty if no job was opened
          * @param openMicros when its running backup began, if there is one
          */
-        record Backup(
-                String client,
-                long goodMicros,
-                long dueMicros,
-                Optional<Run> run,
-                Optional<Long> openMicros)
+        record Backup(String client, long goodMicros, long dueMicros, Optional<Run> run, Optional<Long> openMicros)
                 implements Fact {}
 
         /**
@@ -281,8 +268,7 @@ public final class HealthChecks {
          * @param sinceMicros when it could otherwise have been deleted
          * @param clients the clients of those jobs
          */
-        record Undeletable(String storage, Site site, long sinceMicros, List<String> clients)
-                implements Fact {}
+        record Undeletable(String storage, Site site, long sinceMicros, List<String> clients) implements Fact {}
 
         /** A request that awaits a second approver. {@code what} completes the phrase "asks to". */
         record PendingApproval(UUID request, String by, String what) implements Fact {}
@@ -291,13 +277,7 @@ public final class HealthChecks {
         record OfOwners(OwnerHealthChecks.Topic topic, String name, long micros) implements Fact {}
 
         /** A security alarm. */
-        record Alarm(
-                String subject,
-                boolean ofDevice,
-                String kind,
-                long count,
-                long lastMicros,
-                String message)
+        record Alarm(String subject, boolean ofDevice, String kind, long count, long lastMicros, String message)
                 implements Fact {}
     }
 
@@ -307,64 +287,50 @@ public final class HealthChecks {
         for (Fact fact : facts) {
             switch (fact) {
                 case Fact.UnconfirmedSite f -> needs.add(awaitingConfirmation(f));
-                case Fact.ActiveSilent f ->
-                        activeSiteUnreachable(f, nowMicros).ifPresent(needs::add);
+                case Fact.ActiveSilent f -> activeSiteUnreachable(f, nowMicros).ifPresent(needs::add);
                 case Fact.Leaving f -> needs.add(siteLeaving(f));
                 case Fact.AtRisk f -> needs.add(rpoAtRisk(f));
                 case Fact.Fenced f ->
-                        needs.add(
-                                new Need(
-                                        "fenced",
-                                        "site " + f.site().word(),
-                                        "Site %s was fenced by failover %s: it takes no backups until it has reconciled with site %s"
-                                                .formatted(
-                                                        f.site().word(),
-                                                        f.epoch(),
-                                                        f.active().word()),
-                                        "holdfast reconcile"));
+                    needs.add(new Need(
+                            "fenced",
+                            "site " + f.site().word(),
+                            "Site %s was fenced by failover %s: it takes no backups until it has reconciled with site %s"
+                                    .formatted(
+                                            f.site().word(),
+                                            f.epoch(),
+                                            f.active().word()),
+                            "holdfast reconcile"));
                 case Fact.Stuck f ->
-                        needs.add(
-                                new Need(
-                                        "stuck",
-                                        "node " + f.node(),
-                                        "Node " + f.node() + " is stuck: " + f.problem(),
-                                        "holdfast reconcile"));
+                    needs.add(new Need(
+                            "stuck",
+                            "node " + f.node(),
+                            "Node " + f.node() + " is stuck: " + f.problem(),
+                            "holdfast reconcile"));
                 case Fact.StorageLost f ->
-                        needs.add(
-                                new Need(
-                                        "storage-lost",
-                                        "storage " + f.storage(),
-                                        "Storage %s has been lost since %s: its jobs use the store of site %s; fail back once it is repaired"
-                                                .formatted(
-                                                        f.storage(),
-                                                        formatTime(f.sinceMicros()),
-                                                        f.servedAt().word()),
-                                        "holdfast storage failback " + f.storage()));
+                    needs.add(new Need(
+                            "storage-lost",
+                            "storage " + f.storage(),
+                            "Storage %s has been lost since %s: its jobs use the store of site %s; fail back once it is repaired"
+                                    .formatted(
+                                            f.storage(),
+                                            formatTime(f.sinceMicros()),
+                                            f.servedAt().word()),
+                            "holdfast storage failback " + f.storage()));
                 case Fact.Returned f ->
-                        needs.add(
-                                new Need(
-                                        "returned",
-                                        "site " + f.site().word(),
-                                        "Site %s returned with %s; before failback, review them (holdfast reconcile) and sign"
-                                                .formatted(
-                                                        f.site().word(),
-                                                        Counts.of(
-                                                                f.resources(), "changed resource")),
-                                        "holdfast reconcile sign"));
+                    needs.add(new Need(
+                            "returned",
+                            "site " + f.site().word(),
+                            "Site %s returned with %s; before failback, review them (holdfast reconcile) and sign"
+                                    .formatted(f.site().word(), Counts.of(f.resources(), "changed resource")),
+                            "holdfast reconcile sign"));
                 case Fact.Damage f ->
-                        needs.add(
-                                new Need(
-                                        "damage",
-                                        "store of site " + f.site().word(),
-                                        "Store of site " + f.site().word() + ": " + f.what(),
-                                        "holdfast verify"));
+                    needs.add(new Need(
+                            "damage",
+                            "store of site " + f.site().word(),
+                            "Store of site " + f.site().word() + ": " + f.what(),
+                            "holdfast verify"));
                 case Fact.SetAside f ->
-                        needs.add(
-                                new Need(
-                                        "row-set-aside",
-                                        "catalog",
-                                        f.what(),
-                                        "holdfast storage list"));
+                    needs.add(new Need("row-set-aside", "catalog", f.what(), "holdfast storage list"));
                 case Fact.RecordNotCopied f -> needs.add(NodeHealthChecks.stateNotCopied(f));
                 case Fact.AuditNotKept f -> needs.add(NodeHealthChecks.auditNotWritten(f));
                 case Fact.UnreachableNode f -> nodeUnreachable(f, nowMicros).ifPresent(needs::add);
@@ -381,11 +347,10 @@ public final class HealthChecks {
                 case Fact.Stated f -> needs.add(f.need());
                 case Fact.Console f -> needs.add(NodeHealthChecks.consoleProblem(f));
                 case Fact.AgentSilent f ->
-                        ClientHealthChecks.agentUnreachable(f, nowMicros).ifPresent(needs::add);
-                case Fact.Certificate f ->
-                        needs.add(certificateExpiring(f.certificate(), nowMicros));
+                    ClientHealthChecks.agentUnreachable(f, nowMicros).ifPresent(needs::add);
+                case Fact.Certificate f -> needs.add(certificateExpiring(f.certificate(), nowMicros));
                 case Fact.Backup f ->
-                        ClientHealthChecks.scheduledBackupMissing(f).ifPresent(needs::add);
+                    ClientHealthChecks.scheduledBackupMissing(f).ifPresent(needs::add);
                 case Fact.Suspended f -> needs.add(ClientHealthChecks.suspended(f));
                 case Fact.NotGood f -> needs.add(ClientHealthChecks.failedBackup(f));
                 case Fact.Rpo f -> needs.add(ClientHealthChecks.rpoMissed(f));
@@ -421,29 +386,22 @@ public final class HealthChecks {
             return Optional.empty();
         }
         String site = f.active().word();
-        String automaticNote =
-                f.automatic()
-                        ? " (this happens automatically once the witness confirms the loss)"
-                        : "";
-        return Optional.of(
-                new Need(
-                        "active-silent",
-                        "site " + site,
-                        "Site %s, which is active, has not answered since %s: its state is unknown, and backups may have stopped. Start it again; if it is lost, take over%s"
-                                .formatted(
-                                        site,
-                                        formatTime(f.sinceMicros())
-                                                + (f.wasHeard()
-                                                        ? ""
-                                                        : ", when this node started, or earlier"),
-                                        automaticNote),
-                        "holdfast failover"));
+        String automaticNote = f.automatic() ? " (this happens automatically once the witness confirms the loss)" : "";
+        return Optional.of(new Need(
+                "active-silent",
+                "site " + site,
+                "Site %s, which is active, has not answered since %s: its state is unknown, and backups may have stopped. Start it again; if it is lost, take over%s"
+                        .formatted(
+                                site,
+                                formatTime(f.sinceMicros())
+                                        + (f.wasHeard() ? "" : ", when this node started, or earlier"),
+                                automaticNote),
+                "holdfast failover"));
     }
 
     private static Need siteLeaving(Fact.Leaving f) {
         String site = f.site().word();
-        String ownSiteNote =
-                f.own() ? ", or has been: this node does not know the cluster's state" : "";
+        String ownSiteNote = f.own() ? ", or has been: this node does not know the cluster's state" : "";
         return new Need(
                 "site-leaves",
                 "site " + site,
@@ -453,8 +411,9 @@ public final class HealthChecks {
 
     private static Need rpoAtRisk(Fact.AtRisk f) {
         String refusalNote = f.refusesWrites() ? "; ack policy protection: writes are refused" : "";
-        String silenceNote =
-                f.silent().map(s -> "; no node of site " + s.word() + " answers").orElse("");
+        String silenceNote = f.silent()
+                .map(s -> "; no node of site " + s.word() + " answers")
+                .orElse("");
         return new Need(
                 "rpo-at-risk",
                 "replication",
@@ -479,15 +438,13 @@ public final class HealthChecks {
         if (nowMicros - f.lastSeenMicros() < Micros.of(OUTAGE_GRACE)) {
             return Optional.empty();
         }
-        String sinceWhen =
-                f.lastSeenMicros() == 0 ? "yet" : "since " + formatTime(f.lastSeenMicros());
-        return Optional.of(
-                new Need(
-                        "no-answer",
-                        "node " + f.node(),
-                        "Node %s of site %s has not answered %s; start it there"
-                                .formatted(f.node(), f.site().word(), sinceWhen),
-                        NodeStartHint.startCommand(f.node())));
+        String sinceWhen = f.lastSeenMicros() == 0 ? "yet" : "since " + formatTime(f.lastSeenMicros());
+        return Optional.of(new Need(
+                "no-answer",
+                "node " + f.node(),
+                "Node %s of site %s has not answered %s; start it there"
+                        .formatted(f.node(), f.site().word(), sinceWhen),
+                NodeStartHint.startCommand(f.node())));
     }
 
     private static Optional<Need> serviceUnreachable(Fact.Unanswered f, long nowMicros) {
@@ -495,43 +452,35 @@ public final class HealthChecks {
             return Optional.empty();
         }
         String subject = f.type() + " " + f.endpoint();
-        return Optional.of(
-                new Need(
-                        "unreachable",
-                        subject,
-                        "The %s of site %s has not answered since %s: no backup gets there."
-                                        .formatted(
-                                                subject,
-                                                f.site().word(),
-                                                formatTime(f.sinceMicros()))
-                                + " Check its address, and that no firewall closes its port",
-                        f.site() == Site.DR
-                                ? "holdfast replication list"
-                                : f.type().equals("catalog")
-                                        ? "holdfast catalog list"
-                                        : "holdfast device list"));
+        return Optional.of(new Need(
+                "unreachable",
+                subject,
+                "The %s of site %s has not answered since %s: no backup gets there."
+                                .formatted(subject, f.site().word(), formatTime(f.sinceMicros()))
+                        + " Check its address, and that no firewall closes its port",
+                f.site() == Site.DR
+                        ? "holdfast replication list"
+                        : f.type().equals("catalog") ? "holdfast catalog list" : "holdfast device list"));
     }
 
     private static Optional<Need> notReplicated(Fact.NotShipped f, long nowMicros) {
         if (nowMicros - f.endedMicros() < Micros.of(MAX_REPLICATION_LAG)) {
             return Optional.empty();
         }
-        String advice =
-                f.awaited()
-                        ? ". If that client is compromised, revoke it to stop waiting for them"
-                        : ", which was revoked: replication does not wait for them. Expire them to discard them; those that are not listed: holdfast expire --client "
-                                + f.client();
-        return Optional.of(
-                new Need(
-                        "not-shipped",
-                        "replication",
-                        "RPO AT RISK since %s: %s not reached the other site, though its nodes answer; the oldest is of client %s%s"
-                                .formatted(
-                                        formatTime(f.endedMicros()),
-                                        Counts.of(f.pieces(), "backup has", "backups have"),
-                                        f.client(),
-                                        advice),
-                        "holdfast storage list"));
+        String advice = f.awaited()
+                ? ". If that client is compromised, revoke it to stop waiting for them"
+                : ", which was revoked: replication does not wait for them. Expire them to discard them; those that are not listed: holdfast expire --client "
+                        + f.client();
+        return Optional.of(new Need(
+                "not-shipped",
+                "replication",
+                "RPO AT RISK since %s: %s not reached the other site, though its nodes answer; the oldest is of client %s%s"
+                        .formatted(
+                                formatTime(f.endedMicros()),
+                                Counts.of(f.pieces(), "backup has", "backups have"),
+                                f.client(),
+                                advice),
+                "holdfast storage list"));
     }
 
     private static Need collectionFailed(Fact.CollectionFailed f) {
@@ -548,7 +497,8 @@ public final class HealthChecks {
         return new Need(
                 "alert-fails",
                 "alert " + alert + " at node " + f.node(),
-                "Node " + f.node() + " cannot send alert " + alert + ": " + f.failure().why(),
+                "Node " + f.node() + " cannot send alert " + alert + ": "
+                        + f.failure().why(),
                 "holdfast alert test " + alert);
     }
 
@@ -556,32 +506,25 @@ public final class HealthChecks {
         if (f.free() > (f.chunks() + f.free()) / 10) {
             return Optional.empty();
         }
-        return Optional.of(
-                new Need(
-                        "index",
-                        "node " + f.node(),
-                        ("The store of node %s has %s chunks, and memory for %s more; then clients are refused."
-                                        + " Give its server more memory (-Xmx in HOLDFAST_JAVA_OPTS), and start it again. Check which clients sent them")
-                                .formatted(f.node(), f.chunks(), f.free()),
-                        "holdfast jobs"));
+        return Optional.of(new Need(
+                "index",
+                "node " + f.node(),
+                ("The store of node %s has %s chunks, and memory for %s more; then clients are refused."
+                                + " Give its server more memory (-Xmx in HOLDFAST_JAVA_OPTS), and start it again. Check which clients sent them")
+                        .formatted(f.node(), f.chunks(), f.free()),
+                "holdfast jobs"));
     }
 
-    private static Need certificateExpiring(
-            HostHealthReport.ExpiringCertificate certificate, long nowMicros) {
+    private static Need certificateExpiring(HostHealthReport.ExpiringCertificate certificate, long nowMicros) {
         boolean ofAgent = certificate.identity().startsWith("agent/");
         String verb = certificate.untilMicros() <= nowMicros ? "expired" : "expires";
-        String problem =
-                certificate.problem().isEmpty() ? "renewal is late" : certificate.problem();
+        String problem = certificate.problem().isEmpty() ? "renewal is late" : certificate.problem();
         String renewalNote = ofAgent ? ": " + problem : "";
         return new Need(
                 "certificate",
                 certificate.identity(),
                 "The certificate of %s %s at %s%s"
-                        .formatted(
-                                certificate.name(),
-                                verb,
-                                formatTime(certificate.untilMicros()),
-                                renewalNote),
+                        .formatted(certificate.name(), verb, formatTime(certificate.untilMicros()), renewalNote),
                 ofAgent ? "holdfast certificates" : "holdfast certificates renew");
     }
 
@@ -589,19 +532,13 @@ public final class HealthChecks {
         if (nowMicros - f.sinceMicros() < Micros.of(MAX_DELETION_DELAY)) {
             return Optional.empty();
         }
-        String clientsNote =
-                f.clients().isEmpty() ? "" : ", of client " + String.join(", ", f.clients());
-        return Optional.of(
-                new Need(
-                        "deletion-waits",
-                        "storage " + f.storage(),
-                        "Storage %s at site %s has deleted nothing since %s: it waits for jobs that began before%s. Cancel any that are stuck"
-                                .formatted(
-                                        f.storage(),
-                                        f.site().word(),
-                                        formatTime(f.sinceMicros()),
-                                        clientsNote),
-                        "holdfast jobs"));
+        String clientsNote = f.clients().isEmpty() ? "" : ", of client " + String.join(", ", f.clients());
+        return Optional.of(new Need(
+                "deletion-waits",
+                "storage " + f.storage(),
+                "Storage %s at site %s has deleted nothing since %s: it waits for jobs that began before%s. Cancel any that are stuck"
+                        .formatted(f.storage(), f.site().word(), formatTime(f.sinceMicros()), clientsNote),
+                "holdfast jobs"));
     }
 
     /** Formats a time in UTC, to the second. */

@@ -12,12 +12,11 @@ public final class LateBackupHealthChecks {
 
     public static List<Fact> facts(ClusterState state) {
         return LateBackupAdvice.of(state, LateBackupHolds.unreleased(state)).stream()
-                .<Fact>map(late ->
-                        Fact.stated(
-                                "late-backup",
-                                "client " + late.client(),
-                                late.problem() + ". Merge what you need, then release it",
-                                late.releaseCommand()))
+                .<Fact>map(late -> Fact.stated(
+                        "late-backup",
+                        "client " + late.client(),
+                        late.problem() + ". Merge what you need, then release it",
+                        late.releaseCommand()))
                 .toList();
     }
 }

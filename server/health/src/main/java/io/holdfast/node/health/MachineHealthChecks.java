@@ -36,22 +36,19 @@ public final class MachineHealthChecks {
      */
     public static Optional<String> takeoverNote(StateQueries queries) {
         ClusterState state = queries.state();
-        List<String> names =
-                queries.clients().stream()
-                        .filter(client ->
-                                !client.view().retired()
-                                        && !unconfirmedSources(state, client).isEmpty()
-                                        && check(state, client).isEmpty())
-                        .map(client -> client.name())
-                        .toList();
+        List<String> names = queries.clients().stream()
+                .filter(client -> !client.view().retired()
+                        && !unconfirmedSources(state, client).isEmpty()
+                        && check(state, client).isEmpty())
+                .map(client -> client.name())
+                .toList();
         return names.isEmpty()
                 ? Optional.empty()
                 : Optional.of(
                         "The machine that has taken over may have outdated data, for %s: %s. Restore onto it before you start its applications; see: holdfast client confirm --help"
                                 .formatted(
                                         Counts.of(names.size(), "client"),
-                                        AgentReportTruncator.truncateLine(
-                                                String.join(", ", names))));
+                                        AgentReportTruncator.truncateLine(String.join(", ", names))));
     }
 
     /** The sources for which the machine at the active site is not in service. */
@@ -60,7 +57,8 @@ public final class MachineHealthChecks {
         return machines
                 .unconfirmedSources(
                         FoundGuests.expand(state, client, client.view().allSources()),
-                        MachinesInService.addressedMachine(client.view(), state.epoch().site()),
+                        MachinesInService.addressedMachine(
+                                client.view(), state.epoch().site()),
                         Long.MAX_VALUE)
                 .stream()
                 .filter(source -> !machines.isReplicated(source))
@@ -74,24 +72,20 @@ public final class MachineHealthChecks {
         }
         String name = client.name();
         return state.jobsOf(client.id()).stream()
-                .filter(job ->
-                        job.epoch().equals(state.epoch())
-                                && !JobMachine.isOnOtherMachine(job)
-                                && BackupFactsReader.isUnconfirmed(state, job))
+                .filter(job -> job.epoch().equals(state.epoch())
+                        && !JobMachine.isOnOtherMachine(job)
+                        && BackupFactsReader.isUnconfirmed(state, job))
                 .findFirst()
-                .map(job ->
-                        new StatusView.Need(
-                                "unconfirmed",
-                                "client " + name,
-                                "The backups of client %s are unconfirmed, and restores skip them: its machine (%s) has taken over, and is not known to have the current data of %s. Restore that onto it %s. Only if it has the right data already, confirm it"
-                                        .formatted(
-                                                name,
-                                                BackupFacts.of(job.row().orElseThrow())
-                                                        .machineName(),
-                                                AgentReportTruncator.truncateLine(
-                                                        String.join(", ", sources)),
-                                                restoreAdvice(client.view(), sources.getFirst())),
-                                "holdfast client confirm " + name));
+                .map(job -> new StatusView.Need(
+                        "unconfirmed",
+                        "client " + name,
+                        "The backups of client %s are unconfirmed, and restores skip them: its machine (%s) has taken over, and is not known to have the current data of %s. Restore that onto it %s. Only if it has the right data already, confirm it"
+                                .formatted(
+                                        name,
+                                        BackupFacts.of(job.row().orElseThrow()).machineName(),
+                                        AgentReportTruncator.truncateLine(String.join(", ", sources)),
+                                        restoreAdvice(client.view(), sources.getFirst())),
+                        "holdfast client confirm " + name));
     }
 
     private static String restoreAdvice(ClientResource client, String source) {
@@ -103,9 +97,7 @@ public final class MachineHealthChecks {
 
     /** Names the restore that puts a machine into service for a source. */
     static String restoreAdvice(String client, String source) {
-        String command =
-                "(holdfast restore %s --target "
-                        .formatted(TerminalEscaper.shellQuote(client + ":" + source));
+        String command = "(holdfast restore %s --target ".formatted(TerminalEscaper.shellQuote(client + ":" + source));
         if (MachineFiles.areIn(source)) {
             return command
                     + "FOLDER, and take what you need: each machine keeps its own accounts, keys, disks and addresses), then confirm it with --source %s --always"
@@ -121,8 +113,7 @@ public final class MachineHealthChecks {
         return command
                 + (WalSource.isBase(source)
                         ? "'pgbase:///DATA_FOLDER?trusted'"
-                        : TerminalEscaper.shellQuote(
-                                        source + (source.contains("?") ? "," : "?") + "trusted")
+                        : TerminalEscaper.shellQuote(source + (source.contains("?") ? "," : "?") + "trusted")
                                 + " --overwrite")
                 + "), unless the other machine was compromised: a trusted dump can run code";
     }

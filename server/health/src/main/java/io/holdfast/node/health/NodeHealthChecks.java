@@ -29,10 +29,9 @@ final class NodeHealthChecks {
     static Need portFlooded(Fact.Flooded f) {
         String port = f.flood().port() + " of node " + f.node();
         String who = f.flood().who();
-        String culprit =
-                who.isEmpty()
-                        ? f.client().map(c -> ", the address of client " + c).orElse("")
-                        : ", by " + who;
+        String culprit = who.isEmpty()
+                ? f.client().map(c -> ", the address of client " + c).orElse("")
+                : ", by " + who;
         return new Need(
                 "flood",
                 "port " + port,
@@ -44,23 +43,20 @@ final class NodeHealthChecks {
 
     /** Reports the clocks that deviate from the median. With only two nodes, reports the one that is ahead and names both. */
     static List<Need> skewedClocks(Fact.Clocks f) {
-        List<Map.Entry<String, Long>> sorted =
-                new TreeMap<>(f.offsetMicrosByNode())
-                        .entrySet().stream().sorted(Map.Entry.comparingByValue()).toList();
+        List<Map.Entry<String, Long>> sorted = new TreeMap<>(f.offsetMicrosByNode())
+                .entrySet().stream().sorted(Map.Entry.comparingByValue()).toList();
         if (sorted.isEmpty()) {
             return List.of();
         }
         Map.Entry<String, Long> median = sorted.get((sorted.size() - 1) / 2);
         return sorted.stream()
-                .filter(e ->
-                        Math.abs(e.getValue() - median.getValue()) >= Micros.of(MAX_CLOCK_SKEW))
+                .filter(e -> Math.abs(e.getValue() - median.getValue()) >= Micros.of(MAX_CLOCK_SKEW))
                 .sorted(Map.Entry.comparingByKey(Comparator.naturalOrder()))
                 .map(e -> clockSkew(e, median, sorted.size()))
                 .toList();
     }
 
-    private static Need clockSkew(
-            Map.Entry<String, Long> skewed, Map.Entry<String, Long> median, int nodes) {
+    private static Need clockSkew(Map.Entry<String, Long> skewed, Map.Entry<String, Long> median, int nodes) {
         long ahead = skewed.getValue() - median.getValue();
         return new Need(
                 "clock",

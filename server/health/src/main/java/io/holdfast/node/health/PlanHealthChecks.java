@@ -29,19 +29,19 @@ public final class PlanHealthChecks {
             PlanRun run = stored.run();
             String plan = run.request().plan();
             if (run.state() == PlanRun.State.STOPPED) {
-                facts.add(
-                        Fact.stated(
-                                "plan-stopped",
-                                "plan " + plan,
-                                "The run of plan %s has stopped. %s"
-                                        .formatted(plan, firstFailure(run)),
-                                "holdfast plan runs " + run.id()));
+                facts.add(Fact.stated(
+                        "plan-stopped",
+                        "plan " + plan,
+                        "The run of plan %s has stopped. %s".formatted(plan, firstFailure(run)),
+                        "holdfast plan runs " + run.id()));
             } else if (run.mode() == RunMode.TEST
                     && run.state().hasEnded()
                     && run.state() != PlanRun.State.CANCELLED
                     && tested.add(plan)
                     && (plan.equals(PlanResource.CRITICAL)
-                            || queries.state().resource(Resource.Type.PLAN, plan).isPresent())) {
+                            || queries.state()
+                                    .resource(Resource.Type.PLAN, plan)
+                                    .isPresent())) {
                 testFact(run).ifPresent(facts::add);
             }
         }
@@ -53,35 +53,28 @@ public final class PlanHealthChecks {
         if (!isStopped && copy.state() != WarmCopyView.State.FAILED) {
             return Optional.empty();
         }
-        return Optional.of(
-                Fact.stated(
-                        "warm-stopped",
-                        "client " + copy.clientName(),
-                        "The stand-in of client %s does not follow the backups of %s: %s"
-                                .formatted(copy.clientName(), copy.source(), copy.message()),
-                        isStopped
-                                ? "holdfast client warm "
-                                        + copy.clientName()
-                                        + " --overwrite --dry-run"
-                                : "holdfast jobs " + copy.job()));
+        return Optional.of(Fact.stated(
+                "warm-stopped",
+                "client " + copy.clientName(),
+                "The stand-in of client %s does not follow the backups of %s: %s"
+                        .formatted(copy.clientName(), copy.source(), copy.message()),
+                isStopped
+                        ? "holdfast client warm " + copy.clientName() + " --overwrite --dry-run"
+                        : "holdfast jobs " + copy.job()));
     }
 
     private static Optional<Fact> testFact(PlanRun test) {
         String plan = test.request().plan();
         if (test.state() == PlanRun.State.FAILED) {
             return Optional.of(
-                    failedTest(
-                            test,
-                            "The last test of plan %s has failed. %s"
-                                    .formatted(plan, firstFailure(test))));
+                    failedTest(test, "The last test of plan %s has failed. %s".formatted(plan, firstFailure(test))));
         }
         return IntStream.range(0, test.stages().size())
                 .filter(test::missesRto)
-                .mapToObj(stage ->
-                        failedTest(
-                                test,
-                                "In the last test of plan %s, step '%s' has missed its RTO"
-                                        .formatted(plan, test.stages().get(stage).name())))
+                .mapToObj(stage -> failedTest(
+                        test,
+                        "In the last test of plan %s, step '%s' has missed its RTO"
+                                .formatted(plan, test.stages().get(stage).name())))
                 .findFirst();
     }
 
@@ -94,10 +87,6 @@ public final class PlanHealthChecks {
     }
 
     private static Fact failedTest(PlanRun run, String message) {
-        return Fact.stated(
-                "plan-test",
-                "plan " + run.request().plan(),
-                message,
-                "holdfast plan runs " + run.id());
+        return Fact.stated("plan-test", "plan " + run.request().plan(), message, "holdfast plan runs " + run.id());
     }
 }

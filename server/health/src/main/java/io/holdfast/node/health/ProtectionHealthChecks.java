@@ -38,7 +38,8 @@ public final class ProtectionHealthChecks {
     private static final int MASS_EXPIRY = 10;
 
     /** A changed retention waits for a week, and then expires all that it no longer keeps at once. */
-    private static final Duration CHANGE_TAKES_EFFECT_WITHIN = Duration.ofDays(7).plusHours(2);
+    private static final Duration CHANGE_TAKES_EFFECT_WITHIN =
+            Duration.ofDays(7).plusHours(2);
 
     private static final Duration REHEARSAL_GRACE = Duration.ofDays(1);
 
@@ -51,8 +52,7 @@ public final class ProtectionHealthChecks {
                         massExpiry(queries).stream(),
                         queries.clients().isEmpty()
                                 ? Stream.empty()
-                                : Stream.concat(
-                                        noAlert(state).stream(), rehearsal(queries, now).stream()))
+                                : Stream.concat(noAlert(state).stream(), rehearsal(queries, now).stream()))
                 .toList();
     }
 
@@ -81,22 +81,18 @@ public final class ProtectionHealthChecks {
                             .formatted(String.join(", ", unlocked)));
         }
         if (!withoutRpo.isEmpty()) {
-            notes.add(
-                    "Critical clients of policy %s have no RPO. Next: holdfast policy set NAME --critical-rpo 4h"
-                            .formatted(String.join(", ", withoutRpo)));
+            notes.add("Critical clients of policy %s have no RPO. Next: holdfast policy set NAME --critical-rpo 4h"
+                    .formatted(String.join(", ", withoutRpo)));
         }
         if (queries.state().isSeeded()
                 && !queries.state().hasOneSite()
                 && rehearsalSchedules(queries.state()).findAny().isEmpty()) {
-            notes.add(
-                    "No rehearsal is scheduled. Next: holdfast rehearse schedule weekly --cron '0 4 * * 0'");
+            notes.add("No rehearsal is scheduled. Next: holdfast rehearse schedule weekly --cron '0 4 * * 0'");
         }
         List<String> unrotated = unrotatedClients(queries);
         if (!unrotated.isEmpty()) {
-            notes.add(
-                    "A key rotation is unfinished: it has not reached %s, such as %s. Next: holdfast key rotate"
-                            .formatted(
-                                    Counts.of(unrotated.size(), "client"), unrotated.getFirst()));
+            notes.add("A key rotation is unfinished: it has not reached %s, such as %s. Next: holdfast key rotate"
+                    .formatted(Counts.of(unrotated.size(), "client"), unrotated.getFirst()));
         }
         return notes;
     }
@@ -105,14 +101,11 @@ public final class ProtectionHealthChecks {
     private static List<String> unrotatedClients(StateQueries queries) {
         Map<String, Resource> keysByName = new HashMap<>();
         Map<UUID, Long> retiredMicros = new HashMap<>();
-        StateResources.all(queries.state(), Resource.Type.DOMAIN_KEY)
-                .forEach(key -> {
-                    keysByName.put(key.name(), key);
-                    RetiredDomainKeys.successor(key)
-                            .ifPresent(id ->
-                                    retiredMicros.merge(
-                                            id, BackupStartTimes.addedMicros(key.id()), Math::max));
-                });
+        StateResources.all(queries.state(), Resource.Type.DOMAIN_KEY).forEach(key -> {
+            keysByName.put(key.name(), key);
+            RetiredDomainKeys.successor(key)
+                    .ifPresent(id -> retiredMicros.merge(id, BackupStartTimes.addedMicros(key.id()), Math::max));
+        });
         return queries.clients().stream()
                 .filter(client -> {
                     Resource key = keysByName.get(client.view().domainKey());
@@ -120,7 +113,10 @@ public final class ProtectionHealthChecks {
                     return key != null
                             && retired != null
                             && !ClientRotation.seemsInDomain(
-                                    queries.state().resource(client.id()).orElseThrow().resource(),
+                                    queries.state()
+                                            .resource(client.id())
+                                            .orElseThrow()
+                                            .resource(),
                                     DomainKeyResource.of(key).domain(),
                                     Micros.toInstant(retired));
                 })
@@ -131,52 +127,47 @@ public final class ProtectionHealthChecks {
     private static Optional<Fact> noAlert(ClusterState state) {
         return StateResources.all(state, Resource.Type.ALERT)
                         .map(AlertResource::of)
-                        .anyMatch(alert -> alert.owner().isEmpty() && alert.group().isEmpty())
+                        .anyMatch(alert ->
+                                alert.owner().isEmpty() && alert.group().isEmpty())
                 ? Optional.empty()
-                : Optional.of(
-                        Fact.stated(
-                                "no-alert",
-                                "cluster",
-                                "Nobody is notified of problems: no alert covers the whole cluster",
-                                "holdfast alert add --help"));
+                : Optional.of(Fact.stated(
+                        "no-alert",
+                        "cluster",
+                        "Nobody is notified of problems: no alert covers the whole cluster",
+                        "holdfast alert add --help"));
     }
 
     private static Optional<Fact> massExpiry(StateQueries queries) {
-        List<PendingExpiry> pending =
-                queries.state().pendingExpiries().stream()
-                        .filter(one ->
-                                one.piece().isPresent()
-                                        && (!one.isFromRetention()
-                                                || followsChangeOfRetention(queries, one)))
-                        .toList();
+        List<PendingExpiry> pending = queries.state().pendingExpiries().stream()
+                .filter(one ->
+                        one.piece().isPresent() && (!one.isFromRetention() || followsChangeOfRetention(queries, one)))
+                .toList();
         if (pending.size() < MASS_EXPIRY) {
             return Optional.empty();
         }
-        return Optional.of(
-                Fact.stated(
-                        "mass-expiry",
-                        "cluster",
-                        "%s will be deleted from %s on, by request of %s. Until then that can be taken back"
-                                .formatted(
-                                        Counts.of(pending.size(), "backup"),
-                                        HealthChecks.formatTime(
-                                                pending.stream()
-                                                        .mapToLong(PendingExpiry::dueMicros)
-                                                        .min()
-                                                        .orElseThrow()),
-                                        String.join(
-                                                ", ",
-                                                pending.stream()
-                                                        .map(PendingExpiry::who)
-                                                        .distinct()
-                                                        .toList())),
-                        "holdfast undelete"));
+        return Optional.of(Fact.stated(
+                "mass-expiry",
+                "cluster",
+                "%s will be deleted from %s on, by request of %s. Until then that can be taken back"
+                        .formatted(
+                                Counts.of(pending.size(), "backup"),
+                                HealthChecks.formatTime(pending.stream()
+                                        .mapToLong(PendingExpiry::dueMicros)
+                                        .min()
+                                        .orElseThrow()),
+                                String.join(
+                                        ", ",
+                                        pending.stream()
+                                                .map(PendingExpiry::who)
+                                                .distinct()
+                                                .toList())),
+                "holdfast undelete"));
     }
 
     private static boolean followsChangeOfRetention(StateQueries queries, PendingExpiry expiry) {
-        long changed = queries.retentionChangedMicros(expiry.piece().orElseThrow().client());
-        return changed != 0
-                && expiry.timeMicros() - changed < Micros.of(CHANGE_TAKES_EFFECT_WITHIN);
+        long changed =
+                queries.retentionChangedMicros(expiry.piece().orElseThrow().client());
+        return changed != 0 && expiry.timeMicros() - changed < Micros.of(CHANGE_TAKES_EFFECT_WITHIN);
     }
 
     private static Optional<Fact> rehearsal(StateQueries queries, Instant now) {
@@ -185,38 +176,35 @@ public final class ProtectionHealthChecks {
             return Optional.empty();
         }
         Optional<Resource> newest =
-                StateResources.all(state, Resource.Type.REHEARSAL)
-                        .max(Comparator.comparing(Resource::name));
-        if (newest.map(
-                        report ->
-                                RehearsalView.Verdict.valueOf(
-                                        RehearsalResource.of(report).verdict()))
+                StateResources.all(state, Resource.Type.REHEARSAL).max(Comparator.comparing(Resource::name));
+        if (newest.map(report -> RehearsalView.Verdict.valueOf(
+                        RehearsalResource.of(report).verdict()))
                 .equals(Optional.of(RehearsalView.Verdict.FAILED))) {
-            return Optional.of(
-                    Fact.stated(
-                            "rehearsal-failed",
-                            "cluster",
-                            "The last rehearsal has failed, so a failover may fail too",
-                            "holdfast rehearse list"));
+            return Optional.of(Fact.stated(
+                    "rehearsal-failed",
+                    "cluster",
+                    "The last rehearsal has failed, so a failover may fail too",
+                    "holdfast rehearse list"));
         }
-        long last = newest.map(report -> BackupStartTimes.addedMicros(report.id())).orElse(0L);
+        long last =
+                newest.map(report -> BackupStartTimes.addedMicros(report.id())).orElse(0L);
         return rehearsalSchedules(state)
                 .map(schedule -> nextStart(schedule, last))
                 .min(Comparator.naturalOrder())
                 .filter(due -> due.plus(REHEARSAL_GRACE).isBefore(now))
-                .map(due ->
-                        Fact.stated(
-                                "rehearsal-due",
-                                "cluster",
-                                "No rehearsal has ended since one was due at "
-                                        + HealthChecks.formatTime(Micros.of(due)),
-                                "holdfast rehearse"));
+                .map(due -> Fact.stated(
+                        "rehearsal-due",
+                        "cluster",
+                        "No rehearsal has ended since one was due at " + HealthChecks.formatTime(Micros.of(due)),
+                        "holdfast rehearse"));
     }
 
     private static Instant nextStart(Resource resource, long lastMicros) {
         ScheduleResource schedule = ScheduleResource.of(resource);
         long since = Math.max(lastMicros, BackupStartTimes.addedMicros(resource.id()));
-        return schedule.cron().next(Micros.toInstant(since).atZone(schedule.zone())).toInstant();
+        return schedule.cron()
+                .next(Micros.toInstant(since).atZone(schedule.zone()))
+                .toInstant();
     }
 
     private static Stream<Resource> rehearsalSchedules(ClusterState state) {

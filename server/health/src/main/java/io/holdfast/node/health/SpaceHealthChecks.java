@@ -43,14 +43,8 @@ public final class SpaceHealthChecks {
                 .flatMap(intake -> intake.senders().stream())
                 .forEach(one -> all.merge(one.client(), one, SpaceHealthChecks::sum));
         return ClientBudgets.topSenders(List.copyOf(all.values())).stream()
-                .flatMap(one ->
-                        clientName(state, one.client()).stream()
-                                .map(name ->
-                                        new HeavySender(
-                                                name,
-                                                one.bytes(),
-                                                one.lately(),
-                                                revoked.contains(one.client()))))
+                .flatMap(one -> clientName(state, one.client()).stream()
+                        .map(name -> new HeavySender(name, one.bytes(), one.lately(), revoked.contains(one.client()))))
                 .toList();
     }
 
@@ -63,30 +57,26 @@ public final class SpaceHealthChecks {
     }
 
     /** The disks of one node. */
-    public static List<Fact.Disk> disks(
-            String node, HostHealthReport report, List<HeavySender> senders) {
+    public static List<Fact.Disk> disks(String node, HostHealthReport report, List<HeavySender> senders) {
         return report.disks().stream()
-                .map(disk ->
-                        report.intake()
-                                .filter(intake -> intake.folder().equals(disk.folder()))
-                                .map(intake -> new Fact.Disk(node, disk, intake.refuses(), senders))
-                                .orElseGet(() -> new Fact.Disk(node, disk, false, List.of())))
+                .map(disk -> report.intake()
+                        .filter(intake -> intake.folder().equals(disk.folder()))
+                        .map(intake -> new Fact.Disk(node, disk, intake.refuses(), senders))
+                        .orElseGet(() -> new Fact.Disk(node, disk, false, List.of())))
                 .toList();
     }
 
     /** Returns a warning's suffix with the clients that uploaded at least {@code minBytes}, and advice; empty if there are none. */
     static String describeTopSenders(List<HeavySender> senders, long minBytes) {
-        String who =
-                senders.stream()
-                        .filter(one -> one.bytes() >= minBytes)
-                        .map(one ->
-                                "client %s %s (%s within two days%s)"
-                                        .formatted(
-                                                one.client(),
-                                                Sizes.of(one.bytes()),
-                                                Sizes.of(one.recentBytes()),
-                                                one.revoked() ? "; it was revoked" : ""))
-                        .collect(Collectors.joining(", "));
+        String who = senders.stream()
+                .filter(one -> one.bytes() >= minBytes)
+                .map(one -> "client %s %s (%s within two days%s)"
+                        .formatted(
+                                one.client(),
+                                Sizes.of(one.bytes()),
+                                Sizes.of(one.recentBytes()),
+                                one.revoked() ? "; it was revoked" : ""))
+                .collect(Collectors.joining(", "));
         return who.isEmpty()
                 ? ""
                 : TOP_SENDERS_PREFIX
@@ -99,42 +89,35 @@ public final class SpaceHealthChecks {
         int from = need.what().indexOf(TOP_SENDERS_PREFIX);
         return from < 0
                 ? need
-                : new Need(
-                        need.kind(), need.subject(), need.what().substring(0, from), need.next());
+                : new Need(need.kind(), need.subject(), need.what().substring(0, from), need.next());
     }
 
     static Optional<Need> checkDisk(Fact.Disk f, long nowMicros) {
         HostHealthReport.Disk disk = f.disk();
         // 2 GB, but at most 10% and at least 1% of the disk.
-        long low =
-                Math.max(disk.totalBytes() / 100, Math.min(2_000_000_000L, disk.totalBytes() / 10));
+        long low = Math.max(disk.totalBytes() / 100, Math.min(2_000_000_000L, disk.totalBytes() / 10));
         // Add a 20% margin, because the store refuses clients before that limit is reached.
         boolean isLow = disk.freeBytes() < low + low / 5;
         boolean fills =
-                disk.fullMicros() != 0
-                        && disk.fullMicros() - nowMicros
-                                < Micros.of(HealthChecks.DISK_FULL_HORIZON);
+                disk.fullMicros() != 0 && disk.fullMicros() - nowMicros < Micros.of(HealthChecks.DISK_FULL_HORIZON);
         if (!isLow && !fills && !f.refuses()) {
             return Optional.empty();
         }
-        return Optional.of(
-                new Need(
-                        "disk",
-                        "node " + f.node(),
-                        "The disk of node %s at %s has %s of %s free%s%s%s"
-                                .formatted(
-                                        f.node(),
-                                        disk.folder(),
-                                        Sizes.of(disk.freeBytes()),
-                                        Sizes.of(disk.totalBytes()),
-                                        f.refuses() ? ", and has refused a backup" : "",
-                                        fills
-                                                ? "; at the recent growth rate it will be full at "
-                                                        + HealthChecks.formatTime(disk.fullMicros())
-                                                : "",
-                                        describeTopSenders(
-                                                f.senders(),
-                                                disk.totalBytes() / HEAVY_SENDER_DIVISOR)),
-                        "holdfast gc --dry-run"));
+        return Optional.of(new Need(
+                "disk",
+                "node " + f.node(),
+                "The disk of node %s at %s has %s of %s free%s%s%s"
+                        .formatted(
+                                f.node(),
+                                disk.folder(),
+                                Sizes.of(disk.freeBytes()),
+                                Sizes.of(disk.totalBytes()),
+                                f.refuses() ? ", and has refused a backup" : "",
+                                fills
+                                        ? "; at the recent growth rate it will be full at "
+                                                + HealthChecks.formatTime(disk.fullMicros())
+                                        : "",
+                                describeTopSenders(f.senders(), disk.totalBytes() / HEAVY_SENDER_DIVISOR)),
+                "holdfast gc --dry-run"));
     }
 }

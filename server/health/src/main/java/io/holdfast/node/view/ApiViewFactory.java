@@ -77,11 +77,10 @@ public final class ApiViewFactory {
             JobView.Safety safety,
             boolean withLog,
             long nowMicros) {
-        String clientName =
-                queries.client(job.client())
-                        .map(c -> c.name())
-                        .or(() -> job.row().map(CatalogRecord::clientName))
-                        .orElse(job.client().toString());
+        String clientName = queries.client(job.client())
+                .map(c -> c.name())
+                .or(() -> job.row().map(CatalogRecord::clientName))
+                .orElse(job.client().toString());
         boolean backup = job.isBackup();
         boolean ended = job.state() != JobState.OPEN;
         boolean atDr = shownProtected && !isExpiredAtDrOnly(queries.state(), job);
@@ -109,10 +108,8 @@ public final class ApiViewFactory {
                 atDr ? Double.valueOf((job.protectedMicros() - job.endedMicros()) / 1e6) : null,
                 safety,
                 job.job().pairs().stream()
-                        .map(p ->
-                                new JobView.Pair(
-                                        input(queries, job, p),
-                                        queries.view(RestoreSpec.withoutGrant(p.output()))))
+                        .map(p -> new JobView.Pair(
+                                input(queries, job, p), queries.view(RestoreSpec.withoutGrant(p.output()))))
                         .toList(),
                 withLog ? tracked.lines() : List.of(),
                 job.state() == JobState.FAILED ? job.reason().word() : null);
@@ -152,20 +149,16 @@ public final class ApiViewFactory {
             boolean otherSiteAway,
             @Nullable RpoAtRisk atRisk) {
         boolean backup = job.isBackup();
-        PolicyResource.GreenAt wanted =
-                backup ? requiredLevel(queries, job.client()) : PolicyResource.GreenAt.LOCAL;
+        PolicyResource.GreenAt wanted = backup ? requiredLevel(queries, job.client()) : PolicyResource.GreenAt.LOCAL;
         boolean whole =
                 job.state().isComplete() && !queries.state().lostPieces().contains(job.id());
         boolean expiredAtDr = isExpiredAtDrOnly(queries.state(), job);
-        Optional<PolicyResource.GreenAt> reached =
-                !whole
-                        ? Optional.empty()
-                        : Optional.of(
-                                shownProtected && !expiredAtDr
-                                        ? PolicyResource.GreenAt.DR_DATA
-                                        : recorded
-                                                ? PolicyResource.GreenAt.DR_LOG
-                                                : PolicyResource.GreenAt.LOCAL);
+        Optional<PolicyResource.GreenAt> reached = !whole
+                ? Optional.empty()
+                : Optional.of(
+                        shownProtected && !expiredAtDr
+                                ? PolicyResource.GreenAt.DR_DATA
+                                : recorded ? PolicyResource.GreenAt.DR_LOG : PolicyResource.GreenAt.LOCAL);
         boolean there = reached.filter(r -> r.compareTo(wanted) >= 0).isPresent();
         return new JobView.Safety(
                 recorded ? Level.PROTECTED : Level.UNPROTECTED,
@@ -176,8 +169,7 @@ public final class ApiViewFactory {
                         && (!backup
                                 || job.row()
                                         .filter(JobRecord::hasAllSources)
-                                        .filter(row ->
-                                                !row.optional().containsKey(JobRecord.LEFT_OUT_KEY))
+                                        .filter(row -> !row.optional().containsKey(JobRecord.LEFT_OUT_KEY))
                                         .isPresent())
                         && !BackupFactsReader.hasWarning(queries.state(), job),
                 whole && !there && !job.isExpired() && !expiredAtDr ? wanted.word() : null,
@@ -190,9 +182,7 @@ public final class ApiViewFactory {
             return PolicyResource.GreenAt.LOCAL;
         }
         try {
-            return queries.client(client)
-                    .map(c -> queries.policy(c).greenAt())
-                    .orElse(PolicyResource.GreenAt.DR_DATA);
+            return queries.client(client).map(c -> queries.policy(c).greenAt()).orElse(PolicyResource.GreenAt.DR_DATA);
         } catch (ApiException e) {
             LOG.debug("Client {} has no policy: {}", client, e.getMessage());
             return PolicyResource.GreenAt.DR_DATA;
@@ -203,13 +193,11 @@ public final class ApiViewFactory {
     public static JobView.Progress totals(JobRecord job) {
         return progress(
                 job,
-                new JobProgressTracker.View(
-                        Progress.getDefaultInstance(), null, "", "", 0, List.of()),
+                new JobProgressTracker.View(Progress.getDefaultInstance(), null, "", "", 0, List.of()),
                 (job.endedMicros() - job.openedMicros()) / 1e6);
     }
 
-    private static JobView.Progress progress(
-            JobRecord job, JobProgressTracker.View tracked, double seconds) {
+    private static JobView.Progress progress(JobRecord job, JobProgressTracker.View tracked, double seconds) {
         Progress now = tracked.progress();
         JobTotals totals = job.totals();
         Outcome outcome = tracked.outcome();
@@ -228,9 +216,7 @@ public final class ApiViewFactory {
                 source,
                 source == 0 || !job.isBackup() ? 1 : (double) source / Math.max(1, stored),
                 seconds,
-                outcome == null || job.isBackup()
-                        ? null
-                        : Long.valueOf(outcome.getFirstByteMillis()));
+                outcome == null || job.isBackup() ? null : Long.valueOf(outcome.getFirstByteMillis()));
     }
 
     public static PieceView piece(
@@ -240,12 +226,10 @@ public final class ApiViewFactory {
         Optional<PendingExpiry> ending = queries.state().pendingExpiry(record.piece());
         long expires = ending.map(PendingExpiry::dueMicros).orElse(record.expiryMicros());
         // The row's expiry reflects the policy at backup time, which may have changed.
-        boolean isOpen =
-                expires == Long.MAX_VALUE
-                        || ending.isEmpty()
-                                && !UndoCopy.is(record)
-                                && queries.retentionChangedMicros(record.client())
-                                        > record.backupTimeMicros();
+        boolean isOpen = expires == Long.MAX_VALUE
+                || ending.isEmpty()
+                        && !UndoCopy.is(record)
+                        && queries.retentionChangedMicros(record.client()) > record.backupTimeMicros();
         boolean atDr = shownProtected && !isExpiredAtDrOnly(queries.state(), record.piece());
         BackupFacts facts = BackupFactsReader.of(queries.state(), record);
         Map<String, String> optional = new TreeMap<>(facts.fields());
@@ -282,8 +266,7 @@ public final class ApiViewFactory {
         List<SuspendedView> result = new ArrayList<>();
         for (StateQueries.Client client : queries.clients()) {
             queries.noBackupReason(client, active)
-                    .ifPresent(
-                            why -> result.add(new SuspendedView(client.id(), client.name(), why)));
+                    .ifPresent(why -> result.add(new SuspendedView(client.id(), client.name(), why)));
         }
         return result;
     }
@@ -324,18 +307,14 @@ public final class ApiViewFactory {
             }
             if (refused.computeIfAbsent(
                     List.of(client.view().group(), client.view().catalog()),
-                    _ ->
-                            output(queries, client)
-                                    .map(Identifier::parse)
-                                    .filter(output ->
-                                            queries.view(output, active).physical() == null)
-                                    .isPresent())) {
+                    _ -> output(queries, client)
+                            .map(Identifier::parse)
+                            .filter(output -> queries.view(output, active).physical() == null)
+                            .isPresent())) {
                 output(queries, client).ifPresent(all::add);
             }
         }
-        queries.catalogs()
-                .forEach(c ->
-                        all.add(new Identifier(c.address(), "READ", List.of(), "").toString()));
+        queries.catalogs().forEach(c -> all.add(new Identifier(c.address(), "READ", List.of(), "").toString()));
         return all.stream()
                 .map(logical -> queries.view(Identifier.parse(logical), active))
                 .filter(view -> view.physical() == null)
@@ -344,7 +323,8 @@ public final class ApiViewFactory {
 
     /** The logical identifiers of a client's backups: its source, and where its pieces go. */
     public static List<String> identifiers(StateQueries queries, StateQueries.Client client) {
-        return Stream.concat(Stream.of(source(client)), output(queries, client).stream()).toList();
+        return Stream.concat(Stream.of(source(client)), output(queries, client).stream())
+                .toList();
     }
 
     private static String source(StateQueries.Client client) {
@@ -355,8 +335,7 @@ public final class ApiViewFactory {
     private static Optional<String> output(StateQueries queries, StateQueries.Client client) {
         try {
             UUID none = new UUID(0, 0);
-            Identifier output =
-                    JobPlanner.location(JobPlanner.backup(queries, client, "/", none, none));
+            Identifier output = JobPlanner.location(JobPlanner.backup(queries, client, "/", none, none));
             return Optional.of(output.toString().replace(",piece:" + none, ""));
         } catch (ApiException e) {
             LOG.debug("client {} has no output to show: {}", client.name(), e.getMessage());
@@ -365,8 +344,7 @@ public final class ApiViewFactory {
     }
 
     /** Returns the loss ledger that a failover would produce now. */
-    public static LossLedgerView previewLossLedger(
-            ClusterState state, Optional<Long> lastContactMicros) {
+    public static LossLedgerView previewLossLedger(ClusterState state, Optional<Long> lastContactMicros) {
         List<LossLedgerView.Entry> entries = new ArrayList<>();
         state.jobsAtRisk().forEach(job -> entries.add(lossEntry(state, job, job.state(), false)));
         entries.addAll(entriesKeptOnlyBy(state, state.epoch().site(), Long.MAX_VALUE, false));
@@ -386,24 +364,22 @@ public final class ApiViewFactory {
             ClusterState state, Site lost, long untilMicros, boolean complete) {
         List<LossLedgerView.Entry> entries = new ArrayList<>();
         for (ExpiredPiece expiry : state.expiries()) {
-            if (!expiry.soleKeepingSite().equals(Optional.of(lost))
-                    || expiry.timeMicros() > untilMicros) {
+            if (!expiry.soleKeepingSite().equals(Optional.of(lost)) || expiry.timeMicros() > untilMicros) {
                 continue;
             }
             Optional<JobRecord> job = expiry.job().flatMap(state::job);
-            entries.add(
-                    new LossLedgerView.Entry(
-                            expiry.job().orElse(new UUID(0, 0)),
-                            expiry.client(),
-                            clientName(state, expiry.client()),
-                            expiry.piece(),
-                            "UNPROTECTED",
-                            Moment.of(job.map(JobRecord::openedMicros).orElse(0L)),
-                            job.map(j -> Moment.of(j.endedMicros())).orElse(null),
-                            job.map(j -> j.totals().sourceBytes()).orElse(0L),
-                            complete ? "MERGED" : null,
-                            "was kept by site %s alone: its retention at site %s was over"
-                                    .formatted(lost.word(), lost.peer().word())));
+            entries.add(new LossLedgerView.Entry(
+                    expiry.job().orElse(new UUID(0, 0)),
+                    expiry.client(),
+                    clientName(state, expiry.client()),
+                    expiry.piece(),
+                    "UNPROTECTED",
+                    Moment.of(job.map(JobRecord::openedMicros).orElse(0L)),
+                    job.map(j -> Moment.of(j.endedMicros())).orElse(null),
+                    job.map(j -> j.totals().sourceBytes()).orElse(0L),
+                    complete ? "MERGED" : null,
+                    "was kept by site %s alone: its retention at site %s was over"
+                            .formatted(lost.word(), lost.peer().word())));
         }
         return entries;
     }
@@ -415,25 +391,19 @@ public final class ApiViewFactory {
     public static LossLedgerView lossLedger(ClusterState state, Optional<Long> lastContactMicros) {
         List<EpochRecord> epochs = state.epochs();
         Optional<EpochRecord> forced =
-                epochs.stream()
-                        .filter(e -> e.change().kind().isFailover())
-                        .reduce((_, later) -> later);
-        boolean complete =
-                forced.isPresent()
-                        && (!epochs.getLast().equals(forced.get())
-                                || ReturnedSiteViews.isHandoverComplete(
-                                        state, forced.get().change()));
+                epochs.stream().filter(e -> e.change().kind().isFailover()).reduce((_, later) -> later);
+        boolean complete = forced.isPresent()
+                && (!epochs.getLast().equals(forced.get())
+                        || ReturnedSiteViews.isHandoverComplete(
+                                state, forced.get().change()));
         List<LossLedgerView.Entry> entries = new ArrayList<>();
         Set<UUID> listed = new LinkedHashSet<>();
         for (PossiblyLostJob entry : state.lossLedger()) {
             listed.add(entry.job());
-            state.job(entry.job())
-                    .ifPresent(job -> entries.add(lossEntry(state, job, entry.atFork(), complete)));
+            state.job(entry.job()).ifPresent(job -> entries.add(lossEntry(state, job, entry.atFork(), complete)));
         }
         forced
-                .map(e ->
-                        entriesKeptOnlyBy(
-                                state, e.change().epoch().site().peer(), e.timeMicros(), complete))
+                .map(e -> entriesKeptOnlyBy(state, e.change().epoch().site().peer(), e.timeMicros(), complete))
                 .orElse(List.of())
                 .stream()
                 .filter(e -> listed.add(e.job()))
@@ -448,7 +418,9 @@ public final class ApiViewFactory {
         entries.sort(Comparator.comparingLong(e -> e.started().micros()));
         return new LossLedgerView(
                 forced.map(e -> e.change().epoch().toString()).orElse(null),
-                forced.flatMap(e -> lostSince(e, lastContactMicros)).map(Moment::of).orElse(null),
+                forced.flatMap(e -> lostSince(e, lastContactMicros))
+                        .map(Moment::of)
+                        .orElse(null),
                 complete,
                 entries,
                 forced.map(e -> LossLedgerSources.before(state, e.timeMicros())).orElse(List.of()));
@@ -465,13 +437,12 @@ public final class ApiViewFactory {
     }
 
     /** Returns the jobs recovered from the site that this failover replaced. Jobs of older epochs belong to an earlier loss. */
-    private static List<JobRecord> recoveredJobs(
-            ClusterState state, List<EpochRecord> epochs, EpochRecord forced) {
+    private static List<JobRecord> recoveredJobs(ClusterState state, List<EpochRecord> epochs, EpochRecord forced) {
         int at = epochs.indexOf(forced);
         return state.jobs().stream()
                 .filter(j -> j.recovered() && !j.isLogShipping())
-                .filter(j ->
-                        at == 0 || j.epoch().compareTo(epochs.get(at - 1).change().epoch()) >= 0)
+                .filter(j -> at == 0
+                        || j.epoch().compareTo(epochs.get(at - 1).change().epoch()) >= 0)
                 .toList();
     }
 
@@ -479,14 +450,11 @@ public final class ApiViewFactory {
     private static LossLedgerView.Entry lossEntry(
             ClusterState state, JobRecord job, JobState atFork, boolean siteIsBack) {
         boolean open = atFork == JobState.OPEN;
-        String resolution =
-                job.recovered() || job.isProtected()
-                        ? "MERGED"
-                        : siteIsBack
-                                        && (job.state() == JobState.CANCELLED
-                                                || job.state() == JobState.FAILED)
-                                ? "ABORTED"
-                                : null;
+        String resolution = job.recovered() || job.isProtected()
+                ? "MERGED"
+                : siteIsBack && (job.state() == JobState.CANCELLED || job.state() == JobState.FAILED)
+                        ? "ABORTED"
+                        : null;
         return new LossLedgerView.Entry(
                 job.id(),
                 job.client(),
@@ -533,8 +501,7 @@ public final class ApiViewFactory {
                     case CORRUPTION -> "LOST";
                 },
                 switch (job.fate()) {
-                    case RECOVERED ->
-                            "was acknowledged at the lost site; its data is being replicated";
+                    case RECOVERED -> "was acknowledged at the lost site; its data is being replicated";
                     case ABORTED -> "was running at the lost site; run it again";
                     case HISTORY -> "ended there as " + job.state() + ": " + job.message();
                     case CORRUPTION -> "the two sites have different backups for it: verify both";

@@ -20,33 +20,29 @@ final class LossLedgerSources {
     static List<SourcePoint> before(ClusterState state, long lossMicros) {
         return StateQueries.of(state).clients().stream()
                 .filter(client -> !client.view().retired())
-                .flatMap(client ->
-                        FoundGuests.expand(state, client, client.view().allSources()).stream()
-                                .map(source -> point(state, client, source, lossMicros)))
-                .sorted(
-                        Comparator.comparingLong(
-                                point -> point.asOf() == null ? 0 : point.asOf().micros()))
+                .flatMap(client -> FoundGuests.expand(
+                                state, client, client.view().allSources())
+                        .stream()
+                        .map(source -> point(state, client, source, lossMicros)))
+                .sorted(Comparator.comparingLong(
+                        point -> point.asOf() == null ? 0 : point.asOf().micros()))
                 .toList();
     }
 
-    private static SourcePoint point(
-            ClusterState state, StateQueries.Client client, String source, long lossMicros) {
+    private static SourcePoint point(ClusterState state, StateQueries.Client client, String source, long lossMicros) {
         BackupQuery query = BackupQuery.UNDATED.containing(source).clean();
-        Moment asOf =
-                state.jobsOf(client.id()).stream()
-                        .filter(job ->
-                                job.isLiveBackup()
-                                        && !job.isExpired()
-                                        && job.isProtected()
-                                        && job.protectedMicros() <= lossMicros)
-                        .flatMap(job -> job.row().stream())
-                        .map(row -> BackupFactsReader.of(state, row))
-                        .filter(backup -> query.allows(backup) && !backup.lacks().contains(source))
-                        .map(BackupFacts::timeMicros)
-                        .max(Comparator.naturalOrder())
-                        .map(Moment::of)
-                        .orElse(null);
-        return new SourcePoint(
-                client.name(), source, asOf, client.view().shipWal() && WalSource.isBase(source));
+        Moment asOf = state.jobsOf(client.id()).stream()
+                .filter(job -> job.isLiveBackup()
+                        && !job.isExpired()
+                        && job.isProtected()
+                        && job.protectedMicros() <= lossMicros)
+                .flatMap(job -> job.row().stream())
+                .map(row -> BackupFactsReader.of(state, row))
+                .filter(backup -> query.allows(backup) && !backup.lacks().contains(source))
+                .map(BackupFacts::timeMicros)
+                .max(Comparator.naturalOrder())
+                .map(Moment::of)
+                .orElse(null);
+        return new SourcePoint(client.name(), source, asOf, client.view().shipWal() && WalSource.isBase(source));
     }
 }

@@ -20,8 +20,7 @@ public final class ReturnedSiteViews {
     }
 
     /** Returns the divergence report that the site lost in this failover has handed over, if any. */
-    public static Optional<DivergenceReport> report(
-            ClusterState state, StateCommand.EpochChange forced) {
+    public static Optional<DivergenceReport> report(ClusterState state, StateCommand.EpochChange forced) {
         return state.divergenceReports().stream()
                 .filter(r -> Optional.of(r.lineage()).equals(forced.parentLineage()))
                 .findFirst();
@@ -35,8 +34,12 @@ public final class ReturnedSiteViews {
         if (forced.parentLineage().equals(Optional.of(forced.lineage()))) {
             return true; // in one lineage (P3) nothing that was acknowledged can be missing
         }
-        int members = state.mbr().map(m -> m.nodes(forced.epoch().site().peer()).size()).orElse(1);
-        return report(state, forced).filter(r -> r.members().size() > members / 2).isPresent();
+        int members = state.mbr()
+                .map(m -> m.nodes(forced.epoch().site().peer()).size())
+                .orElse(1);
+        return report(state, forced)
+                .filter(r -> r.members().size() > members / 2)
+                .isPresent();
     }
 
     /** Refuses a switchover while a report waits for its signature. */

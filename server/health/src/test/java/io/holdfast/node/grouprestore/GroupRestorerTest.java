@@ -81,9 +81,7 @@ class GroupRestorerTest {
             wires.connect(honest, honest.id);
             wires.connect(taken, honest.id);
 
-            assertThat(run(false).devices())
-                    .extracting(GroupDevice::result)
-                    .containsExactly(RESTORED, FAILED);
+            assertThat(run(false).devices()).extracting(GroupDevice::result).containsExactly(RESTORED, FAILED);
         }
         assertThat(taken.seen).isEmpty();
         assertThat(fleet.alarms).isNotEmpty();
@@ -104,8 +102,7 @@ class GroupRestorerTest {
 
     private void buildFiveThousand() {
         for (int i = 0; i < 5_000; i++) {
-            fleet.house(i % 100 == 99 ? "Other Inc. door lock" : i % 2 == 0 ? NORTH : SOUTH)
-                            .silent =
+            fleet.house(i % 100 == 99 ? "Other Inc. door lock" : i % 2 == 0 ? NORTH : SOUTH).silent =
                     i % 50 == 7 ? 3 : 0;
         }
     }
@@ -125,12 +122,11 @@ class GroupRestorerTest {
         AtomicReference<TestCluster> dr = new AtomicReference<>();
         fleet.commands = () -> dialled.get() < 2_000;
         fleet.atDial = dialled::incrementAndGet;
-        fleet.beforeEntry =
-                () -> {
-                    if (dialled.get() >= 2_000 && dr.get() == null) {
-                        dr.set(local.failover(new Epoch(2, Site.DR)));
-                    }
-                };
+        fleet.beforeEntry = () -> {
+            if (dialled.get() >= 2_000 && dr.get() == null) {
+                dr.set(local.failover(new Epoch(2, Site.DR)));
+            }
+        };
         fleet.leader().run();
         fleet.cluster = dr.get();
         fleet.commands = () -> true;
@@ -142,31 +138,29 @@ class GroupRestorerTest {
         GroupRestore ended = fleet.finish(fleet.leader(), job);
 
         assertThat(ended.state()).isEqualTo(GroupState.INCOMPLETE);
-        assertThat(ended.counts())
-                .isEqualTo(Map.of(RESTORED, 4_948, NO_MATCH, 50, FAILED, 1, UNKNOWN, 1));
+        assertThat(ended.counts()).isEqualTo(Map.of(RESTORED, 4_948, NO_MATCH, 50, FAILED, 1, UNKNOWN, 1));
         for (int i = 0; i < 5_000; i++) {
             House house = fleet.houses.get(i);
             GroupDevice shown = ended.devices().get(i);
             boolean restored = shown.result() == RESTORED;
             assertThat(List.of(house.name, house.plan, house.written))
-                    .isEqualTo(
-                            List.of(
-                                    shown.name(),
-                                    !restored ? FACTORY : i % 2 == 0 ? "north" : "south",
-                                    restored ? 1 : 0));
+                    .isEqualTo(List.of(
+                            shown.name(), !restored ? FACTORY : i % 2 == 0 ? "north" : "south", restored ? 1 : 0));
         }
         assertThat(liar.seen).isEmpty();
         assertThat(fleet.alarms).containsOnly("client " + liar.name + " false-report");
-        assertThat(
-                        fleet.cluster
-                                .handOver("l1", local)
-                                .state()
-                                .divergenceReports()
-                                .getFirst()
-                                .resources())
+        assertThat(fleet.cluster
+                        .handOver("l1", local)
+                        .state()
+                        .divergenceReports()
+                        .getFirst()
+                        .resources())
                 .as("to reconcile")
                 .isEmpty();
-        assertThat(fleet.state().resources(Resource.Type.GROUP_RESTORE).toString().length())
+        assertThat(fleet.state()
+                        .resources(Resource.Type.GROUP_RESTORE)
+                        .toString()
+                        .length())
                 .isLessThan(300_000);
     }
 
@@ -187,9 +181,7 @@ class GroupRestorerTest {
 
         assertThat(job.devices())
                 .extracting(GroupDevice::result)
-                .containsExactly(
-                        RESTORED, UNCHANGED, NO_MATCH, RESTORED, RESTORED, SILENT, UNKNOWN,
-                        SKIPPED);
+                .containsExactly(RESTORED, UNCHANGED, NO_MATCH, RESTORED, RESTORED, SILENT, UNKNOWN, SKIPPED);
         assertThat(job.devices()).extracting(GroupDevice::tries).startsWith(1, 1, 1, 3, 2);
         assertThat(job.devices().get(5).tries()).as("in ten minutes").isBetween(10, 20);
         assertThat(fleet.houses)
@@ -202,7 +194,8 @@ class GroupRestorerTest {
                 .extracting(Deed::detail)
                 .asString()
                 .contains("INCOMPLETE: 3 RESTORED, 1 UNCHANGED");
-        GroupRestoreRecord kept = GroupRestoreRecord.find(fleet.state(), job.id()).orElseThrow();
+        GroupRestoreRecord kept =
+                GroupRestoreRecord.find(fleet.state(), job.id()).orElseThrow();
         assertThat(kept.terms().order()).isEmpty();
         assertThat(kept.devices(fleet.state()))
                 .extracting(GroupRestoreRecord.Device::pads)
@@ -217,9 +210,7 @@ class GroupRestorerTest {
 
         assertThat(job.state()).isEqualTo(GroupState.COMPLETE);
         assertThat(job.devices())
-                .containsExactly(
-                        new GroupDevice(
-                                house.id, house.name, WOULD_RESTORE, SOUTH, "south", 1, ""));
+                .containsExactly(new GroupDevice(house.id, house.name, WOULD_RESTORE, SOUTH, "south", 1, ""));
         assertThat(house.seen).isEmpty();
     }
 
@@ -235,8 +226,7 @@ class GroupRestorerTest {
         assertThat(stolen.seen).isEmpty();
         assertThat(job.devices())
                 .extracting(d -> d.result().name(), GroupDevice::tag, GroupDevice::reference)
-                .containsExactly(
-                        tuple("UNCONFIRMED", SOUTH, "south"), tuple("RESTORED", NORTH, "north"));
+                .containsExactly(tuple("UNCONFIRMED", SOUTH, "south"), tuple("RESTORED", NORTH, "north"));
         assertThat(fleet.alarms).isEmpty();
     }
 
@@ -282,8 +272,7 @@ class GroupRestorerTest {
         GroupRestore job = fleet.finish(leader, id);
 
         assertThat(job.devices()).extracting(GroupDevice::result).containsExactly(RESTORED, FAILED);
-        assertThat(job.devices().getLast().message())
-                .contains("The backup of south cannot be read");
+        assertThat(job.devices().getLast().message()).contains("The backup of south cannot be read");
     }
 
     @Test
@@ -313,16 +302,13 @@ class GroupRestorerTest {
     void aRevokedReferenceIsRefusedUnlessItsBackupWasChosen() {
         fleet.house(SOUTH);
         fleet.revoke(south());
-        assertThatThrownBy(() -> run(false))
-                .hasMessageContaining("south was revoked after its backup");
+        assertThatThrownBy(() -> run(false)).hasMessageContaining("south was revoked after its backup");
 
         fleet.chosen = true;
         GroupRestore job = run(false);
 
         assertThat(job.state()).isEqualTo(GroupState.COMPLETE);
-        assertThat(job.references())
-                .extracting(ReferenceBackup::revoked)
-                .containsExactly(false, true);
+        assertThat(job.references()).extracting(ReferenceBackup::revoked).containsExactly(false, true);
     }
 
     @Test
@@ -333,14 +319,13 @@ class GroupRestorerTest {
         }
         fleet.chosen = true;
         AtomicInteger asked = new AtomicInteger();
-        fleet.commands =
-                () -> {
-                    int times = asked.incrementAndGet();
-                    if (times == 10 || times == 30) {
-                        fleet.revoke(times == 10 ? "agent/" + TestCluster.CRIT : south());
-                    }
-                    return true;
-                };
+        fleet.commands = () -> {
+            int times = asked.incrementAndGet();
+            if (times == 10 || times == 30) {
+                fleet.revoke(times == 10 ? "agent/" + TestCluster.CRIT : south());
+            }
+            return true;
+        };
 
         GroupRestore job = run(false);
 
@@ -348,9 +333,7 @@ class GroupRestorerTest {
                 .as("another client's revocation ends nothing")
                 .isBetween(11, 30);
         assertThat(job.state()).isEqualTo(GroupState.INCOMPLETE);
-        assertThat(job.counts())
-                .isEqualTo(
-                        Map.of(RESTORED, fleet.writes.get(), SKIPPED, count - fleet.writes.get()));
+        assertThat(job.counts()).isEqualTo(Map.of(RESTORED, fleet.writes.get(), SKIPPED, count - fleet.writes.get()));
         assertThat(job.devices().getLast().message()).contains("south was revoked");
     }
 
@@ -382,12 +365,10 @@ class GroupRestorerTest {
         odd.tag = SOUTH;
         fleet.cluster.set(odd.id, Map.of("tag", SOUTH));
         assertThat(run(true).state()).isEqualTo(GroupState.COMPLETE);
-        assertThat(needs(Duration.ofHours(23)))
-                .singleElement()
-                .satisfies(need -> {
-                    assertThat(need.what()).contains("'New houses'", "1 RESTORED, 1 NO_MATCH");
-                    assertThat(need.next()).isEqualTo("holdfast group restores " + job);
-                });
+        assertThat(needs(Duration.ofHours(23))).singleElement().satisfies(need -> {
+            assertThat(need.what()).contains("'New houses'", "1 RESTORED, 1 NO_MATCH");
+            assertThat(need.next()).isEqualTo("holdfast group restores " + job);
+        });
         assertThat(needs(Duration.ofHours(25))).isEmpty();
 
         fleet.now = fleet.now.plus(Duration.ofMinutes(1));
@@ -412,8 +393,7 @@ class GroupRestorerTest {
         for (int i = 0; i < GroupRestorePlanner.MAX_OPEN_JOBS; i++) {
             fleet.prepare(fleet.plan(true));
         }
-        assertThatThrownBy(() -> fleet.prepare(fleet.plan(true)))
-                .hasMessageContaining("have not ended");
+        assertThatThrownBy(() -> fleet.prepare(fleet.plan(true))).hasMessageContaining("have not ended");
     }
 
     @Test
@@ -422,46 +402,22 @@ class GroupRestorerTest {
         GroupPlan good = fleet.plan(false);
         List<GroupRule> everybody = List.of(new GroupRule("*", true, 0));
 
-        assertThatThrownBy(() ->
-                        fleet.prepare(
-                                with(
-                                        good,
-                                        good.referenceGroup(),
-                                        good.pieces(),
-                                        everybody,
-                                        good.keys())))
+        assertThatThrownBy(
+                        () -> fleet.prepare(with(good, good.referenceGroup(), good.pieces(), everybody, good.keys())))
                 .hasMessageContaining("it does not match the signed request");
-        assertThatThrownBy(() ->
-                        fleet.prepare(
-                                with(
-                                        good,
-                                        good.referenceGroup(),
-                                        good.pieces().reversed(),
-                                        good.rules(),
-                                        good.keys())))
+        assertThatThrownBy(() -> fleet.prepare(
+                        with(good, good.referenceGroup(), good.pieces().reversed(), good.rules(), good.keys())))
                 .hasMessageContaining("it does not match the signed request");
-        assertThatThrownBy(() ->
-                        fleet.prepare(
-                                with(good, "daily", good.pieces(), good.rules(), good.keys())))
+        assertThatThrownBy(() -> fleet.prepare(with(good, "daily", good.pieces(), good.rules(), good.keys())))
                 .hasMessageContaining("not a backup of a device of group 'daily'");
         assertThatThrownBy(() ->
-                        fleet.prepare(
-                                with(
-                                        good,
-                                        good.referenceGroup(),
-                                        good.pieces(),
-                                        good.rules(),
-                                        List.of("AAAA"))))
+                        fleet.prepare(with(good, good.referenceGroup(), good.pieces(), good.rules(), List.of("AAAA"))))
                 .hasMessageContaining("a key has 3 bytes");
         assertThat(GroupRestoreRecord.all(fleet.state())).isEmpty();
     }
 
     private static GroupPlan with(
-            GroupPlan plan,
-            String from,
-            List<UUID> pieces,
-            List<GroupRule> rules,
-            List<String> keys) {
+            GroupPlan plan, String from, List<UUID> pieces, List<GroupRule> rules, List<String> keys) {
         return new GroupPlan(
                 plan.id(),
                 from,

@@ -51,23 +51,13 @@ class BackupFreshnessTest {
         Job like = cluster.backup(TestCluster.CRIT, 1).job();
         UUID id = ScheduledJobIds.jobId(TestCluster.CRIT, DUE.toEpochMilli());
         cluster.end(
-                cluster.open(
-                        new Job(id, like.parent(), like.pairs()),
-                        "backup",
-                        TestCluster.CRIT,
-                        "full"),
+                cluster.open(new Job(id, like.parent(), like.pairs()), "backup", TestCluster.CRIT, "full"),
                 JobState.FAILED,
                 "no agent answers");
         cluster.end(cluster.job(like.id()), JobState.CANCELLED, "");
-        assertThat(
-                        HealthChecks.evaluate(
-                                BackupFreshness.facts(
-                                        cluster.lookup(), DUE.plus(1, ChronoUnit.HOURS)),
-                                0))
+        assertThat(HealthChecks.evaluate(BackupFreshness.facts(cluster.lookup(), DUE.plus(1, ChronoUnit.HOURS)), 0))
                 .first()
-                .satisfies(n ->
-                        assertThat(n.what())
-                                .endsWith("2023-11-15T02:30:00Z FAILED, \"no agent answers\""));
+                .satisfies(n -> assertThat(n.what()).endsWith("2023-11-15T02:30:00Z FAILED, \"no agent answers\""));
     }
 
     @Test
@@ -95,13 +85,12 @@ class BackupFreshnessTest {
         cluster.pass(Duration.ofMinutes(1));
         cluster.end(cluster.backup(TestCluster.CRIT, 1), JobState.FAILED, "no such folder");
         cluster.pass(Duration.ofMinutes(1));
-        Job one =
-                JobPlanner.backup(
-                        cluster.lookup(),
-                        cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
-                        "/data/one",
-                        TestCluster.jobId(2),
-                        TestCluster.pieceId(2));
+        Job one = JobPlanner.backup(
+                cluster.lookup(),
+                cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
+                "/data/one",
+                TestCluster.jobId(2),
+                TestCluster.pieceId(2));
         cluster.complete(cluster.open(one, "backup", TestCluster.CRIT, "full"));
         assertThat(kinds(evening)).containsExactly("failed-backup of client crit");
         assertThat(cluster.state().lastGoodBackupMicros(TestCluster.CRIT)).contains(good);
@@ -111,8 +100,7 @@ class BackupFreshnessTest {
     void whatAnAgentCouldNotReadIsTold() {
         Instant evening = DUE.minusSeconds(3_600);
         cluster.delete(TestCluster.NONCRIT);
-        cluster.complete(
-                cluster.backup(TestCluster.CRIT, 1), 7, Map.of(JobRecord.LEFT_OUT_KEY, "3"));
+        cluster.complete(cluster.backup(TestCluster.CRIT, 1), 7, Map.of(JobRecord.LEFT_OUT_KEY, "3"));
         assertThat(kinds(evening)).containsExactly("incomplete-backup of client crit");
     }
 
@@ -130,8 +118,7 @@ class BackupFreshnessTest {
                 .delete(TestCluster.NONCRIT)
                 .put(TestCluster.client("new", "127.10.11.24:3456", "").toResource(id));
         assertThat(kinds(DUE.plus(1, ChronoUnit.HOURS))).isEmpty();
-        assertThat(kinds(DUE.plus(25, ChronoUnit.HOURS)))
-                .containsExactly("missed-backup of client new");
+        assertThat(kinds(DUE.plus(25, ChronoUnit.HOURS))).containsExactly("missed-backup of client new");
         assertThat(BackupFreshness.backupAgeSeconds(cluster.lookup(), DUE.plusSeconds(100)))
                 .containsEntry("new", 40.0);
     }
@@ -148,8 +135,7 @@ class BackupFreshnessTest {
     @Test
     void aProgramThatFailedAfterABackupIsToldUntilItWorks() {
         cluster.delete(TestCluster.NONCRIT);
-        cluster.complete(
-                cluster.backup(TestCluster.CRIT, 1), 5, Map.of(JobRecord.AFTER_FAILED_KEY, "true"));
+        cluster.complete(cluster.backup(TestCluster.CRIT, 1), 5, Map.of(JobRecord.AFTER_FAILED_KEY, "true"));
         assertThat(kinds(DUE)).containsExactly("program-failed of client crit");
         cluster.complete(cluster.backup(TestCluster.CRIT, 2));
         assertThat(kinds(DUE)).isEmpty();
@@ -158,12 +144,14 @@ class BackupFreshnessTest {
     @Test
     void aBackupThatOnlyTheLostSiteHasIsNotTheLastOne() {
         cluster.delete(TestCluster.NONCRIT);
-        JobRecord safe =
-                cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
+        JobRecord safe = cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
         cluster.complete(cluster.backup(TestCluster.CRIT, 2));
         TestCluster dr = cluster.failover(new Epoch(2, Site.DR));
         assertThat(kinds(dr, DUE)).containsExactly("stranded-backup of client crit");
-        assertThat(BackupFreshness.clients(dr.lookup(), DUE).getFirst().lastBackup().micros())
+        assertThat(BackupFreshness.clients(dr.lookup(), DUE)
+                        .getFirst()
+                        .lastBackup()
+                        .micros())
                 .isEqualTo(safe.openedMicros());
         dr.complete(dr.backup(TestCluster.CRIT, 3));
         assertThat(kinds(dr, DUE)).isEmpty();
@@ -176,8 +164,7 @@ class BackupFreshnessTest {
         cluster.set(TestCluster.NIGHTLY, Map.of("cron", "0 12 * * *"));
 
         assertThat(kinds(changed.plusSeconds(60))).isEmpty();
-        assertThat(kinds(changed.plus(Duration.ofDays(1))))
-                .containsExactly("missed-backup of client crit");
+        assertThat(kinds(changed.plus(Duration.ofDays(1)))).containsExactly("missed-backup of client crit");
     }
 
     @Test
@@ -185,13 +172,8 @@ class BackupFreshnessTest {
         cluster.delete(TestCluster.CRIT).set(TestCluster.NONCRIT, Map.of("roaming", "true"));
         cluster.apply(cluster.revocation(TestCluster.NONCRIT));
 
-        assertThat(
-                        HealthChecks.evaluate(
-                                BackupFreshness.facts(
-                                        cluster.lookup(), DUE.plus(Duration.ofDays(8))),
-                                0))
+        assertThat(HealthChecks.evaluate(BackupFreshness.facts(cluster.lookup(), DUE.plus(Duration.ofDays(8))), 0))
                 .singleElement()
-                .satisfies(
-                        need -> assertThat(need.what()).contains("revoked").doesNotContain("away"));
+                .satisfies(need -> assertThat(need.what()).contains("revoked").doesNotContain("away"));
     }
 }

@@ -10,8 +10,7 @@ class MachineHealthChecksTest {
     @ParameterizedTest
     @ValueSource(strings = {"postgres://orders", "pgbase://main", "libvirt://web01?skip:vdb"})
     void trustIsAdvisedWithItsRisk(String source) {
-        assertThat(MachineHealthChecks.restoreAdvice("db1", source))
-                .contains("trusted'", "compromised");
+        assertThat(MachineHealthChecks.restoreAdvice("db1", source)).contains("trusted'", "compromised");
     }
 
     @Test

@@ -27,9 +27,7 @@ class ProtectionHealthChecksTest {
 
     private List<String> kinds() {
         return HealthChecks.evaluate(
-                        ProtectionHealthChecks.facts(
-                                cluster.lookup(), Micros.toInstant(cluster.now())),
-                        cluster.now())
+                        ProtectionHealthChecks.facts(cluster.lookup(), Micros.toInstant(cluster.now())), cluster.now())
                 .stream()
                 .map(StatusView.Need::kind)
                 .toList();
@@ -43,46 +41,28 @@ class ProtectionHealthChecksTest {
     private void alert(String name, Map<String, String> scope) {
         Map<String, String> fields = new HashMap<>(scope);
         fields.putAll(Map.of("via", "program", "program", "page"));
-        cluster.put(
-                EditableResourceType.ALERT.toResource(newId(), name, fields, "", Optional.empty()));
+        cluster.put(EditableResourceType.ALERT.toResource(newId(), name, fields, "", Optional.empty()));
     }
 
     private void rehearse(String verdict) {
         UUID id = newId();
         cluster.put(
-                new RehearsalResource(
-                                Micros.toInstant(cluster.now()) + " d1", verdict, "{}", "text")
-                        .toResource(id));
+                new RehearsalResource(Micros.toInstant(cluster.now()) + " d1", verdict, "{}", "text").toResource(id));
     }
 
     private void scheduleRehearsals() {
-        cluster.put(
-                new ScheduleResource(
-                                "weekly",
-                                CronSchedule.parse("0 4 * * 0"),
-                                ZoneOffset.UTC,
-                                ScheduleResource.REHEARSAL)
-                        .toResource(newId()));
+        cluster.put(new ScheduleResource(
+                        "weekly", CronSchedule.parse("0 4 * * 0"), ZoneOffset.UTC, ScheduleResource.REHEARSAL)
+                .toResource(newId()));
     }
 
     private void expireTen(String reason) {
-        List<StateCommand.Expiring> pieces =
-                IntStream.range(0, 10)
-                        .mapToObj(n ->
-                                new StateCommand.Expiring(
-                                        newId(),
-                                        TestCluster.chunkId(n),
-                                        TestCluster.CRIT,
-                                        Optional.empty(),
-                                        reason))
-                        .toList();
-        cluster.apply(
-                new StateCommand.EndLater(
-                        pieces,
-                        Optional.empty(),
-                        cluster.now() + Micros.of(Duration.ofDays(7)),
-                        "eve",
-                        reason));
+        List<StateCommand.Expiring> pieces = IntStream.range(0, 10)
+                .mapToObj(n -> new StateCommand.Expiring(
+                        newId(), TestCluster.chunkId(n), TestCluster.CRIT, Optional.empty(), reason))
+                .toList();
+        cluster.apply(new StateCommand.EndLater(
+                pieces, Optional.empty(), cluster.now() + Micros.of(Duration.ofDays(7)), "eve", reason));
     }
 
     @Test

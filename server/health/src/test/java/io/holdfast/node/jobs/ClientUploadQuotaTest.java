@@ -23,15 +23,14 @@ class ClientUploadQuotaTest {
     private int jobs;
 
     private void sendAndFail(UUID client, long bytes) {
-        cluster.apply(
-                new StateCommand.JobEnded(
-                        cluster.backup(client, ++jobs).id(),
-                        JobState.FAILED,
-                        Optional.empty(),
-                        Optional.empty(),
-                        JobTotals.NONE.withBytesStored(bytes),
-                        "",
-                        Optional.empty()));
+        cluster.apply(new StateCommand.JobEnded(
+                cluster.backup(client, ++jobs).id(),
+                JobState.FAILED,
+                Optional.empty(),
+                Optional.empty(),
+                JobTotals.NONE.withBytesStored(bytes),
+                "",
+                Optional.empty()));
     }
 
     private long ticket() {
@@ -45,9 +44,7 @@ class ClientUploadQuotaTest {
         sendAndFail(TestCluster.NONCRIT, 5_000_000);
 
         assertThat(ticket()).isEqualTo(7_000_000);
-        assertThat(
-                        BackupFreshness.clients(
-                                cluster.lookup(), Instant.ofEpochMilli(cluster.now() / 1000)))
+        assertThat(BackupFreshness.clients(cluster.lookup(), Instant.ofEpochMilli(cluster.now() / 1000)))
                 .extracting(client -> client.quota().sent())
                 .containsExactly(3_000_000L, 5_000_000L);
     }
@@ -80,14 +77,14 @@ class ClientUploadQuotaTest {
 
     @Test
     void aNumberWithoutItsUnitIsNoQuota() {
-        var policy = PolicyResource.of(cluster.state().resource(POLICY).orElseThrow().resource());
+        var policy =
+                PolicyResource.of(cluster.state().resource(POLICY).orElseThrow().resource());
 
         assertThat(policy.toResource(POLICY).info()).containsEntry("quota", "10MB");
-        assertThatThrownBy(
-                        () -> {
-                            cluster.set(POLICY, Map.of("quota", "500"));
-                            ticket();
-                        })
+        assertThatThrownBy(() -> {
+                    cluster.set(POLICY, Map.of("quota", "500"));
+                    ticket();
+                })
                 .hasMessageContaining("at least 1MB");
     }
 }

@@ -45,8 +45,7 @@ import org.junit.jupiter.api.Test;
 class FleetSchedulerTest {
     private static final Instant OPENS = Instant.parse("2023-11-15T22:00:00Z");
 
-    private TestCluster cluster =
-            TestCluster.create().delete(TestCluster.CRIT).delete(TestCluster.NONCRIT);
+    private TestCluster cluster = TestCluster.create().delete(TestCluster.CRIT).delete(TestCluster.NONCRIT);
     private Instant now = OPENS.minusSeconds(5);
     private FakeLeader leader;
     private JobScheduler scheduler = leader();
@@ -56,29 +55,24 @@ class FleetSchedulerTest {
     void fleet() {
         for (int n = 0; n < 40; n++) {
             String host = "." + n % 2 + "." + (n + 1) + ":3456";
-            cluster.put(
-                    new ClientResource(
-                                    "c" + n,
-                                    Endpoint.parse("10.1" + host),
-                                    Optional.of(Endpoint.parse("10.2" + host)),
-                                    List.of("/data"),
-                                    n % 10 == 9,
-                                    "ada",
-                                    "main",
-                                    "daily",
-                                    Optional.empty(),
-                                    false,
-                                    BackupRules.NONE,
-                                    Optional.empty(),
-                                    false,
-                                    ClientResource.DEFAULT_AWAY_LIMIT,
-                                    false,
-                                    false)
-                            .toResource(
-                                    Uuid7.of(
-                                            OPENS.minus(Duration.ofHours(12)).toEpochMilli(),
-                                            n,
-                                            n)));
+            cluster.put(new ClientResource(
+                            "c" + n,
+                            Endpoint.parse("10.1" + host),
+                            Optional.of(Endpoint.parse("10.2" + host)),
+                            List.of("/data"),
+                            n % 10 == 9,
+                            "ada",
+                            "main",
+                            "daily",
+                            Optional.empty(),
+                            false,
+                            BackupRules.NONE,
+                            Optional.empty(),
+                            false,
+                            ClientResource.DEFAULT_AWAY_LIMIT,
+                            false,
+                            false)
+                    .toResource(Uuid7.of(OPENS.minus(Duration.ofHours(12)).toEpochMilli(), n, n)));
         }
         plan(Map.of("cron", "0 22 * * *"));
     }
@@ -96,13 +90,11 @@ class FleetSchedulerTest {
         cluster.pass(Duration.ofMillis(Math.max(0, now.toEpochMilli() - cluster.now() / 1000)));
         StateQueries.Client client = cluster.lookup().client(backup.client());
         UUID job = backup.operation();
-        begun.add(
-                cluster.open(
-                        JobPlanner.backup(
-                                cluster.lookup(), client, job, JobPlanner.pieceIdFor(job)),
-                        "backup",
-                        client.id(),
-                        backup.level()));
+        begun.add(cluster.open(
+                JobPlanner.backup(cluster.lookup(), client, job, JobPlanner.pieceIdFor(job)),
+                "backup",
+                client.id(),
+                backup.level()));
     }
 
     private void run(Duration time, boolean jobsEnd) {
@@ -110,9 +102,7 @@ class FleetSchedulerTest {
             now = now.plusSeconds(10);
             scheduler.runOnce();
             if (jobsEnd) {
-                cluster.state()
-                        .openJobs()
-                        .forEach(job -> cluster.markProtected(cluster.complete(job)));
+                cluster.state().openJobs().forEach(job -> cluster.markProtected(cluster.complete(job)));
             }
         }
     }
@@ -123,16 +113,16 @@ class FleetSchedulerTest {
 
     private List<Fact> late() {
         return BackupFreshness.facts(cluster.lookup(), now).stream()
-                .filter(fact -> fact instanceof Fact.Backup backup && backup.openMicros().isEmpty())
+                .filter(fact -> fact instanceof Fact.Backup backup
+                        && backup.openMicros().isEmpty())
                 .toList();
     }
 
     @Test
     void aWindowSpreadsTheStartsAsTheListOfClientsForetells() {
         plan(Map.of("window", "22:00-23:00"));
-        Map<UUID, Long> foretold =
-                BackupFreshness.clients(cluster.lookup(), now).stream()
-                        .collect(Collectors.toMap(ClientView::id, c -> c.nextBackup().micros()));
+        Map<UUID, Long> foretold = BackupFreshness.clients(cluster.lookup(), now).stream()
+                .collect(Collectors.toMap(ClientView::id, c -> c.nextBackup().micros()));
 
         run(Duration.ofMinutes(20), true);
         assertThat(begun).hasSizeBetween(10, 30);
@@ -143,9 +133,8 @@ class FleetSchedulerTest {
 
         assertThat(begun)
                 .hasSize(40)
-                .allSatisfy(job ->
-                        assertThat(job.openedMicros() - foretold.get(job.client()))
-                                .isBetween(0L, 60 * TestCluster.SECOND));
+                .allSatisfy(job -> assertThat(job.openedMicros() - foretold.get(job.client()))
+                        .isBetween(0L, 60 * TestCluster.SECOND));
     }
 
     private UUID onlyRoamingClient() {
@@ -185,17 +174,15 @@ class FleetSchedulerTest {
             run(Duration.ofSeconds(10), false);
             cluster.state()
                     .openJobs()
-                    .forEach(job ->
-                            cluster.apply(
-                                    new StateCommand.JobEnded(
-                                            job.id(),
-                                            JobState.CANCELLED,
-                                            Optional.empty(),
-                                            Optional.empty(),
-                                            JobTotals.NONE,
-                                            "Interrupted: the client is away",
-                                            EndReason.INTERRUPTED,
-                                            Optional.empty())));
+                    .forEach(job -> cluster.apply(new StateCommand.JobEnded(
+                            job.id(),
+                            JobState.CANCELLED,
+                            Optional.empty(),
+                            Optional.empty(),
+                            JobTotals.NONE,
+                            "Interrupted: the client is away",
+                            EndReason.INTERRUPTED,
+                            Optional.empty())));
         }
 
         assertThat(begun).hasSizeBetween(8, 10);
@@ -207,7 +194,9 @@ class FleetSchedulerTest {
 
         run(Duration.ofMinutes(31), false);
 
-        assertThat(begun).as("three of each network, and one beside the overdue ones").hasSize(8);
+        assertThat(begun)
+                .as("three of each network, and one beside the overdue ones")
+                .hasSize(8);
         int started = begun.size();
         run(Duration.ofMinutes(5), true);
         scheduler = leader();
@@ -244,10 +233,9 @@ class FleetSchedulerTest {
 
     @Test
     void aStartThatMeetsAnElectionIsTriedAgain() {
-        leader.start =
-                _ -> {
-                    throw new ApiException(ApiException.Kind.UNAVAILABLE, "nobody leads", "wait");
-                };
+        leader.start = _ -> {
+            throw new ApiException(ApiException.Kind.UNAVAILABLE, "nobody leads", "wait");
+        };
         run(Duration.ofSeconds(10), true);
         leader.start = this::open;
         run(Duration.ofMinutes(1), true);
@@ -265,10 +253,7 @@ class FleetSchedulerTest {
         scheduler = leader();
         run(Duration.ofMinutes(10), true);
 
-        assertThat(begun)
-                .extracting(JobRecord::client)
-                .hasSize(39)
-                .doesNotContain(cancelled.client());
+        assertThat(begun).extracting(JobRecord::client).hasSize(39).doesNotContain(cancelled.client());
     }
 
     @Test
@@ -334,11 +319,10 @@ class FleetSchedulerTest {
         run(Duration.ofMinutes(1), true);
         JobRecord busy = begun.getFirst();
         for (int n = 0; n < ClusterState.MAX_JOBS; n++) {
-            Job job =
-                    new Job(
-                            Uuid7.of(now.toEpochMilli() + n, 1, 1),
-                            Optional.empty(),
-                            busy.job().pairs());
+            Job job = new Job(
+                    Uuid7.of(now.toEpochMilli() + n, 1, 1),
+                    Optional.empty(),
+                    busy.job().pairs());
             cluster.end(cluster.open(job, "restore", new UUID(7, n), ""), JobState.FAILED, "");
         }
         assertThat(cluster.state().jobsOf(begun.getLast().client())).isEmpty();
@@ -393,10 +377,7 @@ class FleetSchedulerTest {
         while (begun.size() < 40) {
             run(Duration.ofSeconds(10), false);
             JobRecord job = begun.getLast();
-            var _ =
-                    begun.size() < 40
-                            ? cluster.complete(job)
-                            : cluster.end(job, JobState.FAILED, "");
+            var _ = begun.size() < 40 ? cluster.complete(job) : cluster.end(job, JobState.FAILED, "");
         }
         UUID thief = begun.getLast().client();
 
@@ -430,21 +411,19 @@ class FleetSchedulerTest {
             for (JobRecord job : cluster.state().openJobs()) {
                 if (job.continues().isEmpty()) {
                     JobRecord stopped = cluster.end(job, JobState.CHECKPOINTED, "");
-                    cluster.apply(
-                            JobDrainPlanner.successor(
-                                    cluster.lookup(), stopped, cluster.lookup().client("c9")));
+                    cluster.apply(JobDrainPlanner.successor(
+                            cluster.lookup(), stopped, cluster.lookup().client("c9")));
                 }
             }
         }
-        leader.isAtWork =
-                id ->
-                        cluster.job(id).continues().isPresent()
-                                || !cluster.job(id).client().equals(thief);
+        leader.isAtWork = id -> cluster.job(id).continues().isPresent()
+                || !cluster.job(id).client().equals(thief);
 
         run(Duration.ofSeconds(30), false);
 
+        assertThat(cluster.state().openJobs()).hasSize(StorageCapacity.UNKNOWN.maxScheduledBackups());
         assertThat(cluster.state().openJobs())
-                .hasSize(StorageCapacity.UNKNOWN.maxScheduledBackups());
-        assertThat(cluster.state().openJobs()).filteredOn(j -> j.client().equals(thief)).hasSize(1);
+                .filteredOn(j -> j.client().equals(thief))
+                .hasSize(1);
     }
 }

@@ -41,21 +41,20 @@ class RpoComplianceTest {
 
     private static TestCluster create() {
         return TestCluster.create()
-                .put(
-                        new PolicyResource(
-                                        "month",
-                                        Retention.of(Duration.ofDays(30)),
-                                        Optional.empty(),
-                                        false,
-                                        PolicyResource.GreenAt.LOCAL,
-                                        Duration.ZERO,
-                                        Optional.of(TARGET),
-                                        Optional.empty(),
-                                        PolicyResource.USUAL_SHRINK,
-                                        Optional.empty(),
-                                        false,
-                                        Optional.empty())
-                                .toResource(new UUID(0x70, 1)));
+                .put(new PolicyResource(
+                                "month",
+                                Retention.of(Duration.ofDays(30)),
+                                Optional.empty(),
+                                false,
+                                PolicyResource.GreenAt.LOCAL,
+                                Duration.ZERO,
+                                Optional.of(TARGET),
+                                Optional.empty(),
+                                PolicyResource.USUAL_SHRINK,
+                                Optional.empty(),
+                                false,
+                                Optional.empty())
+                        .toResource(new UUID(0x70, 1)));
     }
 
     private RpoCompliance point() {
@@ -75,15 +74,15 @@ class RpoComplianceTest {
 
     @Test
     void withoutAnRpoThereIsNoResult() {
-        assertThat(RpoCompliance.byClient(TestCluster.create().lookup(), cluster.now())).isEmpty();
+        assertThat(RpoCompliance.byClient(TestCluster.create().lookup(), cluster.now()))
+                .isEmpty();
     }
 
     @Test
     void aCriticalRpoIsForCriticalClientsAlone() {
         cluster = TestCluster.create().set(new UUID(0x70, 1), Map.of("criticalRpo", "4h"));
         cluster.complete(backup(1, Duration.ofMinutes(1)));
-        assertThat(RpoCompliance.byClient(cluster.lookup(), cluster.now()))
-                .containsOnlyKeys(TestCluster.CRIT);
+        assertThat(RpoCompliance.byClient(cluster.lookup(), cluster.now())).containsOnlyKeys(TestCluster.CRIT);
         assertThat(Duration.of(point().dueMicros() - point().lastGoodMicros(), ChronoUnit.MICROS))
                 .isBetween(Duration.ofHours(3), Duration.ofHours(4));
     }
@@ -101,12 +100,8 @@ class RpoComplianceTest {
     @Test
     void aBackupOfTheWholeSystemCounts() {
         cluster.set(TestCluster.CRIT, Map.of("system", "true"));
-        Job system =
-                JobPlanner.backup(
-                        cluster.lookup(),
-                        cluster.lookup().client("crit"),
-                        TestCluster.jobId(1),
-                        TestCluster.pieceId(1));
+        Job system = JobPlanner.backup(
+                cluster.lookup(), cluster.lookup().client("crit"), TestCluster.jobId(1), TestCluster.pieceId(1));
         JobRecord job = cluster.complete(cluster.open(system, "backup", TestCluster.CRIT, "full"));
 
         assertThat(point().lastGoodMicros()).isEqualTo(job.openedMicros());
@@ -120,9 +115,8 @@ class RpoComplianceTest {
         long since = point().lastGoodMicros();
         cluster.pass(Duration.ofDays(40));
         cluster.complete(backup(2, Duration.ofMinutes(1)));
-        RpoCompliance point =
-                Objects.requireNonNull(
-                        RpoCompliance.byClient(cluster.lookup(), now).get(TestCluster.CRIT));
+        RpoCompliance point = Objects.requireNonNull(
+                RpoCompliance.byClient(cluster.lookup(), now).get(TestCluster.CRIT));
         assertThat(point.lastGoodMicros()).isEqualTo(since);
         Instant then = Instant.EPOCH.plus(now, ChronoUnit.MICROS);
         assertThat(HealthChecks.evaluate(BackupFreshness.facts(cluster.lookup(), then), now))
@@ -137,13 +131,11 @@ class RpoComplianceTest {
         cluster.complete(backup(1, Duration.ofMinutes(1)));
         Instant missed =
                 Instant.EPOCH.plus(point().lastGoodMicros(), ChronoUnit.MICROS).plus(TARGET);
-        String name = cluster.lookup().client(TestCluster.CRIT).orElseThrow().view().name();
-        Predicate<Instant> command =
-                at ->
-                        BackupFreshnessCache.facts(cluster.lookup(), at).stream()
-                                .anyMatch(fact ->
-                                        fact instanceof HealthChecks.Fact.Rpo rpo
-                                                && rpo.client().equals(name));
+        String name =
+                cluster.lookup().client(TestCluster.CRIT).orElseThrow().view().name();
+        Predicate<Instant> command = at -> BackupFreshnessCache.facts(cluster.lookup(), at).stream()
+                .anyMatch(fact -> fact instanceof HealthChecks.Fact.Rpo rpo
+                        && rpo.client().equals(name));
         Predicate<Instant> page = at -> Glance.at(() -> command.test(at));
 
         assertThat(page).rejects(missed.minusSeconds(1)).rejects(missed.plusSeconds(1));
@@ -159,17 +151,16 @@ class RpoComplianceTest {
     void aBackupOfAnotherPathHoldsNoTarget() {
         cluster.complete(backup(1, Duration.ofMinutes(1)));
         RpoCompliance before = point();
-        cluster.complete(
-                cluster.open(
-                        JobPlanner.backup(
-                                cluster.lookup(),
-                                cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
-                                "/data/ada",
-                                TestCluster.jobId(2),
-                                TestCluster.pieceId(2)),
-                        "backup",
-                        TestCluster.CRIT,
-                        "full"));
+        cluster.complete(cluster.open(
+                JobPlanner.backup(
+                        cluster.lookup(),
+                        cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
+                        "/data/ada",
+                        TestCluster.jobId(2),
+                        TestCluster.pieceId(2)),
+                "backup",
+                TestCluster.CRIT,
+                "full"));
         assertThat(point()).isEqualTo(before);
     }
 
@@ -190,9 +181,7 @@ class RpoComplianceTest {
     void whatCannotBeHeldIsSaidWithTheReason() {
         cluster.complete(backup(1, Duration.ofHours(4)));
         assertThat(point().isTooSlow()).isTrue();
-        assertThat(
-                        HealthChecks.evaluate(
-                                BackupFreshness.facts(cluster.lookup(), now()), cluster.now()))
+        assertThat(HealthChecks.evaluate(BackupFreshness.facts(cluster.lookup(), now()), cluster.now()))
                 .filteredOn(need -> need.kind().equals("rpo"))
                 .extracting(Need::what)
                 .anyMatch(text -> text.contains("allows 3h. Its backups take 4 h"));
@@ -217,17 +206,16 @@ class RpoComplianceTest {
                 fired.clear();
                 for (Requests.Backup backup : begun) {
                     UUID client = UUID.fromString(backup.client());
-                    JobRecord like =
-                            played.open(
-                                    JobPlanner.backup(
-                                            played.lookup(),
-                                            played.lookup().client(client).orElseThrow(),
-                                            "/data",
-                                            Objects.requireNonNull(backup.operation()),
-                                            JobPlanner.pieceIdFor(backup.operation())),
-                                    "backup",
-                                    client,
-                                    backup.level());
+                    JobRecord like = played.open(
+                            JobPlanner.backup(
+                                    played.lookup(),
+                                    played.lookup().client(client).orElseThrow(),
+                                    "/data",
+                                    Objects.requireNonNull(backup.operation()),
+                                    JobPlanner.pieceIdFor(backup.operation())),
+                            "backup",
+                            client,
+                            backup.level());
                     played.pass(Duration.ofSeconds(random.nextInt(1_800)));
                     played.complete(like);
                 }
@@ -262,9 +250,7 @@ class RpoComplianceTest {
         cluster.set(new UUID(0x70, 1), Map.of("greenAt", "dr-data"));
         JobRecord job = cluster.complete(backup(1, Duration.ofMinutes(1)));
         assertThat(point().isMissed(cluster.now())).isTrue();
-        assertThat(point().dueMicros())
-                .as("another backup would not help")
-                .isGreaterThan(cluster.now());
+        assertThat(point().dueMicros()).as("another backup would not help").isGreaterThan(cluster.now());
         cluster.markProtected(job);
         assertThat(point().isMissed(cluster.now())).isFalse();
     }

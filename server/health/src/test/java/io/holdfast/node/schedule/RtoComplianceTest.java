@@ -29,15 +29,12 @@ import org.junit.jupiter.api.Test;
 
 /** Clients that must be restored within an hour; each of their backups has 1,000 bytes in 7 files. */
 class RtoComplianceTest {
-    private final TestCluster cluster =
-            TestCluster.create().set(new UUID(0x70, 1), Map.of("rto", "1h"));
+    private final TestCluster cluster = TestCluster.create().set(new UUID(0x70, 1), Map.of("rto", "1h"));
     private JobRecord backup = backUp(Uuid7.of(1, 2, 3));
 
     private JobRecord backUp(UUID id) {
         StateQueries lookup = cluster.lookup();
-        Job job =
-                JobPlanner.backup(
-                        lookup, lookup.client("crit"), "/data", id, JobPlanner.pieceIdFor(id));
+        Job job = JobPlanner.backup(lookup, lookup.client("crit"), "/data", id, JobPlanner.pieceIdFor(id));
         return cluster.complete(cluster.open(job, "backup", TestCluster.CRIT, "full"));
     }
 
@@ -49,31 +46,27 @@ class RtoComplianceTest {
         restore(onto, RestoreSpec.to("/restore"), number, takes, files, bytes);
     }
 
-    private void restore(
-            UUID onto, RestoreSpec spec, int number, Duration takes, long files, long bytes) {
+    private void restore(UUID onto, RestoreSpec spec, int number, Duration takes, long files, long bytes) {
         StateQueries lookup = cluster.lookup();
-        Job job =
-                JobPlanner.restore(
-                        backup.row().orElseThrow(),
-                        lookup.client(onto).orElseThrow(),
-                        spec.withOverwrite(Overwrite.ALWAYS),
-                        TestCluster.jobId(number));
+        Job job = JobPlanner.restore(
+                backup.row().orElseThrow(),
+                lookup.client(onto).orElseThrow(),
+                spec.withOverwrite(Overwrite.ALWAYS),
+                TestCluster.jobId(number));
         JobRecord open = cluster.open(job, "restore", onto, "");
         cluster.pass(takes);
-        cluster.apply(
-                new StateCommand.JobEnded(
-                        open.id(),
-                        JobState.COMPLETE,
-                        Optional.empty(),
-                        Optional.empty(),
-                        new JobTotals(files, 0, bytes, bytes, 0, 0, 0),
-                        "",
-                        Optional.empty()));
+        cluster.apply(new StateCommand.JobEnded(
+                open.id(),
+                JobState.COMPLETE,
+                Optional.empty(),
+                Optional.empty(),
+                new JobTotals(files, 0, bytes, bytes, 0, 0, 0),
+                "",
+                Optional.empty()));
     }
 
     private RtoCompliance time() {
-        return Objects.requireNonNull(
-                RtoCompliance.byClient(cluster.lookup()).get(TestCluster.CRIT));
+        return Objects.requireNonNull(RtoCompliance.byClient(cluster.lookup()).get(TestCluster.CRIT));
     }
 
     private Duration takes() {
@@ -85,17 +78,15 @@ class RtoComplianceTest {
     }
 
     private ClientView.Rto shown() {
-        return Objects.requireNonNull(
-                BackupFreshness.clients(cluster.lookup(), now()).stream()
-                        .filter(c -> c.id().equals(TestCluster.CRIT))
-                        .findFirst()
-                        .orElseThrow()
-                        .rto());
+        return Objects.requireNonNull(BackupFreshness.clients(cluster.lookup(), now()).stream()
+                .filter(c -> c.id().equals(TestCluster.CRIT))
+                .findFirst()
+                .orElseThrow()
+                .rto());
     }
 
     private List<Need> needs() {
-        return HealthChecks.evaluate(BackupFreshness.facts(cluster.lookup(), now()), cluster.now())
-                .stream()
+        return HealthChecks.evaluate(BackupFreshness.facts(cluster.lookup(), now()), cluster.now()).stream()
                 .filter(n -> n.kind().equals("rto"))
                 .toList();
     }
@@ -119,9 +110,7 @@ class RtoComplianceTest {
         restore(3, Duration.ofMinutes(10), 7, 500);
         assertThat(takes()).isCloseTo(Duration.ofMinutes(20), Duration.ofSeconds(5));
         restore(4, Duration.ofMinutes(10), 1, 1000);
-        assertThat(takes())
-                .as("small files")
-                .isCloseTo(Duration.ofMinutes(70), Duration.ofSeconds(10));
+        assertThat(takes()).as("small files").isCloseTo(Duration.ofMinutes(70), Duration.ofSeconds(10));
     }
 
     @Test
@@ -130,11 +119,8 @@ class RtoComplianceTest {
         StateQueries lookup = cluster.lookup();
         UUID id = Uuid7.of(2, 3, 4);
         Job job = JobPlanner.backup(lookup, lookup.client("crit"), id, JobPlanner.pieceIdFor(id));
-        backup =
-                cluster.complete(
-                        cluster.open(job, "backup", TestCluster.CRIT, "full"),
-                        500,
-                        Map.of("sourceFiles", "499\n800"));
+        backup = cluster.complete(
+                cluster.open(job, "backup", TestCluster.CRIT, "full"), 500, Map.of("sourceFiles", "499\n800"));
 
         RestoreSpec dump = RestoreSpec.to("mariadb://crm").withPaths("mariadb:/crm", List.of());
         restore(TestCluster.CRIT, dump, 2, Duration.ofMinutes(10), 1, 800);
@@ -148,12 +134,10 @@ class RtoComplianceTest {
     void whatTakesTooLongIsTold() {
         restore(2, Duration.ofMinutes(90), 7, 1000);
         assertThat(shown().held()).isFalse();
-        assertThat(needs())
-                .singleElement()
-                .satisfies(need -> {
-                    assertThat(need.what()).contains("client crit").contains("allows 1h");
-                    assertThat(need.next()).isEqualTo("holdfast client show crit");
-                });
+        assertThat(needs()).singleElement().satisfies(need -> {
+            assertThat(need.what()).contains("client crit").contains("allows 1h");
+            assertThat(need.next()).isEqualTo("holdfast client show crit");
+        });
     }
 
     /** Its agent says how much it has written, and takes as long as it likes. */

@@ -37,15 +37,11 @@ final class CapacityForecaster {
             return unknown(store, "the store does not answer");
         }
         // Skip empty samples: the jump to the first backups is not ongoing growth.
-        Optional<StoreFill> first =
-                fills.stream()
-                        .filter(f -> f.getStore().equals(store.endpoint()) && f.getUsedBytes() > 0)
-                        .findFirst();
-        double days =
-                first.map(f ->
-                                (now.toEpochMilli() * 1e3 - f.getMicros())
-                                        / BackupHistoryStore.DAY_MICROS)
-                        .orElse(0.0);
+        Optional<StoreFill> first = fills.stream()
+                .filter(f -> f.getStore().equals(store.endpoint()) && f.getUsedBytes() > 0)
+                .findFirst();
+        double days = first.map(f -> (now.toEpochMilli() * 1e3 - f.getMicros()) / BackupHistoryStore.DAY_MICROS)
+                .orElse(0.0);
         if (days < 1) {
             return unknown(store, "it needs one day of data");
         }
@@ -70,12 +66,6 @@ final class CapacityForecaster {
     private static StoreForecast of(
             StatusView.Store store, @Nullable Long perDay, @Nullable Moment full, String sentence) {
         return new StoreForecast(
-                store.site(),
-                store.endpoint(),
-                store.packBytes(),
-                store.freeBytes(),
-                perDay,
-                full,
-                sentence);
+                store.site(), store.endpoint(), store.packBytes(), store.freeBytes(), perDay, full, sentence);
     }
 }

@@ -76,10 +76,8 @@ final class DailyOutcomeTotals {
 
     List<HistoryView.Day> days() {
         return IntStream.range(0, days.length)
-                .mapToObj(i ->
-                        new HistoryView.Day(
-                                LocalDate.ofEpochDay(today + 1 - days.length + i).toString(),
-                                days[i]))
+                .mapToObj(i -> new HistoryView.Day(
+                        LocalDate.ofEpochDay(today + 1 - days.length + i).toString(), days[i]))
                 .toList();
     }
 

@@ -35,12 +35,9 @@ final class HistoryRunExtractor {
     static Optional<Outcome> outcome(JobRecord job) {
         if (!job.isLiveBackup()) {
             boolean ended =
-                    job.state().isComplete()
-                            || (job.state() == JobState.FAILED
-                                    && job.reason() != EndReason.REFUSED);
+                    job.state().isComplete() || (job.state() == JobState.FAILED && job.reason() != EndReason.REFUSED);
             return job.isRestore() && ended && !JobPlanner.isPreparation(job.job())
-                    ? Optional.of(
-                            job.state().isComplete() ? Outcome.RESTORED : Outcome.RESTORE_FAILED)
+                    ? Optional.of(job.state().isComplete() ? Outcome.RESTORED : Outcome.RESTORE_FAILED)
                     : Optional.empty();
         }
         return switch (job.state()) {
@@ -48,8 +45,7 @@ final class HistoryRunExtractor {
             case CANCELLED -> Optional.of(Outcome.CANCELLED);
             case FAILED -> Optional.of(Outcome.FAILED);
             case COMPLETE -> Optional.of(completedOutcome(job, Outcome.GOOD, Outcome.GOOD_AT_BOTH));
-            case COMPLETE_WITH_WARNINGS ->
-                    Optional.of(completedOutcome(job, Outcome.WARNED, Outcome.WARNED_AT_BOTH));
+            case COMPLETE_WITH_WARNINGS -> Optional.of(completedOutcome(job, Outcome.WARNED, Outcome.WARNED_AT_BOTH));
         };
     }
 
@@ -82,26 +78,20 @@ final class HistoryRunExtractor {
      */
     static Stream<HistoryRun> missedRuns(StateQueries queries, Instant after, Instant until) {
         ClusterState state = queries.state();
-        Instant known =
-                Instant.ofEpochMilli(
-                        state.jobHistoryStart().map(JobRecord::openedMicros).orElse(0L) / 1000);
+        Instant known = Instant.ofEpochMilli(
+                state.jobHistoryStart().map(JobRecord::openedMicros).orElse(0L) / 1000);
         Instant from = known.isAfter(after) ? known : after;
         Map<String, List<Instant>> starts = new HashMap<>();
         return queries.clients().stream()
                 .filter(client -> !client.view().retired() && !client.view().roaming())
-                .flatMap(client ->
-                        missedRuns(
-                                queries,
-                                client,
-                                starts.computeIfAbsent(
-                                        client.view().group(),
-                                        _ ->
-                                                JobScheduler.backupScheduleOf(queries, client)
-                                                        .map(s ->
-                                                                elapsedStarts(
-                                                                        queries, s, known, from,
-                                                                        until))
-                                                        .orElse(List.of()))));
+                .flatMap(client -> missedRuns(
+                        queries,
+                        client,
+                        starts.computeIfAbsent(
+                                client.view().group(),
+                                _ -> JobScheduler.backupScheduleOf(queries, client)
+                                        .map(s -> elapsedStarts(queries, s, known, from, until))
+                                        .orElse(List.of()))));
     }
 
     private static Stream<HistoryRun> missedRuns(
@@ -112,26 +102,18 @@ final class HistoryRunExtractor {
                 .filter(due -> due * 1000 > planned)
                 .map(due -> ScheduledJobIds.jobId(client.id(), due))
                 .filter(job -> queries.state().job(job).isEmpty())
-                .map(job ->
-                        run(client.id(), job, Uuid7.epochMillis(job) * 1000, Outcome.MISSED)
-                                .build());
+                .map(job -> run(client.id(), job, Uuid7.epochMillis(job) * 1000, Outcome.MISSED)
+                        .build());
     }
 
     /** Returns the scheduled starts later than {@code known} whose start window closed in {@code (after, until]}. */
     private static List<Instant> elapsedStarts(
-            StateQueries queries,
-            ScheduleResource schedule,
-            Instant known,
-            Instant after,
-            Instant until) {
-        Stream<Instant> later =
-                Stream.iterate(
-                                JobScheduler.firstStart(schedule, after, until),
-                                Optional::isPresent,
-                                last ->
-                                        JobScheduler.firstStart(
-                                                schedule, last.orElseThrow(), until))
-                        .map(Optional::orElseThrow);
+            StateQueries queries, ScheduleResource schedule, Instant known, Instant after, Instant until) {
+        Stream<Instant> later = Stream.iterate(
+                        JobScheduler.firstStart(schedule, after, until),
+                        Optional::isPresent,
+                        last -> JobScheduler.firstStart(schedule, last.orElseThrow(), until))
+                .map(Optional::orElseThrow);
         return Stream.concat(JobScheduler.latestStart(schedule, known, after).stream(), later)
                 .filter(start -> {
                     Instant over = BackupStartTimes.startDeadline(queries, schedule, start);

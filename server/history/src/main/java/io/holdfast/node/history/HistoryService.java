@@ -125,53 +125,42 @@ public final class HistoryService implements HistoryApi {
     @Override
     public HistoryView history(Period period) {
         if (period.days() < 1 || period.days() > Period.MOST_DAYS) {
-            throw ApiException.usage(
-                    "Not a period: " + period.days() + " days", "Ask for 1 to " + Period.MOST_DAYS);
+            throw ApiException.usage("Not a period: " + period.days() + " days", "Ask for 1 to " + Period.MOST_DAYS);
         }
         StateQueries seen = queries();
         Instant now = clock.instant();
-        List<StateQueries.Client> clients =
-                (period.client() == null ? seen.clients() : List.of(seen.client(period.client())))
-                        .stream().filter(client -> isVisible(seen.state(), client.id())).toList();
-        StateQueries queries =
-                clients.size() <= MAX_FILTERED_CLIENTS
-                        ? seen.restrictedTo(clients.stream().map(StateQueries.Client::id).toList())
-                        : seen;
+        List<StateQueries.Client> clients = (period.client() == null
+                        ? seen.clients()
+                        : List.of(seen.client(period.client())))
+                .stream().filter(client -> isVisible(seen.state(), client.id())).toList();
+        StateQueries queries = clients.size() <= MAX_FILTERED_CLIENTS
+                ? seen.restrictedTo(
+                        clients.stream().map(StateQueries.Client::id).toList())
+                : seen;
         Set<Endpoint> unreachable = new LinkedHashSet<>();
-        CompletableFuture<Optional<DailyOutcomeTotals>> summing =
-                CompletableFuture.supplyAsync(
-                        () ->
-                                queryFirstReachable(
-                                        queries,
-                                        unreachable,
-                                        database ->
-                                                sumOutcomes(database, clients, period.days(), now)),
-                        Thread::startVirtualThread);
-        RestorePointFinder standings =
-                new RestorePointFinder(
-                        queries,
-                        isProtected.get(),
-                        evictedProtected.test(queries.state()),
-                        backupsByClient(queries, clientFilter(clients)),
-                        clientFacts.apply(queries),
-                        now);
+        CompletableFuture<Optional<DailyOutcomeTotals>> summing = CompletableFuture.supplyAsync(
+                () -> queryFirstReachable(
+                        queries, unreachable, database -> sumOutcomes(database, clients, period.days(), now)),
+                Thread::startVirtualThread);
+        RestorePointFinder standings = new RestorePointFinder(
+                queries,
+                isProtected.get(),
+                evictedProtected.test(queries.state()),
+                backupsByClient(queries, clientFilter(clients)),
+                clientFacts.apply(queries),
+                now);
         Optional<DailyOutcomeTotals> sums = summing.join();
         DailyOutcomeTotals tally = sums.orElseGet(() -> new DailyOutcomeTotals(clients, 0, 0));
-        Optional<Site> silentSite =
-                Stream.of(Site.LOCAL, Site.DR)
-                        .filter(other -> other != site && isSiteUnreachable.test(other))
-                        .findFirst();
+        Optional<Site> silentSite = Stream.of(Site.LOCAL, Site.DR)
+                .filter(other -> other != site && isSiteUnreachable.test(other))
+                .findFirst();
         return new HistoryView(
                 sums.isPresent()
                         ? null
                         : "No catalog answers: "
-                                + unreachable.stream()
-                                        .map(Endpoint::toString)
-                                        .collect(Collectors.joining(", ")),
+                                + unreachable.stream().map(Endpoint::toString).collect(Collectors.joining(", ")),
                 clients.stream()
-                        .map(client ->
-                                standings.summarize(
-                                        client, tally.forClient(client.id()), silentSite))
+                        .map(client -> standings.summarize(client, tally.forClient(client.id()), silentSite))
                         .sorted(RestorePointFinder.WORST_FIRST)
                         .toList(),
                 tally.days());
@@ -180,29 +169,22 @@ public final class HistoryService implements HistoryApi {
     @Override
     public List<StoreForecast> storeForecasts() {
         Instant now = clock.instant();
-        Optional<List<StoreFill>> fills =
-                queryFirstReachable(
-                        queries(),
-                        new HashSet<>(),
-                        database -> database.storeFills(CapacityForecaster.firstDay(now)));
+        Optional<List<StoreFill>> fills = queryFirstReachable(
+                queries(), new HashSet<>(), database -> database.storeFills(CapacityForecaster.firstDay(now)));
         return stores.get().stream()
-                .map(store ->
-                        fills.map(all -> CapacityForecaster.forecast(store, all, now))
-                                .orElseGet(() ->
-                                        CapacityForecaster.unknown(store, "no catalog answers")))
+                .map(store -> fills.map(all -> CapacityForecaster.forecast(store, all, now))
+                        .orElseGet(() -> CapacityForecaster.unknown(store, "no catalog answers")))
                 .toList();
     }
 
     /** Whether the caller may see a client. Totals cannot be filtered afterwards, so they include only visible clients. */
     public static boolean isVisible(ClusterState state, UUID client) {
         return Caller.current()
-                .map(caller ->
-                        caller.rights().may(Permission.VIEW)
-                                || ClientOwnership.owns(state, caller, client)
-                                || state.resource(client)
-                                        .filter(r ->
-                                                caller.rights().may(Permission.VIEW, r.resource()))
-                                        .isPresent())
+                .map(caller -> caller.rights().may(Permission.VIEW)
+                        || ClientOwnership.owns(state, caller, client)
+                        || state.resource(client)
+                                .filter(r -> caller.rights().may(Permission.VIEW, r.resource()))
+                                .isPresent())
                 .orElse(true);
     }
 
@@ -222,8 +204,7 @@ public final class HistoryService implements HistoryApi {
     }
 
     /** Returns the result from the first database that responds, and adds those that fail to {@code unreachable}. */
-    private <T> Optional<T> queryFirstReachable(
-            StateQueries queries, Set<Endpoint> unreachable, Query<T> query) {
+    private <T> Optional<T> queryFirstReachable(StateQueries queries, Set<Endpoint> unreachable, Query<T> query) {
         for (Endpoint at : HistoryWriter.databases(queries, nearestSite(queries))) {
             try {
                 return Optional.of(query.execute(catalogs.apply(at)));
@@ -243,8 +224,7 @@ public final class HistoryService implements HistoryApi {
         if (clients.isEmpty()) {
             return tally;
         }
-        if (clients.size() == 1
-                || (clients.size() <= MAX_FILTERED_CLIENTS && days <= CACHED_DAYS)) {
+        if (clients.size() == 1 || (clients.size() <= MAX_FILTERED_CLIENTS && days <= CACHED_DAYS)) {
             database.sums(clientFilter(clients), tally.firstDay()).forEach(tally::addDay);
         } else {
             for (var day : database.digestsByDay(tally.firstDay()).entrySet()) {
@@ -264,8 +244,7 @@ public final class HistoryService implements HistoryApi {
                 : clients.stream().map(client -> client.id().toString()).toList();
     }
 
-    private List<HistorySum> cachedSums(BackupHistoryStore database, long day, long digest)
-            throws RemoteException {
+    private List<HistorySum> cachedSums(BackupHistoryStore database, long day, long digest) throws RemoteException {
         ReadDay known = cacheByDay.get(day);
         if (known == null || known.digest() != digest) {
             known = new ReadDay(digest, database.sums(day));
@@ -277,11 +256,8 @@ public final class HistoryService implements HistoryApi {
     }
 
     /** Returns backup totals by client from the nearest site's catalogs, or empty if any catalog is unreachable. */
-    private Optional<Map<String, ClientPieces>> backupsByClient(
-            StateQueries queries, List<String> only) {
-        List<Endpoint> all =
-                NodeRpcClients.resolveAll(
-                        queries, queries.catalogAddresses(), nearestSite(queries));
+    private Optional<Map<String, ClientPieces>> backupsByClient(StateQueries queries, List<String> only) {
+        List<Endpoint> all = NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), nearestSite(queries));
         if (all.isEmpty()) {
             return Optional.empty();
         }
@@ -293,11 +269,8 @@ public final class HistoryService implements HistoryApi {
 
     /** Merges the totals of a client that has backups in two catalogs. */
     private static ClientPieces merge(ClientPieces one, ClientPieces other) {
-        ClientPieces.Builder both =
-                (one.getNewestMicros() > other.getNewestMicros() ? one : other)
-                        .toBuilder()
-                                .setPieces(one.getPieces() + other.getPieces())
-                                .clearTotalBytes();
+        ClientPieces.Builder both = (one.getNewestMicros() > other.getNewestMicros() ? one : other)
+                .toBuilder().setPieces(one.getPieces() + other.getPieces()).clearTotalBytes();
         if (one.hasTotalBytes() && other.hasTotalBytes()) {
             both.setTotalBytes(one.getTotalBytes() + other.getTotalBytes());
         }

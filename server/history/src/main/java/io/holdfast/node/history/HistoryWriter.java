@@ -79,9 +79,7 @@ public final class HistoryWriter {
     /** Every catalog database, those of one site first. */
     static List<Endpoint> databases(StateQueries queries, Site first) {
         return Stream.of(first, first.peer())
-                .flatMap(site ->
-                        NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)
-                                .stream())
+                .flatMap(site -> NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site).stream())
                 .distinct()
                 .toList();
     }
@@ -90,9 +88,8 @@ public final class HistoryWriter {
     public void runRound() {
         StateQueries queries = StateQueries.of(clusterState.get());
         Instant now = clock.instant();
-        boolean isCheckDue =
-                inSyncDatabases.isEmpty()
-                        || Duration.between(lastCheck, now).abs().compareTo(CHECK_INTERVAL) >= 0;
+        boolean isCheckDue = inSyncDatabases.isEmpty()
+                || Duration.between(lastCheck, now).abs().compareTo(CHECK_INTERVAL) >= 0;
         if (isCheckDue) {
             lastCheck = now;
             List<Endpoint> all = databases(queries, queries.activeSite());
@@ -132,14 +129,13 @@ public final class HistoryWriter {
         }
     }
 
-    private static void exchange(BackupHistoryStore one, BackupHistoryStore other, Instant now)
-            throws RemoteException {
+    private static void exchange(BackupHistoryStore one, BackupHistoryStore other, Instant now) throws RemoteException {
         copyDifferingDays(one, other, now);
         copyDifferingDays(other, one, now);
     }
 
-    private static void copyDifferingDays(
-            BackupHistoryStore from, BackupHistoryStore to, Instant now) throws RemoteException {
+    private static void copyDifferingDays(BackupHistoryStore from, BackupHistoryStore to, Instant now)
+            throws RemoteException {
         Map<Long, Long> there = to.digestsByDay(0);
         for (var day : new TreeMap<>(from.digestsByDay(0)).reversed().entrySet()) {
             if (!day.getValue().equals(there.get(day.getKey()))) {
@@ -150,8 +146,8 @@ public final class HistoryWriter {
                 }
             }
         }
-        for (List<StoreFill> fills :
-                batches(from.storeFills(CapacityForecaster.firstDay(now)).stream()).toList()) {
+        for (List<StoreFill> fills : batches(from.storeFills(CapacityForecaster.firstDay(now)).stream())
+                .toList()) {
             to.addHistory(List.of(), fills);
         }
     }
@@ -163,13 +159,12 @@ public final class HistoryWriter {
         Map<UUID, HistoryRun.Outcome> now = HashMap.newHashMap(jobs.size());
         List<HistoryRun> news = new ArrayList<>();
         for (JobRecord job : jobs.reversed()) {
-            HistoryRunExtractor.outcome(job)
-                    .ifPresent(outcome -> {
-                        now.put(job.id(), outcome);
-                        if (writtenOutcomes.get(job.id()) != outcome) {
-                            news.add(HistoryRunExtractor.of(job, outcome));
-                        }
-                    });
+            HistoryRunExtractor.outcome(job).ifPresent(outcome -> {
+                now.put(job.id(), outcome);
+                if (writtenOutcomes.get(job.id()) != outcome) {
+                    news.add(HistoryRunExtractor.of(job, outcome));
+                }
+            });
         }
         batches(news.stream()).forEach(runs -> writeToAll(runs, List.of()));
         writtenOutcomes = now;
@@ -179,8 +174,7 @@ public final class HistoryWriter {
     private void writeMissed(StateQueries queries, Instant now) {
         Instant until = now.minus(HealthChecks.BACKUP_START_GRACE);
         Instant after = Collections.max(List.of(missedCheckedUntil, now.minus(MISSED_LOOKBACK)));
-        batches(HistoryRunExtractor.missedRuns(queries, after, until))
-                .forEach(runs -> writeToAll(runs, List.of()));
+        batches(HistoryRunExtractor.missedRuns(queries, after, until)).forEach(runs -> writeToAll(runs, List.of()));
         missedCheckedUntil = until;
     }
 
@@ -188,16 +182,14 @@ public final class HistoryWriter {
         long micros = Micros.of(now);
         long today = BackupHistoryStore.epochDay(micros);
         for (StatusView.Store store : stores.get()) {
-            if (store.reachable()
-                    && !Objects.equals(lastUsageDay.put(store.endpoint(), today), today)) {
+            if (store.reachable() && !Objects.equals(lastUsageDay.put(store.endpoint(), today), today)) {
                 writeToAll(
                         List.of(),
-                        List.of(
-                                StoreFill.newBuilder()
-                                        .setStore(store.endpoint())
-                                        .setMicros(micros)
-                                        .setUsedBytes(store.packBytes())
-                                        .build()));
+                        List.of(StoreFill.newBuilder()
+                                .setStore(store.endpoint())
+                                .setMicros(micros)
+                                .setUsedBytes(store.packBytes())
+                                .build()));
             }
         }
     }
@@ -208,10 +200,7 @@ public final class HistoryWriter {
             try {
                 catalogs.apply(at).addHistory(runs, fills);
             } catch (RemoteException e) {
-                LOG.info(
-                        "Cannot write the history to catalog {}; will retry: {}",
-                        at,
-                        e.getMessage());
+                LOG.info("Cannot write the history to catalog {}; will retry: {}", at, e.getMessage());
                 inSyncDatabases.remove(at);
             }
         }

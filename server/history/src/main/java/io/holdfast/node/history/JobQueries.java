@@ -38,8 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class JobQueries {
     private static final long HOUR_MICROS = 3_600_000_000L;
     private static final int HOURS = 24;
-    private static final Comparator<JobRecord> BY_TIME =
-            Comparator.comparingLong(JobRecord::openedMicros);
+    private static final Comparator<JobRecord> BY_TIME = Comparator.comparingLong(JobRecord::openedMicros);
 
     private final ClusterState state;
     private final Set<UUID> lostJobs;
@@ -60,10 +59,7 @@ public final class JobQueries {
      * @param running supplies the progress of running jobs; called only if the page has one
      */
     public Found search(
-            Search search,
-            Predicate<UUID> visible,
-            Supplier<Map<UUID, JobView.Progress>> running,
-            long nowMicros) {
+            Search search, Predicate<UUID> visible, Supplier<Map<UUID, JobView.Progress>> running, long nowMicros) {
         long firstHour = nowMicros / HOUR_MICROS - HOURS + 1;
         int[] begun = new int[HOURS];
         int[] failed = new int[HOURS];
@@ -71,10 +67,9 @@ public final class JobQueries {
         List<JobRecord> matching = new ArrayList<>();
         long oldest = Math.min(search.from(), firstHour * HOUR_MICROS);
         Predicate<JobRecord> wanted = matcher(search, visible);
-        for (JobRecord job :
-                search.client() == null
-                        ? state.jobs()
-                        : state.jobsOf(StateQueries.of(state).client(search.client()).id())) {
+        for (JobRecord job : search.client() == null
+                ? state.jobs()
+                : state.jobsOf(StateQueries.of(state).client(search.client()).id())) {
             if ((job.openedMicros() < oldest && !isRunning(job)) || !wanted.test(job)) {
                 continue;
             }
@@ -92,23 +87,17 @@ public final class JobQueries {
             }
         }
         matching.sort(Comparator.comparing(JobQueries::isRunning).thenComparing(BY_TIME));
-        List<JobRecord> page =
-                matching.reversed().stream()
-                        .skip(Math.max(0, search.skip()))
-                        .limit(JobSearchApi.PAGE)
-                        .toList();
-        Map<UUID, JobView.Progress> progress =
-                page.stream().anyMatch(JobQueries::isRunning) ? running.get() : Map.of();
+        List<JobRecord> page = matching.reversed().stream()
+                .skip(Math.max(0, search.skip()))
+                .limit(JobSearchApi.PAGE)
+                .toList();
+        Map<UUID, JobView.Progress> progress = page.stream().anyMatch(JobQueries::isRunning) ? running.get() : Map.of();
         return new Found(
                 page.stream().map(job -> row(job, progress.get(job.id()))).toList(),
                 matching.size(),
                 outcomes,
                 IntStream.range(0, HOURS)
-                        .mapToObj(i ->
-                                new Hour(
-                                        Moment.of((firstHour + i) * HOUR_MICROS),
-                                        begun[i],
-                                        failed[i]))
+                        .mapToObj(i -> new Hour(Moment.of((firstHour + i) * HOUR_MICROS), begun[i], failed[i]))
                         .toList(),
                 state.jobHistoryStart()
                         .map(JobRecord::openedMicros)
@@ -118,23 +107,19 @@ public final class JobQueries {
     }
 
     private Predicate<JobRecord> matcher(Search search, Predicate<UUID> visible) {
-        String text =
-                Objects.requireNonNullElse(search.text(), "").strip().transform(Letters::lower);
+        String text = Objects.requireNonNullElse(search.text(), "").strip().transform(Letters::lower);
         Map<UUID, Boolean> seen = new HashMap<>();
-        return job ->
-                (search.kind() == null || search.kind().equals(job.kind()))
-                        && seen.computeIfAbsent(job.client(), visible::test)
-                        && (text.isEmpty()
-                                || (clientName(job) + " " + job.id() + " " + message(job))
-                                        .transform(Letters::lower)
-                                        .contains(text));
+        return job -> (search.kind() == null || search.kind().equals(job.kind()))
+                && seen.computeIfAbsent(job.client(), visible::test)
+                && (text.isEmpty()
+                        || (clientName(job) + " " + job.id() + " " + message(job))
+                                .transform(Letters::lower)
+                                .contains(text));
     }
 
     private static boolean isInRange(Search search, JobRecord job) {
         boolean begun = job.openedMicros() >= search.from();
-        return search.until() == null
-                ? begun || isRunning(job)
-                : begun && job.openedMicros() < search.until();
+        return search.until() == null ? begun || isRunning(job) : begun && job.openedMicros() < search.until();
     }
 
     private static boolean isRunning(JobRecord job) {
@@ -142,8 +127,7 @@ public final class JobQueries {
     }
 
     private String clientName(JobRecord job) {
-        return clientNames.computeIfAbsent(
-                job.client(), id -> ApiViewFactory.clientName(state, id));
+        return clientNames.computeIfAbsent(job.client(), id -> ApiViewFactory.clientName(state, id));
     }
 
     /** Hides a restore's message, which may name files that not every viewer of the job may see. */
@@ -158,7 +142,7 @@ public final class JobQueries {
             case CANCELLED -> "cancelled";
             case CHECKPOINTED -> job.isBackup() ? "moved" : "cancelled";
             case COMPLETE, COMPLETE_WITH_WARNINGS ->
-                    job.row().map(piece -> backupOutcome(job, piece)).orElse("done");
+                job.row().map(piece -> backupOutcome(job, piece)).orElse("done");
         };
     }
 
@@ -169,9 +153,7 @@ public final class JobQueries {
         if (job.isExpired()) {
             return "expired";
         }
-        return isProtected.test(job) && state.soleKeepingSite(piece.piece()).isEmpty()
-                ? "both-sites"
-                : "one-site";
+        return isProtected.test(job) && state.soleKeepingSite(piece.piece()).isEmpty() ? "both-sites" : "one-site";
     }
 
     /**
@@ -190,9 +172,7 @@ public final class JobQueries {
                 lostJobs.contains(job.id()) ? "Its data was lost with the store" : message(job),
                 job.totals().warnings(),
                 isRunning(job) ? progress : ApiViewFactory.totals(job),
-                isRunning(job) && progress != null
-                        ? fractionDone(job, progress).orElse(null)
-                        : null);
+                isRunning(job) && progress != null ? fractionDone(job, progress).orElse(null) : null);
     }
 
     /** Estimates the completed fraction. Empty once the job has outgrown its reference job. */
@@ -202,10 +182,9 @@ public final class JobQueries {
                 .map(JobRecord::totals)
                 // With only a few files, a single one may take all the time.
                 .filter(whole -> !job.level().equals("incremental") || whole.files() >= 100)
-                .map(whole ->
-                        job.level().equals("incremental")
-                                ? (double) progress.files() / whole.files()
-                                : (double) progress.bytesRead() / whole.sourceBytes())
+                .map(whole -> job.level().equals("incremental")
+                        ? (double) progress.files() / whole.files()
+                        : (double) progress.bytesRead() / whole.sourceBytes())
                 .filter(part -> part >= 0 && part < 1);
     }
 
@@ -216,10 +195,9 @@ public final class JobQueries {
     private Optional<JobRecord> referenceJob(JobRecord job) {
         if (job.isBackup()) {
             return state.jobsOf(job.client()).stream()
-                    .filter(other ->
-                            other.row().isPresent()
-                                    && !other.isUndoCopy()
-                                    && source(other).equals(source(job)))
+                    .filter(other -> other.row().isPresent()
+                            && !other.isUndoCopy()
+                            && source(other).equals(source(job)))
                     .findFirst();
         }
         return JobPlanner.pieceOf(job.job())
@@ -233,12 +211,9 @@ public final class JobQueries {
 
     /** How many jobs of its client and kind have failed in a row, up to this one. */
     public int consecutiveFailures(JobRecord job) {
-        return (int)
-                state.jobsOf(job.client()).stream()
-                        .filter(other ->
-                                other.kind().equals(job.kind())
-                                        && other.openedMicros() <= job.openedMicros())
-                        .takeWhile(other -> outcome(other).equals("failed"))
-                        .count();
+        return (int) state.jobsOf(job.client()).stream()
+                .filter(other -> other.kind().equals(job.kind()) && other.openedMicros() <= job.openedMicros())
+                .takeWhile(other -> outcome(other).equals("failed"))
+                .count();
     }
 }

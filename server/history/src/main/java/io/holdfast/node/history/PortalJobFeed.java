@@ -63,9 +63,7 @@ public final class PortalJobFeed implements FeedApi {
      * @param inputs the resource lists that it was built from, compared by identity
      */
     private record CachedRoster(
-            List<? extends List<VersionedResource>> inputs,
-            Roster roster,
-            Map<String, Followed> byClient) {}
+            List<? extends List<VersionedResource>> inputs, Roster roster, Map<String, Followed> byClient) {}
 
     /** @param sealingKey shared by all nodes */
     public PortalJobFeed(
@@ -87,8 +85,7 @@ public final class PortalJobFeed implements FeedApi {
 
     private <T> T withPermit(Function<StateQueries, T> handler) {
         if (!Uninterruptibles.tryAcquireUninterruptibly(requestPermit, PERMIT_TIMEOUT)) {
-            throw ApiException.unavailable(
-                    "This node is busy with another portal", "Try again later");
+            throw ApiException.unavailable("This node is busy with another portal", "Try again later");
         }
         try {
             StateQueries queries = StateQueries.of(clusterState.get());
@@ -106,10 +103,10 @@ public final class PortalJobFeed implements FeedApi {
 
     @SuppressWarnings("ReferenceEquality") // a changed list is a new instance
     private CachedRoster currentRoster(ClusterState state) {
-        List<? extends List<VersionedResource>> inputs =
-                Stream.of(Resource.Type.CLIENT, Resource.Type.OWNER, Resource.Type.OWNER_NOTE)
-                        .map(state::resources)
-                        .toList();
+        List<? extends List<VersionedResource>> inputs = Stream.of(
+                        Resource.Type.CLIENT, Resource.Type.OWNER, Resource.Type.OWNER_NOTE)
+                .map(state::resources)
+                .toList();
         CachedRoster before = cachedRoster;
         if (before != null
                 && IntStream.range(0, inputs.size())
@@ -122,17 +119,12 @@ public final class PortalJobFeed implements FeedApi {
             int days = 366 * keepYears(state, owner);
             ClientOwnership.clientsOfOwner(state, owner.name())
                     .forEach(client ->
-                            byClient.put(
-                                    client.toString(),
-                                    new Followed(opaqueId(sealingKey, client), days)));
+                            byClient.put(client.toString(), new Followed(opaqueId(sealingKey, client), days)));
         }
-        List<Followed> all =
-                byClient.values().stream()
-                        .sorted(Comparator.comparingLong(Followed::system))
-                        .toList();
-        CachedRoster now =
-                new CachedRoster(
-                        inputs, new Roster(sealingKey.keyedHash("roster " + all), all), byClient);
+        List<Followed> all = byClient.values().stream()
+                .sorted(Comparator.comparingLong(Followed::system))
+                .toList();
+        CachedRoster now = new CachedRoster(inputs, new Roster(sealingKey.keyedHash("roster " + all), all), byClient);
         cachedRoster = now;
         return now;
     }
@@ -140,8 +132,9 @@ public final class PortalJobFeed implements FeedApi {
     private static int keepYears(ClusterState state, OwnerResource owner) {
         return owner.people().stream()
                 .flatMap(person -> state.resource(Resource.Type.ACCOUNT, person).stream())
-                .mapToInt(account ->
-                        OwnerPortalData.settings(state, account.resource()).settings().keepYears())
+                .mapToInt(account -> OwnerPortalData.settings(state, account.resource())
+                        .settings()
+                        .keepYears())
                 .max()
                 .orElse(OwnerApi.Settings.DEFAULT.keepYears());
     }
@@ -154,13 +147,12 @@ public final class PortalJobFeed implements FeedApi {
     private Page page(StateQueries queries, CachedRoster systems, Ask request) {
         String roster = systems.roster().digest();
         Long wanted = request.system();
-        List<String> only =
-                wanted == null
-                        ? List.of()
-                        : systems.byClient().entrySet().stream()
-                                .filter(one -> one.getValue().system() == wanted)
-                                .map(Map.Entry::getKey)
-                                .toList();
+        List<String> only = wanted == null
+                ? List.of()
+                : systems.byClient().entrySet().stream()
+                        .filter(one -> one.getValue().system() == wanted)
+                        .map(Map.Entry::getKey)
+                        .toList();
         if (wanted != null && only.isEmpty()) {
             return new Page(List.of(), request.cursor(), false, roster);
         }
@@ -214,14 +206,13 @@ public final class PortalJobFeed implements FeedApi {
         long today = BackupHistoryStore.epochDay(Micros.now(clock));
         return Optional.ofNullable(systems.byClient().get(run.getClient()))
                 .filter(system -> day >= today - system.keepDays())
-                .map(system ->
-                        new Run(
-                                system.system(),
-                                opaqueId(sealingKey, run.getJob()),
-                                day,
-                                Outcome.valueOf(run.getOutcome().name()),
-                                run.getMillis(),
-                                run.getBytes(),
-                                run.getStoredBytes()));
+                .map(system -> new Run(
+                        system.system(),
+                        opaqueId(sealingKey, run.getJob()),
+                        day,
+                        Outcome.valueOf(run.getOutcome().name()),
+                        run.getMillis(),
+                        run.getBytes(),
+                        run.getStoredBytes()));
     }
 }

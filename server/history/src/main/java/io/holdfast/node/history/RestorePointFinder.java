@@ -34,14 +34,13 @@ import java.util.stream.Stream;
 /** Computes what each client can be restored to now. Pure; it looks at the newest jobs of the clients that it is asked for. */
 final class RestorePointFinder {
     /** Clients that need attention, then those without a backup, then at one site only; ties by reliability and criticality. */
-    static final Comparator<HistoryView.Client> WORST_FIRST =
-            Comparator.comparing(HistoryView.Client::retired)
-                    .thenComparing(c -> c.trouble() == null)
-                    .thenComparing(c -> c.newest() != null)
-                    .thenComparing(HistoryView.Client::atBoth)
-                    .thenComparingDouble(c -> c.total().rate().orElse(1))
-                    .thenComparing(c -> !c.critical())
-                    .thenComparing(HistoryView.Client::name);
+    static final Comparator<HistoryView.Client> WORST_FIRST = Comparator.comparing(HistoryView.Client::retired)
+            .thenComparing(c -> c.trouble() == null)
+            .thenComparing(c -> c.newest() != null)
+            .thenComparing(HistoryView.Client::atBoth)
+            .thenComparingDouble(c -> c.total().rate().orElse(1))
+            .thenComparing(c -> !c.critical())
+            .thenComparing(HistoryView.Client::name);
 
     private final StateQueries queries;
     private final Predicate<JobRecord> isProtected;
@@ -72,29 +71,25 @@ final class RestorePointFinder {
         this.evictedProtected = evictedProtected;
         this.backupsByClient = backupsByClient;
         ClusterState state = queries.state();
-        singleSiteCounts =
-                Stream.concat(
-                                state.expiries().stream()
-                                        .filter(e -> !e.isExpiredEverywhere())
-                                        .map(ExpiredPiece::client),
-                                state.unprotectedPieces().stream().map(JobRecord::client))
-                        .collect(Collectors.groupingBy(client -> client, Collectors.counting()));
+        singleSiteCounts = Stream.concat(
+                        state.expiries().stream()
+                                .filter(e -> !e.isExpiredEverywhere())
+                                .map(ExpiredPiece::client),
+                        state.unprotectedPieces().stream().map(JobRecord::client))
+                .collect(Collectors.groupingBy(client -> client, Collectors.counting()));
         lostJobs = state.lostPieces();
-        lostCounts =
-                lostJobs.stream()
-                        .flatMap(id -> state.job(id).stream())
-                        .filter(job ->
-                                job.row().isPresent() && !job.isExpired() && !job.isUndoCopy())
-                        .collect(Collectors.groupingBy(JobRecord::client, Collectors.counting()));
+        lostCounts = lostJobs.stream()
+                .flatMap(id -> state.job(id).stream())
+                .filter(job -> job.row().isPresent() && !job.isExpired() && !job.isUndoCopy())
+                .collect(Collectors.groupingBy(JobRecord::client, Collectors.counting()));
         lastGoodBackupMicros = BackupFreshness.newestRestorableMicros(state, now);
         measuredRestores = RtoCompliance.measurements(queries);
-        for (HealthChecks.Fact fact :
-                Streams.concat(
-                                BackupMarkHealthChecks.facts(queries).stream(),
-                                clientFacts,
-                                BackupFreshnessCache.facts(queries, now).stream(),
-                                MachineHealthChecks.facts(queries).stream())
-                        .toList()) {
+        for (HealthChecks.Fact fact : Streams.concat(
+                        BackupMarkHealthChecks.facts(queries).stream(),
+                        clientFacts,
+                        BackupFreshnessCache.facts(queries, now).stream(),
+                        MachineHealthChecks.facts(queries).stream())
+                .toList()) {
             HealthChecks.evaluate(List.of(fact), Micros.of(now))
                     .forEach(need -> problemsBySubject.putIfAbsent(need.subject(), need.what()));
         }
@@ -103,42 +98,25 @@ final class RestorePointFinder {
     private record Point(long micros, boolean atBoth, long bytes) {}
 
     HistoryView.Client summarize(
-            StateQueries.Client client,
-            DailyOutcomeTotals.Line sums,
-            Optional<Site> unreachableSite) {
+            StateQueries.Client client, DailyOutcomeTotals.Line sums, Optional<Site> unreachableSite) {
         ClientResource view = client.view();
         Optional<ClientPieces> listed =
-                backupsByClient.map(all ->
-                        all.getOrDefault(
-                                client.id().toString(), ClientPieces.getDefaultInstance()));
+                backupsByClient.map(all -> all.getOrDefault(client.id().toString(), ClientPieces.getDefaultInstance()));
         Optional<Point> newest =
-                lastGoodBackupMicros
-                        .apply(client.id())
-                        .flatMap(began -> newestPoint(client.id(), began, listed));
-        long points =
-                listed.map(l ->
-                                Math.max(
-                                        0,
-                                        l.getPieces() - lostCounts.getOrDefault(client.id(), 0L)))
-                        .orElse(-1L);
-        long alone =
-                evictedProtected
-                        ? singleSiteCounts.getOrDefault(client.id(), 0L)
-                        : points
-                                - backupJobs(client.id())
-                                        .filter(job -> !job.isExpired() && isAtBothSites(job))
-                                        .count();
+                lastGoodBackupMicros.apply(client.id()).flatMap(began -> newestPoint(client.id(), began, listed));
+        long points = listed.map(l -> Math.max(0, l.getPieces() - lostCounts.getOrDefault(client.id(), 0L)))
+                .orElse(-1L);
+        long alone = evictedProtected
+                ? singleSiteCounts.getOrDefault(client.id(), 0L)
+                : points
+                        - backupJobs(client.id())
+                                .filter(job -> !job.isExpired() && isAtBothSites(job))
+                                .count();
         // Backups after the newest good one are incomplete, and do not count as restore points.
-        List<JobRecord> later =
-                newest.stream()
-                        .flatMap(good ->
-                                backupJobs(client.id())
-                                        .takeWhile(job -> job.openedMicros() > good.micros()))
-                        .filter(job ->
-                                !job.isExpired()
-                                        && !job.isGoodBackup()
-                                        && !lostJobs.contains(job.id()))
-                        .toList();
+        List<JobRecord> later = newest.stream()
+                .flatMap(good -> backupJobs(client.id()).takeWhile(job -> job.openedMicros() > good.micros()))
+                .filter(job -> !job.isExpired() && !job.isGoodBackup() && !lostJobs.contains(job.id()))
+                .toList();
         if (points > later.size()) {
             points -= later.size();
             alone -= later.stream().filter(job -> !isAtBothSites(job)).count();
@@ -161,8 +139,7 @@ final class RestorePointFinder {
                         .orElse(-1L),
                 restore == null
                         ? null
-                        : new HistoryView.Restore(
-                                restore.duration().toMillis() / 1e3, Moment.of(restore.atMicros())),
+                        : new HistoryView.Restore(restore.duration().toMillis() / 1e3, Moment.of(restore.atMicros())),
                 sums.last24h,
                 sums.last7d,
                 sums.total,
@@ -187,30 +164,24 @@ final class RestorePointFinder {
                     : pointFromCatalog(began, listed.get());
         }
         return backupJobs(client)
-                .filter(job ->
-                        job.openedMicros() <= began
-                                && job.isGoodBackup()
-                                && !job.isExpired()
-                                && !lostJobs.contains(job.id()))
+                .filter(job -> job.openedMicros() <= began
+                        && job.isGoodBackup()
+                        && !job.isExpired()
+                        && !lostJobs.contains(job.id()))
                 .findFirst()
-                .map(job ->
-                        new Point(
-                                job.openedMicros(), isAtBothSites(job), job.totals().sourceBytes()))
-                .or(() ->
-                        listed.filter(l ->
-                                        backupJobs(client)
-                                                .allMatch(job ->
-                                                        job.openedMicros() > l.getNewestMicros()))
-                                .flatMap(l -> pointFromCatalog(began, l)));
+                .map(job -> new Point(
+                        job.openedMicros(), isAtBothSites(job), job.totals().sourceBytes()))
+                .or(() -> listed.filter(
+                                l -> backupJobs(client).allMatch(job -> job.openedMicros() > l.getNewestMicros()))
+                        .flatMap(l -> pointFromCatalog(began, l)));
     }
 
     private Optional<Point> pointFromCatalog(long began, ClientPieces listed) {
         return Uuids.parse(listed.getNewestId())
-                .map(piece ->
-                        new Point(
-                                Math.min(began, listed.getNewestMicros()),
-                                evictedProtected && queries.state().expiry(piece).isEmpty(),
-                                listed.getNewestBytes()));
+                .map(piece -> new Point(
+                        Math.min(began, listed.getNewestMicros()),
+                        evictedProtected && queries.state().expiry(piece).isEmpty(),
+                        listed.getNewestBytes()));
     }
 
     private boolean isAtBothSites(JobRecord job) {

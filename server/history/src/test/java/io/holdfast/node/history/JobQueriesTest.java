@@ -39,10 +39,7 @@ class JobQueriesTest {
         cluster.complete(cluster.backup(CRIT, 61));
         Search all = new Search(null, null, null, null, from, null, 0);
 
-        assertThat(find(all).rows())
-                .hasSize(50)
-                .extracting(Row::outcome)
-                .startsWith("running", "one-site", "failed");
+        assertThat(find(all).rows()).hasSize(50).extracting(Row::outcome).startsWith("running", "one-site", "failed");
         assertThat(find(all).hours().getLast().failed()).isEqualTo(60);
         Found failed = find(new Search(null, null, null, "failed", from, null, 50));
         assertThat(failed.rows()).hasSize(10);
@@ -52,28 +49,23 @@ class JobQueriesTest {
                 .containsExactly(TestCluster.jobId(7));
         assertThat(rows().search(all, CRIT::equals, Map::of, cluster.now()).count("failed"))
                 .isZero();
-        assertThat(rows().consecutiveFailures(cluster.job(TestCluster.jobId(3)))).isEqualTo(3);
+        assertThat(rows().consecutiveFailures(cluster.job(TestCluster.jobId(3))))
+                .isEqualTo(3);
     }
 
     @Test
     void aRestoreTellsNoNamesAndADryRunSaysWhatItIs() {
         CatalogRecord piece = cluster.complete(cluster.backup(CRIT, 1)).row().orElseThrow();
-        var dry =
-                JobPlanner.restore(
-                        piece,
-                        cluster.lookup().client("crit"),
-                        RestoreSpec.to("/to").with(RestoreSpec.Flag.DRY_RUN),
-                        TestCluster.jobId(2));
-        JobRecord job =
-                cluster.end(
-                        cluster.open(dry, "restore", CRIT, ""),
-                        JobState.FAILED,
-                        "/to/secret exists");
+        var dry = JobPlanner.restore(
+                piece,
+                cluster.lookup().client("crit"),
+                RestoreSpec.to("/to").with(RestoreSpec.Flag.DRY_RUN),
+                TestCluster.jobId(2));
+        JobRecord job = cluster.end(cluster.open(dry, "restore", CRIT, ""), JobState.FAILED, "/to/secret exists");
 
-        assertThat(rows().row(job, null))
-                .extracting(Row::kind, Row::message)
-                .containsExactly("dry run", "");
-        assertThat(find(new Search("secret", null, null, null, 0, null, 0)).matching()).isZero();
+        assertThat(rows().row(job, null)).extracting(Row::kind, Row::message).containsExactly("dry run", "");
+        assertThat(find(new Search("secret", null, null, null, 0, null, 0)).matching())
+                .isZero();
     }
 
     @Test

@@ -61,18 +61,17 @@ final class DeviceRestoreSteps {
         this.connectionFactory = connectionFactory;
         this.alarms = alarms;
         try {
-            this.order = GroupOrder.parseFrom(Base64.getDecoder().decode(job.terms().order()));
+            this.order =
+                    GroupOrder.parseFrom(Base64.getDecoder().decode(job.terms().order()));
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException(
-                    "The order was read when job " + job.id() + " was prepared", e);
+            throw new IllegalStateException("The order was read when job " + job.id() + " was prepared", e);
         }
     }
 
     /** Makes one attempt to restore a device, and returns its new status. */
     Device attemptRestore(StateQueries queries, Device before) throws InterruptedException {
-        Optional<Client> client =
-                queries.client(before.client())
-                        .filter(c -> c.view().isDevice() && !c.view().retired());
+        Optional<Client> client = queries.client(before.client())
+                .filter(c -> c.view().isDevice() && !c.view().retired());
         if (client.isEmpty() || !client.get().view().group().equals(job.terms().to())) {
             return before.withResult(
                     mayHaveSettings(before) ? DeviceResult.FAILED : DeviceResult.SKIPPED,
@@ -88,46 +87,36 @@ final class DeviceRestoreSteps {
         } catch (ApiException | IllegalArgumentException e) {
             return device.withResult(
                     DeviceResult.FAILED,
-                    "Its address cannot be resolved: "
-                            + AgentReportTruncator.truncateLine(e.getMessage()));
+                    "Its address cannot be resolved: " + AgentReportTruncator.truncateLine(e.getMessage()));
         }
     }
 
     private Device readTagAndRestore(StateQueries queries, ClientResource view, Device device)
             throws RemoteException, InterruptedException {
-        Identifier read =
-                queries.toPhysical(identifier(view, "READ", SettingsPieceCodec.READ_LOCATION));
-        try (DeviceConnection connection =
-                connectionFactory.connect(read.endpoint(), device.client())) {
-            String tag =
-                    connection
-                            .read(ReadSettingsRequest.newBuilder().setIdentifier(read.toString()))
-                            .getTag();
+        Identifier read = queries.toPhysical(identifier(view, "READ", SettingsPieceCodec.READ_LOCATION));
+        try (DeviceConnection connection = connectionFactory.connect(read.endpoint(), device.client())) {
+            String tag = connection
+                    .read(ReadSettingsRequest.newBuilder().setIdentifier(read.toString()))
+                    .getTag();
             Optional<String> tagProblem = DeviceSettingsJobRunner.findTagProblem(view, tag);
             if (tagProblem.isPresent()) {
-                alarms.raise(
-                        "client " + view.name(), SecurityAlarmSink.FALSE_REPORT, tagProblem.get());
+                alarms.raise("client " + view.name(), SecurityAlarmSink.FALSE_REPORT, tagProblem.get());
                 return device.withResult(DeviceResult.FAILED, tagProblem.get());
             }
             return writeIfTagMatches(
                     device.withTag(tag),
                     view.tag().isPresent(),
                     connection,
-                    queries.toPhysical(
-                            identifier(view, "WRITE", SettingsPieceCodec.WRITE_LOCATION)));
+                    queries.toPhysical(identifier(view, "WRITE", SettingsPieceCodec.WRITE_LOCATION)));
         }
     }
 
     private static Identifier identifier(ClientResource client, String direction, String location) {
         return new Identifier(
-                client.address(),
-                direction,
-                List.of(Identifier.positional(SettingsPieceCodec.METHOD_NAME)),
-                location);
+                client.address(), direction, List.of(Identifier.positional(SettingsPieceCodec.METHOD_NAME)), location);
     }
 
-    private Device writeIfTagMatches(
-            Device device, boolean tagRecorded, DeviceConnection connection, Identifier write)
+    private Device writeIfTagMatches(Device device, boolean tagRecorded, DeviceConnection connection, Identifier write)
             throws InterruptedException {
         Optional<TagRule> rule = TagRule.choose(rules, device.tag());
         if (rule.isEmpty()) {
@@ -140,16 +129,13 @@ final class DeviceRestoreSteps {
         SettingsPiece piece = reference.piece();
         if (piece == null) {
             return device.withResult(
-                    mayHaveSettings(device) ? DeviceResult.UNKNOWN : DeviceResult.WAITING,
-                    reference.problem());
+                    mayHaveSettings(device) ? DeviceResult.UNKNOWN : DeviceResult.WAITING, reference.problem());
         }
         if (job.terms().dryRun()) {
             return device.withResult(DeviceResult.WOULD_RESTORE, "");
         }
         Optional<String> unsaved =
-                job.terms().noUndo()
-                        ? Optional.empty()
-                        : site.saveSettings(device.client(), job.id());
+                job.terms().noUndo() ? Optional.empty() : site.saveSettings(device.client(), job.id());
         if (unsaved.isPresent()) {
             return device.withResult(DeviceResult.FAILED, unsaved.get());
         }
@@ -159,14 +145,11 @@ final class DeviceRestoreSteps {
             key.addPads(ByteString.copyFrom(pads, at, GroupRestoreOrderCrypto.PAD_BYTES));
         }
         try {
-            WriteSettingsReply reply =
-                    connection.write(
-                            WriteSettingsRequest.newBuilder()
-                                    .setIdentifier(write.toString())
-                                    .setPiece(piece)
-                                    .setGroup(key));
-            return device.withResult(
-                    reply.getChanged() ? DeviceResult.RESTORED : DeviceResult.UNCHANGED, "");
+            WriteSettingsReply reply = connection.write(WriteSettingsRequest.newBuilder()
+                    .setIdentifier(write.toString())
+                    .setPiece(piece)
+                    .setGroup(key));
+            return device.withResult(reply.getChanged() ? DeviceResult.RESTORED : DeviceResult.UNCHANGED, "");
         } catch (RemoteException.Unknown e) {
             return device.withResult(DeviceResult.UNKNOWN, String.valueOf(e.getMessage()));
         } catch (RemoteException e) {
@@ -178,8 +161,7 @@ final class DeviceRestoreSteps {
         String why = String.valueOf(e.getMessage());
         return e instanceof RemoteException.Refused
                 ? device.withResult(DeviceResult.FAILED, why)
-                : device.withResult(
-                        mayHaveSettings(device) ? DeviceResult.UNKNOWN : DeviceResult.SILENT, why);
+                : device.withResult(mayHaveSettings(device) ? DeviceResult.UNKNOWN : DeviceResult.SILENT, why);
     }
 
     /** Whether a write may have succeeded unnoticed: its reply was lost, or an earlier leader did not record it. */

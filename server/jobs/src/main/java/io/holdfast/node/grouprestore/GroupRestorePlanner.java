@@ -73,72 +73,58 @@ public final class GroupRestorePlanner {
     }
 
     private static List<StateCommand> buildCommands(
-            GroupPlan plan,
-            StateQueries queries,
-            Function<UUID, CatalogRecord> rowLookup,
-            String operator,
-            Instant now)
+            GroupPlan plan, StateQueries queries, Function<UUID, CatalogRecord> rowLookup, String operator, Instant now)
             throws InvalidProtocolBufferException {
         List<TagRule> rules = plan.rules().stream().map(GroupRule::checked).toList();
         checkArgument(plan.id().version() == 7, "its id is not a UUID of version 7");
+        checkArgument(plan.pieces().size() <= TagRule.MOST_REFERENCES, "it has too many references");
+        checkArgument(!rules.isEmpty() && rules.size() <= TagRule.MOST, "it has %s rules", rules.size());
         checkArgument(
-                plan.pieces().size() <= TagRule.MOST_REFERENCES, "it has too many references");
+                rules.stream().allMatch(rule -> rule.reference() < plan.pieces().size()), "a rule names no reference");
         checkArgument(
-                !rules.isEmpty() && rules.size() <= TagRule.MOST, "it has %s rules", rules.size());
-        checkArgument(
-                rules.stream().allMatch(rule -> rule.reference() < plan.pieces().size()),
-                "a rule names no reference");
-        checkArgument(
-                plan.retrySeconds() >= 0
-                        && plan.retrySeconds() <= GroupRestoreOrderCrypto.ORDER_TTL.toSeconds(),
+                plan.retrySeconds() >= 0 && plan.retrySeconds() <= GroupRestoreOrderCrypto.ORDER_TTL.toSeconds(),
                 "devices can be tried again for at most %s",
                 TimeSpan.of(GroupRestoreOrderCrypto.ORDER_TTL));
         requireBelowJobLimit(queries.state(), plan.id());
         List<CatalogRecord> pieces = plan.pieces().stream().map(rowLookup).toList();
-        List<ReferenceBackup> references =
-                pieces.stream().map(row -> toReferenceBackup(queries, plan, row)).toList();
+        List<ReferenceBackup> references = pieces.stream()
+                .map(row -> toReferenceBackup(queries, plan, row))
+                .toList();
         String order = plan.order();
         Instant expiry = now.plus(GroupRestoreOrderCrypto.ORDER_TTL);
         if (order != null) {
-            GroupRestoreOrderCrypto.Terms signed =
-                    GroupRestoreOrderCrypto.parseUnverified(
-                            GroupOrder.parseFrom(Base64.getDecoder().decode(order)));
+            GroupRestoreOrderCrypto.Terms signed = GroupRestoreOrderCrypto.parseUnverified(
+                    GroupOrder.parseFrom(Base64.getDecoder().decode(order)));
             checkArgument(
-                    signed.job().equals(plan.id())
-                            && signed.rules().equals(rules)
-                            && rootsMatch(signed, pieces),
+                    signed.job().equals(plan.id()) && signed.rules().equals(rules) && rootsMatch(signed, pieces),
                     "it does not match the signed request");
-            checkArgument(
-                    signed.expiry().isAfter(now),
-                    "the signed request has expired; is your clock right?");
+            checkArgument(signed.expiry().isAfter(now), "the signed request has expired; is your clock right?");
             expiry = Collections.min(List.of(expiry, signed.expiry()));
         }
         List<Device> devices = targetDevices(queries, plan);
-        GroupRestoreRecord job =
-                new GroupRestoreRecord(
-                        plan.id(),
-                        GroupRestoreRecord.find(queries.state(), plan.id())
-                                .map(GroupRestoreRecord::version)
-                                .orElse(StateCommand.MUST_NOT_EXIST),
-                        new GroupRestoreRecord.Terms(
-                                plan.referenceGroup(),
-                                plan.to(),
-                                operator,
-                                order == null,
-                                references,
-                                attesters(queries, pieces, operator),
-                                plan.rules(),
-                                plan.retrySeconds(),
-                                order == null ? "" : order,
-                                devices.size(),
-                                Micros.of(now),
-                                Micros.of(expiry),
-                                plan.noUndo()),
-                        new GroupRestoreRecord.Progress(GroupState.PREPARED, 0, 0));
+        GroupRestoreRecord job = new GroupRestoreRecord(
+                plan.id(),
+                GroupRestoreRecord.find(queries.state(), plan.id())
+                        .map(GroupRestoreRecord::version)
+                        .orElse(StateCommand.MUST_NOT_EXIST),
+                new GroupRestoreRecord.Terms(
+                        plan.referenceGroup(),
+                        plan.to(),
+                        operator,
+                        order == null,
+                        references,
+                        attesters(queries, pieces, operator),
+                        plan.rules(),
+                        plan.retrySeconds(),
+                        order == null ? "" : order,
+                        devices.size(),
+                        Micros.of(now),
+                        Micros.of(expiry),
+                        plan.noUndo()),
+                new GroupRestoreRecord.Progress(GroupState.PREPARED, 0, 0));
         return Stream.concat(
                         Stream.of(job.updateCommand(GroupState.PREPARED)),
-                        IntStream.range(0, job.pageCount())
-                                .mapToObj(page -> job.writePageCommand(page, devices)))
+                        IntStream.range(0, job.pageCount()).mapToObj(page -> job.writePageCommand(page, devices)))
                 .toList();
     }
 
@@ -153,28 +139,23 @@ public final class GroupRestorePlanner {
         }
     }
 
-    private static boolean rootsMatch(
-            GroupRestoreOrderCrypto.Terms signed, List<CatalogRecord> pieces) {
+    private static boolean rootsMatch(GroupRestoreOrderCrypto.Terms signed, List<CatalogRecord> pieces) {
         return signed.references().stream()
                 .map(reference -> WireCodec.chunkId(reference.getRoot()).toString())
                 .toList()
-                .equals(
-                        pieces.stream()
-                                .map(row -> row.optional().getOrDefault("root", ""))
-                                .toList());
+                .equals(pieces.stream()
+                        .map(row -> row.optional().getOrDefault("root", ""))
+                        .toList());
     }
 
-    private static ReferenceBackup toReferenceBackup(
-            StateQueries queries, GroupPlan plan, CatalogRecord row) {
+    private static ReferenceBackup toReferenceBackup(StateQueries queries, GroupPlan plan, CatalogRecord row) {
         String tag = row.optional().get(TagRule.FIELD);
-        Optional<ClientResource> client =
-                queries.client(row.client())
-                        .map(Client::view)
-                        .filter(c -> c.group().equals(plan.referenceGroup()));
+        Optional<ClientResource> client = queries.client(row.client())
+                .map(Client::view)
+                .filter(c -> c.group().equals(plan.referenceGroup()));
         if (tag == null || client.isEmpty()) {
             throw refusal(
-                    "backup %s is not a backup of a device of group '%s'"
-                            .formatted(row.piece(), plan.referenceGroup()),
+                    "backup %s is not a backup of a device of group '%s'".formatted(row.piece(), plan.referenceGroup()),
                     "See: holdfast backups");
         }
         // One compromised reference device would configure all devices of its kind.
@@ -185,18 +166,15 @@ public final class GroupRestorePlanner {
                             .formatted(client.get().name()),
                     "Name a time before it was stolen with --at, or enrol it and back it up again");
         }
-        return new ReferenceBackup(
-                row.piece(), client.get().name(), tag, Moment.of(row.backupTimeMicros()), revoked);
+        return new ReferenceBackup(row.piece(), client.get().name(), tag, Moment.of(row.backupTimeMicros()), revoked);
     }
 
-    private static List<Attester> attesters(
-            StateQueries queries, List<CatalogRecord> pieces, String operator) {
+    private static List<Attester> attesters(StateQueries queries, List<CatalogRecord> pieces, String operator) {
         List<Attester> attesters = new ArrayList<>();
         for (CatalogRecord row : pieces) {
-            String who = "Reference device " + queries.client(row.client()).orElseThrow().name();
-            attesters.add(
-                    Attester.of(
-                            PeerIdentity.AGENT_ROLE + "/" + row.client(), who, queries.state()));
+            String who = "Reference device "
+                    + queries.client(row.client()).orElseThrow().name();
+            attesters.add(Attester.of(PeerIdentity.AGENT_ROLE + "/" + row.client(), who, queries.state()));
         }
         String subject = PeerIdentity.OPERATOR_ROLE + "/" + operator;
         attesters.add(Attester.of(subject, "Operator " + operator, queries.state()));
@@ -219,15 +197,12 @@ public final class GroupRestorePlanner {
                     WireCodec.uuid(bytes.substring(0, ID_BYTES), "client id"),
                     Base64.getEncoder().encodeToString(bytes.substring(ID_BYTES).toByteArray()));
         }
-        List<Client> clients =
-                queries.clients().stream()
-                        .filter(c -> c.view().group().equals(plan.to()) && !c.view().retired())
-                        .toList();
-        if (clients.stream().noneMatch(c -> c.view().isDevice())
-                || clients.size() > GroupPlan.MOST_DEVICES) {
+        List<Client> clients = queries.clients().stream()
+                .filter(c -> c.view().group().equals(plan.to()) && !c.view().retired())
+                .toList();
+        if (clients.stream().noneMatch(c -> c.view().isDevice()) || clients.size() > GroupPlan.MOST_DEVICES) {
             throw refusal(
-                    "group '%s' has no device, or more than %s clients"
-                            .formatted(plan.to(), GroupPlan.MOST_DEVICES),
+                    "group '%s' has no device, or more than %s clients".formatted(plan.to(), GroupPlan.MOST_DEVICES),
                     "See: holdfast client list");
         }
         return clients.stream()
@@ -238,13 +213,11 @@ public final class GroupRestorePlanner {
     private static Device initialStatus(Client client, boolean dryRun, String pads) {
         Device device = new Device(client.id(), pads, DeviceResult.WAITING, "", 0, "");
         if (!client.view().isDevice()) {
-            return device.withResult(
-                    DeviceResult.SKIPPED, "It is not a device: its method is not 'settings'");
+            return device.withResult(DeviceResult.SKIPPED, "It is not a device: its method is not 'settings'");
         }
         return dryRun || !pads.isEmpty()
                 ? device
-                : device.withResult(
-                        DeviceResult.SKIPPED, "It had not joined when the request was signed");
+                : device.withResult(DeviceResult.SKIPPED, "It had not joined when the request was signed");
     }
 
     private static ApiException refusal(String reason, String advice) {

@@ -107,8 +107,7 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
                     subject,
                     who,
                     state.resources(Resource.Type.REVOCATION).stream()
-                            .flatMap(stored ->
-                                    RevocationResource.of(stored.resource()).line().stream())
+                            .flatMap(stored -> RevocationResource.of(stored.resource()).line().stream())
                             .filter(line -> line.subjects().contains(subject))
                             .count());
         }
@@ -128,12 +127,10 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
      * @param pads the job's key, wrapped for this device, in base64; empty once no longer needed
      * @param tag the tag that the device reported; empty until then
      */
-    public record Device(
-            UUID client, String pads, DeviceResult result, String tag, int tries, String message) {
+    public record Device(UUID client, String pads, DeviceResult result, String tag, int tries, String message) {
         /** Returns a copy with another result. A final result drops the pads. */
         public Device withResult(DeviceResult newResult, String newMessage) {
-            return new Device(
-                    client, newResult.isOpen() ? pads : "", newResult, tag, tries, newMessage);
+            return new Device(client, newResult.isOpen() ? pads : "", newResult, tag, tries, newMessage);
         }
 
         Device withAttemptCounted() {
@@ -153,11 +150,9 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
     public static List<GroupRestoreRecord> all(ClusterState state) {
         return state.resources(Resource.Type.GROUP_RESTORE).stream()
                 .flatMap(stored -> of(stored).stream())
-                .sorted(
-                        Comparator.comparingLong(
-                                        (GroupRestoreRecord job) -> job.terms.preparedMicros)
-                                .thenComparing(GroupRestoreRecord::id)
-                                .reversed())
+                .sorted(Comparator.comparingLong((GroupRestoreRecord job) -> job.terms.preparedMicros)
+                        .thenComparing(GroupRestoreRecord::id)
+                        .reversed())
                 .toList();
     }
 
@@ -170,22 +165,18 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
         String terms = resource.info().get(TERMS_KEY);
         return resource.type() != Resource.Type.GROUP_RESTORE || terms == null
                 ? Optional.empty()
-                : Optional.of(
-                        new GroupRestoreRecord(
-                                resource.id(),
-                                stored.version(),
-                                parseJson(terms, new TypeReference<Terms>() {}),
-                                parseJson(
-                                        resource.info().getOrDefault(PROGRESS_KEY, ""),
-                                        new TypeReference<Progress>() {})));
+                : Optional.of(new GroupRestoreRecord(
+                        resource.id(),
+                        stored.version(),
+                        parseJson(terms, new TypeReference<Terms>() {}),
+                        parseJson(resource.info().getOrDefault(PROGRESS_KEY, ""), new TypeReference<Progress>() {})));
     }
 
     private static <T> T parseJson(String text, TypeReference<T> type) {
         try {
             return ApiJson.read(text, type);
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException(
-                    "The cluster state has a group restore that cannot be read", e);
+            throw new IllegalStateException("The cluster state has a group restore that cannot be read", e);
         }
     }
 
@@ -196,8 +187,7 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
     /** Returns the name of an attester that was revoked since the job was prepared. */
     Optional<String> revokedAttester(ClusterState state) {
         return terms.vouching.stream()
-                .filter(one ->
-                        Attester.of(one.subject, one.who, state).revocations > one.revocations)
+                .filter(one -> Attester.of(one.subject, one.who, state).revocations > one.revocations)
                 .map(Attester::who)
                 .findFirst();
     }
@@ -242,9 +232,7 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
     /** Returns the command that stores one page of devices, with counts per result so that listings need not unpack it. */
     public StateCommand writePageCommand(int page, List<Device> allDevices) {
         List<Device> devices =
-                allDevices.subList(
-                        page * DEVICES_PER_PAGE,
-                        Math.min(allDevices.size(), (page + 1) * DEVICES_PER_PAGE));
+                allDevices.subList(page * DEVICES_PER_PAGE, Math.min(allDevices.size(), (page + 1) * DEVICES_PER_PAGE));
         Map<String, String> info = new TreeMap<>();
         devices.stream()
                 .collect(Collectors.groupingBy(Device::result, Collectors.counting()))
@@ -257,8 +245,7 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
         }
         info.put(DEVICES_KEY, Base64.getEncoder().encodeToString(packed.toByteArray()));
         return new StateCommand.PutResource(
-                StateResources.plain(
-                        pageId(page), id + "/" + page, Resource.Type.GROUP_RESTORE, info),
+                StateResources.plain(pageId(page), id + "/" + page, Resource.Type.GROUP_RESTORE, info),
                 StateCommand.ANY_VERSION);
     }
 
@@ -274,16 +261,14 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
                     new String(in.readNBytes(DEVICES_PER_PAGE << 12), StandardCharsets.UTF_8),
                     new TypeReference<List<Device>>() {});
         } catch (IOException e) {
-            throw new UncheckedIOException(
-                    "Page " + page.name() + " of a group restore cannot be read", e);
+            throw new UncheckedIOException("Page " + page.name() + " of a group restore cannot be read", e);
         }
     }
 
     /** Returns the commands that delete the job. Pages go first, so that none is orphaned. */
     public List<StateCommand> deleteCommands(ClusterState state) {
         return Stream.concat(storedPages(state).map(Resource::id), Stream.of(id))
-                .<StateCommand>map(
-                        one -> new StateCommand.DeleteResource(one, StateCommand.ANY_VERSION))
+                .<StateCommand>map(one -> new StateCommand.DeleteResource(one, StateCommand.ANY_VERSION))
                 .toList();
     }
 
@@ -297,11 +282,8 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
         storedPages(state)
                 .flatMap(page -> page.info().entrySet().stream())
                 .filter(field -> !field.getKey().equals(DEVICES_KEY))
-                .forEach(count ->
-                        counts.merge(
-                                DeviceResult.valueOf(count.getKey()),
-                                Integer.valueOf(count.getValue()),
-                                Integer::sum));
+                .forEach(count -> counts.merge(
+                        DeviceResult.valueOf(count.getKey()), Integer.valueOf(count.getValue()), Integer::sum));
         List<TagRule> rules = rules();
         return new GroupRestore(
                 id,

@@ -118,39 +118,34 @@ public final class GroupRestorer implements Runnable {
             SecurityAlarmSink alarms,
             Audit audit,
             InstantSource clock) {
-        ActiveSite site =
-                new ActiveSite() {
-                    @Override
-                    public ClusterState state() {
-                        return stateStore.state();
-                    }
+        ActiveSite site = new ActiveSite() {
+            @Override
+            public ClusterState state() {
+                return stateStore.state();
+            }
 
-                    @Override
-                    public void write(StateCommand command) {
-                        stateStore.submit(command);
-                    }
+            @Override
+            public void write(StateCommand command) {
+                stateStore.submit(command);
+            }
 
-                    @Override
-                    public boolean mayCommand() {
-                        return mayCommand.getAsBoolean();
-                    }
+            @Override
+            public boolean mayCommand() {
+                return mayCommand.getAsBoolean();
+            }
 
-                    @Override
-                    public Optional<String> saveSettings(UUID device, UUID groupRestore)
-                            throws InterruptedException {
-                        return undoCopier.saveSettings(device, groupRestore);
-                    }
+            @Override
+            public Optional<String> saveSettings(UUID device, UUID groupRestore) throws InterruptedException {
+                return undoCopier.saveSettings(device, groupRestore);
+            }
 
-                    @Override
-                    public SettingsPiece fetchPiece(UUID id) throws RemoteException {
-                        StateQueries queries = stateStore.queries();
-                        return DeviceSettingsJobRunner.fetch(
-                                rpcClients, queries, rpcClients.catalogRow(queries, id));
-                    }
-                };
-        return () ->
-                new GroupRestorer(
-                        site, DeviceConnection.grpcFactory(rpcClients), alarms, audit, clock);
+            @Override
+            public SettingsPiece fetchPiece(UUID id) throws RemoteException {
+                StateQueries queries = stateStore.queries();
+                return DeviceSettingsJobRunner.fetch(rpcClients, queries, rpcClients.catalogRow(queries, id));
+            }
+        };
+        return () -> new GroupRestorer(site, DeviceConnection.grpcFactory(rpcClients), alarms, audit, clock);
     }
 
     /** Advances all open jobs, oldest first. Blocks until their due passes are done. */
@@ -185,17 +180,11 @@ public final class GroupRestorer implements Runnable {
         if (revoked.isPresent()) {
             end(job, revoked.get() + " was revoked, and that has ended the job");
         } else if (job.state() == GroupState.CANCELLING || expired) {
-            end(
-                    job,
-                    expired
-                            ? "The request expired before its turn"
-                            : "The job was cancelled before its turn");
+            end(job, expired ? "The request expired before its turn" : "The job was cancelled before its turn");
         } else if (job.state() == GroupState.RUNNING) {
             if (!retrySchedules.containsKey(job.id())) {
-                site.write(
-                        job.updateCommand(
-                                new GroupRestoreRecord.Progress(
-                                        GroupState.RUNNING, job.progress().leaders() + 1, 0)));
+                site.write(job.updateCommand(new GroupRestoreRecord.Progress(
+                        GroupState.RUNNING, job.progress().leaders() + 1, 0)));
                 Instant now = clock.instant();
                 retrySchedules.put(
                         job.id(),
@@ -203,7 +192,10 @@ public final class GroupRestorer implements Runnable {
                                 now,
                                 Duration.ofSeconds(1),
                                 now.plusSeconds(job.terms().retrySeconds())));
-                LOG.info("Group restore {} of {} devices started", job.id(), job.terms().devices());
+                LOG.info(
+                        "Group restore {} of {} devices started",
+                        job.id(),
+                        job.terms().devices());
             }
             runPassIfDue(reload(job), Objects.requireNonNull(retrySchedules.get(job.id())));
         }
@@ -218,18 +210,13 @@ public final class GroupRestorer implements Runnable {
             return;
         }
         Instant now = clock.instant();
-        if (devices.stream().noneMatch(device -> device.result().isOpen())
-                || !now.isBefore(pace.deadline())) {
+        if (devices.stream().noneMatch(device -> device.result().isOpen()) || !now.isBefore(pace.deadline())) {
             end(reload(job), "");
             return;
         }
         Duration pause = Collections.min(List.of(pace.delay().multipliedBy(2), MAX_RETRY_DELAY));
         retrySchedules.put(
-                job.id(),
-                new Pace(
-                        Collections.min(List.of(now.plus(pause), pace.deadline())),
-                        pause,
-                        pace.deadline()));
+                job.id(), new Pace(Collections.min(List.of(now.plus(pause), pace.deadline())), pause, pace.deadline()));
     }
 
     private record Visited(int index, Device device) {}
@@ -239,20 +226,17 @@ public final class GroupRestorer implements Runnable {
      *
      * @return whether all were tried
      */
-    private boolean runPass(GroupRestoreRecord job, List<Device> devices)
-            throws InterruptedException {
-        DeviceRestoreSteps steps =
-                new DeviceRestoreSteps(
-                        job,
-                        job.terms().references().stream().map(this::loadReference).toList(),
-                        connectionFactory,
-                        site,
-                        alarms);
-        Deque<Integer> due =
-                IntStream.range(0, devices.size())
-                        .filter(index -> devices.get(index).result().isOpen())
-                        .boxed()
-                        .collect(Collectors.toCollection(ArrayDeque::new));
+    private boolean runPass(GroupRestoreRecord job, List<Device> devices) throws InterruptedException {
+        DeviceRestoreSteps steps = new DeviceRestoreSteps(
+                job,
+                job.terms().references().stream().map(this::loadReference).toList(),
+                connectionFactory,
+                site,
+                alarms);
+        Deque<Integer> due = IntStream.range(0, devices.size())
+                .filter(index -> devices.get(index).result().isOpen())
+                .boxed()
+                .collect(Collectors.toCollection(ArrayDeque::new));
         int revocations = revocationCount();
         if (job.revokedAttester(site.state()).isPresent()) {
             return false;
@@ -271,9 +255,7 @@ public final class GroupRestorer implements Runnable {
                     int index = due.removeFirst();
                     Device device = devices.get(index);
                     StateQueries queries = StateQueries.of(site.state());
-                    var _ =
-                            done.submit(() ->
-                                    new Visited(index, steps.attemptRestore(queries, device)));
+                    var _ = done.submit(() -> new Visited(index, steps.attemptRestore(queries, device)));
                     inFlight++;
                 }
                 if (inFlight == 0) {
@@ -293,8 +275,7 @@ public final class GroupRestorer implements Runnable {
                 }
             }
         } catch (ExecutionException e) {
-            throw new IllegalStateException(
-                    "A device of group restore " + job.id() + " cannot be tried", e.getCause());
+            throw new IllegalStateException("A device of group restore " + job.id() + " cannot be tried", e.getCause());
         } finally {
             executor.shutdownNow();
         }
@@ -345,71 +326,54 @@ public final class GroupRestorer implements Runnable {
         }
         // This leader knows everything that was sent only if no other leader worked on the job.
         boolean resultsMayBeLost =
-                !job.terms().dryRun()
-                        && job.progress().leaders()
-                                > (retrySchedules.containsKey(job.id()) ? 1 : 0);
+                !job.terms().dryRun() && job.progress().leaders() > (retrySchedules.containsKey(job.id()) ? 1 : 0);
         List<Device> before = job.devices(site.state());
-        List<Device> devices =
-                before.stream()
-                        .map(device -> withFinalResult(device, untriedMessage, resultsMayBeLost))
-                        .toList();
+        List<Device> devices = before.stream()
+                .map(device -> withFinalResult(device, untriedMessage, resultsMayBeLost))
+                .toList();
         BitSet changed = new BitSet();
         IntStream.range(0, devices.size())
                 .filter(index -> !devices.get(index).equals(before.get(index)))
                 .forEach(index -> changed.set(index / GroupRestoreRecord.DEVICES_PER_PAGE));
         writePages(job, devices, changed);
-        GroupState state =
-                job.state() != GroupState.RUNNING
-                        ? GroupState.CANCELLED
-                        : devices.stream().allMatch(device -> device.result().isGood())
-                                ? GroupState.COMPLETE
-                                : GroupState.INCOMPLETE;
-        site.write(
-                job.updateCommand(
-                        new GroupRestoreRecord.Progress(
-                                state, job.progress().leaders(), Micros.now(clock))));
+        GroupState state = job.state() != GroupState.RUNNING
+                ? GroupState.CANCELLED
+                : devices.stream().allMatch(device -> device.result().isGood())
+                        ? GroupState.COMPLETE
+                        : GroupState.INCOMPLETE;
+        site.write(job.updateCommand(
+                new GroupRestoreRecord.Progress(state, job.progress().leaders(), Micros.now(clock))));
         retrySchedules.remove(job.id());
         auditOutcome(reload(job).toView(site.state(), false));
         GroupRestoreRecord.all(site.state()).stream()
-                .filter(old ->
-                        old.state().hasEnded() && old.terms().dryRun() == job.terms().dryRun())
+                .filter(old -> old.state().hasEnded()
+                        && old.terms().dryRun() == job.terms().dryRun())
                 .skip(MAX_ENDED_JOBS)
                 .forEach(old -> old.deleteCommands(site.state()).forEach(site::write));
     }
 
-    private static Device withFinalResult(
-            Device device, String untriedMessage, boolean resultsMayBeLost) {
+    private static Device withFinalResult(Device device, String untriedMessage, boolean resultsMayBeLost) {
         String why = device.message().isEmpty() ? untriedMessage : device.message();
-        Device last =
-                !device.result().isOpen()
-                        ? device
-                        : resultsMayBeLost
-                                ? device.withResult(DeviceResult.UNKNOWN, why)
-                                : device.result() != DeviceResult.WAITING
-                                        ? device
-                                        : device.withResult(
-                                                device.tries() == 0
-                                                        ? DeviceResult.SKIPPED
-                                                        : DeviceResult.FAILED,
-                                                why);
+        Device last = !device.result().isOpen()
+                ? device
+                : resultsMayBeLost
+                        ? device.withResult(DeviceResult.UNKNOWN, why)
+                        : device.result() != DeviceResult.WAITING
+                                ? device
+                                : device.withResult(
+                                        device.tries() == 0 ? DeviceResult.SKIPPED : DeviceResult.FAILED, why);
         return last.withoutPads();
     }
 
     private void auditOutcome(GroupRestore job) {
         String detail =
-                "%s %s is %s: %s"
-                        .formatted(
-                                job.dryRun() ? "dry run" : "job",
-                                job.id(),
-                                job.state(),
-                                job.summary());
+                "%s %s is %s: %s".formatted(job.dryRun() ? "dry run" : "job", job.id(), job.state(), job.summary());
         LOG.info("Group restore to {}: {}", LogSanitizer.of(job.to()), detail);
-        audit.note(
-                new Deed(
-                        job.by(),
-                        "end group restore",
-                        job.to(),
-                        job.state() == GroupState.COMPLETE ? Deed.Result.DONE : Deed.Result.FAILED,
-                        detail));
+        audit.note(new Deed(
+                job.by(),
+                "end group restore",
+                job.to(),
+                job.state() == GroupState.COMPLETE ? Deed.Result.DONE : Deed.Result.FAILED,
+                detail));
     }
 }

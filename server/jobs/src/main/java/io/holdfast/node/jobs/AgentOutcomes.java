@@ -21,10 +21,7 @@ final class AgentOutcomes {
     /** Puts a message before the outcome's own. */
     static Outcome withNote(Outcome outcome, String message) {
         return outcome.toBuilder()
-                .setMessage(
-                        outcome.getMessage().isEmpty()
-                                ? message
-                                : message + ". " + outcome.getMessage())
+                .setMessage(outcome.getMessage().isEmpty() ? message : message + ". " + outcome.getMessage())
                 .build();
     }
 }

@@ -26,7 +26,9 @@ final class AgentReportQuota {
     private AgentReportQuota() {}
 
     static boolean isUsedUp(ClusterState state, UUID client) {
-        return state.jobsOf(client).stream().mapToLong(AgentReportQuota::reportLength).sum()
+        return state.jobsOf(client).stream()
+                        .mapToLong(AgentReportQuota::reportLength)
+                        .sum()
                 > MAX_CHARS_PER_CLIENT;
     }
 
@@ -49,12 +51,9 @@ final class AgentReportQuota {
             }
             return field.equals(JobRecord.MISSING_SOURCES_KEY)
                     ? MissingSourceDetector.sources(job).stream()
-                            .filter(source ->
-                                    lines.lines()
-                                            .anyMatch(path -> ClientResource.isIn(path, source)))
+                            .filter(source -> lines.lines().anyMatch(path -> ClientResource.isIn(path, source)))
                             .collect(Collectors.joining("\n"))
-                    : lines.substring(
-                            0, Math.max(0, lines.lastIndexOf('\n', TRUNCATED_FIELD_CHARS)));
+                    : lines.substring(0, Math.max(0, lines.lastIndexOf('\n', TRUNCATED_FIELD_CHARS)));
         });
         return truncated;
     }

@@ -48,13 +48,11 @@ public final class AgentReportTruncator {
         String message = quoted(error.getMessage());
         return switch (error) {
             case RemoteException.Refused refused ->
-                    new RemoteException.Refused(refused.code(), message, "", null, cause);
-            case RemoteException.Unavailable unavailable when unavailable.fromServer() ->
-                    new RemoteException.Unavailable(message, cause);
-            case RemoteException.Unavailable _ ->
-                    new RemoteException.Unavailable(noAnswerMessage(error), cause);
-            case RemoteException.Unknown _ ->
-                    new RemoteException.Unknown(noAnswerMessage(error), cause);
+                new RemoteException.Refused(refused.code(), message, "", null, cause);
+            case RemoteException.Unavailable unavailable
+            when unavailable.fromServer() -> new RemoteException.Unavailable(message, cause);
+            case RemoteException.Unavailable _ -> new RemoteException.Unavailable(noAnswerMessage(error), cause);
+            case RemoteException.Unknown _ -> new RemoteException.Unknown(noAnswerMessage(error), cause);
         };
     }
 
@@ -146,8 +144,8 @@ public final class AgentReportTruncator {
     private static List<String> limitMountPoints(List<String> paths) {
         return paths.stream()
                 .limit(MAX_MOUNT_POINTS)
-                .filter(path ->
-                        path.length() <= Identifier.MAX_CHARS && LogSanitizer.of(path).equals(path))
+                .filter(path -> path.length() <= Identifier.MAX_CHARS
+                        && LogSanitizer.of(path).equals(path))
                 .toList();
     }
 

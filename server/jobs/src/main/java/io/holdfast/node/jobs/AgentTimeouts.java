@@ -66,20 +66,16 @@ final class AgentTimeouts {
     /** Returns the job's outcome if a timeout has expired. */
     synchronized Optional<Verdict> verdictIfExpired(long nowNanos) {
         if (stopReason != null && nowNanos - stopRequestedNanos > STOP_TIMEOUT.toNanos()) {
-            return Optional.of(
-                    new Verdict(
-                            stopReason == CancelRequest.Reason.CHECKPOINT
-                                    ? JobState.CHECKPOINTED
-                                    : JobState.CANCELLED,
-                            "The agent did not confirm within %s s that it has stopped: it may still be running. Its further results for this job are ignored"
-                                    .formatted(STOP_TIMEOUT.toSeconds())));
+            return Optional.of(new Verdict(
+                    stopReason == CancelRequest.Reason.CHECKPOINT ? JobState.CHECKPOINTED : JobState.CANCELLED,
+                    "The agent did not confirm within %s s that it has stopped: it may still be running. Its further results for this job are ignored"
+                            .formatted(STOP_TIMEOUT.toSeconds())));
         }
         if (connected && nowNanos - lastContactNanos > SILENCE_TIMEOUT.toNanos()) {
-            return Optional.of(
-                    new Verdict(
-                            JobState.FAILED,
-                            "The agent has not reported for %s min. Check its machine and its log, then run the job again"
-                                    .formatted(SILENCE_TIMEOUT.toMinutes())));
+            return Optional.of(new Verdict(
+                    JobState.FAILED,
+                    "The agent has not reported for %s min. Check its machine and its log, then run the job again"
+                            .formatted(SILENCE_TIMEOUT.toMinutes())));
         }
         return Optional.empty();
     }

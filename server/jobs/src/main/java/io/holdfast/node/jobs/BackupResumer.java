@@ -28,9 +28,7 @@ public final class BackupResumer {
 
     /** @param ackPolicyCheck throws an ApiException if the ack policy currently forbids a client's backup */
     public BackupResumer(
-            ClusterStateStore stateStore,
-            JobRunner jobRunner,
-            BiConsumer<StateQueries, Client> ackPolicyCheck) {
+            ClusterStateStore stateStore, JobRunner jobRunner, BiConsumer<StateQueries, Client> ackPolicyCheck) {
         this.stateStore = stateStore;
         this.jobRunner = jobRunner;
         this.ackPolicyCheck = ackPolicyCheck;

@@ -32,26 +32,21 @@ final class BasePieceLookup {
      * Blocks.
      */
     static TicketBody.Builder addBasePieces(
-            TicketBody.Builder ticket,
-            StateQueries queries,
-            NodeRpcClients rpcClients,
-            UUID client) {
+            TicketBody.Builder ticket, StateQueries queries, NodeRpcClients rpcClients, UUID client) {
         ClusterState state = queries.state();
         if (state.lastGoodBackupMicros(client).isEmpty()
                 || state.jobsOf(client).stream().anyMatch(JobRecord::isGoodBackup)) {
             return ticket;
         }
         try {
-            List<ChunkId> headers =
-                    new MergedCatalogReader(rpcClients, queries, state.epoch().site())
-                            .history(client)
-                            .filter(row ->
-                                    state.expiry(row.piece()).isEmpty()
-                                            && BackupQuery.UNDATED.matches(
-                                                    BackupFacts.of(row.record())))
-                            .limit(MAX_BASE_PIECES)
-                            .map(CatalogRow::header)
-                            .toList();
+            List<ChunkId> headers = new MergedCatalogReader(
+                            rpcClients, queries, state.epoch().site())
+                    .history(client)
+                    .filter(row -> state.expiry(row.piece()).isEmpty()
+                            && BackupQuery.UNDATED.matches(BackupFacts.of(row.record())))
+                    .limit(MAX_BASE_PIECES)
+                    .map(CatalogRow::header)
+                    .toList();
             return ticket.setPieces(ticket.getPieces().concat(WireCodec.bytes(headers)));
         } catch (ApiException e) {
             LOG.warn("The backup of client {} sends everything again: {}", client, e.getMessage());

@@ -29,30 +29,25 @@ public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
                 .rules()
                 .quota()
                 .or(() -> queries.policy(client).quota())
-                .filter(bytes -> bytes != PolicyResource.NO_QUOTA && !client.view().isDevice());
+                .filter(bytes ->
+                        bytes != PolicyResource.NO_QUOTA && !client.view().isDevice());
     }
 
     /** Returns a client's quota and usage at the given time; empty if it has no quota. */
-    public static Optional<ClientUploadQuota> of(
-            StateQueries queries, Client client, long nowMicros) {
+    public static Optional<ClientUploadQuota> of(StateQueries queries, Client client, long nowMicros) {
         long since = nowMicros - Micros.of(PERIOD);
         return limit(queries, client)
-                .map(limit ->
-                        new ClientUploadQuota(
-                                limit,
-                                queries.state().jobsOf(client.id()).stream()
-                                        .filter(job -> job.isBackup() && job.endedMicros() > since)
-                                        .mapToLong(job -> job.totals().bytesStored())
-                                        .reduce(
-                                                0,
-                                                (sum, more) ->
-                                                        AgentReportTruncator.clampCount(
-                                                                sum + more)),
-                                queries.state()
-                                        .jobHistoryStart()
-                                        .map(JobRecord::openedMicros)
-                                        .filter(kept -> kept > since)
-                                        .orElse(since)));
+                .map(limit -> new ClientUploadQuota(
+                        limit,
+                        queries.state().jobsOf(client.id()).stream()
+                                .filter(job -> job.isBackup() && job.endedMicros() > since)
+                                .mapToLong(job -> job.totals().bytesStored())
+                                .reduce(0, (sum, more) -> AgentReportTruncator.clampCount(sum + more)),
+                        queries.state()
+                                .jobHistoryStart()
+                                .map(JobRecord::openedMicros)
+                                .filter(kept -> kept > since)
+                                .orElse(since)));
     }
 
     /**
@@ -65,8 +60,7 @@ public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
             throw ApiException.refused(
                     "Client %s has used up its quota: it has sent %s within 30 days, and may send %s"
                             .formatted(client, Sizes.of(sent), Sizes.of(limit)),
-                    "If that is expected, raise it: holdfast client set %s --quota SIZE"
-                            .formatted(client));
+                    "If that is expected, raise it: holdfast client set %s --quota SIZE".formatted(client));
         }
         return limit - sent;
     }

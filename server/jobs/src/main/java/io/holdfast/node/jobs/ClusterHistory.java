@@ -47,20 +47,18 @@ public record ClusterHistory(
 
     @Override
     public Optional<Instant> jobEnd(StoredBackup backup) {
-        return JobPlanner.findBackupJob(state, backup.id())
-                .map(job -> Micros.toInstant(job.endedMicros()));
+        return JobPlanner.findBackupJob(state, backup.id()).map(job -> Micros.toInstant(job.endedMicros()));
     }
 
     @Override
     public Optional<Service> serviceAt(String source, long micros) {
         MachinesInService machines = MachinesInService.of(state, client);
-        return Optional.of(
-                new Service(
-                        machines.machineAt(source, micros),
-                        machines.lastChange(source, micros)
-                                .map(MachinesInService.Change::fromMicros)
-                                .orElse(0L),
-                        machines.endOfService(source, micros)));
+        return Optional.of(new Service(
+                machines.machineAt(source, micros),
+                machines.lastChange(source, micros)
+                        .map(MachinesInService.Change::fromMicros)
+                        .orElse(0L),
+                machines.endOfService(source, micros)));
     }
 
     @Override
@@ -70,7 +68,9 @@ public record ClusterHistory(
                         .filter(job -> job.state() == JobState.OPEN && shipsWalOf(job, server))
                         .map(job -> new Shipper(job.id(), job.openedMicros()))
                         .toList(),
-                walStatus.get().stream().filter(wal -> wal.source().equals(server)).findFirst());
+                walStatus.get().stream()
+                        .filter(wal -> wal.source().equals(server))
+                        .findFirst());
     }
 
     /** Whether a job ships the WAL of a source, such as {@code pgbase://main}. */

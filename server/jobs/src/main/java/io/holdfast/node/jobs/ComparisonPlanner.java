@@ -33,32 +33,22 @@ record ComparisonPlanner(StateQueries queries, NodeRpcClients rpcClients, JobRec
             return;
         }
         List<String> unconfirmed = JobMachine.unconfirmedSources(queries, backup);
-        List<JobRecord> known =
-                JobOrderFactory.baseJobs(queries.state(), backup)
-                        .filter(job -> job.row().isPresent())
-                        .toList();
-        List<JobRecord> ownSinceTakeover =
-                known.stream()
-                        .filter(job ->
-                                job.epoch().equals(backup.epoch())
-                                        && JobMachine.isOnOtherMachine(job)
-                                                == JobMachine.isOnOtherMachine(backup))
-                        .toList();
+        List<JobRecord> known = JobOrderFactory.baseJobs(queries.state(), backup)
+                .filter(job -> job.row().isPresent())
+                .toList();
+        List<JobRecord> ownSinceTakeover = known.stream()
+                .filter(job -> job.epoch().equals(backup.epoch())
+                        && JobMachine.isOnOtherMachine(job) == JobMachine.isOnOtherMachine(backup))
+                .toList();
         // The differences between two machines are no sign of ransomware.
-        Stream<JobRecord> confirmed =
-                known.stream()
-                        .filter(job -> !BackupFactsReader.isUnconfirmed(queries.state(), job))
-                        .sorted(Comparator.comparingLong(JobMachine::backupTimeMicros).reversed());
-        order.setPredecessors(
-                WireCodec.bytes(
-                        Stream.concat(
-                                        unconfirmed.isEmpty()
-                                                ? Stream.empty()
-                                                : ownSinceTakeover.stream(),
-                                        confirmed)
-                                .map(job -> job.pieceHeader().orElseThrow())
-                                .distinct()
-                                .toList()));
+        Stream<JobRecord> confirmed = known.stream()
+                .filter(job -> !BackupFactsReader.isUnconfirmed(queries.state(), job))
+                .sorted(Comparator.comparingLong(JobMachine::backupTimeMicros).reversed());
+        order.setPredecessors(WireCodec.bytes(
+                Stream.concat(unconfirmed.isEmpty() ? Stream.empty() : ownSinceTakeover.stream(), confirmed)
+                        .map(job -> job.pieceHeader().orElseThrow())
+                        .distinct()
+                        .toList()));
         if (JobMachine.isOnOtherMachine(backup) || unconfirmed.isEmpty()) {
             return;
         }
@@ -79,24 +69,20 @@ record ComparisonPlanner(StateQueries queries, NodeRpcClients rpcClients, JobRec
     /** Ignores backups from before the takeover while a backup of the other machine runs, since that may hold newer data. */
     private List<ConfirmedBackups.Baseline> baselines(List<String> sources) {
         boolean otherRuns = OtherMachineBackups.isRunning(queries.state(), backup.client());
-        Site machine = JobMachine.siteOf(backup, JobPlanner.clientOf(queries, backup).view());
+        Site machine =
+                JobMachine.siteOf(backup, JobPlanner.clientOf(queries, backup).view());
         try {
-            ConfirmedBackups confirmed =
-                    ConfirmedBackups.read(queries, rpcClients, backup.client());
+            ConfirmedBackups confirmed = ConfirmedBackups.read(queries, rpcClients, backup.client());
             return sources.stream()
                     .flatMap(source -> confirmed.otherMachineBaselines(source, machine).stream())
-                    .filter(last ->
-                            !otherRuns
-                                    || backup.epoch()
-                                            .toString()
-                                            .equals(last.facts().fields().get("epoch")))
+                    .filter(last -> !otherRuns
+                            || backup.epoch()
+                                    .toString()
+                                    .equals(last.facts().fields().get("epoch")))
                     .limit(ClientResource.MOST_SOURCES)
                     .toList();
         } catch (ApiException e) {
-            LOG.warn(
-                    "Job {} is not compared with the other machine: {}",
-                    backup.id(),
-                    e.getMessage());
+            LOG.warn("Job {} is not compared with the other machine: {}", backup.id(), e.getMessage());
             return List.of();
         }
     }

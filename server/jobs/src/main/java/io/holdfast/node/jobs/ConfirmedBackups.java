@@ -36,11 +36,10 @@ final class ConfirmedBackups {
 
     ConfirmedBackups(ClusterState state, UUID client, Stream<CatalogRow> rows) {
         machines = MachinesInService.of(state, client);
-        newestFirst =
-                rows.map(row -> new Backup(row.header(), BackupFactsReader.of(state, row.record())))
-                        .filter(backup -> !backup.facts().isLog() && !backup.facts().isEnding())
-                        .sorted(Comparator.comparingLong(backup -> -backup.facts().timeMicros()))
-                        .toList();
+        newestFirst = rows.map(row -> new Backup(row.header(), BackupFactsReader.of(state, row.record())))
+                .filter(backup -> !backup.facts().isLog() && !backup.facts().isEnding())
+                .sorted(Comparator.comparingLong(backup -> -backup.facts().timeMicros()))
+                .toList();
     }
 
     /**
@@ -49,8 +48,7 @@ final class ConfirmedBackups {
      * @throws ApiException if no catalog can tell
      */
     static ConfirmedBackups read(StateQueries queries, NodeRpcClients rpcClients, UUID client) {
-        MergedCatalogReader catalogs =
-                new MergedCatalogReader(rpcClients, queries, queries.activeSite());
+        MergedCatalogReader catalogs = new MergedCatalogReader(rpcClients, queries, queries.activeSite());
         return new ConfirmedBackups(
                 queries.state(),
                 client,
@@ -62,11 +60,10 @@ final class ConfirmedBackups {
     /** Returns the parts of a source whose last confirmed backup came from the client's other machine, or from one that this has replaced. */
     List<Baseline> otherMachineBaselines(String source, Site machine) {
         return baselines(source).values().stream()
-                .filter(last ->
-                        !last.facts().isOf(machine)
-                                || machines.firstReplacement(
-                                                last.path(), machine, last.facts().timeMicros())
-                                        != Long.MAX_VALUE)
+                .filter(last -> !last.facts().isOf(machine)
+                        || machines.firstReplacement(
+                                        last.path(), machine, last.facts().timeMicros())
+                                != Long.MAX_VALUE)
                 .toList();
     }
 

@@ -33,36 +33,28 @@ public final class DedupDomainMoveSender {
      * up.
      */
     public static boolean waitsForDr(ClusterState state, Resource client) {
-        return DedupDomainMoveFields.isPending(client)
-                && state.epoch().site() == Site.LOCAL
-                && !state.hasOneSite();
+        return DedupDomainMoveFields.isPending(client) && state.epoch().site() == Site.LOCAL && !state.hasOneSite();
     }
 
     /** Returns the client's newest move, if it is not withheld and leads to the client's configured domain. */
     public static Optional<DomainMove> deliverableMove(StateQueries queries, Resource client) {
         return DedupDomainMoveFields.latestMove(client)
                 .filter(_ -> !waitsForDr(queries.state(), client))
-                .filter(move ->
-                        queries.client(client.id())
-                                .map(known -> WireCodec.bytes(queries.domainKey(known).domain()))
-                                .equals(
-                                        Optional.of(
-                                                DomainMoveOrderCrypto.terms(move).getDomain())));
+                .filter(move -> queries.client(client.id())
+                        .map(known -> WireCodec.bytes(queries.domainKey(known).domain()))
+                        .equals(Optional.of(DomainMoveOrderCrypto.terms(move).getDomain())));
     }
 
     /** Returns an error with advice if the reply shows that the agent still has the old domain's key; empty if it has moved. */
-    public static Optional<ApiException> failureOf(
-            Resource client, Site site, DomainMove move, TellReply reply) {
+    public static Optional<ApiException> failureOf(Resource client, Site site, DomainMove move, TellReply reply) {
         String enrol = "holdfast client enrol " + client.name() + " --site " + site.word();
-        String behind =
-                "The agent of %s lacks the key of dedup domain %s, and makes no backup: "
-                        .formatted(client.name(), ClientResource.of(client).domainKey());
+        String behind = "The agent of %s lacks the key of dedup domain %s, and makes no backup: "
+                .formatted(client.name(), ClientResource.of(client).domainKey());
         return reply.getDomain().equals(DomainMoveOrderCrypto.terms(move).getDomain())
                 ? Optional.empty()
-                : Optional.of(
-                        ApiException.refused(
-                                behind + AgentReportTruncator.truncateLine(reply.getMoveRefused()),
-                                "Give it the key with: " + enrol));
+                : Optional.of(ApiException.refused(
+                        behind + AgentReportTruncator.truncateLine(reply.getMoveRefused()),
+                        "Give it the key with: " + enrol));
     }
 
     /**
@@ -73,11 +65,10 @@ public final class DedupDomainMoveSender {
      */
     static void deliverBeforeJob(JobRecord job, StateQueries queries, NodeRpcClients rpcClients)
             throws RemoteException {
-        Optional<Resource> client =
-                queries.state()
-                        .resource(job.client())
-                        .map(r -> r.resource())
-                        .filter(_ -> job.isBackup() || job.isRestore());
+        Optional<Resource> client = queries.state()
+                .resource(job.client())
+                .map(r -> r.resource())
+                .filter(_ -> job.isBackup() || job.isRestore());
         if (job.isBackup() && client.isPresent() && waitsForDr(queries.state(), client.get())) {
             throw ApiException.refused(
                     "Client " + client.get().name() + " makes no backup until DR has its new key",
@@ -89,21 +80,16 @@ public final class DedupDomainMoveSender {
         }
         TellReply reply;
         try {
-            reply =
-                    CertificatesGrpc.newBlockingStub(
-                                    rpcClients
-                                            .agent(JobPlanner.agentOf(queries, job), job.client())
-                                            .getChannel())
-                            .withMaxInboundMessageSize(CertificateChainParser.MAX_RESPONSE_BYTES)
-                            .withDeadlineAfter(RPC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                            .tell(TellRequest.newBuilder().setMove(move.get()).build());
+            reply = CertificatesGrpc.newBlockingStub(rpcClients
+                            .agent(JobPlanner.agentOf(queries, job), job.client())
+                            .getChannel())
+                    .withMaxInboundMessageSize(CertificateChainParser.MAX_RESPONSE_BYTES)
+                    .withDeadlineAfter(RPC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .tell(TellRequest.newBuilder().setMove(move.get()).build());
         } catch (StatusRuntimeException e) {
             throw AgentReportTruncator.wrapError(e);
         }
-        Site site =
-                ClientResource.of(client.orElseThrow()).drAddress().isPresent()
-                        ? queries.activeSite()
-                        : Site.LOCAL;
+        Site site = ClientResource.of(client.orElseThrow()).drAddress().isPresent() ? queries.activeSite() : Site.LOCAL;
         Optional<ApiException> failure = failureOf(client.orElseThrow(), site, move.get(), reply);
         if (failure.isPresent() && job.isBackup()) {
             throw failure.get();

@@ -33,8 +33,7 @@ public interface DeviceConnection extends AutoCloseable {
 
     /** Returns a factory of gRPC connections. They are not pooled, because a node cannot keep thousands open. */
     static Factory grpcFactory(NodeRpcClients rpcClients) {
-        return (address, client) ->
-                new Grpc(rpcClients, rpcClients.newAgentChannel(address, client));
+        return (address, client) -> new Grpc(rpcClients, rpcClients.newAgentChannel(address, client));
     }
 
     /** The gRPC implementation. */
@@ -54,8 +53,7 @@ public interface DeviceConnection extends AutoCloseable {
         }
 
         @Override
-        public WriteSettingsReply write(WriteSettingsRequest.Builder request)
-                throws RemoteException {
+        public WriteSettingsReply write(WriteSettingsRequest.Builder request) throws RemoteException {
             try {
                 return stub(SETTINGS_TIMEOUT)
                         .write(request.setContext(rpcClients.context()).build());

@@ -57,10 +57,7 @@ public final class DeviceSettingsJobRunner {
     private final JobProgressTracker progressTracker;
     private final SecurityAlarmSink alarms;
 
-    DeviceSettingsJobRunner(
-            NodeRpcClients rpcClients,
-            JobProgressTracker progressTracker,
-            SecurityAlarmSink alarms) {
+    DeviceSettingsJobRunner(NodeRpcClients rpcClients, JobProgressTracker progressTracker, SecurityAlarmSink alarms) {
         this.rpcClients = rpcClients;
         this.connectionFactory = DeviceConnection.grpcFactory(rpcClients);
         this.progressTracker = progressTracker;
@@ -69,8 +66,7 @@ public final class DeviceSettingsJobRunner {
 
     static boolean isSettingsJob(JobRecord job) {
         Job.Pair pair = job.job().pairs().getFirst();
-        return SettingsPieceCodec.isSettingsIdentifier(
-                job.isBackup() ? pair.input() : pair.output());
+        return SettingsPieceCodec.isSettingsIdentifier(job.isBackup() ? pair.input() : pair.output());
     }
 
     /**
@@ -79,30 +75,25 @@ public final class DeviceSettingsJobRunner {
      * @throws RemoteException if the device refuses or is unreachable, or this node's epoch is stale
      */
     Outcome run(StateQueries queries, JobRecord job) throws RemoteException {
-        try (DeviceConnection connection =
-                connectionFactory.connect(JobPlanner.agentOf(queries, job), job.client())) {
-            return job.isBackup()
-                    ? backUp(queries, job, connection)
-                    : restore(queries, job, connection);
+        try (DeviceConnection connection = connectionFactory.connect(JobPlanner.agentOf(queries, job), job.client())) {
+            return job.isBackup() ? backUp(queries, job, connection) : restore(queries, job, connection);
         }
     }
 
     /** Rejects a parameter that the job would ignore, or that contradicts its piece. */
     private static void requireSupportedParams(Identifier identifier, CatalogRecord piece) {
-        for (Identifier.Param param : identifier.params().subList(1, identifier.params().size())) {
-            boolean supported =
-                    switch (param) {
-                        case Identifier.Param.KeyValue(String key, String value)
-                                when key.equals("catalog") ->
-                                value.equals(piece.originCatalog());
-                        case Identifier.Param.KeyValue(String key, String value)
-                                when key.equals("piece") ->
-                                value.equals(piece.piece().toString());
-                        case Identifier.Param.KeyValue _ -> false;
-                        case Identifier.Param.Positional(String word) ->
-                                identifier.method().equals("WRITE")
-                                        && List.of("dry-run", "overwrite").contains(word);
-                    };
+        for (Identifier.Param param :
+                identifier.params().subList(1, identifier.params().size())) {
+            boolean supported = switch (param) {
+                case Identifier.Param.KeyValue(String key, String value)
+                when key.equals("catalog") -> value.equals(piece.originCatalog());
+                case Identifier.Param.KeyValue(String key, String value)
+                when key.equals("piece") -> value.equals(piece.piece().toString());
+                case Identifier.Param.KeyValue _ -> false;
+                case Identifier.Param.Positional(String word) ->
+                    identifier.method().equals("WRITE")
+                            && List.of("dry-run", "overwrite").contains(word);
+            };
             if (!supported) {
                 throw ApiException.usage(
                         "Refused %s: settings are read and replaced as a whole, and '%s' does not fit that"
@@ -113,21 +104,17 @@ public final class DeviceSettingsJobRunner {
         }
     }
 
-    private Outcome backUp(StateQueries queries, JobRecord job, DeviceConnection connection)
-            throws RemoteException {
+    private Outcome backUp(StateQueries queries, JobRecord job, DeviceConnection connection) throws RemoteException {
         JobOrder order = JobOrderFactory.backupOrder(queries, job, rpcClients.context());
-        CatalogRecord ordered =
-                WireCodec.record(
-                        JobPlanner.pieceOf(job.job()).orElseThrow(), order.getBackup().getFields());
+        CatalogRecord ordered = WireCodec.record(
+                JobPlanner.pieceOf(job.job()).orElseThrow(), order.getBackup().getFields());
         requireSupportedParams(Identifier.parse(order.getInput()), ordered);
         progressTracker.attach(job.id(), order.getInput(), order.getOutput());
-        ReadSettingsReply reply =
-                connection.read(
-                        ReadSettingsRequest.newBuilder()
-                                .setIdentifier(order.getInput())
-                                .setJob(order.getJob())
-                                .setPiece(order.getBackup().getPiece())
-                                .setFields(order.getBackup().getFields()));
+        ReadSettingsReply reply = connection.read(ReadSettingsRequest.newBuilder()
+                .setIdentifier(order.getInput())
+                .setJob(order.getJob())
+                .setPiece(order.getBackup().getPiece())
+                .setFields(order.getBackup().getFields()));
         Client client = JobPlanner.clientOf(queries, job);
 
         Optional<String> tagProblem = findTagProblem(client.view(), reply.getTag());
@@ -136,13 +123,12 @@ public final class DeviceSettingsJobRunner {
         }
         PieceHeader header;
         try {
-            header =
-                    SettingsPieceCodec.requireMatchesOrder(
-                            reply.getPiece(),
-                            reply.getTag(),
-                            ordered,
-                            job.id(),
-                            queries.domainKey(client).domain());
+            header = SettingsPieceCodec.requireMatchesOrder(
+                    reply.getPiece(),
+                    reply.getTag(),
+                    ordered,
+                    job.id(),
+                    queries.domainKey(client).domain());
         } catch (StoreException.Corrupt e) {
             return failWithAlarm(
                     client,
@@ -157,19 +143,19 @@ public final class DeviceSettingsJobRunner {
         }
         long bytes = header.record().sizeBytes();
         progressTracker.appendLog(
-                job.id(), LogLine.newBuilder().setPath("tag").setMessage(reply.getTag()).build());
+                job.id(),
+                LogLine.newBuilder().setPath("tag").setMessage(reply.getTag()).build());
         return Outcome.newBuilder()
                 .setState(Outcome.State.COMPLETED)
                 .setPieceHeader(WireCodec.bytes(header.id()))
                 .setRoot(WireCodec.bytes(header.root()))
                 .setSourceBytes(bytes)
                 .setFilesTotal(1)
-                .setTotals(
-                        Progress.newBuilder()
-                                .setFiles(1)
-                                .setBytesRead(bytes)
-                                .setBytesNew(bytes)
-                                .setBytesStored(reply.getPiece().getSerializedSize()))
+                .setTotals(Progress.newBuilder()
+                        .setFiles(1)
+                        .setBytesRead(bytes)
+                        .setBytesNew(bytes)
+                        .setBytesStored(reply.getPiece().getSerializedSize()))
                 .build();
     }
 
@@ -182,14 +168,15 @@ public final class DeviceSettingsJobRunner {
         }
         return client.tag()
                 .filter(recorded -> !recorded.equals(tag))
-                .map(recorded ->
-                        "The device reports the tag '%s', but '%s' is configured"
-                                .formatted(tag, recorded));
+                .map(recorded -> "The device reports the tag '%s', but '%s' is configured".formatted(tag, recorded));
     }
 
     private Outcome failWithAlarm(Client client, String message) {
         alarms.raise("client " + client.name(), SecurityAlarmSink.FALSE_REPORT, message);
-        return Outcome.newBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
+        return Outcome.newBuilder()
+                .setState(Outcome.State.FAILED)
+                .setMessage(message)
+                .build();
     }
 
     /** Converts a storage or catalog error to a failed outcome. Rethrows a refusal for a stale epoch. */
@@ -199,21 +186,17 @@ public final class DeviceSettingsJobRunner {
         }
         return Outcome.newBuilder()
                 .setState(Outcome.State.FAILED)
-                .setMessage(
-                        what + ": " + e.getMessage() + ". Run the job again; see: holdfast status")
+                .setMessage(what + ": " + e.getMessage() + ". Run the job again; see: holdfast status")
                 .build();
     }
 
-    private Outcome restore(StateQueries queries, JobRecord job, DeviceConnection connection)
-            throws RemoteException {
+    private Outcome restore(StateQueries queries, JobRecord job, DeviceConnection connection) throws RemoteException {
         UUID id = JobPlanner.pieceOf(job.job()).orElseThrow();
         JobOrder order;
         SettingsPiece piece;
         try {
             CatalogRow row = rpcClients.catalogRow(queries, id);
-            order =
-                    JobOrderFactory.restoreOrder(
-                            queries, job, row.record(), row.header(), rpcClients.context());
+            order = JobOrderFactory.restoreOrder(queries, job, row.record(), row.header(), rpcClients.context());
             requireSupportedParams(Identifier.parse(order.getOutput()), row.record());
             piece = fetch(rpcClients, queries, row);
         } catch (RemoteException e) {
@@ -221,11 +204,10 @@ public final class DeviceSettingsJobRunner {
         }
         progressTracker.attach(job.id(), order.getInput(), order.getOutput());
         boolean dryRun = order.getRestore().getDryRun();
-        WriteSettingsRequest.Builder request =
-                WriteSettingsRequest.newBuilder()
-                        .setIdentifier(order.getOutput())
-                        .setPiece(piece)
-                        .setDryRun(dryRun);
+        WriteSettingsRequest.Builder request = WriteSettingsRequest.newBuilder()
+                .setIdentifier(order.getOutput())
+                .setPiece(piece)
+                .setDryRun(dryRun);
         if (order.getRestore().hasGrant()) {
             request.setGrant(order.getRestore().getGrant());
         }
@@ -247,10 +229,9 @@ public final class DeviceSettingsJobRunner {
                                 : dryRun ? "The device's settings would be replaced" : "")
                 .setFilesTotal(reply.getChanged() ? settings : 0)
                 .setFilesUnchanged(reply.getChanged() ? 0 : settings)
-                .setTotals(
-                        Progress.newBuilder()
-                                .setBytesRead(
-                                        reply.getChanged() && !dryRun ? piece.getData().size() : 0))
+                .setTotals(Progress.newBuilder()
+                        .setBytesRead(
+                                reply.getChanged() && !dryRun ? piece.getData().size() : 0))
                 .build();
     }
 
@@ -275,8 +256,7 @@ public final class DeviceSettingsJobRunner {
      *
      * @throws ApiException REFUSED for another kind of backup
      */
-    public static SettingsPiece fetch(
-            NodeRpcClients rpcClients, StateQueries queries, CatalogRow row)
+    public static SettingsPiece fetch(NodeRpcClients rpcClients, StateQueries queries, CatalogRow row)
             throws RemoteException {
         if (!row.record().optional().containsKey(TagRule.FIELD)) {
             throw ApiException.refused(
@@ -286,25 +266,20 @@ public final class DeviceSettingsJobRunner {
         Identifier input =
                 JobPlanner.readIdentifier(Identifier.parse(row.record().location()), row.piece());
         Endpoint preferred = queries.toPhysicalForRead(input, row.piece()).endpoint();
-        Optional<Endpoint> fallback =
-                Stream.of(Site.LOCAL, Site.DR)
-                        .flatMap(site -> queries.addressAt(input.endpoint(), site).stream())
-                        .filter(at -> !at.equals(preferred))
-                        .findFirst();
-        return fetch(
-                rpcClients.storage(preferred), fallback.map(rpcClients::storage), row.header());
+        Optional<Endpoint> fallback = Stream.of(Site.LOCAL, Site.DR)
+                .flatMap(site -> queries.addressAt(input.endpoint(), site).stream())
+                .filter(at -> !at.equals(preferred))
+                .findFirst();
+        return fetch(rpcClients.storage(preferred), fallback.map(rpcClients::storage), row.header());
     }
 
     /** Falls back to the other site for a damaged or missing frame, because a storage service does not fetch frames for a node. */
-    static SettingsPiece fetch(
-            StorageTarget preferred, Optional<StorageTarget> fallback, ChunkId piece)
+    static SettingsPiece fetch(StorageTarget preferred, Optional<StorageTarget> fallback, ChunkId piece)
             throws RemoteException {
         try {
             return fetch(preferred, piece);
         } catch (RemoteException.Refused e) {
-            if (fallback.isEmpty()
-                    || e.code() != ErrorDetail.Code.NOT_FOUND
-                            && e.code() != ErrorDetail.Code.CORRUPT) {
+            if (fallback.isEmpty() || e.code() != ErrorDetail.Code.NOT_FOUND && e.code() != ErrorDetail.Code.CORRUPT) {
                 throw e;
             }
             try {
@@ -316,8 +291,7 @@ public final class DeviceSettingsJobRunner {
         }
     }
 
-    private static SettingsPiece fetch(StorageTarget storage, ChunkId piece)
-            throws RemoteException {
+    private static SettingsPiece fetch(StorageTarget storage, ChunkId piece) throws RemoteException {
         StorageSession session = storage.openReplicationSession(UUID.randomUUID());
         try {
             byte[] header = storage.read(session, piece);
@@ -336,13 +310,11 @@ public final class DeviceSettingsJobRunner {
         try {
             List<ChunkId> children = Frame.parse(frame, 0, frame.length).children();
             if (children.size() != 1) {
-                throw new StoreException.Corrupt(
-                        "a frame of it names " + children.size() + " others");
+                throw new StoreException.Corrupt("a frame of it names " + children.size() + " others");
             }
             return children.getFirst();
         } catch (StoreException.Corrupt e) {
-            throw new RemoteException.Unknown(
-                    "The storage's answer is not a settings backup: " + e.getMessage(), e);
+            throw new RemoteException.Unknown("The storage's answer is not a settings backup: " + e.getMessage(), e);
         }
     }
 
@@ -350,10 +322,7 @@ public final class DeviceSettingsJobRunner {
         try {
             storage.closeSession(session);
         } catch (RemoteException e) {
-            LOG.info(
-                    "Session {} is left to the storage, which ends idle ones: {}",
-                    session.id(),
-                    e.getMessage());
+            LOG.info("Session {} is left to the storage, which ends idle ones: {}", session.id(), e.getMessage());
         }
     }
 }

@@ -36,33 +36,29 @@ final class DrMarkAckTracker {
      * @param appliedIndex an index at or after that of {@code state}
      * @param acknowledgedIndex the last index that the other site has acknowledged
      */
-    synchronized void prune(
-            UUID currentLineage, ClusterState state, long appliedIndex, long acknowledgedIndex) {
+    synchronized void prune(UUID currentLineage, ClusterState state, long appliedIndex, long acknowledgedIndex) {
         if (!lineage.equals(currentLineage)) {
             lineage = currentLineage;
             markIndexByJob.clear();
         }
-        markIndexByJob.replaceAll((id, index) ->
-                index == INDEX_UNKNOWN && state.job(id).filter(JobRecord::isProtected).isPresent()
-                        ? appliedIndex
-                        : index);
-        markIndexByJob
-                .entrySet()
-                .removeIf(mark -> {
-                    if (mark.getValue() != INDEX_UNKNOWN) {
-                        return mark.getValue() <= acknowledgedIndex;
-                    }
-                    // Keep the entry while the piece is unprotected: its mark will be proposed
-                    // again.
-                    Optional<JobRecord> job = state.job(mark.getKey());
-                    return job.filter(JobRecord::isUnprotectedPiece).isEmpty();
-                });
+        markIndexByJob.replaceAll((id, index) -> index == INDEX_UNKNOWN
+                        && state.job(id).filter(JobRecord::isProtected).isPresent()
+                ? appliedIndex
+                : index);
+        markIndexByJob.entrySet().removeIf(mark -> {
+            if (mark.getValue() != INDEX_UNKNOWN) {
+                return mark.getValue() <= acknowledgedIndex;
+            }
+            // Keep the entry while the piece is unprotected: its mark will be proposed
+            // again.
+            Optional<JobRecord> job = state.job(mark.getKey());
+            return job.filter(JobRecord::isUnprotectedPiece).isEmpty();
+        });
     }
 
     /** Whether the job has no mark in this log that still awaits the other site's acknowledgement. */
     synchronized boolean isVisible(UUID currentLineage, UUID job, long acknowledgedIndex) {
-        return !lineage.equals(currentLineage)
-                || markIndexByJob.getOrDefault(job, -1L) <= acknowledgedIndex;
+        return !lineage.equals(currentLineage) || markIndexByJob.getOrDefault(job, -1L) <= acknowledgedIndex;
     }
 
     /** Whether the other site has acknowledged every mark. */

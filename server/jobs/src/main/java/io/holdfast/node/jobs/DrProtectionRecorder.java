@@ -59,16 +59,13 @@ public final class DrProtectionRecorder {
     private final RaftClusterStateStore stateStore;
     private final NodeRpcClients rpcClients;
     private final DrMarkAckTracker ackTracker = new DrMarkAckTracker();
-    private final PiecePresencePoller presencePoller =
-            new PiecePresencePoller(Duration.ofSeconds(1), System::nanoTime);
+    private final PiecePresencePoller presencePoller = new PiecePresencePoller(Duration.ofSeconds(1), System::nanoTime);
 
     /** No mark is shown while a store at DR, or at the other site, has unrepaired damage. */
     private final BooleanSupplier isOtherSiteDamaged;
 
     public DrProtectionRecorder(
-            RaftClusterStateStore stateStore,
-            NodeRpcClients rpcClients,
-            BooleanSupplier isOtherSiteDamaged) {
+            RaftClusterStateStore stateStore, NodeRpcClients rpcClients, BooleanSupplier isOtherSiteDamaged) {
         this.stateStore = stateStore;
         this.rpcClients = rpcClients;
         this.isOtherSiteDamaged = isOtherSiteDamaged;
@@ -88,38 +85,29 @@ public final class DrProtectionRecorder {
             return 0;
         }
         Map<UUID, Integer> countByClient = new HashMap<>();
-        List<JobRecord> waiting =
-                state.unprotectedPieces().stream()
-                        .filter(job ->
-                                countByClient.merge(job.client(), 1, Integer::sum)
-                                        <= MAX_PIECES_PER_CLIENT)
-                        .limit(MAX_PIECES_PER_ROUND)
-                        .toList();
+        List<JobRecord> waiting = state.unprotectedPieces().stream()
+                .filter(job -> countByClient.merge(job.client(), 1, Integer::sum) <= MAX_PIECES_PER_CLIENT)
+                .limit(MAX_PIECES_PER_ROUND)
+                .toList();
         if (waiting.isEmpty()) {
             return 0;
         }
         StateQueries queries = StateQueries.of(state);
         List<JobRecord> stored;
         try {
-            if (stateStore.protectedIndex() < index
-                    && !stateStore.awaitProtected(index, Duration.ofMillis(500))) {
+            if (stateStore.protectedIndex() < index && !stateStore.awaitProtected(index, Duration.ofMillis(500))) {
                 return 0;
             }
-            stored =
-                    PoolQueries.all(state).isEmpty()
-                            ? storedAtBothSites(queries, waiting)
-                            : presencePoller.pollStored(
-                                    topologyVersion(queries),
-                                    waiting,
-                                    jobs -> storedAtBothSites(queries, jobs));
+            stored = PoolQueries.all(state).isEmpty()
+                    ? storedAtBothSites(queries, waiting)
+                    : presencePoller.pollStored(
+                            topologyVersion(queries), waiting, jobs -> storedAtBothSites(queries, jobs));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return 0;
         }
         return stored.stream()
-                .gather(
-                        Gatherers.mapConcurrent(
-                                MAX_CONCURRENT_MARKS, job -> markProtected(queries, job)))
+                .gather(Gatherers.mapConcurrent(MAX_CONCURRENT_MARKS, job -> markProtected(queries, job)))
                 .mapToInt(marked -> marked ? 1 : 0)
                 .sum();
     }
@@ -144,9 +132,8 @@ public final class DrProtectionRecorder {
         ReplicationWaitRules awaited = new ReplicationWaitRules(queries.state());
         Predicate<JobRecord> isHere = job -> job.epoch().site() == active && awaited.isAwaited(job);
         List<JobRecord> there = storedAt(queries, waiting, active.peer());
-        Set<JobRecord> found =
-                Set.copyOf(
-                        storedAt(queries, there.stream().filter(isHere.negate()).toList(), active));
+        Set<JobRecord> found = Set.copyOf(
+                storedAt(queries, there.stream().filter(isHere.negate()).toList(), active));
         return there.stream().filter(isHere.or(found::contains)).toList();
     }
 
@@ -161,14 +148,12 @@ public final class DrProtectionRecorder {
             }
             ackTracker.recordProposed(job.id());
             // A revocation can take a mark away; the next one is no repetition.
-            int revocations = queries.state().resources(Resource.Type.REVOCATION).size();
+            int revocations =
+                    queries.state().resources(Resource.Type.REVOCATION).size();
             String operation =
-                    "protected/%s/%s/%s/%s"
-                            .formatted(
-                                    queries.mbr().revision(), revocations, job.epoch(), job.id());
+                    "protected/%s/%s/%s/%s".formatted(queries.mbr().revision(), revocations, job.epoch(), job.id());
             CommittedWrite written =
-                    stateStore.submit(
-                            new StateCommand.ProtectedMark(job.id()), StateQueries.idOf(operation));
+                    stateStore.submit(new StateCommand.ProtectedMark(job.id()), StateQueries.idOf(operation));
             ackTracker.recordCommitted(job.id(), written.index());
             return true;
         } catch (RemoteException | ApiException e) {
@@ -183,20 +168,21 @@ public final class DrProtectionRecorder {
         if (!job.recovered()) {
             return false;
         }
-        Set<UUID> missing =
-                state.divergenceReports().stream()
-                        .flatMap(report -> report.resources().stream())
-                        .flatMap(item -> item.theirs().stream())
-                        .filter(resource -> resource.type() == Resource.Type.DOMAIN_KEY)
-                        .map(key -> DomainKeyResource.of(key).domain())
-                        .collect(Collectors.toCollection(HashSet::new));
+        Set<UUID> missing = state.divergenceReports().stream()
+                .flatMap(report -> report.resources().stream())
+                .flatMap(item -> item.theirs().stream())
+                .filter(resource -> resource.type() == Resource.Type.DOMAIN_KEY)
+                .map(key -> DomainKeyResource.of(key).domain())
+                .collect(Collectors.toCollection(HashSet::new));
         state.resources(Resource.Type.DOMAIN_KEY)
-                .forEach(key -> missing.remove(DomainKeyResource.of(key.resource()).domain()));
+                .forEach(key ->
+                        missing.remove(DomainKeyResource.of(key.resource()).domain()));
         if (missing.isEmpty()) {
             return false;
         }
-        Endpoint storage =
-                queries.toPhysical(Identifier.parse(job.row().orElseThrow().location())).endpoint();
+        Endpoint storage = queries.toPhysical(
+                        Identifier.parse(job.row().orElseThrow().location()))
+                .endpoint();
         for (Endpoint store : PoolQueries.stores(state, storage)) {
             try {
                 Optional<PieceHeader> header =
@@ -205,20 +191,17 @@ public final class DrProtectionRecorder {
                     return missing.contains(header.get().domain());
                 }
             } catch (IOException e) {
-                LOG.debug(
-                        "Store {} gives no header of job {}: {}", store, job.id(), e.getMessage());
+                LOG.debug("Store {} gives no header of job {}: {}", store, job.id(), e.getMessage());
             }
         }
         return true;
     }
 
-    private boolean isInCatalog(StateQueries queries, JobRecord job, Site site)
-            throws RemoteException {
+    private boolean isInCatalog(StateQueries queries, JobRecord job, Site site) throws RemoteException {
         CatalogRecord row = job.row().orElseThrow();
-        Optional<CatalogResource> catalog =
-                queries.catalogs().stream()
-                        .filter(c -> c.name().equals(row.originCatalog()))
-                        .findFirst();
+        Optional<CatalogResource> catalog = queries.catalogs().stream()
+                .filter(c -> c.name().equals(row.originCatalog()))
+                .findFirst();
         return catalog.isPresent()
                 && rpcClients
                         .catalog(NodeRpcClients.catalogAddressAt(queries, catalog.get(), site))
@@ -231,19 +214,20 @@ public final class DrProtectionRecorder {
         Map<Endpoint, List<JobRecord>> byStorage = new HashMap<>();
         for (JobRecord job : jobs) {
             queries.storageAt(job.row().orElseThrow(), site)
-                    .ifPresent(storage ->
-                            byStorage.computeIfAbsent(storage, _ -> new ArrayList<>()).add(job));
+                    .ifPresent(storage -> byStorage
+                            .computeIfAbsent(storage, _ -> new ArrayList<>())
+                            .add(job));
         }
         List<JobRecord> stored = new ArrayList<>();
         byStorage.forEach((storage, asked) -> {
             try {
-                List<ChunkId> headers =
-                        asked.stream().map(job -> job.pieceHeader().orElseThrow()).toList();
-                BitSet missing =
-                        rpcClients.storage(storage).missingPieces(asked.getFirst().id(), headers);
-                IntStream.range(0, asked.size())
-                        .filter(i -> !missing.get(i))
-                        .forEach(i -> stored.add(asked.get(i)));
+                List<ChunkId> headers = asked.stream()
+                        .map(job -> job.pieceHeader().orElseThrow())
+                        .toList();
+                BitSet missing = rpcClients
+                        .storage(storage)
+                        .missingPieces(asked.getFirst().id(), headers);
+                IntStream.range(0, asked.size()).filter(i -> !missing.get(i)).forEach(i -> stored.add(asked.get(i)));
             } catch (RemoteException e) {
                 LOG.debug("No backup of storage {} is protected now: {}", storage, e.getMessage());
             }
@@ -269,8 +253,7 @@ public final class DrProtectionRecorder {
         UUID lineage = stateStore.lineage();
         long acknowledged = stateStore.protectedIndex();
         boolean sound = !isOtherSiteDamaged.getAsBoolean();
-        return job ->
-                sound && job.isProtected() && ackTracker.isVisible(lineage, job.id(), acknowledged);
+        return job -> sound && job.isProtected() && ackTracker.isVisible(lineage, job.id(), acknowledged);
     }
 
     /** Whether the backups of jobs that the cluster state has dropped may be shown as DR_PROTECTED. */

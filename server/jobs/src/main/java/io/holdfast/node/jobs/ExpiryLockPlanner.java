@@ -56,13 +56,11 @@ public final class ExpiryLockPlanner {
     /** The current day, week, month or year, and when its backup expires if every later period has one. */
     private record Period(Instant start, Instant expiry) {
         boolean needsBackup(List<Earlier> earlier) {
-            List<Earlier> locked =
-                    earlier.stream()
-                            .filter(e -> !e.time().isBefore(start))
-                            .filter(e ->
-                                    e.lock().equals(PolicyResource.MAX_LOCK)
-                                            || !e.time().plus(e.lock()).isBefore(expiry))
-                            .toList();
+            List<Earlier> locked = earlier.stream()
+                    .filter(e -> !e.time().isBefore(start))
+                    .filter(e -> e.lock().equals(PolicyResource.MAX_LOCK)
+                            || !e.time().plus(e.lock()).isBefore(expiry))
+                    .toList();
             return locked.size() < MAX_LOCKS_PER_PERIOD && locked.stream().noneMatch(Earlier::good);
         }
     }
@@ -87,30 +85,24 @@ public final class ExpiryLockPlanner {
             return backup;
         }
         ZonedDateTime zonedNow =
-                now.atZone(
-                        queries.schedule(client)
-                                .map(ScheduleResource::zone)
-                                .orElse(ZoneOffset.UTC));
-        List<Earlier> earlier =
-                currentPeriods(policy.retention(), zonedNow).stream()
-                        .map(Period::start)
-                        .min(Comparator.naturalOrder())
-                        .map(since ->
-                                earlierBackups(queries.state(), client, backup, since, catalogs))
-                        .orElse(List.of());
+                now.atZone(queries.schedule(client).map(ScheduleResource::zone).orElse(ZoneOffset.UTC));
+        List<Earlier> earlier = currentPeriods(policy.retention(), zonedNow).stream()
+                .map(Period::start)
+                .min(Comparator.naturalOrder())
+                .map(since -> earlierBackups(queries.state(), client, backup, since, catalogs))
+                .orElse(List.of());
         Duration lock = lockDuration(policy, zonedNow, earlier);
         return lock.isZero() ? backup : withLockParam(backup, lock);
     }
 
     /** The lock of a backup that starts now; zero for none. Pure. */
     static Duration lockDuration(PolicyResource policy, ZonedDateTime now, List<Earlier> earlier) {
-        long days =
-                currentPeriods(policy.retention(), now).stream()
-                        .filter(period -> period.needsBackup(earlier))
-                        .map(period -> Duration.between(now.toInstant(), period.expiry()))
-                        .mapToLong(left -> left.minusNanos(1).toDays() + 1)
-                        .max()
-                        .orElse(0);
+        long days = currentPeriods(policy.retention(), now).stream()
+                .filter(period -> period.needsBackup(earlier))
+                .map(period -> Duration.between(now.toInstant(), period.expiry()))
+                .mapToLong(left -> left.minusNanos(1).toDays() + 1)
+                .max()
+                .orElse(0);
         Duration counted = Duration.ofDays(Math.min(days, PolicyResource.MAX_LOCK.toDays()));
         return counted.compareTo(policy.lock()) > 0 ? counted : policy.lock();
     }
@@ -120,11 +112,7 @@ public final class ExpiryLockPlanner {
         ZoneId zone = now.getZone();
         return Stream.of(
                         period(day, retention.daily(), ChronoUnit.DAYS, zone),
-                        period(
-                                day.with(DayOfWeek.MONDAY),
-                                retention.weekly(),
-                                ChronoUnit.WEEKS,
-                                zone),
+                        period(day.with(DayOfWeek.MONDAY), retention.weekly(), ChronoUnit.WEEKS, zone),
                         period(day.withDayOfMonth(1), retention.monthly(), ChronoUnit.MONTHS, zone),
                         period(day.withDayOfYear(1), retention.yearly(), ChronoUnit.YEARS, zone))
                 .filter(period -> period.expiry().isAfter(period.start()))
@@ -144,11 +132,10 @@ public final class ExpiryLockPlanner {
             Instant since,
             Function<CatalogFilter, List<CatalogRow>> catalogs) {
         Identifier input = backup.pairs().getFirst().input();
-        CatalogFilter filter =
-                CatalogFilter.all()
-                        .withClient(client.id())
-                        .withDataPiece(Source.place(input))
-                        .between(Micros.of(since), Long.MAX_VALUE);
+        CatalogFilter filter = CatalogFilter.all()
+                .withClient(client.id())
+                .withDataPiece(Source.place(input))
+                .between(Micros.of(since), Long.MAX_VALUE);
         Map<UUID, CatalogRecord> rows = new HashMap<>();
         state.jobsOf(client.id()).stream()
                 .flatMap(job -> job.row().stream())
@@ -157,10 +144,7 @@ public final class ExpiryLockPlanner {
         try {
             catalogs.apply(filter).forEach(row -> rows.put(row.piece(), row.record()));
         } catch (ApiException e) {
-            LOG.warn(
-                    "The backup of client {} may be locked longer than needed: {}",
-                    client.name(),
-                    e.getMessage());
+            LOG.warn("The backup of client {} may be locked longer than needed: {}", client.name(), e.getMessage());
         }
         String sources = String.join("\n", Source.several(input));
 
@@ -170,13 +154,12 @@ public final class ExpiryLockPlanner {
                         row.optional().getOrDefault(CatalogRecord.SOURCES, "").equals(sources))
                 .filter(row -> !row.optional().containsKey(CatalogRecord.IMPORTED))
                 .filter(row -> StateQueries.jobIdOf(row).filter(lost::contains).isEmpty())
-                .map(row ->
-                        new Earlier(
-                                Micros.toInstant(row.backupTimeMicros()),
-                                row.lock(),
-                                JobRecord.hasAllSources(row)
-                                        && !row.optional().containsKey(JobRecord.LEFT_OUT_KEY)
-                                        && !BackupFactsReader.of(state, row).label().isWarning()))
+                .map(row -> new Earlier(
+                        Micros.toInstant(row.backupTimeMicros()),
+                        row.lock(),
+                        JobRecord.hasAllSources(row)
+                                && !row.optional().containsKey(JobRecord.LEFT_OUT_KEY)
+                                && !BackupFactsReader.of(state, row).label().isWarning()))
                 .toList();
     }
 

@@ -62,8 +62,7 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
     private static final int MAX_INPUT_CHARS = Identifier.MAX_CHARS - 300;
 
     @Override
-    public void prepare(JobRecord job, Consumer<LogLine> log)
-            throws RemoteException, InterruptedException {
+    public void prepare(JobRecord job, Consumer<LogLine> log) throws RemoteException, InterruptedException {
         Optional<SourcePattern> pattern = SourcePattern.in(Source.several(JobPlanner.input(job)));
         if (pattern.isEmpty() || JobPlanner.output(job).param(SEARCHED_PARAM).isPresent()) {
             return;
@@ -90,11 +89,10 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
         try {
             return rpcClients
                     .agent(JobPlanner.agentOf(stateStore.queries(), job), job.client(), TIMEOUT)
-                    .discover(
-                            DiscoverRequest.newBuilder()
-                                    .setContext(rpcClients.context())
-                                    .setMethod(pattern.source().method())
-                                    .build());
+                    .discover(DiscoverRequest.newBuilder()
+                            .setContext(rpcClients.context())
+                            .setMethod(pattern.source().method())
+                            .build());
         } catch (StatusRuntimeException e) {
             RemoteException error = AgentReportTruncator.wrapError(e);
             if (error instanceof RemoteException.Refused) {
@@ -108,12 +106,10 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
     }
 
     /** Stores what has become of the guests. Plans again if an operator or another job has changed that meanwhile. */
-    private Plan record(JobRecord job, SourcePattern pattern, DiscoverReply reply)
-            throws InterruptedException {
+    private Plan record(JobRecord job, SourcePattern pattern, DiscoverReply reply) throws InterruptedException {
         for (int i = 0; i < MAX_ATTEMPTS; i++) {
             StateQueries queries = stateStore.queries();
-            FoundGuests known =
-                    FoundGuests.of(queries.state(), JobPlanner.clientOf(queries, job), pattern);
+            FoundGuests known = FoundGuests.of(queries.state(), JobPlanner.clientOf(queries, job), pattern);
             MachinesInService machines = MachinesInService.of(queries.state(), job.client());
             Plan plan = plan(job.job(), known, reply, machines, JobMachine.siteOf(job, queries));
             if (plan.guests().isStoredIn(queries.state())) {
@@ -131,20 +127,18 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
     private void holdLastBackup(FoundGuests known, String name) throws InterruptedException {
         StateQueries queries = stateStore.queries();
 
-        Optional<UUID> last =
-                new MergedCatalogReader(rpcClients, queries, queries.activeSite())
-                        .history(known.client().id())
-                        .filter(row -> {
-                            BackupFacts facts = BackupFactsReader.of(queries.state(), row.record());
-                            return facts.sources().stream()
-                                    .filter(source ->
-                                            known.pattern().nameIn(source).equals(Optional.of(name))
-                                                    && !facts.lacks().contains(source))
-                                    .anyMatch(source ->
-                                            BackupQuery.UNDATED.containing(source).allows(facts));
-                        })
-                        .map(CatalogRow::piece)
-                        .findFirst();
+        Optional<UUID> last = new MergedCatalogReader(rpcClients, queries, queries.activeSite())
+                .history(known.client().id())
+                .filter(row -> {
+                    BackupFacts facts = BackupFactsReader.of(queries.state(), row.record());
+                    return facts.sources().stream()
+                            .filter(source -> known.pattern().nameIn(source).equals(Optional.of(name))
+                                    && !facts.lacks().contains(source))
+                            .anyMatch(source ->
+                                    BackupQuery.UNDATED.containing(source).allows(facts));
+                })
+                .map(CatalogRow::piece)
+                .findFirst();
         if (last.isPresent()) {
             stateStore.submitWhileLeading(
                     new StateCommand.HoldAdd(
@@ -152,15 +146,13 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
                             last,
                             Optional.empty(),
                             "system",
-                            "has the vanished guest %s, whose name another guest may have taken"
-                                    .formatted(name)),
+                            "has the vanished guest %s, whose name another guest may have taken".formatted(name)),
                     UUID.randomUUID());
         }
     }
 
     private static ApiException notRecorded() {
-        return ApiException.refused(
-                "The guests that were found could not be recorded", "See the leader's log");
+        return ApiException.refused("The guests that were found could not be recorded", "See the leader's log");
     }
 
     /** @param problems why the job may lack guests */
@@ -170,74 +162,59 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
      * Decides what a job backs up. A guest vanishes only from the machine that is in service for it: a stand-in lacks each guest
      * until it is restored, and plans must still know them. Pure.
      */
-    static Plan plan(
-            Job job,
-            FoundGuests known,
-            DiscoverReply reply,
-            MachinesInService machines,
-            Site machine) {
+    static Plan plan(Job job, FoundGuests known, DiscoverReply reply, MachinesInService machines, Site machine) {
         SourcePattern pattern = known.pattern();
         List<String> problems = new ArrayList<>();
-        List<String> found =
-                reply.getNamesList().stream()
-                        .filter(pattern::includes)
-                        .distinct()
-                        .sorted()
-                        .toList();
+        List<String> found = reply.getNamesList().stream()
+                .filter(pattern::includes)
+                .distinct()
+                .sorted()
+                .toList();
         FoundGuests guests = known;
         if (!reply.getProblem().isEmpty()) {
-            problems.add(
-                    "The guests could not be listed: "
-                            + AgentReportTruncator.truncateLine(
-                                    LogSanitizer.of(reply.getProblem())));
+            problems.add("The guests could not be listed: "
+                    + AgentReportTruncator.truncateLine(LogSanitizer.of(reply.getProblem())));
         } else {
-            guests =
-                    known.with(
-                            known.names(GuestState.PRESENT).stream()
-                                    .filter(name -> !found.contains(name))
-                                    .filter(name ->
-                                            machines.isInService(
-                                                    known.sourceOf(name), machine, Long.MAX_VALUE))
-                                    .toList(),
-                            GuestState.VANISHED);
+            guests = known.with(
+                    known.names(GuestState.PRESENT).stream()
+                            .filter(name -> !found.contains(name))
+                            .filter(name -> machines.isInService(known.sourceOf(name), machine, Long.MAX_VALUE))
+                            .toList(),
+                    GuestState.VANISHED);
         }
-        List<String> unusable = found.stream().filter(name -> !isUsable(pattern, name)).toList();
+        List<String> unusable =
+                found.stream().filter(name -> !isUsable(pattern, name)).toList();
         if (!unusable.isEmpty()) {
-            problems.add(
-                    leftOut(
-                            unusable,
-                            "the name cannot be used in a source. Rename the guest, or leave it out with 'except'"));
+            problems.add(leftOut(
+                    unusable, "the name cannot be used in a source. Rename the guest, or leave it out with 'except'"));
         }
 
         // Known guests go first, so that a new one never displaces them.
-        List<String> wanted =
-                Stream.concat(
-                                guests.names(GuestState.PRESENT).stream(),
-                                found.stream().filter(name -> isUsable(pattern, name)))
-                        .distinct()
-                        .toList();
-        int remembered = guests.statesByName().size() - guests.names(GuestState.RELEASED).size();
+        List<String> wanted = Stream.concat(
+                        guests.names(GuestState.PRESENT).stream(),
+                        found.stream().filter(name -> isUsable(pattern, name)))
+                .distinct()
+                .toList();
+        int remembered =
+                guests.statesByName().size() - guests.names(GuestState.RELEASED).size();
         List<String> taken = new ArrayList<>();
         for (String name : wanted) {
             taken.add(name);
             remembered += guests.statesByName().containsKey(name) ? 0 : 1;
             if (remembered > MAX_REMEMBERED || !fits(job, guests, taken)) {
                 taken.removeLast();
-                problems.add(
-                        leftOut(
-                                wanted.subList(taken.size(), wanted.size()),
-                                "a backup has at most %d sources, and a client %d guests that are not released. Divide them among clients with 'except'"
-                                        .formatted(ClientResource.MOST_SOURCES, MAX_REMEMBERED)));
+                problems.add(leftOut(
+                        wanted.subList(taken.size(), wanted.size()),
+                        "a backup has at most %d sources, and a client %d guests that are not released. Divide them among clients with 'except'"
+                                .formatted(ClientResource.MOST_SOURCES, MAX_REMEMBERED)));
                 break;
             }
         }
         guests = guests.with(taken, GuestState.PRESENT).withIds(reply.getIdsMap());
         int excess = Math.max(0, guests.statesByName().size() - MAX_REMEMBERED);
-        guests = guests.without(guests.names(GuestState.RELEASED).stream().limit(excess).toList());
-        return new Plan(
-                withGuests(job, guests, taken, found.isEmpty() || !problems.isEmpty()),
-                guests,
-                problems);
+        guests = guests.without(
+                guests.names(GuestState.RELEASED).stream().limit(excess).toList());
+        return new Plan(withGuests(job, guests, taken, found.isEmpty() || !problems.isEmpty()), guests, problems);
     }
 
     private static boolean isUsable(SourcePattern pattern, String name) {
@@ -252,7 +229,8 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
 
     private static boolean fits(Job job, FoundGuests guests, List<String> names) {
         try {
-            Identifier input = withGuests(job, guests, names, true).pairs().getFirst().input();
+            Identifier input =
+                    withGuests(job, guests, names, true).pairs().getFirst().input();
             return Source.several(input).size() <= ClientResource.MOST_SOURCES
                     && input.toString().length() <= MAX_INPUT_CHARS;
         } catch (FormatException _) {
@@ -260,30 +238,28 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
         }
     }
 
-    private static Job withGuests(
-            Job job, FoundGuests guests, List<String> names, boolean keepPattern) {
-        List<String> sources =
-                new ArrayList<>(
-                        guests.replacePattern(
-                                Source.several(job.pairs().getFirst().input()), names));
+    private static Job withGuests(Job job, FoundGuests guests, List<String> names, boolean keepPattern) {
+        List<String> sources = new ArrayList<>(
+                guests.replacePattern(Source.several(job.pairs().getFirst().input()), names));
         if (!keepPattern) {
             return JobPlanner.withSources(job, sources);
         }
         sources.add(guests.pattern().toString());
-        return JobPlanner.withOutputParam(
-                JobPlanner.withSources(job, sources), SEARCHED_PARAM, "yes");
+        return JobPlanner.withOutputParam(JobPlanner.withSources(job, sources), SEARCHED_PARAM, "yes");
     }
 
     private static String leftOut(List<String> names, String reason) {
         return "%s not backed up (%s): %s"
                 .formatted(
                         Counts.of(names.size(), "guest"),
-                        LogSanitizer.of(
-                                String.join(", ", names), AgentReportTruncator.MAX_LINE_CHARS),
+                        LogSanitizer.of(String.join(", ", names), AgentReportTruncator.MAX_LINE_CHARS),
                         reason);
     }
 
     private static LogLine warning(String message) {
-        return LogLine.newBuilder().setLevel(LogLine.Level.WARNING).setMessage(message).build();
+        return LogLine.newBuilder()
+                .setLevel(LogLine.Level.WARNING)
+                .setMessage(message)
+                .build();
     }
 }

@@ -37,37 +37,26 @@ public final class ImportPlanner {
             UUID id,
             long nowMicros) {
         if (!ORIGIN_PATTERN.matcher(request.origin()).matches()) {
-            throw ApiException.usage(
-                    "The origin is malformed", "Write PROGRAM/ID, in letters, digits and hyphens");
+            throw ApiException.usage("The origin is malformed", "Write PROGRAM/ID, in letters, digits and hyphens");
         }
         if (request.timeMicros() <= 0 || Moment.isToCome(request.timeMicros(), nowMicros)) {
             throw ApiException.usage(
-                    "The backup's time, %s, is not between 1970 and now"
-                            .formatted(Moment.of(request.timeMicros())),
+                    "The backup's time, %s, is not between 1970 and now".formatted(Moment.of(request.timeMicros())),
                     "Check the clocks");
         }
         ClientResource sources = withSources(client.view(), request.sources());
-        Identifier output =
-                JobPlanner.location(
-                        JobPlanner.backup(queries, client, "/", id, JobPlanner.pieceIdFor(id)));
-        List<Identifier.Param> params =
-                new ArrayList<>(
-                        List.of(
-                                new KeyValue(ORIGIN_PARAM, request.origin()),
-                                new KeyValue(TIME_PARAM, Long.toString(request.timeMicros())),
-                                new KeyValue(
-                                        KEEP_UNTIL_PARAM,
-                                        Long.toString(request.keepUntilMicros()))));
+        Identifier output = JobPlanner.location(JobPlanner.backup(queries, client, "/", id, JobPlanner.pieceIdFor(id)));
+        List<Identifier.Param> params = new ArrayList<>(List.of(
+                new KeyValue(ORIGIN_PARAM, request.origin()),
+                new KeyValue(TIME_PARAM, Long.toString(request.timeMicros())),
+                new KeyValue(KEEP_UNTIL_PARAM, Long.toString(request.keepUntilMicros()))));
         Optional.ofNullable(request.expiryMicros())
                 .ifPresent(expiry -> params.add(new KeyValue(EXPIRY_PARAM, expiry.toString())));
         sources.parts().forEach(part -> params.add(new KeyValue(Source.PARAM, part)));
         return new Job(
                 id,
                 Optional.empty(),
-                List.of(
-                        new Job.Pair(
-                                Source.input(sources.address(), sources.sourcePath(), params),
-                                output)));
+                List.of(new Job.Pair(Source.input(sources.address(), sources.sourcePath(), params), output)));
     }
 
     /** Returns a copy of the client with these sources, which validates the paths. */
@@ -75,8 +64,7 @@ public final class ImportPlanner {
         if (client.sources().contains(ClientResource.SETTINGS)
                 || !paths.stream().allMatch(path -> path.startsWith("/"))) {
             throw ApiException.usage(
-                    "Only files can be imported",
-                    "Name absolute paths, and a client that is no device");
+                    "Only files can be imported", "Name absolute paths, and a client that is no device");
         }
         return new ClientResource(
                 client.name(),
@@ -107,9 +95,7 @@ public final class ImportPlanner {
     }
 
     static long expiryMicros(JobRecord job, long policyExpiryMicros) {
-        return param(job, EXPIRY_PARAM)
-                .map(Long::parseLong)
-                .orElse(Math.max(policyExpiryMicros, keepUntilMicros(job)));
+        return param(job, EXPIRY_PARAM).map(Long::parseLong).orElse(Math.max(policyExpiryMicros, keepUntilMicros(job)));
     }
 
     private static long keepUntilMicros(JobRecord job) {
@@ -121,8 +107,7 @@ public final class ImportPlanner {
      *
      * @param reported may include the sources, which are known only after an archive has been read
      */
-    static Map<String, String> catalogFields(
-            JobRecord job, ClientResource client, Map<String, String> reported) {
+    static Map<String, String> catalogFields(JobRecord job, ClientResource client, Map<String, String> reported) {
         Map<String, String> fields = new TreeMap<>();
         fields.put(CatalogRecord.IMPORTED, origin(job).orElse(""));
         fields.put(CatalogRecord.KEEP_UNTIL, Long.toString(keepUntilMicros(job)));

@@ -18,11 +18,10 @@ public final class ImportTracker {
     private final JobProgressTracker progressTracker;
 
     /** An expiring cache, because a report may arrive before its job is followed, or after it has ended. */
-    private final Map<UUID, Reports> reportsByJob =
-            CacheBuilder.newBuilder()
-                    .expireAfterAccess(SILENCE_TIMEOUT.multipliedBy(5))
-                    .<UUID, Reports>build()
-                    .asMap();
+    private final Map<UUID, Reports> reportsByJob = CacheBuilder.newBuilder()
+            .expireAfterAccess(SILENCE_TIMEOUT.multipliedBy(5))
+            .<UUID, Reports>build()
+            .asMap();
 
     private static final class Reports {
         final BlockingQueue<Outcome> outcome = new ArrayBlockingQueue<>(1);
@@ -41,23 +40,14 @@ public final class ImportTracker {
     public void report(UUID job, JobEvent event) {
         reportsOf(job).lastReportNanos = System.nanoTime();
         switch (event.getEventCase()) {
-            case PROGRESS ->
-                    progressTracker.recordProgress(
-                            job, AgentReportTruncator.truncate(event.getProgress()));
-            case LOG ->
-                    progressTracker.appendLog(
-                            job, AgentReportTruncator.truncate(event.getLog(), MESSAGE_PREFIX));
+            case PROGRESS -> progressTracker.recordProgress(job, AgentReportTruncator.truncate(event.getProgress()));
+            case LOG -> progressTracker.appendLog(job, AgentReportTruncator.truncate(event.getLog(), MESSAGE_PREFIX));
             case OUTCOME -> {
-                var _ =
-                        reportsOf(job)
-                                .outcome
-                                .offer(
-                                        AgentReportTruncator.truncate(
-                                                        event.getOutcome(), MESSAGE_PREFIX)
-                                                .toBuilder()
-                                                .addAllImported(
-                                                        event.getOutcome().getImportedList())
-                                                .build());
+                var _ = reportsOf(job)
+                        .outcome
+                        .offer(AgentReportTruncator.truncate(event.getOutcome(), MESSAGE_PREFIX).toBuilder()
+                                .addAllImported(event.getOutcome().getImportedList())
+                                .build());
             }
             case EVENT_NOT_SET -> {}
         }
@@ -75,9 +65,7 @@ public final class ImportTracker {
                 return outcome;
             }
             if (System.nanoTime() - reportsOf(job).lastReportNanos > SILENCE_TIMEOUT.toNanos()) {
-                return outcome(
-                        Outcome.State.FAILED,
-                        "The import command has stopped reporting; run it again");
+                return outcome(Outcome.State.FAILED, "The import command has stopped reporting; run it again");
             }
         }
     }

@@ -55,25 +55,21 @@ public final class InPlaceRestores {
             Job restore,
             CatalogRecord backup,
             Supplier<Stream<CatalogRow>> history) {
-        List<String> sources =
-                MachinesInService.of(state, target.id())
-                        .unconfirmedSources(
-                                sourcesRestoredInPlace(restore, backup),
-                                MachinesInService.addressedMachine(
-                                        target.view(), state.epoch().site()),
-                                Long.MAX_VALUE);
+        List<String> sources = MachinesInService.of(state, target.id())
+                .unconfirmedSources(
+                        sourcesRestoredInPlace(restore, backup),
+                        MachinesInService.addressedMachine(
+                                target.view(), state.epoch().site()),
+                        Long.MAX_VALUE);
         if (sources.isEmpty() || !backup.client().equals(target.id()) || UndoCopy.is(backup)) {
             return restore;
         }
         List<BackupFacts> recent;
         try {
-            recent =
-                    history.get()
-                            .map(row -> BackupFactsReader.of(state, row.record()))
-                            .takeWhile(other ->
-                                    other.timeMicros()
-                                            > backup.backupTimeMicros() - MAX_WAL_JOB_MICROS)
-                            .toList();
+            recent = history.get()
+                    .map(row -> BackupFactsReader.of(state, row.record()))
+                    .takeWhile(other -> other.timeMicros() > backup.backupTimeMicros() - MAX_WAL_JOB_MICROS)
+                    .toList();
         } catch (ApiException e) {
             return restore;
         }
@@ -87,12 +83,11 @@ public final class InPlaceRestores {
                         .forEach(folder -> params.add(Identifier.keyValue(OUTDATED_PARAM, folder)));
             }
         }
-        Identifier input =
-                new Identifier(
-                        pair.input().endpoint(),
-                        pair.input().method(),
-                        params,
-                        pair.input().location());
+        Identifier input = new Identifier(
+                pair.input().endpoint(),
+                pair.input().method(),
+                params,
+                pair.input().location());
         return new Job(restore.id(), Optional.empty(), List.of(new Job.Pair(input, pair.output())));
     }
 
@@ -100,18 +95,14 @@ public final class InPlaceRestores {
     static List<LateBackup> overwrittenBackups(ClusterState state, JobRecord restore) {
         Optional<UUID> restored = JobPlanner.pieceOf(restore.job());
         return LateBackupHolds.unreleased(state, restore.client()).stream()
-                .filter(late ->
-                        late.machine() == JobMachine.siteOf(restore, StateQueries.of(state)))
-                .filter(late ->
-                        late.clientSources().stream()
-                                .anyMatch(source -> replacesPartOf(restore, source)))
+                .filter(late -> late.machine() == JobMachine.siteOf(restore, StateQueries.of(state)))
+                .filter(late -> late.clientSources().stream().anyMatch(source -> replacesPartOf(restore, source)))
                 .takeWhile(late -> !restored.equals(Optional.of(late.piece())))
                 .toList();
     }
 
     private static boolean replacesPartOf(JobRecord restore, String source) {
-        if (sourcesConfirmedBy(restore)
-                .anyMatch(written -> ClientResource.overlap(source, written))) {
+        if (sourcesConfirmedBy(restore).anyMatch(written -> ClientResource.overlap(source, written))) {
             return true;
         }
         Identifier output = JobPlanner.output(restore);
@@ -123,16 +114,12 @@ public final class InPlaceRestores {
             return Source.isNamed(source)
                     && isSameServer(Source.parse(source), output)
                     && ClientResource.overlap(
-                            pathInServer(Source.parse(source).what()),
-                            pathInServer(output.location()));
+                            pathInServer(Source.parse(source).what()), pathInServer(output.location()));
         }
         String from = spec.from();
         List<String> includes = spec.include();
         return (includes.isEmpty() ? Stream.of(from) : includes.stream())
-                .map(path ->
-                        join(
-                                output.location(),
-                                path.startsWith(from) ? path.substring(from.length()) : ""))
+                .map(path -> join(output.location(), path.startsWith(from) ? path.substring(from.length()) : ""))
                 .anyMatch(written -> ClientResource.overlap(source, written));
     }
 
@@ -193,9 +180,8 @@ public final class InPlaceRestores {
             return List.of();
         }
         return BackupFacts.of(backup).sources().stream()
-                .filter(source ->
-                        BackupFacts.of(backup).lacks().stream()
-                                .noneMatch(lacking -> ClientResource.isIn(lacking, source)))
+                .filter(source -> BackupFacts.of(backup).lacks().stream()
+                        .noneMatch(lacking -> ClientResource.isIn(lacking, source)))
                 .filter(source -> isRestoredInPlace(source, backup.root(), output))
                 .map(source -> WalSource.isWal(source) ? WalSource.baseOf(source) : source)
                 .toList();
@@ -211,8 +197,7 @@ public final class InPlaceRestores {
         List<String> includes = spec.include();
         if (!ClientResource.isIn(path, from)
                 || (!includes.isEmpty()
-                        && includes.stream()
-                                .noneMatch(one -> ClientResource.isIn(path, join(root, one))))) {
+                        && includes.stream().noneMatch(one -> ClientResource.isIn(path, join(root, one))))) {
             return false;
         }
         Optional<Source> target = Source.of(output);
@@ -247,23 +232,20 @@ public final class InPlaceRestores {
      * @param history the client's backups since about its time
      */
     static boolean hasLatestData(BackupFacts restored, String source, List<BackupFacts> history) {
-        List<BackupQuery> queries =
-                Stream.concat(
-                                Stream.of(source),
-                                Stream.of(source).filter(WalSource::isBase).map(WalSource::of))
-                        .map(BackupQuery.UNDATED::containing)
-                        .toList();
+        List<BackupQuery> queries = Stream.concat(
+                        Stream.of(source),
+                        Stream.of(source).filter(WalSource::isBase).map(WalSource::of))
+                .map(BackupQuery.UNDATED::containing)
+                .toList();
         return queries.stream().noneMatch(query -> query.isUnconfirmed(restored))
                 && history.stream()
-                        .filter(other ->
-                                endMicros(other) > endMicros(restored)
-                                        && !other.lacks().contains(source))
+                        .filter(other -> endMicros(other) > endMicros(restored)
+                                && !other.lacks().contains(source))
                         .noneMatch(other ->
                                 queries.stream().anyMatch(query -> query.clean().allows(other)));
     }
 
-    private static Stream<String> newerFolders(
-            BackupFacts restored, String source, List<BackupFacts> history) {
+    private static Stream<String> newerFolders(BackupFacts restored, String source, List<BackupFacts> history) {
         return history.stream()
                 .filter(other -> other.timeMicros() > restored.timeMicros())
                 .filter(BackupQuery.UNDATED.containing(source).clean()::allowsForPart)
@@ -275,6 +257,7 @@ public final class InPlaceRestores {
 
     static long endMicros(BackupFacts backup) {
         return Math.max(
-                backup.timeMicros(), Moment.at(WalSource.coveredUntil(backup.fields())).micros());
+                backup.timeMicros(),
+                Moment.at(WalSource.coveredUntil(backup.fields())).micros());
     }
 }

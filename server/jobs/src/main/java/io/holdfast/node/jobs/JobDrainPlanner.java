@@ -54,8 +54,7 @@ public final class JobDrainPlanner {
     }
 
     /** @param elapsed the time since the switchover was prepared */
-    public static Next nextStep(
-            List<JobRecord> openJobs, Duration elapsed, SwitchoverTimeouts timeouts) {
+    public static Next nextStep(List<JobRecord> openJobs, Duration elapsed, SwitchoverTimeouts timeouts) {
         if (openJobs.isEmpty()) {
             return new Next.Drained();
         }
@@ -69,11 +68,8 @@ public final class JobDrainPlanner {
 
     /** Returns the message to store for a checkpointed job. {@link #displayMessage} adds its successor. */
     public static String checkpointMessage(JobRecord job, Optional<PendingSwitchover> switchover) {
-        String by =
-                "Checkpointed by "
-                        + switchover
-                                .map(m -> "the switchover to " + m.target().word())
-                                .orElse("a switchover");
+        String by = "Checkpointed by "
+                + switchover.map(m -> "the switchover to " + m.target().word()).orElse("a switchover");
         if (job.isBackup()) {
             return by + "; what it had stored is kept";
         }
@@ -81,19 +77,14 @@ public final class JobDrainPlanner {
         if (Source.isNamed(target)) {
             return by + "; it will not resume. Start the restore to " + target + " again";
         }
-        String how =
-                JobPlanner.writesWholePiece(job.job())
-                        ? ": holdfast restore "
-                                + JobPlanner.pieceOf(job.job()).map(UUID::toString).orElse("BACKUP")
-                                + " --to CLIENT --target "
-                                + target
-                        : " as before, with";
+        String how = JobPlanner.writesWholePiece(job.job())
+                ? ": holdfast restore "
+                        + JobPlanner.pieceOf(job.job()).map(UUID::toString).orElse("BACKUP")
+                        + " --to CLIENT --target "
+                        + target
+                : " as before, with";
         return "%s; the files that it had restored stay in %s, and it will not resume. Start it again%s --overwrite changed%s"
-                .formatted(
-                        by,
-                        target,
-                        how,
-                        JobPlanner.hasNumericOwners(job.job()) ? " --numeric-owners" : "");
+                .formatted(by, target, how, JobPlanner.hasNumericOwners(job.job()) ? " --numeric-owners" : "");
     }
 
     /** Returns a job's stored message, followed by how it continues if it is a checkpointed backup. */
@@ -106,7 +97,8 @@ public final class JobDrainPlanner {
             return job.message()
                     + ". Continues as another job as soon as a site is active at which its client is backed up";
         }
-        String where = state.job(next).map(j -> "at " + j.epoch().site().word() + " ").orElse("");
+        String where =
+                state.job(next).map(j -> "at " + j.epoch().site().word() + " ").orElse("");
         return job.message() + ". Continues " + where + "as job " + next;
     }
 
@@ -118,11 +110,10 @@ public final class JobDrainPlanner {
         StateQueries queries = StateQueries.of(state);
         return state.checkpointedJobs().stream()
                 .filter(JobRecord::awaitsSuccessor)
-                .filter(j ->
-                        queries.client(j.client())
-                                .filter(c ->
-                                        queries.noBackupReason(c, state.epoch().site()).isEmpty())
-                                .isPresent())
+                .filter(j -> queries.client(j.client())
+                        .filter(c ->
+                                queries.noBackupReason(c, state.epoch().site()).isEmpty())
+                        .isPresent())
                 .toList();
     }
 
@@ -131,20 +122,16 @@ public final class JobDrainPlanner {
      *
      * @throws io.holdfast.node.api.ApiException if the client's device, policy or key is gone
      */
-    public static StateCommand.JobOpened successor(
-            StateQueries queries, JobRecord job, Client client) {
+    public static StateCommand.JobOpened successor(StateQueries queries, JobRecord job, Client client) {
         Job next = JobPlanner.repeatBackup(queries, client, job.job(), successorId(queries, job));
         JobPlanner.requireRunnable(queries, client, next);
-        return new StateCommand.JobOpened(
-                next, job.kind(), job.client(), job.level(), Optional.of(job.id()));
+        return new StateCommand.JobOpened(next, job.kind(), job.client(), job.level(), Optional.of(job.id()));
     }
 
     private static UUID successorId(StateQueries queries, JobRecord job) {
-        UUID name = StateQueries.idOf("successor/" + job.id() + "/" + queries.state().epoch());
-        return Uuid7.of(
-                job.endedMicros() / 1000,
-                name.getMostSignificantBits(),
-                name.getLeastSignificantBits());
+        UUID name = StateQueries.idOf(
+                "successor/" + job.id() + "/" + queries.state().epoch());
+        return Uuid7.of(job.endedMicros() / 1000, name.getMostSignificantBits(), name.getLeastSignificantBits());
     }
 
     /** Returns one line for each checkpointed backup whose successor is pending or running. */
@@ -152,21 +139,17 @@ public final class JobDrainPlanner {
         List<String> all = new ArrayList<>();
         for (JobRecord job : queries.state().checkpointedJobs()) {
             String name = queries.clientName(job.client());
-            Optional<UUID> running =
-                    job.continuedBy()
-                            .filter(id ->
-                                    queries.state()
-                                            .job(id)
-                                            .filter(j -> j.state() == JobState.OPEN)
-                                            .isPresent());
+            Optional<UUID> running = job.continuedBy()
+                    .filter(id -> queries.state()
+                            .job(id)
+                            .filter(j -> j.state() == JobState.OPEN)
+                            .isPresent());
             if (job.awaitsSuccessor() && queries.client(job.client()).isPresent()) {
-                all.add(
-                        "Backup %s of %s is CHECKPOINTED, and continues when its client is backed up at the active site"
-                                .formatted(job.id(), name));
+                all.add("Backup %s of %s is CHECKPOINTED, and continues when its client is backed up at the active site"
+                        .formatted(job.id(), name));
             } else if (running.isPresent()) {
-                all.add(
-                        "Backup %s of %s was CHECKPOINTED, and continues as job %s"
-                                .formatted(job.id(), name, running.get()));
+                all.add("Backup %s of %s was CHECKPOINTED, and continues as job %s"
+                        .formatted(job.id(), name, running.get()));
             }
         }
         return all;

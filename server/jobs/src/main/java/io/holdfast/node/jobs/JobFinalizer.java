@@ -90,37 +90,32 @@ final class JobFinalizer {
     void end(JobRecord job, Outcome reported) throws InterruptedException {
         List<MissingSourceDetector> shrunk = findShrunkSources(job, reported);
         Outcome noted = withVanishedGuests(job, reported);
-        Outcome outcome =
-                shrunk.isEmpty()
-                        ? UndoPlanner.withHint(
-                                stateStore.state(),
-                                job,
-                                new RestoreWarnings(stateStore, rpcClients).addTo(job, noted))
-                        : withSourceWarnings(job, noted, shrunk);
+        Outcome outcome = shrunk.isEmpty()
+                ? UndoPlanner.withHint(
+                        stateStore.state(), job, new RestoreWarnings(stateStore, rpcClients).addTo(job, noted))
+                : withSourceWarnings(job, noted, shrunk);
         progressTracker.recordOutcome(
                 job.id(),
                 job.level().equals(Flag.TEST.word())
                         ? outcome
                         : outcome.toBuilder().clearScreen().build());
-        JobState state =
-                switch (outcome.getState()) {
-                    case COMPLETED -> JobState.COMPLETE;
-                    case COMPLETED_WITH_WARNINGS -> JobState.COMPLETE_WITH_WARNINGS;
-                    case CANCELLED -> JobState.CANCELLED;
-                    case CHECKPOINTED -> JobState.CHECKPOINTED;
-                    case FAILED, REFUSED, STATE_UNSPECIFIED, UNRECOGNIZED -> JobState.FAILED;
-                };
+        JobState state = switch (outcome.getState()) {
+            case COMPLETED -> JobState.COMPLETE;
+            case COMPLETED_WITH_WARNINGS -> JobState.COMPLETE_WITH_WARNINGS;
+            case CANCELLED -> JobState.CANCELLED;
+            case CHECKPOINTED -> JobState.CHECKPOINTED;
+            case FAILED, REFUSED, STATE_UNSPECIFIED, UNRECOGNIZED -> JobState.FAILED;
+        };
         Progress totals = outcome.getTotals();
-        JobTotals counted =
-                new JobTotals(
-                        outcome.getFilesTotal() == 0 ? totals.getFiles() : outcome.getFilesTotal(),
-                        outcome.getFilesUnchanged(),
-                        outcome.getSourceBytes(),
-                        totals.getBytesRead(),
-                        totals.getBytesNew(),
-                        totals.getBytesStored(),
-                        outcome.getWarnings(),
-                        AgentReportTruncator.clampCount(outcome.getAsideMillis()));
+        JobTotals counted = new JobTotals(
+                outcome.getFilesTotal() == 0 ? totals.getFiles() : outcome.getFilesTotal(),
+                outcome.getFilesUnchanged(),
+                outcome.getSourceBytes(),
+                totals.getBytesRead(),
+                totals.getBytesNew(),
+                totals.getBytesStored(),
+                outcome.getWarnings(),
+                AgentReportTruncator.clampCount(outcome.getAsideMillis()));
 
         if (state.isComplete() && !job.isBackup()) {
             confirmer.confirmFromOutcome(job, outcome);
@@ -136,9 +131,7 @@ final class JobFinalizer {
                             state == JobState.CHECKPOINTED
                                     ? JobDrainPlanner.checkpointMessage(
                                             job, stateStore.state().pendingSwitchover())
-                                    : state.isComplete()
-                                            ? outcome.getMessage()
-                                            : failureMessage(job, outcome),
+                                    : state.isComplete() ? outcome.getMessage() : failureMessage(job, outcome),
                             Optional.empty()),
                     EndReason.ofWord(outcome.getReason()));
         } else {
@@ -148,11 +141,7 @@ final class JobFinalizer {
     }
 
     private void endCompleteBackup(
-            JobRecord job,
-            Outcome outcome,
-            JobState state,
-            JobTotals counted,
-            List<MissingSourceDetector> shrunk)
+            JobRecord job, Outcome outcome, JobState state, JobTotals counted, List<MissingSourceDetector> shrunk)
             throws InterruptedException {
         StoredPiece piece;
         try {
@@ -174,20 +163,14 @@ final class JobFinalizer {
         } catch (RemoteException e) {
             fail(
                     job,
-                    (e instanceof RemoteException.Refused ? "The catalog refused the backup: " : "")
-                            + e.getMessage());
+                    (e instanceof RemoteException.Refused ? "The catalog refused the backup: " : "") + e.getMessage());
             return;
         }
         // Before the job's end, so that a protected backup's mark is protected too.
-        Outcome judged =
-                new SuspectBackupMarker(stateStore, rpcClients)
-                        .markIfSuspect(row.record(), counted)
-                        .map(reason ->
-                                withNote(
-                                        outcome,
-                                        "Possible ransomware: %s; see: holdfast status"
-                                                .formatted(reason)))
-                        .orElse(outcome);
+        Outcome judged = new SuspectBackupMarker(stateStore, rpcClients)
+                .markIfSuspect(row.record(), counted)
+                .map(reason -> withNote(outcome, "Possible ransomware: %s; see: holdfast status".formatted(reason)))
+                .orElse(outcome);
         commit(
                 new StateCommand.JobEnded(
                         job.id(),
@@ -211,30 +194,24 @@ final class JobFinalizer {
                 .client(job.client())
                 .filter(_ -> isComplete(outcome) && job.isLiveBackup())
                 .flatMap(client -> FoundGuests.of(stateStore.state(), client))
-                .flatMap(guests ->
-                        guests.vanishedMessage()
-                                .map(text -> text + "; see: " + guests.listCommand()))
+                .flatMap(guests -> guests.vanishedMessage().map(text -> text + "; see: " + guests.listCommand()))
                 .map(message -> withWarning(outcome, 1, message))
                 .orElse(outcome);
     }
 
-    private Outcome withSourceWarnings(
-            JobRecord job, Outcome outcome, List<MissingSourceDetector> shrunk) {
+    private Outcome withSourceWarnings(JobRecord job, Outcome outcome, List<MissingSourceDetector> shrunk) {
         ClientResource client = JobPlanner.clientOf(stateStore.queries(), job).view();
-        List<String> unreported =
-                shrunk.stream()
-                        .filter(s -> !s.isReportedByAgent())
-                        .map(s -> s.warningMessage(job, client))
-                        .toList();
-        unreported.forEach(message ->
-                progressTracker.appendLog(
-                        job.id(),
-                        LogLine.newBuilder()
-                                .setLevel(LogLine.Level.WARNING)
-                                .setMessage(message)
-                                .build()));
-        return withWarning(
-                outcome, unreported.size(), shrunk.getFirst().warningMessage(job, client));
+        List<String> unreported = shrunk.stream()
+                .filter(s -> !s.isReportedByAgent())
+                .map(s -> s.warningMessage(job, client))
+                .toList();
+        unreported.forEach(message -> progressTracker.appendLog(
+                job.id(),
+                LogLine.newBuilder()
+                        .setLevel(LogLine.Level.WARNING)
+                        .setMessage(message)
+                        .build()));
+        return withWarning(outcome, unreported.size(), shrunk.getFirst().warningMessage(job, client));
     }
 
     private List<MissingSourceDetector> findShrunkSources(JobRecord job, Outcome outcome) {
@@ -328,8 +305,7 @@ final class JobFinalizer {
             }
             if (silent.isEmpty()) {
                 throw new FalseReport(
-                        "The agent reports backup %s as complete, and the storage does not have it"
-                                .formatted(piece));
+                        "The agent reports backup %s as complete, and the storage does not have it".formatted(piece));
             }
             UnreachableStorage first = silent.get();
             progressTracker.markBlocked(job.id(), "storage " + first.storage(), first.error());
@@ -351,23 +327,18 @@ final class JobFinalizer {
     /** Returns a storage's current address and, if it has ever moved, its address at the other site. */
     private static List<Endpoint> storageEndpoints(StateQueries queries, Identifier location) {
         Endpoint now = queries.toPhysical(location).endpoint();
-        boolean moved =
-                queries.state().failedOverStorages().stream()
-                        .anyMatch(m -> m.storage().equals(location.endpoint()));
-        Stream<Endpoint> others =
-                moved
-                        ? Stream.of(Site.LOCAL, Site.DR)
-                                .flatMap(s -> queries.addressAt(location.endpoint(), s).stream())
-                        : Stream.empty();
+        boolean moved = queries.state().failedOverStorages().stream()
+                .anyMatch(m -> m.storage().equals(location.endpoint()));
+        Stream<Endpoint> others = moved
+                ? Stream.of(Site.LOCAL, Site.DR).flatMap(s -> queries.addressAt(location.endpoint(), s).stream())
+                : Stream.empty();
         return Stream.concat(Stream.of(now), others).distinct().toList();
     }
 
-    private static StoredPiece requireMatchesJob(JobRecord job, UUID piece, StoredPiece found)
-            throws FalseReport {
+    private static StoredPiece requireMatchesJob(JobRecord job, UUID piece, StoredPiece found) throws FalseReport {
         if (found.header().part()) {
             // Garbage collection drops a part as soon as there is a later one.
-            throw new FalseReport(
-                    "The agent reports backup " + piece + " as complete, and stored a part of it");
+            throw new FalseReport("The agent reports backup " + piece + " as complete, and stored a part of it");
         }
         CatalogRecord record = found.header().record();
         if (record.piece().equals(piece)
@@ -375,12 +346,8 @@ final class JobFinalizer {
                 && found.header().job().equals(job.id())) {
             return found;
         }
-        throw new FalseReport(
-                "The agent reports backup %s as complete, and names backup %s of client %s"
-                        .formatted(
-                                piece,
-                                record.piece(),
-                                AgentReportTruncator.truncateLine(record.clientName())));
+        throw new FalseReport("The agent reports backup %s as complete, and names backup %s of client %s"
+                .formatted(piece, record.piece(), AgentReportTruncator.truncateLine(record.clientName())));
     }
 
     /** Writes the row in one transaction with its outbox entry. Retries until {@code retryTimeout}, and shows the wait. */
@@ -399,10 +366,8 @@ final class JobFinalizer {
             }
             fields.put("warnings", Long.toString(outcome.getWarnings()));
             fields.put(CatalogRecord.STORED, Long.toString(outcome.getTotals().getBytesStored()));
-            SuspectBackupMarker.changesOf(outcome)
-                    .ifPresent(changes -> fields.put(FileChanges.FIELD, changes.text()));
-            fields.putAll(
-                    applyReportQuota(job, MissingSourceDetector.catalogFields(shrunk, outcome)));
+            SuspectBackupMarker.changesOf(outcome).ifPresent(changes -> fields.put(FileChanges.FIELD, changes.text()));
+            fields.putAll(applyReportQuota(job, MissingSourceDetector.catalogFields(shrunk, outcome)));
             if (!outcome.getMethods().isEmpty()) {
                 fields.put(CatalogRecord.METHODS, outcome.getMethods());
                 fields.put(CatalogRecord.AGENT, outcome.getAgentVersion());
@@ -411,8 +376,7 @@ final class JobFinalizer {
                 fields.put(CatalogRecord.SOURCES, String.join("\n", outcome.getImportedList()));
             }
             if (job.isImport() && outcome.getImportSeries() != 0) {
-                fields.put(
-                        CatalogRecord.IMPORT_SERIES, Long.toHexString(outcome.getImportSeries()));
+                fields.put(CatalogRecord.IMPORT_SERIES, Long.toHexString(outcome.getImportSeries()));
             }
             if (outcome.getAfterFailed()) {
                 fields.put(JobRecord.AFTER_FAILED_KEY, "true");
@@ -420,8 +384,7 @@ final class JobFinalizer {
             if (outcome.getLeftOut() > 0) {
                 fields.put(JobRecord.LEFT_OUT_KEY, Long.toString(outcome.getLeftOut()));
             }
-            CatalogRecord record =
-                    JobPlanner.catalogRow(queries, job, outcome.getSourceBytes(), fields);
+            CatalogRecord record = JobPlanner.catalogRow(queries, job, outcome.getSourceBytes(), fields);
             CatalogRow row = new CatalogRow(record, piece.header().id());
             try {
                 rpcClients.catalogOf(queries, record).record(row);
@@ -437,10 +400,7 @@ final class JobFinalizer {
                 if (System.nanoTime() - startNanos > retryTimeout.toNanos()) {
                     throw new RemoteException.Unknown(
                             "Catalog %s did not answer for %s, so the backup is not known to be listed: %s. Start the catalog, then back up again; see: holdfast status"
-                                    .formatted(
-                                            record.originCatalog(),
-                                            TimeSpan.of(retryTimeout),
-                                            e.getMessage()),
+                                    .formatted(record.originCatalog(), TimeSpan.of(retryTimeout), e.getMessage()),
                             e);
                 }
                 Thread.sleep(RETRY_DELAY);
@@ -458,8 +418,7 @@ final class JobFinalizer {
     }
 
     /** Ends a job whose agent has been silent for too long. */
-    void failUnreachable(JobRecord job, long silentNanos, String cause)
-            throws InterruptedException {
+    void failUnreachable(JobRecord job, long silentNanos, String cause) throws InterruptedException {
         StateQueries queries = stateStore.queries();
         fail(
                 job,
@@ -473,28 +432,20 @@ final class JobFinalizer {
     }
 
     /** Commits the end of a job that produced no piece. */
-    void commitEnd(JobRecord job, JobState state, EndReason reason, String message)
-            throws InterruptedException {
+    void commitEnd(JobRecord job, JobState state, EndReason reason, String message) throws InterruptedException {
         commit(
                 new StateCommand.JobEnded(
-                        job.id(),
-                        state,
-                        Optional.empty(),
-                        Optional.empty(),
-                        JobTotals.NONE,
-                        message,
-                        Optional.empty()),
+                        job.id(), state, Optional.empty(), Optional.empty(), JobTotals.NONE, message, Optional.empty()),
                 reason);
     }
 
     private void commit(StateCommand.JobEnded ended, EndReason reason) throws InterruptedException {
         UUID operation = StateQueries.idOf("job-ended/" + ended.job());
-        Optional<Long> sent =
-                stateStore
-                        .state()
-                        .job(ended.job())
-                        .filter(job -> job.state() == JobState.OPEN)
-                        .flatMap(this::revokeTicket);
+        Optional<Long> sent = stateStore
+                .state()
+                .job(ended.job())
+                .filter(job -> job.state() == JobState.OPEN)
+                .flatMap(this::revokeTicket);
         stateStore.submitWhileLeading(
                 withReason(
                         applyReportQuota(
@@ -545,15 +496,12 @@ final class JobFinalizer {
         try {
             Identifier stored = job.isBackup() ? pair.output() : pair.input();
             StateQueries queries =
-                    job.isBackup()
-                            ? stateStore.queries()
-                            : JobMachine.addressResolver(stateStore.queries(), job);
+                    job.isBackup() ? stateStore.queries() : JobMachine.addressResolver(stateStore.queries(), job);
             Endpoint storage = queries.toPhysical(stored).endpoint();
             // For a pool, sum over the members that respond.
-            List<String> stores =
-                    PoolQueries.stores(stateStore.state(), storage).stream()
-                            .map(Endpoint::toString)
-                            .toList();
+            List<String> stores = PoolQueries.stores(stateStore.state(), storage).stream()
+                    .map(Endpoint::toString)
+                    .toList();
             return PoolResponses.of(
                             stores,
                             PoolResponses.SHORT_GRACE,
@@ -584,14 +532,11 @@ final class JobFinalizer {
 
     private Map<String, String> applyReportQuota(JobRecord job, Map<String, String> fields) {
         Map<String, String> truncated = AgentReportQuota.truncateFields(job, fields);
-        if (truncated.equals(fields)
-                || !AgentReportQuota.isUsedUp(stateStore.state(), job.client())) {
+        if (truncated.equals(fields) || !AgentReportQuota.isUsedUp(stateStore.state(), job.client())) {
             return fields;
         }
         progressTracker.appendError(
-                job.id(),
-                AgentReportQuota.TRUNCATION_NOTICE
-                        + ": not all of its disks and sources are monitored");
+                job.id(), AgentReportQuota.TRUNCATION_NOTICE + ": not all of its disks and sources are monitored");
         return truncated;
     }
 
@@ -604,10 +549,8 @@ final class JobFinalizer {
                         .isEmpty()) {
             return ended;
         }
-        progressTracker.appendError(
-                ended.job(), AgentReportQuota.TRUNCATION_NOTICE + ": " + ended.message());
-        return ended.withOutcome(
-                ended.state(), AgentReportTruncator.truncateLine(ended.message()), ended.reason());
+        progressTracker.appendError(ended.job(), AgentReportQuota.TRUNCATION_NOTICE + ": " + ended.message());
+        return ended.withOutcome(ended.state(), AgentReportTruncator.truncateLine(ended.message()), ended.reason());
     }
 
     private void acknowledgeToAgent(JobRecord job) {
@@ -616,19 +559,14 @@ final class JobFinalizer {
         }
         try {
             Endpoint endpoint = JobPlanner.agentOf(stateStore.queries(), job);
-            var _ =
-                    rpcClients
-                            .agent(endpoint, job.client(), Duration.ofSeconds(10))
-                            .acknowledge(
-                                    AcknowledgeRequest.newBuilder()
-                                            .setContext(rpcClients.context())
-                                            .setJob(WireCodec.bytes(job.id()))
-                                            .build());
+            var _ = rpcClients
+                    .agent(endpoint, job.client(), Duration.ofSeconds(10))
+                    .acknowledge(AcknowledgeRequest.newBuilder()
+                            .setContext(rpcClients.context())
+                            .setJob(WireCodec.bytes(job.id()))
+                            .build());
         } catch (StatusRuntimeException | ApiException e) {
-            LOG.info(
-                    "Could not acknowledge the end of job {} to its agent: {}",
-                    job.id(),
-                    e.getMessage());
+            LOG.info("Could not acknowledge the end of job {} to its agent: {}", job.id(), e.getMessage());
         }
     }
 

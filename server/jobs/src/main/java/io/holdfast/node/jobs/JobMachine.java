@@ -48,10 +48,9 @@ public final class JobMachine {
     public static Site siteOf(JobRecord job, ClientResource client) {
         return job.row()
                 .flatMap(row -> BackupFacts.of(row).machine())
-                .orElseGet(() ->
-                        isOnOtherMachine(job)
-                                ? job.epoch().site().peer()
-                                : MachinesInService.addressedMachine(client, job.epoch().site()));
+                .orElseGet(() -> isOnOtherMachine(job)
+                        ? job.epoch().site().peer()
+                        : MachinesInService.addressedMachine(client, job.epoch().site()));
     }
 
     static Site siteOf(JobRecord job, StateQueries queries) {
@@ -85,8 +84,7 @@ public final class JobMachine {
     }
 
     /** The fields that name a backup's machine. The unconfirmed sources are for readers without the cluster state. */
-    static Map<String, String> catalogFields(
-            StateQueries queries, JobRecord backup, ClientResource client) {
+    static Map<String, String> catalogFields(StateQueries queries, JobRecord backup, ClientResource client) {
         Map<String, String> fields = new TreeMap<>();
         boolean isStandIn = siteOf(backup, client) == Site.DR;
         if (!isStandIn && backup.epoch().site() == Site.DR) {
@@ -97,7 +95,10 @@ public final class JobMachine {
         }
         fields.put(
                 BackupFacts.MACHINE,
-                client.drAddress().filter(_ -> isStandIn).orElse(client.address()).host());
+                client.drAddress()
+                        .filter(_ -> isStandIn)
+                        .orElse(client.address())
+                        .host());
         if (isStandIn) {
             fields.put(BackupFacts.STAND_IN, "true");
         }

@@ -43,24 +43,19 @@ public final class JobOrderFactory {
     private JobOrderFactory() {}
 
     /** Returns the agent's order for an open job, with its ticket. */
-    static JobOrder create(NodeRpcClients rpcClients, StateQueries queries, JobRecord job)
-            throws RemoteException {
+    static JobOrder create(NodeRpcClients rpcClients, StateQueries queries, JobRecord job) throws RemoteException {
         if (job.isBackup()) {
             JobOrder.Builder order = backupOrder(queries, job, rpcClients.context()).toBuilder();
             TicketBody.Builder ticket =
-                    BasePieceLookup.addBasePieces(
-                            backupTicket(queries, job), queries, rpcClients, job.client());
+                    BasePieceLookup.addBasePieces(backupTicket(queries, job), queries, rpcClients, job.client());
             new ComparisonPlanner(queries, rpcClients, job).addTo(order.getBackupBuilder(), ticket);
             return withTicket(rpcClients, order.build(), ticket, order.getOutput());
         }
         UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
         CatalogRow row = rpcClients.catalogRow(queries, piece);
-        JobOrder order =
-                restoreOrder(queries, job, row.record(), row.header(), rpcClients.context());
+        JobOrder order = restoreOrder(queries, job, row.record(), row.header(), rpcClients.context());
         // A dry run of a database restore needs content: it reads the dump's metadata.
-        boolean namesOnly =
-                order.getRestore().getDryRun()
-                        && !Source.isNamed(Source.place(JobPlanner.output(job)));
+        boolean namesOnly = order.getRestore().getDryRun() && !Source.isNamed(Source.place(JobPlanner.output(job)));
         return withTicket(
                 rpcClients,
                 order,
@@ -76,7 +71,8 @@ public final class JobOrderFactory {
     private static JobOrder withTicket(
             NodeRpcClients rpcClients, JobOrder order, TicketBody.Builder ticket, String storage) {
         return order.toBuilder()
-                .setTicket(rpcClients.signTicket(ticket, Identifier.parse(storage).endpoint()))
+                .setTicket(
+                        rpcClients.signTicket(ticket, Identifier.parse(storage).endpoint()))
                 .build();
     }
 
@@ -89,27 +85,23 @@ public final class JobOrderFactory {
         ClientResource client = JobPlanner.clientOf(queries, job).view();
         BackupRules rules = client.rules();
         boolean runsHooks = job.jobKind().runsHooks();
-        BackupOrder.Builder backup =
-                BackupOrder.newBuilder()
-                        .setPiece(WireCodec.bytes(row.piece()))
-                        .setLevel(job.level())
-                        .setFields(toPieceFields(row))
-                        .setExcludeCaches(rules.excludeCaches())
-                        .setExcludeLarger(rules.excludeLarger().orElse(0L))
-                        .setShipWal(client.shipWal())
-                        .setSnapshot(
-                                rules.snapshot() == BackupRules.Snapshots.REQUIRED
-                                        || pair.input().has(Source.SNAP))
-                        .setSnapshotIfPossible(
-                                rules.snapshot() == BackupRules.Snapshots.WHERE_POSSIBLE
-                                        && pair.input().param("device").isEmpty())
-                        .setRunBefore(runsHooks ? rules.runBefore().orElse("") : "")
-                        .setRunAfter(runsHooks ? rules.runAfter().orElse("") : "")
-                        .setRunSeconds((int) rules.runLimit().toSeconds())
-                        .setBytesPerSecond(rules.bandwidth().orElse(0L))
-                        .setBefore(NamedSourcePlanner.previousPieces(queries.state(), job, row))
-                        .addAllMounted(
-                                MissingSourceDetector.expectedMountPoints(queries.state(), job));
+        BackupOrder.Builder backup = BackupOrder.newBuilder()
+                .setPiece(WireCodec.bytes(row.piece()))
+                .setLevel(job.level())
+                .setFields(toPieceFields(row))
+                .setExcludeCaches(rules.excludeCaches())
+                .setExcludeLarger(rules.excludeLarger().orElse(0L))
+                .setShipWal(client.shipWal())
+                .setSnapshot(rules.snapshot() == BackupRules.Snapshots.REQUIRED
+                        || pair.input().has(Source.SNAP))
+                .setSnapshotIfPossible(rules.snapshot() == BackupRules.Snapshots.WHERE_POSSIBLE
+                        && pair.input().param("device").isEmpty())
+                .setRunBefore(runsHooks ? rules.runBefore().orElse("") : "")
+                .setRunAfter(runsHooks ? rules.runAfter().orElse("") : "")
+                .setRunSeconds((int) rules.runLimit().toSeconds())
+                .setBytesPerSecond(rules.bandwidth().orElse(0L))
+                .setBefore(NamedSourcePlanner.previousPieces(queries.state(), job, row))
+                .addAllMounted(MissingSourceDetector.expectedMountPoints(queries.state(), job));
         backup.getChunkingBuilder()
                 .setMin(chunking.minBytes())
                 .setAverage(chunking.averageBytes())
@@ -119,8 +111,7 @@ public final class JobOrderFactory {
         for (String pattern : queries.excludes(JobPlanner.clientOf(queries, job))) {
             Stream.concat(
                             anchorExclude(pair.input().location(), paths, pattern),
-                            Stream.of(pattern)
-                                    .filter(_ -> pair.input().has(Source.LOCAL_FILE_SYSTEMS)))
+                            Stream.of(pattern).filter(_ -> pair.input().has(Source.LOCAL_FILE_SYSTEMS)))
                     .distinct()
                     .forEach(backup::addExclude);
         }
@@ -135,9 +126,7 @@ public final class JobOrderFactory {
                 .setJob(WireCodec.bytes(job.id()))
                 .setInput(machine.toPhysical(pair.input()).toString())
                 .setOutput(queries.toPhysical(pair.output()).toString())
-                .setBackup(
-                        backup.addAllNamed(
-                                NamedSourcePlanner.resolveNamedSources(machine, pair.input())))
+                .setBackup(backup.addAllNamed(NamedSourcePlanner.resolveNamedSources(machine, pair.input())))
                 .build();
     }
 
@@ -158,47 +147,30 @@ public final class JobOrderFactory {
         if (sources.isEmpty()) {
             return Stream.of(pattern);
         }
-        Stream<String> fromEach =
-                sources.stream()
-                        .map(source ->
-                                negation
-                                        + BackupRules.literalPattern(
-                                                source.substring(root.length()))
-                                        + path);
-        return sources.stream().anyMatch(source -> path.startsWith(source + "/"))
-                ? Stream.of(pattern)
-                : fromEach;
+        Stream<String> fromEach = sources.stream()
+                .map(source -> negation + BackupRules.literalPattern(source.substring(root.length())) + path);
+        return sources.stream().anyMatch(source -> path.startsWith(source + "/")) ? Stream.of(pattern) : fromEach;
     }
 
     /** Builds the order for the target's agent, which reads from a site that keeps the piece. */
     static JobOrder restoreOrder(
-            StateQueries queries,
-            JobRecord job,
-            CatalogRecord row,
-            ChunkId header,
-            RequestContext context) {
+            StateQueries queries, JobRecord job, CatalogRecord row, ChunkId header, RequestContext context) {
         Job.Pair pair = job.job().pairs().getFirst();
         RestoreSpec spec = RestoreSpec.of(pair.output());
-        RestoreOrder.Builder restore =
-                RestoreOrder.newBuilder()
-                        .setPiece(WireCodec.bytes(row.piece()))
-                        .setPieceHeader(WireCodec.bytes(header))
-                        .setTarget(pair.output().location())
-                        .setTold(reportedSize(row))
-                        .addAllInclude(spec.include())
-                        .setOverwrite(RestoreOrder.Overwrite.valueOf(spec.overwrite().name()))
-                        .setRevoked(
-                                queries.state()
-                                        .revokedSince()
-                                        .test(row.client(), row.backupTimeMicros()))
-                        .setElsewhere(
-                                NamedSourcePlanner.isCrossMachineRestore(
-                                        row, job, JobPlanner.clientOf(queries, job).view()))
-                        .addAllOwnSource(NamedSourcePlanner.ownDatabasesAtTarget(queries, row, job))
-                        .setByPlan(pair.input().param(RestoreSpec.SOURCE_PARAM).isPresent())
-                        .setDryRun(spec.has(Flag.DRY_RUN));
-        restore.setTrusted(
-                spec.has(Flag.TRUSTED) && (!restore.getRevoked() || spec.has(Flag.THOUGH_REVOKED)));
+        RestoreOrder.Builder restore = RestoreOrder.newBuilder()
+                .setPiece(WireCodec.bytes(row.piece()))
+                .setPieceHeader(WireCodec.bytes(header))
+                .setTarget(pair.output().location())
+                .setTold(reportedSize(row))
+                .addAllInclude(spec.include())
+                .setOverwrite(RestoreOrder.Overwrite.valueOf(spec.overwrite().name()))
+                .setRevoked(queries.state().revokedSince().test(row.client(), row.backupTimeMicros()))
+                .setElsewhere(NamedSourcePlanner.isCrossMachineRestore(
+                        row, job, JobPlanner.clientOf(queries, job).view()))
+                .addAllOwnSource(NamedSourcePlanner.ownDatabasesAtTarget(queries, row, job))
+                .setByPlan(pair.input().param(RestoreSpec.SOURCE_PARAM).isPresent())
+                .setDryRun(spec.has(Flag.DRY_RUN));
+        restore.setTrusted(spec.has(Flag.TRUSTED) && (!restore.getRevoked() || spec.has(Flag.THOUGH_REVOKED)));
         if (!spec.from().isEmpty()) {
             restore.setFrom(spec.from());
         }
@@ -209,7 +181,8 @@ public final class JobOrderFactory {
                 .setContext(context)
                 .setJob(WireCodec.bytes(job.id()))
                 .setInput(machine.toPhysicalForRead(pair.input(), row.piece()).toString())
-                .setOutput(machine.toPhysical(RestoreSpec.forMethod(pair.output())).toString())
+                .setOutput(
+                        machine.toPhysical(RestoreSpec.forMethod(pair.output())).toString())
                 .setRestore(restore)
                 .build();
     }
@@ -226,27 +199,24 @@ public final class JobOrderFactory {
     static TicketBody.Builder backupTicket(StateQueries queries, JobRecord job) {
         Client client = JobPlanner.clientOf(queries, job);
         CatalogRecord row = JobPlanner.catalogRow(queries, job, 0, Map.of());
-        List<JobRecord> before =
-                job.isLogShipping()
-                        ? NamedSourcePlanner.previousBackups(queries.state(), job, row)
-                        : baseJobs(queries.state(), job).toList();
+        List<JobRecord> before = job.isLogShipping()
+                ? NamedSourcePlanner.previousBackups(queries.state(), job, row)
+                : baseJobs(queries.state(), job).toList();
         // Skip failed backups, whose sizes are unverified.
-        long newest =
-                before.stream()
-                        .filter(j -> j.state().isComplete())
-                        .findFirst()
-                        .map(j -> j.totals().sourceBytes())
-                        .orElse(0L);
+        long newest = before.stream()
+                .filter(j -> j.state().isComplete())
+                .findFirst()
+                .map(j -> j.totals().sourceBytes())
+                .orElse(0L);
         return ticket(
                         job.id(),
                         client,
                         queries.domainKey(client).domain(),
                         Purpose.BACKUP,
                         before.stream().map(j -> j.pieceHeader().orElseThrow()).toList())
-                .setMaxBytes(
-                        ClientUploadQuota.of(queries, client, job.openedMicros())
-                                .map(quota -> quota.remainingBytes(client.name()))
-                                .orElse(MAX_JOB_BYTES + 4 * newest)) // cannot overflow: see
+                .setMaxBytes(ClientUploadQuota.of(queries, client, job.openedMicros())
+                        .map(quota -> quota.remainingBytes(client.name()))
+                        .orElse(MAX_JOB_BYTES + 4 * newest)) // cannot overflow: see
                 // AgentReportTruncator
                 .setPiece(WireCodec.bytes(row.piece()))
                 .setFields(toPieceFields(row));
@@ -262,14 +232,12 @@ public final class JobOrderFactory {
     }
 
     /** Builds a ticket that lets an agent read one piece. */
-    public static TicketBody.Builder readTicket(
-            UUID job, Client reader, UUID domain, ChunkId header) {
+    public static TicketBody.Builder readTicket(UUID job, Client reader, UUID domain, ChunkId header) {
         return ticket(job, reader, domain, Purpose.RESTORE, List.of(header));
     }
 
     /** Builds a ticket that lets an agent list the file names of pieces, but not read their content. */
-    public static TicketBody.Builder listingTicket(
-            Client reader, UUID domain, List<ChunkId> headers) {
+    public static TicketBody.Builder listingTicket(Client reader, UUID domain, List<ChunkId> headers) {
         return ticket(UUID.randomUUID(), reader, domain, Purpose.RESTORE, headers)
                 .setNamesOnly(true);
     }

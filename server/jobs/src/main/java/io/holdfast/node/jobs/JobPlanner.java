@@ -71,48 +71,36 @@ public final class JobPlanner {
      * @throws ApiException when an address does not resolve at the active site, or the key is gone
      */
     public static void requireRunnable(StateQueries queries, StateQueries.Client client, Job job) {
-        job.pairs()
-                .forEach(pair -> {
-                    queries.toPhysical(pair.input());
-                    queries.toPhysical(pair.output());
-                    NamedSourcePlanner.resolveNamedSources(queries, pair.input());
-                });
+        job.pairs().forEach(pair -> {
+            queries.toPhysical(pair.input());
+            queries.toPhysical(pair.output());
+            NamedSourcePlanner.resolveNamedSources(queries, pair.input());
+        });
         var _ = queries.domainKey(client);
     }
 
     /** A backup of a client's own sources into a new piece. */
     public static Job backup(StateQueries queries, Client client, UUID job, UUID piece) {
-        return backup(
-                queries,
-                client,
-                client.view().backupRoot(),
-                client.view().backupParts(),
-                job,
-                piece);
+        return backup(queries, client, client.view().backupRoot(), client.view().backupParts(), job, piece);
     }
 
     /** A backup of all of {@code source} into a new piece. */
-    public static Job backup(
-            StateQueries queries, Client client, String source, UUID job, UUID piece) {
+    public static Job backup(StateQueries queries, Client client, String source, UUID job, UUID piece) {
         if (!SourcePattern.isPattern(source)) {
             return backup(queries, client, source, List.of(), job, piece);
         }
         if (!client.view().sources().contains(source)) {
             throw ApiException.usage(
                     "Client %s does not have the source %s".formatted(client.name(), source),
-                    "Name one guest, or one of: " + String.join(", ", client.view().sources()));
+                    "Name one guest, or one of: "
+                            + String.join(", ", client.view().sources()));
         }
         return backup(queries, client, "/", List.of(source), job, piece);
     }
 
     /** @param parts the absolute paths in {@code source} and the named sources to back up; empty for all of {@code source} */
     public static Job backup(
-            StateQueries queries,
-            Client client,
-            String source,
-            List<String> parts,
-            UUID job,
-            UUID piece) {
+            StateQueries queries, Client client, String source, List<String> parts, UUID job, UUID piece) {
         List<Identifier.Param> read = new ArrayList<>();
         if (client.view().rules().snapshot() == BackupRules.Snapshots.REQUIRED) {
             read.add(SNAPSHOT_METHOD);
@@ -126,16 +114,15 @@ public final class JobPlanner {
         parts.forEach(part -> read.add(new KeyValue(Source.PARAM, part)));
         DeviceResource device = queries.device(client);
         Identifier input = Source.input(client.view().address(), source, read);
-        Identifier output =
-                new Identifier(
-                        device.storage(),
-                        "WRITE",
-                        List.of(
-                                new KeyValue("IP", device.ip()),
-                                new Positional("dedupe"),
-                                new KeyValue("catalog", queries.catalog(client).name()),
-                                new KeyValue("piece", piece.toString())),
-                        device.folder() + "/" + client.id());
+        Identifier output = new Identifier(
+                device.storage(),
+                "WRITE",
+                List.of(
+                        new KeyValue("IP", device.ip()),
+                        new Positional("dedupe"),
+                        new KeyValue("catalog", queries.catalog(client).name()),
+                        new KeyValue("piece", piece.toString())),
+                device.folder() + "/" + client.id());
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
     }
 
@@ -151,16 +138,12 @@ public final class JobPlanner {
         return withParams(job, List.of(param), List.of());
     }
 
-    private static Job withParams(
-            Job job, List<Identifier.Param> input, List<Identifier.Param> output) {
+    private static Job withParams(Job job, List<Identifier.Param> input, List<Identifier.Param> output) {
         Job.Pair pair = job.pairs().getFirst();
         return new Job(
                 job.id(),
                 Optional.empty(),
-                List.of(
-                        new Job.Pair(
-                                withParams(pair.input(), input),
-                                withParams(pair.output(), output))));
+                List.of(new Job.Pair(withParams(pair.input(), input), withParams(pair.output(), output))));
     }
 
     private static Identifier withParams(Identifier old, List<Identifier.Param> more) {
@@ -198,11 +181,9 @@ public final class JobPlanner {
         if (Source.of(live).isPresent()) {
             return backup; // a named source's method decides how it is read
         }
-        List<Identifier.Param> read =
-                Stream.concat(
-                                Stream.of(SNAPSHOT_METHOD),
-                                live.params().stream().filter(p -> !p.equals(SNAPSHOT_METHOD)))
-                        .toList();
+        List<Identifier.Param> read = Stream.concat(
+                        Stream.of(SNAPSHOT_METHOD), live.params().stream().filter(p -> !p.equals(SNAPSHOT_METHOD)))
+                .toList();
         Identifier input = new Identifier(live.endpoint(), live.method(), read, live.location());
         return new Job(backup.id(), Optional.empty(), List.of(new Job.Pair(input, pair.output())));
     }
@@ -210,41 +191,28 @@ public final class JobPlanner {
     /** A backup of the same sources as an earlier job, read in the same way and with the same lock. */
     static Job repeatBackup(StateQueries queries, Client client, Job original, UUID id) {
         Identifier input = original.pairs().getFirst().input();
-        Job next =
-                backup(
-                        queries,
-                        client,
-                        Source.place(input),
-                        Source.several(input),
-                        id,
-                        pieceIdFor(id));
+        Job next = backup(queries, client, Source.place(input), Source.several(input), id, pieceIdFor(id));
         return ExpiryLockPlanner.withLockOf(
                 original, input.params().contains(SNAPSHOT_METHOD) ? fromSnapshot(next) : next);
     }
 
     /** Reconstructs the job that made a catalog row, for jobs that are not in the cluster state. */
     public static Job reconstructBackup(CatalogRecord row, ClientResource client, UUID job) {
-        List<Identifier.Param> read =
-                row.optional()
-                        .getOrDefault(CatalogRecord.SOURCES, "")
-                        .lines()
-                        .<Identifier.Param>map(part -> new KeyValue(Source.PARAM, part))
-                        .toList();
+        List<Identifier.Param> read = row.optional()
+                .getOrDefault(CatalogRecord.SOURCES, "")
+                .lines()
+                .<Identifier.Param>map(part -> new KeyValue(Source.PARAM, part))
+                .toList();
         return new Job(
                 job,
                 Optional.empty(),
-                List.of(
-                        new Job.Pair(
-                                Source.input(client.address(), row.dataPiece(), read),
-                                Identifier.parse(row.location()))));
+                List.of(new Job.Pair(
+                        Source.input(client.address(), row.dataPiece(), read), Identifier.parse(row.location()))));
     }
 
     /** Derives a backup's piece id from its job id, so that a repeated order names the same piece. */
     public static UUID pieceIdFor(UUID job) {
-        return Uuid7.of(
-                Uuid7.epochMillis(job),
-                ~job.getMostSignificantBits(),
-                ~job.getLeastSignificantBits());
+        return Uuid7.of(Uuid7.epochMillis(job), ~job.getMostSignificantBits(), ~job.getLeastSignificantBits());
     }
 
     /**
@@ -264,23 +232,18 @@ public final class JobPlanner {
     public static Job restore(CatalogRecord row, Client target, RestoreSpec wanted, UUID job) {
         String from = wanted.from();
         if (!wanted.writesFiles()) {
-            NamedSourcePlanner.requireRestorable(
-                    row, from, wanted.include(), Source.parse(wanted.target()));
+            NamedSourcePlanner.requireRestorable(row, from, wanted.include(), Source.parse(wanted.target()));
         }
-        List<String> paths =
-                NamedSourcePlanner.pathsToRestore(
-                        row, wanted.target(), from, relativeIncludes(row.root(), wanted.include()));
+        List<String> paths = NamedSourcePlanner.pathsToRestore(
+                row, wanted.target(), from, relativeIncludes(row.root(), wanted.include()));
         // Otherwise a data owner's copy could give all users privileged programs that have since
         // been patched.
         boolean isOwnersCopy =
                 ClientOwnership.isOwnerJob(job, target.id()) && !wanted.target().equals(row.root());
-        RestoreSpec spec =
-                wanted.withPaths(from, paths)
-                        .withMissing(
-                                MissingSourceDetector.missingSources(
-                                        row,
-                                        paths.isEmpty() && !from.isEmpty() ? List.of(from) : paths))
-                        .with(Flag.UNPRIVILEGED, isOwnersCopy);
+        RestoreSpec spec = wanted.withPaths(from, paths)
+                .withMissing(MissingSourceDetector.missingSources(
+                        row, paths.isEmpty() && !from.isEmpty() ? List.of(from) : paths))
+                .with(Flag.UNPRIVILEGED, isOwnersCopy);
         if (Source.isNamed(spec.target())) {
             ClientResource.requireNamed(spec.target(), true);
         }
@@ -307,10 +270,7 @@ public final class JobPlanner {
     /** Whether a restore writes all of its piece: no chosen paths, not only a difference, and no dry run. */
     public static boolean writesWholePiece(Job restore) {
         RestoreSpec spec = RestoreSpec.of(restore);
-        return spec.from().isEmpty()
-                && spec.include().isEmpty()
-                && !spec.has(Flag.IN_PLACE)
-                && !isPreparation(restore);
+        return spec.from().isEmpty() && spec.include().isEmpty() && !spec.has(Flag.IN_PLACE) && !isPreparation(restore);
     }
 
     static boolean hasNumericOwners(Job restore) {
@@ -357,12 +317,9 @@ public final class JobPlanner {
         Client client = clientOf(queries, job);
         PolicyResource policy = queries.policy(client);
         Job.Pair pair = job.job().pairs().getFirst();
-        long time =
-                job.isImport() ? ImportPlanner.timeMicros(job) : JobMachine.backupTimeMicros(job);
-        long expiry =
-                Math.max(
-                        expiryMicros(time, policy.retentionAt(Site.LOCAL)),
-                        expiryMicros(time, policy.retentionAt(Site.DR)));
+        long time = job.isImport() ? ImportPlanner.timeMicros(job) : JobMachine.backupTimeMicros(job);
+        long expiry = Math.max(
+                expiryMicros(time, policy.retentionAt(Site.LOCAL)), expiryMicros(time, policy.retentionAt(Site.DR)));
         Map<String, String> optional = new TreeMap<>(extraFields);
         if (job.isImport()) {
             optional.putAll(ImportPlanner.catalogFields(job, client.view(), extraFields));
@@ -371,10 +328,9 @@ public final class JobPlanner {
         ExpiryLockPlanner.lockOf(job.job())
                 .or(() -> Optional.of(policy.lock()))
                 .filter(lock -> lock.isPositive() && job.jobKind().isLockable())
-                .ifPresent(lock ->
-                        optional.put(
-                                job.isLogShipping() ? WalSource.LOCK : PolicyResource.LOCK,
-                                Retention.of(lock).toString()));
+                .ifPresent(lock -> optional.put(
+                        job.isLogShipping() ? WalSource.LOCK : PolicyResource.LOCK,
+                        Retention.of(lock).toString()));
         List<String> parts = Source.several(pair.input());
         if (!parts.isEmpty()) {
             optional.put(CatalogRecord.SOURCES, String.join("\n", parts));
@@ -401,7 +357,9 @@ public final class JobPlanner {
                 expiry,
                 sizeBytes,
                 // Use the job's catalog: the client may have moved to another one since.
-                pair.output().param("catalog").orElseGet(() -> queries.catalog(client).name()),
+                pair.output()
+                        .param("catalog")
+                        .orElseGet(() -> queries.catalog(client).name()),
                 optional);
     }
 
@@ -416,9 +374,7 @@ public final class JobPlanner {
     /** Returns a suffix for read errors that names the only site that keeps a piece; empty if both do. */
     public static String singleSiteHint(StateQueries queries, UUID piece) {
         return queries.onlySiteKeeping(piece)
-                .map(site ->
-                        ". Only site %s keeps this backup: its storage must be reachable"
-                                .formatted(site.word()))
+                .map(site -> ". Only site %s keeps this backup: its storage must be reachable".formatted(site.word()))
                 .orElse("");
     }
 
@@ -428,8 +384,7 @@ public final class JobPlanner {
             return true; // fast path: the status checks every client
         }
         List<String> parts = Source.several(input);
-        List<String> sources =
-                new ArrayList<>(parts.isEmpty() ? List.of(Source.place(input)) : parts);
+        List<String> sources = new ArrayList<>(parts.isEmpty() ? List.of(Source.place(input)) : parts);
         // The guests that were found have taken the pattern's place. A backup of one named guest
         // has no parts.
         SourcePattern.in(client.sources())
@@ -441,8 +396,7 @@ public final class JobPlanner {
 
     static boolean coversAllSources(List<String> sources, ClientResource client) {
         return client.allSources().stream()
-                .allMatch(wanted ->
-                        sources.stream().anyMatch(source -> ClientResource.isIn(wanted, source)));
+                .allMatch(wanted -> sources.stream().anyMatch(source -> ClientResource.isIn(wanted, source)));
     }
 
     /** Returns the sources that are missing or incomplete in a restore's backup. */
@@ -486,10 +440,9 @@ public final class JobPlanner {
 
     static Client clientOf(StateQueries queries, JobRecord job) {
         return queries.client(job.client())
-                .orElseThrow(() ->
-                        ApiException.notFound(
-                                "Client " + job.client() + " of job " + job.id() + " is gone",
-                                "Create the client again, or start another job"));
+                .orElseThrow(() -> ApiException.notFound(
+                        "Client " + job.client() + " of job " + job.id() + " is gone",
+                        "Create the client again, or start another job"));
     }
 
     /** Refuses a restore of another client's piece without a grant, which the agent could not decrypt. */
@@ -500,8 +453,7 @@ public final class JobPlanner {
             throw ApiException.refused(
                     "Backup %s belongs to client %s: the agent of client %s has no key for it"
                             .formatted(row.piece(), row.clientName(), reader.name()),
-                    "Name the passphrase with --passphrase-file, or use client "
-                            + row.clientName());
+                    "Name the passphrase with --passphrase-file, or use client " + row.clientName());
         }
     }
 
@@ -509,10 +461,9 @@ public final class JobPlanner {
     public static DomainKeyResource domainKeyOf(StateQueries queries, CatalogRecord row) {
         return queries.client(row.client())
                 .map(queries::domainKey)
-                .orElseThrow(() ->
-                        ApiException.refused(
-                                "Client %s of backup %s is gone, and with it the name of its domain key"
-                                        .formatted(row.clientName(), row.piece()),
-                                "Create the client again under the same id"));
+                .orElseThrow(() -> ApiException.refused(
+                        "Client %s of backup %s is gone, and with it the name of its domain key"
+                                .formatted(row.clientName(), row.piece()),
+                        "Create the client again under the same id"));
     }
 }

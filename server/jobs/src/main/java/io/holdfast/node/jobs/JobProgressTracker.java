@@ -55,11 +55,8 @@ public final class JobProgressTracker {
     /** Files up to this size are never emptied, because they occupy one disk block anyway. */
     private static final int SMALL_FILE_BYTES = 4096;
 
-    private static final JobView.LogLine LINES_REMOVED_NOTICE =
-            new JobView.LogLine(
-                    "WARNING",
-                    "",
-                    "Lines were removed here: the logs of all jobs took too much of this node's disk");
+    private static final JobView.LogLine LINES_REMOVED_NOTICE = new JobView.LogLine(
+            "WARNING", "", "Lines were removed here: the logs of all jobs took too much of this node's disk");
 
     private static final int LINE_OVERHEAD_BYTES = 150;
     private static final Logger LOG = LoggerFactory.getLogger(JobProgressTracker.class);
@@ -108,7 +105,8 @@ public final class JobProgressTracker {
 
         private TrackedJob(List<JobView.LogLine> known) {
             lines = new ArrayList<>(known);
-            memoryBytes = lines.stream().mapToLong(JobProgressTracker::estimateBytes).sum();
+            memoryBytes =
+                    lines.stream().mapToLong(JobProgressTracker::estimateBytes).sum();
         }
 
         /** Whether the agent is replaying a stored line. If so, advances the replay position past it. */
@@ -149,9 +147,7 @@ public final class JobProgressTracker {
     public synchronized void recordProgress(UUID job, Progress progress) {
         TrackedJob tracked = getOrLoad(job);
         tracked.progress = progress;
-        tracked.samples.add(
-                new JobSearchApi.Sample(
-                        clock.millis(), progress.getBytesRead(), progress.getBytesNew()));
+        tracked.samples.add(new JobSearchApi.Sample(clock.millis(), progress.getBytesRead(), progress.getBytesNew()));
     }
 
     /** Returns a job's byte counts over time; empty if this process did not follow the job. */
@@ -164,21 +160,18 @@ public final class JobProgressTracker {
         TrackedJob tracked = getOrLoad(job);
         // Keep only the counts and the message: the rest is not shown, and the agent controls its
         // size.
-        tracked.outcome =
-                outcome.toBuilder()
-                        .clearPieceHeader()
-                        .clearRoot()
-                        .clearMounted()
-                        .clearUnmounted()
-                        .clearHalfRestored()
-                        .build();
+        tracked.outcome = outcome.toBuilder()
+                .clearPieceHeader()
+                .clearRoot()
+                .clearMounted()
+                .clearUnmounted()
+                .clearHalfRestored()
+                .build();
         tracked.endNanos = System.nanoTime();
     }
 
     public void appendLog(UUID job, LogLine line) {
-        addLogLine(
-                job,
-                new JobView.LogLine(line.getLevel().name(), line.getPath(), line.getMessage()));
+        addLogLine(job, new JobView.LogLine(line.getLevel().name(), line.getPath(), line.getMessage()));
     }
 
     /** Shows in a job's phase, and once in its log, that it is waiting for an unreachable service. */
@@ -188,18 +181,16 @@ public final class JobProgressTracker {
         if (!tracked.progress.getPhase().equals(phase)) {
             tracked.progress = tracked.progress.toBuilder().setPhase(phase).build();
             LOG.warn("Job {} {}: {}", job, phase, cause.getMessage());
-            addLogLine(
-                    job,
-                    new JobView.LogLine(
-                            "WARNING", "", "The job " + phase + ": " + cause.getMessage()));
+            addLogLine(job, new JobView.LogLine("WARNING", "", "The job " + phase + ": " + cause.getMessage()));
         }
     }
 
     /** Shows in a job's phase why it has not begun. */
     synchronized void markWaiting(UUID job, String reason) {
         TrackedJob tracked = getOrLoad(job);
-        tracked.progress =
-                tracked.progress.toBuilder().setPhase(JobView.Progress.WAITS + reason).build();
+        tracked.progress = tracked.progress.toBuilder()
+                .setPhase(JobView.Progress.WAITS + reason)
+                .build();
     }
 
     synchronized void clearWaiting(UUID job) {
@@ -225,8 +216,7 @@ public final class JobProgressTracker {
         if (tracked.skipIfReplayed(line)) {
             return;
         }
-        if (tracked.lines.size() >= MAX_LINES
-                || tracked.memoryBytes + estimateBytes(line) > MAX_JOB_BYTES) {
+        if (tracked.lines.size() >= MAX_LINES || tracked.memoryBytes + estimateBytes(line) > MAX_JOB_BYTES) {
             tracked.droppedLines++;
             tracked.replayPosition = tracked.lines.size(); // later lines are not replays either
             return;
@@ -238,11 +228,7 @@ public final class JobProgressTracker {
         enforceMemoryLimits();
         try {
             byte[] text = serialize(line);
-            Files.write(
-                    folder.resolve(job + ".log"),
-                    text,
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.APPEND);
+            Files.write(folder.resolve(job + ".log"), text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             bytesUntilDiskCheck -= text.length;
             if (bytesUntilDiskCheck <= 0) {
                 bytesUntilDiskCheck = maxDiskBytes / 16;
@@ -254,12 +240,11 @@ public final class JobProgressTracker {
     }
 
     private static byte[] serialize(JobView.LogLine line) {
-        Json json =
-                Json.object()
-                        .put("level", line.level())
-                        .put("path", line.path())
-                        .put("message", line.message())
-                        .build();
+        Json json = Json.object()
+                .put("level", line.level())
+                .put("path", line.path())
+                .put("message", line.message())
+                .build();
         return (json.print() + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
@@ -268,15 +253,12 @@ public final class JobProgressTracker {
         record Log(File file, long bytes, long millis) {}
         List<Log> logs;
         try (Stream<Path> files = Files.list(folder)) {
-            logs =
-                    files.map(Path::toFile)
-                            .map(file -> new Log(file, file.length(), file.lastModified()))
-                            .filter(log -> log.bytes() > SMALL_FILE_BYTES)
-                            .sorted(
-                                    Comparator.comparingInt((Log log) ->
-                                                    Long.numberOfLeadingZeros(log.bytes()))
-                                            .thenComparingLong(Log::millis))
-                            .toList();
+            logs = files.map(Path::toFile)
+                    .map(file -> new Log(file, file.length(), file.lastModified()))
+                    .filter(log -> log.bytes() > SMALL_FILE_BYTES)
+                    .sorted(Comparator.comparingInt((Log log) -> Long.numberOfLeadingZeros(log.bytes()))
+                            .thenComparingLong(Log::millis))
+                    .toList();
         }
         long surplus = logs.stream().mapToLong(Log::bytes).sum() - maxDiskBytes;
         for (int i = 0; surplus > 0; surplus -= logs.get(i++).bytes()) {
@@ -306,8 +288,7 @@ public final class JobProgressTracker {
                 oldest.remove();
             }
         }
-        while (jobs.size() > MAX_JOBS + runningJobCount
-                || jobs.size() > 1 && memoryBytes > MAX_MEMORY_BYTES) {
+        while (jobs.size() > MAX_JOBS + runningJobCount || jobs.size() > 1 && memoryBytes > MAX_MEMORY_BYTES) {
             memoryBytes -= jobs.pollFirstEntry().getValue().memoryBytes;
         }
     }
@@ -338,9 +319,7 @@ public final class JobProgressTracker {
         long until = tracked.endNanos == 0 ? System.nanoTime() : tracked.endNanos;
         List<JobView.LogLine> lines = new ArrayList<>(tracked.lines);
         if (tracked.droppedLines > 0) {
-            lines.add(
-                    new JobView.LogLine(
-                            "WARNING", "", tracked.droppedLines + " more lines were dropped"));
+            lines.add(new JobView.LogLine("WARNING", "", tracked.droppedLines + " more lines were dropped"));
         }
         return new View(
                 tracked.progress,
@@ -355,8 +334,7 @@ public final class JobProgressTracker {
      * Merges two nodes' logs of a job: the longer one, then the lines that only the other has. The node that followed the job
      * to its end has all of the agent's lines.
      */
-    public static List<JobView.LogLine> mergeLogs(
-            List<JobView.LogLine> one, List<JobView.LogLine> other) {
+    public static List<JobView.LogLine> mergeLogs(List<JobView.LogLine> one, List<JobView.LogLine> other) {
         boolean longer = one.size() >= other.size();
         List<JobView.LogLine> joined = new ArrayList<>(longer ? one : other);
         List<JobView.LogLine> left = new ArrayList<>(longer ? other : one);
@@ -371,19 +349,19 @@ public final class JobProgressTracker {
             return List.of();
         }
         try (var reader = Files.newBufferedReader(file)) {
-            return reader.lines().limit(MAX_LINES).map(JobProgressTracker::parseLine).toList();
+            return reader.lines()
+                    .limit(MAX_LINES)
+                    .map(JobProgressTracker::parseLine)
+                    .toList();
         } catch (IOException | UncheckedIOException e) {
-            return List.of(
-                    new JobView.LogLine(
-                            "WARNING", file.toString(), "unreadable: " + ErrorText.of(e)));
+            return List.of(new JobView.LogLine("WARNING", file.toString(), "unreadable: " + ErrorText.of(e)));
         }
     }
 
     private static JobView.LogLine parseLine(String line) {
         try {
             var view = Json.parse(line).view();
-            return new JobView.LogLine(
-                    view.string("level"), view.string("path"), view.string("message"));
+            return new JobView.LogLine(view.string("level"), view.string("path"), view.string("message"));
         } catch (IllegalArgumentException e) {
             return new JobView.LogLine("WARNING", "", "unreadable line: " + line);
         }

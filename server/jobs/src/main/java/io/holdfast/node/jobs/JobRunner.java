@@ -91,8 +91,7 @@ public final class JobRunner implements AutoCloseable {
          * @throws RemoteException if the step should be retried
          * @throws ApiException if the job cannot run
          */
-        void prepare(JobRecord job, Consumer<LogLine> log)
-                throws RemoteException, InterruptedException;
+        void prepare(JobRecord job, Consumer<LogLine> log) throws RemoteException, InterruptedException;
     }
 
     /**
@@ -136,8 +135,7 @@ public final class JobRunner implements AutoCloseable {
         this.slots = new JobSlots(capacities::get);
         this.progressTracker = progressTracker;
         this.alarms = alarms;
-        this.finalizer =
-                new JobFinalizer(stateStore, rpcClients, progressTracker, alarms, finalizerTimeout);
+        this.finalizer = new JobFinalizer(stateStore, rpcClients, progressTracker, alarms, finalizerTimeout);
         this.settingsRunner = new DeviceSettingsJobRunner(rpcClients, progressTracker, alarms);
         this.importTracker = new ImportTracker(progressTracker);
         this.undoCopier = new UndoCopier(stateStore, progressTracker, this);
@@ -167,16 +165,11 @@ public final class JobRunner implements AutoCloseable {
             return;
         }
         progressTracker.setRunningJobCount(followersByJob.size());
-        followersByJob.computeIfAbsent(
-                job,
-                id -> {
-                    JobFollower follower = new JobFollower();
-                    follower.thread =
-                            Thread.ofVirtual()
-                                    .name("job-" + id)
-                                    .start(() -> runGuarded(id, follower));
-                    return follower;
-                });
+        followersByJob.computeIfAbsent(job, id -> {
+            JobFollower follower = new JobFollower();
+            follower.thread = Thread.ofVirtual().name("job-" + id).start(() -> runGuarded(id, follower));
+            return follower;
+        });
     }
 
     /** Makes a job fail within seconds if nothing listens at its agent's address. For new and roaming agents. */
@@ -214,8 +207,7 @@ public final class JobRunner implements AutoCloseable {
         sendStopRequest(job, reason);
     }
 
-    private void sendStopRequest(JobRecord job, CancelRequest.Reason reason)
-            throws RemoteException {
+    private void sendStopRequest(JobRecord job, CancelRequest.Reason reason) throws RemoteException {
         Endpoint agent = JobPlanner.agentOf(stateStore.queries(), job);
         CancelRequest.Builder request = CancelRequest.newBuilder().setContext(rpcClients.context());
         request.setJob(WireCodec.bytes(job.id())).setReason(reason);
@@ -235,9 +227,7 @@ public final class JobRunner implements AutoCloseable {
             JobFollower follower = entry.getValue();
             Optional<AgentTimeouts.Verdict> verdict = follower.timeouts.verdictIfExpired(nowNanos);
             Optional<JobRecord> job = openJob(entry.getKey());
-            if (verdict.isEmpty()
-                    || job.isEmpty()
-                    || !follower.endClaimed.compareAndSet(false, true)) {
+            if (verdict.isEmpty() || job.isEmpty() || !follower.endClaimed.compareAndSet(false, true)) {
                 continue;
             }
             Thread.ofVirtual()
@@ -246,15 +236,12 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    private void endWithoutAgent(
-            JobRecord job, AgentTimeouts.Verdict verdict, JobFollower follower) {
+    private void endWithoutAgent(JobRecord job, AgentTimeouts.Verdict verdict, JobFollower follower) {
         LOG.warn("Job {} of {}: {}", job.id(), finalizer.alarmSubject(job), verdict.message());
         try {
-            String message =
-                    verdict.state() == JobState.CHECKPOINTED
-                            ? JobDrainPlanner.checkpointMessage(
-                                    job, stateStore.state().pendingSwitchover())
-                            : "";
+            String message = verdict.state() == JobState.CHECKPOINTED
+                    ? JobDrainPlanner.checkpointMessage(job, stateStore.state().pendingSwitchover())
+                    : "";
             progressTracker.appendError(job.id(), verdict.message());
             finalizer.commitEnd(
                     job,
@@ -287,8 +274,7 @@ public final class JobRunner implements AutoCloseable {
 
     /** One reason for each open job that waits. */
     public Stream<WaitReason> waitReasons() {
-        return followersByJob.values().stream()
-                .flatMap(follower -> Stream.ofNullable(follower.waitReason));
+        return followersByJob.values().stream().flatMap(follower -> Stream.ofNullable(follower.waitReason));
     }
 
     /** Whether no job is being followed. */
@@ -308,10 +294,8 @@ public final class JobRunner implements AutoCloseable {
         Optional<JobRecord> job = stateStore.state().job(id);
         boolean backup = job.filter(JobRecord::isBackup).isPresent();
         Consumer<WaitReason> onWait = reason -> markWaiting(id, follower, reason);
-        try (JobSlots.Claim clientSlot =
-                        slots.new Claim(backup, onWait, follower.preparationContext);
-                JobSlots.Claim slot =
-                        slots.new Claim(backup, onWait, follower.preparationContext)) {
+        try (JobSlots.Claim clientSlot = slots.new Claim(backup, onWait, follower.preparationContext);
+                JobSlots.Claim slot = slots.new Claim(backup, onWait, follower.preparationContext)) {
             if (job.isPresent()) {
                 new OtherMachineBackups(stateStore, rpcClients, this::follow)
                         .runBefore(job.get(), follower.timeouts::isStopRequested);
@@ -373,8 +357,7 @@ public final class JobRunner implements AutoCloseable {
         stuckJobs.add(id);
     }
 
-    private void run(UUID id, JobFollower follower, JobSlots.Claim slot)
-            throws InterruptedException {
+    private void run(UUID id, JobFollower follower, JobSlots.Claim slot) throws InterruptedException {
         follower.silentSinceNanos = System.nanoTime();
         while (leading) {
             if (!mayCommand.getAsBoolean()) {
@@ -406,8 +389,7 @@ public final class JobRunner implements AutoCloseable {
                     follower.silentSinceNanos = System.nanoTime();
                     continue;
                 }
-                follower.releaseSlot(
-                        slot); // so that an unreachable catalog delays only its own clients
+                follower.releaseSlot(slot); // so that an unreachable catalog delays only its own clients
                 if (follower.endClaimed.compareAndSet(false, true)) {
                     finalizer.end(job, validateCheckpoint(job, outcome, follower));
                 }
@@ -427,7 +409,8 @@ public final class JobRunner implements AutoCloseable {
                 return;
             } catch (HigherEpoch e) {
                 // Only nodes are trusted about the epoch, and they are polled continuously.
-                if (System.nanoTime() - follower.silentSinceNanos > agentTimeout.get().toNanos()) {
+                if (System.nanoTime() - follower.silentSinceNanos
+                        > agentTimeout.get().toNanos()) {
                     failForUnknownEpoch(job, e);
                     return;
                 }
@@ -440,16 +423,13 @@ public final class JobRunner implements AutoCloseable {
                 long silent = System.nanoTime() - follower.silentSinceNanos;
                 Optional<String> notConnected = AgentReportTruncator.connectFailure(e);
                 boolean unreached = !follower.hasBegun && notConnected.isPresent();
-                Duration limit =
-                        unreached && follower.failsFast ? FAIL_FAST_TIMEOUT : agentTimeout.get();
+                Duration limit = unreached && follower.failsFast ? FAIL_FAST_TIMEOUT : agentTimeout.get();
                 if (silent > limit.toNanos()) {
-                    finalizer.failUnreachable(
-                            job, silent, notConnected.orElse("" + e.getMessage()));
+                    finalizer.failUnreachable(job, silent, notConnected.orElse("" + e.getMessage()));
                     return;
                 }
                 if (follower.hasBegun) {
-                    Thread.sleep(
-                            RETRY_DELAY); // the agent may still be working, so the job keeps its
+                    Thread.sleep(RETRY_DELAY); // the agent may still be working, so the job keeps its
                     // slot
                 } else {
                     if (unreached) {
@@ -467,8 +447,7 @@ public final class JobRunner implements AutoCloseable {
      * If the job is stopped meanwhile, notifies the agent. The job order is still sent, since an earlier leader may have started
      * it.
      */
-    private void prepare(JobRecord job, JobFollower follower)
-            throws RemoteException, InterruptedException {
+    private void prepare(JobRecord job, JobFollower follower) throws RemoteException, InterruptedException {
         Context before = follower.preparationContext.attach();
         try {
             preparation.prepare(job, line -> progressTracker.appendLog(job.id(), line));
@@ -523,13 +502,11 @@ public final class JobRunner implements AutoCloseable {
     private Optional<DescribeReply> describe(JobRecord job) throws RemoteException {
         Endpoint agent = JobPlanner.agentOf(stateStore.queries(), job);
         try {
-            return Optional.of(
-                    rpcClients
-                            .agent(agent, job.client(), PROBE_TIMEOUT)
-                            .describe(
-                                    DescribeRequest.newBuilder()
-                                            .setContext(rpcClients.context())
-                                            .build()));
+            return Optional.of(rpcClients
+                    .agent(agent, job.client(), PROBE_TIMEOUT)
+                    .describe(DescribeRequest.newBuilder()
+                            .setContext(rpcClients.context())
+                            .build()));
         } catch (StatusRuntimeException e) {
             RemoteException remote = AgentReportTruncator.wrapError(e);
             if (!(remote instanceof RemoteException.Refused)) {
@@ -554,8 +531,7 @@ public final class JobRunner implements AutoCloseable {
     }
 
     private void failForUnknownEpoch(JobRecord job, HigherEpoch e) throws InterruptedException {
-        String message =
-                "The agent follows a failover that this node does not know of: " + e.getMessage();
+        String message = "The agent follows a failover that this node does not know of: " + e.getMessage();
         alarms.raise(finalizer.alarmSubject(job), SecurityAlarmSink.FOREIGN_EPOCH, message);
         finalizer.fail(
                 job,
@@ -572,9 +548,7 @@ public final class JobRunner implements AutoCloseable {
         if (reported.getState() != Outcome.State.CHECKPOINTED) {
             return reported;
         }
-        if (follower.timeouts
-                .requestedStopReason()
-                .equals(Optional.of(CancelRequest.Reason.ON_REQUEST))) {
+        if (follower.timeouts.requestedStopReason().equals(Optional.of(CancelRequest.Reason.ON_REQUEST))) {
             return reported.toBuilder().setState(Outcome.State.CANCELLED).build();
         }
         if (job.continues().isEmpty()
@@ -582,10 +556,12 @@ public final class JobRunner implements AutoCloseable {
                 || stateStore.state().pendingSwitchover().isPresent()) {
             return reported;
         }
-        String message =
-                "The agent keeps reporting that a switchover stopped its backup, but there is none";
+        String message = "The agent keeps reporting that a switchover stopped its backup, but there is none";
         alarms.raise(finalizer.alarmSubject(job), SecurityAlarmSink.FALSE_REPORT, message);
-        return reported.toBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
+        return reported.toBuilder()
+                .setState(Outcome.State.FAILED)
+                .setMessage(message)
+                .build();
     }
 
     /** Returns empty if the job is a restore that has stopped for its undo copy, and is to be ordered again. */
@@ -606,8 +582,7 @@ public final class JobRunner implements AutoCloseable {
                 : Optional.of(outcome);
     }
 
-    private Outcome execute(JobRecord job, JobFollower follower)
-            throws RemoteException, InterruptedException {
+    private Outcome execute(JobRecord job, JobFollower follower) throws RemoteException, InterruptedException {
         StateQueries queries = stateStore.queries();
         if (DeviceSettingsJobRunner.isSettingsJob(job)) {
             return settingsRunner.run(queries, job);
@@ -632,25 +607,19 @@ public final class JobRunner implements AutoCloseable {
                     case PROGRESS -> {
                         Progress progress = event.getProgress();
                         follower.reading = progress.getFiles() > 0 || progress.getBytesRead() > 0;
-                        progressTracker.recordProgress(
-                                job.id(), AgentReportTruncator.truncate(progress));
+                        progressTracker.recordProgress(job.id(), AgentReportTruncator.truncate(progress));
                     }
-                    case LOG ->
-                            progressTracker.appendLog(
-                                    job.id(), AgentReportTruncator.truncate(event.getLog()));
+                    case LOG -> progressTracker.appendLog(job.id(), AgentReportTruncator.truncate(event.getLog()));
                     case OUTCOME -> {
                         Outcome outcome = AgentReportTruncator.truncate(event.getOutcome());
                         progressTracker.recordProgress(job.id(), outcome.getTotals());
                         return outcome;
                     }
-                    case EVENT_NOT_SET ->
-                            LOG.debug("Job {}: {} sent an unknown event", job.id(), endpoint);
+                    case EVENT_NOT_SET -> LOG.debug("Job {}: {} sent an unknown event", job.id(), endpoint);
                 }
             }
             throw new RemoteException.Unknown(
-                    "Agent %s ended the stream of job %s without outcome"
-                            .formatted(endpoint, job.id()),
-                    null);
+                    "Agent %s ended the stream of job %s without outcome".formatted(endpoint, job.id()), null);
         } catch (StatusRuntimeException e) {
             RemoteException remote = AgentReportTruncator.wrapError(e);
             if (remote instanceof RemoteException.Refused refused && refused.isStaleEpoch()) {

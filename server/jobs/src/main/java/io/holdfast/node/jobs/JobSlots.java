@@ -90,8 +90,7 @@ public final class JobSlots {
 
         void acquireClientSlot(UUID client) throws InterruptedException {
             acquire(
-                    slotsByClient.computeIfAbsent(
-                            new Key<>(client, backup), _ -> new Places(MAX_JOBS_PER_CLIENT)),
+                    slotsByClient.computeIfAbsent(new Key<>(client, backup), _ -> new Places(MAX_JOBS_PER_CLIENT)),
                     WaitReason.CLIENT);
         }
 
@@ -99,9 +98,7 @@ public final class JobSlots {
             Key<Endpoint> key = new Key<>(storage, backup);
             Places slots = slotsByStorage.computeIfAbsent(key, _ -> new Places(0));
             slots.resize(capacityOf(key));
-            acquire(
-                    slots,
-                    backup ? WaitReason.storageStream(storage) : WaitReason.restoreSlot(storage));
+            acquire(slots, backup ? WaitReason.storageStream(storage) : WaitReason.restoreSlot(storage));
             if (backup) {
                 acquire(leaderSlots, WaitReason.LEADER);
             }

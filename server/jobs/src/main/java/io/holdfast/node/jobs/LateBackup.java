@@ -39,7 +39,8 @@ public record LateBackup(
     }
 
     LateBackup withSources(List<String> more) {
-        List<String> all = Stream.concat(sources.stream(), more.stream()).distinct().toList();
+        List<String> all =
+                Stream.concat(sources.stream(), more.stream()).distinct().toList();
         return new LateBackup(piece, client, machine, all, fromMicros, untilMicros, byMove);
     }
 
@@ -65,8 +66,7 @@ public record LateBackup(
         return state.epochs().stream()
                 .filter(epoch -> epoch.change().kind().isFailover())
                 .filter(epoch -> epoch.change().epoch().compareTo(job.epoch()) > 0)
-                .anyMatch(
-                        epoch -> !job.isProtected() || job.protectedMicros() > epoch.timeMicros());
+                .anyMatch(epoch -> !job.isProtected() || job.protectedMicros() > epoch.timeMicros());
     }
 
     private static Optional<LateBackup> of(ClusterState state, JobRecord job) {
@@ -74,29 +74,20 @@ public record LateBackup(
         MachinesInService machines = MachinesInService.of(state, job.client());
         Site machine = backup.machine().orElse(Site.LOCAL);
         long until = InPlaceRestores.endMicros(backup);
-        List<String> missed =
-                machines.sourcesAtOtherSite(backup.sources(), machine, Long.MAX_VALUE).stream()
-                        .filter(source -> !machines.isReplicated(source))
-                        .filter(source -> knownMicros(machines, source) < until)
-                        .toList();
+        List<String> missed = machines.sourcesAtOtherSite(backup.sources(), machine, Long.MAX_VALUE).stream()
+                .filter(source -> !machines.isReplicated(source))
+                .filter(source -> knownMicros(machines, source) < until)
+                .toList();
         if (missed.isEmpty()) {
             return Optional.empty();
         }
-        long known =
-                missed.stream()
-                        .mapToLong(source -> knownMicros(machines, source))
-                        .min()
-                        .orElseThrow();
+        long known = missed.stream()
+                .mapToLong(source -> knownMicros(machines, source))
+                .min()
+                .orElseThrow();
         long from = known != 0 ? known : Math.min(until, startMicros(state, job));
         return Optional.of(
-                new LateBackup(
-                        job.row().orElseThrow().piece(),
-                        job.client(),
-                        machine,
-                        missed,
-                        from,
-                        until,
-                        false));
+                new LateBackup(job.row().orElseThrow().piece(), job.client(), machine, missed, from, until, false));
     }
 
     private static long knownMicros(MachinesInService machines, String source) {
@@ -121,18 +112,16 @@ public record LateBackup(
         if (restored.filter(backup -> backup.isOf(machine)).isPresent()) {
             // Its own backup, however new, has only what the machine had received before.
             return MachinesInService.of(state, job.client()).changes().reversed().stream()
-                    .filter(change ->
-                            change.machine() == machine
-                                    && change.fromMicros() <= restored.get().timeMicros()
-                                    && MachinesInService.isIn(source, change.source()))
+                    .filter(change -> change.machine() == machine
+                            && change.fromMicros() <= restored.get().timeMicros()
+                            && MachinesInService.isIn(source, change.source()))
                     .mapToLong(MachinesInService.Change::knownMicros)
                     .findFirst()
                     .orElse(0);
         }
         return Math.max(
                 restored.map(InPlaceRestores::endMicros).orElse(0L),
-                newestAvailableMicros(
-                        state, job.client(), machine.peer(), source, job.openedMicros()));
+                newestAvailableMicros(state, job.client(), machine.peer(), source, job.openedMicros()));
     }
 
     /**
@@ -154,9 +143,7 @@ public record LateBackup(
             }
             BackupFacts backup = BackupFactsReader.of(state, job.row().orElseThrow());
             if (backup.machine().orElse(Site.LOCAL) == machine
-                    && (cameBack || backup.isLog()
-                            ? overlaps(backup.sources(), source)
-                            : supersedes(backup, source))) {
+                    && (cameBack || backup.isLog() ? overlaps(backup.sources(), source) : supersedes(backup, source))) {
                 newest = Math.max(newest, InPlaceRestores.endMicros(backup));
             }
         }
@@ -171,8 +158,7 @@ public record LateBackup(
     }
 
     private static boolean overlaps(List<String> sources, String source) {
-        return sources.stream()
-                .anyMatch(other -> ClientResource.overlap(serverOf(other), serverOf(source)));
+        return sources.stream().anyMatch(other -> ClientResource.overlap(serverOf(other), serverOf(source)));
     }
 
     /** Whether production lacks data of this source, or of a part of it. */

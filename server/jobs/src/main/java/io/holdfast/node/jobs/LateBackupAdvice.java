@@ -31,16 +31,11 @@ public record LateBackupAdvice(String client, List<LateBackup> backups, boolean 
     /** The advice for each client that has some of these backups, by name. */
     public static List<LateBackupAdvice> of(ClusterState state, List<LateBackup> backups) {
         Set<UUID> holds = backups.isEmpty() ? Set.of() : LateBackupHolds.holdIds(state);
-        return backups.stream()
-                .collect(Collectors.groupingBy(LateBackup::client))
-                .entrySet()
-                .stream()
-                .map(own ->
-                        new LateBackupAdvice(
-                                StateQueries.of(state).clientName(own.getKey()),
-                                own.getValue(),
-                                own.getValue().stream()
-                                        .allMatch(late -> holds.contains(late.hold()))))
+        return backups.stream().collect(Collectors.groupingBy(LateBackup::client)).entrySet().stream()
+                .map(own -> new LateBackupAdvice(
+                        StateQueries.of(state).clientName(own.getKey()),
+                        own.getValue(),
+                        own.getValue().stream().allMatch(late -> holds.contains(late.hold()))))
                 .sorted(Comparator.comparing(LateBackupAdvice::client))
                 .toList();
     }
@@ -51,17 +46,15 @@ public record LateBackupAdvice(String client, List<LateBackup> backups, boolean 
                 .formatted(
                         client,
                         backups.getFirst().machine().word(),
-                        second(
-                                backups.stream()
-                                        .mapToLong(LateBackup::fromMicros)
-                                        .min()
-                                        .orElseThrow()),
+                        second(backups.stream()
+                                .mapToLong(LateBackup::fromMicros)
+                                .min()
+                                .orElseThrow()),
                         second(backups.getFirst().untilMicros()),
-                        AgentReportTruncator.truncateLine(
-                                backups.stream()
-                                        .flatMap(late -> late.clientSources().stream())
-                                        .distinct()
-                                        .collect(Collectors.joining(", "))),
+                        AgentReportTruncator.truncateLine(backups.stream()
+                                .flatMap(late -> late.clientSources().stream())
+                                .distinct()
+                                .collect(Collectors.joining(", "))),
                         Counts.of(backups.size(), "backup"),
                         allHeld ? "now on hold" : "not on hold yet",
                         restoreCommands());
@@ -94,9 +87,7 @@ public record LateBackupAdvice(String client, List<LateBackup> backups, boolean 
         return commands.stream().limit(MAX_COMMANDS).collect(Collectors.joining("; "))
                 + (commands.size() > MAX_COMMANDS ? "; and so on" : "")
                 + (commands.stream().anyMatch(command -> command.contains(NEW_DATABASE))
-                        ? ". Drop "
-                                + NEW_DATABASE
-                                + " afterwards: a plan refuses a server with other databases"
+                        ? ". Drop " + NEW_DATABASE + " afterwards: a plan refuses a server with other databases"
                         : "");
     }
 
@@ -104,15 +95,13 @@ public record LateBackupAdvice(String client, List<LateBackup> backups, boolean 
         if (!Source.isNamed(source)) {
             return piece + " --target FOLDER";
         }
-        String what =
-                TerminalEscaper.shellQuote(piece + (WalSource.isWal(source) ? "" : ":" + source));
+        String what = TerminalEscaper.shellQuote(piece + (WalSource.isWal(source) ? "" : ":" + source));
         String method = Source.parse(source).method();
         return what
                 + switch (SourceKind.of(method).orElse(SourceKind.FILES)) {
                     case PGWAL -> " --until latest --target 'pgbase:///FOLDER?trusted'";
                     case PGBASE -> " --target 'pgbase:///FOLDER?trusted'";
-                    case POSTGRES, MARIADB, MYSQL ->
-                            " --target '" + method + "://" + NEW_DATABASE + "?trusted,shared'";
+                    case POSTGRES, MARIADB, MYSQL -> " --target '" + method + "://" + NEW_DATABASE + "?trusted,shared'";
                     case SQLITE -> " --target sqlite:///NEW_FILE";
                     default -> " --target FOLDER";
                 };

@@ -39,16 +39,15 @@ public final class LateBackupHolds {
     /** A client's late backups that nobody has released, newest first. */
     public static List<LateBackup> unreleased(ClusterState state, UUID client) {
         return unreleased(
-                state, notes(state, client.toString()), LateBackup.find(state, client).toList());
+                state,
+                notes(state, client.toString()),
+                LateBackup.find(state, client).toList());
     }
 
     /** A release counts at once, although the hold stays for the time in which it can be undone. */
-    private static List<LateBackup> unreleased(
-            ClusterState state, List<LateBackup> noted, List<LateBackup> found) {
+    private static List<LateBackup> unreleased(ClusterState state, List<LateBackup> noted, List<LateBackup> found) {
         Set<UUID> holds = noted.isEmpty() ? Set.of() : holdIds(state);
-        return Stream.concat(
-                        noted.stream().filter(late -> holds.contains(late.hold())),
-                        except(found, noted))
+        return Stream.concat(noted.stream().filter(late -> holds.contains(late.hold())), except(found, noted))
                 .filter(late -> state.pendingExpiry(late.hold()).isEmpty())
                 .sorted(Comparator.comparingLong(LateBackup::untilMicros).reversed())
                 .toList();
@@ -78,10 +77,8 @@ public final class LateBackupHolds {
         noted.stream()
                 .filter(late -> !holds.contains(late.hold()))
                 .filter(late -> !isListed(state, late))
-                .forEach(late ->
-                        commands.add(
-                                new StateCommand.DeleteResource(
-                                        toNote(late).id(), StateCommand.ANY_VERSION)));
+                .forEach(late -> commands.add(
+                        new StateCommand.DeleteResource(toNote(late).id(), StateCommand.ANY_VERSION)));
         except(found, noted).forEach(late -> commands.addAll(List.of(toHold(late), toPut(late))));
         return commands;
     }

@@ -38,11 +38,8 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
         confirm(
                 backup,
                 backup.openedMicros(),
-                () ->
-                        unconfirmedSources(backup)
-                                .filter(
-                                        MachinesInService.of(stateStore.state(), backup.client())
-                                                ::isReplicated));
+                () -> unconfirmedSources(backup)
+                        .filter(MachinesInService.of(stateStore.state(), backup.client())::isReplicated));
     }
 
     /** Confirms the sources whose last confirmed backups, if there are any, are all of this same machine. */
@@ -51,39 +48,29 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
         confirm(
                 backup,
                 backup.openedMicros(),
-                () ->
-                        unconfirmedSources(backup)
-                                .filter(source ->
-                                        contested.apply(source).isEmpty()
-                                                && !hasLeftByUndo(backup, source)));
+                () -> unconfirmedSources(backup)
+                        .filter(source -> contested.apply(source).isEmpty() && !hasLeftByUndo(backup, source)));
     }
 
     /** Whether an undo has taken the backup's machine out of service. Its data is then older than its own last backups. */
     private boolean hasLeftByUndo(JobRecord backup, String source) {
         ClusterState state = stateStore.state();
-        long left =
-                MachinesInService.of(state, backup.client())
-                        .lastChange(source, Long.MAX_VALUE)
-                        .map(MachinesInService.Change::fromMicros)
-                        .orElse(Long.MAX_VALUE);
+        long left = MachinesInService.of(state, backup.client())
+                .lastChange(source, Long.MAX_VALUE)
+                .map(MachinesInService.Change::fromMicros)
+                .orElse(Long.MAX_VALUE);
         return state.jobsOf(backup.client()).stream()
-                .anyMatch(job ->
-                        UndoPlanner.isUndo(job)
-                                && job.endedMicros() >= left
-                                && InPlaceRestores.foldersLeftOutdatedBy(job).contains(source));
+                .anyMatch(job -> UndoPlanner.isUndo(job)
+                        && job.endedMicros() >= left
+                        && InPlaceRestores.foldersLeftOutdatedBy(job).contains(source));
     }
 
     /** Maps a source to its parts that were last confirmed on the other machine. Reads the catalogs on first use. */
     private Function<String, List<String>> contestedParts(JobRecord backup) {
         Supplier<ConfirmedBackups> confirmed =
-                Suppliers.memoize(() ->
-                        ConfirmedBackups.read(stateStore.queries(), rpcClients, backup.client()));
+                Suppliers.memoize(() -> ConfirmedBackups.read(stateStore.queries(), rpcClients, backup.client()));
         return source ->
-                confirmed
-                        .get()
-                        .otherMachineBaselines(
-                                source, JobMachine.siteOf(backup, stateStore.queries()))
-                        .stream()
+                confirmed.get().otherMachineBaselines(source, JobMachine.siteOf(backup, stateStore.queries())).stream()
                         .map(ConfirmedBackups.Baseline::path)
                         .toList();
     }
@@ -96,7 +83,8 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
     void confirmFromOutcome(JobRecord job, Outcome outcome) throws InterruptedException {
         if (job.isLiveBackup() && !JobMachine.isOnOtherMachine(job)) {
             for (JobRecord restore : restoresOfServers(job, outcome)) {
-                List<String> servers = InPlaceRestores.sourcesConfirmedBy(restore).toList();
+                List<String> servers =
+                        InPlaceRestores.sourcesConfirmedBy(restore).toList();
                 confirm(
                         restore,
                         job.openedMicros(),
@@ -106,37 +94,25 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
             confirm(
                     job,
                     job.openedMicros(),
-                    () ->
-                            unconfirmedSources(job)
-                                    .filter(source ->
-                                            isUpToDate(contested.apply(source), outcome)));
+                    () -> unconfirmedSources(job).filter(source -> isUpToDate(contested.apply(source), outcome)));
         } else if (UndoPlanner.isUndo(job)
                 && InPlaceRestores.sourcesConfirmedBy(job).findAny().isEmpty()) {
             // A backup that ran beside the undo may have read half of it.
-            long before =
-                    jobsOfEpoch(job)
-                            .filter(other ->
-                                    other.isLiveBackup()
-                                            && (other.state() == JobState.OPEN
-                                                    || other.endedMicros() >= job.openedMicros()))
-                            .mapToLong(JobRecord::openedMicros)
-                            .reduce(job.openedMicros(), Math::min);
+            long before = jobsOfEpoch(job)
+                    .filter(other -> other.isLiveBackup()
+                            && (other.state() == JobState.OPEN || other.endedMicros() >= job.openedMicros()))
+                    .mapToLong(JobRecord::openedMicros)
+                    .reduce(job.openedMicros(), Math::min);
             confirm(job, before - 1, Stream::empty);
         } else if (job.isRestore()) {
             // A backup that began during the restore may have read half of it.
-            long after =
-                    jobsOfEpoch(job)
-                                    .mapToLong(JobRecord::openedMicros)
-                                    .reduce(job.openedMicros(), Math::max)
-                            + 1;
+            long after = jobsOfEpoch(job).mapToLong(JobRecord::openedMicros).reduce(job.openedMicros(), Math::max) + 1;
             confirm(
                     job,
                     after,
                     outcome.getUnmountedList(),
-                    () ->
-                            InPlaceRestores.sourcesConfirmedBy(job)
-                                    .filter(source ->
-                                            UndoPlanner.isUndo(job) || !WalSource.isBase(source)));
+                    () -> InPlaceRestores.sourcesConfirmedBy(job)
+                            .filter(source -> UndoPlanner.isUndo(job) || !WalSource.isBase(source)));
         }
     }
 
@@ -145,19 +121,16 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
         String machine = BackupFacts.of(row).machineName();
         if (JobMachine.isOnOtherMachine(backup) && !backup.isUndoCopy()) {
             return Optional.of(
-                    "This is of the client's other machine (%s), which is still in service"
-                            .formatted(machine));
+                    "This is of the client's other machine (%s), which is still in service".formatted(machine));
         }
         return Optional.of(
-                        MachinesInService.of(stateStore.state(), row.client())
-                                .unconfirmedSources(row))
+                        MachinesInService.of(stateStore.state(), row.client()).unconfirmedSources(row))
                 .filter(sources -> !sources.isEmpty())
                 .map(sources ->
                         "Unconfirmed: this machine (%s) is not known to have the current data of %s, so restores of that data skip this backup; see: holdfast status%s"
                                 .formatted(
                                         machine,
-                                        AgentReportTruncator.truncateLine(
-                                                String.join(", ", sources)),
+                                        AgentReportTruncator.truncateLine(String.join(", ", sources)),
                                         otherMachineJobNote(backup)));
     }
 
@@ -167,8 +140,7 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
                 .filter(job -> job.isLiveBackup() && !job.id().equals(backup.id()))
                 .findFirst()
                 .filter(JobMachine::isOnOtherMachine)
-                .map(job ->
-                        ". The machine in service has a job of its own: holdfast jobs " + job.id())
+                .map(job -> ". The machine in service has a job of its own: holdfast jobs " + job.id())
                 .orElse("");
     }
 
@@ -176,8 +148,9 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
     private List<JobRecord> restoresOfServers(JobRecord backup, Outcome outcome) {
         return jobsOfEpoch(backup)
                 .filter(job -> job.isRestore() && job.state().isComplete())
-                .filter(restore ->
-                        outcome.getTotals().getRestoredByList().contains(restore.id().toString()))
+                .filter(restore -> outcome.getTotals()
+                        .getRestoredByList()
+                        .contains(restore.id().toString()))
                 .toList();
     }
 
@@ -187,21 +160,15 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
     }
 
     /** If the catalogs are unavailable, the sources stay unconfirmed and the job continues. */
-    private void confirm(
-            JobRecord job,
-            long fromMicros,
-            List<String> leftOut,
-            Supplier<Stream<String>> provenSources)
+    private void confirm(JobRecord job, long fromMicros, List<String> leftOut, Supplier<Stream<String>> provenSources)
             throws InterruptedException {
         try {
             List<String> sources = provenSources.get().toList();
-            boolean hasChanges =
-                    !sources.isEmpty() || !InPlaceRestores.foldersLeftOutdatedBy(job).isEmpty();
+            boolean hasChanges = !sources.isEmpty()
+                    || !InPlaceRestores.foldersLeftOutdatedBy(job).isEmpty();
             for (int i = 0; i < MAX_ATTEMPTS && hasChanges; i++) {
                 MachinesInService machines = MachinesInService.of(stateStore.state(), job.client());
-                MachinesInService next =
-                        withJobMachineInService(
-                                stateStore.state(), job, sources, leftOut, fromMicros);
+                MachinesInService next = withJobMachineInService(stateStore.state(), job, sources, leftOut, fromMicros);
                 if (Set.copyOf(next.changes()).equals(Set.copyOf(machines.changes()))
                         && next.replacements().equals(machines.replacements())) {
                     return;
@@ -220,22 +187,13 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
      * @param leftOut the folders that it did not restore, which the other machine keeps
      */
     static MachinesInService withJobMachineInService(
-            ClusterState state,
-            JobRecord confirmingJob,
-            List<String> sources,
-            List<String> leftOut,
-            long fromMicros) {
-        List<String> written =
-                sources.stream()
-                        .filter(source ->
-                                leftOut.stream()
-                                        .noneMatch(folder -> ClientResource.isIn(source, folder)))
-                        .toList();
-        List<String> excepted =
-                new ArrayList<>(InPlaceRestores.foldersLeftOutdatedBy(confirmingJob));
+            ClusterState state, JobRecord confirmingJob, List<String> sources, List<String> leftOut, long fromMicros) {
+        List<String> written = sources.stream()
+                .filter(source -> leftOut.stream().noneMatch(folder -> ClientResource.isIn(source, folder)))
+                .toList();
+        List<String> excepted = new ArrayList<>(InPlaceRestores.foldersLeftOutdatedBy(confirmingJob));
         leftOut.stream()
-                .filter(folder ->
-                        written.stream().anyMatch(source -> ClientResource.isIn(folder, source)))
+                .filter(folder -> written.stream().anyMatch(source -> ClientResource.isIn(folder, source)))
                 .forEach(excepted::add);
         Site machine = JobMachine.siteOf(confirmingJob, StateQueries.of(state));
         return MachinesInService.of(state, confirmingJob.client())
@@ -248,13 +206,8 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
                         excepted,
                         machine,
                         fromMicros + 1,
-                        folder ->
-                                LateBackup.newestAvailableMicros(
-                                        state,
-                                        confirmingJob.client(),
-                                        machine,
-                                        folder,
-                                        confirmingJob.openedMicros()));
+                        folder -> LateBackup.newestAvailableMicros(
+                                state, confirmingJob.client(), machine, folder, confirmingJob.openedMicros()));
     }
 
     private Stream<JobRecord> jobsOfEpoch(JobRecord job) {

@@ -54,8 +54,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     private static final String MOUNTED_KEY = "mounted";
 
     /** All keys that {@link #catalogFields} may return. */
-    static final List<String> FIELD_KEYS =
-            List.of(SOURCE_FILES_KEY, MOUNTED_KEY, JobRecord.MISSING_SOURCES_KEY);
+    static final List<String> FIELD_KEYS = List.of(SOURCE_FILES_KEY, MOUNTED_KEY, JobRecord.MISSING_SOURCES_KEY);
 
     /** Limited because the cluster state stores the mount points with every backup. */
     private static final int MAX_MOUNTED_CHARS = 4_000;
@@ -86,11 +85,10 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
         } else if (outcome.getSourceFilesCount() == sources.size()) {
             for (int i = 0; i < sources.size(); i++) {
                 String source = sources.get(i);
-                long had =
-                        earlierBackups(state, job.client())
-                                .flatMap(j -> fileCount(j, source).stream())
-                                .findFirst()
-                                .orElse(0L);
+                long had = earlierBackups(state, job.client())
+                        .flatMap(j -> fileCount(j, source).stream())
+                        .findFirst()
+                        .orElse(0L);
                 checkSource(state, job, source, had, outcome.getSourceFiles(i), resetsBaseline)
                         .ifPresent(findings::add);
             }
@@ -101,16 +99,13 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
         expectedMountPoints(state, job).stream()
                 .filter(outcome.getUnmountedList()::contains)
                 .filter(path -> findings.stream().noneMatch(s -> s.source().equals(path)))
-                .forEach(path ->
-                        findings.add(new MissingSourceDetector(path, Kind.UNMOUNTED, 0, 0)));
+                .forEach(path -> findings.add(new MissingSourceDetector(path, Kind.UNMOUNTED, 0, 0)));
         if (!resetsBaseline) {
             List<String> all = sources(job);
             outcome.getHalfRestoredList().stream()
                     .filter(path -> isInAny(path, all) && path.lines().count() == 1)
                     .limit(MAX_HALF_RESTORED_PATHS)
-                    .forEach(path ->
-                            findings.add(
-                                    new MissingSourceDetector(path, Kind.HALF_RESTORED, 0, 0)));
+                    .forEach(path -> findings.add(new MissingSourceDetector(path, Kind.HALF_RESTORED, 0, 0)));
         }
         return findings;
     }
@@ -125,35 +120,30 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     /** Like {@link #detect}, against the last successful backup of the same sources in the client's history, newest first. */
     static List<MissingSourceDetector> detectFromCatalog(
             ClusterState state, JobRecord job, Outcome outcome, Stream<CatalogRecord> history) {
-        CatalogRecord before =
-                history.filter(row ->
-                                BackupFacts.of(row).sources().equals(sources(job))
-                                        && JobRecord.hasAllSources(row)
-                                        && !row.optional().containsKey(CatalogRecord.IMPORTED)
-                                        && MachinesInService.of(state, job.client())
-                                                .unconfirmedSources(row)
-                                                .isEmpty())
-                        .findFirst()
-                        .orElse(null);
+        CatalogRecord before = history.filter(
+                        row -> BackupFacts.of(row).sources().equals(sources(job))
+                                && JobRecord.hasAllSources(row)
+                                && !row.optional().containsKey(CatalogRecord.IMPORTED)
+                                && MachinesInService.of(state, job.client())
+                                        .unconfirmedSources(row)
+                                        .isEmpty())
+                .findFirst()
+                .orElse(null);
         if (before == null) {
             return List.of();
         }
         List<String> sources = countedSources(job, outcome.getSourceFilesCount());
         if (sources.isEmpty()) {
             long hadFiles = Long.parseLong(before.optional().getOrDefault("files", "0"));
-            return checkTotals(state, job, outcome, hadFiles, before.sizeBytes()).stream().toList();
+            return checkTotals(state, job, outcome, hadFiles, before.sizeBytes()).stream()
+                    .toList();
         }
-        List<String> had = before.optional().getOrDefault(SOURCE_FILES_KEY, "").lines().toList();
+        List<String> had =
+                before.optional().getOrDefault(SOURCE_FILES_KEY, "").lines().toList();
         return IntStream.range(0, sources.size())
                 .filter(i -> i < had.size() && i < outcome.getSourceFilesCount())
-                .mapToObj(i ->
-                        checkSource(
-                                state,
-                                job,
-                                sources.get(i),
-                                Long.parseLong(had.get(i)),
-                                outcome.getSourceFiles(i),
-                                false))
+                .mapToObj(i -> checkSource(
+                        state, job, sources.get(i), Long.parseLong(had.get(i)), outcome.getSourceFiles(i), false))
                 .flatMap(Optional::stream)
                 .toList();
     }
@@ -165,21 +155,18 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
                 : Source.several(JobPlanner.input(job));
     }
 
-    private static Optional<MissingSourceDetector> checkTotals(
-            ClusterState state, JobRecord job, Outcome outcome) {
+    private static Optional<MissingSourceDetector> checkTotals(ClusterState state, JobRecord job, Outcome outcome) {
         String source = Source.place(JobPlanner.input(job));
-        JobRecord before =
-                earlierBackups(state, job.client())
-                        .filter(j -> fileCount(j, source).isPresent())
-                        .findFirst()
-                        .orElse(null);
+        JobRecord before = earlierBackups(state, job.client())
+                .filter(j -> fileCount(j, source).isPresent())
+                .findFirst()
+                .orElse(null);
         if (before == null) {
             return Optional.empty();
         }
-        long hadBytes =
-                Source.several(JobPlanner.input(before)).isEmpty()
-                        ? before.totals().sourceBytes()
-                        : 0;
+        long hadBytes = Source.several(JobPlanner.input(before)).isEmpty()
+                ? before.totals().sourceBytes()
+                : 0;
         return checkTotals(state, job, outcome, fileCount(before, source).orElseThrow(), hadBytes);
     }
 
@@ -197,57 +184,39 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     }
 
     /** An agent counts the bytes of several sources only together. */
-    private static Optional<MissingSourceDetector> checkBytesOfAll(
-            ClusterState state, JobRecord job, Outcome outcome) {
+    private static Optional<MissingSourceDetector> checkBytesOfAll(ClusterState state, JobRecord job, Outcome outcome) {
         return earlierBackups(state, job.client())
-                .filter(before ->
-                        sources(before).equals(sources(job))
-                                && JobRecord.hasAllSources(before.row().orElseThrow()))
+                .filter(before -> sources(before).equals(sources(job))
+                        && JobRecord.hasAllSources(before.row().orElseThrow()))
                 .findFirst()
                 .map(before -> before.totals().sourceBytes())
                 .filter(had -> had >= MIN_SOURCE_BYTES && outcome.getSourceBytes() < had / 10)
-                .map(had ->
-                        new MissingSourceDetector(
-                                Source.place(JobPlanner.input(job)),
-                                Kind.BYTES,
-                                had,
-                                outcome.getSourceBytes()));
+                .map(had -> new MissingSourceDetector(
+                        Source.place(JobPlanner.input(job)), Kind.BYTES, had, outcome.getSourceBytes()));
     }
 
     /** @param reportedCount files, or bytes for a named source; negative if the source is missing or empty */
     private static Optional<MissingSourceDetector> checkSource(
-            ClusterState state,
-            JobRecord job,
-            String source,
-            long had,
-            long reportedCount,
-            boolean resetsBaseline) {
+            ClusterState state, JobRecord job, String source, long had, long reportedCount, boolean resetsBaseline) {
         if (reportedCount < 0 && reportedCount != EMPTY_SOURCE) {
             return Optional.of(new MissingSourceDetector(source, Kind.GONE, had, 0));
         }
         if (Source.isNamed(source)) {
-            return !resetsBaseline
-                            && had >= MIN_DUMP_BYTES
-                            && hasShrunk(state, job, had, reportedCount)
+            return !resetsBaseline && had >= MIN_DUMP_BYTES && hasShrunk(state, job, had, reportedCount)
                     ? Optional.of(new MissingSourceDetector(source, Kind.BYTES, had, reportedCount))
                     : Optional.empty();
         }
         return !resetsBaseline
-                        && (reportedCount == EMPTY_SOURCE && had > 0
-                                || hasShrunk(state, job, had, reportedCount))
-                ? Optional.of(
-                        new MissingSourceDetector(
-                                source, Kind.FILES, had, Math.max(0, reportedCount)))
+                        && (reportedCount == EMPTY_SOURCE && had > 0 || hasShrunk(state, job, had, reportedCount))
+                ? Optional.of(new MissingSourceDetector(source, Kind.FILES, had, Math.max(0, reportedCount)))
                 : Optional.empty();
     }
 
-    private static boolean hasShrunk(
-            ClusterState state, JobRecord job, long previousCount, long files) {
+    private static boolean hasShrunk(ClusterState state, JobRecord job, long previousCount, long files) {
         StateQueries queries = StateQueries.of(state);
-        int percent =
-                queries.client(job.client())
-                        .map(client -> queries.policy(client).maxShrink())
-                        .orElse(PolicyResource.USUAL_SHRINK);
+        int percent = queries.client(job.client())
+                .map(client -> queries.policy(client).maxShrink())
+                .orElse(PolicyResource.USUAL_SHRINK);
         return previousCount >= MIN_FILES && files < previousCount * (100 - percent) / 100;
     }
 
@@ -305,12 +274,11 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
 
     /** Whether a piece has no files or dump at all of one of its sources. */
     static boolean hasFailed(CatalogRecord row, String source) {
-        int at =
-                row.optional()
-                        .getOrDefault(CatalogRecord.SOURCES, row.dataPiece())
-                        .lines()
-                        .toList()
-                        .indexOf(source);
+        int at = row.optional()
+                .getOrDefault(CatalogRecord.SOURCES, row.dataPiece())
+                .lines()
+                .toList()
+                .indexOf(source);
         return at >= 0
                 && row.optional()
                         .getOrDefault(SOURCE_FILES_KEY, "")
@@ -320,15 +288,12 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
                         .anyMatch("-1"::equals);
     }
 
-    static Map<String, String> catalogFields(
-            List<MissingSourceDetector> findings, Outcome outcome) {
+    static Map<String, String> catalogFields(List<MissingSourceDetector> findings, Outcome outcome) {
         Map<String, String> fields = new TreeMap<>();
         if (outcome.getSourceFilesCount() > 0) {
             fields.put(
                     SOURCE_FILES_KEY,
-                    outcome.getSourceFilesList().stream()
-                            .map(String::valueOf)
-                            .collect(Collectors.joining("\n")));
+                    outcome.getSourceFilesList().stream().map(String::valueOf).collect(Collectors.joining("\n")));
         }
         String mounted = formatMountPoints(findings, outcome.getMountedList());
         if (!mounted.isEmpty()) {
@@ -337,9 +302,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
         if (!findings.isEmpty()) {
             fields.put(
                     JobRecord.MISSING_SOURCES_KEY,
-                    findings.stream()
-                            .map(MissingSourceDetector::source)
-                            .collect(Collectors.joining("\n")));
+                    findings.stream().map(MissingSourceDetector::source).collect(Collectors.joining("\n")));
         }
         return fields;
     }
@@ -348,8 +311,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
      * Lists the missing mount points, which stay expected until the change is accepted, then the reported ones. The agent's
      * list is untrusted, so only the shortest paths that fit are kept.
      */
-    private static String formatMountPoints(
-            List<MissingSourceDetector> findings, List<String> reported) {
+    private static String formatMountPoints(List<MissingSourceDetector> findings, List<String> reported) {
         StringBuilder lines = new StringBuilder();
         Stream.concat(
                         findings.stream()
@@ -372,7 +334,10 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     static List<String> missingSources(CatalogRecord row, List<String> wanted) {
         String root = row.root().endsWith("/") ? row.root() : row.root() + "/";
         return wanted.isEmpty()
-                ? row.optional().getOrDefault(JobRecord.MISSING_SOURCES_KEY, "").lines().toList()
+                ? row.optional()
+                        .getOrDefault(JobRecord.MISSING_SOURCES_KEY, "")
+                        .lines()
+                        .toList()
                 : wanted.stream()
                         .flatMap(path -> missingSources(row, root + path).stream())
                         .distinct()
@@ -390,18 +355,15 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
 
     /** Returns the warning for a restore whose backup lacks sources, naming a backup that has each. */
     static String restoreWarning(ClusterState state, JobRecord restore, List<String> missing) {
-        Optional<JobRecord> backup =
-                JobPlanner.pieceOf(restore.job()).flatMap(piece -> backupOf(state, piece));
+        Optional<JobRecord> backup = JobPlanner.pieceOf(restore.job()).flatMap(piece -> backupOf(state, piece));
         List<String> sentences = new ArrayList<>();
         for (String source : missing) {
-            String where =
-                    backup.flatMap(b -> newestBackupWith(state, b.client(), source))
-                            .map(j ->
-                                    "it is in backup "
-                                            + JobPlanner.pieceOf(j.job()).orElseThrow()
-                                            + " of "
-                                            + Moment.of(j.openedMicros()))
-                            .orElse("no other backup is known to have it");
+            String where = backup.flatMap(b -> newestBackupWith(state, b.client(), source))
+                    .map(j -> "it is in backup "
+                            + JobPlanner.pieceOf(j.job()).orElseThrow()
+                            + " of "
+                            + Moment.of(j.openedMicros()))
+                    .orElse("no other backup is known to have it");
             String name = shellQuote(AgentReportTruncator.truncateLine(source));
             sentences.add("The backup lacks " + name + ", or most of it; " + where);
         }
@@ -414,11 +376,11 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
                 .findFirst();
     }
 
-    private static Optional<JobRecord> newestBackupWith(
-            ClusterState state, UUID client, String source) {
+    private static Optional<JobRecord> newestBackupWith(ClusterState state, UUID client, String source) {
         return earlierBackups(state, client)
                 .filter(j -> !j.isExpired() && isInAny(source, sources(j)))
-                .filter(j -> missingSources(j.row().orElseThrow(), Source.path(source)).isEmpty())
+                .filter(j -> missingSources(j.row().orElseThrow(), Source.path(source))
+                        .isEmpty())
                 .findFirst();
     }
 
@@ -426,29 +388,25 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     private static Stream<JobRecord> earlierBackups(ClusterState state, UUID client) {
         MachinesInService machines = MachinesInService.of(state, client);
         return state.jobsOf(client).stream()
-                .filter(j -> j.row().isPresent() && j.isLiveBackup() && j.state().isComplete())
                 .filter(j ->
-                        !machines.unconfirmedSources(j.row().orElseThrow())
-                                .containsAll(sources(j)));
+                        j.row().isPresent() && j.isLiveBackup() && j.state().isComplete())
+                .filter(j -> !machines.unconfirmedSources(j.row().orElseThrow()).containsAll(sources(j)));
     }
 
     String warningMessage(JobRecord job, ClientResource client) {
         String location = Source.place(JobPlanner.input(job));
-        String sourceOption =
-                location.equals(client.backupRoot()) ? "" : " --source " + shellQuote(location);
-        String acceptCommand =
-                "holdfast backup %s --accept-missing".formatted(client.name() + sourceOption);
+        String sourceOption = location.equals(client.backupRoot()) ? "" : " --source " + shellQuote(location);
+        String acceptCommand = "holdfast backup %s --accept-missing".formatted(client.name() + sourceOption);
         return switch (kind) {
             case GONE -> {
                 if (Source.isNamed(source)) {
                     yield "Source %s has failed, and is not in this backup; the job's log says why. Earlier good backups are kept"
                             .formatted(source);
                 }
-                String others =
-                        client.sources().stream()
-                                .filter(s -> !s.equals(source))
-                                .map(s -> " --source " + shellQuote(s))
-                                .collect(Collectors.joining());
+                String others = client.sources().stream()
+                        .filter(s -> !s.equals(source))
+                        .map(s -> " --source " + shellQuote(s))
+                        .collect(Collectors.joining());
                 yield "Source "
                         + source
                         + " is missing, or a symlink or device, and not in this backup."
@@ -458,33 +416,20 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
                         + (others.isEmpty() ? " --source PATH" : others);
             }
             case UNMOUNTED ->
-                    "A disk was mounted at %s at the last good backup, and none is now: its files are not in this backup. Earlier good backups are kept. Mount it; if this is intended, accept it with: %s"
-                            .formatted(
-                                    shellQuote(AgentReportTruncator.truncateLine(source)),
-                                    acceptCommand);
+                "A disk was mounted at %s at the last good backup, and none is now: its files are not in this backup. Earlier good backups are kept. Mount it; if this is intended, accept it with: %s"
+                        .formatted(shellQuote(AgentReportTruncator.truncateLine(source)), acceptCommand);
             case HALF_RESTORED ->
-                    "A restore into "
-                            + shellQuote(AgentReportTruncator.truncateLine(source))
-                            + " was interrupted, or still running: this backup has what it had"
-                            + " written so far. Earlier good backups are kept. Repeat the restore,"
-                            + " or remove what it left there, whose names begin with .holdfast-";
-            case FILES ->
-                    shrinkMessage(
-                            currentCount + " files",
-                            Long.toString(previousCount),
-                            location,
-                            acceptCommand);
-            case BYTES ->
-                    shrinkMessage(
-                            Sizes.of(currentCount),
-                            Sizes.of(previousCount),
-                            location,
-                            acceptCommand);
+                "A restore into "
+                        + shellQuote(AgentReportTruncator.truncateLine(source))
+                        + " was interrupted, or still running: this backup has what it had"
+                        + " written so far. Earlier good backups are kept. Repeat the restore,"
+                        + " or remove what it left there, whose names begin with .holdfast-";
+            case FILES -> shrinkMessage(currentCount + " files", Long.toString(previousCount), location, acceptCommand);
+            case BYTES -> shrinkMessage(Sizes.of(currentCount), Sizes.of(previousCount), location, acceptCommand);
         };
     }
 
-    private String shrinkMessage(
-            String current, String previous, String location, String acceptCommand) {
+    private String shrinkMessage(String current, String previous, String location, String acceptCommand) {
         return "Only %s%s where the last good backup had %s%s Earlier good backups are kept. If this is intended, accept it with: %s"
                 .formatted(
                         current,

@@ -40,9 +40,9 @@ public final class NamedSourcePlanner {
     /** Returns the bytes of a backup that are dumps and images. A rescue image counts with the files, as it is restored with them. */
     public static long dumpBytes(JobRecord backup) {
         return MissingSourceDetector.sources(backup).stream()
-                .filter(source ->
-                        Source.isNamed(source) && !source.equals(ClientResource.RESCUE_SOURCE))
-                .mapToLong(source -> MissingSourceDetector.fileCount(backup, source).orElse(0L))
+                .filter(source -> Source.isNamed(source) && !source.equals(ClientResource.RESCUE_SOURCE))
+                .mapToLong(source ->
+                        MissingSourceDetector.fileCount(backup, source).orElse(0L))
                 .sum();
     }
 
@@ -59,8 +59,7 @@ public final class NamedSourcePlanner {
      * @param chosen empty for everything
      * @throws ApiException if dumps would have to be restored in place
      */
-    static List<String> pathsToRestore(
-            CatalogRecord row, String target, String from, List<String> chosen) {
+    static List<String> pathsToRestore(CatalogRecord row, String target, String from, List<String> chosen) {
         sourceAt(row, restoreRoot(row, from))
                 .map(Source::parse)
                 .ifPresent(source -> requireUnambiguousFolder(source, target));
@@ -71,13 +70,9 @@ public final class NamedSourcePlanner {
         }
         List<String> files = fileSources(row);
         if (inPlace && chosen.isEmpty() && !files.isEmpty()) {
-            return files.contains("")
-                    ? List.of()
-                    : files; // the root cannot be selected without the dumps
+            return files.contains("") ? List.of() : files; // the root cannot be selected without the dumps
         }
-        if (inPlace
-                && !chosen.isEmpty()
-                && chosen.stream().noneMatch(path -> Source.isInFolder("/" + path))) {
+        if (inPlace && !chosen.isEmpty() && chosen.stream().noneMatch(path -> Source.isInFolder("/" + path))) {
             return chosen;
         }
         throw ApiException.usage(
@@ -89,7 +84,8 @@ public final class NamedSourcePlanner {
     /** Refuses to restore a disk's files into a folder that has the name of a device or image. */
     private static void requireUnambiguousFolder(Source source, String target) {
         if (readsDumpsOf(DISK_METHOD, source.method())
-                && (target.equals(source.what()) || DEVICE_OR_IMAGE.matcher(target).matches())
+                && (target.equals(source.what())
+                        || DEVICE_OR_IMAGE.matcher(target).matches())
                 && !target.endsWith("/")) {
             throw ApiException.usage(
                     "%s would become a folder with the files of %s".formatted(target, source),
@@ -103,8 +99,7 @@ public final class NamedSourcePlanner {
         return row.optional()
                 .getOrDefault(CatalogRecord.SOURCES, "")
                 .lines()
-                .filter(source ->
-                        !Source.isNamed(source) && !MissingSourceDetector.hasFailed(row, source))
+                .filter(source -> !Source.isNamed(source) && !MissingSourceDetector.hasFailed(row, source))
                 .map(source -> source.substring(1))
                 .toList();
     }
@@ -125,25 +120,25 @@ public final class NamedSourcePlanner {
     }
 
     private static Optional<String> sourceAt(CatalogRecord row, String path) {
-        return namedSources(row).filter(source -> Source.path(source).equals(path)).findFirst();
+        return namedSources(row)
+                .filter(source -> Source.path(source).equals(path))
+                .findFirst();
     }
 
     /**
      * Whether a restore moves a dump to another machine: between a client and its stand-in, or to another server of the same
      * agent. An attacker who controls one must not gain the other through the dump.
      */
-    static boolean isCrossMachineRestore(
-            CatalogRecord row, JobRecord restore, ClientResource target) {
+    static boolean isCrossMachineRestore(CatalogRecord row, JobRecord restore, ClientResource target) {
         Identifier output = JobPlanner.output(restore);
-        Optional<Identifier> dumped =
-                sourceAt(row, restoreRoot(row, RestoreSpec.of(output).from()))
-                        .map(source -> Source.parse(source).identifier(output.endpoint(), "READ"));
+        Optional<Identifier> dumped = sourceAt(
+                        row, restoreRoot(row, RestoreSpec.of(output).from()))
+                .map(source -> Source.parse(source).identifier(output.endpoint(), "READ"));
         Site machine = JobMachine.siteOf(restore, target);
         return !isMadeAt(row, machine)
-                || dumped.filter(input ->
-                                !serverKey(input).equals(serverKey(output))
-                                        || isOtherMethod(input, output)
-                                        || isOtherBaseServer(input, output))
+                || dumped.filter(input -> !serverKey(input).equals(serverKey(output))
+                                || isOtherMethod(input, output)
+                                || isOtherBaseServer(input, output))
                         .isPresent();
     }
 
@@ -162,13 +157,11 @@ public final class NamedSourcePlanner {
     /** MariaDB and MySQL read each other's dumps, but are separate servers. */
     private static boolean isOtherMethod(Identifier input, Identifier output) {
         return Source.of(output)
-                .filter(to ->
-                        !to.isTree()
-                                && !to.method().equals(DISK_METHOD)
-                                && !to.method()
-                                        .equals(
-                                                restoreMethodFor(
-                                                        Source.of(input).orElseThrow().method())))
+                .filter(to -> !to.isTree()
+                        && !to.method().equals(DISK_METHOD)
+                        && !to.method()
+                                .equals(restoreMethodFor(
+                                        Source.of(input).orElseThrow().method())))
                 .isPresent();
     }
 
@@ -176,8 +169,7 @@ public final class NamedSourcePlanner {
      * Returns the client's own databases on the target server; empty for a restore to another client. Taken from the cluster
      * state, because the piece may be malicious.
      */
-    static List<String> ownDatabasesAtTarget(
-            StateQueries queries, CatalogRecord row, JobRecord restore) {
+    static List<String> ownDatabasesAtTarget(StateQueries queries, CatalogRecord row, JobRecord restore) {
         Identifier output = JobPlanner.output(restore);
         Optional<Source> target = Source.of(output).filter(named -> !named.isTree());
         if (target.isEmpty() || !restore.client().equals(row.client())) {
@@ -189,8 +181,7 @@ public final class NamedSourcePlanner {
                 .map(Source::parse)
                 .filter(source -> target.get().method().equals(source.method()))
                 .filter(source ->
-                        serverKey(source.identifier(output.endpoint(), "READ"))
-                                .equals(serverKey(output)))
+                        serverKey(source.identifier(output.endpoint(), "READ")).equals(serverKey(output)))
                 .map(Source::what)
                 .toList();
     }
@@ -209,8 +200,7 @@ public final class NamedSourcePlanner {
     }
 
     /** Refuses a target whose method cannot read the dump, and a restore of part of a dump. */
-    static void requireRestorable(
-            CatalogRecord row, String from, List<String> include, Source target) {
+    static void requireRestorable(CatalogRecord row, String from, List<String> include, Source target) {
         String path = restoreRoot(row, from);
         Optional<String> source = sourceAt(row, path);
         String method = source.map(Source::parse).map(Source::method).orElse(Source.FILES);
@@ -218,9 +208,8 @@ public final class NamedSourcePlanner {
             throw ApiException.usage(
                     "%s of backup %s cannot be restored to %s: it is not a backup of that method"
                             .formatted(source.orElse(path), row.piece(), target),
-                    source.map(_ ->
-                                    "Name a target that begins with %s://, or a folder for its files"
-                                            .formatted(restoreMethodFor(method)))
+                    source.map(_ -> "Name a target that begins with %s://, or a folder for its files"
+                                    .formatted(restoreMethodFor(method)))
                             .orElseGet(() -> adviseSourceOrFolder(row, target)));
         }
         if (!include.isEmpty()) {
@@ -241,9 +230,7 @@ public final class NamedSourcePlanner {
             return "mixed/" + level;
         }
         return (methods.size() == 1 ? methods.getFirst() : "mixed")
-                + (level.equals(WalSource.LEVEL) || level.equals(UndoCopy.LEVEL)
-                        ? "/" + level
-                        : "/full");
+                + (level.equals(WalSource.LEVEL) || level.equals(UndoCopy.LEVEL) ? "/" + level : "/full");
     }
 
     /** Returns the file paths that a backup is limited to; empty if it reads its whole location. */
@@ -260,7 +247,10 @@ public final class NamedSourcePlanner {
             if (Source.isNamed(source)) {
                 Identifier logical = Source.input(input.endpoint(), source, List.of());
                 String physical = queries.toPhysical(logical).toString();
-                resolved.add(NamedSource.newBuilder().setSource(source).setInput(physical).build());
+                resolved.add(NamedSource.newBuilder()
+                        .setSource(source)
+                        .setInput(physical)
+                        .build());
             }
         }
         return resolved;
@@ -271,31 +261,25 @@ public final class NamedSourcePlanner {
      * Excludes pieces from before a revocation or from the other machine, or a malicious dump could live on in a trusted piece.
      */
     static ByteString previousPieces(ClusterState state, JobRecord backup, CatalogRecord planned) {
-        return WireCodec.bytes(
-                previousBackups(state, backup, planned).stream()
-                        .map(job -> job.pieceHeader().orElseThrow())
-                        .toList());
+        return WireCodec.bytes(previousBackups(state, backup, planned).stream()
+                .map(job -> job.pieceHeader().orElseThrow())
+                .toList());
     }
 
     /** Returns the jobs of {@link #previousPieces}. A WAL backup also builds on its server's base backup. */
-    static List<JobRecord> previousBackups(
-            ClusterState state, JobRecord backup, CatalogRecord planned) {
+    static List<JobRecord> previousBackups(ClusterState state, JobRecord backup, CatalogRecord planned) {
         Site machine = isMadeAt(planned, Site.DR) ? Site.DR : Site.LOCAL;
         BiPredicate<UUID, Long> revoked = state.revokedSince();
         return Source.allOf(JobPlanner.input(backup)).stream()
                 .map(Source::toString)
                 .flatMap(source ->
-                        WalSource.isWal(source)
-                                ? Stream.of(source, WalSource.baseOf(source))
-                                : Stream.of(source))
-                .flatMap(source ->
-                        JobOrderFactory.baseJobs(state, backup)
-                                .filter(job -> !revoked.test(job.client(), job.openedMicros()))
-                                .filter(job ->
-                                        job.row().filter(r -> isMadeAt(r, machine)).isPresent())
-                                .filter(job ->
-                                        job.row().filter(r -> hasDump(r, source)).isPresent())
-                                .limit(1))
+                        WalSource.isWal(source) ? Stream.of(source, WalSource.baseOf(source)) : Stream.of(source))
+                .flatMap(source -> JobOrderFactory.baseJobs(state, backup)
+                        .filter(job -> !revoked.test(job.client(), job.openedMicros()))
+                        .filter(job ->
+                                job.row().filter(r -> isMadeAt(r, machine)).isPresent())
+                        .filter(job -> job.row().filter(r -> hasDump(r, source)).isPresent())
+                        .limit(1))
                 .distinct()
                 .sorted((a, b) -> Long.compare(b.openedMicros(), a.openedMicros()))
                 .toList();
@@ -320,23 +304,20 @@ public final class NamedSourcePlanner {
     }
 
     private static Optional<String> unrestoredDumpsNote(CatalogRecord row, Identifier output) {
-        boolean leftOut =
-                !fileSources(row).isEmpty()
-                        && JobPlanner.includes(output).equals(fileSources(row))
-                        && output.location().equals("/");
-        List<String> dumps =
-                namedSources(row)
-                        .filter(source -> !Source.parse(source).isTree() && hasDump(row, source))
-                        .filter(source -> leftOut || isIncluded(row, output, Source.path(source)))
-                        .toList();
+        boolean leftOut = !fileSources(row).isEmpty()
+                && JobPlanner.includes(output).equals(fileSources(row))
+                && output.location().equals("/");
+        List<String> dumps = namedSources(row)
+                .filter(source -> !Source.parse(source).isTree() && hasDump(row, source))
+                .filter(source -> leftOut || isIncluded(row, output, Source.path(source)))
+                .toList();
         return dumps.stream()
                 .findFirst()
-                .map(first ->
-                        "This has %s of %s. To restore it by its own method: %s"
-                                .formatted(
-                                        leftOut ? "nothing" : "only the dump's files",
-                                        AgentReportTruncator.truncateLine(String.join(", ", dumps)),
-                                        restoreCommand(row, first)));
+                .map(first -> "This has %s of %s. To restore it by its own method: %s"
+                        .formatted(
+                                leftOut ? "nothing" : "only the dump's files",
+                                AgentReportTruncator.truncateLine(String.join(", ", dumps)),
+                                restoreCommand(row, first)));
     }
 
     private static boolean isIncluded(CatalogRecord row, Identifier output, String folder) {
@@ -351,11 +332,8 @@ public final class NamedSourcePlanner {
         return namedSources(row)
                 .filter(one -> Source.parse(one).method().equals(target.method()))
                 .findFirst()
-                .map(one ->
-                        "Name one of its sources, as in: %s --target %s"
-                                .formatted(
-                                        restoreCommand(row, one),
-                                        MissingSourceDetector.shellQuote(target.toString())))
+                .map(one -> "Name one of its sources, as in: %s --target %s"
+                        .formatted(restoreCommand(row, one), MissingSourceDetector.shellQuote(target.toString())))
                 .orElse("Name a folder as the target");
     }
 }

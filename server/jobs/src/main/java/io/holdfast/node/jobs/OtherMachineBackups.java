@@ -26,8 +26,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param follow runs a job that was opened
  */
-record OtherMachineBackups(
-        RaftClusterStateStore stateStore, NodeRpcClients rpcClients, Consumer<UUID> follow) {
+record OtherMachineBackups(RaftClusterStateStore stateStore, NodeRpcClients rpcClients, Consumer<UUID> follow) {
     private static final Logger LOG = LoggerFactory.getLogger(OtherMachineBackups.class);
 
     /** How long the requested backup waits for the other machine's backup. */
@@ -37,10 +36,7 @@ record OtherMachineBackups(
 
     static boolean isRunning(ClusterState state, UUID client) {
         return state.openJobs().stream()
-                .anyMatch(job ->
-                        job.client().equals(client)
-                                && job.isLiveBackup()
-                                && JobMachine.isOnOtherMachine(job));
+                .anyMatch(job -> job.client().equals(client) && job.isLiveBackup() && JobMachine.isOnOtherMachine(job));
     }
 
     /** Backs up the other machine if needed, before a job takes its slots. A new leader may safely repeat the call. */
@@ -54,30 +50,21 @@ record OtherMachineBackups(
         confirmer.confirmReplicated(job);
         try {
             StateQueries queries = stateStore.queries();
-            List<String> unconfirmed =
-                    job.isLogShipping() ? List.of() : JobMachine.unconfirmedSources(queries, job);
+            List<String> unconfirmed = job.isLogShipping() ? List.of() : JobMachine.unconfirmedSources(queries, job);
             if (unconfirmed.isEmpty()) {
                 return;
             }
-            boolean isOtherInService =
-                    !MachinesInService.of(queries.state(), job.client())
-                            .sourcesAtOtherSite(
-                                    unconfirmed,
-                                    JobMachine.siteOf(job, queries),
-                                    job.openedMicros())
-                            .isEmpty();
+            boolean isOtherInService = !MachinesInService.of(queries.state(), job.client())
+                    .sourcesAtOtherSite(unconfirmed, JobMachine.siteOf(job, queries), job.openedMicros())
+                    .isEmpty();
             // A folder that was named by hand may not exist on the other machine.
             if (isOtherInService
                     && !Collections.disjoint(
-                            JobPlanner.clientOf(queries, job).view().sources(),
-                            MissingSourceDetector.sources(job))) {
+                            JobPlanner.clientOf(queries, job).view().sources(), MissingSourceDetector.sources(job))) {
                 openBackup(job);
             }
         } catch (ApiException e) {
-            LOG.warn(
-                    "The other machine is not backed up before job {}: {}",
-                    job.id(),
-                    e.getMessage());
+            LOG.warn("The other machine is not backed up before job {}: {}", job.id(), e.getMessage());
         }
         long began = System.nanoTime();
         while (isRunning(stateStore.state(), job.client())) {
@@ -93,23 +80,17 @@ record OtherMachineBackups(
         StateQueries queries = stateStore.queries();
         StateQueries.Client client = JobPlanner.clientOf(queries, requested);
         UUID name = StateQueries.idOf("other-machine/" + requested.id());
-        UUID id =
-                Uuid7.of(
-                        requested.openedMicros() / 1000,
-                        name.getMostSignificantBits(),
-                        name.getLeastSignificantBits());
+        UUID id = Uuid7.of(
+                requested.openedMicros() / 1000, name.getMostSignificantBits(), name.getLeastSignificantBits());
         if (queries.state().job(id).isPresent()
                 || isRunning(queries.state(), client.id())
                 || !OtherMachineProbe.isReachable(queries, rpcClients, client)) {
             return;
         }
         // Dated just before the requested backup, which may take the other machine out of service.
-        Job job =
-                JobMachine.onOtherMachine(
-                        JobPlanner.repeatBackup(queries, client, requested.job(), id),
-                        requested.openedMicros() - 1);
-        stateStore.submit(
-                new StateCommand.JobOpened(job, requested.kind(), client.id(), "incremental"), id);
+        Job job = JobMachine.onOtherMachine(
+                JobPlanner.repeatBackup(queries, client, requested.job(), id), requested.openedMicros() - 1);
+        stateStore.submit(new StateCommand.JobOpened(job, requested.kind(), client.id(), "incremental"), id);
         follow.accept(id);
     }
 }

@@ -33,16 +33,13 @@ public final class OtherMachineProbe {
                 .asMap()
                 .computeIfAbsent(
                         client.id(),
-                        _ ->
-                                CompletableFuture.supplyAsync(
-                                        () -> isReachable(queries, rpcClients, client),
-                                        Thread::startVirtualThread))
+                        _ -> CompletableFuture.supplyAsync(
+                                () -> isReachable(queries, rpcClients, client), Thread::startVirtualThread))
                 .getNow(false);
     }
 
     /** Probes the machine, blocking. Also false if the client's group allows only stand-ins. */
-    static boolean isReachable(
-            StateQueries queries, NodeRpcClients rpcClients, StateQueries.Client client) {
+    static boolean isReachable(StateQueries queries, NodeRpcClients rpcClients, StateQueries.Client client) {
         ClientResource view = client.view();
         boolean isOriginal = queries.activeSite() == Site.DR;
         if (view.drAddress().isEmpty() || (isOriginal && queries.group(client).standInsOnly())) {
@@ -50,8 +47,7 @@ public final class OtherMachineProbe {
         }
         Endpoint agent = isOriginal ? view.address() : view.drAddress().get();
         // A roaming agent is reached through its tunnel.
-        return ((isOriginal && view.roaming())
-                        || NodeRpcClients.isListening(agent, CONNECT_TIMEOUT_MILLIS))
+        return ((isOriginal && view.roaming()) || NodeRpcClients.isListening(agent, CONNECT_TIMEOUT_MILLIS))
                 && rpcClients.isAgentReachable(
                         agent, client.id(), queries.activeSite().peer(), HANDSHAKE_TIMEOUT);
     }

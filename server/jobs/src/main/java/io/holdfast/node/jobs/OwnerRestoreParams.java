@@ -34,31 +34,22 @@ public final class OwnerRestoreParams {
         Job.Pair pair = restore.pairs().getFirst();
         Identifier output = pair.output();
         Optional<OwnerResource> owner =
-                state.resource(target)
-                        .flatMap(client -> ClientOwnership.ownerOf(state, client.resource()));
+                state.resource(target).flatMap(client -> ClientOwnership.ownerOf(state, client.resource()));
         Optional<String> name = owner.flatMap(o -> copyName(o, output.location()));
         if (name.isEmpty()) {
             return restore;
         }
-        boolean isTest =
-                name.get().startsWith(OwnerApi.TEST) && JobPlanner.writesWholePiece(restore);
+        boolean isTest = name.get().startsWith(OwnerApi.TEST) && JobPlanner.writesWholePiece(restore);
         List<Identifier.Param> params = new ArrayList<>(output.params());
         params.add(new Identifier.Param.KeyValue(COPY_PARAM, isTest ? TEST_VALUE : "files"));
         owner.flatMap(OwnerResource::testProgram)
                 .filter(_ -> isTest)
-                .ifPresent(program ->
-                        params.add(new Identifier.Param.KeyValue(PROGRAM_PARAM, program)));
+                .ifPresent(program -> params.add(new Identifier.Param.KeyValue(PROGRAM_PARAM, program)));
         return new Job(
                 restore.id(),
                 Optional.empty(),
-                List.of(
-                        new Job.Pair(
-                                pair.input(),
-                                new Identifier(
-                                        output.endpoint(),
-                                        output.method(),
-                                        params,
-                                        output.location()))));
+                List.of(new Job.Pair(
+                        pair.input(), new Identifier(output.endpoint(), output.method(), params, output.location()))));
     }
 
     /** Returns the folder name if the path is a copy or test in the owner's test folder. */
@@ -66,8 +57,7 @@ public final class OwnerRestoreParams {
         return owner.testFolder()
                 .filter(folder -> path.startsWith(folder + "/"))
                 .map(folder -> path.substring(folder.length() + 1))
-                .filter(name ->
-                        name.matches("(" + OwnerApi.TEST + "|" + OwnerApi.COPY + ")[\\w-]{1,40}"));
+                .filter(name -> name.matches("(" + OwnerApi.TEST + "|" + OwnerApi.COPY + ")[\\w-]{1,40}"));
     }
 
     /** Returns the exclude patterns for the owner's copies. No folder is outside a whole system, and each test would double its backup. */
@@ -75,10 +65,7 @@ public final class OwnerRestoreParams {
         return StateResources.find(state, Resource.Type.CLIENT, client)
                 .flatMap(resource -> ClientOwnership.ownerOf(state, resource))
                 .flatMap(OwnerResource::testFolder)
-                .map(folder ->
-                        List.of(
-                                folder + "/" + OwnerApi.TEST + "*",
-                                folder + "/" + OwnerApi.COPY + "*"))
+                .map(folder -> List.of(folder + "/" + OwnerApi.TEST + "*", folder + "/" + OwnerApi.COPY + "*"))
                 .orElse(List.of());
     }
 
@@ -99,16 +86,12 @@ public final class OwnerRestoreParams {
     /** Whether the permit of a client's owner covers the client and all current keys of its agents. */
     public static boolean isCoveredByPermit(ClusterState state, Resource client) {
         return ClientOwnership.resourceOf(state, client)
-                .map(owner ->
-                        owner.derived()
-                                .get(
-                                        PERMITTED_KEYS_CACHE,
-                                        () ->
-                                                OwnerPermitCrypto.clients(
-                                                        OwnerPermitCrypto.of(owner.resource())))
-                                .get(client.id()))
-                .filter(keys ->
-                        keys.containsAll(OwnerPermitCrypto.encodeKeys(AgentPublicKey.all(client))))
+                .map(owner -> owner.derived()
+                        .get(
+                                PERMITTED_KEYS_CACHE,
+                                () -> OwnerPermitCrypto.clients(OwnerPermitCrypto.of(owner.resource())))
+                        .get(client.id()))
+                .filter(keys -> keys.containsAll(OwnerPermitCrypto.encodeKeys(AgentPublicKey.all(client))))
                 .isPresent();
     }
 }

@@ -58,27 +58,24 @@ final class PiecePresencePoller {
     synchronized List<JobRecord> pollStored(
             Object topologyVersion, List<JobRecord> waiting, UnaryOperator<List<JobRecord>> query)
             throws InterruptedException {
-        Map<UUID, List<JobRecord>> fresh =
-                waiting.stream()
-                        .filter(job -> !pendingByClient.containsKey(job.client()))
-                        .collect(Collectors.groupingBy(JobRecord::client));
+        Map<UUID, List<JobRecord>> fresh = waiting.stream()
+                .filter(job -> !pendingByClient.containsKey(job.client()))
+                .collect(Collectors.groupingBy(JobRecord::client));
         CountDownLatch answered = new CountDownLatch(fresh.size());
         fresh.forEach((client, jobs) -> {
             Query question = new Query(topologyVersion);
             pendingByClient.put(client, question);
-            Thread.ofVirtual()
-                    .name("client-proof")
-                    .start(() -> {
-                        List<JobRecord> stored = List.of();
-                        permits.acquireUninterruptibly();
-                        try {
-                            stored = query.apply(jobs);
-                        } finally {
-                            permits.release();
-                            question.answer = new Answer(stored, nanoClock.getAsLong());
-                            answered.countDown();
-                        }
-                    });
+            Thread.ofVirtual().name("client-proof").start(() -> {
+                List<JobRecord> stored = List.of();
+                permits.acquireUninterruptibly();
+                try {
+                    stored = query.apply(jobs);
+                } finally {
+                    permits.release();
+                    question.answer = new Answer(stored, nanoClock.getAsLong());
+                    answered.countDown();
+                }
+            });
         });
         var _ = answered.await(waitTimeout.toNanos(), TimeUnit.NANOSECONDS);
 

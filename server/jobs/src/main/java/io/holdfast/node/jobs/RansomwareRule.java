@@ -23,29 +23,20 @@ final class RansomwareRule {
     private RansomwareRule() {}
 
     /** Returns why a backup is suspect, if it is. History can only clear a backup, never make it suspect. */
-    static Optional<String> suspicionReason(
-            FileChanges changes, JobTotals totals, List<CleanBackup> history) {
-        long before =
-                Math.max(
-                        replacedFiles(changes),
-                        totals.files() - changes.added() + changes.deleted());
+    static Optional<String> suspicionReason(FileChanges changes, JobTotals totals, List<CleanBackup> history) {
+        long before = Math.max(replacedFiles(changes), totals.files() - changes.added() + changes.deleted());
         long threshold = Math.clamp(before * MIN_PERCENT / 100, MIN_FILES, MAX_FILE_THRESHOLD);
-        if (changes.encrypted() >= threshold
-                && isUnusual(FileChanges::encrypted, changes, before, history)) {
-            return Optional.of(
-                    formatShare(changes.encrypted(), before)
-                            + " were replaced by what looks encrypted");
+        if (changes.encrypted() >= threshold && isUnusual(FileChanges::encrypted, changes, before, history)) {
+            return Optional.of(formatShare(changes.encrypted(), before) + " were replaced by what looks encrypted");
         }
         // Pictures and archives whose headers are spared do not look encrypted.
         boolean incompressible =
-                totals.bytesNew() > totals.sourceBytes() / 4
-                        && totals.bytesStored() > totals.bytesNew() / 10 * 9;
+                totals.bytesNew() > totals.sourceBytes() / 4 && totals.bytesStored() > totals.bytesNew() / 10 * 9;
         if (incompressible
                 && replacedFiles(changes) >= Math.max(MIN_FILES, before / 2)
                 && isUnusual(RansomwareRule::replacedFiles, changes, before, history)) {
             return Optional.of(
-                    formatShare(replacedFiles(changes), before)
-                            + " were replaced by data that does not compress");
+                    formatShare(replacedFiles(changes), before) + " were replaced by data that does not compress");
         }
         return Optional.empty();
     }
@@ -60,30 +51,22 @@ final class RansomwareRule {
      * number of files, or no attack could exceed them.
      */
     private static boolean isUnusual(
-            ToLongFunction<FileChanges> count,
-            FileChanges changes,
-            long files,
-            List<CleanBackup> history) {
-        long median =
-                history.stream()
-                        .map(CleanBackup::changes)
-                        .mapToLong(count)
-                        .sorted()
-                        .skip(Math.max(0, history.size() - 1) / 2)
-                        .findFirst()
-                        .orElse(0);
-        long precedent =
-                history.stream()
-                        .filter(CleanBackup::accepted)
-                        .map(CleanBackup::changes)
-                        .mapToLong(count)
-                        .filter(accepted -> accepted <= files / 2)
-                        .max()
-                        .orElse(0);
-        long usual =
-                Math.min(
-                        UNUSUAL_FACTOR * median,
-                        median + Math.max(MIN_FILES, (files - median) / 2));
+            ToLongFunction<FileChanges> count, FileChanges changes, long files, List<CleanBackup> history) {
+        long median = history.stream()
+                .map(CleanBackup::changes)
+                .mapToLong(count)
+                .sorted()
+                .skip(Math.max(0, history.size() - 1) / 2)
+                .findFirst()
+                .orElse(0);
+        long precedent = history.stream()
+                .filter(CleanBackup::accepted)
+                .map(CleanBackup::changes)
+                .mapToLong(count)
+                .filter(accepted -> accepted <= files / 2)
+                .max()
+                .orElse(0);
+        long usual = Math.min(UNUSUAL_FACTOR * median, median + Math.max(MIN_FILES, (files - median) / 2));
         long allowed = Math.min(UNUSUAL_FACTOR * precedent, precedent + (files - precedent) / 2);
         return count.applyAsLong(changes) > Math.max(usual, allowed);
     }

@@ -29,10 +29,9 @@ record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClien
         if (!isComplete(reported) || job.isBackup()) {
             return reported;
         }
-        Outcome outcome =
-                NamedSourcePlanner.unrestoredDumpsNote(stateStore.state(), job)
-                        .map(note -> withNote(reported, note))
-                        .orElse(reported);
+        Outcome outcome = NamedSourcePlanner.unrestoredDumpsNote(stateStore.state(), job)
+                .map(note -> withNote(reported, note))
+                .orElse(reported);
         Supplier<Optional<CatalogRecord>> backup = Suppliers.memoize(() -> restoredBackup(job));
         if (reported.getLeftOut() == 0) {
             outcome = withCatalogOmissions(backup.get(), outcome);
@@ -44,9 +43,7 @@ record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClien
             without = without.stream().filter(Source::isNamed).toList();
         }
         for (LateBackupAdvice late :
-                LateBackupAdvice.of(
-                        stateStore.state(),
-                        InPlaceRestores.overwrittenBackups(stateStore.state(), job))) {
+                LateBackupAdvice.of(stateStore.state(), InPlaceRestores.overwrittenBackups(stateStore.state(), job))) {
             outcome = withWarning(outcome, 1, late.text());
         }
         return without.isEmpty()
@@ -61,9 +58,7 @@ record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClien
     private static Outcome withCatalogOmissions(Optional<CatalogRecord> backup, Outcome outcome) {
         CatalogRecord row = backup.orElse(null);
         if (row == null) {
-            return withNote(
-                    outcome,
-                    "The catalog did not say whether the backup is complete; see: holdfast backups");
+            return withNote(outcome, "The catalog did not say whether the backup is complete; see: holdfast backups");
         }
         CatalogOmissions omissions = new CatalogOmissions(row.type(), row.optional());
         return omissions
@@ -82,12 +77,11 @@ record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClien
                     1,
                     "It is unknown whether the backup has the current files of all folders; see: holdfast backups");
         }
-        String client =
-                stateStore
-                        .queries()
-                        .client(row.client())
-                        .map(StateQueries.Client::name)
-                        .orElse(row.clientName());
+        String client = stateStore
+                .queries()
+                .client(row.client())
+                .map(StateQueries.Client::name)
+                .orElse(row.clientName());
         return BackupFactsReader.of(stateStore.state(), row)
                 .folderGaps()
                 .map(gaps ->
@@ -107,7 +101,8 @@ record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClien
         try {
             return known.isPresent()
                     ? known
-                    : Optional.of(rpcClients.catalogRow(stateStore.queries(), piece).record());
+                    : Optional.of(
+                            rpcClients.catalogRow(stateStore.queries(), piece).record());
         } catch (RemoteException | ApiException e) {
             return Optional.empty();
         }

@@ -9,8 +9,7 @@ public final class ScheduledJobIds {
 
     /** Derives a scheduled backup's job id, which is the same on every leader. */
     public static UUID jobId(UUID client, long dueMillis) {
-        return Uuid7.of(
-                dueMillis, client.getMostSignificantBits(), client.getLeastSignificantBits());
+        return Uuid7.of(dueMillis, client.getMostSignificantBits(), client.getLeastSignificantBits());
     }
 
     public static boolean isScheduledJob(UUID job, UUID client) {

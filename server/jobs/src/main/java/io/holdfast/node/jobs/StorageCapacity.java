@@ -16,8 +16,7 @@ public record StorageCapacity(int backups, int restores) {
         return status.streams() == 0
                 ? UNKNOWN
                 : new StorageCapacity(
-                        status.streams(),
-                        Math.max(UNKNOWN.restores, status.streams() / status.members() / 8));
+                        status.streams(), Math.max(UNKNOWN.restores, status.streams() / status.members() / 8));
     }
 
     /** The remaining slots are reserved for manual backups. */

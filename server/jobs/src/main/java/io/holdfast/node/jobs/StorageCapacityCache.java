@@ -22,9 +22,7 @@ final class StorageCapacityCache {
     private final NodeRpcClients rpcClients;
     private final Map<Endpoint, StorageCapacity> capacitiesByStorage = new ConcurrentHashMap<>();
     private final LoadingCache<Endpoint, CompletableFuture<?>> lookups =
-            CacheBuilder.newBuilder()
-                    .expireAfterWrite(Duration.ofSeconds(5))
-                    .build(CacheLoader.from(this::lookup));
+            CacheBuilder.newBuilder().expireAfterWrite(Duration.ofSeconds(5)).build(CacheLoader.from(this::lookup));
 
     StorageCapacityCache(NodeRpcClients rpcClients) {
         this.rpcClients = rpcClients;
@@ -40,18 +38,14 @@ final class StorageCapacityCache {
     }
 
     private CompletableFuture<?> lookup(Endpoint storage) {
-        Runnable ask =
-                () -> {
-                    try {
-                        capacitiesByStorage.put(
-                                storage, StorageCapacity.of(rpcClients.storage(storage).status()));
-                    } catch (RemoteException | RuntimeException e) {
-                        LOG.debug(
-                                "Storage {} did not report its capacity: {}",
-                                storage,
-                                e.getMessage());
-                    }
-                };
+        Runnable ask = () -> {
+            try {
+                capacitiesByStorage.put(
+                        storage, StorageCapacity.of(rpcClients.storage(storage).status()));
+            } catch (RemoteException | RuntimeException e) {
+                LOG.debug("Storage {} did not report its capacity: {}", storage, e.getMessage());
+            }
+        };
         return CompletableFuture.runAsync(ask, Thread::startVirtualThread)
                 .completeOnTimeout(null, LOOKUP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }

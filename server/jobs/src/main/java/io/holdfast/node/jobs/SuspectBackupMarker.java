@@ -31,32 +31,26 @@ record SuspectBackupMarker(RaftClusterStateStore stateStore, NodeRpcClients rpcC
     static Optional<FileChanges> changesOf(Outcome outcome) {
         ChangeCounts counts = outcome.getChanges();
         return outcome.hasChanges()
-                ? Optional.of(
-                        new FileChanges(
-                                AgentReportTruncator.clampCount(counts.getAdded()),
-                                AgentReportTruncator.clampCount(counts.getChanged()),
-                                AgentReportTruncator.clampCount(counts.getRenamed()),
-                                AgentReportTruncator.clampCount(counts.getDeleted()),
-                                AgentReportTruncator.clampCount(counts.getEncrypted()),
-                                counts.getPartial()))
+                ? Optional.of(new FileChanges(
+                        AgentReportTruncator.clampCount(counts.getAdded()),
+                        AgentReportTruncator.clampCount(counts.getChanged()),
+                        AgentReportTruncator.clampCount(counts.getRenamed()),
+                        AgentReportTruncator.clampCount(counts.getDeleted()),
+                        AgentReportTruncator.clampCount(counts.getEncrypted()),
+                        counts.getPartial()))
                 : Optional.empty();
     }
 
     /** @return why the backup is suspect; empty if it is not */
-    Optional<String> markIfSuspect(CatalogRecord backup, JobTotals totals)
-            throws InterruptedException {
-        Optional<String> reason =
-                FileChanges.of(backup.optional())
-                        // Spares nearly all backups the query for their history.
-                        .filter(changes ->
-                                RansomwareRule.suspicionReason(changes, totals, List.of())
-                                        .isPresent())
-                        .flatMap(changes ->
-                                RansomwareRule.suspicionReason(changes, totals, history(backup)));
+    Optional<String> markIfSuspect(CatalogRecord backup, JobTotals totals) throws InterruptedException {
+        Optional<String> reason = FileChanges.of(backup.optional())
+                // Spares nearly all backups the query for their history.
+                .filter(changes -> RansomwareRule.suspicionReason(changes, totals, List.of())
+                        .isPresent())
+                .flatMap(changes -> RansomwareRule.suspicionReason(changes, totals, history(backup)));
         for (int i = 0; i < MAX_ATTEMPTS && reason.isPresent(); i++) {
             BackupMarks marks = BackupMarks.of(stateStore.state(), backup.client());
-            BackupMarks next =
-                    marks.withSuspect(backup.piece(), backup.backupTimeMicros(), reason.get());
+            BackupMarks next = marks.withSuspect(backup.piece(), backup.backupTimeMicros(), reason.get());
             if (next.equals(marks)) {
                 break;
             }
@@ -69,24 +63,17 @@ record SuspectBackupMarker(RaftClusterStateStore stateStore, NodeRpcClients rpcC
         StateQueries queries = stateStore.queries();
         BackupMarks marks = BackupMarks.of(queries.state(), backup.client());
         CatalogFilter earlier =
-                CatalogFilter.all()
-                        .withClient(backup.client())
-                        .between(Long.MIN_VALUE, backup.backupTimeMicros());
+                CatalogFilter.all().withClient(backup.client()).between(Long.MIN_VALUE, backup.backupTimeMicros());
         try {
             return new MergedCatalogReader(rpcClients, queries, queries.activeSite())
                     .newestAvailable(earlier, HISTORY_BACKUPS).rows().stream()
                             .map(CatalogRow::record)
-                            .filter(row ->
-                                    row.hasSameSources(backup)
-                                            && marks.isCleanAt(row.backupTimeMicros()))
-                            .flatMap(row ->
-                                    FileChanges.of(row.optional())
-                                            .map(changes ->
-                                                    new RansomwareRule.CleanBackup(
-                                                            changes,
-                                                            marks.directMark(row.piece())
-                                                                    .isPresent()))
-                                            .stream())
+                            .filter(row -> row.hasSameSources(backup) && marks.isCleanAt(row.backupTimeMicros()))
+                            .flatMap(row -> FileChanges.of(row.optional())
+                                    .map(changes -> new RansomwareRule.CleanBackup(
+                                            changes,
+                                            marks.directMark(row.piece()).isPresent()))
+                                    .stream())
                             .toList();
         } catch (ApiException e) {
             LOG.warn("Backup {} is judged without its history: {}", backup.piece(), e.getMessage());

@@ -20,8 +20,7 @@ import java.util.function.Supplier;
  * Makes the undo copy for which a restore has stopped, whoever has ordered that restore. A new leader may repeat each call. Blocks;
  * thread-safe.
  */
-public record UndoCopier(
-        RaftClusterStateStore stateStore, JobProgressTracker progressTracker, JobRunner runner) {
+public record UndoCopier(RaftClusterStateStore stateStore, JobProgressTracker progressTracker, JobRunner runner) {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     static boolean asksForCopy(JobRecord job, Outcome outcome) {
@@ -32,19 +31,14 @@ public record UndoCopier(
      * @param stop why the restore was asked to stop, once it was
      * @return how the restore ends; empty if it has its copy, and is to be ordered again
      */
-    Optional<Outcome> save(
-            JobRecord restore, Outcome unsaved, Supplier<Optional<CancelRequest.Reason>> stop)
+    Optional<Outcome> save(JobRecord restore, Outcome unsaved, Supplier<Optional<CancelRequest.Reason>> stop)
             throws InterruptedException {
         UUID id = UndoPlanner.copyJobId(restore.id());
         if (stop.get().isEmpty() && stateStore.state().job(id).isEmpty()) {
             try {
-                stateStore.submit(
-                        UndoPlanner.copyFor(
-                                stateStore.queries(), restore, unsaved.getUnsavedInParent()),
-                        id);
+                stateStore.submit(UndoPlanner.copyFor(stateStore.queries(), restore, unsaved.getUnsavedInParent()), id);
             } catch (ApiException e) {
-                if (e.kind() != ApiException.Kind.UNAVAILABLE
-                        && e.kind() != ApiException.Kind.UNKNOWN) {
+                if (e.kind() != ApiException.Kind.UNAVAILABLE && e.kind() != ApiException.Kind.UNKNOWN) {
                     return Optional.of(notSaved(e.getMessage() + ". " + e.next()));
                 }
                 Thread.sleep(POLL_INTERVAL);
@@ -63,23 +57,20 @@ public record UndoCopier(
         Optional<JobRecord> copy = stateStore.state().job(id);
         if (stop.get().isPresent()) {
             copy.filter(_ -> isOpen(id)).ifPresent(this::cancel);
-            return Optional.of(
-                    Outcome.newBuilder()
-                            .setState(
-                                    stop.get().get() == CancelRequest.Reason.CHECKPOINT
-                                            ? Outcome.State.CHECKPOINTED
-                                            : Outcome.State.CANCELLED)
-                            .setMessage("Cancelled on request; nothing was restored")
-                            .build());
+            return Optional.of(Outcome.newBuilder()
+                    .setState(
+                            stop.get().get() == CancelRequest.Reason.CHECKPOINT
+                                    ? Outcome.State.CHECKPOINTED
+                                    : Outcome.State.CANCELLED)
+                    .setMessage("Cancelled on request; nothing was restored")
+                    .build());
         }
         return copy.filter(job -> !job.state().isComplete()).map(job -> notSaved(job.message()));
     }
 
     /** Saves a device's settings for a group restore, which has no restore jobs. @return why that has failed, if it has */
-    public Optional<String> saveSettings(UUID device, UUID groupRestore)
-            throws InterruptedException {
-        UndoCopy link =
-                new UndoCopy(UndoPlanner.derivedId(groupRestore, device.toString()), groupRestore);
+    public Optional<String> saveSettings(UUID device, UUID groupRestore) throws InterruptedException {
+        UndoCopy link = new UndoCopy(UndoPlanner.derivedId(groupRestore, device.toString()), groupRestore);
         UUID id = UndoPlanner.copyJobId(link.restore());
         if (stateStore.state().job(id).isEmpty()) {
             StateQueries queries = stateStore.queries();
@@ -121,7 +112,11 @@ public record UndoCopier(
     }
 
     private boolean isOpen(UUID id) {
-        return stateStore.state().job(id).filter(job -> job.state() == JobState.OPEN).isPresent();
+        return stateStore
+                .state()
+                .job(id)
+                .filter(job -> job.state() == JobState.OPEN)
+                .isPresent();
     }
 
     /** Waits for the restore that precedes this one in an undo, and returns whether this one may run. */

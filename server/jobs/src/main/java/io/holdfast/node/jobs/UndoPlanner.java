@@ -71,8 +71,7 @@ public final class UndoPlanner {
     /** Makes a restore one of several that are taken back together, by the given id. */
     public static StateCommand.JobOpened undoneBy(UUID undoId, StateCommand.JobOpened restore) {
         return new StateCommand.JobOpened(
-                JobPlanner.withInputParam(
-                        restore.job(), Identifier.keyValue(ID_PARAM, undoId.toString())),
+                JobPlanner.withInputParam(restore.job(), Identifier.keyValue(ID_PARAM, undoId.toString())),
                 restore.kind(),
                 restore.client(),
                 restore.level());
@@ -115,26 +114,20 @@ public final class UndoPlanner {
         order.setUndo(
                 RestoreSpec.of(restore.job()).has(Flag.NO_UNDO)
                         ? RestoreOrder.Undo.GIVEN_UP
-                        : isSaved(state, restore)
-                                ? RestoreOrder.Undo.SAVED
-                                : RestoreOrder.Undo.REQUIRED);
+                        : isSaved(state, restore) ? RestoreOrder.Undo.SAVED : RestoreOrder.Undo.REQUIRED);
         JobPlanner.input(restore)
                 .param(UNDOES_PARAM)
                 .ifPresent(id -> order.setUndoes(WireCodec.bytes(UUID.fromString(id))));
         // A move first turns its target into a warm copy. Its undo must also revert what follows.
         UUID undoId = undoIdOf(restore);
         String target = RestoreSpec.of(restore.job()).target();
-        order.setUndoWarmCopy(
-                !undoId.equals(restore.id())
-                        && state.jobsOf(restore.client()).stream()
-                                .flatMap(job -> job.row().stream())
-                                .anyMatch(row ->
-                                        UndoCopy.of(row)
-                                                        .filter(copy ->
-                                                                copy.undoId().equals(undoId))
-                                                        .isPresent()
-                                                && ClientResource.overlap(
-                                                        row.dataPiece(), target)));
+        order.setUndoWarmCopy(!undoId.equals(restore.id())
+                && state.jobsOf(restore.client()).stream()
+                        .flatMap(job -> job.row().stream())
+                        .anyMatch(row -> UndoCopy.of(row)
+                                        .filter(copy -> copy.undoId().equals(undoId))
+                                        .isPresent()
+                                && ClientResource.overlap(row.dataPiece(), target)));
     }
 
     /** The client's rules say what is worth a backup, and not what may be destroyed. */
@@ -157,20 +150,16 @@ public final class UndoPlanner {
     }
 
     /** @param inParent whether the target is a file, so that the copy is one of its folder */
-    static StateCommand.JobOpened copyFor(
-            StateQueries queries, JobRecord restore, boolean inParent) {
+    static StateCommand.JobOpened copyFor(StateQueries queries, JobRecord restore, boolean inParent) {
         Client client = JobPlanner.clientOf(queries, restore);
-        List<String> takesOver =
-                MachinesInService.of(queries.state(), client.id())
-                        .unconfirmedSources(
-                                Stream.concat(
-                                                InPlaceRestores.sourcesConfirmedBy(restore),
-                                                JobPlanner.input(restore)
-                                                        .param(RestoreSpec.SOURCE_PARAM)
-                                                        .stream())
-                                        .toList(),
-                                JobMachine.siteOf(restore, queries),
-                                Long.MAX_VALUE);
+        List<String> takesOver = MachinesInService.of(queries.state(), client.id())
+                .unconfirmedSources(
+                        Stream.concat(
+                                        InPlaceRestores.sourcesConfirmedBy(restore),
+                                        JobPlanner.input(restore).param(RestoreSpec.SOURCE_PARAM).stream())
+                                .toList(),
+                        JobMachine.siteOf(restore, queries),
+                        Long.MAX_VALUE);
         List<Identifier.Param> params = new ArrayList<>();
         takesOver.forEach(source -> params.add(Identifier.keyValue(TAKES_OVER_PARAM, source)));
         if (isUndo(restore)) {
@@ -180,18 +169,11 @@ public final class UndoPlanner {
         interruptedBefore(queries.state(), restore)
                 .ifPresent(first ->
                         params.add(Identifier.keyValue(REPEATS_PARAM, first.id().toString())));
-        Job copy =
-                JobPlanner.withOutputParams(
-                        copy(
-                                queries,
-                                client,
-                                sourceOf(restore, inParent),
-                                new UndoCopy(restore.id(), undoIdOf(restore))),
-                        params);
+        Job copy = JobPlanner.withOutputParams(
+                copy(queries, client, sourceOf(restore, inParent), new UndoCopy(restore.id(), undoIdOf(restore))),
+                params);
         return opening(
-                JobMachine.isOnOtherMachine(restore)
-                        ? JobMachine.onOtherMachine(copy, restore.openedMicros())
-                        : copy,
+                JobMachine.isOnOtherMachine(restore) ? JobMachine.onOtherMachine(copy, restore.openedMicros()) : copy,
                 client);
     }
 
@@ -202,21 +184,16 @@ public final class UndoPlanner {
     private static Optional<JobRecord> interruptedBefore(ClusterState state, JobRecord restore) {
         RestoreSpec spec = RestoreSpec.of(restore.job());
         if (isUndo(restore)
-                || !(spec.writesFiles()
-                        || Source.parse(spec.target()).method().equals(SourceKind.DISK.method()))) {
+                || !(spec.writesFiles() || Source.parse(spec.target()).method().equals(SourceKind.DISK.method()))) {
             return Optional.empty();
         }
         StateQueries queries = StateQueries.of(state);
         return state.jobsOf(restore.client()).stream()
                 .filter(job -> job.isRestore() && job.openedMicros() < restore.openedMicros())
-                .filter(job ->
-                        restore.openedMicros() - job.endedMicros() < Micros.of(REPEAT_WITHIN))
-                .filter(job ->
-                        JobMachine.siteOf(job, queries) == JobMachine.siteOf(restore, queries))
+                .filter(job -> restore.openedMicros() - job.endedMicros() < Micros.of(REPEAT_WITHIN))
+                .filter(job -> JobMachine.siteOf(job, queries) == JobMachine.siteOf(restore, queries))
                 .filter(job -> RestoreSpec.of(job.job()).target().equals(spec.target()))
-                .filter(job ->
-                        isSaved(state, job)
-                                || (job.state().isComplete() && !JobPlanner.isDryRun(job.job())))
+                .filter(job -> isSaved(state, job) || (job.state().isComplete() && !JobPlanner.isDryRun(job.job())))
                 .max(Comparator.comparingLong(JobRecord::openedMicros))
                 .filter(job -> !job.state().isComplete() && !isUndo(job))
                 .filter(job -> RestoreSpec.of(job.job()).include().equals(spec.include()));
@@ -228,8 +205,7 @@ public final class UndoPlanner {
     }
 
     /** The copy of a source that something other than a restore job is about to replace. */
-    static StateCommand.JobOpened copyOf(
-            StateQueries queries, Client client, String source, UndoCopy link) {
+    static StateCommand.JobOpened copyOf(StateQueries queries, Client client, String source, UndoCopy link) {
         return opening(copy(queries, client, source, link), client);
     }
 
@@ -239,17 +215,10 @@ public final class UndoPlanner {
 
     private static Job copy(StateQueries queries, Client client, String source, UndoCopy link) {
         UUID id = copyJobId(link.restore());
-        Job.Pair pair =
-                new Job.Pair(
-                        Source.input(client.view().address(), source, List.of()),
-                        JobPlanner.location(
-                                JobPlanner.backup(
-                                        queries,
-                                        client,
-                                        source,
-                                        List.of(),
-                                        id,
-                                        JobPlanner.pieceIdFor(id))));
+        Job.Pair pair = new Job.Pair(
+                Source.input(client.view().address(), source, List.of()),
+                JobPlanner.location(
+                        JobPlanner.backup(queries, client, source, List.of(), id, JobPlanner.pieceIdFor(id))));
         return JobPlanner.withOutputParams(
                 new Job(id, Optional.empty(), List.of(pair)),
                 List.of(
@@ -263,17 +232,12 @@ public final class UndoPlanner {
             return folderOf(target, inParent);
         }
         Source named = Source.parse(target);
-        List<Identifier.Param> params =
-                named.params().stream()
-                        .filter(param ->
-                                !(named.method().equals(SourceKind.DISK.method())
-                                        && param instanceof Identifier.Param.KeyValue pair
-                                        && pair.key().equals(DISK_PARAM)))
-                        .toList();
-        return new Source(
-                        named.method(),
-                        named.isTree() ? folderOf(named.what(), inParent) : named.what(),
-                        params)
+        List<Identifier.Param> params = named.params().stream()
+                .filter(param -> !(named.method().equals(SourceKind.DISK.method())
+                        && param instanceof Identifier.Param.KeyValue pair
+                        && pair.key().equals(DISK_PARAM)))
+                .toList();
+        return new Source(named.method(), named.isTree() ? folderOf(named.what(), inParent) : named.what(), params)
                 .toString();
     }
 
@@ -295,77 +259,49 @@ public final class UndoPlanner {
      * @param id becomes the id of the first restore, and the one that takes all of them back
      */
     public static List<StateCommand.JobOpened> undo(
-            StateQueries queries,
-            List<CatalogRecord> copies,
-            boolean dryRun,
-            boolean noUndo,
-            UUID id) {
+            StateQueries queries, List<CatalogRecord> copies, boolean dryRun, boolean noUndo, UUID id) {
         List<StateCommand.JobOpened> restores = new ArrayList<>();
         Map<List<Object>, UUID> lastByMachine = new HashMap<>();
         for (CatalogRecord copy : copies) {
             Client client = queries.client(copy.client().toString());
             UUID job = restores.isEmpty() ? id : derivedId(id, "undo-" + copy.piece());
             RestoreSpec target = RestoreSpec.to(copy.dataPiece());
-            Job restore =
-                    JobPlanner.restore(
-                            copy,
-                            client,
-                            target.withOverwrite(
-                                            target.writesFiles()
-                                                    ? Overwrite.CHANGED
-                                                    : Overwrite.ALWAYS)
-                                    .with(Flag.NUMERIC_OWNERS, target.writesFiles())
-                                    .with(Flag.DRY_RUN, dryRun)
-                                    .with(Flag.NO_UNDO, noUndo),
-                            job);
+            Job restore = JobPlanner.restore(
+                    copy,
+                    client,
+                    target.withOverwrite(target.writesFiles() ? Overwrite.CHANGED : Overwrite.ALWAYS)
+                            .with(Flag.NUMERIC_OWNERS, target.writesFiles())
+                            .with(Flag.DRY_RUN, dryRun)
+                            .with(Flag.NO_UNDO, noUndo),
+                    job);
             UUID undone = UndoCopy.of(copy).orElseThrow().restore();
-            restore =
-                    JobPlanner.withInputParam(
-                            restore, Identifier.keyValue(UNDOES_PARAM, undone.toString()));
+            restore = JobPlanner.withInputParam(restore, Identifier.keyValue(UNDOES_PARAM, undone.toString()));
             Site machine = machineOf(copy);
             UUID previous = lastByMachine.put(List.of(client.id(), machine), job);
             if (!dryRun) {
                 if (previous != null) {
-                    restore =
-                            JobPlanner.withInputParam(
-                                    restore, Identifier.keyValue(AFTER_PARAM, previous.toString()));
+                    restore = JobPlanner.withInputParam(restore, Identifier.keyValue(AFTER_PARAM, previous.toString()));
                 }
-                restore =
-                        InPlaceRestores.withOutdatedSources(
-                                restore,
-                                JobPlanner.paramValues(
-                                        Identifier.parse(copy.location()), TAKES_OVER_PARAM));
-                restore =
-                        InPlaceRestores.withConfirmedSources(
-                                restore, sourcesToServeAgain(queries, client, copy));
+                restore = InPlaceRestores.withOutdatedSources(
+                        restore, JobPlanner.paramValues(Identifier.parse(copy.location()), TAKES_OVER_PARAM));
+                restore = InPlaceRestores.withConfirmedSources(restore, sourcesToServeAgain(queries, client, copy));
             }
-            if (machine
-                    != MachinesInService.addressedMachine(client.view(), queries.activeSite())) {
+            if (machine != MachinesInService.addressedMachine(client.view(), queries.activeSite())) {
                 restore = JobMachine.restoreOnOtherMachine(restore);
             }
-            restores.add(
-                    undoneBy(id, new StateCommand.JobOpened(restore, "restore", client.id(), "")));
+            restores.add(undoneBy(id, new StateCommand.JobOpened(restore, "restore", client.id(), "")));
         }
         return restores;
     }
 
     /** The sources that an undo took out of service, unless the other machine has worked since. */
-    private static List<String> sourcesToServeAgain(
-            StateQueries queries, Client client, CatalogRecord copy) {
+    private static List<String> sourcesToServeAgain(StateQueries queries, Client client, CatalogRecord copy) {
         Site machine = machineOf(copy);
         return JobPlanner.paramValues(Identifier.parse(copy.location()), LEAVES_PARAM).stream()
-                .filter(_ ->
-                        machine
-                                == MachinesInService.addressedMachine(
-                                        client.view(), queries.activeSite()))
-                .filter(source ->
-                        LateBackup.newestAvailableMicros(
-                                        queries.state(),
-                                        client.id(),
-                                        machine.peer(),
-                                        source,
-                                        Long.MAX_VALUE)
-                                < copy.backupTimeMicros())
+                .filter(_ -> machine == MachinesInService.addressedMachine(client.view(), queries.activeSite()))
+                .filter(source -> LateBackup.newestAvailableMicros(
+                                queries.state(), client.id(), machine.peer(), source, Long.MAX_VALUE)
+                        < copy.backupTimeMicros())
                 .toList();
     }
 
@@ -397,8 +333,7 @@ public final class UndoPlanner {
         if (isUndo(job)
                 && outcome.getState() == Outcome.State.COMPLETED
                 && !InPlaceRestores.foldersLeftOutdatedBy(job).isEmpty()) {
-            sentences.add(
-                    "This machine has left service for it, so restores skip its backups from now on");
+            sentences.add("This machine has left service for it, so restores skip its backups from now on");
         }
         (isSaved(state, job) ? Optional.of(job) : interruptedBefore(state, job))
                 .ifPresent(saved -> sentences.add(UndoCopy.hint(undoIdOf(saved))));

@@ -11,22 +11,15 @@ import java.util.stream.Stream;
 public record WaitReason(String kind, String description) {
     static final WaitReason AGENT = new WaitReason("agent", "an agent that does not answer");
     static final WaitReason CLIENT = new WaitReason("client", "earlier jobs of the same client");
-    public static final WaitReason LEADER =
-            new WaitReason(
-                    "leader",
-                    "the leader, whose heap (-Xmx) takes "
-                            + JobSlots.MAX_BACKUPS_PER_LEADER
-                            + " backups at once");
+    public static final WaitReason LEADER = new WaitReason(
+            "leader", "the leader, whose heap (-Xmx) takes " + JobSlots.MAX_BACKUPS_PER_LEADER + " backups at once");
     public static final WaitReason SILENT_AGENTS =
             new WaitReason("silent-agents", "the end of many jobs whose agents do not answer");
-    public static final WaitReason CATALOG =
-            new WaitReason("catalog", "a catalog that does not answer");
+    public static final WaitReason CATALOG = new WaitReason("catalog", "a catalog that does not answer");
     public static final WaitReason SCHEDULE =
             new WaitReason("schedule", "a schedule's limit per group, storage or network");
-    public static final WaitReason NEXT_ROUND =
-            new WaitReason("start", "others that are just being started");
-    public static final WaitReason SWITCHOVER =
-            new WaitReason("switchover", "the end of the switchover");
+    public static final WaitReason NEXT_ROUND = new WaitReason("start", "others that are just being started");
+    public static final WaitReason SWITCHOVER = new WaitReason("switchover", "the end of the switchover");
 
     public static WaitReason storageStream(Endpoint storage) {
         return new WaitReason("stream", "a free stream at storage " + storage);
@@ -38,19 +31,14 @@ public record WaitReason(String kind, String description) {
 
     /** Counts the jobs per reason, most frequent first. */
     public static List<StatusView.Waiting> count(Stream<WaitReason> reasons) {
-        return reasons
-                .collect(Collectors.groupingBy(reason -> reason, Collectors.counting()))
-                .entrySet()
-                .stream()
-                .map(one ->
-                        new StatusView.Waiting(
-                                one.getKey().kind,
-                                one.getKey().description,
-                                one.getValue().intValue()))
-                .sorted(
-                        Comparator.comparingInt(StatusView.Waiting::jobs)
-                                .reversed()
-                                .thenComparing(StatusView.Waiting::what))
+        return reasons.collect(Collectors.groupingBy(reason -> reason, Collectors.counting())).entrySet().stream()
+                .map(one -> new StatusView.Waiting(
+                        one.getKey().kind,
+                        one.getKey().description,
+                        one.getValue().intValue()))
+                .sorted(Comparator.comparingInt(StatusView.Waiting::jobs)
+                        .reversed()
+                        .thenComparing(StatusView.Waiting::what))
                 .toList();
     }
 }

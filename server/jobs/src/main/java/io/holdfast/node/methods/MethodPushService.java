@@ -137,9 +137,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         this.rpcClients = rpcClients;
         this.peers = peers;
         this.clock = clock;
-        this.mirror =
-                new MethodPackageMirror(
-                        config.data().resolve(mbr.methodFolder()), peers::otherNodes, clock);
+        this.mirror = new MethodPackageMirror(config.data().resolve(mbr.methodFolder()), peers::otherNodes, clock);
     }
 
     /** Returns the built-in methods and those that can be pushed to an agent. */
@@ -152,7 +150,8 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     /** The methods that come as packages. Each takes the place of a built-in one of its name. */
     public static List<String> packagedMethods(ClusterState state) {
         return MethodStatements.from(state).rollouts().values().stream()
-                .filter(rollout -> rollout.current().isPresent() || rollout.next().isPresent())
+                .filter(rollout ->
+                        rollout.current().isPresent() || rollout.next().isPresent())
                 .map(rollout -> rollout.name())
                 .toList();
     }
@@ -168,12 +167,11 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         StateQueries queries = StateQueries.of(clusterState.get());
         Set<String> methods = MethodStatements.from(queries.state()).rollouts().keySet();
         failures.keySet()
-                .removeIf(key ->
-                        !methods.contains(key.method())
-                                || queries.client(key.client())
-                                        .filter(c -> !c.view().retired())
-                                        .flatMap(this::agentAddress)
-                                        .isEmpty());
+                .removeIf(key -> !methods.contains(key.method())
+                        || queries.client(key.client())
+                                .filter(c -> !c.view().retired())
+                                .flatMap(this::agentAddress)
+                                .isEmpty());
         return failures.values().stream()
                 .sorted(Comparator.comparing(Check::method).thenComparing(Check::client))
                 .toList();
@@ -181,44 +179,34 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
 
     // Pushing to one agent
 
-    private MethodPusher.Result push(
-            Client client, Endpoint address, String method, MethodStatements statements)
+    private MethodPusher.Result push(Client client, Endpoint address, String method, MethodStatements statements)
             throws InterruptedException {
-        MethodPusher.Agent agent =
-                new MethodPusher.Agent() {
-                    @Override
-                    public QueryReply query(QueryRequest.Builder request) {
-                        return rpcClients
-                                .agent(address, client.id(), QUERY_TIMEOUT)
-                                .query(request.setContext(rpcClients.context()).build());
-                    }
+        MethodPusher.Agent agent = new MethodPusher.Agent() {
+            @Override
+            public QueryReply query(QueryRequest.Builder request) {
+                return rpcClients
+                        .agent(address, client.id(), QUERY_TIMEOUT)
+                        .query(request.setContext(rpcClients.context()).build());
+            }
 
-                    @Override
-                    public PushReply push(PushRequest.Builder request) {
-                        return rpcClients
-                                .agent(address, client.id(), INSTALL_TIMEOUT)
-                                .push(request.setContext(rpcClients.context()).build());
-                    }
-                };
+            @Override
+            public PushReply push(PushRequest.Builder request) {
+                return rpcClients
+                        .agent(address, client.id(), INSTALL_TIMEOUT)
+                        .push(request.setContext(rpcClients.context()).build());
+            }
+        };
         // One push per client at a time: a second would send the same bytes, or find the agent
         // restarting.
         Lock lock = locksByClient.computeIfAbsent(client.id(), _ -> new ReentrantLock());
         while (!lock.tryLock(1, TimeUnit.SECONDS)) {
             if (Context.current().isCancelled()) {
                 return new MethodPusher.Result(
-                        Optional.empty(),
-                        Optional.of(MethodPusher.STOPPED_MESSAGE),
-                        true,
-                        List.of(),
-                        List.of());
+                        Optional.empty(), Optional.of(MethodPusher.STOPPED_MESSAGE), true, List.of(), List.of());
             }
         }
-        BooleanSupplier wanted =
-                () ->
-                        !Context.current().isCancelled()
-                                && MethodStatements.from(clusterState.get())
-                                        .rollout(method)
-                                        .equals(statements.rollout(method));
+        BooleanSupplier wanted = () -> !Context.current().isCancelled()
+                && MethodStatements.from(clusterState.get()).rollout(method).equals(statements.rollout(method));
         try {
             return recordResult(
                     client,
@@ -249,8 +237,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         return result;
     }
 
-    private Check toCheck(
-            Client client, String method, MethodPusher.Result result, List<String> steps) {
+    private Check toCheck(Client client, String method, MethodPusher.Result result, List<String> steps) {
         return new Check(
                 client.name(),
                 site.word(),
@@ -264,28 +251,26 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     /** The agent's own upgrade comes first, because its methods may need the new version. */
     private static List<String> withAgentFirst(List<String> methods, MethodStatements statements) {
         return Stream.concat(
-                        Stream.of(PackageManifest.AGENT_PACKAGE)
-                                .filter(statements.rollouts()::containsKey),
+                        Stream.of(PackageManifest.AGENT_PACKAGE).filter(statements.rollouts()::containsKey),
                         methods.stream())
                 .distinct()
                 .toList();
     }
 
     /** Pushes the methods that a client needs or already has. An unreachable agent is dialled only once. */
-    private Map<String, MethodPusher.Result> pushAll(
-            Client client, Endpoint address, MethodStatements statements)
+    private Map<String, MethodPusher.Result> pushAll(Client client, Endpoint address, MethodStatements statements)
             throws InterruptedException {
         Map<String, MethodPusher.Result> results = new LinkedHashMap<>();
         Deque<String> left = new ArrayDeque<>(withAgentFirst(client.view().methods(), statements));
         while (!left.isEmpty()) {
             String method = left.removeFirst();
             if (!results.containsKey(method)) {
-                Optional<MethodPusher.Result> silence =
-                        results.values().stream().filter(r -> r.steps().isEmpty()).findFirst();
-                MethodPusher.Result result =
-                        silence.isPresent()
-                                ? recordResult(client, method, statements, silence.get())
-                                : push(client, address, method, statements);
+                Optional<MethodPusher.Result> silence = results.values().stream()
+                        .filter(r -> r.steps().isEmpty())
+                        .findFirst();
+                MethodPusher.Result result = silence.isPresent()
+                        ? recordResult(client, method, statements, silence.get())
+                        : push(client, address, method, statements);
                 results.put(method, result);
                 result.installed().stream()
                         .filter(statements.rollouts()::containsKey)
@@ -308,19 +293,18 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
      * missing method fails only its own source.
      */
     @Override
-    public void prepare(JobRecord job, Consumer<LogLine> log)
-            throws RemoteException, InterruptedException {
+    public void prepare(JobRecord job, Consumer<LogLine> log) throws RemoteException, InterruptedException {
         MethodStatements statements = MethodStatements.from(clusterState.get());
         StateQueries queries = StateQueries.of(clusterState.get());
-        Optional<Client> client = queries.client(job.client()).filter(c -> !c.view().isDevice());
+        Optional<Client> client =
+                queries.client(job.client()).filter(c -> !c.view().isDevice());
         if (statements.all().isEmpty() || client.isEmpty()) {
             return;
         }
         Job.Pair pair = job.job().pairs().getFirst();
         Identifier own = job.isBackup() ? pair.input() : pair.output();
         for (String method : withAgentFirst(Source.methodsOf(own), statements)) {
-            MethodPusher.Result result =
-                    push(client.get(), JobPlanner.agentOf(queries, job), method, statements);
+            MethodPusher.Result result = push(client.get(), JobPlanner.agentOf(queries, job), method, statements);
             if (!statements.rollouts().containsKey(method)) {
                 continue; // there is no package to push; the job reports any problem
             }
@@ -352,7 +336,8 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         if (site != Site.WITNESS) {
             runPeriodically(
                     backoff,
-                    () -> mirror.synchronize(MethodStatements.from(clusterState.get()).packages()));
+                    () -> mirror.synchronize(
+                            MethodStatements.from(clusterState.get()).packages()));
             runPeriodically(backoff, this::checkDueAgents);
         }
     }
@@ -390,11 +375,10 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         for (Client client : queries.clients()) {
             long version = state.resource(client.id()).orElseThrow().version();
             LastRound last = lastRoundByClient.get(client.id());
-            boolean due =
-                    last == null
-                            || !last.digest().equals(statements.digest())
-                            || last.clientVersion() != version
-                            || last.isDue(clock.instant());
+            boolean due = last == null
+                    || !last.digest().equals(statements.digest())
+                    || last.clientVersion() != version
+                    || last.isDue(clock.instant());
             Optional<Endpoint> address =
                     agentAddress(client).filter(_ -> due && !client.view().retired());
             if (address.isPresent() && clientsInProgress.add(client.id())) {
@@ -417,17 +401,12 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
             checkPermits.acquire();
             try {
                 MethodStatements statements =
-                        MethodStatements.from(
-                                clusterState.get()); // reread: the wait may have been long
+                        MethodStatements.from(clusterState.get()); // reread: the wait may have been long
                 lastRoundByClient.put(
-                        client.id(),
-                        new LastRound(statements.digest(), version, clock.instant(), RETRY_DELAY));
-                if (pushAll(client, address, statements).values().stream()
-                        .noneMatch(MethodPusher.Result::retryable)) {
+                        client.id(), new LastRound(statements.digest(), version, clock.instant(), RETRY_DELAY));
+                if (pushAll(client, address, statements).values().stream().noneMatch(MethodPusher.Result::retryable)) {
                     lastRoundByClient.put(
-                            client.id(),
-                            new LastRound(
-                                    statements.digest(), version, clock.instant(), CHECK_INTERVAL));
+                            client.id(), new LastRound(statements.digest(), version, clock.instant(), CHECK_INTERVAL));
                 }
             } finally {
                 checkPermits.release();
@@ -435,10 +414,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         } catch (InterruptedException e) {
             // The service was closed.
         } catch (RuntimeException e) {
-            LOG.warn(
-                    "Client {} could not be queried for its methods: {}",
-                    client.name(),
-                    e.toString());
+            LOG.warn("Client {} could not be queried for its methods: {}", client.name(), e.toString());
         } finally {
             clientsInProgress.remove(client.id());
         }
@@ -450,8 +426,9 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     public Repository methods(@Nullable String name) {
         StateQueries queries = StateQueries.of(clusterState.get());
         checks.keySet()
-                .removeIf(key ->
-                        queries.client(key.client()).filter(c -> !c.view().retired()).isEmpty());
+                .removeIf(key -> queries.client(key.client())
+                        .filter(c -> !c.view().retired())
+                        .isEmpty());
         return new Repository(
                 node,
                 repositoryLocation,
@@ -460,7 +437,8 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                         .filter(mirror.fileStore()::has)
                         .toList(),
                 checks.values().stream()
-                        .filter(c -> name == null ? c.problem() != null : c.method().equals(name))
+                        .filter(c ->
+                                name == null ? c.problem() != null : c.method().equals(name))
                         .toList());
     }
 
@@ -468,13 +446,10 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     public Part packagePart(PartAt place) {
         Path file = mirror.fileStore().file(place.sha256());
         try {
-            String content =
-                    Base64.getEncoder()
-                            .encodeToString(PackageFileStore.readPart(file, place.offset()));
+            String content = Base64.getEncoder().encodeToString(PackageFileStore.readPart(file, place.offset()));
             return new Part(place.sha256(), Files.size(file), place.offset(), content);
         } catch (IOException e) {
-            throw ApiException.notFound(
-                    "Node " + node + " has no package " + place.sha256(), "Ask another node");
+            throw ApiException.notFound("Node " + node + " has no package " + place.sha256(), "Ask another node");
         }
     }
 
@@ -485,17 +460,13 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                 mirror.verify(part.sha256());
             }
             byte[] content = Base64.getDecoder().decode(part.content());
-            return new Received(
-                    mirror.fileStore()
-                            .receive(part.sha256(), part.bytes(), part.offset(), content));
+            return new Received(mirror.fileStore().receive(part.sha256(), part.bytes(), part.offset(), content));
         } catch (IllegalArgumentException | StoreException.Corrupt e) {
             throw ApiException.usage(
-                    "Node " + node + " refuses a part of a package: " + e.getMessage(),
-                    "Send the package again");
+                    "Node " + node + " refuses a part of a package: " + e.getMessage(), "Send the package again");
         } catch (IOException e) {
             throw ApiException.failed(
-                    "Node " + node + " cannot save the package: " + ErrorText.of(e),
-                    "Check its disk, then repeat it");
+                    "Node " + node + " cannot save the package: " + ErrorText.of(e), "Check its disk, then repeat it");
         }
     }
 
@@ -503,27 +474,23 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     public List<Check> pushMethods(Push push) {
         Client client = StateQueries.of(clusterState.get()).client(push.client());
         MethodStatements statements = MethodStatements.from(clusterState.get());
-        Endpoint address =
-                agentAddress(client)
-                        .orElseThrow(() ->
-                                ApiException.refused(
-                                        "Client %s has no agent that takes methods at site %s"
-                                                .formatted(client.name(), site.word()),
-                                        "See: holdfast client list"));
+        Endpoint address = agentAddress(client)
+                .orElseThrow(() -> ApiException.refused(
+                        "Client %s has no agent that takes methods at site %s".formatted(client.name(), site.word()),
+                        "See: holdfast client list"));
         String name = push.name();
         if (name != null && !statements.rollouts().containsKey(name)) {
             throw ApiException.notFound(
-                    "Node %s knows no package of method '%s'"
-                            .formatted(node, LogSanitizer.of(name, 40)),
+                    "Node %s knows no package of method '%s'".formatted(node, LogSanitizer.of(name, 40)),
                     "See: holdfast method list");
         }
         try {
-            Map<String, MethodPusher.Result> results =
-                    name == null
-                            ? pushAll(client, address, statements)
-                            : Map.of(name, push(client, address, name, statements));
+            Map<String, MethodPusher.Result> results = name == null
+                    ? pushAll(client, address, statements)
+                    : Map.of(name, push(client, address, name, statements));
             return results.entrySet().stream()
-                    .map(e -> toCheck(client, e.getKey(), e.getValue(), e.getValue().steps()))
+                    .map(e -> toCheck(
+                            client, e.getKey(), e.getValue(), e.getValue().steps()))
                     .toList();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -40,8 +40,7 @@ final class MethodPusher {
 
     private static final Duration RESTART_POLL_INTERVAL = Duration.ofMillis(300);
     private static final int MAX_INSTALLED_PACKAGES = 100;
-    static final String STOPPED_MESSAGE =
-            "The push was stopped: its job has ended, or the method has changed";
+    static final String STOPPED_MESSAGE = "The push was stopped: its job has ended, or the method has changed";
 
     /** The two calls of the protocol, to one agent. Both throw {@link StatusRuntimeException}. */
     interface Agent {
@@ -104,26 +103,21 @@ final class MethodPusher {
             RemoteException error = AgentReportTruncator.wrapError(e);
             return result(
                     Optional.of(statementRejection().orElse(String.valueOf(error.getMessage()))),
-                    !(error instanceof RemoteException.Refused no)
-                            || no.code() == ErrorDetail.Code.CORRUPT);
+                    !(error instanceof RemoteException.Refused no) || no.code() == ErrorDetail.Code.CORRUPT);
         } catch (IOException e) {
-            return result(
-                    Optional.of("The node cannot read the package: " + ErrorText.of(e)), true);
+            return result(Optional.of("The node cannot read the package: " + ErrorText.of(e)), true);
         }
     }
 
     /** Returns why the agent rejected an administrator's statement about this method or its vendors. */
     private Optional<String> statementRejection() {
-        List<String> subjects =
-                Stream.concat(
-                                Stream.of(rollout.subject()),
-                                rollout.packages().stream().map(p -> "vendor " + p.vendor()))
-                        .toList();
+        List<String> subjects = Stream.concat(
+                        Stream.of(rollout.subject()),
+                        rollout.packages().stream().map(p -> "vendor " + p.vendor()))
+                .toList();
         return statementRejections.stream()
                 .filter(why ->
-                        subjects.stream()
-                                .map(SignedAdminStatement::subjectTag)
-                                .anyMatch(why::contains))
+                        subjects.stream().map(SignedAdminStatement::subjectTag).anyMatch(why::contains))
                 .findFirst()
                 .map(AgentReportTruncator::quoted);
     }
@@ -135,19 +129,17 @@ final class MethodPusher {
     }
 
     private String describeInstalled() {
-        return installedVersion()
-                .map(version -> "the agent has " + version)
-                .orElse("the agent lacks it");
+        return installedVersion().map(version -> "the agent has " + version).orElse("the agent lacks it");
     }
 
     private Optional<Release> dueVersion() {
-        return rollout.versionToPush(
-                client, installedVersion().flatMap(Release::parse), lastReply.getSha256());
+        return rollout.versionToPush(client, installedVersion().flatMap(Release::parse), lastReply.getSha256());
     }
 
     private Result result(Optional<String> problem, boolean retryable) {
-        List<String> installed =
-                lastReply.getInstalledList().stream().limit(MAX_INSTALLED_PACKAGES).toList();
+        List<String> installed = lastReply.getInstalledList().stream()
+                .limit(MAX_INSTALLED_PACKAGES)
+                .toList();
         return new Result(installedVersion(), problem, retryable, List.copyOf(steps), installed);
     }
 
@@ -162,11 +154,7 @@ final class MethodPusher {
                 && !lastReply.getStatementsDigest().equals(statements.digest())) {
             for (List<SignedAdminStatement> some :
                     Lists.partition(statements.all(), SignedAdminStatement.MAX_PER_REQUEST)) {
-                lastReply =
-                        agent.query(
-                                newQuery()
-                                        .addAllStatements(
-                                                Lists.transform(some, SignedAdminStatement::wire)));
+                lastReply = agent.query(newQuery().addAllStatements(Lists.transform(some, SignedAdminStatement::wire)));
                 lastReply.getRefusedList().stream()
                         .limit(some.size())
                         .map(AgentReportTruncator::truncateLine)
@@ -207,14 +195,12 @@ final class MethodPusher {
         String title = rollout.name() + " " + version;
         if (lastReply.getPlatform().isEmpty()) {
             return failureResult(
-                    "Its agent is too old to take %s; install a newer one manually, once"
-                            .formatted(title));
+                    "Its agent is too old to take %s; install a newer one manually, once".formatted(title));
         }
         Optional<MethodRollout.Item> item = rollout.findPackage(version, lastReply.getPlatform());
         if (item.isEmpty()) {
             return failureResult(
-                    "There is no package of %s for %s"
-                            .formatted(title, LogSanitizer.of(lastReply.getPlatform(), 40)));
+                    "There is no package of %s for %s".formatted(title, LogSanitizer.of(lastReply.getPlatform(), 40)));
         }
         if (!lastReply.getWaiting().equals(item.get().sha256())) {
             Optional<Path> file = mirror.getOrFetch(item.get());
@@ -228,9 +214,7 @@ final class MethodPusher {
                 return failureResult("Its agent does not acknowledge " + title);
             }
             steps.add("Pushed " + title + ", " + Sizes.of(item.get().bytes()));
-            steps.add(
-                    "The agent has acknowledged it"
-                            + (reply.getRestarts() ? ", and is restarting" : ""));
+            steps.add("The agent has acknowledged it" + (reply.getRestarts() ? ", and is restarting" : ""));
             if (reply.getRestarts()) {
                 awaitRestart(true);
                 steps.add("Asked again: " + describeInstalled());
@@ -243,8 +227,7 @@ final class MethodPusher {
         }
         if (!lastReply.getFailure().isEmpty()) {
             return failureResult(
-                    "%s did not start. %s"
-                            .formatted(title, AgentReportTruncator.quoted(lastReply.getFailure())));
+                    "%s did not start. %s".formatted(title, AgentReportTruncator.quoted(lastReply.getFailure())));
         }
         return lastReply.getWaiting().isEmpty()
                 ? failureResult("Its agent has acknowledged " + title + ", and does not use it")
@@ -258,18 +241,13 @@ final class MethodPusher {
             for (long left = parts + 2; left > 0 && !reply.getAcknowledged(); left--) {
                 checkNotCancelled();
                 long offset = Math.clamp(reply.getReceived(), 0, item.bytes());
-                reply =
-                        agent.push(
-                                PushRequest.newBuilder()
-                                        .setMethod(
-                                                Method.newBuilder()
-                                                        .setName(rollout.name())
-                                                        .setVersion(item.version().toString()))
-                                        .setSha256(item.sha256())
-                                        .setOffset(offset)
-                                        .setArchive(
-                                                ByteString.copyFrom(
-                                                        PackageFileStore.readPart(file, offset))));
+                reply = agent.push(PushRequest.newBuilder()
+                        .setMethod(Method.newBuilder()
+                                .setName(rollout.name())
+                                .setVersion(item.version().toString()))
+                        .setSha256(item.sha256())
+                        .setOffset(offset)
+                        .setArchive(ByteString.copyFrom(PackageFileStore.readPart(file, offset))));
             }
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DATA_LOSS) {

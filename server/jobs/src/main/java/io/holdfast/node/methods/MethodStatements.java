@@ -18,17 +18,14 @@ import java.util.stream.Stream;
  *
  * @param digest equals the digest of an agent that has exactly these statements
  */
-record MethodStatements(
-        List<SignedAdminStatement> all, Map<String, MethodRollout> rollouts, String digest) {
-    private static final DerivedValueCache.Key<SignedAdminStatement> CACHE_KEY =
-            new DerivedValueCache.Key<>();
+record MethodStatements(List<SignedAdminStatement> all, Map<String, MethodRollout> rollouts, String digest) {
+    private static final DerivedValueCache.Key<SignedAdminStatement> CACHE_KEY = new DerivedValueCache.Key<>();
 
     static MethodStatements from(ClusterState state) {
-        List<SignedAdminStatement> all =
-                Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
-                        .flatMap(type -> state.resources(type).stream())
-                        .flatMap(stored -> tryParse(stored).stream())
-                        .toList();
+        List<SignedAdminStatement> all = Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
+                .flatMap(type -> state.resources(type).stream())
+                .flatMap(stored -> tryParse(stored).stream())
+                .toList();
         Map<String, MethodRollout> rollouts = new TreeMap<>();
         for (SignedAdminStatement one : all) {
             if (one.statement() instanceof MethodRollout rollout) {
@@ -41,9 +38,7 @@ record MethodStatements(
     /** Skips an unparseable statement, so that one written by a later release does not stop jobs. */
     private static Optional<SignedAdminStatement> tryParse(VersionedResource stored) {
         try {
-            return Optional.of(
-                    stored.derived()
-                            .get(CACHE_KEY, () -> SignedAdminStatement.of(stored.resource())));
+            return Optional.of(stored.derived().get(CACHE_KEY, () -> SignedAdminStatement.of(stored.resource())));
         } catch (FormatException e) {
             return Optional.empty();
         }

@@ -24,27 +24,23 @@ public final class LateBackupGuard {
      * @throws ApiException REFUSED for a late backup that nobody has released; UNAVAILABLE while one may still turn up
      */
     public static void check(ClusterState state, PlanRun run, Predicate<UUID> isWalUnlisted) {
-        List<PlanRun.Task> takeovers =
-                run.tasks().stream()
-                        .filter(task -> run.mode() != RunMode.TEST && isTakeover(state, task))
-                        .toList();
+        List<PlanRun.Task> takeovers = run.tasks().stream()
+                .filter(task -> run.mode() != RunMode.TEST && isTakeover(state, task))
+                .toList();
         for (PlanRun.Task task : takeovers) {
-            if (run.mode() == RunMode.MOVE
-                    && WalSource.isBase(task.subject())
-                    && isWalUnlisted.test(clientOf(task))) {
+            if (run.mode() == RunMode.MOVE && WalSource.isBase(task.subject()) && isWalUnlisted.test(clientOf(task))) {
                 throw ApiException.unavailable(
                         "Not all WAL of client %s is listed yet, so production may lack some; nothing was stopped"
                                 .formatted(task.clientName()),
                         "Try again in a few seconds. If this lasts, see whether the storages answer: holdfast status");
             }
         }
-        List<LateBackup> passedOver =
-                LateBackupHolds.unreleased(state).stream()
-                        // What a move has left behind is known and held, and must not delay a
-                        // recovery.
-                        .filter(late -> !late.byMove() || run.mode() == RunMode.MOVE)
-                        .filter(late -> takeovers.stream().anyMatch(task -> replaces(task, late)))
-                        .toList();
+        List<LateBackup> passedOver = LateBackupHolds.unreleased(state).stream()
+                // What a move has left behind is known and held, and must not delay a
+                // recovery.
+                .filter(late -> !late.byMove() || run.mode() == RunMode.MOVE)
+                .filter(late -> takeovers.stream().anyMatch(task -> replaces(task, late)))
+                .toList();
         List<LateBackupAdvice> advice = LateBackupAdvice.of(state, passedOver);
         if (!advice.isEmpty()) {
             throw ApiException.refused(
@@ -53,23 +49,20 @@ public final class LateBackupGuard {
                                     run.request().plan(),
                                     String.join(
                                             ", ",
-                                            advice.stream().map(LateBackupAdvice::client).toList()),
+                                            advice.stream()
+                                                    .map(LateBackupAdvice::client)
+                                                    .toList()),
                                     advice.getFirst().problem()),
                     "Merge what you need, and repeat the run after: "
                             + advice.getFirst().releaseCommand()
-                            + (advice.size() > 1
-                                    ? ". For the others, see: holdfast reconcile"
-                                    : ""));
+                            + (advice.size() > 1 ? ". For the others, see: holdfast reconcile" : ""));
         }
     }
 
     private static boolean isTakeover(ClusterState state, PlanRun.Task task) {
         return task.kind() == PlanRun.Kind.RESTORE
                 && !MachinesInService.of(state, clientOf(task))
-                        .unconfirmedSources(
-                                List.of(task.subject()),
-                                Site.ofWord(task.machine()),
-                                Long.MAX_VALUE)
+                        .unconfirmedSources(List.of(task.subject()), Site.ofWord(task.machine()), Long.MAX_VALUE)
                         .isEmpty();
     }
 

@@ -41,17 +41,15 @@ final class LateWrites {
     static TaskResult unknown(String why) {
         return new TaskResult(
                 TaskState.WARNING,
-                "The old machine may have written after the last backup, and was not compared: "
-                        + why);
+                "The old machine may have written after the last backup, and was not compared: " + why);
     }
 
     /** @param changes between the backup that was restored and the late one */
     static TaskResult of(String source, UUID restored, UUID late, ChangeList changes) {
         // The empty files of a dump are its notes, such as its time.
-        List<PathChange> written =
-                changes.changes().stream()
-                        .filter(change -> isFiles(source) || change.bytes() > 0)
-                        .toList();
+        List<PathChange> written = changes.changes().stream()
+                .filter(change -> isFiles(source) || change.bytes() > 0)
+                .toList();
         if (written.isEmpty()) {
             return TaskResult.done("The old machine has written nothing since the last backup");
         }

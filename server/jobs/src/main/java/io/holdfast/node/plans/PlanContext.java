@@ -59,10 +59,7 @@ public record PlanContext(
         try {
             jobRunner.cancel(job);
         } catch (RemoteException | ApiException e) {
-            LOG.info(
-                    "Job {} was cancelled, but its agent does not answer: {}",
-                    job.id(),
-                    e.getMessage());
+            LOG.info("Job {} was cancelled, but its agent does not answer: {}", job.id(), e.getMessage());
         }
     }
 

@@ -89,10 +89,7 @@ public final class PlanRunner implements Runnable {
             try {
                 advance(stored, state);
             } catch (ApiException e) {
-                LOG.info(
-                        "Run {} continues in the next round: {}",
-                        stored.run().id(),
-                        e.getMessage());
+                LOG.info("Run {} continues in the next round: {}", stored.run().id(), e.getMessage());
             }
         }
         startScheduledTests(StateQueries.of(state));
@@ -114,12 +111,7 @@ public final class PlanRunner implements Runnable {
         Optional<PlanRun> current = inEpochOf(state, active.run);
         if (current.isEmpty()) {
             cancelJobs(context, active.run);
-            save(
-                    active,
-                    RunRules.cancel(
-                            active.run,
-                            "Cancelled, because epoch " + state.epoch() + " has begun",
-                            now));
+            save(active, RunRules.cancel(active.run, "Cancelled, because epoch " + state.epoch() + " has begun", now));
             return;
         }
         active.run = current.get();
@@ -134,8 +126,7 @@ public final class PlanRunner implements Runnable {
         for (int i = 0; i < next.tasks().size(); i++) {
             if (RunRules.isActive(next.tasks().get(i))) {
                 keepAwake.run();
-                active.workers.computeIfAbsent(
-                        i, index -> TaskWorker.start(context, next, index, endedTasks::release));
+                active.workers.computeIfAbsent(i, index -> TaskWorker.start(context, next, index, endedTasks::release));
             }
         }
     }
@@ -146,17 +137,12 @@ public final class PlanRunner implements Runnable {
                 .filter(task -> task.state() == TaskState.RUNNING)
                 .flatMap(task -> Stream.ofNullable(task.progress().job()))
                 .flatMap(id -> context.stateStore().state().job(id).stream())
-                .forEach(job ->
-                        Thread.ofVirtual()
-                                .name("cancel-" + job.id())
-                                .start(() -> context.cancel(job)));
+                .forEach(job -> Thread.ofVirtual().name("cancel-" + job.id()).start(() -> context.cancel(job)));
     }
 
     private static Optional<PlanRun> inEpochOf(ClusterState state, PlanRun run) {
         return RunRules.inEpoch(
-                run,
-                state.epoch(),
-                state.epochs().getLast().change().kind() == EpochChangeKind.PLANNED);
+                run, state.epoch(), state.epochs().getLast().change().kind() == EpochChangeKind.PLANNED);
     }
 
     private static int lastBegunStage(PlanRun run) {
@@ -171,8 +157,8 @@ public final class PlanRunner implements Runnable {
         List<Task> tasks = new ArrayList<>(active.run.tasks());
         active.workers
                 .entrySet()
-                .removeIf(worker ->
-                        worker.getValue().attempt() != tasks.get(worker.getKey()).attempt());
+                .removeIf(worker -> worker.getValue().attempt()
+                        != tasks.get(worker.getKey()).attempt());
         active.workers.forEach((index, worker) -> {
             if (RunRules.isActive(tasks.get(index))) {
                 tasks.set(index, tasks.get(index).with(worker.progress()));
@@ -184,10 +170,7 @@ public final class PlanRunner implements Runnable {
     private static PlanRun withReadyTasksBegun(PlanRun run, Moment now) {
         List<Task> tasks = new ArrayList<>(run.tasks());
         for (int index : RunRules.ready(run)) {
-            tasks.set(
-                    index,
-                    tasks.get(index)
-                            .with(new PlanRun.Progress(TaskState.RUNNING, now, null, null, "")));
+            tasks.set(index, tasks.get(index).with(new PlanRun.Progress(TaskState.RUNNING, now, null, null, "")));
         }
         return run.with(run.state(), null, tasks);
     }
@@ -201,17 +184,14 @@ public final class PlanRunner implements Runnable {
         active.savedMicros = context.nowMicros();
         if (run.state().hasEnded()) {
             context.audit()
-                    .note(
-                            new Deed(
-                                    run.by(),
-                                    "end " + run.noun() + " of plan",
-                                    run.request().plan(),
-                                    run.state() == PlanRun.State.COMPLETE
-                                                    || run.state()
-                                                            == PlanRun.State.COMPLETE_WITH_WARNINGS
-                                            ? Deed.Result.DONE
-                                            : Deed.Result.FAILED,
-                                    run.id() + " is " + run.state()));
+                    .note(new Deed(
+                            run.by(),
+                            "end " + run.noun() + " of plan",
+                            run.request().plan(),
+                            run.state() == PlanRun.State.COMPLETE || run.state() == PlanRun.State.COMPLETE_WITH_WARNINGS
+                                    ? Deed.Result.DONE
+                                    : Deed.Result.FAILED,
+                            run.id() + " is " + run.state()));
             RunStore.prune(context.stateStore().state(), run).forEach(context.stateStore()::submit);
         }
     }
@@ -221,25 +201,20 @@ public final class PlanRunner implements Runnable {
         ClusterState state = queries.state();
         for (VersionedResource stored : state.resources(Resource.Type.PLAN)) {
             String name = stored.resource().name();
-            Optional<ScheduleResource> schedule =
-                    Optional.ofNullable(
-                                    stored.resource().info().get(PlanResource.TEST_SCHEDULE_KEY))
-                            .flatMap(text -> state.resource(Resource.Type.SCHEDULE, text))
-                            .map(found -> ScheduleResource.of(found.resource()));
+            Optional<ScheduleResource> schedule = Optional.ofNullable(
+                            stored.resource().info().get(PlanResource.TEST_SCHEDULE_KEY))
+                    .flatMap(text -> state.resource(Resource.Type.SCHEDULE, text))
+                    .map(found -> ScheduleResource.of(found.resource()));
             if (schedule.isEmpty() || queries.activeSite() != Site.LOCAL) {
                 lastScheduledTests.remove(name);
                 continue;
             }
             Instant now = context.clock().instant();
             Optional<PlanRun> last = RunStore.tests(state, name).findFirst();
-            Instant since =
-                    lastScheduledTests.computeIfAbsent(
-                            name,
-                            _ ->
-                                    last.map(run ->
-                                                    Instant.ofEpochMilli(
-                                                            run.started().micros() / 1000))
-                                            .orElse(now));
+            Instant since = lastScheduledTests.computeIfAbsent(
+                    name,
+                    _ -> last.map(run -> Instant.ofEpochMilli(run.started().micros() / 1000))
+                            .orElse(now));
             if (last.filter(run -> !run.state().hasEnded()).isPresent()
                     || schedule.get()
                             .cron()
@@ -250,18 +225,8 @@ public final class PlanRunner implements Runnable {
             }
             lastScheduledTests.put(name, now);
             try {
-                var request =
-                        new PlanApi.PlanStart(
-                                context.newId(),
-                                name,
-                                true,
-                                null,
-                                false,
-                                null,
-                                false,
-                                false,
-                                null,
-                                false);
+                var request = new PlanApi.PlanStart(
+                        context.newId(), name, true, null, false, null, false, false, null, false);
                 var _ = start(context, request, "schedule");
             } catch (ApiException e) {
                 LOG.warn("Plan {} is not tested: {}", name, e.getMessage());
@@ -277,8 +242,7 @@ public final class PlanRunner implements Runnable {
         }
         StateQueries queries = context.stateStore().queries();
         for (Task task : run.tasks()) {
-            if (task.kind() != PlanRun.Kind.RESTORE
-                    || (isMove && MachineFiles.areIn(task.subject()))) {
+            if (task.kind() != PlanRun.Kind.RESTORE || (isMove && MachineFiles.areIn(task.subject()))) {
                 continue;
             }
             StateQueries.Client client = queries.client(String.valueOf(task.client()));
@@ -291,10 +255,8 @@ public final class PlanRunner implements Runnable {
     }
 
     /** A move restores a backup that it has yet to make, and which inherits its client's last mark. */
-    private static void requireCleanForMove(
-            StateQueries queries, StateQueries.Client client, Task task) {
-        if (!RunPlanner.isInService(
-                        queries.state(), client, task.subject(), Site.ofWord(task.machine()))
+    private static void requireCleanForMove(StateQueries queries, StateQueries.Client client, Task task) {
+        if (!RunPlanner.isInService(queries.state(), client, task.subject(), Site.ofWord(task.machine()))
                 && !SourceRestores.isClean(queries.state(), client)) {
             throw ApiException.refused(
                     "The newest backup of %s is suspect or bad, and a move would restore the same data; nothing was stopped"
@@ -309,8 +271,7 @@ public final class PlanRunner implements Runnable {
      *
      * @throws ApiException if another run is at work on one of its clients
      */
-    public static synchronized PlanRun start(
-            PlanContext context, PlanApi.PlanStart request, String by) {
+    public static synchronized PlanRun start(PlanContext context, PlanApi.PlanStart request, String by) {
         StateQueries queries = context.stateStore().queries();
         Optional<RunStore.Stored> known = RunStore.find(queries.state(), request.id());
         if (known.isPresent()) {
@@ -319,16 +280,12 @@ public final class PlanRunner implements Runnable {
         PlanRun run = RunPlanner.plan(queries, request, by, context.now());
         LateBackupGuard.check(queries.state(), run, context::isWalUnlisted);
         requireBackupsBeforeStop(context, run);
-        List<RunStore.Stored> rivals =
-                RunStore.all(queries.state()).stream()
-                        .filter(other ->
-                                !other.run().state().hasEnded()
-                                        && !other.run().request().dryRun()
-                                        && !request.dryRun())
-                        .filter(other ->
-                                !Collections.disjoint(
-                                        Set.copyOf(other.run().clients()), run.clients()))
-                        .toList();
+        List<RunStore.Stored> rivals = RunStore.all(queries.state()).stream()
+                .filter(other -> !other.run().state().hasEnded()
+                        && !other.run().request().dryRun()
+                        && !request.dryRun())
+                .filter(other -> !Collections.disjoint(Set.copyOf(other.run().clients()), run.clients()))
+                .toList();
         for (RunStore.Stored rival : rivals) {
             PlanRun other = rival.run();
             boolean yields = other.mode() == RunMode.TEST || other.state() == PlanRun.State.STOPPED;
@@ -344,16 +301,10 @@ public final class PlanRunner implements Runnable {
         for (RunStore.Stored rival : rivals) {
             cancelJobs(context, rival.run());
             context.stateStore()
-                    .submit(
-                            new RunStore.Stored(rival.run(), StateCommand.ANY_VERSION)
-                                    .update(
-                                            RunRules.cancel(
-                                                    rival.run(),
-                                                    "Cancelled for run " + run.id(),
-                                                    context.now())));
+                    .submit(new RunStore.Stored(rival.run(), StateCommand.ANY_VERSION)
+                            .update(RunRules.cancel(rival.run(), "Cancelled for run " + run.id(), context.now())));
         }
-        context.stateStore()
-                .submit(new RunStore.Stored(run, StateCommand.MUST_NOT_EXIST).update(run));
+        context.stateStore().submit(new RunStore.Stored(run, StateCommand.MUST_NOT_EXIST).update(run));
         return run;
     }
 }

@@ -29,29 +29,23 @@ public final class Plans {
 
     /** Includes the plan {@code critical} if there are critical clients. */
     static List<PlanResource> all(StateQueries queries) {
-        List<PlanResource> plans =
-                new ArrayList<>(
-                        StateResources.all(queries.state(), Resource.Type.PLAN)
-                                .map(PlanResource::of)
-                                .toList());
-        List<PlanStep.Member> critical =
-                queries.clients().stream()
-                        .map(Client::view)
-                        .filter(client ->
-                                client.critical()
-                                        && !client.retired()
-                                        && !client.isDevice()
-                                        && !client.separateSources().isEmpty())
-                        .map(client -> new PlanStep.Member(client.name(), Optional.empty()))
-                        .toList();
-        if (!critical.isEmpty()
-                && plans.stream().noneMatch(plan -> plan.name().equals(PlanResource.CRITICAL))) {
-            plans.add(
-                    new PlanResource(
-                            PlanResource.CRITICAL,
-                            List.of(PlanStep.of("critical clients", critical)),
-                            false,
-                            Optional.empty()));
+        List<PlanResource> plans = new ArrayList<>(StateResources.all(queries.state(), Resource.Type.PLAN)
+                .map(PlanResource::of)
+                .toList());
+        List<PlanStep.Member> critical = queries.clients().stream()
+                .map(Client::view)
+                .filter(client -> client.critical()
+                        && !client.retired()
+                        && !client.isDevice()
+                        && !client.separateSources().isEmpty())
+                .map(client -> new PlanStep.Member(client.name(), Optional.empty()))
+                .toList();
+        if (!critical.isEmpty() && plans.stream().noneMatch(plan -> plan.name().equals(PlanResource.CRITICAL))) {
+            plans.add(new PlanResource(
+                    PlanResource.CRITICAL,
+                    List.of(PlanStep.of("critical clients", critical)),
+                    false,
+                    Optional.empty()));
         }
         return plans;
     }
@@ -61,12 +55,11 @@ public final class Plans {
         return all(queries).stream()
                 .filter(plan -> plan.name().equals(name))
                 .findFirst()
-                .orElseThrow(() ->
-                        ApiException.notFound(
-                                name.equals(PlanResource.CRITICAL)
-                                        ? "No client is critical"
-                                        : "There is no plan '" + name + "'",
-                                "See the plans with: holdfast plan list"));
+                .orElseThrow(() -> ApiException.notFound(
+                        name.equals(PlanResource.CRITICAL)
+                                ? "No client is critical"
+                                : "There is no plan '" + name + "'",
+                        "See the plans with: holdfast plan list"));
     }
 
     /** @throws ApiException if the step names what is not a source of its client */
@@ -78,21 +71,15 @@ public final class Plans {
             // A guest that a step names must not make the whole plan unusable by vanishing.
             FoundGuests.of(queries.state(), client)
                     .filter(_ -> member.source().isPresent())
-                    .ifPresent(guests ->
-                            guests.names(GuestState.VANISHED, GuestState.ACKNOWLEDGED)
-                                    .forEach(name -> all.add(guests.sourceOf(name))));
+                    .ifPresent(guests -> guests.names(GuestState.VANISHED, GuestState.ACKNOWLEDGED)
+                            .forEach(name -> all.add(guests.sourceOf(name))));
             // A plan may leave out a source's parameters.
-            List<String> named =
-                    all.stream()
-                            .filter(source ->
-                                    member.source()
-                                            .map(wanted ->
-                                                    source.equals(wanted)
-                                                            || (Source.isNamed(source)
-                                                                    && source.startsWith(
-                                                                            wanted + "?")))
-                                            .orElse(true))
-                            .toList();
+            List<String> named = all.stream()
+                    .filter(source -> member.source()
+                            .map(wanted -> source.equals(wanted)
+                                    || (Source.isNamed(source) && source.startsWith(wanted + "?")))
+                            .orElse(true))
+                    .toList();
             if (named.isEmpty() || client.view().isDevice()) {
                 throw ApiException.refused(
                         "Step '%s' names %s, which is not a source that a plan can restore"
@@ -111,25 +98,23 @@ public final class Plans {
     }
 
     public static List<PlanApi.PlanReadiness> readiness(StateQueries queries, long nowMicros) {
-        return all(queries).stream().map(plan -> readiness(queries, plan, nowMicros)).toList();
+        return all(queries).stream()
+                .map(plan -> readiness(queries, plan, nowMicros))
+                .toList();
     }
 
-    private static PlanApi.PlanReadiness readiness(
-            StateQueries queries, PlanResource plan, long nowMicros) {
+    private static PlanApi.PlanReadiness readiness(StateQueries queries, PlanResource plan, long nowMicros) {
         List<String> problems = new ArrayList<>();
         for (PlanStep step : plan.steps()) {
             try {
-                targets(queries, step)
-                        .forEach(target ->
-                                problems.addAll(problems(queries, plan, target, nowMicros)));
+                targets(queries, step).forEach(target -> problems.addAll(problems(queries, plan, target, nowMicros)));
             } catch (ApiException e) {
                 problems.add(String.valueOf(e.getMessage()));
             }
         }
-        Optional<PlanRun> test =
-                RunStore.tests(queries.state(), plan.name())
-                        .filter(run -> run.state().hasEnded())
-                        .findFirst();
+        Optional<PlanRun> test = RunStore.tests(queries.state(), plan.name())
+                .filter(run -> run.state().hasEnded())
+                .findFirst();
         return new PlanApi.PlanReadiness(
                 plan.name(),
                 plan.steps().stream().map(PlanStep::name).toList(),
@@ -140,8 +125,7 @@ public final class Plans {
                 test.map(PlanRun::ended).orElse(null));
     }
 
-    private static List<String> problems(
-            StateQueries queries, PlanResource plan, Target target, long nowMicros) {
+    private static List<String> problems(StateQueries queries, PlanResource plan, Target target, long nowMicros) {
         Client client = target.client();
         if (client.view().drAddress().isEmpty()) {
             return List.of(client.name() + " has no stand-in");
@@ -150,8 +134,7 @@ public final class Plans {
         List<String> problems = new ArrayList<>();
         if (!SourceRestores.isClean(queries.state(), client)) {
             problems.add(
-                    "The newest backup of %s is suspect or bad, so a run needs --last-clean"
-                            .formatted(client.name()));
+                    "The newest backup of %s is suspect or bad, so a run needs --last-clean".formatted(client.name()));
         }
         for (String source : target.sources()) {
             String name = client.name() + ":" + source;
@@ -165,8 +148,7 @@ public final class Plans {
                                 + " is not restored onto its stand-in, which keeps its own accounts, keys, disks and addresses");
             }
             if (!plan.trusted() && SourceRestores.isTestable(source)) {
-                problems.add(
-                        name + " is loaded on its stand-in only if the plan or the run is trusted");
+                problems.add(name + " is loaded on its stand-in only if the plan or the run is trusted");
             }
             if (!copies.sources().contains(source)) {
                 continue;

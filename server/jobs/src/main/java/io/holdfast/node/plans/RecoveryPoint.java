@@ -41,8 +41,7 @@ record RecoveryPoint(String source, CatalogRecord backup, Optional<Instant> unti
      *
      * @param backups those that the resolver was given
      */
-    static Optional<RecoveryPoint> of(
-            String source, Resolution answer, List<CatalogRecord> backups) {
+    static Optional<RecoveryPoint> of(String source, Resolution answer, List<CatalogRecord> backups) {
         Optional<Instant> until = Optional.ofNullable(answer.until()).map(Moment::toInstant);
         return backups.stream()
                 .filter(row -> row.piece().equals(answer.backup()))
@@ -51,26 +50,17 @@ record RecoveryPoint(String source, CatalogRecord backup, Optional<Instant> unti
     }
 
     /** Sorts the backups, and reads their facts only as far as the resolver looks. */
-    static Supplier<Stream<StoredBackup>> describe(
-            ClusterState state, List<CatalogRecord> backups) {
-        List<CatalogRecord> sorted =
-                backups.stream()
-                        .sorted(
-                                Comparator.comparingLong(CatalogRecord::backupTimeMicros)
-                                        .reversed())
-                        .toList();
-        return () ->
-                sorted.stream()
-                        .map(row ->
-                                new StoredBackup(
-                                        row.piece(),
-                                        row.sizeBytes(),
-                                        BackupFactsReader.of(state, row)));
+    static Supplier<Stream<StoredBackup>> describe(ClusterState state, List<CatalogRecord> backups) {
+        List<CatalogRecord> sorted = backups.stream()
+                .sorted(Comparator.comparingLong(CatalogRecord::backupTimeMicros)
+                        .reversed())
+                .toList();
+        return () -> sorted.stream()
+                .map(row -> new StoredBackup(row.piece(), row.sizeBytes(), BackupFactsReader.of(state, row)));
     }
 
     /** Whether the source is missing from the backup, or has shrunk. */
     boolean isIncomplete() {
-        return BackupFacts.of(backup).lacks().stream()
-                .anyMatch(lacking -> ClientResource.isIn(source, lacking));
+        return BackupFacts.of(backup).lacks().stream().anyMatch(lacking -> ClientResource.isIn(source, lacking));
     }
 }

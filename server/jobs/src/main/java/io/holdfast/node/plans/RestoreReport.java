@@ -37,9 +37,7 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
         }
         if (job.reason() == EndReason.REFUSED && awaitsStopInDryRun()) {
             return new TaskResult(
-                    TaskState.WARNING,
-                    "Not previewed, perhaps only because a dry run stops nothing: "
-                            + job.message());
+                    TaskState.WARNING, "Not previewed, perhaps only because a dry run stops nothing: " + job.message());
         }
         if (!job.state().isComplete()) {
             return TaskResult.failed(job.message());
@@ -49,13 +47,12 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
         Optional<CatalogRecord> backup =
                 backups.stream().filter(row -> row.piece().equals(piece)).findFirst();
         String caveat = backup.map(row -> caveat(row, backups)).orElse("");
-        String time =
-                RestoreSpec.of(job.job())
-                        .until()
-                        .map(Instant::toString)
-                        .or(() -> backup.map(RestoreReport::timeOf))
-                        .map(moment -> "As of " + moment + ". ")
-                        .orElse("");
+        String time = RestoreSpec.of(job.job())
+                .until()
+                .map(Instant::toString)
+                .or(() -> backup.map(RestoreReport::timeOf))
+                .map(moment -> "As of " + moment + ". ")
+                .orElse("");
         TaskResult result = TaskResult.of(job, caveat + time);
         return caveat.isEmpty() ? result : new TaskResult(TaskState.WARNING, result.message());
     }
@@ -66,8 +63,7 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
             return "client warm " + client.name() + " --overwrite";
         }
         return "restore %s:%s --target %2$s --overwrite%s"
-                .formatted(
-                        client.name(), source, Source.isNamed(source) ? "" : " changed --delete");
+                .formatted(client.name(), source, Source.isNamed(source) ? "" : " changed --delete");
     }
 
     /** A database or guest cannot be restored, nor previewed, while it runs. */
@@ -76,9 +72,8 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
                 && Source.isNamed(task.subject())
                 && run.tasks().stream()
                         .filter(other -> other.kind().stops())
-                        .anyMatch(other ->
-                                other.clientName().equals(task.clientName())
-                                        && other.machine().equals(task.machine()));
+                        .anyMatch(other -> other.clientName().equals(task.clientName())
+                                && other.machine().equals(task.machine()));
     }
 
     private static String timeOf(CatalogRecord backup) {
@@ -97,16 +92,12 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
         if (!Source.isNamed(task.subject())
                 && stored.stream().noneMatch(one -> ClientResource.isIn(task.subject(), one))) {
             return "This backup has only %s, so the rest was not restored. "
-                    .formatted(
-                            AgentReportTruncator.truncateLine(
-                                    stored.stream()
-                                            .filter(one -> ClientResource.isIn(one, task.subject()))
-                                            .collect(Collectors.joining(", "))));
+                    .formatted(AgentReportTruncator.truncateLine(stored.stream()
+                            .filter(one -> ClientResource.isIn(one, task.subject()))
+                            .collect(Collectors.joining(", "))));
         }
         boolean isWarm = client.view().warm() && SourceRestores.isWarmable(task.subject());
-        return run.mode() == RunMode.TEST
-                        && Purpose.of(run, task.subject()) == Purpose.PREVIEW
-                        && !isWarm
+        return run.mode() == RunMode.TEST && Purpose.of(run, task.subject()) == Purpose.PREVIEW && !isWarm
                 ? "It is not warm, so it was only compared, and a run takes longer. "
                 : "";
     }
@@ -115,13 +106,9 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
         long until = Objects.requireNonNullElse(run.request().atMicros(), Long.MAX_VALUE);
         return backups.stream()
                 .filter(row ->
-                        row.backupTimeMicros() >= RecoveryPoint.microsOf(chosen)
-                                && row.backupTimeMicros() <= until)
+                        row.backupTimeMicros() >= RecoveryPoint.microsOf(chosen) && row.backupTimeMicros() <= until)
                 .filter(row ->
-                        !BackupQuery.UNDATED
-                                .containing(task.subject())
-                                .isUnconfirmed(BackupFactsReader.of(state, row)))
-                .anyMatch(row ->
-                        new RecoveryPoint(task.subject(), row, Optional.empty()).isIncomplete());
+                        !BackupQuery.UNDATED.containing(task.subject()).isUnconfirmed(BackupFactsReader.of(state, row)))
+                .anyMatch(row -> new RecoveryPoint(task.subject(), row, Optional.empty()).isIncomplete());
     }
 }

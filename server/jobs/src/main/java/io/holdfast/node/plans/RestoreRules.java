@@ -37,23 +37,20 @@ final class RestoreRules {
             BooleanSupplier isOwnBackup,
             BooleanSupplier otherMachineRuns) {
         if (standing != Standing.OUTDATED && mode != RunMode.REWIND) {
-            return mode == RunMode.TEST && standing == Standing.IN_SERVICE
-                    ? Verdict.UNTESTABLE
-                    : Verdict.KEEP;
+            return mode == RunMode.TEST && standing == Standing.IN_SERVICE ? Verdict.UNTESTABLE : Verdict.KEEP;
         }
         if (MachineFiles.areIn(source)) {
             return switch (standing) {
                 case REPLICATED -> Verdict.KEEP_OWN_FILES;
-                case IN_SERVICE ->
-                        isOwnBackup.getAsBoolean() ? Verdict.RESTORE : Verdict.FOREIGN_FILES;
+                case IN_SERVICE -> isOwnBackup.getAsBoolean() ? Verdict.RESTORE : Verdict.FOREIGN_FILES;
                 case OUTDATED -> Verdict.FOREIGN_FILES;
             };
         }
         return switch (mode) {
             case RECOVER, REWIND ->
-                    standing == Standing.OUTDATED && otherMachineRuns.getAsBoolean()
-                            ? Verdict.OTHER_MACHINE_RUNS
-                            : Verdict.RESTORE;
+                standing == Standing.OUTDATED && otherMachineRuns.getAsBoolean()
+                        ? Verdict.OTHER_MACHINE_RUNS
+                        : Verdict.RESTORE;
             case MOVE, TEST -> Verdict.RESTORE;
         };
     }

@@ -49,18 +49,16 @@ public final class RunPlanner {
         this.plan = Plans.require(queries, request.plan());
         this.request = request;
         this.mode = request.mode();
-        this.site =
-                switch (mode) {
-                    case RECOVER, REWIND -> queries.activeSite();
-                    case MOVE -> Site.ofWord(Objects.requireNonNull(request.to()));
-                    case TEST -> queries.activeSite().peer();
-                };
+        this.site = switch (mode) {
+            case RECOVER, REWIND -> queries.activeSite();
+            case MOVE -> Site.ofWord(Objects.requireNonNull(request.to()));
+            case TEST -> queries.activeSite().peer();
+        };
         plan.steps().forEach(step -> targets.put(step, Plans.targets(queries, step)));
     }
 
     /** @throws ApiException if the request cannot be carried out */
-    public static PlanRun plan(
-            StateQueries queries, PlanApi.PlanStart request, String by, Moment now) {
+    public static PlanRun plan(StateQueries queries, PlanApi.PlanStart request, String by, Moment now) {
         if (request.to() != null
                 && (request.test()
                         || request.atMicros() != null
@@ -97,8 +95,7 @@ public final class RunPlanner {
             }
             clients().stream()
                     .filter(client -> !leavesServerStopped(client))
-                    .forEach(client ->
-                            add(Kind.BACKUP, client, machineOf(client), "", Duration.ZERO));
+                    .forEach(client -> add(Kind.BACKUP, client, machineOf(client), "", Duration.ZERO));
             endStage("first backups", null);
         }
         if (tasks.size() > MAX_TASKS) {
@@ -107,18 +104,17 @@ public final class RunPlanner {
                             .formatted(plan.name(), tasks.size(), MAX_TASKS),
                     "Divide its clients among several plans, which can run at once");
         }
-        PlanApi.PlanStart stored =
-                new PlanApi.PlanStart(
-                        request.id(),
-                        plan.name(),
-                        request.test(),
-                        request.to(),
-                        request.dryRun(),
-                        request.atMicros(),
-                        request.lastClean(),
-                        request.trusted() || plan.trusted(),
-                        null,
-                        request.noUndo());
+        PlanApi.PlanStart stored = new PlanApi.PlanStart(
+                request.id(),
+                plan.name(),
+                request.test(),
+                request.to(),
+                request.dryRun(),
+                request.atMicros(),
+                request.lastClean(),
+                request.trusted() || plan.trusted(),
+                null,
+                request.noUndo());
         return new PlanRun(
                 stored,
                 by,
@@ -147,9 +143,7 @@ public final class RunPlanner {
                 .map(RunStore.Stored::run)
                 .filter(run -> run.changesClients() && run.request().plan().equals(plan.name()))
                 .limit(1)
-                .anyMatch(run ->
-                        run.state() == PlanRun.State.CANCELLED
-                                || run.state() == PlanRun.State.STOPPED);
+                .anyMatch(run -> run.state() == PlanRun.State.CANCELLED || run.state() == PlanRun.State.STOPPED);
     }
 
     /** A PostgreSQL server that no hook starts cannot be backed up. */
@@ -172,22 +166,14 @@ public final class RunPlanner {
 
     /** A client without a stand-in has only its own machine. A test names the missing stand-in, and fails there. */
     private Site machineOf(Client client) {
-        return mode == RunMode.TEST
-                ? site
-                : MachinesInService.addressedMachine(client.view(), site);
+        return mode == RunMode.TEST ? site : MachinesInService.addressedMachine(client.view(), site);
     }
 
     private boolean isInService(Plans.Target target) {
         // A machine keeps its own /etc, and so does not enter service for that.
         return target.sources().stream()
-                .filter(source ->
-                        !MachineFiles.areIn(source) || MachineFiles.isWholeMachine(source))
-                .allMatch(source ->
-                        isInService(
-                                queries.state(),
-                                target.client(),
-                                source,
-                                machineOf(target.client())));
+                .filter(source -> !MachineFiles.areIn(source) || MachineFiles.isWholeMachine(source))
+                .allMatch(source -> isInService(queries.state(), target.client(), source, machineOf(target.client())));
     }
 
     private boolean moves(Plans.Target target) {
@@ -197,16 +183,14 @@ public final class RunPlanner {
     /** Prepares the idle machines while the others work, then stops those, and backs them up. */
     private void addMove() {
         if (queries.activeSite() != site
-                && queries.state().divergenceReports().stream()
-                        .anyMatch(DivergenceReport::isOpen)) {
+                && queries.state().divergenceReports().stream().anyMatch(DivergenceReport::isOpen)) {
             throw ApiException.refused(
                     "The report of the returned site is not signed, so the switchover would be refused; nothing was stopped",
                     "Review and sign it: holdfast reconcile");
         }
         if (queries.state().replicationStatus().mode() != ReplicationStatus.Mode.SYNC) {
             throw ApiException.refused(
-                    "A move needs both sites in SYNC; nothing was stopped",
-                    "Wait for that: holdfast status");
+                    "A move needs both sites in SYNC; nothing was stopped", "Wait for that: holdfast status");
         }
         List<Plans.Target> moving = allTargets().filter(this::moves).toList();
         for (Plans.Target target : moving) {
@@ -219,16 +203,8 @@ public final class RunPlanner {
         }
         for (Plans.Target target : allTargets().toList()) {
             target.sources().stream()
-                    .filter(source ->
-                            UnconfirmedWork.isPossible(
-                                    queries.state(), target.client(), source, site.peer()))
-                    .forEach(source ->
-                            add(
-                                    Kind.LAST_BACKUP,
-                                    target.client(),
-                                    site.peer(),
-                                    source,
-                                    Duration.ZERO));
+                    .filter(source -> UnconfirmedWork.isPossible(queries.state(), target.client(), source, site.peer()))
+                    .forEach(source -> add(Kind.LAST_BACKUP, target.client(), site.peer(), source, Duration.ZERO));
         }
         endStage("unconfirmed machines at " + site.peer().word(), null);
         addHooksInReverse(Kind.STOP, _ -> site, this::moves);
@@ -242,68 +218,60 @@ public final class RunPlanner {
         }
         endStage("warm the machines at " + site.word(), null);
         addHooksInReverse(Kind.STOP, _ -> site.peer(), this::moves);
-        for (Client client : moving.stream().map(Plans.Target::client).distinct().toList()) {
+        for (Client client :
+                moving.stream().map(Plans.Target::client).distinct().toList()) {
             List<String> shipped =
                     client.view().walSources().stream().map(WalSource::baseOf).toList();
             if (!shipped.containsAll(client.view().sources())) {
                 add(Kind.LAST_BACKUP, client, site.peer(), "", Duration.ZERO);
             }
-            shipped.forEach(
-                    source -> add(Kind.LAST_WAL, client, site.peer(), source, Duration.ZERO));
+            shipped.forEach(source -> add(Kind.LAST_WAL, client, site.peer(), source, Duration.ZERO));
         }
         endStage("last backups", null);
         addHooksInReverse(Kind.SHUTDOWN, _ -> site.peer(), this::moves);
         if (queries.activeSite() != site) {
-            tasks.add(
-                    new Task(
-                            stages.size(),
-                            Kind.SWITCHOVER,
-                            null,
-                            "",
-                            site.word(),
-                            "to " + site.word(),
-                            0,
-                            false,
-                            0,
-                            PlanRun.Progress.NONE));
+            tasks.add(new Task(
+                    stages.size(),
+                    Kind.SWITCHOVER,
+                    null,
+                    "",
+                    site.word(),
+                    "to " + site.word(),
+                    0,
+                    false,
+                    0,
+                    PlanRun.Progress.NONE));
             endStage("switchover", null);
         }
     }
 
     private void addSearchForLateWrites() {
-        boolean hasStopHooks = plan.steps().stream().anyMatch(step -> step.stop().isPresent());
+        boolean hasStopHooks =
+                plan.steps().stream().anyMatch(step -> step.stop().isPresent());
         for (Plans.Target target : allTargets().filter(this::moves).toList()) {
             target.sources().stream()
                     .filter(source -> LateWrites.areSought(source, hasStopHooks))
                     .filter(source -> !isInService(queries.state(), target.client(), source, site))
-                    .forEach(source ->
-                            add(Kind.BACKUP, target.client(), site.peer(), source, Duration.ZERO));
+                    .forEach(source -> add(Kind.BACKUP, target.client(), site.peer(), source, Duration.ZERO));
         }
         endStage("late writes at " + site.peer().word(), null);
     }
 
-    private void addHooksInReverse(
-            Kind kind, Function<Client, Site> machine, Predicate<Plans.Target> filter) {
+    private void addHooksInReverse(Kind kind, Function<Client, Site> machine, Predicate<Plans.Target> filter) {
         for (PlanStep step : plan.steps().reversed()) {
             String where = "";
-            for (Plans.Target target :
-                    Objects.requireNonNull(targets.get(step)).stream().filter(filter).toList()) {
+            for (Plans.Target target : Objects.requireNonNull(targets.get(step)).stream()
+                    .filter(filter)
+                    .toList()) {
                 Site at = machine.apply(target.client());
                 where = at.word();
                 Stream.concat(
                                 (kind == Kind.STOP ? step.stop() : step.shutdown()).stream(),
                                 target.sources().stream()
-                                        .filter(source ->
-                                                kind == Kind.STOP
-                                                        && SourceRestores.isGuest(source)))
-                        .forEach(
-                                subject -> add(kind, target.client(), at, subject, step.timeout()));
+                                        .filter(source -> kind == Kind.STOP && SourceRestores.isGuest(source)))
+                        .forEach(subject -> add(kind, target.client(), at, subject, step.timeout()));
             }
-            endStage(
-                    "%s %s at %s"
-                            .formatted(
-                                    kind == Kind.STOP ? "stop" : "shut down", step.name(), where),
-                    null);
+            endStage("%s %s at %s".formatted(kind == Kind.STOP ? "stop" : "shut down", step.name(), where), null);
         }
     }
 
@@ -314,14 +282,11 @@ public final class RunPlanner {
             target.sources().forEach(source -> addRestore(client, machine, source));
             Stream.concat(
                             target.sources().stream()
-                                    .filter(source ->
-                                            SourceRestores.isGuest(source) && mode != RunMode.TEST),
+                                    .filter(source -> SourceRestores.isGuest(source) && mode != RunMode.TEST),
                             step.start().stream())
                     .forEach(subject -> add(Kind.START, client, machine, subject, step.timeout()));
             step.check()
-                    .filter(check ->
-                            mode != RunMode.TEST
-                                    || PlanStep.Check.parse(check) instanceof PlanStep.Check.Hook)
+                    .filter(check -> mode != RunMode.TEST || PlanStep.Check.parse(check) instanceof PlanStep.Check.Hook)
                     .ifPresent(check -> add(Kind.CHECK, client, machine, check, step.timeout()));
         }
         endStage(
@@ -336,12 +301,11 @@ public final class RunPlanner {
 
     /** A warm copy needs nothing of the earlier steps. A guest's restore also starts it, so only its disks are updated early. */
     private void addRestore(Client client, Site machine, String source) {
-        boolean isEarly =
-                !stages.isEmpty()
-                        && machine == Site.DR
-                        && mode == RunMode.RECOVER
-                        && !request.dryRun()
-                        && new WarmCopies(queries, client, now.micros()).holdsBackup(source);
+        boolean isEarly = !stages.isEmpty()
+                && machine == Site.DR
+                && mode == RunMode.RECOVER
+                && !request.dryRun()
+                && new WarmCopies(queries, client, now.micros()).holdsBackup(source);
         boolean isGuest = SourceRestores.isGuest(source);
         if (isEarly && isGuest) {
             add(Kind.WARM, client, machine, source, Duration.ZERO, true);
@@ -353,25 +317,18 @@ public final class RunPlanner {
         add(kind, client, machine, subject, timeout, false);
     }
 
-    private void add(
-            Kind kind,
-            Client client,
-            Site machine,
-            String subject,
-            Duration timeout,
-            boolean isEarly) {
-        tasks.add(
-                new Task(
-                        stages.size(),
-                        kind,
-                        client.id(),
-                        client.name(),
-                        machine.word(),
-                        subject,
-                        timeout.toSeconds(),
-                        isEarly,
-                        0,
-                        PlanRun.Progress.NONE));
+    private void add(Kind kind, Client client, Site machine, String subject, Duration timeout, boolean isEarly) {
+        tasks.add(new Task(
+                stages.size(),
+                kind,
+                client.id(),
+                client.name(),
+                machine.word(),
+                subject,
+                timeout.toSeconds(),
+                isEarly,
+                0,
+                PlanRun.Progress.NONE));
     }
 
     /** A stage without tasks is left out. */

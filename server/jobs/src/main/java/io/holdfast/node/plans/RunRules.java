@@ -25,8 +25,7 @@ public final class RunRules {
 
     /** A test and a dry run go on after a failure, to find all faults at once. */
     private static boolean letsPass(PlanRun run, Task task) {
-        return task.state().letsPass()
-                || (task.state() == TaskState.FAILED && !run.changesClients());
+        return task.state().letsPass() || (task.state() == TaskState.FAILED && !run.changesClients());
     }
 
     /** Returns the indexes of the waiting tasks that may begin. */
@@ -43,19 +42,14 @@ public final class RunRules {
         Map<String, Kind> firstOpenKind = new HashMap<>();
         open.stream()
                 .filter(task -> task.stage() == stage)
-                .forEach(task ->
-                        firstOpenKind.merge(
-                                task.clientName(),
-                                task.kind(),
-                                BinaryOperator.minBy(Comparator.naturalOrder())));
+                .forEach(task -> firstOpenKind.merge(
+                        task.clientName(), task.kind(), BinaryOperator.minBy(Comparator.naturalOrder())));
         return IntStream.range(0, tasks.size())
                 .filter(i -> {
                     Task task = tasks.get(i);
                     return task.state() == TaskState.WAITING
                             && (task.early()
-                                    || (task.stage() == stage
-                                            && task.kind()
-                                                    == firstOpenKind.get(task.clientName())));
+                                    || (task.stage() == stage && task.kind() == firstOpenKind.get(task.clientName())));
                 })
                 .boxed()
                 .toList();
@@ -67,7 +61,9 @@ public final class RunRules {
 
     /** Stops or ends a run that has nothing more to do. */
     static PlanRun settle(PlanRun run, Moment now) {
-        if (run.state() != State.RUNNING || has(run, TaskState.RUNNING) || !ready(run).isEmpty()) {
+        if (run.state() != State.RUNNING
+                || has(run, TaskState.RUNNING)
+                || !ready(run).isEmpty()) {
             return run;
         }
         if (has(run, TaskState.FAILED)) {
@@ -78,14 +74,11 @@ public final class RunRules {
         if (has(run, TaskState.COPYING)) {
             return run;
         }
-        boolean hasWarnings =
-                has(run, TaskState.WARNING)
-                        || has(run, TaskState.SKIPPED)
-                        || (run.mode() == RunMode.TEST
-                                && IntStream.range(0, run.stages().size())
-                                        .anyMatch(run::missesRto));
-        return run.with(
-                hasWarnings ? State.COMPLETE_WITH_WARNINGS : State.COMPLETE, now, run.tasks());
+        boolean hasWarnings = has(run, TaskState.WARNING)
+                || has(run, TaskState.SKIPPED)
+                || (run.mode() == RunMode.TEST
+                        && IntStream.range(0, run.stages().size()).anyMatch(run::missesRto));
+        return run.with(hasWarnings ? State.COMPLETE_WITH_WARNINGS : State.COMPLETE, now, run.tasks());
     }
 
     private static boolean has(PlanRun run, TaskState state) {
@@ -98,26 +91,20 @@ public final class RunRules {
      * does not know of.
      */
     static Optional<PlanRun> inEpoch(PlanRun run, Epoch epoch, boolean isPlanned) {
-        boolean isOwn =
-                isPlanned
-                        && run.changesClients()
-                        && epoch.site().word().equals(run.site())
-                        && run.tasks().stream()
-                                .anyMatch(task ->
-                                        task.kind() == Kind.SWITCHOVER
-                                                && (task.state() == TaskState.RUNNING
-                                                        || task.state() == TaskState.FAILED));
+        boolean isOwn = isPlanned
+                && run.changesClients()
+                && epoch.site().word().equals(run.site())
+                && run.tasks().stream()
+                        .anyMatch(task -> task.kind() == Kind.SWITCHOVER
+                                && (task.state() == TaskState.RUNNING || task.state() == TaskState.FAILED));
         Epoch before = Epoch.parse(run.epoch());
-        boolean continues =
-                epoch.equals(before)
-                        || (epoch.site() == before.site() && epoch.n() == before.n() + 1);
+        boolean continues = epoch.equals(before) || (epoch.site() == before.site() && epoch.n() == before.n() + 1);
         return Optional.of(run.inEpoch(epoch.toString())).filter(_ -> isOwn || continues);
     }
 
     /** @throws ApiException if the run is in no state for it */
     public static PlanRun control(PlanRun run, PlanApi.PlanAction action, String by, Moment now) {
-        if (run.state().hasEnded()
-                || (action != PlanApi.PlanAction.CANCEL && run.state() != State.STOPPED)) {
+        if (run.state().hasEnded() || (action != PlanApi.PlanAction.CANCEL && run.state() != State.STOPPED)) {
             throw ApiException.refused(
                     "The %s of plan %s %s"
                             .formatted(
@@ -126,17 +113,18 @@ public final class RunRules {
                                     run.state().hasEnded() ? "has ended" : "has not stopped"),
                     "See: holdfast plan runs " + run.id());
         }
-        List<Task> failed =
-                run.tasks().stream().filter(task -> task.state() == TaskState.FAILED).toList();
+        List<Task> failed = run.tasks().stream()
+                .filter(task -> task.state() == TaskState.FAILED)
+                .toList();
         return switch (action) {
             case CANCEL -> cancel(run, "Cancelled by " + by, now);
             case RETRY ->
-                    run.with(
-                            State.RUNNING,
-                            null,
-                            run.tasks().stream()
-                                    .map(task -> failed.contains(task) ? task.retried() : task)
-                                    .toList());
+                run.with(
+                        State.RUNNING,
+                        null,
+                        run.tasks().stream()
+                                .map(task -> failed.contains(task) ? task.retried() : task)
+                                .toList());
             case SKIP -> skip(run, failed, by, now);
         };
     }
@@ -149,20 +137,15 @@ public final class RunRules {
                     "Remove its cause and retry. Or cancel, and start the clients again with: holdfast plan run "
                             + run.request().plan());
         }
-        Predicate<Task> followsFailedRestore =
-                task ->
-                        task.state() == TaskState.WAITING
-                                && failed.stream()
-                                        .anyMatch(one ->
-                                                one.kind() == Kind.RESTORE
-                                                        && one.stage() == task.stage()
-                                                        && one.clientName()
-                                                                .equals(task.clientName()));
+        Predicate<Task> followsFailedRestore = task -> task.state() == TaskState.WAITING
+                && failed.stream()
+                        .anyMatch(one -> one.kind() == Kind.RESTORE
+                                && one.stage() == task.stage()
+                                && one.clientName().equals(task.clientName()));
         return run.with(
                 State.RUNNING,
                 null,
-                withSkipped(
-                        run, followsFailedRestore.or(failed::contains), "Skipped by " + by, now));
+                withSkipped(run, followsFailedRestore.or(failed::contains), "Skipped by " + by, now));
     }
 
     public static PlanRun cancel(PlanRun run, String message, Moment now) {
@@ -171,29 +154,23 @@ public final class RunRules {
                 now,
                 withSkipped(
                         run,
-                        task ->
-                                task.state() == TaskState.WAITING
-                                        || task.state() == TaskState.RUNNING,
+                        task -> task.state() == TaskState.WAITING || task.state() == TaskState.RUNNING,
                         message,
                         now));
     }
 
-    private static List<Task> withSkipped(
-            PlanRun run, Predicate<Task> filter, String message, Moment now) {
+    private static List<Task> withSkipped(PlanRun run, Predicate<Task> filter, String message, Moment now) {
         return run.tasks().stream()
                 .map(task -> {
                     PlanRun.Progress old = task.progress();
-                    String text =
-                            message
-                                    + (task.state() == TaskState.FAILED
-                                            ? ", after: " + old.message()
-                                            : task.state() == TaskState.RUNNING
-                                                    ? "; it had begun, and a hook runs on until its timeout"
-                                                    : "");
+                    String text = message
+                            + (task.state() == TaskState.FAILED
+                                    ? ", after: " + old.message()
+                                    : task.state() == TaskState.RUNNING
+                                            ? "; it had begun, and a hook runs on until its timeout"
+                                            : "");
                     return filter.test(task)
-                            ? task.with(
-                                    new PlanRun.Progress(
-                                            TaskState.SKIPPED, old.started(), now, old.job(), text))
+                            ? task.with(new PlanRun.Progress(TaskState.SKIPPED, old.started(), now, old.job(), text))
                             : task;
                 })
                 .toList();

@@ -33,8 +33,7 @@ public final class RunStore {
 
     private static final String RUN_KEY = "run";
     private static final String PNG_KEY = "png";
-    private static final DerivedValueCache.Key<List<Stored>> CACHE_KEY =
-            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<List<Stored>> CACHE_KEY = new DerivedValueCache.Key<>();
 
     private RunStore() {}
 
@@ -59,15 +58,12 @@ public final class RunStore {
                 .derived()
                 .get(
                         CACHE_KEY,
-                        () ->
-                                resources.stream()
-                                        .filter(stored ->
-                                                stored.resource().info().containsKey(RUN_KEY))
-                                        .map(RunStore::parse)
-                                        .sorted(
-                                                Comparator.comparingLong(
-                                                        stored -> -stored.run().started().micros()))
-                                        .toList());
+                        () -> resources.stream()
+                                .filter(stored -> stored.resource().info().containsKey(RUN_KEY))
+                                .map(RunStore::parse)
+                                .sorted(Comparator.comparingLong(
+                                        stored -> -stored.run().started().micros()))
+                                .toList());
     }
 
     private static Stored parse(VersionedResource stored) {
@@ -83,25 +79,25 @@ public final class RunStore {
     }
 
     public static Optional<Stored> find(ClusterState state, UUID id) {
-        return all(state).stream().filter(stored -> stored.run().id().equals(id)).findFirst();
+        return all(state).stream()
+                .filter(stored -> stored.run().id().equals(id))
+                .findFirst();
     }
 
     /** @throws ApiException NOT_FOUND */
     public static Stored require(ClusterState state, UUID id) {
         return find(state, id)
-                .orElseThrow(() ->
-                        ApiException.notFound(
-                                "There is no run " + id + " of a plan", "See: holdfast plan runs"));
+                .orElseThrow(
+                        () -> ApiException.notFound("There is no run " + id + " of a plan", "See: holdfast plan runs"));
     }
 
     /** The tests of a plan, newest first, without cancelled ones. */
     static Stream<PlanRun> tests(ClusterState state, String plan) {
         return all(state).stream()
                 .map(Stored::run)
-                .filter(run ->
-                        run.mode() == RunMode.TEST
-                                && run.request().plan().equals(plan)
-                                && run.state() != PlanRun.State.CANCELLED);
+                .filter(run -> run.mode() == RunMode.TEST
+                        && run.request().plan().equals(plan)
+                        && run.state() != PlanRun.State.CANCELLED);
     }
 
     static Set<UUID> clientsInOpenRuns(ClusterState state) {
@@ -129,10 +125,7 @@ public final class RunStore {
             PlanRun.Task task = run.tasks().get(i);
             state.resource(Resource.Type.PLAN_RUN, run.id() + "/" + i)
                     .map(stored -> stored.resource().info().get(PNG_KEY))
-                    .ifPresent(png ->
-                            screens.add(
-                                    new PlanApi.GuestScreen(
-                                            task.clientName(), task.subject(), png)));
+                    .ifPresent(png -> screens.add(new PlanApi.GuestScreen(task.clientName(), task.subject(), png)));
         }
         return screens;
     }
@@ -144,13 +137,11 @@ public final class RunStore {
                 .filter(run -> run.state().hasEnded() && run.noun().equals(newest.noun()))
                 .filter(run -> run.request().plan().equals(newest.request().plan()))
                 .skip(MAX_ENDED_RUNS)
-                .flatMap(run ->
-                        state.resources(Resource.Type.PLAN_RUN).stream()
-                                .map(VersionedResource::resource)
-                                .filter(resource -> resource.name().startsWith(run.id().toString()))
-                                .sorted(Comparator.comparing(Resource::name).reversed()))
-                .<StateCommand>map(resource ->
-                        new StateCommand.DeleteResource(resource.id(), StateCommand.ANY_VERSION))
+                .flatMap(run -> state.resources(Resource.Type.PLAN_RUN).stream()
+                        .map(VersionedResource::resource)
+                        .filter(resource -> resource.name().startsWith(run.id().toString()))
+                        .sorted(Comparator.comparing(Resource::name).reversed()))
+                .<StateCommand>map(resource -> new StateCommand.DeleteResource(resource.id(), StateCommand.ANY_VERSION))
                 .toList();
     }
 }

@@ -63,9 +63,7 @@ final class SourceRestores {
     }
 
     private static Optional<SourceKind> kindOf(String source) {
-        return Source.isNamed(source)
-                ? SourceKind.of(Source.parse(source).method())
-                : Optional.empty();
+        return Source.isNamed(source) ? SourceKind.of(Source.parse(source).method()) : Optional.empty();
     }
 
     /** Whether a backup of the client's present data is neither suspect nor bad. */
@@ -100,16 +98,15 @@ final class SourceRestores {
         return switch (purpose) {
             // Turning on a warm stand-in counts as vouching for its dumps.
             case WARM, WARM_OVERWRITE ->
-                    spec.with(Flag.WARM)
-                            .with(Flag.TRUSTED, !isFiles)
-                            .withOverwrite(
-                                    purpose == Purpose.WARM ? Overwrite.REFUSE : Overwrite.ALWAYS);
+                spec.with(Flag.WARM)
+                        .with(Flag.TRUSTED, !isFiles)
+                        .withOverwrite(purpose == Purpose.WARM ? Overwrite.REFUSE : Overwrite.ALWAYS);
             case TEST -> spec.with(Flag.TEST);
             case RECOVER, PREVIEW ->
-                    spec.withOverwrite(isFiles ? Overwrite.CHANGED : Overwrite.ALWAYS)
-                            .with(Flag.DELETE, isFiles)
-                            .with(Flag.START, isGuest(source))
-                            .with(Flag.DRY_RUN, purpose == Purpose.PREVIEW);
+                spec.withOverwrite(isFiles ? Overwrite.CHANGED : Overwrite.ALWAYS)
+                        .with(Flag.DELETE, isFiles)
+                        .with(Flag.START, isGuest(source))
+                        .with(Flag.DRY_RUN, purpose == Purpose.PREVIEW);
         };
     }
 
@@ -125,34 +122,19 @@ final class SourceRestores {
 
     /** @param machine the site of the machine that receives it */
     static StateCommand.JobOpened open(
-            StateQueries queries,
-            Client client,
-            Site machine,
-            RecoveryPoint point,
-            RestoreSpec spec,
-            UUID id) {
+            StateQueries queries, Client client, Site machine, RecoveryPoint point, RestoreSpec spec, UUID id) {
         CatalogRecord backup = point.backup();
         String source = point.source();
-        String from =
-                WalSource.isOf(backup)
-                        ? ""
-                        : Source.path(source)
-                                .substring(backup.root().length())
-                                .replaceFirst("^/", "");
-        Job job =
-                JobPlanner.restore(
-                        backup,
-                        client,
-                        spec.withPaths(from, List.of()).withUntil(point.until()),
-                        id);
+        String from = WalSource.isOf(backup)
+                ? ""
+                : Source.path(source).substring(backup.root().length()).replaceFirst("^/", "");
+        Job job = JobPlanner.restore(
+                backup, client, spec.withPaths(from, List.of()).withUntil(point.until()), id);
         job = JobPlanner.withInputParam(job, Identifier.keyValue(RestoreSpec.SOURCE_PARAM, source));
         if (machine != MachinesInService.addressedMachine(client.view(), queries.activeSite())) {
             job = JobMachine.restoreOnOtherMachine(job);
         }
-        String level =
-                spec.has(Flag.WARM)
-                        ? Flag.WARM.word()
-                        : spec.has(Flag.TEST) ? Flag.TEST.word() : "";
+        String level = spec.has(Flag.WARM) ? Flag.WARM.word() : spec.has(Flag.TEST) ? Flag.TEST.word() : "";
         return new StateCommand.JobOpened(job, "restore", client.id(), level);
     }
 

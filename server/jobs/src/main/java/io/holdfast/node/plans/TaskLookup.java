@@ -67,13 +67,11 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
         }
         Endpoint agent = queries.resolvingAt(replaced).agentOf(client);
         try {
-            var _ =
-                    context.rpcClients()
-                            .agent(agent, client.id(), PROBE_TIMEOUT)
-                            .describe(
-                                    DescribeRequest.newBuilder()
-                                            .setContext(context.rpcClients().context())
-                                            .build());
+            var _ = context.rpcClients()
+                    .agent(agent, client.id(), PROBE_TIMEOUT)
+                    .describe(DescribeRequest.newBuilder()
+                            .setContext(context.rpcClients().context())
+                            .build());
             return true;
         } catch (StatusRuntimeException e) {
             // An agent that refuses runs, and so does one that is too busy for more than a
@@ -102,23 +100,22 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
     Answer resolve(Client client) {
         ClusterState state = context.stateStore().state();
         boolean needsProtected = isOtherMachine(client);
-        Set<UUID> unprotected =
-                state.jobsOf(client.id()).stream()
-                        .filter(job -> needsProtected && job.isUnprotectedPiece())
-                        .map(job -> job.row().orElseThrow().piece())
-                        .collect(Collectors.toSet());
-        List<CatalogRecord> backups =
-                backups(client).stream().filter(row -> !unprotected.contains(row.piece())).toList();
-        Resolution resolution =
-                RestorePointResolver.resolve(
-                        new ClusterHistory(
-                                state,
-                                client.id(),
-                                RecoveryPoint.describe(state, backups),
-                                context.ls(),
-                                () -> context.walStatus().apply(client)),
-                        wish(client),
-                        context.nowMicros());
+        Set<UUID> unprotected = state.jobsOf(client.id()).stream()
+                .filter(job -> needsProtected && job.isUnprotectedPiece())
+                .map(job -> job.row().orElseThrow().piece())
+                .collect(Collectors.toSet());
+        List<CatalogRecord> backups = backups(client).stream()
+                .filter(row -> !unprotected.contains(row.piece()))
+                .toList();
+        Resolution resolution = RestorePointResolver.resolve(
+                new ClusterHistory(
+                        state,
+                        client.id(),
+                        RecoveryPoint.describe(state, backups),
+                        context.ls(),
+                        () -> context.walStatus().apply(client)),
+                wish(client),
+                context.nowMicros());
         return new Answer(resolution, RecoveryPoint.of(task.subject(), resolution, backups));
     }
 
@@ -131,18 +128,13 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
         Answer answer = resolve(client);
         PendingWal pending = answer.resolution().pendingWal();
         if (pending != null && run.changesClients()) {
-            pending.jobs()
-                    .forEach(job ->
-                            context.stateStore().state().job(job).ifPresent(context::cancel));
+            pending.jobs().forEach(job -> context.stateStore().state().job(job).ifPresent(context::cancel));
             throw ApiException.unavailable(
-                    "The newest WAL is not listed yet",
-                    "See whether the storage answers: holdfast status");
+                    "The newest WAL is not listed yet", "See whether the storage answers: holdfast status");
         }
         return answer.point()
                 .orElseThrow(() ->
-                        toException(
-                                Objects.requireNonNull(answer.resolution().refusal()),
-                                pending != null));
+                        toException(Objects.requireNonNull(answer.resolution().refusal()), pending != null));
     }
 
     /** Throws what {@link #require} will throw later, when the applications have been stopped. */
@@ -166,8 +158,7 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
     private Wish wish(Client client) {
         Long at = run.request().atMicros();
         boolean isPast = at != null && at < run.started().micros();
-        boolean skips =
-                run.request().lastClean() || run.mode() == RunMode.TEST || task.kind() == Kind.WARM;
+        boolean skips = run.request().lastClean() || run.mode() == RunMode.TEST || task.kind() == Kind.WARM;
         return new Wish(
                 client.name(),
                 task.subject(),
@@ -184,14 +175,12 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
                 plain.kind(),
                 refusal.message(),
                 switch (refusal.reason()) {
-                    case NOT_CLEAN ->
-                            "Run the plan with --last-clean. After a false alarm: holdfast mark ID good";
-                    case TWO_HISTORIES ->
-                            "Restore the right one by its id, confirm the machine, and retry";
+                    case NOT_CLEAN -> "Run the plan with --last-clean. After a false alarm: holdfast mark ID good";
+                    case TWO_HISTORIES -> "Restore the right one by its id, confirm the machine, and retry";
                     case GAP ->
-                            isWalPending
-                                    ? "A real run first ends the job that ships WAL, which may have that moment"
-                                    : "Run the plan with another time, or with none";
+                        isWalPending
+                                ? "A real run first ends the job that ships WAL, which may have that moment"
+                                : "Run the plan with another time, or with none";
                     case NO_BACKUP, NO_DATABASE -> refusal.next();
                 });
     }

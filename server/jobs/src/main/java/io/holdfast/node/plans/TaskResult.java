@@ -19,16 +19,14 @@ record TaskResult(TaskState state, String message) {
         if (!reply.getSucceeded()) {
             return failed("On its machine at " + machine.word() + ": " + reply.getMessage());
         }
-        return new TaskResult(
-                reply.getWarns() ? TaskState.WARNING : TaskState.DONE, reply.getMessage());
+        return new TaskResult(reply.getWarns() ? TaskState.WARNING : TaskState.DONE, reply.getMessage());
     }
 
     /** @param prefix comes before the message of a job that is complete */
     static TaskResult of(JobRecord job, String prefix) {
         return switch (job.state()) {
             case COMPLETE -> done((prefix + job.message()).strip());
-            case COMPLETE_WITH_WARNINGS ->
-                    new TaskResult(TaskState.WARNING, (prefix + job.message()).strip());
+            case COMPLETE_WITH_WARNINGS -> new TaskResult(TaskState.WARNING, (prefix + job.message()).strip());
             default -> failed(job.message());
         };
     }

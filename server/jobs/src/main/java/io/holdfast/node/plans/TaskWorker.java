@@ -83,29 +83,19 @@ final class TaskWorker {
         this.lookup = new TaskLookup(context, run, task);
         this.progress = task.progress();
         // One backup serves all sources of a client whose late writes are sought.
-        UUID hash =
-                StateQueries.idOf(
-                        run.id()
-                                + "/"
-                                + (task.seeksLateWrites() ? task.client() : index)
-                                + "/"
-                                + task.attempt());
+        UUID hash = StateQueries.idOf(
+                run.id() + "/" + (task.seeksLateWrites() ? task.client() : index) + "/" + task.attempt());
         this.id =
-                Uuid7.of(
-                        run.started().micros() / 1000,
-                        hash.getMostSignificantBits(),
-                        hash.getLeastSignificantBits());
+                Uuid7.of(run.started().micros() / 1000, hash.getMostSignificantBits(), hash.getLeastSignificantBits());
     }
 
     /** @param onEnd called on the worker's thread, once its result can be read */
     static TaskWorker start(PlanContext context, PlanRun run, int index, Runnable onEnd) {
         TaskWorker worker = new TaskWorker(context, run, index);
-        Thread.ofVirtual()
-                .name("plan-task-" + worker.id)
-                .start(() -> {
-                    worker.work();
-                    onEnd.run();
-                });
+        Thread.ofVirtual().name("plan-task-" + worker.id).start(() -> {
+            worker.work();
+            onEnd.run();
+        });
         return worker;
     }
 
@@ -138,17 +128,13 @@ final class TaskWorker {
 
     /** A guest's restore counts as ended from when the guest runs. */
     private void report(TaskState state, String message) {
-        Moment ended =
-                progress.ended() != null || state == TaskState.RUNNING
-                        ? progress.ended()
-                        : context.now();
-        progress =
-                new PlanRun.Progress(
-                        state,
-                        progress.started(),
-                        ended,
-                        job().map(JobRecord::id).orElse(null),
-                        LogSanitizer.of(message, MAX_MESSAGE_CHARS));
+        Moment ended = progress.ended() != null || state == TaskState.RUNNING ? progress.ended() : context.now();
+        progress = new PlanRun.Progress(
+                state,
+                progress.started(),
+                ended,
+                job().map(JobRecord::id).orElse(null),
+                LogSanitizer.of(message, MAX_MESSAGE_CHARS));
     }
 
     private TaskResult performWithRetries() throws InterruptedException {
@@ -158,9 +144,7 @@ final class TaskWorker {
                 return perform();
             } catch (ApiException e) {
 
-                boolean mayPass =
-                        e.kind() == ApiException.Kind.UNAVAILABLE
-                                || e.kind() == ApiException.Kind.UNKNOWN;
+                boolean mayPass = e.kind() == ApiException.Kind.UNAVAILABLE || e.kind() == ApiException.Kind.UNKNOWN;
                 if (!mayPass || outage.isTooLongAt(context.nowMicros())) {
                     return TaskResult.failed(e.getMessage() + ". " + e.next());
                 }
@@ -187,16 +171,13 @@ final class TaskWorker {
 
     private TaskResult perform() throws InterruptedException {
         if (task.kind() == Kind.SWITCHOVER) {
-            return run.changesClients()
-                    ? switchOver()
-                    : TaskResult.done("Would move the backup service");
+            return run.changesClients() ? switchOver() : TaskResult.done("Would move the backup service");
         }
         StateQueries queries = queries();
         Client client = queries.client(String.valueOf(task.client()));
         if (machine == Site.DR && client.view().drAddress().isEmpty()) {
-            return TaskResult.failed(
-                    "It has no stand-in. Give it one: holdfast client enrol %s --dr-address HOST"
-                            .formatted(client.name()));
+            return TaskResult.failed("It has no stand-in. Give it one: holdfast client enrol %s --dr-address HOST"
+                    .formatted(client.name()));
         }
         Optional<String> suspended = queries.suspensionReason(client, queries.activeSite());
         if (suspended.isPresent() && run.changesClients()) {
@@ -212,12 +193,10 @@ final class TaskWorker {
             case STOP, SHUTDOWN, START, CHECK -> act(client);
             case RESTORE -> restore(client);
             case WARM ->
-                    run.changesClients()
-                            ? warm(client)
-                            : TaskResult.done("Would overwrite it with the newest backup");
+                run.changesClients() ? warm(client) : TaskResult.done("Would overwrite it with the newest backup");
             case SAVE -> TaskResult.done("Left to the restore, which saves what it replaces");
             case LAST_BACKUP, LAST_WAL, BACKUP ->
-                    run.changesClients() ? backUp(client) : TaskResult.done("Would back it up");
+                run.changesClients() ? backUp(client) : TaskResult.done("Would back it up");
             case SWITCHOVER -> throw new IllegalStateException("The switchover has no client");
         };
     }
@@ -226,48 +205,38 @@ final class TaskWorker {
 
     private TaskResult act(Client client) {
         boolean isGuest = task.kind() != Kind.CHECK && Source.isNamed(task.subject());
-        ActionOrder order =
-                ActionOrder.newBuilder()
-                        .setContext(context.rpcClients().context())
-                        .setId(WireCodec.bytes(id))
-                        .setKind(
-                                task.kind() == Kind.CHECK
-                                        ? ActionOrder.Kind.CHECK
-                                        : !isGuest
-                                                ? ActionOrder.Kind.RUN_HOOK
-                                                : task.kind() == Kind.START
-                                                        ? ActionOrder.Kind.START_GUEST
-                                                        : ActionOrder.Kind.STOP_GUEST)
-                        .setSubject(isGuest ? Source.parse(task.subject()).what() : task.subject())
-                        .setTimeoutSeconds((int) task.timeoutSeconds())
-                        .setDryRun(!run.changesClients())
-                        .setPlan(run.request().plan())
-                        .setAction(task.kind().words())
-                        .build();
-        Endpoint agent =
-                (lookup.isOtherMachine(client) ? queries().resolvingAt(machine) : queries())
-                        .agentOf(client);
+        ActionOrder order = ActionOrder.newBuilder()
+                .setContext(context.rpcClients().context())
+                .setId(WireCodec.bytes(id))
+                .setKind(
+                        task.kind() == Kind.CHECK
+                                ? ActionOrder.Kind.CHECK
+                                : !isGuest
+                                        ? ActionOrder.Kind.RUN_HOOK
+                                        : task.kind() == Kind.START
+                                                ? ActionOrder.Kind.START_GUEST
+                                                : ActionOrder.Kind.STOP_GUEST)
+                .setSubject(isGuest ? Source.parse(task.subject()).what() : task.subject())
+                .setTimeoutSeconds((int) task.timeoutSeconds())
+                .setDryRun(!run.changesClients())
+                .setPlan(run.request().plan())
+                .setAction(task.kind().words())
+                .build();
+        Endpoint agent = (lookup.isOtherMachine(client) ? queries().resolvingAt(machine) : queries()).agentOf(client);
         try {
-            ActionReply reply =
-                    context.rpcClients()
-                            .agent(
-                                    agent,
-                                    client.id(),
-                                    Outage.MAX.plusSeconds(task.timeoutSeconds()))
-                            .act(order);
+            ActionReply reply = context.rpcClients()
+                    .agent(agent, client.id(), Outage.MAX.plusSeconds(task.timeoutSeconds()))
+                    .act(order);
             return TaskResult.of(reply, machine);
         } catch (StatusRuntimeException e) {
             return switch (e.getStatus().getCode()) {
                 case UNAVAILABLE ->
-                        throw ApiException.unavailable(
-                                "The agent at " + agent + " does not answer",
-                                "Start it, and retry");
+                    throw ApiException.unavailable("The agent at " + agent + " does not answer", "Start it, and retry");
                 default ->
-                        TaskResult.failed(
-                                "The agent at "
-                                        + agent
-                                        + " has refused: "
-                                        + e.getStatus().getDescription());
+                    TaskResult.failed("The agent at "
+                            + agent
+                            + " has refused: "
+                            + e.getStatus().getDescription());
             };
         }
     }
@@ -279,9 +248,7 @@ final class TaskWorker {
         if (MachinesInService.of(state, client.id()).isReplicated(task.subject())) {
             return Standing.REPLICATED;
         }
-        return RunPlanner.isInService(state, client, task.subject(), machine)
-                ? Standing.IN_SERVICE
-                : Standing.OUTDATED;
+        return RunPlanner.isInService(state, client, task.subject(), machine) ? Standing.IN_SERVICE : Standing.OUTDATED;
     }
 
     private TaskResult warm(Client client) throws InterruptedException {
@@ -291,10 +258,7 @@ final class TaskWorker {
                 return TaskResult.done("There is nothing to apply in advance");
             }
             // An original has outdated data of its own, while that on a stand-in is unexpected.
-            open(
-                    client,
-                    point.get(),
-                    machine == Site.LOCAL ? Purpose.WARM_OVERWRITE : Purpose.WARM);
+            open(client, point.get(), machine == Site.LOCAL ? Purpose.WARM_OVERWRITE : Purpose.WARM);
         }
         JobRecord job = awaitJob();
         return task.early() && !job.state().isComplete()
@@ -325,12 +289,9 @@ final class TaskWorker {
             case KEEP_OWN_FILES -> TaskResult.done("Not restored: this machine keeps its own");
             case FOREIGN_FILES -> MachineFiles.refusal(client.name(), source);
             case OTHER_MACHINE_RUNS ->
-                    TaskResult.failed(
-                            "Its machine at %s is in service and still answers, so it may have newer data. Skip this to leave it there, or shut that machine off and retry. To move it without loss: holdfast plan run %s --to %s"
-                                    .formatted(
-                                            machine.peer().word(),
-                                            run.request().plan(),
-                                            machine.word()));
+                TaskResult.failed(
+                        "Its machine at %s is in service and still answers, so it may have newer data. Skip this to leave it there, or shut that machine off and retry. To move it without loss: holdfast plan run %s --to %s"
+                                .formatted(machine.peer().word(), run.request().plan(), machine.word()));
         };
     }
 
@@ -349,9 +310,8 @@ final class TaskWorker {
     }
 
     private void open(Client client, RecoveryPoint point, Purpose purpose) {
-        RestoreSpec spec =
-                SourceRestores.spec(point.source(), purpose)
-                        .with(Flag.NO_UNDO, run.request().noUndo());
+        RestoreSpec spec = SourceRestores.spec(point.source(), purpose)
+                .with(Flag.NO_UNDO, run.request().noUndo());
         if (run.request().trusted()) {
             spec = SourceRestores.trusted(spec);
         }
@@ -359,25 +319,21 @@ final class TaskWorker {
         if (run.mode() != RunMode.MOVE && standing(client) == Standing.OUTDATED) {
             spec = SourceRestores.guarded(spec);
         }
-        context.open(
-                UndoPlanner.undoneBy(
-                        run.id(),
-                        SourceRestores.open(queries(), client, machine, point, spec, id)));
+        context.open(UndoPlanner.undoneBy(run.id(), SourceRestores.open(queries(), client, machine, point, spec, id)));
         if (run.changesClients()) {
             context.audit()
-                    .note(
-                            new Deed(
-                                    run.by(),
-                                    "start restore",
-                                    client.name(),
-                                    Deed.Result.DONE,
-                                    "%s from backup %s as job %s, in run %s of plan %s"
-                                            .formatted(
-                                                    point.source(),
-                                                    point.backup().piece(),
-                                                    id,
-                                                    run.id(),
-                                                    run.request().plan())));
+                    .note(new Deed(
+                            run.by(),
+                            "start restore",
+                            client.name(),
+                            Deed.Result.DONE,
+                            "%s from backup %s as job %s, in run %s of plan %s"
+                                    .formatted(
+                                            point.source(),
+                                            point.backup().piece(),
+                                            id,
+                                            run.id(),
+                                            run.request().plan())));
         }
     }
 
@@ -390,28 +346,16 @@ final class TaskWorker {
             ClusterState state = context.stateStore().state();
             if (!RunPlanner.isInService(state, client, task.subject(), machine)) {
                 long now = context.nowMicros();
-                long known =
-                        job().map(job -> LateBackup.knownMicrosAfter(state, job, task.subject()))
-                                .orElseGet(() ->
-                                        LateBackup.newestAvailableMicros(
-                                                state,
-                                                client.id(),
-                                                machine.peer(),
-                                                task.subject(),
-                                                now));
+                long known = job().map(job -> LateBackup.knownMicrosAfter(state, job, task.subject()))
+                        .orElseGet(() -> LateBackup.newestAvailableMicros(
+                                state, client.id(), machine.peer(), task.subject(), now));
                 try {
                     context.stateStore()
-                            .submit(
-                                    MachinesInService.of(state, client.id())
-                                            .withMachineInService(
-                                                    List.of(task.subject()),
-                                                    machine,
-                                                    now,
-                                                    _ -> known)
-                                            .toCommand());
+                            .submit(MachinesInService.of(state, client.id())
+                                    .withMachineInService(List.of(task.subject()), machine, now, _ -> known)
+                                    .toCommand());
                 } catch (ApiException e) {
-                    throw ApiException.unavailable(
-                            "The machine is not confirmed yet: " + e.getMessage(), "Retry");
+                    throw ApiException.unavailable("The machine is not confirmed yet: " + e.getMessage(), "Retry");
                 }
             }
         }
@@ -421,8 +365,7 @@ final class TaskWorker {
         report(progress.state(), "");
         while (true) {
             JobRecord job =
-                    job().orElseThrow(() ->
-                            ApiException.unavailable("Job " + id + " is not known yet", "Retry"));
+                    job().orElseThrow(() -> ApiException.unavailable("Job " + id + " is not known yet", "Retry"));
             if (job.state() != JobState.OPEN) {
                 outage.onJobEnded();
                 return job;
@@ -454,8 +397,7 @@ final class TaskWorker {
                 if (task.kind() != Kind.BACKUP) {
                     throw e;
                 }
-                return new TaskResult(
-                        TaskState.WARNING, "No backup was started: " + e.getMessage());
+                return new TaskResult(TaskState.WARNING, "No backup was started: " + e.getMessage());
             }
         }
         if (task.kind() == Kind.BACKUP) {
@@ -464,14 +406,11 @@ final class TaskWorker {
         JobRecord job = awaitJob();
 
         if (!job.state().isComplete()) {
-            return TaskResult.failed(
-                    "Its newest data is only on its machine at %s; skipping this leaves it there.%s %s"
-                            .formatted(
-                                    machine.word(),
-                                    task.kind() == Kind.LAST_WAL
-                                            ? " The server must run for this."
-                                            : "",
-                                    job.message()));
+            return TaskResult.failed("Its newest data is only on its machine at %s; skipping this leaves it there.%s %s"
+                    .formatted(
+                            machine.word(),
+                            task.kind() == Kind.LAST_WAL ? " The server must run for this." : "",
+                            job.message()));
         }
         // A restore would pass over such a backup, and take an earlier one.
         if (job.row().filter(this::lacksDataOfRun).isPresent()) {
@@ -490,15 +429,13 @@ final class TaskWorker {
     /** The clients run at their new site already, so nothing here stops the run. */
     private TaskResult seekLateWrites(Client client) throws InterruptedException {
         String source = task.subject();
-        Optional<UUID> restored =
-                tasksOfClient()
-                        .filter(other ->
-                                other.kind() == Kind.RESTORE && other.subject().equals(source))
-                        .flatMap(other -> Stream.ofNullable(other.progress().job()))
-                        .flatMap(job -> context.stateStore().state().job(job).stream())
-                        .filter(job -> job.state().isComplete())
-                        .flatMap(job -> JobPlanner.pieceOf(job.job()).stream())
-                        .findFirst();
+        Optional<UUID> restored = tasksOfClient()
+                .filter(other -> other.kind() == Kind.RESTORE && other.subject().equals(source))
+                .flatMap(other -> Stream.ofNullable(other.progress().job()))
+                .flatMap(job -> context.stateStore().state().job(job).stream())
+                .filter(job -> job.state().isComplete())
+                .flatMap(job -> JobPlanner.pieceOf(job.job()).stream())
+                .findFirst();
         if (restored.isEmpty()) {
             return TaskResult.done("Not compared, since it was not restored");
         }
@@ -540,17 +477,16 @@ final class TaskWorker {
         // One client's tasks write the same note.
         synchronized (context) {
             ClusterState state = context.stateStore().state();
-            LateBackup late =
-                    new LateBackup(
-                            JobPlanner.pieceIdFor(id),
-                            client.id(),
-                            machine,
-                            List.of(task.subject()),
-                            JobPlanner.findBackupJob(state, restored)
-                                    .map(JobRecord::openedMicros)
-                                    .orElse(run.started().micros()),
-                            context.nowMicros(),
-                            true);
+            LateBackup late = new LateBackup(
+                    JobPlanner.pieceIdFor(id),
+                    client.id(),
+                    machine,
+                    List.of(task.subject()),
+                    JobPlanner.findBackupJob(state, restored)
+                            .map(JobRecord::openedMicros)
+                            .orElse(run.started().micros()),
+                    context.nowMicros(),
+                    true);
             LateBackupHolds.add(state, late).forEach(context.stateStore()::submit);
         }
     }
@@ -564,12 +500,9 @@ final class TaskWorker {
         return backup.optional().containsKey(JobRecord.LEFT_OUT_KEY)
                 || run.tasks().stream()
                         .filter(other ->
-                                other.kind() == Kind.RESTORE
-                                        && backup.client().equals(other.client()))
+                                other.kind() == Kind.RESTORE && backup.client().equals(other.client()))
                         .anyMatch(restore ->
-                                lacks.stream()
-                                        .anyMatch(source ->
-                                                ClientResource.overlap(source, restore.subject())));
+                                lacks.stream().anyMatch(source -> ClientResource.overlap(source, restore.subject())));
     }
 
     private void openBackup(Client client) {
@@ -577,29 +510,25 @@ final class TaskWorker {
         UUID piece = JobPlanner.pieceIdFor(id);
         List<String> parts = new ArrayList<>(client.view().backupParts());
         if (task.kind() == Kind.LAST_BACKUP) {
-            parts.removeAll(client.view().walSources().stream().map(WalSource::baseOf).toList());
+            parts.removeAll(
+                    client.view().walSources().stream().map(WalSource::baseOf).toList());
         }
         if (task.seeksLateWrites()) {
             // Under the client's usual root, so that the agent's cache spares it the unchanged
             // files.
-            parts.retainAll(
-                    tasksOfClient()
-                            .filter(Task::seeksLateWrites)
-                            .map(Task::subject)
-                            .filter(LateWrites::isComparable)
-                            .toList());
+            parts.retainAll(tasksOfClient()
+                    .filter(Task::seeksLateWrites)
+                    .map(Task::subject)
+                    .filter(LateWrites::isComparable)
+                    .toList());
         }
-        Job job =
-                task.subject().isEmpty() || task.seeksLateWrites()
-                        ? JobPlanner.backup(
-                                queries, client, client.view().backupRoot(), parts, id, piece)
-                        : JobPlanner.backup(queries, client, task.subject(), id, piece);
+        Job job = task.subject().isEmpty() || task.seeksLateWrites()
+                ? JobPlanner.backup(queries, client, client.view().backupRoot(), parts, id, piece)
+                : JobPlanner.backup(queries, client, task.subject(), id, piece);
         context.openBackup()
                 .accept(
                         client,
-                        lookup.isOtherMachine(client)
-                                ? JobMachine.onOtherMachine(job, context.nowMicros())
-                                : job);
+                        lookup.isOtherMachine(client) ? JobMachine.onOtherMachine(job, context.nowMicros()) : job);
     }
 
     /** Waits until the running job has stored the WAL up to now, and ends it. Returns false if only a base backup can do that. */
@@ -607,12 +536,10 @@ final class TaskWorker {
         long since = context.nowMicros();
         Optional<UUID> shipper = Optional.empty();
         while (context.nowMicros() - since < Micros.of(Outage.MAX)) {
-            List<JobRecord> jobs =
-                    context.stateStore().state().jobsOf(client.id()).stream()
-                            .filter(job ->
-                                    ClusterHistory.shipsWalOf(job, task.subject())
-                                            && JobMachine.siteOf(job, client.view()) == machine)
-                            .toList();
+            List<JobRecord> jobs = context.stateStore().state().jobsOf(client.id()).stream()
+                    .filter(job -> ClusterHistory.shipsWalOf(job, task.subject())
+                            && JobMachine.siteOf(job, client.view()) == machine)
+                    .toList();
             if (jobs.isEmpty()) {
                 return false;
             }
@@ -645,19 +572,17 @@ final class TaskWorker {
         try {
             if (queries().activeSite() != machine) {
                 context.switchover()
-                        .accept(
-                                new Requests.Switchover(
-                                        machine.word(),
-                                        run.by(),
-                                        "plan " + run.request().plan(),
-                                        context.newId(),
-                                        0,
-                                        null));
+                        .accept(new Requests.Switchover(
+                                machine.word(),
+                                run.by(),
+                                "plan " + run.request().plan(),
+                                context.newId(),
+                                0,
+                                null));
             }
         } catch (ApiException e) {
             // The run began in SYNC, so a prompt refusal means that a node restarts or catches up.
-            throw e.kind() == ApiException.Kind.REFUSED
-                            && context.nowMicros() - began < Micros.of(Outage.MAX)
+            throw e.kind() == ApiException.Kind.REFUSED && context.nowMicros() - began < Micros.of(Outage.MAX)
                     ? ApiException.unavailable(e.getMessage(), e.next())
                     : e;
         }

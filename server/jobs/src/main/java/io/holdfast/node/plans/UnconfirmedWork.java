@@ -23,10 +23,9 @@ final class UnconfirmedWork {
                 || !RunPlanner.isInService(state, client, source, machine.peer())) {
             return false;
         }
-        long since =
-                machines.lastChange(source, Long.MAX_VALUE)
-                        .map(MachinesInService.Change::fromMicros)
-                        .orElse(0L);
+        long since = machines.lastChange(source, Long.MAX_VALUE)
+                .map(MachinesInService.Change::fromMicros)
+                .orElse(0L);
         return state.jobsOf(client.id()).stream()
                 .filter(job -> job.isLiveBackup() && !JobMachine.isOnOtherMachine(job))
                 .flatMap(job -> job.row().stream())

@@ -72,14 +72,14 @@ public final class WarmCopies {
     /** Data that an application replicates itself is never overwritten. */
     List<String> sources() {
         return SourceRestores.sourcesOf(queries, client).stream()
-                .filter(source ->
-                        SourceRestores.isWarmable(source) && !machines.isReplicated(source))
+                .filter(source -> SourceRestores.isWarmable(source) && !machines.isReplicated(source))
                 .toList();
     }
 
     /** Whether the stand-in is in service for any part of a source. */
     boolean isInService(String source) {
-        return !machines.sourcesAtOtherSite(List.of(source), Site.LOCAL, Long.MAX_VALUE).isEmpty();
+        return !machines.sourcesAtOtherSite(List.of(source), Site.LOCAL, Long.MAX_VALUE)
+                .isEmpty();
     }
 
     /** The newest backup that may be applied: clean, protected, confirmed, and with the whole source. */
@@ -87,10 +87,7 @@ public final class WarmCopies {
         // While WAL is shipped, a newer base backup is awaited as part of it. Applied alone, it
         // would rebuild the copy.
         boolean followsWal = isShipping(source) && SourceRestores.isClean(queries.state(), client);
-        return choose(
-                        source,
-                        job -> followsWal && job.isProtected() && job.isLogShipping(),
-                        Unclean.SKIP)
+        return choose(source, job -> followsWal && job.isProtected() && job.isLogShipping(), Unclean.SKIP)
                 .or(() -> choose(source, JobRecord::isProtected, Unclean.SKIP))
                 .filter(point -> !point.isIncomplete());
     }
@@ -99,46 +96,29 @@ public final class WarmCopies {
         return jobs.stream()
                 .filter(job -> ClusterHistory.shipsWalOf(job, source))
                 .limit(1)
-                .anyMatch(job ->
-                        job.state() == JobState.OPEN
-                                || (job.state().isComplete()
-                                        && nowMicros - job.endedMicros()
-                                                < Micros.of(MAX_WAL_PAUSE)));
+                .anyMatch(job -> job.state() == JobState.OPEN
+                        || (job.state().isComplete() && nowMicros - job.endedMicros() < Micros.of(MAX_WAL_PAUSE)));
     }
 
-    private Optional<RecoveryPoint> choose(
-            String source, Predicate<JobRecord> filter, Unclean unclean) {
-        List<CatalogRecord> rows =
-                jobs.stream()
-                        .filter(job ->
-                                job.state().isComplete()
-                                        && !job.isImport()
-                                        && !job.isExpired()
-                                        && filter.test(job))
-                        .flatMap(job -> job.row().stream())
-                        .toList();
+    private Optional<RecoveryPoint> choose(String source, Predicate<JobRecord> filter, Unclean unclean) {
+        List<CatalogRecord> rows = jobs.stream()
+                .filter(job -> job.state().isComplete() && !job.isImport() && !job.isExpired() && filter.test(job))
+                .flatMap(job -> job.row().stream())
+                .toList();
         // This runs each second, so it asks no agent, and waits for no running job.
-        BackupHistory history =
-                new ClusterHistory(
-                        queries.state(),
-                        client.id(),
-                        RecoveryPoint.describe(queries.state(), rows),
-                        _ -> List.of(),
-                        List::of);
+        BackupHistory history = new ClusterHistory(
+                queries.state(), client.id(), RecoveryPoint.describe(queries.state(), rows), _ -> List.of(), List::of);
         Wish wish = new Wish(client.name(), source, Aim.NEWEST, null, unclean, null);
-        return RecoveryPoint.of(
-                source, RestorePointResolver.resolve(history, wish, nowMicros), rows);
+        return RecoveryPoint.of(source, RestorePointResolver.resolve(history, wish, nowMicros), rows);
     }
 
     /** The stand-in's updates since it was last in service, newest first. */
     private List<JobRecord> updates(String source) {
-        long since =
-                machines.lastChange(source, Long.MAX_VALUE)
-                        .map(MachinesInService.Change::fromMicros)
-                        .orElse(0L);
+        long since = machines.lastChange(source, Long.MAX_VALUE)
+                .map(MachinesInService.Change::fromMicros)
+                .orElse(0L);
         return jobs.stream()
-                .filter(job ->
-                        job.openedMicros() >= since && SourceRestores.isWarmUpdateOf(job, source))
+                .filter(job -> job.openedMicros() >= since && SourceRestores.isWarmUpdateOf(job, source))
                 .filter(job -> JobMachine.siteOf(job, client.view()) == Site.DR)
                 .toList();
     }
@@ -151,8 +131,7 @@ public final class WarmCopies {
 
     boolean isUpdating() {
         return jobs.stream()
-                .anyMatch(job ->
-                        job.state() == JobState.OPEN && job.level().equals(Flag.WARM.word()));
+                .anyMatch(job -> job.state() == JobState.OPEN && job.level().equals(Flag.WARM.word()));
     }
 
     /** The backup to apply now, if any. */
@@ -169,41 +148,34 @@ public final class WarmCopies {
         if (last.state() == JobState.OPEN || !applies(last, point)) {
             return last.state() != JobState.OPEN;
         }
-        long failures = updates.stream().takeWhile(job -> !job.state().isComplete()).count();
-        long delay =
-                Micros.of(FIRST_RETRY_DELAY) << Math.clamp(failures - 1, 0, MAX_RETRY_DOUBLINGS);
-        return failures > 0
-                && last.reason() != EndReason.TARGET_IN_USE
-                && nowMicros >= last.endedMicros() + delay;
+        long failures =
+                updates.stream().takeWhile(job -> !job.state().isComplete()).count();
+        long delay = Micros.of(FIRST_RETRY_DELAY) << Math.clamp(failures - 1, 0, MAX_RETRY_DOUBLINGS);
+        return failures > 0 && last.reason() != EndReason.TARGET_IN_USE && nowMicros >= last.endedMicros() + delay;
     }
 
     private static boolean applies(JobRecord update, RecoveryPoint point) {
-        return JobPlanner.pieceOf(update.job()).equals(Optional.of(point.backup().piece()));
+        return JobPlanner.pieceOf(update.job())
+                .equals(Optional.of(point.backup().piece()));
     }
 
     WarmCopyView view(String source) {
         Optional<JobRecord> last = updates(source).stream().findFirst();
         Optional<RecoveryPoint> newest = choose(source, _ -> true, Unclean.TAKE);
-        Optional<JobRecord> applied =
-                last.filter(job -> job.state().isComplete() && !isInService(source));
-        Optional<Long> holds =
-                applied.flatMap(job -> JobPlanner.pieceOf(job.job()))
-                        .flatMap(piece ->
-                                jobs.stream()
-                                        .flatMap(job -> job.row().stream())
-                                        .filter(row -> row.piece().equals(piece))
-                                        .findFirst())
-                        .map(RecoveryPoint::microsOf);
+        Optional<JobRecord> applied = last.filter(job -> job.state().isComplete() && !isInService(source));
+        Optional<Long> holds = applied.flatMap(job -> JobPlanner.pieceOf(job.job()))
+                .flatMap(piece -> jobs.stream()
+                        .flatMap(job -> job.row().stream())
+                        .filter(row -> row.piece().equals(piece))
+                        .findFirst())
+                .map(RecoveryPoint::microsOf);
         State state;
         if (isInService(source)) {
             state = State.IN_SERVICE;
         } else if (last.isEmpty() || applied.isPresent()) {
-            state =
-                    applied.isPresent()
-                                    && newest.isPresent()
-                                    && applies(applied.get(), newest.get())
-                            ? State.CURRENT
-                            : State.BEHIND;
+            state = applied.isPresent() && newest.isPresent() && applies(applied.get(), newest.get())
+                    ? State.CURRENT
+                    : State.BEHIND;
         } else if (last.get().state() == JobState.OPEN) {
             state = State.UPDATING;
         } else {
@@ -216,9 +188,8 @@ public final class WarmCopies {
                 state,
                 holds.map(Moment::of).orElse(null),
                 // Shipped WAL is listed only each hour, but goes on to the present.
-                holds.flatMap(held ->
-                                newest.map(point -> isShipping(source) ? nowMicros : point.micros())
-                                        .map(micros -> Math.max(0, micros - held) / 1_000_000))
+                holds.flatMap(held -> newest.map(point -> isShipping(source) ? nowMicros : point.micros())
+                                .map(micros -> Math.max(0, micros - held) / 1_000_000))
                         .orElse(null),
                 last.map(JobRecord::id).orElse(null),
                 switch (state) {
@@ -240,9 +211,7 @@ public final class WarmCopies {
             return "";
         }
         return facts.label() == BackupLabel.GOOD
-                ? isShipping(source)
-                        ? "it follows the shipped WAL each hour"
-                        : "the newest backup is not protected yet"
+                ? isShipping(source) ? "it follows the shipped WAL each hour" : "the newest backup is not protected yet"
                 : "the newest backup is " + facts.labelWords();
     }
 }

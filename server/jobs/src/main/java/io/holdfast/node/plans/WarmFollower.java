@@ -34,38 +34,29 @@ public final class WarmFollower {
     public synchronized void runOnce() {
         StateQueries queries = context.stateStore().queries();
         ClusterState state = queries.state();
-        long free =
-                MAX_OPEN_UPDATES
-                        - state.openJobs().stream()
-                                .filter(job -> job.level().equals(Flag.WARM.word()))
-                                .count();
+        long free = MAX_OPEN_UPDATES
+                - state.openJobs().stream()
+                        .filter(job -> job.level().equals(Flag.WARM.word()))
+                        .count();
         if (free <= 0
                 || queries.activeSite() != Site.LOCAL
                 || state.pendingSwitchover().isPresent()) {
             return;
         }
-        List<WarmCopies> all =
-                WarmCopies.all(queries, context.nowMicros())
-                        .sorted(Comparator.comparing(copies -> !copies.client().view().critical()))
-                        .toList();
+        List<WarmCopies> all = WarmCopies.all(queries, context.nowMicros())
+                .sorted(Comparator.comparing(copies -> !copies.client().view().critical()))
+                .toList();
         Set<UUID> busy = all.isEmpty() ? Set.of() : RunStore.clientsInOpenRuns(state);
         for (WarmCopies copies : all) {
             if (free == 0 || busy.contains(copies.client().id()) || copies.isUpdating()) {
                 continue;
             }
-            Optional<RecoveryPoint> due =
-                    copies.sources().stream()
-                            .flatMap(source -> copies.due(source).stream())
-                            .findFirst();
+            Optional<RecoveryPoint> due = copies.sources().stream()
+                    .flatMap(source -> copies.due(source).stream())
+                    .findFirst();
             try {
                 if (due.isPresent()) {
-                    var _ =
-                            open(
-                                    queries,
-                                    copies.client(),
-                                    due.get(),
-                                    SourceRestores.Purpose.WARM,
-                                    false);
+                    var _ = open(queries, copies.client(), due.get(), SourceRestores.Purpose.WARM, false);
                     free--;
                 }
             } catch (ApiException e) {
@@ -96,41 +87,30 @@ public final class WarmFollower {
                             + " is in service, or may be about to be; it was not overwritten",
                     "Bring the client home first: holdfast plan run --help");
         }
-        List<RecoveryPoint> points =
-                copies.sources().stream()
-                        .flatMap(source -> copies.wanted(source).stream())
-                        .toList();
+        List<RecoveryPoint> points = copies.sources().stream()
+                .flatMap(source -> copies.wanted(source).stream())
+                .toList();
         List<String> lacking = new ArrayList<>(copies.sources());
         points.forEach(point -> lacking.remove(point.source()));
         if (points.isEmpty() || !lacking.isEmpty()) {
             throw ApiException.refused(
                     "Client %s has no clean, protected backup%s that a stand-in can follow; nothing was updated"
-                            .formatted(
-                                    client.name(),
-                                    lacking.isEmpty() ? "" : " of " + String.join(", ", lacking)),
+                            .formatted(client.name(), lacking.isEmpty() ? "" : " of " + String.join(", ", lacking)),
                     "See: holdfast backups --client " + client.name());
         }
-        SourceRestores.Purpose purpose =
-                request.dryRun()
-                        ? SourceRestores.Purpose.PREVIEW
-                        : request.overwrite()
-                                ? SourceRestores.Purpose.WARM_OVERWRITE
-                                : SourceRestores.Purpose.WARM;
+        SourceRestores.Purpose purpose = request.dryRun()
+                ? SourceRestores.Purpose.PREVIEW
+                : request.overwrite() ? SourceRestores.Purpose.WARM_OVERWRITE : SourceRestores.Purpose.WARM;
         return points.stream()
                 .map(point -> open(queries, client, point, purpose, request.noUndo()))
                 .toList();
     }
 
     private UUID open(
-            StateQueries queries,
-            Client client,
-            RecoveryPoint point,
-            SourceRestores.Purpose purpose,
-            boolean noUndo) {
+            StateQueries queries, Client client, RecoveryPoint point, SourceRestores.Purpose purpose, boolean noUndo) {
         UUID id = context.newId();
-        RestoreSpec spec =
-                SourceRestores.trusted(SourceRestores.spec(point.source(), purpose))
-                        .with(RestoreSpec.Flag.NO_UNDO, noUndo);
+        RestoreSpec spec = SourceRestores.trusted(SourceRestores.spec(point.source(), purpose))
+                .with(RestoreSpec.Flag.NO_UNDO, noUndo);
         context.open(SourceRestores.open(queries, client, Site.DR, point, spec, id));
         context.jobRunner().failFast(id); // stand-ins that are off must not hold the few slots
         return id;

@@ -38,12 +38,7 @@ final class BackupAdmission {
             long lastStartMicros,
             Map<String, Integer> lanes,
             boolean overdue) {
-        Backup(
-                UUID client,
-                boolean critical,
-                String owner,
-                long lastStartMicros,
-                Map<String, Integer> lanes) {
+        Backup(UUID client, boolean critical, String owner, long lastStartMicros, Map<String, Integer> lanes) {
             this(client, critical, owner, lastStartMicros, lanes, false);
         }
 
@@ -97,9 +92,7 @@ final class BackupAdmission {
             best.get()
                     .lanes()
                     .keySet()
-                    .forEach(lane ->
-                            admission.freeSlotsByLane.computeIfPresent(
-                                    lane, (_, count) -> count - 1));
+                    .forEach(lane -> admission.freeSlotsByLane.computeIfPresent(lane, (_, count) -> count - 1));
             admission.servedOrder.put(best.get().owner(), ++admission.lastServedOrder);
         }
         return selected;
@@ -111,21 +104,16 @@ final class BackupAdmission {
     }
 
     private Optional<Backup> bestCandidate(List<Backup> waiting) {
-        Comparator<Backup> fair =
-                Comparator.comparingInt((Backup b) -> runningByOwner.getOrDefault(b.owner(), 0))
-                        .thenComparingLong(b -> servedOrder.getOrDefault(b.owner(), 0L))
-                        .thenComparingLong(Backup::lastStartMicros)
-                        .thenComparing(Backup::client);
+        Comparator<Backup> fair = Comparator.comparingInt((Backup b) -> runningByOwner.getOrDefault(b.owner(), 0))
+                .thenComparingLong(b -> servedOrder.getOrDefault(b.owner(), 0L))
+                .thenComparingLong(Backup::lastStartMicros)
+                .thenComparing(Backup::client);
         List<Backup> critical = waiting.stream().filter(Backup::critical).toList();
-        return firstThatFits(critical, fair, Map.of())
-                .or(() -> {
-                    Map<String, Integer> reducedLimits = new HashMap<>();
-                    critical.forEach(b ->
-                            b.lanes()
-                                    .forEach((lane, limit) ->
-                                            reducedLimits.merge(lane, limit - 1, Math::min)));
-                    return firstThatFits(waiting, fair, reducedLimits);
-                });
+        return firstThatFits(critical, fair, Map.of()).or(() -> {
+            Map<String, Integer> reducedLimits = new HashMap<>();
+            critical.forEach(b -> b.lanes().forEach((lane, limit) -> reducedLimits.merge(lane, limit - 1, Math::min)));
+            return firstThatFits(waiting, fair, reducedLimits);
+        });
     }
 
     /** Checks lanes only for a backup that ranks before the best so far, because thousands may be waiting. */
@@ -133,8 +121,7 @@ final class BackupAdmission {
             List<Backup> candidates, Comparator<Backup> order, Map<String, Integer> reducedLimits) {
         Backup first = null;
         for (Backup backup : candidates) {
-            if ((first == null || order.compare(backup, first) < 0)
-                    && fitsLanes(backup, reducedLimits)) {
+            if ((first == null || order.compare(backup, first) < 0) && fitsLanes(backup, reducedLimits)) {
                 first = backup;
             }
         }
@@ -144,10 +131,7 @@ final class BackupAdmission {
     /** @param reducedLimits the limits of lanes in which a slot is reserved for a critical client */
     private boolean fitsLanes(Backup backup, Map<String, Integer> reducedLimits) {
         for (Map.Entry<String, Integer> lane : backup.lanes().entrySet()) {
-            int limit =
-                    Math.min(
-                            lane.getValue(),
-                            reducedLimits.getOrDefault(lane.getKey(), Integer.MAX_VALUE));
+            int limit = Math.min(lane.getValue(), reducedLimits.getOrDefault(lane.getKey(), Integer.MAX_VALUE));
             if (runningByLane.getOrDefault(lane.getKey(), 0) >= limit
                     || freeSlotsByLane.getOrDefault(lane.getKey(), 1) <= 0) {
                 return false;
@@ -160,7 +144,8 @@ final class BackupAdmission {
     static String network(String host) {
         if (host.contains(":")) {
             return HexFormat.of()
-                    .formatHex(InetAddress.ofLiteral(host.replaceFirst("%.*", "")).getAddress())
+                    .formatHex(
+                            InetAddress.ofLiteral(host.replaceFirst("%.*", "")).getAddress())
                     .replaceFirst("(?<=.{16}).*", "");
         }
         return host.chars().allMatch(c -> c == '.' || Character.isDigit(c))

@@ -37,8 +37,7 @@ public final class BackupStartTimes {
     private @Nullable Long lastActiveMicros;
 
     /** A group's schedule, the start of its currently open window, and its next start. */
-    private record Plan(
-            ScheduleResource schedule, Optional<Instant> windowStart, Instant nextStart) {}
+    private record Plan(ScheduleResource schedule, Optional<Instant> windowStart, Instant nextStart) {}
 
     public BackupStartTimes(StateQueries queries, Instant now) {
         this.queries = queries;
@@ -63,8 +62,7 @@ public final class BackupStartTimes {
 
     private Optional<Instant> latestStart(ScheduleResource schedule, Instant until) {
         return latestStartCache.computeIfAbsent(
-                List.of(schedule.name(), until),
-                _ -> JobScheduler.latestStart(schedule, Instant.EPOCH, until));
+                List.of(schedule.name(), until), _ -> JobScheduler.latestStart(schedule, Instant.EPOCH, until));
     }
 
     Optional<Instant> latestStart(Client client) {
@@ -77,8 +75,7 @@ public final class BackupStartTimes {
 
     /** Returns the start of the open window, if the client's backup has not been started in it yet. */
     Optional<Instant> pendingWindowStart(Client client) {
-        return openWindowStart(client)
-                .filter(opened -> opened.isAfter(addedAt(client)) && !wasStarted(client, opened));
+        return openWindowStart(client).filter(opened -> opened.isAfter(addedAt(client)) && !wasStarted(client, opened));
     }
 
     /** Returns when a client was added, taken from the timestamp in its id. */
@@ -96,72 +93,64 @@ public final class BackupStartTimes {
         UUID job = ScheduledJobIds.jobId(client.id(), start.toEpochMilli());
         return queries.state().job(job).isPresent()
                 || (oldestRetainedJob.filter(first -> job.compareTo(first) < 0).isPresent()
-                        && queries.state().lastGoodBackupMicros(client.id()).orElse(0L)
-                                >= Micros.of(start));
+                        && queries.state().lastGoodBackupMicros(client.id()).orElse(0L) >= Micros.of(start));
     }
 
     /** Returns the earliest time at which a client's backup may begin for one start of its schedule. */
-    static Instant dueTime(
-            ScheduleResource schedule, UUID client, boolean critical, Instant start) {
+    static Instant dueTime(ScheduleResource schedule, UUID client, boolean critical, Instant start) {
         if (schedule.window().isEmpty() || critical) {
             return start;
         }
         long spread =
-                Math.max(
-                        1, Duration.between(start, windowEnd(schedule, start)).toSeconds() * 3 / 4);
+                Math.max(1, Duration.between(start, windowEnd(schedule, start)).toSeconds() * 3 / 4);
         long hash = StateQueries.idOf(client.toString()).getLeastSignificantBits();
         return start.plusSeconds(Math.floorMod(hash, spread));
     }
 
     private static Instant windowEnd(ScheduleResource schedule, Instant opened) {
-        return schedule.window().orElseThrow().end(opened.atZone(schedule.zone())).toInstant();
+        return schedule.window()
+                .orElseThrow()
+                .end(opened.atZone(schedule.zone()))
+                .toInstant();
     }
 
     /** The earliest moment of a client's next scheduled backup. */
     public Optional<Instant> nextDueTime(Client client) {
         return plan(client)
-                .map(plan ->
-                        dueTime(
-                                plan.schedule(),
-                                client.id(),
-                                client.view().critical() || client.view().roaming(),
-                                pendingWindowStart(client).orElse(plan.nextStart())))
+                .map(plan -> dueTime(
+                        plan.schedule(),
+                        client.id(),
+                        client.view().critical() || client.view().roaming(),
+                        pendingWindowStart(client).orElse(plan.nextStart())))
                 .map(turn -> turn.isBefore(now) ? now : turn);
     }
 
     /** Returns the latest start, at least {@code grace} ago, for which a client should have a backup and is no longer queued. */
     public Optional<Instant> latestExpectedStart(Client client, Duration grace) {
         return plan(client)
-                .flatMap(plan ->
-                        latestStart(plan.schedule(), now.minus(grace))
-                                .flatMap(start ->
-                                        isStillQueued(client, plan, start, grace)
-                                                ? latestStart(plan.schedule(), start.minusMillis(1))
-                                                : Optional.of(start)));
+                .flatMap(plan -> latestStart(plan.schedule(), now.minus(grace))
+                        .flatMap(start -> isStillQueued(client, plan, start, grace)
+                                ? latestStart(plan.schedule(), start.minusMillis(1))
+                                : Optional.of(start)));
     }
 
     private boolean isStillQueued(Client client, Plan plan, Instant start, Duration grace) {
-        boolean mayWait =
-                plan.schedule().window().isPresent()
-                        ? plan.windowStart().equals(Optional.of(start))
-                        : lastActiveMicros() > Micros.of(now.minus(grace))
-                                && queries.state().jobsOf(client.id()).stream()
-                                        .limit(1)
-                                        .noneMatch(job -> job.state() == JobState.OPEN);
+        boolean mayWait = plan.schedule().window().isPresent()
+                ? plan.windowStart().equals(Optional.of(start))
+                : lastActiveMicros() > Micros.of(now.minus(grace))
+                        && queries.state().jobsOf(client.id()).stream()
+                                .limit(1)
+                                .noneMatch(job -> job.state() == JobState.OPEN);
         return mayWait && !wasStarted(client, start);
     }
 
     /** Returns when the last scheduled backup ended, or {@code Long.MAX_VALUE} while one is running. */
     private long lastActiveMicros() {
         if (lastActiveMicros == null) {
-            lastActiveMicros =
-                    queries.state().jobs().stream()
-                            .filter(job -> ScheduledJobIds.isScheduledJob(job.id(), job.client()))
-                            .mapToLong(job ->
-                                    job.state() == JobState.OPEN
-                                            ? Long.MAX_VALUE
-                                            : job.endedMicros())
-                            .reduce(0, Math::max);
+            lastActiveMicros = queries.state().jobs().stream()
+                    .filter(job -> ScheduledJobIds.isScheduledJob(job.id(), job.client()))
+                    .mapToLong(job -> job.state() == JobState.OPEN ? Long.MAX_VALUE : job.endedMicros())
+                    .reduce(0, Math::max);
         }
         return lastActiveMicros;
     }
@@ -170,13 +159,11 @@ public final class BackupStartTimes {
      * Returns the deadline for beginning the backups of a start: when its window closes, or the next start replaces it in the
      * queue.
      */
-    public static Instant startDeadline(
-            StateQueries queries, ScheduleResource schedule, Instant start) {
+    public static Instant startDeadline(StateQueries queries, ScheduleResource schedule, Instant start) {
         if (schedule.window().isPresent()) {
             return windowEnd(schedule, start);
         }
-        return schedule.holdsBack()
-                        || queries.clients().size() > StorageCapacity.UNKNOWN.maxScheduledBackups()
+        return schedule.holdsBack() || queries.clients().size() > StorageCapacity.UNKNOWN.maxScheduledBackups()
                 ? schedule.cron().next(start.atZone(schedule.zone())).toInstant()
                 : start;
     }

@@ -59,12 +59,7 @@ final class DueBackupQueue {
      * @param notBefore its earliest start
      * @param windowStart the start of the window at whose end it is dropped; empty if it waits indefinitely
      */
-    record DueBackup(
-            UUID client,
-            Instant due,
-            String level,
-            Instant notBefore,
-            Optional<Instant> windowStart) {}
+    record DueBackup(UUID client, Instant due, String level, Instant notBefore, Optional<Instant> windowStart) {}
 
     private final Map<UUID, DueBackup> scheduledByClient = new HashMap<>();
     private final Map<UUID, DueBackup> immediateByClient = new HashMap<>();
@@ -92,10 +87,7 @@ final class DueBackupQueue {
     /** Queues a scheduled backup, replacing the client's earlier one, unless one was already attempted in this window. */
     void add(DueBackup dueBackup) {
         if (dueBackup.windowStart().isEmpty()
-                || !dueBackup
-                        .windowStart()
-                        .get()
-                        .equals(lastAttemptedWindow.get(dueBackup.client()))) {
+                || !dueBackup.windowStart().get().equals(lastAttemptedWindow.get(dueBackup.client()))) {
             scheduledByClient.put(dueBackup.client(), dueBackup);
         }
     }
@@ -125,22 +117,18 @@ final class DueBackupQueue {
             waitReasons = List.of();
             return List.of();
         }
-        List<JobRecord> open =
-                queries.state().openJobs().stream().filter(JobRecord::isLiveBackup).toList();
+        List<JobRecord> open = queries.state().openJobs().stream()
+                .filter(JobRecord::isLiveBackup)
+                .toList();
         // Successors of checkpointed jobs count too, because an agent can fake a checkpoint.
-        List<JobRecord> scheduledJobs =
-                open.stream()
-                        .filter(job ->
-                                ScheduledJobIds.isScheduledJob(job.id(), job.client())
-                                        || job.continues().isPresent())
-                        .toList();
+        List<JobRecord> scheduledJobs = open.stream()
+                .filter(job -> ScheduledJobIds.isScheduledJob(job.id(), job.client())
+                        || job.continues().isPresent())
+                .toList();
         long graceStartMicros = Micros.of(now.minus(STARTUP_GRACE));
-        List<JobRecord> activeJobs =
-                scheduledJobs.stream()
-                        .filter(job ->
-                                job.openedMicros() > graceStartMicros
-                                        || isAgentActive.test(job.id()))
-                        .toList();
+        List<JobRecord> activeJobs = scheduledJobs.stream()
+                .filter(job -> job.openedMicros() > graceStartMicros || isAgentActive.test(job.id()))
+                .toList();
         dropObsolete(queries, startTimes);
         Map<UUID, DueBackup> ready = new HashMap<>(immediateByClient);
         scheduledByClient.values().stream()
@@ -149,22 +137,20 @@ final class DueBackupQueue {
         scheduledJobs.forEach(job -> ready.remove(job.client()));
         Lanes lanes = new Lanes(queries);
         Map<Endpoint, Integer> free = new HashMap<>();
-        Function<Client, Endpoint> storageOf =
-                client -> {
-                    Endpoint storage = lanes.groupSettings(client).storage();
-                    free.computeIfAbsent(
-                            storage, _ -> capacities.apply(storage).maxScheduledBackups());
-                    return storage;
-                };
-        activeJobs.forEach(job ->
-                queries.client(job.client())
-                        .map(storageOf)
-                        .ifPresent(storage -> free.merge(storage, -1, Integer::sum)));
+        Function<Client, Endpoint> storageOf = client -> {
+            Endpoint storage = lanes.groupSettings(client).storage();
+            free.computeIfAbsent(storage, _ -> capacities.apply(storage).maxScheduledBackups());
+            return storage;
+        };
+        activeJobs.forEach(job -> queries.client(job.client())
+                .map(storageOf)
+                .ifPresent(storage -> free.merge(storage, -1, Integer::sum)));
         Map<Endpoint, WaitReason> full = new HashMap<>();
         List<WaitReason> reasons = new ArrayList<>();
         List<BackupAdmission.Backup> waiting = new ArrayList<>();
-        for (Client client :
-                ready.keySet().stream().flatMap(id -> queries.client(id).stream()).toList()) {
+        for (Client client : ready.keySet().stream()
+                .flatMap(id -> queries.client(id).stream())
+                .toList()) {
             Endpoint storage = storageOf.apply(client);
             if (queries.state().pendingSwitchover().isPresent()) {
                 reasons.add(WaitReason.SWITCHOVER);
@@ -187,55 +173,38 @@ final class DueBackupQueue {
             waitReasons = reasons;
             return List.of();
         }
-        List<BackupAdmission.Backup> running =
-                open.stream()
-                        .map(JobRecord::client)
-                        .distinct() // a compromised client keeps many jobs open
-                        .flatMap(id -> queries.client(id).stream())
-                        .map(client ->
-                                isOverdue(queries, client, now)
-                                        ? lanes.of(client).asOverdue()
-                                        : lanes.of(client))
-                        .toList();
-        int starting =
-                (int)
-                        scheduledJobs.stream()
-                                .filter(job ->
-                                        job.openedMicros() > graceStartMicros
-                                                && !isReading.test(job.id()))
-                                .count();
-        int maxStarts =
-                Math.min(
-                        MAX_STARTING_JOBS - starting,
-                        JobSlots.MAX_BACKUPS_PER_LEADER - activeJobs.size());
+        List<BackupAdmission.Backup> running = open.stream()
+                .map(JobRecord::client)
+                .distinct() // a compromised client keeps many jobs open
+                .flatMap(id -> queries.client(id).stream())
+                .map(client ->
+                        isOverdue(queries, client, now) ? lanes.of(client).asOverdue() : lanes.of(client))
+                .toList();
+        int starting = (int) scheduledJobs.stream()
+                .filter(job -> job.openedMicros() > graceStartMicros && !isReading.test(job.id()))
+                .count();
+        int maxStarts = Math.min(MAX_STARTING_JOBS - starting, JobSlots.MAX_BACKUPS_PER_LEADER - activeJobs.size());
         Map<String, Integer> freeInLanes = new HashMap<>();
         free.forEach((storage, count) -> freeInLanes.put(Lanes.storageLane(storage), count));
         List<DueBackup> selected = new ArrayList<>();
         for (BackupAdmission.Backup backup :
-                BackupAdmission.selectToStart(
-                        waiting, running, servedOrder, maxStarts, freeInLanes)) {
+                BackupAdmission.selectToStart(waiting, running, servedOrder, maxStarts, freeInLanes)) {
             DueBackup dueBackup = Objects.requireNonNull(ready.remove(backup.client()));
-            free.merge(
-                    storageOf.apply(queries.client(dueBackup.client()).orElseThrow()),
-                    -1,
-                    Integer::sum);
+            free.merge(storageOf.apply(queries.client(dueBackup.client()).orElseThrow()), -1, Integer::sum);
             servedOrder.put(backup.owner(), ++startCount);
             immediateByClient.remove(dueBackup.client());
             scheduledByClient.remove(dueBackup.client(), dueBackup);
-            dueBackup
-                    .windowStart()
-                    .ifPresent(opened -> lastAttemptedWindow.put(dueBackup.client(), opened));
+            dueBackup.windowStart().ifPresent(opened -> lastAttemptedWindow.put(dueBackup.client(), opened));
             selected.add(dueBackup);
         }
         for (BackupAdmission.Backup backup : waiting) {
             if (ready.containsKey(backup.client())) {
-                Endpoint storage = storageOf.apply(queries.client(backup.client()).orElseThrow());
+                Endpoint storage =
+                        storageOf.apply(queries.client(backup.client()).orElseThrow());
                 reasons.add(
                         free.getOrDefault(storage, 0) <= 0
                                 ? full.computeIfAbsent(storage, WaitReason::storageStream)
-                                : selected.size() < maxStarts
-                                        ? WaitReason.SCHEDULE
-                                        : WaitReason.NEXT_ROUND);
+                                : selected.size() < maxStarts ? WaitReason.SCHEDULE : WaitReason.NEXT_ROUND);
             }
         }
         waitReasons = reasons;
@@ -253,12 +222,11 @@ final class DueBackupQueue {
                 open += Math.max(0, end - Math.max(since, job.openedMicros()));
             }
         }
-        Duration share =
-                JobScheduler.backupScheduleOf(queries, client)
-                        .flatMap(ScheduleResource::window)
-                        .map(window -> window.length().dividedBy(4))
-                        .filter(quarter -> quarter.compareTo(DAILY_TIME_SHARE) < 0)
-                        .orElse(DAILY_TIME_SHARE);
+        Duration share = JobScheduler.backupScheduleOf(queries, client)
+                .flatMap(ScheduleResource::window)
+                .map(window -> window.length().dividedBy(4))
+                .filter(quarter -> quarter.compareTo(DAILY_TIME_SHARE) < 0)
+                .orElse(DAILY_TIME_SHARE);
         return open >= Micros.of(share);
     }
 
@@ -268,14 +236,10 @@ final class DueBackupQueue {
         int before = scheduledByClient.size();
         scheduledByClient
                 .values()
-                .removeIf(dueBackup ->
-                        queries.client(dueBackup.client())
-                                .filter(client -> queries.noBackupReason(client, active).isEmpty())
-                                .filter(client ->
-                                        dueBackup
-                                                .windowStart()
-                                                .equals(startTimes.openWindowStart(client)))
-                                .isEmpty());
+                .removeIf(dueBackup -> queries.client(dueBackup.client())
+                        .filter(client -> queries.noBackupReason(client, active).isEmpty())
+                        .filter(client -> dueBackup.windowStart().equals(startTimes.openWindowStart(client)))
+                        .isEmpty());
         if (scheduledByClient.size() < before) {
             LOG.warn(
                     "{} scheduled backups were not started: their window has closed, or their plan has changed",
@@ -309,25 +273,20 @@ final class DueBackupQueue {
         }
 
         Shared groupSettings(Client client) {
-            return settingsByGroup.computeIfAbsent(
-                    client.view().group(),
-                    _ -> {
-                        Endpoint storage = queries.device(client).storage();
-                        return new Shared(
-                                queries.currentStorage(storage),
-                                JobScheduler.backupScheduleOf(queries, client)
-                                        .map(ScheduleResource::atOnce)
-                                        .orElse(AtOnce.UNLIMITED));
-                    });
+            return settingsByGroup.computeIfAbsent(client.view().group(), _ -> {
+                Endpoint storage = queries.device(client).storage();
+                return new Shared(
+                        queries.currentStorage(storage),
+                        JobScheduler.backupScheduleOf(queries, client)
+                                .map(ScheduleResource::atOnce)
+                                .orElse(AtOnce.UNLIMITED));
+            });
         }
 
         BackupAdmission.Backup of(Client client) {
             ClientResource view = client.view();
             Shared shared = groupSettings(client);
-            Endpoint agent =
-                    queries.activeSite() == Site.DR
-                            ? view.drAddress().orElse(view.address())
-                            : view.address();
+            Endpoint agent = queries.activeSite() == Site.DR ? view.drAddress().orElse(view.address()) : view.address();
             return new BackupAdmission.Backup(
                     client.id(),
                     view.critical(),

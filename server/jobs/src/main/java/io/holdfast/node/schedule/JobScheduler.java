@@ -59,13 +59,8 @@ public final class JobScheduler {
     private static final Duration MAX_ROUND_GAP = Duration.ofSeconds(10);
 
     /** The growing spans in which a missed start is searched. */
-    private static final List<Duration> LOOKBACK_SPANS =
-            List.of(
-                    Duration.ofHours(1),
-                    Duration.ofDays(1),
-                    Duration.ofDays(8),
-                    Duration.ofDays(32),
-                    Duration.ofDays(367));
+    private static final List<Duration> LOOKBACK_SPANS = List.of(
+            Duration.ofHours(1), Duration.ofDays(1), Duration.ofDays(8), Duration.ofDays(32), Duration.ofDays(367));
 
     private final Supplier<ClusterState> clusterState;
     private final InstantSource clock;
@@ -130,9 +125,8 @@ public final class JobScheduler {
             }
         }
         BackupStartTimes startTimes = new BackupStartTimes(queries, now);
-        boolean paused =
-                !queries.state().epoch().equals(lastEpoch)
-                        || Duration.between(last, now).compareTo(MAX_ROUND_GAP) > 0;
+        boolean paused = !queries.state().epoch().equals(lastEpoch)
+                || Duration.between(last, now).compareTo(MAX_ROUND_GAP) > 0;
         lastEpoch = queries.state().epoch();
         if (paused) {
             dueQueue.clear();
@@ -149,31 +143,20 @@ public final class JobScheduler {
         // A schedule is read once for its group, not for each of its clients.
         Map<String, Optional<Instant>> starts = new HashMap<>();
         for (Client client : queries.clients()) {
-            starts.computeIfAbsent(
-                            client.view().group(), _ -> firstStart(queries, client, since, now))
-                    .filter(due ->
-                            isScheduled(queries, client)
-                                    && due.isAfter(BackupStartTimes.addedAt(client)))
+            starts.computeIfAbsent(client.view().group(), _ -> firstStart(queries, client, since, now))
+                    .filter(due -> isScheduled(queries, client) && due.isAfter(BackupStartTimes.addedAt(client)))
                     .ifPresent(due -> enqueue(queries, startTimes, client, due));
         }
         if (paused || !now.isBefore(nextFullScan) || now.isBefore(last)) {
             nextFullScan = now.plus(MAX_ROUND_GAP);
             scheduledClients(queries)
-                    .forEach(client ->
-                            startTimes
-                                    .pendingWindowStart(client)
-                                    .ifPresent(opened ->
-                                            enqueue(queries, startTimes, client, opened)));
+                    .forEach(client -> startTimes
+                            .pendingWindowStart(client)
+                            .ifPresent(opened -> enqueue(queries, startTimes, client, opened)));
             dueQueue.setImmediate(immediateBackups(queries, startTimes, now));
         }
         dueQueue.takeStartable(
-                        queries,
-                        startTimes,
-                        now,
-                        isAgentActive,
-                        isReading,
-                        unreachableCatalogs.get(),
-                        capacities)
+                        queries, startTimes, now, isAgentActive, isReading, unreachableCatalogs.get(), capacities)
                 .forEach(dueBackup -> startBackup(queries, dueBackup));
     }
 
@@ -183,18 +166,15 @@ public final class JobScheduler {
 
     /** Whether a client is backed up by the regular schedule. Roaming clients are not: they are due only while connected. */
     private static boolean isScheduled(StateQueries queries, Client client) {
-        return queries.noBackupReason(client, queries.activeSite()).isEmpty()
-                && !isRoaming(queries, client);
+        return queries.noBackupReason(client, queries.activeSite()).isEmpty() && !isRoaming(queries, client);
     }
 
     /** At DR, a roaming client's stand-in is dialled like any other. */
     private static boolean isRoaming(StateQueries queries, Client client) {
-        return client.view().roaming()
-                && (client.view().isAtNeitherSite() || queries.activeSite() != Site.DR);
+        return client.view().roaming() && (client.view().isAtNeitherSite() || queries.activeSite() != Site.DR);
     }
 
-    private List<DueBackup> immediateBackups(
-            StateQueries queries, BackupStartTimes startTimes, Instant now) {
+    private List<DueBackup> immediateBackups(StateQueries queries, BackupStartTimes startTimes, Instant now) {
         List<DueBackup> due = dueForRpo(queries, now);
         Set<UUID> away = new HashSet<>();
         for (Client client : queries.clients()) {
@@ -209,16 +189,13 @@ public final class JobScheduler {
     }
 
     /** Queues a client's backup for one start of its schedule. */
-    private void enqueue(
-            StateQueries queries, BackupStartTimes startTimes, Client client, Instant due) {
+    private void enqueue(StateQueries queries, BackupStartTimes startTimes, Client client, Instant due) {
         ScheduleResource schedule = backupScheduleOf(queries, client).orElseThrow();
         Optional<Instant> window = schedule.window().map(_ -> due);
-        if (startTimes.wasStarted(client, due)
-                || !window.equals(startTimes.openWindowStart(client))) {
+        if (startTimes.wasStarted(client, due) || !window.equals(startTimes.openWindowStart(client))) {
             return;
         }
-        Optional<JobRecord> before =
-                lastScheduledBackup(queries, client).filter(job -> job.state() == JobState.OPEN);
+        Optional<JobRecord> before = lastScheduledBackup(queries, client).filter(job -> job.state() == JobState.OPEN);
         if (window.isEmpty() && before.isPresent()) {
             LOG.warn(
                     "Scheduled backup of {} is skipped: the previous one, job {}, is still running",
@@ -226,40 +203,30 @@ public final class JobScheduler {
                     before.get().id());
             return;
         }
-        dueQueue.add(
-                new DueBackup(
-                        client.id(),
-                        due,
-                        schedule.level(),
-                        BackupStartTimes.dueTime(
-                                schedule, client.id(), client.view().critical(), due),
-                        window));
+        dueQueue.add(new DueBackup(
+                client.id(),
+                due,
+                schedule.level(),
+                BackupStartTimes.dueTime(schedule, client.id(), client.view().critical(), due),
+                window));
     }
 
     /** Queues the newest missed start, or else the backup that a failover has lost. */
     private void enqueueMissed(StateQueries queries, BackupStartTimes startTimes, Client client) {
         Optional<JobRecord> last = lastScheduledBackup(queries, client);
         Optional<Instant> window = startTimes.openWindowStart(client);
-        boolean hasWindow =
-                backupScheduleOf(queries, client).flatMap(ScheduleResource::window).isPresent();
+        boolean hasWindow = backupScheduleOf(queries, client)
+                .flatMap(ScheduleResource::window)
+                .isPresent();
         last.filter(job -> isLost(queries.state(), job))
-                .filter(job ->
-                        !hasWindow
-                                || window.filter(opened -> !dueTimeOf(job).isBefore(opened))
-                                        .isPresent())
+                .filter(job -> !hasWindow
+                        || window.filter(opened -> !dueTimeOf(job).isBefore(opened))
+                                .isPresent())
                 // One millisecond later gives a new job id, and the same one on every leader.
-                .ifPresent(job ->
-                        dueQueue.add(
-                                new DueBackup(
-                                        client.id(),
-                                        dueTimeOf(job).plusMillis(1),
-                                        job.level(),
-                                        Instant.EPOCH,
-                                        window)));
+                .ifPresent(job -> dueQueue.add(
+                        new DueBackup(client.id(), dueTimeOf(job).plusMillis(1), job.level(), Instant.EPOCH, window)));
         if (last.isPresent() || client.id().version() == 7) {
-            Instant since =
-                    last.map(JobScheduler::dueTimeOf)
-                            .orElseGet(() -> BackupStartTimes.addedAt(client));
+            Instant since = last.map(JobScheduler::dueTimeOf).orElseGet(() -> BackupStartTimes.addedAt(client));
             startTimes
                     .latestStart(client)
                     .filter(since::isBefore)
@@ -269,14 +236,11 @@ public final class JobScheduler {
 
     /** Whether an epoch change interrupted a backup or stranded it at the other site, and no good backup has followed. */
     static boolean isLost(ClusterState state, JobRecord job) {
-        boolean interrupted =
-                job.state() == JobState.CANCELLED
-                        && state.epochs().stream()
-                                .anyMatch(e -> e.timeMicros() == job.endedMicros());
-        boolean stranded =
-                job.isUnprotectedPiece()
-                        && !job.recovered()
-                        && job.epoch().site() != state.epoch().site();
+        boolean interrupted = job.state() == JobState.CANCELLED
+                && state.epochs().stream().anyMatch(e -> e.timeMicros() == job.endedMicros());
+        boolean stranded = job.isUnprotectedPiece()
+                && !job.recovered()
+                && job.epoch().site() != state.epoch().site();
         return (interrupted || stranded)
                 && state.lastGoodBackupMicros(job.client()).orElse(0L) <= job.openedMicros();
     }
@@ -293,8 +257,7 @@ public final class JobScheduler {
 
     /** Returns the backups that are needed now to meet an RPO. They ignore backup windows. */
     private static List<DueBackup> dueForRpo(StateQueries queries, Instant now) {
-        Map<UUID, RpoCompliance> complianceByClient =
-                RpoCompliance.byClient(queries, Micros.of(now));
+        Map<UUID, RpoCompliance> complianceByClient = RpoCompliance.byClient(queries, Micros.of(now));
         List<DueBackup> backups = new ArrayList<>();
         for (Client client : queries.clients()) {
             RpoCompliance compliance = complianceByClient.get(client.id());
@@ -302,12 +265,11 @@ public final class JobScheduler {
                 Instant due = Micros.toInstant(compliance.dueMicros());
                 // Prefer a scheduled backup that is due soon: it may be a full one, and also meets
                 // the RPO.
-                Instant soon =
-                        now.plus(compliance.backupDuration().multipliedBy(5).dividedBy(4))
-                                .plusSeconds(60);
+                Instant soon = now.plus(
+                                compliance.backupDuration().multipliedBy(5).dividedBy(4))
+                        .plusSeconds(60);
                 if (!due.isAfter(now) && firstStart(queries, client, now, soon).isEmpty()) {
-                    backups.add(
-                            new DueBackup(client.id(), due, "incremental", due, Optional.empty()));
+                    backups.add(new DueBackup(client.id(), due, "incremental", due, Optional.empty()));
                 }
             }
         }
@@ -315,8 +277,7 @@ public final class JobScheduler {
     }
 
     /** Returns a schedule's last start in {@code (since, now]}. */
-    public static Optional<Instant> latestStart(
-            ScheduleResource schedule, Instant since, Instant now) {
+    public static Optional<Instant> latestStart(ScheduleResource schedule, Instant since, Instant now) {
         for (Duration back : LOOKBACK_SPANS) {
             Instant from = now.minus(back).isAfter(since) ? now.minus(back) : since;
             Optional<Instant> newest = Optional.empty();
@@ -332,39 +293,30 @@ public final class JobScheduler {
         return Optional.empty();
     }
 
-    private static Optional<Instant> firstStart(
-            StateQueries queries, Client client, Instant since, Instant now) {
+    private static Optional<Instant> firstStart(StateQueries queries, Client client, Instant since, Instant now) {
         return backupScheduleOf(queries, client).flatMap(s -> firstStart(s, since, now));
     }
 
     /** Returns a schedule's first start in {@code (since, now]}. */
-    public static Optional<Instant> firstStart(
-            ScheduleResource schedule, Instant since, Instant now) {
-        return Optional.ofNullable(
-                        schedule.cron().next(ZonedDateTime.ofInstant(since, schedule.zone())))
+    public static Optional<Instant> firstStart(ScheduleResource schedule, Instant since, Instant now) {
+        return Optional.ofNullable(schedule.cron().next(ZonedDateTime.ofInstant(since, schedule.zone())))
                 .map(ZonedDateTime::toInstant)
                 .filter(next -> !next.isAfter(now));
     }
 
     /** Uses a separate thread, because a rehearsal takes minutes. */
     private void startRehearsal(StateQueries queries, UUID schedule, Instant due) {
-        UUID id =
-                Uuid7.of(
-                        due.toEpochMilli(),
-                        schedule.getMostSignificantBits(),
-                        schedule.getLeastSignificantBits());
+        UUID id = Uuid7.of(due.toEpochMilli(), schedule.getMostSignificantBits(), schedule.getLeastSignificantBits());
         if (queries.state().resource(id).isPresent()) {
             return;
         }
-        Thread.ofVirtual()
-                .name("rehearsal-" + id)
-                .start(() -> {
-                    try {
-                        rehearsalRunner.accept(new Requests.Rehearsal(REHEARSAL_SAMPLES, id));
-                    } catch (ApiException e) {
-                        LOG.warn("Scheduled rehearsal {} failed: {}", id, e.getMessage());
-                    }
-                });
+        Thread.ofVirtual().name("rehearsal-" + id).start(() -> {
+            try {
+                rehearsalRunner.accept(new Requests.Rehearsal(REHEARSAL_SAMPLES, id));
+            } catch (ApiException e) {
+                LOG.warn("Scheduled rehearsal {} failed: {}", id, e.getMessage());
+            }
+        });
     }
 
     public static Optional<ScheduleResource> backupScheduleOf(StateQueries queries, Client client) {
@@ -381,13 +333,10 @@ public final class JobScheduler {
             return;
         }
         try {
-            backupStarter.accept(
-                    new Requests.Backup(
-                            dueBackup.client().toString(), null, dueBackup.level(), job));
+            backupStarter.accept(new Requests.Backup(dueBackup.client().toString(), null, dueBackup.level(), job));
         } catch (ApiException e) {
             if (ApiErrors.isRetryable(e)) {
-                lastEpoch =
-                        null; // as after an election, the next round finds the clients without a
+                lastEpoch = null; // as after an election, the next round finds the clients without a
                 // job
             }
             LOG.warn(

@@ -24,39 +24,30 @@ final class RoamingBackups {
 
     static Optional<DueBackup> dueBackup(
             StateQueries queries, BackupStartTimes startTimes, Client client, Instant now) {
-        List<JobRecord> backups =
-                queries.state().jobsOf(client.id()).stream()
-                        .filter(JobRecord::isLiveBackup)
-                        .filter(j ->
-                                JobPlanner.coversAllSources(JobPlanner.input(j), client.view()))
-                        .toList();
+        List<JobRecord> backups = queries.state().jobsOf(client.id()).stream()
+                .filter(JobRecord::isLiveBackup)
+                .filter(j -> JobPlanner.coversAllSources(JobPlanner.input(j), client.view()))
+                .toList();
         Optional<JobRecord> last = backups.stream().findFirst();
         if (last.filter(j -> j.state() == JobState.OPEN || j.awaitsSuccessor()).isPresent()) {
             return Optional.empty();
         }
-        Instant lastAttempt =
-                last.map(JobRecord::openedMicros)
-                        .or(() -> queries.state().lastGoodBackupMicros(client.id()))
-                        .map(micros -> Instant.ofEpochMilli(micros / 1000))
-                        .orElseGet(() -> BackupStartTimes.addedAt(client));
+        Instant lastAttempt = last.map(JobRecord::openedMicros)
+                .or(() -> queries.state().lastGoodBackupMicros(client.id()))
+                .map(micros -> Instant.ofEpochMilli(micros / 1000))
+                .orElseGet(() -> BackupStartTimes.addedAt(client));
         long dayAgo = Micros.of(now.minus(Duration.ofDays(1)));
-        long recent =
-                backups.stream()
-                        .takeWhile(j -> isInterrupted(j) && j.openedMicros() > dayAgo)
-                        .count();
-        Optional<String> level =
-                startTimes
-                        .latestStart(client)
-                        .filter(lastAttempt::isBefore)
-                        .flatMap(_ -> JobScheduler.backupScheduleOf(queries, client))
-                        .map(ScheduleResource::level)
-                        .or(() ->
-                                last.filter(j ->
-                                                isInterrupted(j)
-                                                        || JobScheduler.isLost(queries.state(), j))
-                                        .filter(_ ->
-                                                !now.isBefore(lastAttempt.plus(retryDelay(recent))))
-                                        .map(JobRecord::level));
+        long recent = backups.stream()
+                .takeWhile(j -> isInterrupted(j) && j.openedMicros() > dayAgo)
+                .count();
+        Optional<String> level = startTimes
+                .latestStart(client)
+                .filter(lastAttempt::isBefore)
+                .flatMap(_ -> JobScheduler.backupScheduleOf(queries, client))
+                .map(ScheduleResource::level)
+                .or(() -> last.filter(j -> isInterrupted(j) || JobScheduler.isLost(queries.state(), j))
+                        .filter(_ -> !now.isBefore(lastAttempt.plus(retryDelay(recent))))
+                        .map(JobRecord::level));
         return level.map(word -> new DueBackup(client.id(), now, word, now, Optional.empty()));
     }
 

@@ -49,18 +49,16 @@ public record RpoCompliance(
 
     /** Returns the compliance of each client that has an RPO. */
     public static Map<UUID, RpoCompliance> byClient(StateQueries queries, long nowMicros) {
-        Set<UUID> running =
-                queries.state().openJobs().stream()
-                        .filter(job -> isBackup(job, nowMicros))
-                        .map(JobRecord::client)
-                        .collect(Collectors.toSet());
+        Set<UUID> running = queries.state().openJobs().stream()
+                .filter(job -> isBackup(job, nowMicros))
+                .map(JobRecord::client)
+                .collect(Collectors.toSet());
         boolean twoSites = !queries.state().hasOneSite();
         Map<UUID, RpoCompliance> byClient = new HashMap<>();
         for (Client client : queries.clients()) {
             UUID id = client.id();
             target(queries, client)
-                    .map(target ->
-                            of(queries, client, target, twoSites, running.contains(id), nowMicros))
+                    .map(target -> of(queries, client, target, twoSites, running.contains(id), nowMicros))
                     .ifPresent(point -> byClient.put(id, point));
         }
         return byClient;
@@ -85,8 +83,7 @@ public record RpoCompliance(
         private record Query(String source, boolean atBothSites) {}
 
         /** Caches the history until the client's job list changes, because the scheduler asks every second. */
-        private static final DerivedValueCache.Key<History> CACHE_KEY =
-                new DerivedValueCache.Key<>();
+        private static final DerivedValueCache.Key<History> CACHE_KEY = new DerivedValueCache.Key<>();
 
         static History of(StateList<JobRecord> jobs, Query criteria, long nowMicros) {
             if (jobs.isEmpty() || Moment.isToCome(jobs.getFirst().openedMicros(), nowMicros)) {
@@ -149,19 +146,12 @@ public record RpoCompliance(
     }
 
     private static RpoCompliance of(
-            StateQueries queries,
-            Client client,
-            Duration rpo,
-            boolean twoSites,
-            boolean running,
-            long nowMicros) {
-        boolean atBothSites =
-                twoSites && queries.policy(client).greenAt() == PolicyResource.GreenAt.DR_DATA;
-        History history =
-                History.of(
-                        queries.state().jobsOf(client.id()),
-                        new History.Query(client.view().backupRoot(), atBothSites),
-                        nowMicros);
+            StateQueries queries, Client client, Duration rpo, boolean twoSites, boolean running, long nowMicros) {
+        boolean atBothSites = twoSites && queries.policy(client).greenAt() == PolicyResource.GreenAt.DR_DATA;
+        History history = History.of(
+                queries.state().jobsOf(client.id()),
+                new History.Query(client.view().backupRoot(), atBothSites),
+                nowMicros);
         List<JobRecord> good = history.goodBackups;
         long durationMicros = history.slowestMicros();
         long target = micros(rpo);
@@ -171,18 +161,16 @@ public record RpoCompliance(
         // Start early by 2.5 backup durations plus a tenth of the target, because jobs may have to
         // queue.
         // A new critical client is not hurried: its machine may still be being set up.
-        long due =
-                good.isEmpty() && queries.policy(client).rpo().isPresent()
-                        ? since + micros(FIRST_BACKUP_DELAY)
-                        : since + Math.max(0, target - durationMicros * 5 / 2 - target / 10);
+        long due = good.isEmpty() && queries.policy(client).rpo().isPresent()
+                ? since + micros(FIRST_BACKUP_DELAY)
+                : since + Math.max(0, target - durationMicros * 5 / 2 - target / 10);
         List<JobRecord> failed = history.failedBackups;
         if (!failed.isEmpty()) {
             long pause = micros(INITIAL_RETRY_DELAY) << Math.min(failed.size() - 1, 10);
             long last = failed.stream().mapToLong(JobRecord::endedMicros).max().orElseThrow();
             due = Math.max(due, last + Math.min(pause, Math.min(target, micros(MAX_RETRY_DELAY))));
         }
-        return new RpoCompliance(
-                rpo, since, green, Duration.of(durationMicros, ChronoUnit.MICROS), due, running);
+        return new RpoCompliance(rpo, since, green, Duration.of(durationMicros, ChronoUnit.MICROS), due, running);
     }
 
     private static long micros(Duration duration) {

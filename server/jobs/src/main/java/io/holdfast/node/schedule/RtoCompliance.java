@@ -34,8 +34,7 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
     private static final int MAX_SIZE_RATIO = 10;
 
     /** Caches the measurements until the job list changes. */
-    private static final DerivedValueCache.Key<Map<UUID, Measured>> CACHE_KEY =
-            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<Map<UUID, Measured>> CACHE_KEY = new DerivedValueCache.Key<>();
 
     /**
      * An estimate based on one restore.
@@ -61,9 +60,7 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
         Map<UUID, Measured> measured = measurements(queries);
         Map<UUID, RtoCompliance> times = new HashMap<>();
         targets.forEach((client, target) ->
-                times.put(
-                        client,
-                        new RtoCompliance(target, Optional.ofNullable(measured.get(client)))));
+                times.put(client, new RtoCompliance(target, Optional.ofNullable(measured.get(client)))));
         return Collections.unmodifiableMap(times);
     }
 
@@ -75,17 +72,15 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
     }
 
     private static Map<UUID, Measured> measure(ClusterState state) {
-        Map<UUID, List<JobRecord>> restoresByClient =
-                state.restores().stream()
-                        .filter(restore -> isMeasurement(state, restore))
-                        .collect(Collectors.groupingBy(JobRecord::client));
+        Map<UUID, List<JobRecord>> restoresByClient = state.restores().stream()
+                .filter(restore -> isMeasurement(state, restore))
+                .collect(Collectors.groupingBy(JobRecord::client));
         Map<UUID, Measured> all = new HashMap<>();
-        restoresByClient.forEach((client, restores) ->
-                state.jobsOf(client).stream()
-                        .filter(JobRecord::isGoodBackup)
-                        .findFirst()
-                        .flatMap(newest -> estimate(newest, restores))
-                        .ifPresent(measured -> all.put(client, measured)));
+        restoresByClient.forEach((client, restores) -> state.jobsOf(client).stream()
+                .filter(JobRecord::isGoodBackup)
+                .findFirst()
+                .flatMap(newest -> estimate(newest, restores))
+                .ifPresent(measured -> all.put(client, measured)));
         return Map.copyOf(all);
     }
 
@@ -95,8 +90,7 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
                 && !JobPlanner.isDryRun(restore.job())
                 && JobPlanner.pieceOf(restore.job())
                         .flatMap(piece -> JobPlanner.findBackupJob(state, piece))
-                        .filter(read ->
-                                read.isGoodBackup() && read.client().equals(restore.client()))
+                        .filter(read -> read.isGoodBackup() && read.client().equals(restore.client()))
                         .isPresent();
     }
 
@@ -105,41 +99,35 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
         JobTotals all = backup.totals();
         long dumpBytes = NamedSourcePlanner.dumpBytes(backup);
         if (dumpBytes == 0 || dumpBytes >= all.sourceBytes()) {
-            return extrapolate(
-                    restores.stream(), all.sourceBytes(), dumpBytes == 0 ? all.files() : 0);
+            return extrapolate(restores.stream(), all.sourceBytes(), dumpBytes == 0 ? all.files() : 0);
         }
         Predicate<JobRecord> loadsDump = restore -> NamedSourcePlanner.loadsDump(restore.job());
         Optional<Measured> files =
-                extrapolate(
-                        restores.stream().filter(loadsDump.negate()),
-                        all.sourceBytes() - dumpBytes,
-                        all.files());
-        return extrapolate(restores.stream().filter(loadsDump), dumpBytes, 0)
-                .flatMap(dumps -> files.map(dumps::plus));
+                extrapolate(restores.stream().filter(loadsDump.negate()), all.sourceBytes() - dumpBytes, all.files());
+        return extrapolate(restores.stream().filter(loadsDump), dumpBytes, 0).flatMap(dumps -> files.map(dumps::plus));
     }
 
     private static Optional<Duration> target(StateQueries queries, Client client) {
         try {
-            return client.view().retired() ? Optional.empty() : queries.policy(client).rto();
+            return client.view().retired()
+                    ? Optional.empty()
+                    : queries.policy(client).rto();
         } catch (ApiException e) {
             return Optional.empty(); // its group or policy is gone, which is reported elsewhere
         }
     }
 
     /** Scales the newest large restore by bytes or by file count, whichever ratio is larger, since either can dominate the time. */
-    private static Optional<Measured> extrapolate(
-            Stream<JobRecord> restores, long bytes, long files) {
+    private static Optional<Measured> extrapolate(Stream<JobRecord> restores, long bytes, long files) {
         return restores.filter(restore -> restore.totals().bytesRead() >= bytes / MAX_SIZE_RATIO)
                 .max(Comparator.comparingLong(JobRecord::openedMicros))
                 .map(restore -> {
                     JobTotals wrote = restore.totals();
-                    double times =
-                            Math.max(
-                                    (double) bytes / wrote.bytesRead(),
-                                    wrote.files() == 0 ? 0 : (double) files / wrote.files());
+                    double times = Math.max(
+                            (double) bytes / wrote.bytesRead(),
+                            wrote.files() == 0 ? 0 : (double) files / wrote.files());
                     return new Measured(
-                            Duration.ofMillis(Math.round(restore.workMillis() * times)),
-                            restore.openedMicros());
+                            Duration.ofMillis(Math.round(restore.workMillis() * times)), restore.openedMicros());
                 });
     }
 

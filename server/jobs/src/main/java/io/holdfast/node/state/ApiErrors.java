@@ -20,10 +20,8 @@ public final class ApiErrors {
     }
 
     /** Returns a refusal that names the epoch of the node, and optionally its role. */
-    public static ApiException refusedIn(
-            Epoch epoch, @Nullable String role, String message, String next) {
-        return new ApiException(
-                ApiException.Kind.REFUSED, message, next, epoch.toString(), role, null);
+    public static ApiException refusedIn(Epoch epoch, @Nullable String role, String message, String next) {
+        return new ApiException(ApiException.Kind.REFUSED, message, next, epoch.toString(), role, null);
     }
 
     /** Whether repeating the request with the same operation id may succeed. */

@@ -25,32 +25,27 @@ public final class BackupFactsReader {
                 .markOf(row)
                 .filter(_ -> !UndoCopy.is(row))
                 .ifPresent(mark -> fields.put(BackupMark.FIELD, mark.word()));
-        List<String> unconfirmed =
-                MachinesInService.of(state, row.client()).unconfirmedSources(row);
+        List<String> unconfirmed = MachinesInService.of(state, row.client()).unconfirmedSources(row);
         if (!unconfirmed.isEmpty()) {
             fields.put(BackupFacts.UNCONFIRMED, String.join("\n", unconfirmed));
         }
-        return new BackupFacts(
-                row.dataPiece(), row.type(), row.backupTimeMicros(), stateOf(state, row), fields);
+        return new BackupFacts(row.dataPiece(), row.type(), row.backupTimeMicros(), stateOf(state, row), fields);
     }
 
     /** Whether a job has made a backup that is suspect, bad or unconfirmed. */
     public static boolean hasWarning(ClusterState state, JobRecord job) {
         return isUnconfirmed(state, job)
                 || job.row()
-                        .filter(row ->
-                                !BackupMarks.of(state, row.client())
-                                        .isCleanAt(row.backupTimeMicros()))
+                        .filter(row -> !BackupMarks.of(state, row.client()).isCleanAt(row.backupTimeMicros()))
                         .isPresent();
     }
 
     /** Whether a job has made a backup that is unconfirmed for any source. */
     public static boolean isUnconfirmed(ClusterState state, JobRecord job) {
         return job.row()
-                .filter(row ->
-                        !MachinesInService.of(state, row.client())
-                                .unconfirmedSources(row)
-                                .isEmpty())
+                .filter(row -> !MachinesInService.of(state, row.client())
+                        .unconfirmedSources(row)
+                        .isEmpty())
                 .isPresent();
     }
 

@@ -43,10 +43,9 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
     }
 
     public BackupMarks {
-        entries =
-                entries.stream()
-                        .sorted(Comparator.comparingLong(MarkedBackup::timeMicros))
-                        .toList();
+        entries = entries.stream()
+                .sorted(Comparator.comparingLong(MarkedBackup::timeMicros))
+                .toList();
     }
 
     public static BackupMarks of(ClusterState state, UUID client) {
@@ -63,24 +62,19 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
     private static BackupMarks parse(VersionedResource stored) {
         return new BackupMarks(
                 stored.resource().recordedClient(),
-                stored.resource().info().entrySet().stream().map(MarkedBackup::parse).toList(),
+                stored.resource().info().entrySet().stream()
+                        .map(MarkedBackup::parse)
+                        .toList(),
                 stored.version());
     }
 
     /** Returns the command that stores these marks. It is refused if they have changed since they were read. */
     public StateCommand toCommand() {
         Map<String, String> info =
-                entries.stream()
-                        .collect(
-                                Collectors.toMap(
-                                        entry -> entry.piece().toString(),
-                                        MarkedBackup::serialize));
+                entries.stream().collect(Collectors.toMap(entry -> entry.piece().toString(), MarkedBackup::serialize));
         return new StateCommand.PutResource(
                 StateResources.plain(
-                        StateQueries.idOf("marks " + client),
-                        client.toString(),
-                        Resource.Type.BACKUP_MARKS,
-                        info),
+                        StateQueries.idOf("marks " + client), client.toString(), Resource.Type.BACKUP_MARKS, info),
                 version);
     }
 
@@ -99,11 +93,15 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
 
     /** Whether a backup of this time is neither suspect nor bad. */
     public boolean isCleanAt(long timeMicros) {
-        return inEffectAt(timeMicros).filter(entry -> entry.mark() != BackupMark.GOOD).isEmpty();
+        return inEffectAt(timeMicros)
+                .filter(entry -> entry.mark() != BackupMark.GOOD)
+                .isEmpty();
     }
 
     public boolean isBadAt(long timeMicros) {
-        return inEffectAt(timeMicros).filter(entry -> entry.mark() == BackupMark.BAD).isPresent();
+        return inEffectAt(timeMicros)
+                .filter(entry -> entry.mark() == BackupMark.BAD)
+                .isPresent();
     }
 
     private Optional<MarkedBackup> inEffectAt(long timeMicros) {
@@ -115,10 +113,8 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
     /** Returns the marks that need an operator's attention, oldest first: all suspect ones, and the last mark if it is bad. */
     public List<MarkedBackup> unresolvedBackups() {
         return entries.stream()
-                .filter(entry ->
-                        entry.mark() == BackupMark.SUSPECT
-                                || entry.mark() == BackupMark.BAD
-                                        && entry.equals(entries.getLast()))
+                .filter(entry -> entry.mark() == BackupMark.SUSPECT
+                        || entry.mark() == BackupMark.BAD && entry.equals(entries.getLast()))
                 .toList();
     }
 

@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param failures the error of each server that did not respond
  * @param serverCount how many servers were queried
  */
-public record CatalogResponses<T>(
-        List<T> found, Map<Endpoint, RemoteException> failures, int serverCount) {
+public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> failures, int serverCount) {
     /** A query to the catalog server at an address. */
     @FunctionalInterface
     public interface Query<T> {
@@ -49,11 +48,9 @@ public record CatalogResponses<T>(
     }
 
     /** Every piece that the catalogs of the active site list. */
-    public static CatalogResponses<CatalogPiece> pieces(
-            NodeRpcClients rpcClients, StateQueries queries) {
+    public static CatalogResponses<CatalogPiece> pieces(NodeRpcClients rpcClients, StateQueries queries) {
         return queryAll(
-                activeServers(queries),
-                server -> rpcClients.catalog(server).listAll(CatalogFilter.all()));
+                activeServers(queries), server -> rpcClients.catalog(server).listAll(CatalogFilter.all()));
     }
 
     /**
@@ -65,29 +62,22 @@ public record CatalogResponses<T>(
      */
     public static Iterator<List<CatalogPiece>> piecesInBatches(
             NodeRpcClients rpcClients, StateQueries queries, int batchSize) {
-        CatalogResponses<Long> counts =
-                queryAll(
-                        activeServers(queries),
-                        server -> List.of(rpcClients.catalog(server).status().pieces()));
+        CatalogResponses<Long> counts = queryAll(
+                activeServers(queries),
+                server -> List.of(rpcClients.catalog(server).status().pieces()));
         if (counts.requireAny().stream().mapToLong(Long::longValue).sum() <= batchSize) {
             return List.of(pieces(rpcClients, queries).requireAny()).iterator();
         }
         return inBatches(
                 activeServers(queries),
                 queries.clients().stream().map(StateQueries.Client::id).toList(),
-                client ->
-                        server ->
-                                rpcClients
-                                        .catalog(server)
-                                        .listAll(CatalogFilter.all().withClient(client)),
+                client -> server ->
+                        rpcClients.catalog(server).listAll(CatalogFilter.all().withClient(client)),
                 batchSize);
     }
 
     static <T> Iterator<List<T>> inBatches(
-            List<Endpoint> servers,
-            List<UUID> clients,
-            Function<UUID, Query<T>> query,
-            int batchSize) {
+            List<Endpoint> servers, List<UUID> clients, Function<UUID, Query<T>> query, int batchSize) {
         List<Endpoint> answering = new ArrayList<>(servers);
         Iterator<UUID> left = clients.iterator();
         return new AbstractIterator<>() {
@@ -105,8 +95,7 @@ public record CatalogResponses<T>(
     }
 
     /** Looks up one piece in all catalogs of the active site, even if it has a tombstone. */
-    public static CatalogResponses<CatalogPiece> piece(
-            NodeRpcClients rpcClients, StateQueries queries, UUID piece) {
+    public static CatalogResponses<CatalogPiece> piece(NodeRpcClients rpcClients, StateQueries queries, UUID piece) {
         return queryAll(
                 activeServers(queries),
                 server -> rpcClients.catalog(server).get(piece).stream().toList());
@@ -124,19 +113,15 @@ public record CatalogResponses<T>(
         Site passive = queries.activeSite().peer();
         boolean none = queries.state().hasOneSite() || queries.state().isAbandoned(passive);
         return queryAll(
-                none
-                        ? List.of()
-                        : NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), passive),
+                none ? List.of() : NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), passive),
                 server -> call.execute(rpcClients.catalog(server)));
     }
 
     /** The pieces of one client that the catalogs of the active site list. */
-    public static CatalogResponses<CatalogPiece> pieces(
-            NodeRpcClients rpcClients, StateQueries queries, UUID client) {
+    public static CatalogResponses<CatalogPiece> pieces(NodeRpcClients rpcClients, StateQueries queries, UUID client) {
         return queryAll(
                 activeServers(queries),
-                server ->
-                        rpcClients.catalog(server).listAll(CatalogFilter.all().withClient(client)));
+                server -> rpcClients.catalog(server).listAll(CatalogFilter.all().withClient(client)));
     }
 
     private static List<Endpoint> activeServers(StateQueries queries) {
@@ -152,17 +137,13 @@ public record CatalogResponses<T>(
         if (failures.isEmpty()) {
             return found;
         }
-        boolean stale =
-                failures.values().stream()
-                        .anyMatch(e ->
-                                e instanceof RemoteException.Refused refused
-                                        && refused.isStaleEpoch());
+        boolean stale = failures.values().stream()
+                .anyMatch(e -> e instanceof RemoteException.Refused refused && refused.isStaleEpoch());
         throw new ApiException(
                 stale ? ApiException.Kind.STALE_EPOCH : ApiException.Kind.UNAVAILABLE,
                 failures.entrySet().stream()
-                        .map(s ->
-                                "Catalog %s did not answer: %s"
-                                        .formatted(s.getKey(), s.getValue().getMessage()))
+                        .map(s -> "Catalog %s did not answer: %s"
+                                .formatted(s.getKey(), s.getValue().getMessage()))
                         .collect(Collectors.joining("; ")),
                 "Try again; see: holdfast status");
     }

@@ -24,11 +24,9 @@ import java.util.stream.Collectors;
 /** Looks up the owners of a client, and the jobs that they have requested. Pure. */
 public final class ClientOwnership {
     /** Keys of values that are cached until the underlying resource or resource list changes. */
-    private static final DerivedValueCache.Key<OwnerResource> PARSED_OWNER_KEY =
-            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<OwnerResource> PARSED_OWNER_KEY = new DerivedValueCache.Key<>();
 
-    private static final DerivedValueCache.Key<Boolean> IS_OWNER_KEY =
-            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<Boolean> IS_OWNER_KEY = new DerivedValueCache.Key<>();
     private static final DerivedValueCache.Key<Map<String, List<String>>> OWNERS_BY_PERSON_KEY =
             new DerivedValueCache.Key<>();
     private static final DerivedValueCache.Key<Map<String, List<UUID>>> CLIENTS_BY_OWNER_KEY =
@@ -56,7 +54,8 @@ public final class ClientOwnership {
         Map<String, List<String>> all = new HashMap<>();
         for (VersionedResource one : owners) {
             for (String person : read(one).people()) {
-                all.computeIfAbsent(person, _ -> new ArrayList<>()).add(read(one).name());
+                all.computeIfAbsent(person, _ -> new ArrayList<>())
+                        .add(read(one).name());
             }
         }
         return all;
@@ -66,9 +65,7 @@ public final class ClientOwnership {
     public static List<UUID> clientsOfOwner(ClusterState state, String owner) {
         var clients = state.resources(Resource.Type.CLIENT);
         Function<Resource, String> ownerOf = client -> client.info().getOrDefault("owner", "");
-        var byOwner =
-                Collectors.groupingBy(
-                        ownerOf, Collectors.mapping(Resource::id, Collectors.toList()));
+        var byOwner = Collectors.groupingBy(ownerOf, Collectors.mapping(Resource::id, Collectors.toList()));
         return clients.derived()
                 .get(
                         CLIENTS_BY_OWNER_KEY,
@@ -95,11 +92,10 @@ public final class ClientOwnership {
     /** The account of a person, if it is that of a data owner. */
     public static Optional<Resource> ownerAccount(ClusterState state, String person) {
         return state.resource(Resource.Type.ACCOUNT, person)
-                .filter(account ->
-                        account.derived()
-                                .get(
-                                        IS_OWNER_KEY,
-                                        () -> UserAccount.of(account.resource()).isDataOwner()))
+                .filter(account -> account.derived()
+                        .get(
+                                IS_OWNER_KEY,
+                                () -> UserAccount.of(account.resource()).isDataOwner()))
                 .map(VersionedResource::resource);
     }
 
@@ -138,10 +134,9 @@ public final class ClientOwnership {
     public static UUID jobId(UUID operation, UUID client) {
         long high = operation.getMostSignificantBits();
         long low = operation.getLeastSignificantBits() & ~0xffff_ffffL;
-        int mark =
-                Hashing.sha256()
-                        .hashString(client + " " + new UUID(high, low), StandardCharsets.UTF_8)
-                        .asInt();
+        int mark = Hashing.sha256()
+                .hashString(client + " " + new UUID(high, low), StandardCharsets.UTF_8)
+                .asInt();
         return new UUID(high, low | Integer.toUnsignedLong(mark));
     }
 

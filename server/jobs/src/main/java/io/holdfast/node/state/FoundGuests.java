@@ -59,14 +59,10 @@ public record FoundGuests(
         Optional<VersionedResource> stored =
                 state.resource(Resource.Type.FOUND_GUESTS, client.id().toString());
         Map<String, UUID> ids = new TreeMap<>();
-        stored.map(VersionedResource::resource)
-                .ifPresent(found -> {
-                    found.info()
-                            .forEach((name, word) -> states.put(name, GuestState.valueOf(word)));
-                    found.optional()
-                            .forEach((name, id) ->
-                                    Uuids.parse(id).ifPresent(known -> ids.put(name, known)));
-                });
+        stored.map(VersionedResource::resource).ifPresent(found -> {
+            found.info().forEach((name, word) -> states.put(name, GuestState.valueOf(word)));
+            found.optional().forEach((name, id) -> Uuids.parse(id).ifPresent(known -> ids.put(name, known)));
+        });
         return new FoundGuests(
                 client,
                 pattern,
@@ -77,16 +73,13 @@ public record FoundGuests(
 
     /** The newest backup may be from before the client had a pattern. Others are recovered, from a returned site or a bare store. */
     private static Stream<JobRecord> backupsThatMayBeUnrecorded(ClusterState state, Client client) {
-        List<JobRecord> backups =
-                state.jobsOf(client.id()).stream()
-                        .filter(job -> job.isLiveBackup() && !job.isExpired())
-                        .filter(job ->
-                                job.row()
-                                        .filter(row -> !BackupFacts.of(row).isPartial())
-                                        .isPresent())
-                        .toList();
-        return Stream.concat(
-                backups.stream().limit(1), backups.stream().filter(JobRecord::recovered));
+        List<JobRecord> backups = state.jobsOf(client.id()).stream()
+                .filter(job -> job.isLiveBackup() && !job.isExpired())
+                .filter(job -> job.row()
+                        .filter(row -> !BackupFacts.of(row).isPartial())
+                        .isPresent())
+                .toList();
+        return Stream.concat(backups.stream().limit(1), backups.stream().filter(JobRecord::recovered));
     }
 
     /** Replaces the pattern in some of a client's sources with the guests that are present. */
@@ -142,9 +135,7 @@ public record FoundGuests(
         Map<String, UUID> next = new TreeMap<>(idsByName);
         statesByName
                 .keySet()
-                .forEach(name ->
-                        Uuids.parse(reported.getOrDefault(name, ""))
-                                .ifPresent(id -> next.put(name, id)));
+                .forEach(name -> Uuids.parse(reported.getOrDefault(name, "")).ifPresent(id -> next.put(name, id)));
         return new FoundGuests(client, pattern, statesByName, next, version);
     }
 
@@ -153,8 +144,7 @@ public record FoundGuests(
         return names(GuestState.VANISHED, GuestState.ACKNOWLEDGED).stream()
                 .filter(name -> next.statesByName.get(name) == GuestState.PRESENT)
                 .filter(name ->
-                        !idsByName.containsKey(name)
-                                || !idsByName.get(name).equals(next.idsByName.get(name)))
+                        !idsByName.containsKey(name) || !idsByName.get(name).equals(next.idsByName.get(name)))
                 .toList();
     }
 
@@ -183,10 +173,8 @@ public record FoundGuests(
                         client.id().toString(),
                         Resource.Type.FOUND_GUESTS,
                         Maps.transformValues(statesByName, GuestState::name))
-                .withOptional(
-                        Maps.transformValues(
-                                Maps.filterKeys(idsByName, statesByName.keySet()::contains),
-                                UUID::toString));
+                .withOptional(Maps.transformValues(
+                        Maps.filterKeys(idsByName, statesByName.keySet()::contains), UUID::toString));
     }
 
     /** Names the guests that have vanished, for jobs and the status. */
@@ -195,14 +183,13 @@ public record FoundGuests(
         if (names.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(
-                "%s of client %s vanished: %s%s. The last backup of each is kept"
-                        .formatted(
-                                Counts.of(names.size(), "guest"),
-                                client.name(),
-                                String.join(
-                                        ", ", names.stream().limit(MAX_NAMED_IN_MESSAGE).toList()),
-                                names.size() > MAX_NAMED_IN_MESSAGE ? " and more" : ""));
+        return Optional.of("%s of client %s vanished: %s%s. The last backup of each is kept"
+                .formatted(
+                        Counts.of(names.size(), "guest"),
+                        client.name(),
+                        String.join(
+                                ", ", names.stream().limit(MAX_NAMED_IN_MESSAGE).toList()),
+                        names.size() > MAX_NAMED_IN_MESSAGE ? " and more" : ""));
     }
 
     /** The command that lists the guests, and says how to acknowledge them. */

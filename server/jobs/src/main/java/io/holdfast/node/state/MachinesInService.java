@@ -60,7 +60,8 @@ public record MachinesInService(
         /** Reads {@code FROM[,KNOWN] MACHINE SOURCE}. */
         private static Change parse(String line) {
             String[] words = line.split(" ", 3);
-            List<Long> times = Stream.of(words[0].split(",", 2)).map(Long::valueOf).toList();
+            List<Long> times =
+                    Stream.of(words[0].split(",", 2)).map(Long::valueOf).toList();
             return new Change(times.getFirst(), times.getLast(), Site.valueOf(words[1]), words[2]);
         }
 
@@ -70,7 +71,9 @@ public record MachinesInService(
     }
 
     public MachinesInService {
-        changes = changes.stream().sorted(Comparator.comparingLong(Change::fromMicros)).toList();
+        changes = changes.stream()
+                .sorted(Comparator.comparingLong(Change::fromMicros))
+                .toList();
         replacements = Set.copyOf(replacements);
         replicated = Collections.unmodifiableSet(new TreeSet<>(replicated));
     }
@@ -79,12 +82,7 @@ public record MachinesInService(
         return state.resource(Resource.Type.MACHINES_IN_SERVICE, client.toString())
                 .map(stored -> of(stored.resource(), stored.version()))
                 .orElseGet(() ->
-                        new MachinesInService(
-                                client,
-                                List.of(),
-                                Set.of(),
-                                Set.of(),
-                                StateCommand.MUST_NOT_EXIST));
+                        new MachinesInService(client, List.of(), Set.of(), Set.of(), StateCommand.MUST_NOT_EXIST));
     }
 
     /** Reads the result of {@link #toResource}. */
@@ -113,23 +111,15 @@ public record MachinesInService(
 
     public Resource toResource() {
         Map<String, String> info = new TreeMap<>();
-        info.put(
-                CHANGES_KEY,
-                changes.stream().map(Change::serialize).collect(Collectors.joining("\n")));
+        info.put(CHANGES_KEY, changes.stream().map(Change::serialize).collect(Collectors.joining("\n")));
         info.put(REPLICATED_KEY, String.join("\n", replicated));
         if (!replacements.isEmpty()) {
             info.put(
                     REPLACEMENTS_KEY,
-                    replacements.stream()
-                            .map(Change::serialize)
-                            .sorted()
-                            .collect(Collectors.joining("\n")));
+                    replacements.stream().map(Change::serialize).sorted().collect(Collectors.joining("\n")));
         }
         return StateResources.plain(
-                StateQueries.idOf("machines " + client),
-                client.toString(),
-                Resource.Type.MACHINES_IN_SERVICE,
-                info);
+                StateQueries.idOf("machines " + client), client.toString(), Resource.Type.MACHINES_IN_SERVICE, info);
     }
 
     /** The site whose machine had last entered service for a source at a time. */
@@ -170,14 +160,11 @@ public record MachinesInService(
     public List<String> unconfirmedSources(List<String> sources, Site machine, long micros) {
         return sources.stream()
                 .filter(source -> !SourcePattern.isPattern(source)) // only its guests have data
-                .flatMap(source ->
-                        !isInService(source, machine, micros)
-                                ? Stream.of(source)
-                                : Stream.concat(changes.stream(), replacements.stream())
-                                        .map(Change::source)
-                                        .filter(part ->
-                                                isIn(part, source)
-                                                        && !isInService(part, machine, micros)))
+                .flatMap(source -> !isInService(source, machine, micros)
+                        ? Stream.of(source)
+                        : Stream.concat(changes.stream(), replacements.stream())
+                                .map(Change::source)
+                                .filter(part -> isIn(part, source) && !isInService(part, machine, micros)))
                 .distinct()
                 .toList();
     }
@@ -193,8 +180,7 @@ public record MachinesInService(
     public List<String> unconfirmedSources(CatalogRecord backup) {
         BackupFacts facts = BackupFacts.of(backup);
         return backup.optional().containsKey(BackupFacts.MACHINE) && !facts.isUndoCopy()
-                ? unconfirmedSources(
-                        facts.sources(), facts.machine().orElseThrow(), facts.timeMicros())
+                ? unconfirmedSources(facts.sources(), facts.machine().orElseThrow(), facts.timeMicros())
                 : List.of();
     }
 
@@ -209,16 +195,11 @@ public record MachinesInService(
      * @param knownMicros gives {@link Change#knownMicros} for a source
      */
     public MachinesInService withMachineInService(
-            List<String> sources,
-            Site machine,
-            long fromMicros,
-            ToLongFunction<String> knownMicros) {
+            List<String> sources, Site machine, long fromMicros, ToLongFunction<String> knownMicros) {
         List<Change> next = new ArrayList<>(changes);
-        next.removeIf(change ->
-                change.fromMicros() >= fromMicros
-                        && sources.stream().anyMatch(source -> isIn(change.source(), source)));
-        MachinesInService kept =
-                new MachinesInService(client, next, replacements, replicated, version);
+        next.removeIf(change -> change.fromMicros() >= fromMicros
+                && sources.stream().anyMatch(source -> isIn(change.source(), source)));
+        MachinesInService kept = new MachinesInService(client, next, replacements, replicated, version);
         for (String source : kept.unconfirmedSources(sources, machine, fromMicros)) {
             String server = serverOf(source);
             next.add(new Change(fromMicros, knownMicros.applyAsLong(server), machine, server));
@@ -243,24 +224,17 @@ public record MachinesInService(
      * @param knownMicros gives {@link Change#knownMicros} for a source
      */
     public MachinesInService withMachineOutOfService(
-            List<String> sources,
-            Site machine,
-            long fromMicros,
-            ToLongFunction<String> knownMicros) {
+            List<String> sources, Site machine, long fromMicros, ToLongFunction<String> knownMicros) {
         MachinesInService next = this;
         for (String source : sources) {
-            long before =
-                    isInService(source, machine, Long.MAX_VALUE)
-                            ? lastChange(source, Long.MAX_VALUE)
-                                    .map(change -> change.fromMicros() - 1)
-                                    .orElse(0L)
-                            : Long.MAX_VALUE;
-            next =
-                    machineAt(source, before) == machine && !isInService(source, machine, before)
-                            ? next.withReplacement(
-                                    new Change(fromMicros, fromMicros, machine, serverOf(source)))
-                            : next.withMachineInService(
-                                    List.of(source), machine.peer(), fromMicros, knownMicros);
+            long before = isInService(source, machine, Long.MAX_VALUE)
+                    ? lastChange(source, Long.MAX_VALUE)
+                            .map(change -> change.fromMicros() - 1)
+                            .orElse(0L)
+                    : Long.MAX_VALUE;
+            next = machineAt(source, before) == machine && !isInService(source, machine, before)
+                    ? next.withReplacement(new Change(fromMicros, fromMicros, machine, serverOf(source)))
+                    : next.withMachineInService(List.of(source), machine.peer(), fromMicros, knownMicros);
         }
         return next;
     }

@@ -65,18 +65,16 @@ public final class MasterBackupRecordFile implements AutoCloseable {
      * @param cluster the cluster named in this node's certificate
      * @throws IOException if the file is missing, damaged, or not signed by this cluster
      */
-    public static MasterBackupRecordFile open(Path file, Path identityDir, UUID cluster)
-            throws IOException {
+    public static MasterBackupRecordFile open(Path file, Path identityDir, UUID cluster) throws IOException {
         return open(file, identityDir, cluster, DEFAULT_RETRY_DELAY);
     }
 
     /** Like {@link #open(Path, Path, UUID)}, with a custom delay between write attempts. */
-    public static MasterBackupRecordFile open(
-            Path file, Path identityDir, UUID cluster, Duration retryDelay) throws IOException {
+    public static MasterBackupRecordFile open(Path file, Path identityDir, UUID cluster, Duration retryDelay)
+            throws IOException {
         if (!Files.isRegularFile(file)) {
-            throw new IOException(
-                    "There is no MBR at %s. Copy it from another node, or name the right file with --mbr"
-                            .formatted(file));
+            throw new IOException("There is no MBR at %s. Copy it from another node, or name the right file with --mbr"
+                    .formatted(file));
         }
         try {
             String text = TextFiles.decode(InputFiles.read(file));
@@ -86,18 +84,10 @@ public final class MasterBackupRecordFile implements AutoCloseable {
                         "The MBR %s is of cluster %s (%s), this node's certificate of cluster %s. Copy the file from another node of the same cluster"
                                 .formatted(file, claimed.name(), claimed.cluster(), cluster));
             }
-            Mbr mbr =
-                    MbrFormat.parse(
-                            text,
-                            ClusterFolderLayout.readEdOrEcPublicKey(
-                                    identityDir.resolve("cluster-pub.pem")));
-            MasterBackupRecordFile opened =
-                    new MasterBackupRecordFile(
-                            file,
-                            identityDir,
-                            ClusterFolderLayout.readClusterKey(identityDir),
-                            retryDelay,
-                            mbr);
+            Mbr mbr = MbrFormat.parse(
+                    text, ClusterFolderLayout.readEdOrEcPublicKey(identityDir.resolve("cluster-pub.pem")));
+            MasterBackupRecordFile opened = new MasterBackupRecordFile(
+                    file, identityDir, ClusterFolderLayout.readClusterKey(identityDir), retryDelay, mbr);
             opened.initRecoveryKeys(MbrRecoveryKeys.fromMbrText(text));
             return opened;
         } catch (FormatException e) {
@@ -118,11 +108,7 @@ public final class MasterBackupRecordFile implements AutoCloseable {
         try {
             refreshRecoveryKeys(home);
         } catch (IOException | FormatException e) {
-            LOG.error(
-                    "The MBR {} could not be updated with the issuer's keys from {}: {}",
-                    file,
-                    home,
-                    e.toString());
+            LOG.error("The MBR {} could not be updated with the issuer's keys from {}: {}", file, home, e.toString());
         }
     }
 
@@ -131,14 +117,8 @@ public final class MasterBackupRecordFile implements AutoCloseable {
         EscrowedFiles issuer = EscrowedFiles.readMemberCa(home);
         if (recoveryKeys.filter(own -> own.issuer().equals(issuer)).isEmpty()) {
             KeyPair pair =
-                    new KeyPair(
-                            ClusterFolderLayout.readPublicKey(
-                                    identityDir.resolve("cluster-pub.pem")),
-                            signingKey);
-            recoveryKeys =
-                    Optional.of(
-                            MbrRecoveryKeys.of(
-                                    issuer, current.cluster(), pair, new SecureRandom()));
+                    new KeyPair(ClusterFolderLayout.readPublicKey(identityDir.resolve("cluster-pub.pem")), signingKey);
+            recoveryKeys = Optional.of(MbrRecoveryKeys.of(issuer, current.cluster(), pair, new SecureRandom()));
             keysChanged = true;
             update(current, current.epoch());
         }
@@ -163,10 +143,7 @@ public final class MasterBackupRecordFile implements AutoCloseable {
     public synchronized void update(Mbr next, Epoch promise) {
         if (next.isOlderThan(current)
                 && !TopologyChangeSteps.isMbrFileSuperseded(
-                        current.epoch(),
-                        next.epoch(),
-                        next.revision() > current.revision(),
-                        promise)) {
+                        current.epoch(), next.epoch(), next.revision() > current.revision(), promise)) {
             return;
         }
         current = next;
@@ -184,12 +161,11 @@ public final class MasterBackupRecordFile implements AutoCloseable {
         if (isWritten()) {
             return true;
         }
-        String keysLine = recoveryKeys.map(own -> MbrFormat.keysLine(own.toJson())).orElse("");
+        String keysLine =
+                recoveryKeys.map(own -> MbrFormat.keysLine(own.toJson())).orElse("");
         try {
             DurableFile.writePrivate(
-                    file,
-                    (MbrFormat.print(current, signingKey) + keysLine)
-                            .getBytes(StandardCharsets.UTF_8));
+                    file, (MbrFormat.print(current, signingKey) + keysLine).getBytes(StandardCharsets.UTF_8));
             keysChanged = false;
         } catch (IOException e) {
             LOG.error(

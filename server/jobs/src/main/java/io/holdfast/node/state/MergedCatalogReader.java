@@ -48,23 +48,18 @@ public record MergedCatalogReader(NodeRpcClients rpcClients, StateQueries querie
         return withoutUndoCopies(
                         filter,
                         limit,
-                        rows ->
-                                new Rows(
-                                        newest(rows(queryNewest(filter, rows).requireAll()), rows),
-                                        List.of()))
+                        rows -> new Rows(newest(rows(queryNewest(filter, rows).requireAll()), rows), List.of()))
                 .rows();
     }
 
     /** Undo copies are no backups of their client, so only a list of all backups has them. A full page stays full. */
-    private static Rows withoutUndoCopies(
-            CatalogFilter filter, int limit, IntFunction<Rows> newest) {
+    private static Rows withoutUndoCopies(CatalogFilter filter, int limit, IntFunction<Rows> newest) {
         for (int asked = limit; ; asked = Ints.saturatedCast(2L * asked)) {
             Rows all = newest.apply(asked);
-            List<CatalogRow> rows =
-                    all.rows().stream()
-                            .filter(row -> filter.client().isEmpty() || !UndoCopy.is(row.record()))
-                            .limit(limit)
-                            .toList();
+            List<CatalogRow> rows = all.rows().stream()
+                    .filter(row -> filter.client().isEmpty() || !UndoCopy.is(row.record()))
+                    .limit(limit)
+                    .toList();
             if (rows.size() == limit || all.rows().size() < asked) {
                 return new Rows(rows, all.unreachable());
             }
@@ -89,8 +84,7 @@ public record MergedCatalogReader(NodeRpcClients rpcClients, StateQueries querie
             RemoteException error = responses.failures().get(at);
             if (error != null) {
                 CatalogFilter own = filter.withOrigin(catalog.name());
-                Optional<List<CatalogPiece>> there =
-                        queryOtherSite(catalog, other -> other.listNewest(own, limit));
+                Optional<List<CatalogPiece>> there = queryOtherSite(catalog, other -> other.listNewest(own, limit));
                 there.ifPresent(pieces -> rows.addAll(rows(pieces)));
                 rowsFromClusterState(own).forEach(rows::add);
                 silent.add(describeUnreachable(catalog.name(), at, error, there.isPresent()));
@@ -123,18 +117,15 @@ public record MergedCatalogReader(NodeRpcClients rpcClients, StateQueries querie
             return List.of();
         }
         long last = previous.getLast().record().backupTimeMicros();
-        int repeated =
-                (int)
-                        previous.stream()
-                                .filter(row -> row.record().backupTimeMicros() == last)
-                                .count();
+        int repeated = (int) previous.stream()
+                .filter(row -> row.record().backupTimeMicros() == last)
+                .count();
         List<CatalogRow> next = page(client, last + 1, repeated + PAGE_ROWS);
         return previous.containsAll(next) ? List.of() : next;
     }
 
     private List<CatalogRow> page(UUID client, long beforeMicros, int rows) {
-        CatalogFilter filter =
-                CatalogFilter.all().withClient(client).between(Long.MIN_VALUE, beforeMicros);
+        CatalogFilter filter = CatalogFilter.all().withClient(client).between(Long.MIN_VALUE, beforeMicros);
         Rows known = newestAvailable(filter, rows);
         return known.unreachable().stream().allMatch(catalog -> catalog.standIn() != null)
                 ? known.rows()
@@ -143,7 +134,10 @@ public record MergedCatalogReader(NodeRpcClients rpcClients, StateQueries querie
 
     /** Finds an unexpired piece's row in the cluster state or at the other site, for when its catalog is unreachable. */
     Optional<CatalogRow> fallbackRow(UUID piece) {
-        if (queries.state().expiry(piece).filter(ExpiredPiece::isExpiredEverywhere).isPresent()) {
+        if (queries.state()
+                .expiry(piece)
+                .filter(ExpiredPiece::isExpiredEverywhere)
+                .isPresent()) {
             return Optional.empty();
         }
         return rowsFromClusterState(CatalogFilter.all())
@@ -153,7 +147,8 @@ public record MergedCatalogReader(NodeRpcClients rpcClients, StateQueries querie
     }
 
     private Optional<CatalogRow> rowAtOtherSite(UUID piece) {
-        CatalogResponses.Call<CatalogPiece> get = other -> other.get(piece).stream().toList();
+        CatalogResponses.Call<CatalogPiece> get =
+                other -> other.get(piece).stream().toList();
         return queries.catalogs().stream()
                 .flatMap(catalog -> queryOtherSite(catalog, get).stream())
                 .flatMap(List::stream)
@@ -184,21 +179,16 @@ public record MergedCatalogReader(NodeRpcClients rpcClients, StateQueries querie
         return job.isBackup()
                 && (job.state() == JobState.OPEN || job.awaitsSuccessor())
                 && job.job().pairs().stream()
-                        .anyMatch(pair ->
-                                pair.output().param("catalog").equals(Optional.of(catalog.name())));
+                        .anyMatch(pair -> pair.output().param("catalog").equals(Optional.of(catalog.name())));
     }
 
-    private List<CatalogPiece> queryBothSites(
-            CatalogResource catalog, CatalogResponses.Call<CatalogPiece> query) {
-        CatalogResponses<CatalogPiece> responses =
-                queryBriefly(
-                        Stream.of(site, site.peer())
-                                .flatMap(at -> queries.addressAt(catalog.address(), at).stream())
-                                .toList(),
-                        query);
-        return queries.state().jobHistoryStart().isPresent()
-                ? responses.requireAny()
-                : responses.found();
+    private List<CatalogPiece> queryBothSites(CatalogResource catalog, CatalogResponses.Call<CatalogPiece> query) {
+        CatalogResponses<CatalogPiece> responses = queryBriefly(
+                Stream.of(site, site.peer())
+                        .flatMap(at -> queries.addressAt(catalog.address(), at).stream())
+                        .toList(),
+                query);
+        return queries.state().jobHistoryStart().isPresent() ? responses.requireAny() : responses.found();
     }
 
     private CatalogResponses<CatalogPiece> queryBriefly(
@@ -217,9 +207,7 @@ public record MergedCatalogReader(NodeRpcClients rpcClients, StateQueries querie
     private Optional<List<CatalogPiece>> queryOtherSite(
             CatalogResource catalog, CatalogResponses.Call<CatalogPiece> query) {
         Optional<Endpoint> there =
-                site == Site.WITNESS
-                        ? Optional.empty()
-                        : queries.addressAt(catalog.address(), site.peer());
+                site == Site.WITNESS ? Optional.empty() : queries.addressAt(catalog.address(), site.peer());
         return there.map(at -> queryBriefly(List.of(at), query))
                 .filter(responses -> responses.failures().isEmpty())
                 .map(CatalogResponses::found);
@@ -227,17 +215,10 @@ public record MergedCatalogReader(NodeRpcClients rpcClients, StateQueries querie
 
     /** The rows of the jobs that the cluster state still has. */
     public Stream<CatalogRow> rowsFromClusterState(CatalogFilter filter) {
-        return filter
-                .client()
-                .map(queries.state()::jobsOf)
-                .orElseGet(queries.state()::jobs)
-                .stream()
-                .filter(job ->
-                        job.row().isPresent()
-                                && job.pieceHeader().isPresent()
-                                && job.expiredMicros() == 0)
-                .map(job ->
-                        new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow()))
+        return filter.client().map(queries.state()::jobsOf).orElseGet(queries.state()::jobs).stream()
+                .filter(job -> job.row().isPresent() && job.pieceHeader().isPresent() && job.expiredMicros() == 0)
+                .map(job -> new CatalogRow(
+                        job.row().orElseThrow(), job.pieceHeader().orElseThrow()))
                 .filter(row -> filter.matches(row.record()));
     }
 
@@ -266,11 +247,10 @@ public record MergedCatalogReader(NodeRpcClients rpcClients, StateQueries querie
         Set<UUID> seen = new HashSet<>();
         return rows.stream()
                 .filter(row -> seen.add(row.piece()))
-                .sorted(
-                        Comparator.comparingLong(
-                                        (CatalogRow row) -> row.record().backupTimeMicros())
-                                .thenComparing(CatalogRow::piece)
-                                .reversed())
+                .sorted(Comparator.comparingLong(
+                                (CatalogRow row) -> row.record().backupTimeMicros())
+                        .thenComparing(CatalogRow::piece)
+                        .reversed())
                 .limit(limit)
                 .toList();
     }

@@ -39,16 +39,14 @@ public final class MixedVersionGuard {
     }
 
     private void requireRelease(Release needed, String subject) {
-        new TreeMap<>(versions.get())
-                .forEach((node, version) -> {
-                    Optional<Release> runs =
-                            Release.parse(version).filter(r -> r.compareTo(needed) < 0);
-                    if (runs.isPresent()) {
-                        throw ApiException.refused(
-                                "Refused %s: it needs %s on every node, and node %s runs %s"
-                                        .formatted(subject, needed, node, runs.get()),
-                                "Finish the upgrade first: holdfast upgrade --check");
-                    }
-                });
+        new TreeMap<>(versions.get()).forEach((node, version) -> {
+            Optional<Release> runs = Release.parse(version).filter(r -> r.compareTo(needed) < 0);
+            if (runs.isPresent()) {
+                throw ApiException.refused(
+                        "Refused %s: it needs %s on every node, and node %s runs %s"
+                                .formatted(subject, needed, node, runs.get()),
+                        "Finish the upgrade first: holdfast upgrade --check");
+            }
+        });
     }
 }

@@ -45,8 +45,7 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
     private record Seen(Resource domainKey, Epoch epoch) {}
 
     /** @param lineage this node's current lineage */
-    public NodeKeyringFiles(
-            NodeConfig config, MasterBackupRecordFile mbrFile, Supplier<UUID> lineage) {
+    public NodeKeyringFiles(NodeConfig config, MasterBackupRecordFile mbrFile, Supplier<UUID> lineage) {
         this.config = config;
         this.folder = new KeyringFolder(config.identity().resolveSibling(""));
         this.mbrFile = mbrFile;
@@ -62,10 +61,9 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
 
     /** Brings the files up to date with this state. */
     public synchronized void synchronize(ClusterState state) {
-        Optional<Seen> now =
-                state.resource(Resource.Type.DOMAIN_KEY, ClusterFolderCreator.DEFAULT_DOMAIN_KEY)
-                        .map(VersionedResource::resource)
-                        .map(holder -> new Seen(holder, state.epoch()));
+        Optional<Seen> now = state.resource(Resource.Type.DOMAIN_KEY, ClusterFolderCreator.DEFAULT_DOMAIN_KEY)
+                .map(VersionedResource::resource)
+                .map(holder -> new Seen(holder, state.epoch()));
         if (now.isEmpty() || now.get().equals(lastApplied)) {
             return;
         }
@@ -80,10 +78,7 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
             isFailing = false;
         } catch (IOException | FormatException e) {
             if (!isFailing) {
-                LOG.error(
-                        "The changed passphrases are not saved in {}: {}",
-                        folder.home(),
-                        e.toString());
+                LOG.error("The changed passphrases are not saved in {}: {}", folder.home(), e.toString());
             }
             isFailing = true;
         }
@@ -102,17 +97,13 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
         Optional<Keyring> expected = Optional.of(keyring);
         try {
             if ((folder.hasMemberCa() && !folder.keyring().equals(expected))
-                    || !matchesKeyring(
-                            TextFiles.decode(Files.readAllBytes(config.mbr())), keyring)) {
+                    || !matchesKeyring(TextFiles.decode(Files.readAllBytes(config.mbr())), keyring)) {
                 return false;
             }
             if (config.hasRole(NodeConfig.STORAGE_ROLE)) {
-                for (Path copy :
-                        StoreKeysFile.copyPaths(new NodeStoreBinding(config).storeFolder())) {
+                for (Path copy : StoreKeysFile.copyPaths(new NodeStoreBinding(config).storeFolder())) {
                     if (StoreKeysFile.readCopy(copy, _ -> {})
-                            .filter(keys ->
-                                    keys.keyring().equals(expected)
-                                            && matchesKeyring(keys.mbr(), keyring))
+                            .filter(keys -> keys.keyring().equals(expected) && matchesKeyring(keys.mbr(), keyring))
                             .isEmpty()) {
                         return false;
                     }

@@ -103,10 +103,9 @@ public final class NodeRpcClients implements AutoCloseable {
                 body.setCluster(WireCodec.bytes(tls.identity().cluster()))
                         .setEpoch(epoch.get().encoded())
                         .setStorage(nodeAt(mbr.get(), storage))
-                        .setPool(
-                                PoolQueries.poolMap(clusterState.get(), storage)
-                                        .map(PoolMap::print)
-                                        .orElse(""))
+                        .setPool(PoolQueries.poolMap(clusterState.get(), storage)
+                                .map(PoolMap::print)
+                                .orElse(""))
                         .setEndMicros(JobTickets.expiryMicros(clock))
                         .build(),
                 tls);
@@ -123,30 +122,19 @@ public final class NodeRpcClients implements AutoCloseable {
 
     /** The media agent of a client at an endpoint, without a deadline: for a job's stream. */
     public MediaAgentGrpc.MediaAgentBlockingStub agent(Endpoint endpoint, UUID client) {
-        return MediaAgentGrpc.newBlockingStub(
-                        channels.channel(
-                                endpoint,
-                                PeerIdentity.AGENT_ROLE,
-                                client.toString(),
-                                expectedAgent(endpoint, client)))
+        return MediaAgentGrpc.newBlockingStub(channels.channel(
+                        endpoint, PeerIdentity.AGENT_ROLE, client.toString(), expectedAgent(endpoint, client)))
                 .withMaxInboundMessageSize(MAX_AGENT_MESSAGE_BYTES);
     }
 
-    public MediaAgentGrpc.MediaAgentBlockingStub agent(
-            Endpoint endpoint, UUID client, Duration deadline) {
-        return agent(endpoint, client)
-                .withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS);
+    public MediaAgentGrpc.MediaAgentBlockingStub agent(Endpoint endpoint, UUID client, Duration deadline) {
+        return agent(endpoint, client).withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Opens an uncached channel to a client's agent. The caller must shut it down. */
     public ManagedChannel newAgentChannel(Endpoint endpoint, UUID client) {
         return GrpcTls.channel(
-                endpoint,
-                tls,
-                PeerIdentity.AGENT_ROLE,
-                client.toString(),
-                expectedAgent(endpoint, client),
-                alarms);
+                endpoint, tls, PeerIdentity.AGENT_ROLE, client.toString(), expectedAgent(endpoint, client), alarms);
     }
 
     /** Whether anything accepts a TCP connection at an agent's address. */
@@ -175,13 +163,10 @@ public final class NodeRpcClients implements AutoCloseable {
     public boolean isAgentReachable(Endpoint endpoint, UUID client, Site site, Duration deadline) {
         // The enrolled key is enough: an agent that missed a change of CA is renewed before its
         // job.
-        Optional<AgentPublicKey> enrolled =
-                clusterState
-                        .get()
-                        .resource(client)
-                        .flatMap(stored ->
-                                AgentPublicKey.findUnrevoked(
-                                        stored.resource(), site, tls.revocations()));
+        Optional<AgentPublicKey> enrolled = clusterState
+                .get()
+                .resource(client)
+                .flatMap(stored -> AgentPublicKey.findUnrevoked(stored.resource(), site, tls.revocations()));
         return (enrolled.isPresent()
                         && isAgentReachable(
                                 GrpcTls.channel(endpoint, tls, enrolled.get().key()), deadline))
@@ -198,11 +183,10 @@ public final class NodeRpcClients implements AutoCloseable {
 
     private boolean isAgentReachable(ManagedChannel channel, Duration deadline) {
         try {
-            var _ =
-                    MediaAgentGrpc.newBlockingStub(channel)
-                            .withMaxInboundMessageSize(MAX_AGENT_MESSAGE_BYTES)
-                            .withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS)
-                            .describe(DescribeRequest.newBuilder().setContext(context()).build());
+            var _ = MediaAgentGrpc.newBlockingStub(channel)
+                    .withMaxInboundMessageSize(MAX_AGENT_MESSAGE_BYTES)
+                    .withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS)
+                    .describe(DescribeRequest.newBuilder().setContext(context()).build());
             return true;
         } catch (StatusRuntimeException e) {
             return false;
@@ -218,7 +202,8 @@ public final class NodeRpcClients implements AutoCloseable {
     private Optional<ExpectedAgent> expectedAgent(Endpoint endpoint, UUID client) {
         ClusterState state = clusterState.get();
         return StateResources.find(state, Resource.Type.CLIENT, client)
-                .flatMap(resource -> expectedAgent(resource, endpoint, state.epoch().site()));
+                .flatMap(resource ->
+                        expectedAgent(resource, endpoint, state.epoch().site()));
     }
 
     static Optional<ExpectedAgent> expectedAgent(Resource client, Endpoint endpoint, Site active) {
@@ -227,11 +212,10 @@ public final class NodeRpcClients implements AutoCloseable {
         boolean dr = view.drAddress().equals(Optional.of(endpoint));
         Site meant = local == dr ? active : local ? Site.LOCAL : Site.DR;
         return AgentPublicKey.of(client, meant)
-                .map(own ->
-                        new ExpectedAgent(
-                                own.key(),
-                                own.since().minus(CertificateAuthority.BACKDATE),
-                                AgentPublicKey.of(client, meant.peer()).map(AgentPublicKey::key)));
+                .map(own -> new ExpectedAgent(
+                        own.key(),
+                        own.since().minus(CertificateAuthority.BACKDATE),
+                        AgentPublicKey.of(client, meant.peer()).map(AgentPublicKey::key)));
     }
 
     /** Drops the channels to an endpoint that have failed to connect, and would repeat that failure to the next caller. */
@@ -252,13 +236,11 @@ public final class NodeRpcClients implements AutoCloseable {
     }
 
     /** Finds a piece at a storage address, including on members that are leaving its pool and still hold the piece. */
-    public Optional<StoredPiece> findPiece(Endpoint endpoint, ChunkId header)
-            throws RemoteException {
+    public Optional<StoredPiece> findPiece(Endpoint endpoint, ChunkId header) throws RemoteException {
         Optional<StoredPiece> found = storage(endpoint).findPiece(header);
-        for (PoolMap.Member leaver :
-                PoolQueries.poolAt(clusterState.get(), endpoint)
-                        .map(PoolResource::leaving)
-                        .orElse(List.of())) {
+        for (PoolMap.Member leaver : PoolQueries.poolAt(clusterState.get(), endpoint)
+                .map(PoolResource::leaving)
+                .orElse(List.of())) {
             found = found.isPresent() ? found : store(leaver.endpoint()).findPiece(header);
         }
         return found;
@@ -271,20 +253,16 @@ public final class NodeRpcClients implements AutoCloseable {
     /** Returns a client for the single store at an address, ignoring any pool. */
     public StorageClient store(Endpoint endpoint) {
         return new StorageClient(
-                channel(endpoint, PeerIdentity.STORAGE_ROLE),
-                this::context,
-                StorageClient.Options.DEFAULT);
+                channel(endpoint, PeerIdentity.STORAGE_ROLE), this::context, StorageClient.Options.DEFAULT);
     }
 
     /** Returns a client for one task on these pool members. It does nothing if the stores belong to no pool. */
     public PoolTaskClient poolTask(Collection<Endpoint> stores) {
-        List<PoolMap.Member> members =
-                PoolQueries.withGrid(PoolQueries.all(clusterState.get())).stream()
-                        .flatMap(pool -> pool.members().stream())
-                        .filter(member -> stores.contains(member.endpoint()))
-                        .toList();
-        return new PoolTaskClient(
-                members, at -> channel(at, PeerIdentity.STORAGE_ROLE), this::context);
+        List<PoolMap.Member> members = PoolQueries.withGrid(PoolQueries.all(clusterState.get())).stream()
+                .flatMap(pool -> pool.members().stream())
+                .filter(member -> stores.contains(member.endpoint()))
+                .toList();
+        return new PoolTaskClient(members, at -> channel(at, PeerIdentity.STORAGE_ROLE), this::context);
     }
 
     public GcClient gcClient(Endpoint endpoint) {
@@ -296,26 +274,20 @@ public final class NodeRpcClients implements AutoCloseable {
     }
 
     public CatalogClient catalog(Endpoint endpoint, Duration deadline) {
-        return new CatalogClient(
-                channel(endpoint, PeerIdentity.NODE_ROLE), this::context, deadline);
+        return new CatalogClient(channel(endpoint, PeerIdentity.NODE_ROLE), this::context, deadline);
     }
 
     /** Returns a client for the catalog that first recorded this backup, using its address at the active site. */
     public CatalogClient catalogOf(StateQueries queries, CatalogRecord row) {
-        return catalog(
-                catalogAddressAt(
-                        queries, catalogNamed(queries, row.originCatalog()), queries.activeSite()));
+        return catalog(catalogAddressAt(queries, catalogNamed(queries, row.originCatalog()), queries.activeSite()));
     }
 
-    public static Endpoint catalogAddressAt(
-            StateQueries queries, CatalogResource catalog, Site site) {
+    public static Endpoint catalogAddressAt(StateQueries queries, CatalogResource catalog, Site site) {
         return queries.addressAt(catalog.address(), site)
-                .orElseThrow(() ->
-                        ApiException.refused(
-                                "Catalog %s at %s has no mapping to site %s"
-                                        .formatted(catalog.name(), catalog.address(), site.word()),
-                                "Add one with: holdfast replication add %s HOST:PORT"
-                                        .formatted(catalog.address())));
+                .orElseThrow(() -> ApiException.refused(
+                        "Catalog %s at %s has no mapping to site %s"
+                                .formatted(catalog.name(), catalog.address(), site.word()),
+                        "Add one with: holdfast replication add %s HOST:PORT".formatted(catalog.address())));
     }
 
     /** Every catalog service of a site; at DR several local catalogs may be one. */
@@ -330,9 +302,8 @@ public final class NodeRpcClients implements AutoCloseable {
         return queries.catalogs().stream()
                 .filter(c -> c.name().equals(name))
                 .findFirst()
-                .orElseThrow(() ->
-                        ApiException.refused(
-                                "There is no catalog '" + name + "'", "Create its resource again"));
+                .orElseThrow(
+                        () -> ApiException.refused("There is no catalog '" + name + "'", "Create its resource again"));
     }
 
     /**
@@ -359,7 +330,10 @@ public final class NodeRpcClients implements AutoCloseable {
 
     /** Maps local endpoints to their distinct addresses at a site, skipping unmapped ones. */
     public static List<Endpoint> resolveAll(StateQueries queries, List<Endpoint> local, Site site) {
-        return local.stream().flatMap(e -> queries.addressAt(e, site).stream()).distinct().toList();
+        return local.stream()
+                .flatMap(e -> queries.addressAt(e, site).stream())
+                .distinct()
+                .toList();
     }
 
     @Override

@@ -25,32 +25,23 @@ public final class OwnerJobLimits {
      * @param others the client's jobs
      * @param kind {@code backup} or {@code restore}
      */
-    public static Optional<ApiException> refusal(
-            String client, List<JobRecord> others, String kind, Instant now) {
+    public static Optional<ApiException> refusal(String client, List<JobRecord> others, String kind, Instant now) {
         if (others.stream()
                 .anyMatch(job -> job.state() == JobState.OPEN && job.kind().equals(kind))) {
             return Optional.of(
-                    ApiException.refused(
-                            "A " + kind + " of " + client + " is running",
-                            "Wait until it has ended"));
+                    ApiException.refused("A " + kind + " of " + client + " is running", "Wait until it has ended"));
         }
         long since = Micros.of(now.minus(Duration.ofDays(1)));
-        List<JobRecord> today =
-                others.stream()
-                        .filter(job ->
-                                job.openedMicros() > since && ClientOwnership.isOwnerJob(job))
-                        .toList();
+        List<JobRecord> today = others.stream()
+                .filter(job -> job.openedMicros() > since && ClientOwnership.isOwnerJob(job))
+                .toList();
         if (kind.equals("backup")
-                && today.stream().filter(job -> job.row().isPresent()).count()
-                        >= MAX_BACKUPS_PER_DAY) {
+                && today.stream().filter(job -> job.row().isPresent()).count() >= MAX_BACKUPS_PER_DAY) {
             return exceeded(
-                    "%s was backed up %s times by its owners within a day"
-                            .formatted(client, MAX_BACKUPS_PER_DAY));
+                    "%s was backed up %s times by its owners within a day".formatted(client, MAX_BACKUPS_PER_DAY));
         }
         return today.size() >= MAX_JOBS_PER_DAY
-                ? exceeded(
-                        "The owners of %s have started %s jobs within a day"
-                                .formatted(client, MAX_JOBS_PER_DAY))
+                ? exceeded("The owners of %s have started %s jobs within a day".formatted(client, MAX_JOBS_PER_DAY))
                 : Optional.empty();
     }
 

@@ -57,8 +57,7 @@ public final class OwnerPortalData {
     public record NotifiedUpTo(long untilMicros, String problem) {}
 
     private static Resource note(String name, Map<String, String> info) {
-        return StateResources.plain(
-                StateQueries.idOf("owner note " + name), name, Resource.Type.OWNER_NOTE, info);
+        return StateResources.plain(StateQueries.idOf("owner note " + name), name, Resource.Type.OWNER_NOTE, info);
     }
 
     private static Optional<JsonView> read(ClusterState state, String name) {
@@ -77,8 +76,9 @@ public final class OwnerPortalData {
         JsonView note = read(state, "settings " + account.id()).orElse(null);
         if (note == null) {
             String detail = account.info().getOrDefault(UserAccount.AUTH_DETAIL_FIELD, "");
-            Optional<String> mail =
-                    Stream.of(detail, account.name()).filter(to -> to.contains("@")).findFirst();
+            Optional<String> mail = Stream.of(detail, account.name())
+                    .filter(to -> to.contains("@"))
+                    .findFirst();
             return new Preferences(Settings.DEFAULT.sentTo(mail.orElse("")), "", 0);
         }
         return new Preferences(
@@ -116,19 +116,13 @@ public final class OwnerPortalData {
     /** Returns how far an account has been notified; empty before its first notification. */
     public static Optional<NotifiedUpTo> notifiedUpTo(ClusterState state, UUID account) {
         return read(state, "told " + account)
-                .map(note ->
-                        new NotifiedUpTo(
-                                Long.parseLong(note.string("until")), note.string("problem")));
+                .map(note -> new NotifiedUpTo(Long.parseLong(note.string("until")), note.string("problem")));
     }
 
     public static Resource toNote(UUID account, NotifiedUpTo notified) {
         return note(
                 "told " + account,
-                Map.of(
-                        "until",
-                        Long.toString(notified.untilMicros()),
-                        "problem",
-                        notified.problem()));
+                Map.of("until", Long.toString(notified.untilMicros()), "problem", notified.problem()));
     }
 
     /** Returns a client's pending hand-over; empty if it has no owner, or one of the owner's current people has accepted it. */
@@ -146,15 +140,12 @@ public final class OwnerPortalData {
             return Optional.empty();
         }
         String from = declined ? note.string("from") : note.string(same ? "by" : "owner");
-        return Optional.of(
-                new OwnerApi.Handover(
-                        from.isEmpty() || from.equals(owner.get().name()) ? null : from,
-                        counts ? note.string("by") : null));
+        return Optional.of(new OwnerApi.Handover(
+                from.isEmpty() || from.equals(owner.get().name()) ? null : from, counts ? note.string("by") : null));
     }
 
     /** Builds the note that records a person's response to a client's hand-over. */
-    public static Resource handoverResponse(
-            ClusterState state, Resource client, String person, boolean declined) {
+    public static Resource handoverResponse(ClusterState state, Resource client, String person, boolean declined) {
         return note(
                 "accepted " + client.id(),
                 Map.of(
@@ -165,7 +156,9 @@ public final class OwnerPortalData {
                         "declined",
                         Boolean.toString(declined),
                         "from",
-                        pendingHandover(state, client).map(OwnerApi.Handover::from).orElse("")));
+                        pendingHandover(state, client)
+                                .map(OwnerApi.Handover::from)
+                                .orElse("")));
     }
 
     /** Returns the clients whose last hand-over was declined, possibly by a previous owner. */
@@ -207,14 +200,12 @@ public final class OwnerPortalData {
     public static Resource toNote(UUID client, Message message) {
         return note(
                 String.format(
-                        Locale.ROOT, "%s%s %018d", MESSAGE_PREFIX, client, message.at().micros()),
-                Map.of(
-                        "by",
-                        message.by(),
-                        "ofOwner",
-                        Boolean.toString(message.ofOwner()),
-                        "text",
-                        message.text()));
+                        Locale.ROOT,
+                        "%s%s %018d",
+                        MESSAGE_PREFIX,
+                        client,
+                        message.at().micros()),
+                Map.of("by", message.by(), "ofOwner", Boolean.toString(message.ofOwner()), "text", message.text()));
     }
 
     private static UUID subjectId(Resource note) {
@@ -223,18 +214,13 @@ public final class OwnerPortalData {
 
     /** Returns the ids of the oldest messages beyond the limits, after one was added for this client. */
     public static List<UUID> excessMessages(ClusterState state, UUID client) {
-        List<VersionedResource> own =
-                state.resources(Resource.Type.OWNER_NOTE, MESSAGE_PREFIX + client);
+        List<VersionedResource> own = state.resources(Resource.Type.OWNER_NOTE, MESSAGE_PREFIX + client);
         boolean tooMany = own.size() > MAX_MESSAGES_PER_CLIENT;
-        List<VersionedResource> among =
-                tooMany ? own : state.resources(Resource.Type.OWNER_NOTE, MESSAGE_PREFIX);
+        List<VersionedResource> among = tooMany ? own : state.resources(Resource.Type.OWNER_NOTE, MESSAGE_PREFIX);
         return among.stream()
                 .map(VersionedResource::resource)
                 .sorted(Comparator.comparingLong(OwnerPortalData::sentMicros))
-                .limit(
-                        Math.max(
-                                0,
-                                among.size() - (tooMany ? MAX_MESSAGES_PER_CLIENT : MAX_MESSAGES)))
+                .limit(Math.max(0, among.size() - (tooMany ? MAX_MESSAGES_PER_CLIENT : MAX_MESSAGES)))
                 .map(Resource::id)
                 .toList();
     }
@@ -247,7 +233,8 @@ public final class OwnerPortalData {
                         Stream.of(Resource.Type.values())
                                 .filter(Resource.Type::isClientRecord)
                                 .flatMap(type -> StateResources.all(state, type))
-                                .filter(kept -> state.resource(kept.recordedClient()).isEmpty()))
+                                .filter(kept ->
+                                        state.resource(kept.recordedClient()).isEmpty()))
                 .map(Resource::id)
                 .toList();
     }

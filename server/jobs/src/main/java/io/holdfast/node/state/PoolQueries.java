@@ -22,8 +22,7 @@ import java.util.Optional;
 /** Queries on the cluster state about storage pools. Pure. */
 public final class PoolQueries {
     /** Caches the parsed pools until the list of pool resources changes. */
-    private static final DerivedValueCache.Key<List<PoolResource>> CACHE_KEY =
-            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<List<PoolResource>> CACHE_KEY = new DerivedValueCache.Key<>();
 
     private PoolQueries() {}
 
@@ -33,12 +32,16 @@ public final class PoolQueries {
         return all.derived()
                 .get(
                         CACHE_KEY,
-                        () -> all.stream().map(one -> PoolResource.of(one.resource())).toList());
+                        () -> all.stream()
+                                .map(one -> PoolResource.of(one.resource()))
+                                .toList());
     }
 
     /** Returns the pool behind a storage address. */
     public static Optional<PoolResource> poolAt(ClusterState state, Endpoint storage) {
-        return all(state).stream().filter(pool -> pool.storage().equals(storage)).findFirst();
+        return all(state).stream()
+                .filter(pool -> pool.storage().equals(storage))
+                .findFirst();
     }
 
     /** The members of a pool that the leader has recorded as absent. */
@@ -52,15 +55,15 @@ public final class PoolQueries {
     public static Optional<PoolMap> poolMap(ClusterState state, Endpoint storage) {
         return poolAt(state, storage)
                 .map(PoolResource::map)
-                .filter(map ->
-                        map.members().size() > 1
-                                || !map.members().getFirst().endpoint().equals(storage));
+                .filter(map -> map.members().size() > 1
+                        || !map.members().getFirst().endpoint().equals(storage));
     }
 
     /** Returns every store that may hold data of a storage address. */
     public static List<Endpoint> stores(ClusterState state, Endpoint storage) {
         return poolAt(state, storage)
-                .map(pool -> pool.members().stream().map(PoolMap.Member::endpoint).toList())
+                .map(pool ->
+                        pool.members().stream().map(PoolMap.Member::endpoint).toList())
                 .orElse(List.of(storage));
     }
 
@@ -93,39 +96,34 @@ public final class PoolQueries {
      * @return the members by pool address
      * @throws ApiException REFUSED for an invalid configuration
      */
-    public static Map<Endpoint, List<PoolMap.Member>> configuredMembers(
-            StateQueries queries, DeviceResource device) {
+    public static Map<Endpoint, List<PoolMap.Member>> configuredMembers(StateQueries queries, DeviceResource device) {
         Map<Endpoint, List<PoolMap.Member>> configured = new LinkedHashMap<>();
         for (String id : device.storages()) {
             Mbr mbr = queries.mbr();
             NodeAddress node = mbr.node(id).orElse(null);
             if (node == null || !node.roles().contains(NodeConfig.STORAGE_ROLE)) {
                 throw refusal(
-                        device,
-                        "there is no node " + id + " with a storage",
-                        "Add one: holdfast node add --help");
+                        device, "there is no node " + id + " with a storage", "Add one: holdfast node add --help");
             }
             Site site = mbr.siteOf(id).orElseThrow();
             Endpoint name = queries.addressAt(device.storage(), site).orElse(null);
             if (name == null
-                    || (!isAtSite(mbr, name, site) && poolAt(queries.state(), name).isEmpty())) {
+                    || (!isAtSite(mbr, name, site)
+                            && poolAt(queries.state(), name).isEmpty())) {
                 throw refusal(
                         device,
                         "no node of site %s serves %s".formatted(site.word(), device.storage()),
                         "See: holdfast replication list");
             }
             Endpoint store = Endpoint.of(node.host(), name.requirePort());
-            boolean ofAnotherPool =
-                    all(queries.state()).stream()
-                            .anyMatch(pool ->
-                                    !pool.storage().equals(name) && pool.member(id).isPresent());
-            boolean ofAnotherDevice =
-                    !store.equals(name)
-                            && queries.devices().stream()
-                                    .filter(other -> !other.name().equals(device.name()))
-                                    .anyMatch(other ->
-                                            queries.addressAt(other.storage(), site)
-                                                    .equals(Optional.of(store)));
+            boolean ofAnotherPool = all(queries.state()).stream()
+                    .anyMatch(pool ->
+                            !pool.storage().equals(name) && pool.member(id).isPresent());
+            boolean ofAnotherDevice = !store.equals(name)
+                    && queries.devices().stream()
+                            .filter(other -> !other.name().equals(device.name()))
+                            .anyMatch(other ->
+                                    queries.addressAt(other.storage(), site).equals(Optional.of(store)));
             if (ofAnotherPool || ofAnotherDevice) {
                 throw refusal(
                         device,
@@ -168,10 +166,8 @@ public final class PoolQueries {
                         .anyMatch(id -> queries.mbr().siteOf(id).equals(Optional.of(site)))) {
                     throw refusal(
                             device,
-                            "device %s has the same storage, and names its members"
-                                    .formatted(other.name()),
-                            "Change that one: holdfast device set %s --storages NODES"
-                                    .formatted(other.name()));
+                            "device %s has the same storage, and names its members".formatted(other.name()),
+                            "Change that one: holdfast device set %s --storages NODES".formatted(other.name()));
                 }
             }
         }
@@ -183,7 +179,6 @@ public final class PoolQueries {
     }
 
     private static ApiException refusal(DeviceResource device, String reason, String advice) {
-        return ApiException.refused(
-                "Refused the storages of device '" + device.name() + "': " + reason, advice);
+        return ApiException.refused("Refused the storages of device '" + device.name() + "': " + reason, advice);
     }
 }

@@ -128,9 +128,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
     public CommittedWrite submit(StateCommand command) {
         return submit(
                 command,
-                Caller.operation()
-                        .map(id -> operationIdFor(id, command))
-                        .orElseGet(UUID::randomUUID));
+                Caller.operation().map(id -> operationIdFor(id, command)).orElseGet(UUID::randomUUID));
     }
 
     private static UUID operationIdFor(UUID request, StateCommand command) {
@@ -158,8 +156,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
     private CommittedWrite submit(Epoch proposer, StateCommand command, UUID operation) {
         versionGuard.requireSupported(command);
         try {
-            CommittedWrite written =
-                    RaftHost.await(raft.submit(lineage, proposer, command, operation));
+            CommittedWrite written = RaftHost.await(raft.submit(lineage, proposer, command, operation));
             if (written.reply() instanceof CommandReply.Refused refused) {
                 throw toApiException(refused);
             }
@@ -167,12 +164,10 @@ public final class RaftClusterStateStore implements ClusterStateStore {
             return written;
         } catch (SubmitException.Unavailable e) {
             throw ApiException.unavailable(
-                    "Not written: " + e.getMessage(),
-                    "Try again when a leader is elected; see: holdfast status");
+                    "Not written: " + e.getMessage(), "Try again when a leader is elected; see: holdfast status");
         } catch (IOException e) {
             throw ApiException.unknown(
-                    "The response was lost, so the write may or may not have succeeded: "
-                            + e.getMessage(),
+                    "The response was lost, so the write may or may not have succeeded: " + e.getMessage(),
                     "Check the result, then repeat with the same operation id " + operation);
         }
     }
@@ -200,9 +195,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
 
         void accept(CommittedWrite one) {
             CommittedWrite known = written;
-            if (known == null
-                    || !known.lineage().equals(one.lineage())
-                    || one.index() > known.index()) {
+            if (known == null || !known.lineage().equals(one.lineage()) || one.index() > known.index()) {
                 written = one;
             }
         }
@@ -226,21 +219,18 @@ public final class RaftClusterStateStore implements ClusterStateStore {
     }
 
     private ApiException toApiException(CommandReply.Refused refused) {
-        ApiException.Kind kind =
-                switch (refused.code()) {
-                    case STALE_EPOCH -> ApiException.Kind.STALE_EPOCH;
-                    case NOT_FOUND -> ApiException.Kind.NOT_FOUND;
-                    case NOT_SEEDED -> ApiException.Kind.UNAVAILABLE;
-                    case FUTURE_EPOCH, VERSION_MISMATCH, NAME_TAKEN, CONFLICT, DRAINING, CORRUPT ->
-                            ApiException.Kind.REFUSED;
-                };
+        ApiException.Kind kind = switch (refused.code()) {
+            case STALE_EPOCH -> ApiException.Kind.STALE_EPOCH;
+            case NOT_FOUND -> ApiException.Kind.NOT_FOUND;
+            case NOT_SEEDED -> ApiException.Kind.UNAVAILABLE;
+            case FUTURE_EPOCH, VERSION_MISMATCH, NAME_TAKEN, CONFLICT, DRAINING, CORRUPT -> ApiException.Kind.REFUSED;
+        };
         return new ApiException(
                 kind, refused.message(), refused.next(), refused.epoch().toString(), null, null);
     }
 
     /** Retries an idempotent command until it succeeds, is refused (which is logged), or this node loses leadership. */
-    public void submitWhileLeading(StateCommand command, UUID operation)
-            throws InterruptedException {
+    public void submitWhileLeading(StateCommand command, UUID operation) throws InterruptedException {
         while (true) {
             try {
                 submit(command, operation);
@@ -266,8 +256,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
      * @throws ApiException if it is refused, or there is no leader within {@link #ELECTION_TIMEOUT}
      */
     @Override
-    public void submitAfterElection(StateCommand command, UUID operation)
-            throws InterruptedException {
+    public void submitAfterElection(StateCommand command, UUID operation) throws InterruptedException {
         long deadline = System.nanoTime() + ELECTION_TIMEOUT.toNanos();
         while (true) {
             try {

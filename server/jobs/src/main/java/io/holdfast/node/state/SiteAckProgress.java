@@ -74,9 +74,7 @@ public final class SiteAckProgress {
 
     /** Newest index that a quorum of this site has, not counting this leader. */
     public long ownSiteIndex(long appliedIndex) {
-        return ackTracker == null
-                ? appliedIndex
-                : Math.min(appliedIndex, ackTracker.ownSiteIndex());
+        return ackTracker == null ? appliedIndex : Math.min(appliedIndex, ackTracker.ownSiteIndex());
     }
 
     /** Records the index of a job's newest log entry. */
@@ -85,13 +83,12 @@ public final class SiteAckProgress {
             return;
         }
         if (indexByJob.size() >= MAX_JOBS) {
-            floorIndex =
-                    Math.max(
-                            floorIndex,
-                            indexByJob.values().stream()
-                                    .mapToLong(Long::longValue)
-                                    .max()
-                                    .orElse(0));
+            floorIndex = Math.max(
+                    floorIndex,
+                    indexByJob.values().stream()
+                            .mapToLong(Long::longValue)
+                            .max()
+                            .orElse(0));
             indexByJob.clear();
         }
         indexByJob.merge(job, index, Math::max);

@@ -53,15 +53,13 @@ public final class StateQueries {
             Pattern.compile("holdfast://[0-9a-f-]{36}/[a-z]+/[^\\s:,]+|agent ([0-9a-f-]{36})");
 
     /** Caches the parsed clients until the list of client resources changes. */
-    private static final DerivedValueCache.Key<List<Client>> CLIENTS_CACHE_KEY =
-            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<List<Client>> CLIENTS_CACHE_KEY = new DerivedValueCache.Key<>();
 
     private final ClusterState state;
     private final EndpointSiteMap placement;
     private final Map<String, GroupResource> groupsByName = new ConcurrentHashMap<>();
 
-    private final Map<String, Optional<ScheduleResource>> schedulesByName =
-            new ConcurrentHashMap<>();
+    private final Map<String, Optional<ScheduleResource>> schedulesByName = new ConcurrentHashMap<>();
 
     private final Map<String, PolicyResource> policiesByGroup = new ConcurrentHashMap<>();
 
@@ -72,17 +70,12 @@ public final class StateQueries {
     private final @Nullable Set<UUID> assumedSurvivors;
 
     private StateQueries(
-            ClusterState state,
-            @Nullable List<UUID> visibleClients,
-            @Nullable Set<UUID> assumedSurvivors) {
+            ClusterState state, @Nullable List<UUID> visibleClients, @Nullable Set<UUID> assumedSurvivors) {
         this(state, visibleClients, assumedSurvivors, state.epoch().site());
     }
 
     private StateQueries(
-            ClusterState state,
-            @Nullable List<UUID> visibleClients,
-            @Nullable Set<UUID> assumedSurvivors,
-            Site site) {
+            ClusterState state, @Nullable List<UUID> visibleClients, @Nullable Set<UUID> assumedSurvivors, Site site) {
         this.assumedSurvivors = assumedSurvivors;
         this.state = state;
         this.visibleClients = visibleClients;
@@ -137,14 +130,11 @@ public final class StateQueries {
 
     /** How long each site keeps what a client backs up. */
     public record SiteRetention(Retention local, Retention dr, boolean drMayExpireFirst) {
-        private static final SiteRetention FOREVER =
-                new SiteRetention(Retention.FOREVER, Retention.FOREVER, false);
+        private static final SiteRetention FOREVER = new SiteRetention(Retention.FOREVER, Retention.FOREVER, false);
 
         private static SiteRetention of(PolicyResource policy) {
             return new SiteRetention(
-                    policy.retentionAt(Site.LOCAL),
-                    policy.retentionAt(Site.DR),
-                    policy.drMayExpireFirst());
+                    policy.retentionAt(Site.LOCAL), policy.retentionAt(Site.DR), policy.drMayExpireFirst());
         }
 
         /** Whether each site is certain to keep every piece that it would keep under {@code other}. */
@@ -170,10 +160,9 @@ public final class StateQueries {
 
     public Mbr mbr() {
         return state.mbr()
-                .orElseThrow(() ->
-                        ApiException.unavailable(
-                                "This node has no MBR yet: it has not received the cluster state",
-                                "Wait until the active site has adopted it"));
+                .orElseThrow(() -> ApiException.unavailable(
+                        "This node has no MBR yet: it has not received the cluster state",
+                        "Wait until the active site has adopted it"));
     }
 
     /** The client of a name or an id. */
@@ -182,10 +171,8 @@ public final class StateQueries {
                 .or(() -> Uuids.parse(nameOrId).flatMap(state::resource))
                 .filter(r -> r.resource().type() == Resource.Type.CLIENT)
                 .map(StateQueries::toClient)
-                .orElseThrow(() ->
-                        ApiException.notFound(
-                                "There is no client '" + nameOrId + "'",
-                                "See the clients with: holdfast client list"));
+                .orElseThrow(() -> ApiException.notFound(
+                        "There is no client '" + nameOrId + "'", "See the clients with: holdfast client list"));
     }
 
     public Optional<Client> client(UUID id) {
@@ -213,9 +200,7 @@ public final class StateQueries {
 
     /** Replaces the certificate URIs and agent ids in a message with display names. */
     public String withDisplayNames(String message) {
-        return SUBJECT_PATTERN
-                .matcher(message)
-                .replaceAll(found -> Matcher.quoteReplacement(subjectName(found)));
+        return SUBJECT_PATTERN.matcher(message).replaceAll(found -> Matcher.quoteReplacement(subjectName(found)));
     }
 
     private String subjectName(MatchResult subject) {
@@ -233,7 +218,9 @@ public final class StateQueries {
         }
         var all = state.resources(Resource.Type.CLIENT);
         return all.derived()
-                .get(CLIENTS_CACHE_KEY, () -> all.stream().map(StateQueries::toClient).toList());
+                .get(
+                        CLIENTS_CACHE_KEY,
+                        () -> all.stream().map(StateQueries::toClient).toList());
     }
 
     /** Returns a client's name, or its id if it was deleted. */
@@ -247,14 +234,12 @@ public final class StateQueries {
 
     public GroupResource group(Client client) {
         return groupsByName.computeIfAbsent(
-                client.view().group(),
-                name -> GroupResource.of(requireResource(Resource.Type.GROUP, name, client)));
+                client.view().group(), name -> GroupResource.of(requireResource(Resource.Type.GROUP, name, client)));
     }
 
     /** Returns a client's exclude patterns: its group's, then its own. The last match wins. */
     public List<String> excludes(Client client) {
-        return Stream.concat(
-                        group(client).exclude().stream(), client.view().rules().exclude().stream())
+        return Stream.concat(group(client).exclude().stream(), client.view().rules().exclude().stream())
                 .toList();
     }
 
@@ -262,26 +247,21 @@ public final class StateQueries {
     public Optional<ScheduleResource> schedule(Client client) {
         return schedulesByName.computeIfAbsent(
                 group(client).schedule(),
-                name ->
-                        state.resource(Resource.Type.SCHEDULE, name)
-                                .map(found -> ScheduleResource.of(found.resource())));
+                name -> state.resource(Resource.Type.SCHEDULE, name)
+                        .map(found -> ScheduleResource.of(found.resource())));
     }
 
     public PolicyResource policy(Client client) {
         return policiesByGroup.computeIfAbsent(
                 client.view().group(),
-                _ ->
-                        PolicyResource.of(
-                                requireResource(
-                                        Resource.Type.POLICY, group(client).policy(), client)));
+                _ -> PolicyResource.of(
+                        requireResource(Resource.Type.POLICY, group(client).policy(), client)));
     }
 
     /** Returns a client's retention at each site; forever if the client, its group or its policy is gone. */
     public SiteRetention retentionOf(UUID client) {
         try {
-            return client(client)
-                    .map(c -> SiteRetention.of(policy(c)))
-                    .orElse(SiteRetention.FOREVER);
+            return client(client).map(c -> SiteRetention.of(policy(c))).orElse(SiteRetention.FOREVER);
         } catch (ApiException e) {
             LOG.warn("Data of client {} does not expire: {}", client, e.getMessage());
             return SiteRetention.FOREVER;
@@ -290,11 +270,11 @@ public final class StateQueries {
 
     /** Returns when a client's retention was last changed; 0 for never. */
     public long retentionChangedMicros(UUID client) {
-        Optional<VersionedResource> group =
-                client(client).flatMap(c -> state.resource(Resource.Type.GROUP, c.view().group()));
-        Optional<VersionedResource> policy =
-                group.map(g -> GroupResource.of(g.resource()).policy())
-                        .flatMap(name -> state.resource(Resource.Type.POLICY, name));
+        Optional<VersionedResource> group = client(client)
+                .flatMap(c -> state.resource(Resource.Type.GROUP, c.view().group()));
+        Optional<VersionedResource> policy = group.map(
+                        g -> GroupResource.of(g.resource()).policy())
+                .flatMap(name -> state.resource(Resource.Type.POLICY, name));
         return Stream.of(state.resource(client), group, policy)
                 .flatMap(Optional::stream)
                 .mapToLong(VersionedResource::retentionChangedMicros)
@@ -308,7 +288,9 @@ public final class StateQueries {
     }
 
     public List<DeviceResource> devices() {
-        return StateResources.all(state, Resource.Type.DEVICE).map(DeviceResource::of).toList();
+        return StateResources.all(state, Resource.Type.DEVICE)
+                .map(DeviceResource::of)
+                .toList();
     }
 
     public CatalogResource catalog(Client client) {
@@ -337,11 +319,9 @@ public final class StateQueries {
     private Resource requireResource(Resource.Type type, String name, Client client) {
         return state.resource(type, name)
                 .map(VersionedResource::resource)
-                .orElseThrow(() ->
-                        ApiException.refused(
-                                "Client %s names the %s '%s', which does not exist"
-                                        .formatted(client.name(), type.word(), name),
-                                "Create it, or change the client"));
+                .orElseThrow(() -> ApiException.refused(
+                        "Client %s names the %s '%s', which does not exist".formatted(client.name(), type.word(), name),
+                        "Create it, or change the client"));
     }
 
     // Address resolution
@@ -360,10 +340,9 @@ public final class StateQueries {
         return new ClusterAddressResolver(
                 state.addresses(),
                 state.mbr(),
-                name ->
-                        state.resource(Resource.Type.CLIENT, name)
-                                .filter(client -> isSurvivor(toClient(client)))
-                                .isPresent(),
+                name -> state.resource(Resource.Type.CLIENT, name)
+                        .filter(client -> isSurvivor(toClient(client)))
+                        .isPresent(),
                 at -> devices().stream().anyMatch(device -> device.storage().equals(at)));
     }
 
@@ -380,23 +359,18 @@ public final class StateQueries {
         return switch (resolution) {
             case AddressResolution.Resolved resolved -> resolved.identifier();
             case AddressResolution.Refused refused ->
-                    throw ApiException.refused(
-                            refused.message(),
-                            "Add the mapping with: holdfast replication add --help");
+                throw ApiException.refused(refused.message(), "Add the mapping with: holdfast replication add --help");
         };
     }
 
     /** Returns the only site that still keeps a piece. Empty if both or neither do, or if that site was declared lost. */
     public Optional<Site> onlySiteKeeping(UUID piece) {
-        return state.soleKeepingSite(piece)
-                .filter(site -> !state.isAbandoned(site) && !state.hasOneSite());
+        return state.soleKeepingSite(piece).filter(site -> !state.isAbandoned(site) && !state.hasOneSite());
     }
 
     /** Resolves a read of a piece at the only site that keeps it, if any, and otherwise as usual. */
     private AddressResolution resolveForRead(Identifier logical, UUID piece) {
-        return onlySiteKeeping(piece)
-                .map(site -> resolve(logical, site))
-                .orElseGet(() -> resolve(logical));
+        return onlySiteKeeping(piece).map(site -> resolve(logical, site)).orElseGet(() -> resolve(logical));
     }
 
     /** The physical identifier that reads a piece. @throws ApiException as {@link #toPhysical} */
@@ -451,17 +425,15 @@ public final class StateQueries {
     private static IdentifierView view(Identifier logical, AddressResolution resolution) {
         return switch (resolution) {
             case AddressResolution.Resolved resolved ->
-                    new IdentifierView(
-                            logical.toString(),
-                            resolved.identifier().toString(),
-                            null,
-                            resolved.rewrites().stream()
-                                    .map(r ->
-                                            new IdentifierView.Rewrite(
-                                                    r.place(), r.from(), r.to(), r.rule()))
-                                    .toList());
+                new IdentifierView(
+                        logical.toString(),
+                        resolved.identifier().toString(),
+                        null,
+                        resolved.rewrites().stream()
+                                .map(r -> new IdentifierView.Rewrite(r.place(), r.from(), r.to(), r.rule()))
+                                .toList());
             case AddressResolution.Refused refused ->
-                    new IdentifierView(logical.toString(), null, refused.message(), List.of());
+                new IdentifierView(logical.toString(), null, refused.message(), List.of());
         };
     }
 
@@ -482,18 +454,15 @@ public final class StateQueries {
 
     /** Whether DR backs up and restores a client at its own address. */
     public boolean isSurvivor(Client client) {
-        return (assumedSurvivors == null
-                        ? state.isSurvivor(client.id())
-                        : assumedSurvivors.contains(client.id()))
+        return (assumedSurvivors == null ? state.isSurvivor(client.id()) : assumedSurvivors.contains(client.id()))
                 && canBeSurvivor(client);
     }
 
     /** Why a client is not backed up while {@code site} is active; empty when it is. */
     public Optional<String> noBackupReason(Client client, Site site) {
         return client.view().retired()
-                ? Optional.of(
-                        "RETIRED: client %s is no longer backed up; its backups can be restored until they expire"
-                                .formatted(client.name()))
+                ? Optional.of("RETIRED: client %s is no longer backed up; its backups can be restored until they expire"
+                        .formatted(client.name()))
                 : suspensionReason(client, site);
     }
 
@@ -503,12 +472,9 @@ public final class StateQueries {
         if (site != Site.DR || !lacksStandIn(view) || isSurvivor(client)) {
             return Optional.empty();
         }
-        String obstacle =
-                canBeSurvivor(client)
-                        ? "waits until its own agent at " + view.address() + " answers DR"
-                        : view.retired()
-                                ? "is retired"
-                                : "its group " + view.group() + " allows stand-ins only";
+        String obstacle = canBeSurvivor(client)
+                ? "waits until its own agent at " + view.address() + " answers DR"
+                : view.retired() ? "is retired" : "its group " + view.group() + " allows stand-ins only";
         return Optional.of(
                 "SUSPENDED_IN_DR: client %s has no DR address, and %s; its backups can be restored onto other clients"
                         .formatted(view.name(), obstacle));

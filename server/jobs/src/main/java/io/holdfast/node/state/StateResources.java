@@ -22,8 +22,7 @@ public final class StateResources {
     }
 
     /** Returns a resource without domain, category, catalog or optional fields. */
-    public static Resource plain(
-            UUID id, String name, Resource.Type type, Map<String, String> info) {
+    public static Resource plain(UUID id, String name, Resource.Type type, Map<String, String> info) {
         return new Resource(id, "", "", name, type, info, Optional.empty(), Map.of());
     }
 }

@@ -11,8 +11,7 @@ import java.util.function.Function;
  */
 public final class Timing {
     /** The system clock and the production durations. */
-    public static final Timing REAL =
-            new Timing(InstantSource.system(), wait -> wait.defaultDuration);
+    public static final Timing REAL = new Timing(InstantSource.system(), wait -> wait.defaultDuration);
 
     /** Waits in elapsed time, which moving the wall clock does not shorten. */
     public enum Wait {

@@ -91,10 +91,8 @@ public final class WriteAckWaiter {
     public WriteAckWaiter(Leader leader, Duration degradeTimeout) {
         this.leader = leader;
         Duration limit = degradeTimeout.plus(DEGRADE_MARGIN);
-        this.limits =
-                new WriteAckRules.Limits(
-                        WriteAckRules.SYNC_MILLIS,
-                        (limit.compareTo(MAX_WAIT) < 0 ? limit : MAX_WAIT).toMillis());
+        this.limits = new WriteAckRules.Limits(
+                WriteAckRules.SYNC_MILLIS, (limit.compareTo(MAX_WAIT) < 0 ? limit : MAX_WAIT).toMillis());
         for (Outcome outcome : Outcome.values()) {
             counts.put(outcome, new LongAdder());
         }
@@ -135,7 +133,8 @@ public final class WriteAckWaiter {
                             .formatted(
                                     subject,
                                     state.epoch().site().peer().word(),
-                                    Moment.of(state.replicationStatus().sinceMicros()).iso(),
+                                    Moment.of(state.replicationStatus().sinceMicros())
+                                            .iso(),
                                     leader.replication()),
                     "Bring it back (holdfast status), or continue alone: holdfast ack-policy availability");
         }
@@ -160,20 +159,16 @@ public final class WriteAckWaiter {
                 long waitedMillis = (leader.nanoTime() - ticket.sinceNanos) / 1_000_000;
                 WriteAckRules.Lead lead = leader.leadership(lineage);
                 boolean isLeader = lead != WriteAckRules.Lead.LOST;
-                AckPolicy policy =
-                        policyApplies
-                                ? leader.state().effectiveAckPolicy()
-                                : AckPolicy.AVAILABILITY;
-                WriteAckRules answer =
-                        WriteAckRules.decide(
-                                isLeader
-                                        && leader.protectedIndex() >= index
-                                        && !leader.state().hasOneSite(),
-                                lead,
-                                leader.replication(),
-                                policy,
-                                waitedMillis,
-                                limits);
+                AckPolicy policy = policyApplies ? leader.state().effectiveAckPolicy() : AckPolicy.AVAILABILITY;
+                WriteAckRules answer = WriteAckRules.decide(
+                        isLeader
+                                && leader.protectedIndex() >= index
+                                && !leader.state().hasOneSite(),
+                        lead,
+                        leader.replication(),
+                        policy,
+                        waitedMillis,
+                        limits);
                 switch (answer) {
                     case WAIT -> leader.await(index, POLL_INTERVAL_MILLIS);
                     case PROTECTED -> {
@@ -199,12 +194,7 @@ public final class WriteAckWaiter {
     private <T> Saved<T> toSaved(Level level, UUID lineage, long index, T result) {
         ClusterState state = leader.state();
         return new Saved<>(
-                level,
-                level == Level.PROTECTED ? null : atRisk(),
-                state.epoch().toString(),
-                lineage,
-                index,
-                result);
+                level, level == Level.PROTECTED ? null : atRisk(), state.epoch().toString(), lineage, index, result);
     }
 
     private synchronized void recordUnprotected(UUID lineage, long index, long micros) {
@@ -220,8 +210,7 @@ public final class WriteAckWaiter {
         if (known == null) {
             return defaultMicros;
         }
-        if (leader.leadership(known.lineage()) == WriteAckRules.Lead.LOST
-                || leader.protectedIndex() >= known.index()) {
+        if (leader.leadership(known.lineage()) == WriteAckRules.Lead.LOST || leader.protectedIndex() >= known.index()) {
             oldestUnprotected = null;
             return defaultMicros;
         }
@@ -231,15 +220,14 @@ public final class WriteAckWaiter {
     private ApiException unknownOutcome(boolean isLeader, long waitedMillis) {
         addCount(Outcome.UNKNOWN, 1);
         ClusterState state = leader.state();
-        String caveat =
-                isLeader
-                        ? ", but site %s has not acknowledged it in %s ms (replication is %s, ack policy %s)"
-                                .formatted(
-                                        state.epoch().site().peer().word(),
-                                        waitedMillis,
-                                        leader.replication(),
-                                        state.ackPolicy().word())
-                        : ", but this node is no longer the leader: it is unknown whether it is PROTECTED";
+        String caveat = isLeader
+                ? ", but site %s has not acknowledged it in %s ms (replication is %s, ack policy %s)"
+                        .formatted(
+                                state.epoch().site().peer().word(),
+                                waitedMillis,
+                                leader.replication(),
+                                state.ackPolicy().word())
+                : ", but this node is no longer the leader: it is unknown whether it is PROTECTED";
         return new ApiException(
                 ApiException.Kind.UNKNOWN,
                 "Saved at this site" + caveat,
@@ -272,22 +260,15 @@ public final class WriteAckWaiter {
     }
 
     private RpoAtRisk atRisk(long applied) {
-        RpoAtRisk risk =
-                atRisk(leader.state(), leader.protectedIndex(), applied, leader.nowMicros());
-        return new RpoAtRisk(
-                Moment.of(unprotectedSinceMicros(risk.since().micros())),
-                risk.changes(),
-                risk.bytes());
+        RpoAtRisk risk = atRisk(leader.state(), leader.protectedIndex(), applied, leader.nowMicros());
+        return new RpoAtRisk(Moment.of(unprotectedSinceMicros(risk.since().micros())), risk.changes(), risk.bytes());
     }
 
     /** Computes the {@link RpoAtRisk} of a cluster state. Pure. */
-    public static RpoAtRisk atRisk(
-            ClusterState state, long protectedIndex, long applied, long nowMicros) {
+    public static RpoAtRisk atRisk(ClusterState state, long protectedIndex, long applied, long nowMicros) {
         ReplicationStatus repl = state.replicationStatus();
         long since =
-                repl.mode() == ReplicationStatus.Mode.SYNC || repl.sinceMicros() == 0
-                        ? nowMicros
-                        : repl.sinceMicros();
+                repl.mode() == ReplicationStatus.Mode.SYNC || repl.sinceMicros() == 0 ? nowMicros : repl.sinceMicros();
         long bytes = 0;
         for (JobRecord job : state.unprotectedPieces()) {
             since = Math.min(since, job.endedMicros());

@@ -85,11 +85,10 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
 
     record Pair(PublicKey open, GroupRestoreOrderCrypto.Agreement secret) {}
 
-    private static final List<Pair> PAIRS =
-            Stream.generate(() -> EcKeys.generate(RANDOM))
-                    .limit(7)
-                    .map(p -> new Pair(p.getPublic(), remembering(p.getPrivate())))
-                    .toList();
+    private static final List<Pair> PAIRS = Stream.generate(() -> EcKeys.generate(RANDOM))
+            .limit(7)
+            .map(p -> new Pair(p.getPublic(), remembering(p.getPrivate())))
+            .toList();
 
     final List<House> houses = new ArrayList<>();
     final List<String> alarms = new CopyOnWriteArrayList<>();
@@ -123,24 +122,19 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     /** Adds the two groups and the model house to a cluster. */
     public DeviceFleet(TestCluster cluster) throws Exception {
         this.cluster = cluster;
-        cluster.put(
-                new GroupResource("Model house", "nightly", "month", "disk")
-                        .toResource(new UUID(0xe5, 1)));
-        cluster.put(
-                new GroupResource("New houses", "nightly", "month", "disk")
-                        .toResource(new UUID(0xe5, 2)));
+        cluster.put(new GroupResource("Model house", "nightly", "month", "disk").toResource(new UUID(0xe5, 1)));
+        cluster.put(new GroupResource("New houses", "nightly", "month", "disk").toResource(new UUID(0xe5, 2)));
         model("north", NORTH, 1);
         model("south", SOUTH, 2);
     }
 
     private void model(String name, String tag, int number) throws Exception {
         UUID id = new UUID(0xe6, number);
-        cluster.put(
-                device(name, Endpoint.of("10.8.0." + number, 7890), "Model house").toResource(id));
+        cluster.put(device(name, Endpoint.of("10.8.0." + number, 7890), "Model house")
+                .toResource(id));
         ClientKeys keys = TestCluster.keys(id);
-        CatalogRecord ordered =
-                WireCodec.record(
-                        id, PieceFields.newBuilder().setClient(WireCodec.bytes(id)).build());
+        CatalogRecord ordered = WireCodec.record(
+                id, PieceFields.newBuilder().setClient(WireCodec.bytes(id)).build());
         SettingsPiece piece = SettingsPieceCodec.seal(tag, settings(name), ordered, id, keys);
         PieceHeader header = PieceHeader.parse(piece.getHeader().toByteArray());
         stored.put(id, piece);
@@ -159,11 +153,10 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     }
 
     private static List<Setting> settings(String value) {
-        return List.of(
-                Setting.newBuilder()
-                        .setName("plan")
-                        .setValue(ByteString.copyFromUtf8(value))
-                        .build());
+        return List.of(Setting.newBuilder()
+                .setName("plan")
+                .setValue(ByteString.copyFromUtf8(value))
+                .build());
     }
 
     private static ClientResource device(String name, Endpoint address, String group) {
@@ -190,8 +183,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     public House house(String tag) {
         int number = houses.size();
         Endpoint address = Endpoint.of("127.91." + number / 250 + "." + (1 + number % 250), 7890);
-        House house =
-                new House(new UUID(0xe7, number), "house-%04d".formatted(number), address, tag);
+        House house = new House(new UUID(0xe7, number), "house-%04d".formatted(number), address, tag);
         cluster.put(untagged(house));
         cluster.set(house.id, Map.of(TagRule.FIELD, tag));
         houses.add(house);
@@ -230,8 +222,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
         final Set<SettingsPiece> seen = ConcurrentHashMap.newKeySet();
 
         Pair pair = PAIRS.get(houses.size() % PAIRS.size());
-        private final DeviceSettingsHandler device =
-                new DeviceSettingsHandler(() -> anyKeys, this, this, () -> now);
+        private final DeviceSettingsHandler device = new DeviceSettingsHandler(() -> anyKeys, this, this, () -> now);
         private volatile Optional<DeviceSettingsHandler.AppliedOrder> last = Optional.empty();
 
         private House(UUID id, String name, Endpoint address, String tag) {
@@ -242,8 +233,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
         }
 
         @Override
-        public synchronized ReadSettingsReply read(ReadSettingsRequest.Builder request)
-                throws RemoteException {
+        public synchronized ReadSettingsReply read(ReadSettingsRequest.Builder request) throws RemoteException {
             if (silent > 0) {
                 silent--;
                 throw new RemoteException.Unavailable("no route to host", null);
@@ -254,8 +244,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
         }
 
         @Override
-        public synchronized WriteSettingsReply write(WriteSettingsRequest.Builder request)
-                throws RemoteException {
+        public synchronized WriteSettingsReply write(WriteSettingsRequest.Builder request) throws RemoteException {
             seen.add(request.getPiece());
             WriteSettingsReply reply;
             try {
@@ -330,8 +319,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     public GroupPlan plan(boolean dryRun) {
         UUID id = Uuid7.of(now.toEpochMilli(), RANDOM);
         List<TagRule> rules = List.of(new TagRule(NORTH, false, 0), new TagRule(SOUTH, false, 1));
-        GroupRestoreOrderCrypto.Maker maker =
-                new GroupRestoreOrderCrypto.Maker(id, RANDOM, DeviceFleet::remembering);
+        GroupRestoreOrderCrypto.Maker maker = new GroupRestoreOrderCrypto.Maker(id, RANDOM, DeviceFleet::remembering);
         Base64.Encoder base64 = Base64.getEncoder();
         return new GroupPlan(
                 id,
@@ -347,11 +335,9 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
                                 maker.sign(roots, rules, now, OPERATOR).toByteArray()),
                 houses.stream()
                         .filter(_ -> !dryRun)
-                        .map(h ->
-                                base64.encodeToString(
-                                        WireCodec.bytes(h.id)
-                                                .concat(maker.pad(h.id, h.pair.open()))
-                                                .toByteArray()))
+                        .map(h -> base64.encodeToString(WireCodec.bytes(h.id)
+                                .concat(maker.pad(h.id, h.pair.open()))
+                                .toByteArray()))
                         .toList(),
                 noUndo);
     }
@@ -373,9 +359,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     }
 
     void revoke(String subject) {
-        String line =
-                "holdfast-revocation-1 %s %s %s signature"
-                        .formatted(TestCluster.CLUSTER, now, subject);
+        String line = "holdfast-revocation-1 %s %s %s signature".formatted(TestCluster.CLUSTER, now, subject);
         UUID id = UUID.randomUUID();
         cluster.put(new RevocationResource("of " + id, line, "bob", "").toResource(id));
     }
@@ -397,7 +381,10 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     GroupRestore finish(GroupRestorer leader, UUID job) {
         for (int round = 0;
                 round < 50
-                        && !GroupRestoreRecord.find(state(), job).orElseThrow().state().hasEnded();
+                        && !GroupRestoreRecord.find(state(), job)
+                                .orElseThrow()
+                                .state()
+                                .hasEnded();
                 round++) {
             leader.run();
             now = now.plusSeconds(30);

@@ -38,36 +38,29 @@ final class DeviceNetwork implements AutoCloseable {
     private final NodeRpcClients peers;
 
     DeviceNetwork(DeviceFleet fleet) {
-        peers =
-                new NodeRpcClients(
-                        DeviceFleet.PKI.of(PeerIdentity.NODE_ROLE, "l1"),
-                        () -> TestCluster.FIRST,
-                        TestCluster::mbr,
-                        (who, kind, _) -> fleet.alarms.add(who + " " + kind),
-                        InstantSource.system(),
-                        ClusterState::empty);
+        peers = new NodeRpcClients(
+                DeviceFleet.PKI.of(PeerIdentity.NODE_ROLE, "l1"),
+                () -> TestCluster.FIRST,
+                TestCluster::mbr,
+                (who, kind, _) -> fleet.alarms.add(who + " " + kind),
+                InstantSource.system(),
+                ClusterState::empty);
         DeviceConnection.Factory real = DeviceConnection.grpcFactory(peers);
-        fleet.dial =
-                (address, client) -> {
-                    lines.acquireUninterruptibly();
-                    return new Counted(real.connect(address, client), lines);
-                };
+        fleet.dial = (address, client) -> {
+            lines.acquireUninterruptibly();
+            return new Counted(real.connect(address, client), lines);
+        };
     }
 
     /** Lets a house listen, with a certificate of this client. */
     void connect(House house, UUID as) throws IOException {
         TlsMaterial tls = DeviceFleet.PKI.of(PeerIdentity.AGENT_ROLE, as.toString());
-        house.pair =
-                new DeviceFleet.Pair(
-                        tls.chain().getFirst().getPublicKey(),
-                        GroupRestoreOrderCrypto.Agreement.of(tls.key()));
-        hosts.add(
-                GrpcServerHost.builder(tls)
-                        .listen(
-                                new InetSocketAddress(
-                                        house.address.host(), house.address.requirePort()))
-                        .service(new Served(house), DeviceSettingsService.ROLES)
-                        .start());
+        house.pair = new DeviceFleet.Pair(
+                tls.chain().getFirst().getPublicKey(), GroupRestoreOrderCrypto.Agreement.of(tls.key()));
+        hosts.add(GrpcServerHost.builder(tls)
+                .listen(new InetSocketAddress(house.address.host(), house.address.requirePort()))
+                .service(new Served(house), DeviceSettingsService.ROLES)
+                .start());
     }
 
     private static final class Served extends SettingsGrpc.SettingsImplBase {
@@ -104,8 +97,7 @@ final class DeviceNetwork implements AutoCloseable {
         }
 
         @Override
-        public WriteSettingsReply write(WriteSettingsRequest.Builder request)
-                throws RemoteException {
+        public WriteSettingsReply write(WriteSettingsRequest.Builder request) throws RemoteException {
             return line.write(request);
         }
 

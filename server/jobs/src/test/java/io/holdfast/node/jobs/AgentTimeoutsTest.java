@@ -20,7 +20,8 @@ class AgentTimeoutsTest {
     @Test
     void anAgentThatTalksAndIsAskedNothingHasAllTheTime() {
         timeouts.recordContact(START + Duration.ofDays(2).toNanos());
-        assertThat(after(Duration.ofDays(2).plus(AgentTimeouts.SILENCE_TIMEOUT))).isEmpty();
+        assertThat(after(Duration.ofDays(2).plus(AgentTimeouts.SILENCE_TIMEOUT)))
+                .isEmpty();
         assertThat(after(Duration.ofDays(2).plus(AgentTimeouts.SILENCE_TIMEOUT).plusSeconds(1)))
                 .contains(JobState.FAILED);
     }
@@ -38,8 +39,7 @@ class AgentTimeoutsTest {
         timeouts.recordStopRequest(Reason.CHECKPOINT, START);
         timeouts.recordStopRequest(Reason.CHECKPOINT, START + AgentTimeouts.STOP_TIMEOUT.toNanos());
         assertThat(after(AgentTimeouts.STOP_TIMEOUT)).isEmpty();
-        assertThat(after(AgentTimeouts.STOP_TIMEOUT.plusSeconds(1)))
-                .contains(JobState.CHECKPOINTED);
+        assertThat(after(AgentTimeouts.STOP_TIMEOUT.plusSeconds(1))).contains(JobState.CHECKPOINTED);
     }
 
     @Test

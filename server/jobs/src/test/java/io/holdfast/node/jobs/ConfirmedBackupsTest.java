@@ -17,12 +17,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which backups a stand-in must match before it enters service for {@code /srv}. */
 class ConfirmedBackupsTest {
-    private static final Map<String, Map<String, String>> FIELDS =
-            Map.of(
-                    "original", Map.of(BackupFacts.MACHINE, "a"),
-                    "shrunk", Map.of(BackupFacts.MACHINE, "a", "lacks", "/srv"),
-                    "stand-in", Map.of(BackupFacts.MACHINE, "b", BackupFacts.STAND_IN, "true"),
-                    "import", Map.of(CatalogRecord.IMPORTED, "tar", "epoch", "2.dr"));
+    private static final Map<String, Map<String, String>> FIELDS = Map.of(
+            "original", Map.of(BackupFacts.MACHINE, "a"),
+            "shrunk", Map.of(BackupFacts.MACHINE, "a", "lacks", "/srv"),
+            "stand-in", Map.of(BackupFacts.MACHINE, "b", BackupFacts.STAND_IN, "true"),
+            "import", Map.of(CatalogRecord.IMPORTED, "tar", "epoch", "2.dr"));
 
     @ParameterizedTest
     @CsvSource({
@@ -38,21 +37,19 @@ class ConfirmedBackupsTest {
     })
     void eachFolderCountsWithItsLastConfirmedBackup(String backups, String expected) {
         TestCluster cluster = TestCluster.create();
-        cluster.apply(
-                MachinesInService.of(cluster.state(), TestCluster.CRIT)
-                        .withMachineInService(List.of("/srv/restored"), Site.DR, 0, _ -> 0)
-                        .toCommand());
+        cluster.apply(MachinesInService.of(cluster.state(), TestCluster.CRIT)
+                .withMachineInService(List.of("/srv/restored"), Site.DR, 0, _ -> 0)
+                .toCommand());
         List<CatalogRow> rows = new ArrayList<>();
         for (String backup : backups.split(" ", -1)) {
             String[] words = backup.split(":", -1);
             rows.add(row(rows.size(), words[1], FIELDS.get(words[0])));
         }
 
-        assertThat(
-                        new ConfirmedBackups(cluster.state(), TestCluster.CRIT, rows.stream())
-                                .otherMachineBaselines("/srv", Site.DR).stream()
-                                        .map(last -> last.path() + "@" + last.facts().timeMicros())
-                                        .collect(Collectors.joining(" ")))
+        assertThat(new ConfirmedBackups(cluster.state(), TestCluster.CRIT, rows.stream())
+                        .otherMachineBaselines("/srv", Site.DR).stream()
+                                .map(last -> last.path() + "@" + last.facts().timeMicros())
+                                .collect(Collectors.joining(" ")))
                 .isEqualTo(expected);
     }
 

@@ -23,51 +23,45 @@ class DedupDomainMoveSenderTest {
     private static final UUID PAYROLL = new UUID(7, 7);
 
     private final PublicKey agent = newKey();
-    private final DomainMove move =
-            DomainMove.newBuilder()
-                    .setTerms(
-                            DomainMoveTerms.newBuilder()
-                                    .setDomain(WireCodec.bytes(PAYROLL))
-                                    .addRecipients(
-                                            DomainMoveTerms.Recipient.newBuilder()
-                                                    .setKey(
-                                                            ByteString.copyFrom(
-                                                                    agent.getEncoded())))
-                                    .build()
-                                    .toByteString())
-                    .build();
+    private final DomainMove move = DomainMove.newBuilder()
+            .setTerms(DomainMoveTerms.newBuilder()
+                    .setDomain(WireCodec.bytes(PAYROLL))
+                    .addRecipients(
+                            DomainMoveTerms.Recipient.newBuilder().setKey(ByteString.copyFrom(agent.getEncoded())))
+                    .build()
+                    .toByteString())
+            .build();
 
     private static PublicKey newKey() {
         return CertificateAuthority.generateKeyPair(new SecureRandom()).getPublic();
     }
 
     private Optional<String> failure(PublicKey recorded, TellReply reply) {
-        Resource client =
-                TestCluster.client("db1", "127.10.11.24:3456", "")
-                        .toResource(UUID.randomUUID())
-                        .withOptional(
-                                AgentPublicKey.fieldName(Site.LOCAL),
-                                new AgentPublicKey(Instant.EPOCH, recorded).toFieldValue());
+        Resource client = TestCluster.client("db1", "127.10.11.24:3456", "")
+                .toResource(UUID.randomUUID())
+                .withOptional(
+                        AgentPublicKey.fieldName(Site.LOCAL),
+                        new AgentPublicKey(Instant.EPOCH, recorded).toFieldValue());
         return DedupDomainMoveSender.failureOf(client, Site.LOCAL, move, reply)
                 .map(e -> e.getMessage() + ". " + e.next());
     }
 
     @Test
     void anAgentThatTellsTheNewDomainHasMoved() {
-        assertThat(
-                        failure(
-                                agent,
-                                TellReply.newBuilder().setDomain(WireCodec.bytes(PAYROLL)).build()))
+        assertThat(failure(
+                        agent,
+                        TellReply.newBuilder()
+                                .setDomain(WireCodec.bytes(PAYROLL))
+                                .build()))
                 .isEmpty();
     }
 
     @Test
     void anAgentThatRefusesIsQuotedWithTheRemedy() {
-        TellReply reply =
-                TellReply.newBuilder()
-                        .setDomain(WireCodec.bytes(new UUID(1, 1)))
-                        .setMoveRefused("the signer is revoked")
-                        .build();
+        TellReply reply = TellReply.newBuilder()
+                .setDomain(WireCodec.bytes(new UUID(1, 1)))
+                .setMoveRefused("the signer is revoked")
+                .build();
         assertThat(failure(agent, reply).orElseThrow())
                 .contains("the signer is revoked", "holdfast client enrol db1 --site local");
     }

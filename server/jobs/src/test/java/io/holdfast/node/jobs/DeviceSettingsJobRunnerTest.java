@@ -22,40 +22,30 @@ import org.junit.jupiter.api.Test;
 
 class DeviceSettingsJobRunnerTest {
     private static StorageTarget having(byte[]... frames) {
-        return (StorageTarget)
-                Proxy.newProxyInstance(
-                        StorageTarget.class.getClassLoader(),
-                        new Class<?>[] {StorageTarget.class},
-                        (_, method, arguments) ->
-                                switch (method.getName()) {
-                                    case "replicate" ->
-                                            new StorageSession(new UUID(1, 1), new UUID(2, 2));
-                                    case "read" ->
-                                            Stream.of(frames)
-                                                    .filter(frame ->
-                                                            Frame.id(frame).equals(arguments[1]))
-                                                    .findFirst()
-                                                    .orElseThrow(() ->
-                                                            new RemoteException.Refused(
-                                                                    ErrorDetail.Code.NOT_FOUND,
-                                                                    "not here",
-                                                                    "",
-                                                                    null,
-                                                                    null));
-                                    default -> null;
-                                });
+        return (StorageTarget) Proxy.newProxyInstance(
+                StorageTarget.class.getClassLoader(),
+                new Class<?>[] {StorageTarget.class},
+                (_, method, arguments) -> switch (method.getName()) {
+                    case "replicate" -> new StorageSession(new UUID(1, 1), new UUID(2, 2));
+                    case "read" ->
+                        Stream.of(frames)
+                                .filter(frame -> Frame.id(frame).equals(arguments[1]))
+                                .findFirst()
+                                .orElseThrow(() -> new RemoteException.Refused(
+                                        ErrorDetail.Code.NOT_FOUND, "not here", "", null, null));
+                    default -> null;
+                });
     }
 
     @Test
     void whatAPoolLacksOfADevicesSettingsIsReadFromTheOtherSite() throws RemoteException {
         SecureRandom random = new SecureRandom();
-        ClientKeys keys =
-                ClientKeys.create(
-                        new UUID(1, 2),
-                        new UUID(3, 4),
-                        ClientKeys.newSecret(random),
-                        RecoveryKey.create(random).publicKey(),
-                        random);
+        ClientKeys keys = ClientKeys.create(
+                new UUID(1, 2),
+                new UUID(3, 4),
+                ClientKeys.newSecret(random),
+                RecoveryKey.create(random).publicKey(),
+                random);
         try (ChunkSealer sealer = new ChunkSealer(keys)) {
             byte[] data = sealer.data(new byte[9], 0, 9).frame();
             byte[] root = sealer.node(new byte[1], List.of(Frame.id(data))).frame();
@@ -63,11 +53,9 @@ class DeviceSettingsJobRunnerTest {
             ChunkId piece = Frame.id(top);
             StorageTarget near = having(top, root);
 
-            assertThat(
-                            DeviceSettingsJobRunner.fetch(
-                                            near, Optional.of(having(top, root, data)), piece)
-                                    .getData()
-                                    .toByteArray())
+            assertThat(DeviceSettingsJobRunner.fetch(near, Optional.of(having(top, root, data)), piece)
+                            .getData()
+                            .toByteArray())
                     .isEqualTo(data);
             assertThatThrownBy(() -> DeviceSettingsJobRunner.fetch(near, Optional.empty(), piece))
                     .hasMessage("not here");

@@ -36,8 +36,7 @@ import org.junit.jupiter.api.Test;
 
 class ExpiryLockPlannerTest {
     private static final UUID POLICY = new UUID(0x70, 1);
-    private static final ZonedDateTime MARCH =
-            ZonedDateTime.parse("2026-03-01T01:30+01:00[Europe/Berlin]");
+    private static final ZonedDateTime MARCH = ZonedDateTime.parse("2026-03-01T01:30+01:00[Europe/Berlin]");
 
     /** Its clock starts on 14 November 2023, at 22:13 UTC. */
     private final TestCluster cluster = TestCluster.create();
@@ -45,25 +44,16 @@ class ExpiryLockPlannerTest {
     private int jobs;
 
     private static Resource resource(Map<String, String> info) {
-        return new Resource(
-                POLICY, "", "", "month", Resource.Type.POLICY, info, Optional.empty(), Map.of());
+        return new Resource(POLICY, "", "", "month", Resource.Type.POLICY, info, Optional.empty(), Map.of());
     }
 
     private static Resource untilExpiry(String retention) {
         return ResourceFields.canonical(
-                resource(
-                        Map.of(
-                                "retention",
-                                retention,
-                                "greenAt",
-                                "local",
-                                "lock",
-                                "Until-Expiry")));
+                resource(Map.of("retention", retention, "greenAt", "local", "lock", "Until-Expiry")));
     }
 
     private static long days(String retention, ZonedDateTime now, Earlier... earlier) {
-        return ExpiryLockPlanner.lockDuration(
-                        PolicyResource.of(untilExpiry(retention)), now, List.of(earlier))
+        return ExpiryLockPlanner.lockDuration(PolicyResource.of(untilExpiry(retention)), now, List.of(earlier))
                 .toDays();
     }
 
@@ -81,14 +71,17 @@ class ExpiryLockPlannerTest {
         return ExpiryLockPlanner.withLock(
                 lookup,
                 client,
-                JobPlanner.backup(
-                        lookup, client, TestCluster.jobId(number), TestCluster.pieceId(number)),
+                JobPlanner.backup(lookup, client, TestCluster.jobId(number), TestCluster.pieceId(number)),
                 Instant.EPOCH.plus(cluster.now(), ChronoUnit.MICROS),
                 catalogs);
     }
 
     private String backUp() {
-        return cluster.complete(open(_ -> List.of())).row().orElseThrow().optional().get("lock");
+        return cluster.complete(open(_ -> List.of()))
+                .row()
+                .orElseThrow()
+                .optional()
+                .get("lock");
     }
 
     @Test
@@ -130,21 +123,21 @@ class ExpiryLockPlannerTest {
             ZonedDateTime now = MARCH.plusDays(night);
             Duration lock = ExpiryLockPlanner.lockDuration(policy, now, made);
             made.add(new Earlier(now.toInstant(), lock, true));
-            pieces.add(
-                    new RetentionPlan.Piece(
-                            new UUID(0, night),
-                            "crit",
-                            micros(now.toInstant()),
-                            policy.retention(),
-                            false,
-                            true,
-                            false,
-                            new RetentionPlan.Counting(
-                                    Optional.of(now.getZone()),
-                                    Set.of(),
-                                    micros(now.toInstant().plus(lock)))));
+            pieces.add(new RetentionPlan.Piece(
+                    new UUID(0, night),
+                    "crit",
+                    micros(now.toInstant()),
+                    policy.retention(),
+                    false,
+                    true,
+                    false,
+                    new RetentionPlan.Counting(
+                            Optional.of(now.getZone()),
+                            Set.of(),
+                            micros(now.toInstant().plus(lock)))));
             long noon = micros(now.plusHours(11).toInstant());
-            for (RetentionPlan.Verdict verdict : RetentionPlan.of(pieces, noon, true).verdicts()) {
+            for (RetentionPlan.Verdict verdict :
+                    RetentionPlan.of(pieces, noon, true).verdicts()) {
                 boolean kept = verdict.action() == RetentionPlan.Action.KEEP;
                 assertThat(verdict.piece().counting().lockedUntilMicros() > noon)
                         .as("%s: %s", now, verdict)
@@ -162,13 +155,11 @@ class ExpiryLockPlannerTest {
         cluster.put(untilExpiry("P35D, monthly 12"));
         JobRecord running = open(_ -> List.of());
         cluster.put(untilExpiry("P1D"));
-        assertThat(
-                        JobOrderFactory.backupTicket(cluster.reread(), running)
-                                .getFields()
-                                .getOptionalMap())
+        assertThat(JobOrderFactory.backupTicket(cluster.reread(), running)
+                        .getFields()
+                        .getOptionalMap())
                 .containsEntry("lock", "P353D");
-        assertThat(cluster.complete(running).row().orElseThrow().optional())
-                .containsEntry("lock", "P353D");
+        assertThat(cluster.complete(running).row().orElseThrow().optional()).containsEntry("lock", "P353D");
         assertThat(planned(1, _ -> List.of())).as("a repeated request").isEqualTo(running.job());
         assertThat(backUp()).isEqualTo("P1D");
     }
@@ -188,21 +179,12 @@ class ExpiryLockPlannerTest {
         JobRecord failed = open(_ -> List.of());
         CatalogRecord row = JobPlanner.catalogRow(cluster.lookup(), failed, 1, Map.of());
         cluster.end(failed, JobState.FAILED, "its row is in the catalog alone");
-        Job listed =
-                planned(
-                        2,
-                        filter ->
-                                filter.matches(row)
-                                        ? List.of(new CatalogRow(row, TestCluster.chunkId(1)))
-                                        : List.of());
+        Job listed = planned(
+                2, filter -> filter.matches(row) ? List.of(new CatalogRow(row, TestCluster.chunkId(1))) : List.of());
         assertThat(ExpiryLockPlanner.lockOf(listed)).contains(Duration.ofDays(35));
-        Job unknown =
-                planned(
-                        2,
-                        _ -> {
-                            throw new ApiException(
-                                    ApiException.Kind.UNAVAILABLE, "No catalog answers", "");
-                        });
+        Job unknown = planned(2, _ -> {
+            throw new ApiException(ApiException.Kind.UNAVAILABLE, "No catalog answers", "");
+        });
         assertThat(ExpiryLockPlanner.lockOf(unknown)).contains(Duration.ofDays(353));
     }
 
@@ -210,10 +192,9 @@ class ExpiryLockPlannerTest {
     void aBackupThatASwitchoverStopsKeepsItsLock() {
         cluster.put(untilExpiry("P35D, monthly 12"));
         JobRecord stopped = cluster.end(open(_ -> List.of()), JobState.CHECKPOINTED, "");
-        Job next =
-                JobDrainPlanner.successor(
-                                cluster.lookup(), stopped, cluster.lookup().client("crit"))
-                        .job();
+        Job next = JobDrainPlanner.successor(
+                        cluster.lookup(), stopped, cluster.lookup().client("crit"))
+                .job();
         assertThat(ExpiryLockPlanner.lockOf(next)).contains(Duration.ofDays(353));
     }
 
@@ -234,19 +215,9 @@ class ExpiryLockPlannerTest {
                     .isInstanceOf(FormatException.class)
                     .hasMessageContaining("says when a backup expires");
         }
-        Resource drFirst =
-                resource(
-                        Map.of(
-                                "retention",
-                                "P35D",
-                                "greenAt",
-                                "local",
-                                "lock",
-                                "until-expiry",
-                                "drMayExpireFirst",
-                                "true"));
-        assertThatThrownBy(() -> PolicyResource.of(drFirst))
-                .hasMessageContaining("a lock holds at both sites");
+        Resource drFirst = resource(
+                Map.of("retention", "P35D", "greenAt", "local", "lock", "until-expiry", "drMayExpireFirst", "true"));
+        assertThatThrownBy(() -> PolicyResource.of(drFirst)).hasMessageContaining("a lock holds at both sites");
     }
 
     @Test
@@ -254,22 +225,17 @@ class ExpiryLockPlannerTest {
         cluster.set(POLICY, Map.of("lock", "P30D"));
         UUID id = Uuid7.of(cluster.now() / 1000, new Random(1));
         var client = cluster.lookup().client(TestCluster.CRIT).orElseThrow();
-        JobRecord job =
-                cluster.open(
-                        JobPlanner.backup(
-                                cluster.lookup(),
-                                client,
-                                "pgwal://main",
-                                id,
-                                JobPlanner.pieceIdFor(id)),
-                        "backup",
-                        client.id(),
-                        WalSource.LEVEL);
+        JobRecord job = cluster.open(
+                JobPlanner.backup(cluster.lookup(), client, "pgwal://main", id, JobPlanner.pieceIdFor(id)),
+                "backup",
+                client.id(),
+                WalSource.LEVEL);
 
-        CatalogRecord backup =
-                JobPlanner.catalogRow(cluster.lookup(), job, 0, Map.of(WalSource.COVERS, "0-3100"));
+        CatalogRecord backup = JobPlanner.catalogRow(cluster.lookup(), job, 0, Map.of(WalSource.COVERS, "0-3100"));
 
         assertThat(backup.lock()).isEqualTo(Duration.ofDays(30));
-        assertThat(backup.withPiece(WalSource.checkpointId(backup.piece(), "00")).lock()).isZero();
+        assertThat(backup.withPiece(WalSource.checkpointId(backup.piece(), "00"))
+                        .lock())
+                .isZero();
     }
 }

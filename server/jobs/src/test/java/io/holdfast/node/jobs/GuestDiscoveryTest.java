@@ -37,13 +37,12 @@ class GuestDiscoveryTest {
     private GuestDiscovery.Plan find(Site machine, List<String> names) {
         UUID id = TestCluster.pieceId(1);
         Job job = JobPlanner.backup(cluster.lookup(), client(), id, id);
-        GuestDiscovery.Plan plan =
-                GuestDiscovery.plan(
-                        job,
-                        guests(),
-                        DiscoverReply.newBuilder().addAllNames(names).build(),
-                        MachinesInService.of(cluster.state(), CRIT),
-                        machine);
+        GuestDiscovery.Plan plan = GuestDiscovery.plan(
+                job,
+                guests(),
+                DiscoverReply.newBuilder().addAllNames(names).build(),
+                MachinesInService.of(cluster.state(), CRIT),
+                machine);
         cluster.apply(plan.guests().toCommand());
         return plan;
     }
@@ -62,10 +61,8 @@ class GuestDiscoveryTest {
 
         assertThat(sources(plan)).containsExactly("libvirt://a");
         assertThat(JobPlanner.coversAllSources(input(plan), client().view())).isTrue();
-        assertThat(
-                        JobPlanner.coversAllSources(
-                                Source.input(client().view().address(), "libvirt://a", List.of()),
-                                client().view()))
+        assertThat(JobPlanner.coversAllSources(
+                        Source.input(client().view().address(), "libvirt://a", List.of()), client().view()))
                 .isFalse();
     }
 
@@ -73,8 +70,7 @@ class GuestDiscoveryTest {
     void aGuestVanishesOnlyFromTheMachineInServiceAndCanComeBack() {
         find(Site.LOCAL, List.of("a", "b"));
 
-        assertThat(sources(find(Site.DR, List.of("a"))))
-                .containsExactly("libvirt://a", "libvirt://b");
+        assertThat(sources(find(Site.DR, List.of("a")))).containsExactly("libvirt://a", "libvirt://b");
         assertThat(guests().names(GuestState.VANISHED)).isEmpty();
 
         assertThat(sources(find(Site.LOCAL, List.of("a")))).containsExactly("libvirt://a");
@@ -89,8 +85,7 @@ class GuestDiscoveryTest {
         cluster.set(CRIT, Map.of("sourcePath", ALL + "\nlibvirt://b?skip:vdb"));
         find(Site.LOCAL, List.of("a", "b"));
 
-        assertThat(sources(find(Site.LOCAL, List.of("a"))))
-                .containsExactly("libvirt://b?skip:vdb", "libvirt://a");
+        assertThat(sources(find(Site.LOCAL, List.of("a")))).containsExactly("libvirt://b?skip:vdb", "libvirt://a");
         assertThat(guests().vanishedMessage()).isEmpty();
     }
 
@@ -112,10 +107,9 @@ class GuestDiscoveryTest {
     void tooManyGuestsDisplaceNoKnownOne() {
         find(Site.LOCAL, List.of("z"));
         for (int length : List.of(3, 150)) {
-            List<String> many =
-                    IntStream.rangeClosed(0, 120)
-                            .mapToObj(i -> i == 0 ? "z" : "a".repeat(length) + i)
-                            .toList();
+            List<String> many = IntStream.rangeClosed(0, 120)
+                    .mapToObj(i -> i == 0 ? "z" : "a".repeat(length) + i)
+                    .toList();
 
             GuestDiscovery.Plan plan = find(Site.LOCAL, many);
 
@@ -132,9 +126,8 @@ class GuestDiscoveryTest {
         }
         assertThat(guests().statesByName()).hasSize(1_000);
 
-        cluster.apply(
-                guests().with(guests().names(GuestState.VANISHED), GuestState.RELEASED)
-                        .toCommand());
+        cluster.apply(guests().with(guests().names(GuestState.VANISHED), GuestState.RELEASED)
+                .toCommand());
 
         assertThat(sources(find(Site.LOCAL, List.of("new")))).containsExactly("libvirt://new");
         assertThat(guests().statesByName()).hasSize(1_000);
@@ -145,7 +138,8 @@ class GuestDiscoveryTest {
     }
 
     private List<String> displacedBy(Map<String, String> ids) {
-        return guests().displacedIn(guests().with(ids.keySet(), GuestState.PRESENT).withIds(ids));
+        return guests().displacedIn(
+                        guests().with(ids.keySet(), GuestState.PRESENT).withIds(ids));
     }
 
     private Resource stored() {
@@ -176,11 +170,8 @@ class GuestDiscoveryTest {
         assertThat(guests().isStoredIn(cluster.state())).isTrue();
         assertThat(stored().info()).isEqualTo(Map.of("a", "PRESENT", "b", "PRESENT"));
 
-        cluster.apply(
-                new StateCommand.PutResource(
-                        stored().withInfo(Map.of("a", "VANISHED", "b", "PRESENT"))
-                                .withOptional(Map.of()),
-                        guests().version()));
+        cluster.apply(new StateCommand.PutResource(
+                stored().withInfo(Map.of("a", "VANISHED", "b", "PRESENT")).withOptional(Map.of()), guests().version()));
 
         assertThat(guests().names(GuestState.VANISHED)).containsExactly("a");
         assertThat(displacedBy(Map.of())).isEmpty();

@@ -44,41 +44,29 @@ class InPlaceRestoresTest {
         "pgbase://main, , , pgbase:///srv/pg, REFUSE, pgbase://main"
     })
     void onlyAWholeSourceInItsOwnPlaceCounts(
-            String sources,
-            String from,
-            String include,
-            String target,
-            Overwrite overwrite,
-            String confirmed) {
+            String sources, String from, String include, String target, Overwrite overwrite, String confirmed) {
         cluster.set(TestCluster.CRIT, Map.of("sourcePath", sources.replace(' ', '\n')));
         var client = cluster.lookup().client("crit");
-        CatalogRecord row =
-                cluster.complete(
-                                cluster.open(
-                                        JobPlanner.backup(
-                                                cluster.lookup(),
-                                                client,
-                                                TestCluster.jobId(1),
-                                                TestCluster.pieceId(1)),
-                                        "backup",
-                                        client.id(),
-                                        "full"))
-                        .row()
-                        .orElseThrow();
-        JobRecord restore =
-                cluster.open(
-                        JobPlanner.restore(
-                                row,
-                                client,
-                                RestoreSpec.to(target)
-                                        .withPaths(
-                                                Objects.toString(from, ""),
-                                                Stream.ofNullable(include).toList())
-                                        .withOverwrite(overwrite),
-                                TestCluster.jobId(2)),
-                        "restore",
+        CatalogRecord row = cluster.complete(cluster.open(
+                        JobPlanner.backup(cluster.lookup(), client, TestCluster.jobId(1), TestCluster.pieceId(1)),
+                        "backup",
                         client.id(),
-                        "");
+                        "full"))
+                .row()
+                .orElseThrow();
+        JobRecord restore = cluster.open(
+                JobPlanner.restore(
+                        row,
+                        client,
+                        RestoreSpec.to(target)
+                                .withPaths(
+                                        Objects.toString(from, ""),
+                                        Stream.ofNullable(include).toList())
+                                .withOverwrite(overwrite),
+                        TestCluster.jobId(2)),
+                "restore",
+                client.id(),
+                "");
 
         assertThat(String.join(" ", InPlaceRestores.sourcesRestoredInPlace(restore.job(), row)))
                 .isEqualTo(confirmed == null ? "" : confirmed);
@@ -88,14 +76,9 @@ class InPlaceRestoresTest {
     void laterDataCountsUnlessItIsUnconfirmedOrBad() {
         String server = "pgbase://main";
         BackupFacts base = new BackupFacts(server, "pgbase/full", 5_000_000, "NORMAL", Map.of());
-        BackupFacts wal =
-                new BackupFacts(
-                        "pgwal://main", "pgwal/log", 1_000_000, "NORMAL", Map.of("covers", "1-9"));
-        BackupFacts bad =
-                new BackupFacts(server, "pgbase/full", 20_000_000, "NORMAL", Map.of("mark", "bad"));
-        BackupFacts stale =
-                new BackupFacts(
-                        server, "pgbase/full", 30_000_000, "NORMAL", Map.of("unconfirmed", server));
+        BackupFacts wal = new BackupFacts("pgwal://main", "pgwal/log", 1_000_000, "NORMAL", Map.of("covers", "1-9"));
+        BackupFacts bad = new BackupFacts(server, "pgbase/full", 20_000_000, "NORMAL", Map.of("mark", "bad"));
+        BackupFacts stale = new BackupFacts(server, "pgbase/full", 30_000_000, "NORMAL", Map.of("unconfirmed", server));
         List<BackupFacts> history = List.of(stale, bad, base, wal);
 
         assertThat(InPlaceRestores.hasLatestData(wal, server, history)).isTrue();

@@ -45,16 +45,13 @@ class JobDrainPlannerTest {
         TestCluster cluster = TestCluster.create();
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
         cluster.apply(new StateCommand.SwitchPrepare(Site.DR, "tidy", "ada", 0));
-        String message =
-                JobDrainPlanner.checkpointMessage(job, cluster.state().pendingSwitchover());
-        assertThat(message)
-                .isEqualTo("Checkpointed by the switchover to dr; what it had stored is kept");
+        String message = JobDrainPlanner.checkpointMessage(job, cluster.state().pendingSwitchover());
+        assertThat(message).isEqualTo("Checkpointed by the switchover to dr; what it had stored is kept");
         JobRecord stopped = cluster.end(job, JobState.CHECKPOINTED, message);
         assertThat(JobDrainPlanner.resumableBackups(cluster.state())).isEmpty();
         cluster.apply(new StateCommand.SwitchAbort("late"));
         assertThat(JobDrainPlanner.resumableBackups(cluster.state())).containsExactly(stopped);
-        assertThat(JobDrainPlanner.displayMessage(cluster.state(), stopped))
-                .contains("as soon as a site is active");
+        assertThat(JobDrainPlanner.displayMessage(cluster.state(), stopped)).contains("as soon as a site is active");
         assertThat(JobDrainPlanner.statusLines(cluster.lookup()))
                 .singleElement()
                 .asString()
@@ -73,11 +70,7 @@ class JobDrainPlannerTest {
         assertThat(JobDrainPlanner.displayMessage(cluster.state(), before))
                 .endsWith("is kept. Continues at local as job " + next.id());
         assertThat(JobDrainPlanner.statusLines(cluster.lookup()))
-                .containsExactly(
-                        "Backup "
-                                + job.id()
-                                + " of crit was CHECKPOINTED, and continues as job "
-                                + next.id());
+                .containsExactly("Backup " + job.id() + " of crit was CHECKPOINTED, and continues as job " + next.id());
         cluster.complete(next);
         assertThat(JobDrainPlanner.statusLines(cluster.lookup())).isEmpty();
     }
@@ -99,14 +92,12 @@ class JobDrainPlannerTest {
     @Test
     void theSuccessorOfABackupFromASnapshotTakesOneToo() {
         TestCluster cluster = TestCluster.create();
-        Job live =
-                JobPlanner.backup(
-                        cluster.lookup(),
-                        cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
-                        TestCluster.jobId(1),
-                        TestCluster.pieceId(1));
-        JobRecord job =
-                cluster.open(JobPlanner.fromSnapshot(live), "backup", TestCluster.CRIT, "full");
+        Job live = JobPlanner.backup(
+                cluster.lookup(),
+                cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
+                TestCluster.jobId(1),
+                TestCluster.pieceId(1));
+        JobRecord job = cluster.open(JobPlanner.fromSnapshot(live), "backup", TestCluster.CRIT, "full");
         assertThat(successor(cluster, job).job().pairs().getFirst().input().toString())
                 .contains("?READ:snap?");
     }
@@ -119,9 +110,8 @@ class JobDrainPlannerTest {
         assertThat(JobDrainPlanner.resumableBackups(cluster.state()))
                 .extracting(JobRecord::id)
                 .containsExactly(TestCluster.jobId(1));
-        assertThat(
-                        JobDrainPlanner.resumableBackups(
-                                stopped(TestCluster.CRIT).switchover(DR).state()))
+        assertThat(JobDrainPlanner.resumableBackups(
+                        stopped(TestCluster.CRIT).switchover(DR).state()))
                 .hasSize(1);
     }
 
@@ -131,19 +121,15 @@ class JobDrainPlannerTest {
         TestCluster cluster = TestCluster.create();
         CatalogRecord row =
                 cluster.complete(cluster.backup(TestCluster.CRIT, 1)).row().orElseThrow();
-        Job restore =
-                JobPlanner.restore(
-                        new CatalogRow(row, TestCluster.chunkId(1)).record(),
-                        cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
-                        RestoreSpec.to("/target"),
-                        TestCluster.jobId(2));
+        Job restore = JobPlanner.restore(
+                new CatalogRow(row, TestCluster.chunkId(1)).record(),
+                cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
+                RestoreSpec.to("/target"),
+                TestCluster.jobId(2));
         JobRecord job = cluster.open(restore, "restore", TestCluster.CRIT, "");
         String message = JobDrainPlanner.checkpointMessage(job, Optional.empty());
         assertThat(message)
-                .contains(
-                        "holdfast restore "
-                                + row.piece()
-                                + " --to CLIENT --target /target --overwrite changed");
+                .contains("holdfast restore " + row.piece() + " --to CLIENT --target /target --overwrite changed");
         JobRecord ended = cluster.end(job, JobState.CHECKPOINTED, message);
         assertThat(JobDrainPlanner.resumableBackups(cluster.state())).isEmpty();
         assertThat(JobDrainPlanner.displayMessage(cluster.state(), ended)).isEqualTo(message);

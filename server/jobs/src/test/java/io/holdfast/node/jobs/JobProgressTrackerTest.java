@@ -22,14 +22,19 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class JobProgressTrackerTest {
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
 
     private static UUID job(int number) {
         return new UUID(0x10b, number);
     }
 
     private static LogLine line(LogLine.Level level, String path, String message) {
-        return LogLine.newBuilder().setLevel(level).setPath(path).setMessage(message).build();
+        return LogLine.newBuilder()
+                .setLevel(level)
+                .setPath(path)
+                .setMessage(message)
+                .build();
     }
 
     @Test
@@ -65,8 +70,7 @@ class JobProgressTrackerTest {
     void linesSurviveOnDisk() {
         JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         journal.appendLog(job(1), line(LogLine.Level.INFO, "", "begins"));
-        journal.appendLog(
-                job(1), line(LogLine.Level.WARNING, "/a \"b\"\n\\ä", "two\nlines\u0000\t"));
+        journal.appendLog(job(1), line(LogLine.Level.WARNING, "/a \"b\"\n\\ä", "two\nlines\u0000\t"));
         journal.appendError(job(1), "broken");
         journal.appendError(job(2), "another job's");
         assertThat(journal.view(job(1)).lines())
@@ -74,7 +78,9 @@ class JobProgressTrackerTest {
                         new JobView.LogLine("INFO", "", "begins"),
                         new JobView.LogLine("WARNING", "/a \"b\"\n\\ä", "two\nlines\u0000\t"),
                         new JobView.LogLine("ERROR", "", "broken"));
-        assertThat(new JobProgressTracker(temp, InstantSource.system()).view(job(1)).lines())
+        assertThat(new JobProgressTracker(temp, InstantSource.system())
+                        .view(job(1))
+                        .lines())
                 .isEqualTo(journal.view(job(1)).lines());
     }
 
@@ -84,12 +90,11 @@ class JobProgressTrackerTest {
         LogLine first = line(LogLine.Level.INFO, "", "begins");
         LogLine twice = line(LogLine.Level.WARNING, "/a", "vanished");
         LogLine last = line(LogLine.Level.INFO, "", "ends");
-        List<JobView.LogLine> all =
-                List.of(
-                        new JobView.LogLine("INFO", "", "begins"),
-                        new JobView.LogLine("WARNING", "/a", "vanished"),
-                        new JobView.LogLine("WARNING", "/a", "vanished"),
-                        new JobView.LogLine("INFO", "", "ends"));
+        List<JobView.LogLine> all = List.of(
+                new JobView.LogLine("INFO", "", "begins"),
+                new JobView.LogLine("WARNING", "/a", "vanished"),
+                new JobView.LogLine("WARNING", "/a", "vanished"),
+                new JobView.LogLine("INFO", "", "ends"));
         JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         journal.attach(job(1), "in", "out");
         List.of(first, twice).forEach(l -> journal.appendLog(job(1), l));
@@ -103,7 +108,9 @@ class JobProgressTrackerTest {
         assertThat(restarted.view(job(1)).lines()).isEqualTo(all.subList(0, 3));
         List.of(first, twice, twice, last).forEach(l -> restarted.appendLog(job(1), l));
         assertThat(restarted.view(job(1)).lines()).isEqualTo(all);
-        assertThat(new JobProgressTracker(temp, InstantSource.system()).view(job(1)).lines())
+        assertThat(new JobProgressTracker(temp, InstantSource.system())
+                        .view(job(1))
+                        .lines())
                 .isEqualTo(all);
         restarted.recordOutcome(job(1), Outcome.getDefaultInstance());
         assertThat(restarted.hasOutcome(job(1))).isTrue();
@@ -141,7 +148,9 @@ class JobProgressTrackerTest {
         new JobProgressTracker(temp, InstantSource.system()).appendError(job(1), "broken");
         Path file = temp.resolve(job(1) + ".log");
         Files.writeString(file, "{\"level\":\"INFO\"}\n{\"lev\n" + Files.readString(file));
-        assertThat(new JobProgressTracker(temp, InstantSource.system()).view(job(1)).lines())
+        assertThat(new JobProgressTracker(temp, InstantSource.system())
+                        .view(job(1))
+                        .lines())
                 .containsExactly(
                         new JobView.LogLine("WARNING", "", "unreadable line: {\"level\":\"INFO\"}"),
                         new JobView.LogLine("WARNING", "", "unreadable line: {\"lev"),
@@ -151,7 +160,9 @@ class JobProgressTrackerTest {
     @Test
     void aFileThatIsNoTextIsAWarning() throws Exception {
         Files.write(temp.resolve(job(1) + ".log"), new byte[] {(byte) 0xff, (byte) 0xfe, 10});
-        assertThat(new JobProgressTracker(temp, InstantSource.system()).view(job(1)).lines())
+        assertThat(new JobProgressTracker(temp, InstantSource.system())
+                        .view(job(1))
+                        .lines())
                 .singleElement()
                 .satisfies(l -> assertThat(l.level()).isEqualTo("WARNING"))
                 .satisfies(l -> assertThat(l.message()).startsWith("unreadable"));
@@ -166,13 +177,14 @@ class JobProgressTrackerTest {
         assertThat(journal.view(job(1)).lines())
                 .hasSize(JobProgressTracker.MAX_LINES + 1)
                 .endsWith(
-                        new JobView.LogLine(
-                                "ERROR", "", "line " + (JobProgressTracker.MAX_LINES - 1)),
+                        new JobView.LogLine("ERROR", "", "line " + (JobProgressTracker.MAX_LINES - 1)),
                         new JobView.LogLine("WARNING", "", "7 more lines were dropped"));
         try (var lines = Files.lines(temp.resolve(job(1) + ".log"))) {
             assertThat(lines).hasSize(JobProgressTracker.MAX_LINES);
         }
-        assertThat(new JobProgressTracker(temp, InstantSource.system()).view(job(1)).lines())
+        assertThat(new JobProgressTracker(temp, InstantSource.system())
+                        .view(job(1))
+                        .lines())
                 .hasSize(JobProgressTracker.MAX_LINES);
     }
 
@@ -202,8 +214,7 @@ class JobProgressTrackerTest {
             for (int k = 0; k < 9; k++) {
                 journal.appendError(job(i), k + line);
             }
-            assertThat(journal.memoryBytes())
-                    .isLessThanOrEqualTo(JobProgressTracker.MAX_MEMORY_BYTES);
+            assertThat(journal.memoryBytes()).isLessThanOrEqualTo(JobProgressTracker.MAX_MEMORY_BYTES);
         }
         assertThat(journal.memoryBytes()).isGreaterThan(JobProgressTracker.MAX_MEMORY_BYTES / 2);
     }
@@ -236,8 +247,7 @@ class JobProgressTrackerTest {
             journal.attach(job(1000 + i), "in", "out");
         }
         assertThat(journal.view(job(1)).input()).isEmpty();
-        assertThat(journal.view(job(1)).lines())
-                .containsExactly(new JobView.LogLine("ERROR", "", "broken"));
+        assertThat(journal.view(job(1)).lines()).containsExactly(new JobView.LogLine("ERROR", "", "broken"));
     }
 
     @Test
@@ -245,12 +255,11 @@ class JobProgressTrackerTest {
         String fat = "x".repeat(100_000);
         Outcome.Builder said = Outcome.newBuilder();
         for (var field : Outcome.getDescriptor().getFields()) {
-            Object value =
-                    switch (field.getJavaType()) {
-                        case STRING -> fat;
-                        case BYTE_STRING -> ByteString.copyFromUtf8(fat);
-                        default -> null;
-                    };
+            Object value = switch (field.getJavaType()) {
+                case STRING -> fat;
+                case BYTE_STRING -> ByteString.copyFromUtf8(fat);
+                default -> null;
+            };
             if (value != null && field.isRepeated()) {
                 said.addRepeatedField(field, value);
             } else if (value != null) {
@@ -273,14 +282,12 @@ class JobProgressTrackerTest {
         journal.appendError(honest, "x".repeat(5_000));
         for (int job = 1; job <= 10; job++) {
             for (int line = 0; line < 30; line++) {
-                journal.appendError(
-                        new UUID(1, job), line + "\u20ac".repeat(AgentReportTruncator.MAX_CHARS));
+                journal.appendError(new UUID(1, job), line + "\u20ac".repeat(AgentReportTruncator.MAX_CHARS));
             }
         }
 
         try (var files = Files.list(logs)) {
-            assertThat(files.mapToLong(file -> file.toFile().length()).sum())
-                    .isLessThan(most + most / 8);
+            assertThat(files.mapToLong(file -> file.toFile().length()).sum()).isLessThan(most + most / 8);
         }
         JobProgressTracker next = new JobProgressTracker(logs, most, InstantSource.system());
         assertThat(next.view(honest).lines().getFirst().message()).hasSize(5_000);
@@ -291,10 +298,9 @@ class JobProgressTrackerTest {
     @Test
     void aListOfJobsReadsNoLog() {
         new JobProgressTracker(temp, InstantSource.system()).appendError(job(1), "long ago");
-        assertThat(
-                        new JobProgressTracker(temp, InstantSource.system())
-                                .viewFromMemory(job(1))
-                                .lines())
+        assertThat(new JobProgressTracker(temp, InstantSource.system())
+                        .viewFromMemory(job(1))
+                        .lines())
                 .isEmpty();
     }
 
@@ -304,7 +310,8 @@ class JobProgressTrackerTest {
     void whoReadsAnOldLogHoldsUpNoRunningJob() throws Exception {
         JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         Path log = temp.resolve(job(1) + ".log");
-        assertThat(new ProcessBuilder("mkfifo", log.toString()).start().waitFor()).isZero();
+        assertThat(new ProcessBuilder("mkfifo", log.toString()).start().waitFor())
+                .isZero();
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
             var reading = threads.submit(() -> journal.view(job(1)));
             try (OutputStream _ = Files.newOutputStream(log)) {

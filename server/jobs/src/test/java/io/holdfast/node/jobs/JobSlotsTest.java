@@ -38,18 +38,16 @@ class JobSlotsTest {
 
     private Job start(boolean backup, UUID client, Endpoint storage) {
         BlockingQueue<String> said = new LinkedBlockingQueue<>();
-        threads.add(
-                Thread.startVirtualThread(() -> {
-                    try (JobSlots.Claim claim =
-                            slots.new Claim(backup, why -> said.add(why.kind()), Context.ROOT)) {
-                        claim.acquireClientSlot(client);
-                        claim.acquireStorageSlots(storage);
-                        said.add(RUNS);
-                        Thread.sleep(Long.MAX_VALUE);
-                    } catch (InterruptedException e) {
-                        said.add("ended");
-                    }
-                }));
+        threads.add(Thread.startVirtualThread(() -> {
+            try (JobSlots.Claim claim = slots.new Claim(backup, why -> said.add(why.kind()), Context.ROOT)) {
+                claim.acquireClientSlot(client);
+                claim.acquireStorageSlots(storage);
+                said.add(RUNS);
+                Thread.sleep(Long.MAX_VALUE);
+            } catch (InterruptedException e) {
+                said.add("ended");
+            }
+        }));
         return new Job(threads.getLast(), said);
     }
 
@@ -83,11 +81,10 @@ class JobSlotsTest {
         Job third = backup(ONE);
         assertThat(third.next()).isEqualTo("stream");
         capacity = new StorageCapacity(3, 1);
-        Polling.await()
-                .until(() -> {
-                    slots.refresh();
-                    return !third.said.isEmpty();
-                });
+        Polling.await().until(() -> {
+            slots.refresh();
+            return !third.said.isEmpty();
+        });
         assertThat(third.next()).isEqualTo(RUNS);
 
         capacity = new StorageCapacity(2, 1);
@@ -116,18 +113,6 @@ class JobSlotsTest {
 
     private static StorageCapacity capacityOf(int streams, int members) {
         return StorageCapacity.of(
-                new StoreStatus(
-                        UUID.randomUUID(),
-                        0,
-                        0,
-                        0,
-                        0,
-                        0,
-                        0,
-                        0,
-                        members,
-                        streams,
-                        LogPosition.START,
-                        false));
+                new StoreStatus(UUID.randomUUID(), 0, 0, 0, 0, 0, 0, 0, members, streams, LogPosition.START, false));
     }
 }

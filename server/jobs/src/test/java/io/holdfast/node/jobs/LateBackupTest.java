@@ -39,12 +39,10 @@ class LateBackupTest {
     private static final String SERVER = "pgbase://main";
 
     private final TestCluster local = TestCluster.create();
-    private final JobRecord replicated =
-            local.markProtected(local.complete(local.backup(TestCluster.CRIT, 2)));
+    private final JobRecord replicated = local.markProtected(local.complete(local.backup(TestCluster.CRIT, 2)));
     private final TestCluster dr = local.failover(new Epoch(2, Site.DR));
     private final JobRecord stranded = local.complete(local.backup(TestCluster.CRIT, 1));
-    private final StateCommand adoption =
-            new StateCommand.PieceRecovered(stranded, TestCluster.LOCAL_LINEAGE);
+    private final StateCommand adoption = new StateCommand.PieceRecovered(stranded, TestCluster.LOCAL_LINEAGE);
 
     private int jobs = 10;
 
@@ -55,21 +53,18 @@ class LateBackupTest {
     }
 
     private void confirm(JobRecord job, List<String> sources) {
-        dr.apply(
-                MachineConfirmer.withJobMachineInService(
-                                dr.state(), job, sources, List.of(), job.openedMicros() + 1)
-                        .toCommand());
+        dr.apply(MachineConfirmer.withJobMachineInService(dr.state(), job, sources, List.of(), job.openedMicros() + 1)
+                .toCommand());
     }
 
     private JobRecord backUp(TestCluster site, String source) {
         jobs++;
-        Job job =
-                JobPlanner.backup(
-                        site.lookup(),
-                        site.lookup().client("crit"),
-                        source,
-                        TestCluster.jobId(jobs),
-                        TestCluster.pieceId(jobs));
+        Job job = JobPlanner.backup(
+                site.lookup(),
+                site.lookup().client("crit"),
+                source,
+                TestCluster.jobId(jobs),
+                TestCluster.pieceId(jobs));
         return site.complete(site.open(job, "backup", TestCluster.CRIT, "full"));
     }
 
@@ -139,15 +134,12 @@ class LateBackupTest {
     void oneWhoseJobDrKnewButWhoseDataCameLaterIsLate() {
         TestCluster informed = local.failover(new Epoch(2, Site.DR));
         JobRecord backup = informed.backup(TestCluster.CRIT, 9);
-        informed.apply(
-                MachineConfirmer.withJobMachineInService(
-                                informed.state(),
-                                backup,
-                                List.of("/data"),
-                                List.of(),
-                                informed.now())
-                        .toCommand());
-        assertThat(LateBackupHolds.unreleased(informed.state())).as("not back yet").isEmpty();
+        informed.apply(MachineConfirmer.withJobMachineInService(
+                        informed.state(), backup, List.of("/data"), List.of(), informed.now())
+                .toCommand());
+        assertThat(LateBackupHolds.unreleased(informed.state()))
+                .as("not back yet")
+                .isEmpty();
 
         informed.markProtected(stranded);
         assertThat(LateBackupHolds.unreleased(informed.state()))
@@ -157,13 +149,12 @@ class LateBackupTest {
 
     private JobRecord shipWal(long seconds) {
         jobs++;
-        Job job =
-                JobPlanner.backup(
-                        local.lookup(),
-                        local.lookup().client("crit"),
-                        WalSource.of(SERVER),
-                        TestCluster.jobId(jobs),
-                        TestCluster.pieceId(jobs));
+        Job job = JobPlanner.backup(
+                local.lookup(),
+                local.lookup().client("crit"),
+                WalSource.of(SERVER),
+                TestCluster.jobId(jobs),
+                TestCluster.pieceId(jobs));
         long start = TestCluster.START / TestCluster.SECOND;
         return local.complete(
                 local.open(job, "backup", TestCluster.CRIT, WalSource.LEVEL),
@@ -192,10 +183,9 @@ class LateBackupTest {
     @Test
     void aSourceThatItsApplicationReplicatesLacksNothing() {
         returnLate();
-        dr.apply(
-                MachinesInService.of(dr.state(), TestCluster.CRIT)
-                        .withReplicated(List.of("/data"), true)
-                        .toCommand());
+        dr.apply(MachinesInService.of(dr.state(), TestCluster.CRIT)
+                .withReplicated(List.of("/data"), true)
+                .toCommand());
         assertThat(late()).isEmpty();
     }
 
@@ -203,18 +193,8 @@ class LateBackupTest {
     void theWayHomeStopsNothingBeforeTheReportIsSigned() {
         local.set(TestCluster.NIGHTLY, Map.of("zone", "Europe/Berlin"));
         returnLate();
-        var home =
-                new PlanApi.PlanStart(
-                        UUID.randomUUID(),
-                        "critical",
-                        false,
-                        "local",
-                        false,
-                        null,
-                        false,
-                        false,
-                        null,
-                        false);
+        var home = new PlanApi.PlanStart(
+                UUID.randomUUID(), "critical", false, "local", false, null, false, false, null, false);
         assertThatThrownBy(() -> RunPlanner.plan(dr.lookup(), home, "ada", Moment.of(dr.now())))
                 .hasMessageContaining("is not signed");
     }
@@ -223,32 +203,20 @@ class LateBackupTest {
         check(test ? null : machine.word(), source, machine, test, isWalUnlisted);
     }
 
-    private void check(
-            String to, String source, Site machine, boolean test, boolean isWalUnlisted) {
+    private void check(String to, String source, Site machine, boolean test, boolean isWalUnlisted) {
         var request =
-                new PlanApi.PlanStart(
-                        UUID.randomUUID(),
-                        "shop",
-                        test,
-                        to,
-                        false,
-                        null,
-                        false,
-                        false,
-                        null,
-                        false);
-        var restore =
-                new PlanRun.Task(
-                        0,
-                        PlanRun.Kind.RESTORE,
-                        TestCluster.CRIT,
-                        "crit",
-                        machine.word(),
-                        source,
-                        0,
-                        false,
-                        0,
-                        PlanRun.Progress.NONE);
+                new PlanApi.PlanStart(UUID.randomUUID(), "shop", test, to, false, null, false, false, null, false);
+        var restore = new PlanRun.Task(
+                0,
+                PlanRun.Kind.RESTORE,
+                TestCluster.CRIT,
+                "crit",
+                machine.word(),
+                source,
+                0,
+                false,
+                0,
+                PlanRun.Progress.NONE);
         LateBackupGuard.check(
                 dr.state(),
                 new PlanRun(
@@ -268,12 +236,10 @@ class LateBackupTest {
     void onlyARunOverItsMachineAndSourceIsRefusedUntilTheRelease() {
         returnLate();
         assertThatThrownBy(() -> start("/data", Site.LOCAL, false, false))
-                .isInstanceOfSatisfying(
-                        ApiException.class,
-                        e -> {
-                            assertThat(e.kind()).isEqualTo(ApiException.Kind.REFUSED);
-                            assertThat(e.next()).endsWith("holdfast reconcile release crit");
-                        });
+                .isInstanceOfSatisfying(ApiException.class, e -> {
+                    assertThat(e.kind()).isEqualTo(ApiException.Kind.REFUSED);
+                    assertThat(e.next()).endsWith("holdfast reconcile release crit");
+                });
         start("/data", Site.LOCAL, true, false);
         start("/data", Site.DR, false, false);
         start("/other", Site.LOCAL, false, false);
@@ -288,9 +254,7 @@ class LateBackupTest {
         putIntoService();
         UUID piece = TestCluster.pieceId(2);
         for (String source : List.of("/data", "/more", "/data")) {
-            var late =
-                    new LateBackup(
-                            piece, TestCluster.CRIT, Site.LOCAL, List.of(source), 1, 2, true);
+            var late = new LateBackup(piece, TestCluster.CRIT, Site.LOCAL, List.of(source), 1, 2, true);
             LateBackupHolds.add(dr.state(), late).forEach(dr::apply);
         }
         placeHolds();
@@ -298,8 +262,7 @@ class LateBackupTest {
         assertThat(dr.state().holds()).hasSize(1);
         assertThat(advice()).contains("in /data, /more.", "now on hold");
         check(null, "/data", Site.LOCAL, false, false);
-        assertThatThrownBy(() -> start("/data", Site.LOCAL, false, false))
-                .hasMessageContaining("late backup");
+        assertThatThrownBy(() -> start("/data", Site.LOCAL, false, false)).hasMessageContaining("late backup");
     }
 
     @Test
@@ -307,24 +270,21 @@ class LateBackupTest {
         confirm(backUp(dr, SERVER), List.of(SERVER));
         assertThatThrownBy(() -> start(SERVER, Site.LOCAL, false, true))
                 .isInstanceOfSatisfying(
-                        ApiException.class,
-                        e -> assertThat(e.kind()).isEqualTo(ApiException.Kind.UNAVAILABLE));
+                        ApiException.class, e -> assertThat(e.kind()).isEqualTo(ApiException.Kind.UNAVAILABLE));
     }
 
-    private JobRecord restore(
-            JobRecord backup, String from, String include, String target, Overwrite overwrite) {
+    private JobRecord restore(JobRecord backup, String from, String include, String target, Overwrite overwrite) {
         CatalogRecord row = backup.row().orElseThrow();
         var client = dr.lookup().client("crit");
-        Job job =
-                JobPlanner.restore(
-                        row,
-                        client,
-                        RestoreSpec.to(target)
-                                .withPaths(
-                                        Objects.toString(from, ""),
-                                        Stream.ofNullable(include).toList())
-                                .withOverwrite(overwrite),
-                        TestCluster.jobId(++jobs));
+        Job job = JobPlanner.restore(
+                row,
+                client,
+                RestoreSpec.to(target)
+                        .withPaths(
+                                Objects.toString(from, ""),
+                                Stream.ofNullable(include).toList())
+                        .withOverwrite(overwrite),
+                TestCluster.jobId(++jobs));
         return dr.open(
                 InPlaceRestores.withConfirmedSources(dr.state(), client, job, row, this::history),
                 "restore",
@@ -334,9 +294,8 @@ class LateBackupTest {
 
     private Stream<CatalogRow> history() {
         return dr.state().jobsOf(TestCluster.CRIT).stream()
-                .flatMap(job ->
-                        job.row().stream()
-                                .map(row -> new CatalogRow(row, job.pieceHeader().orElseThrow())));
+                .flatMap(job -> job.row().stream()
+                        .map(row -> new CatalogRow(row, job.pieceHeader().orElseThrow())));
     }
 
     private void finish(JobRecord restore) {
@@ -367,10 +326,9 @@ class LateBackupTest {
         dr.pass(Duration.ofHours(1));
         JobRecord own = backUp(dr, "/data");
         dr.pass(Duration.ofHours(1));
-        dr.apply(
-                MachinesInService.of(dr.state(), TestCluster.CRIT)
-                        .withMachineInService(List.of("/data"), Site.LOCAL, dr.now(), _ -> 0)
-                        .toCommand());
+        dr.apply(MachinesInService.of(dr.state(), TestCluster.CRIT)
+                .withMachineInService(List.of("/data"), Site.LOCAL, dr.now(), _ -> 0)
+                .toCommand());
         Runnable comeBack = () -> dr.handOver("l1", local).apply(adoption).markProtected(stranded);
         if (returnsFirst) {
             comeBack.run();
@@ -478,19 +436,9 @@ class LateBackupTest {
     @CsvSource({"/data, 0", "/data/docs, 1"})
     void onlyANewerBackupOfTheWholeSourceSupersedesIt(String source, int late) {
         dr.pass(Duration.ofHours(1));
-        Job job =
-                JobPlanner.backup(
-                        local.lookup(),
-                        local.lookup().client("crit"),
-                        source,
-                        TestCluster.jobId(3),
-                        TestCluster.pieceId(3));
-        dr.complete(
-                dr.open(
-                        JobMachine.onOtherMachine(job, dr.now()),
-                        "backup",
-                        TestCluster.CRIT,
-                        "full"));
+        Job job = JobPlanner.backup(
+                local.lookup(), local.lookup().client("crit"), source, TestCluster.jobId(3), TestCluster.pieceId(3));
+        dr.complete(dr.open(JobMachine.onOtherMachine(job, dr.now()), "backup", TestCluster.CRIT, "full"));
         putIntoService();
         dr.handOver("l1", local).apply(adoption);
 

@@ -39,10 +39,8 @@ class MissingSourceDetectorTest {
     void aSourceThatLostMostOfItsFilesIsToldOf() {
         assertThat(next(1, "incremental", 0)).isEmpty();
         cluster.complete(cluster.backup(TestCluster.CRIT, 2), 200);
-        assertThat(next(3, "incremental", 0))
-                .containsExactly(new MissingSourceDetector("/data", Kind.FILES, 200, 0));
-        assertThat(next(4, "incremental", 99))
-                .containsExactly(new MissingSourceDetector("/data", Kind.FILES, 200, 99));
+        assertThat(next(3, "incremental", 0)).containsExactly(new MissingSourceDetector("/data", Kind.FILES, 200, 0));
+        assertThat(next(4, "incremental", 99)).containsExactly(new MissingSourceDetector("/data", Kind.FILES, 200, 99));
         assertThat(next(5, "incremental", 100)).isEmpty();
         assertThat(next(6, "full", 0)).as("reading everything accepts nothing").hasSize(1);
         assertThat(detectNone(accepting(7, "/data", List.of()))).isEmpty();
@@ -55,14 +53,13 @@ class MissingSourceDetectorTest {
     private JobRecord accepting(int number, String root, List<String> parts) {
         StateQueries queries = cluster.lookup();
         return cluster.open(
-                JobPlanner.acceptingMissing(
-                        JobPlanner.backup(
-                                queries,
-                                queries.client("crit"),
-                                root,
-                                parts,
-                                TestCluster.jobId(number),
-                                TestCluster.pieceId(number))),
+                JobPlanner.acceptingMissing(JobPlanner.backup(
+                        queries,
+                        queries.client("crit"),
+                        root,
+                        parts,
+                        TestCluster.jobId(number),
+                        TestCluster.pieceId(number))),
                 "backup",
                 TestCluster.CRIT,
                 "incremental");
@@ -92,49 +89,42 @@ class MissingSourceDetectorTest {
     @Test
     void aLargeFileThatIsGoneIsMissedAmongManySmallOnes() {
         JobRecord first = cluster.backup(TestCluster.CRIT, 1);
-        cluster.apply(
-                new StateCommand.JobEnded(
-                        first.id(),
-                        JobState.COMPLETE,
-                        Optional.of(
-                                JobPlanner.catalogRow(cluster.lookup(), first, 1L << 30, Map.of())),
-                        Optional.of(ChunkId.of(new byte[32])),
-                        new JobTotals(70, 0, 1L << 30, 0, 0, 0, 0),
-                        "",
-                        Optional.empty()));
+        cluster.apply(new StateCommand.JobEnded(
+                first.id(),
+                JobState.COMPLETE,
+                Optional.of(JobPlanner.catalogRow(cluster.lookup(), first, 1L << 30, Map.of())),
+                Optional.of(ChunkId.of(new byte[32])),
+                new JobTotals(70, 0, 1L << 30, 0, 0, 0, 0),
+                "",
+                Optional.empty()));
         JobRecord next = cluster.backup(TestCluster.CRIT, 2, "incremental");
         Outcome.Builder now = Outcome.newBuilder().setFilesTotal(69);
-        assertThat(
-                        MissingSourceDetector.detect(
-                                cluster.state(), next, now.setSourceBytes(1L << 29).build()))
+        assertThat(MissingSourceDetector.detect(
+                        cluster.state(), next, now.setSourceBytes(1L << 29).build()))
                 .isEmpty();
-        assertThat(
-                        MissingSourceDetector.detect(
-                                cluster.state(), next, now.setSourceBytes(5_000).build()))
+        assertThat(MissingSourceDetector.detect(
+                        cluster.state(), next, now.setSourceBytes(5_000).build()))
                 .singleElement()
-                .satisfies(s ->
-                        assertThat(s.warningMessage(next, crit()))
-                                .startsWith("Only 5.0 kB where the last good backup had 1.1 GB"));
+                .satisfies(s -> assertThat(s.warningMessage(next, crit()))
+                        .startsWith("Only 5.0 kB where the last good backup had 1.1 GB"));
     }
 
     @Test
     void aBackupOfNothingIsMissedHoweverSmallTheSourceWas() {
         cluster.complete(cluster.backup(TestCluster.CRIT, 1), 3);
         assertThat(next(2, "incremental", 1)).isEmpty();
-        assertThat(next(3, "incremental", 0))
-                .containsExactly(new MissingSourceDetector("/data", Kind.FILES, 3, 0));
+        assertThat(next(3, "incremental", 0)).containsExactly(new MissingSourceDetector("/data", Kind.FILES, 3, 0));
         assertThat(detectNone(accepting(4, "/data", List.of()))).isEmpty();
     }
 
     @Test
     void aSourceThatIsBeingRestoredIsNotWhole() {
         JobRecord job = cluster.backup(TestCluster.CRIT, 1, "incremental");
-        Outcome outcome =
-                Outcome.newBuilder()
-                        .setFilesTotal(7)
-                        .addHalfRestored("/data/a")
-                        .addHalfRestored("/elsewhere")
-                        .build();
+        Outcome outcome = Outcome.newBuilder()
+                .setFilesTotal(7)
+                .addHalfRestored("/data/a")
+                .addHalfRestored("/elsewhere")
+                .build();
         assertThat(MissingSourceDetector.detect(cluster.state(), job, outcome))
                 .containsExactly(new MissingSourceDetector("/data/a", Kind.HALF_RESTORED, 0, 0));
     }
@@ -162,7 +152,8 @@ class MissingSourceDetectorTest {
     void aDiskThatIsNotMountedAnyMoreIsMissedUntilSomebodySaysThatItIsRight() {
         List<String> disk = List.of("/data/db");
         JobRecord first = cluster.backup(TestCluster.CRIT, 1);
-        assertThat(MissingSourceDetector.expectedMountPoints(cluster.state(), first)).isEmpty();
+        assertThat(MissingSourceDetector.expectedMountPoints(cluster.state(), first))
+                .isEmpty();
         assertThat(endWith(first, mounts(disk, List.of())).isGoodBackup()).isTrue();
         for (int night = 2; night < 4; night++) {
             JobRecord next = cluster.backup(TestCluster.CRIT, night, "incremental");
@@ -174,18 +165,17 @@ class MissingSourceDetectorTest {
         }
         JobRecord meant = accepting(4, "/data", List.of());
         assertThat(endWith(meant, mounts(List.of(), disk)).isGoodBackup()).isTrue();
-        assertThat(
-                        MissingSourceDetector.expectedMountPoints(
-                                cluster.state(),
-                                cluster.backup(TestCluster.CRIT, 5, "incremental")))
+        assertThat(MissingSourceDetector.expectedMountPoints(
+                        cluster.state(), cluster.backup(TestCluster.CRIT, 5, "incremental")))
                 .isEmpty();
     }
 
     /** Its words would stand in the record for years. */
     @Test
     void whatAnAgentSaysOfItsDisksIsBounded() {
-        List<String> many =
-                IntStream.range(0, 5_000).mapToObj(i -> "/data/" + "x".repeat(900) + i).toList();
+        List<String> many = IntStream.range(0, 5_000)
+                .mapToObj(i -> "/data/" + "x".repeat(900) + i)
+                .toList();
         JobRecord first = endWith(cluster.backup(TestCluster.CRIT, 1), mounts(many, many));
         assertThat(first.isGoodBackup()).as("nobody had asked for these").isTrue();
         assertThat(first.row().orElseThrow().optional().get("mounted").length()).isLessThan(5_000);
@@ -211,7 +201,8 @@ class MissingSourceDetectorTest {
     private static Outcome outcome(Long... files) {
         return Outcome.newBuilder()
                 .setState(Outcome.State.COMPLETED)
-                .setFilesTotal(Arrays.stream(files).mapToLong(f -> Math.max(0, f)).sum())
+                .setFilesTotal(
+                        Arrays.stream(files).mapToLong(f -> Math.max(0, f)).sum())
                 .addAllSourceFiles(List.of(files))
                 .build();
     }
@@ -219,34 +210,29 @@ class MissingSourceDetectorTest {
     /** Ends a backup as a server does. */
     private JobRecord end(JobRecord job, Long... files) {
         Outcome outcome = outcome(files);
-        Map<String, String> fields =
-                MissingSourceDetector.catalogFields(
-                        MissingSourceDetector.detect(cluster.state(), job, outcome), outcome);
+        Map<String, String> fields = MissingSourceDetector.catalogFields(
+                MissingSourceDetector.detect(cluster.state(), job, outcome), outcome);
         return cluster.complete(job, outcome.getFilesTotal(), fields);
     }
 
     @Test
     void severalSourcesAreMeasuredByTheirBytesToo() {
         JobRecord first = ofBoth(1, "incremental");
-        cluster.apply(
-                new StateCommand.JobEnded(
-                        first.id(),
-                        JobState.COMPLETE,
-                        Optional.of(
-                                JobPlanner.catalogRow(cluster.lookup(), first, 1L << 30, Map.of())),
-                        Optional.of(ChunkId.of(new byte[32])),
-                        new JobTotals(70, 0, 1L << 30, 0, 0, 0, 0),
-                        "",
-                        Optional.empty()));
+        cluster.apply(new StateCommand.JobEnded(
+                first.id(),
+                JobState.COMPLETE,
+                Optional.of(JobPlanner.catalogRow(cluster.lookup(), first, 1L << 30, Map.of())),
+                Optional.of(ChunkId.of(new byte[32])),
+                new JobTotals(70, 0, 1L << 30, 0, 0, 0, 0),
+                "",
+                Optional.empty()));
         JobRecord next = ofBoth(2, "incremental");
         Outcome.Builder now = outcome(50L, 20L).toBuilder();
-        assertThat(
-                        MissingSourceDetector.detect(
-                                cluster.state(), next, now.setSourceBytes(1L << 29).build()))
+        assertThat(MissingSourceDetector.detect(
+                        cluster.state(), next, now.setSourceBytes(1L << 29).build()))
                 .isEmpty();
-        assertThat(
-                        MissingSourceDetector.detect(
-                                cluster.state(), next, now.setSourceBytes(5_000).build()))
+        assertThat(MissingSourceDetector.detect(
+                        cluster.state(), next, now.setSourceBytes(5_000).build()))
                 .containsExactly(new MissingSourceDetector("/srv", Kind.BYTES, 1L << 30, 5_000));
     }
 
@@ -279,9 +265,7 @@ class MissingSourceDetectorTest {
         JobRecord first = end(accepting(1, "/srv", SOURCES), 5L, -1L);
         assertThat(first.isGoodBackup()).isFalse();
         assertThat(first.row().orElseThrow().optional()).containsEntry("lacks", "/srv/b");
-        assertThat(
-                        new MissingSourceDetector("/srv/b", Kind.GONE, 0, 0)
-                                .warningMessage(first, crit()))
+        assertThat(new MissingSourceDetector("/srv/b", Kind.GONE, 0, 0).warningMessage(first, crit()))
                 .contains("/srv/b is missing, or a symlink")
                 .as("the others stay")
                 .endsWith("holdfast client set crit --source /srv/a");
@@ -293,30 +277,23 @@ class MissingSourceDetectorTest {
         JobRecord lacks = end(ofBoth(2, "incremental"), 50L, -1L);
         assertThat(MissingSourceDetector.missingSources(lacks.row().orElseThrow(), List.of("a")))
                 .isEmpty();
-        assertThat(
-                        MissingSourceDetector.missingSources(
-                                lacks.row().orElseThrow(), List.of("a", "b/c")))
+        assertThat(MissingSourceDetector.missingSources(lacks.row().orElseThrow(), List.of("a", "b/c")))
                 .containsExactly("/srv/b");
-        JobRecord restore =
-                cluster.open(
-                        JobPlanner.restore(
-                                lacks.row().orElseThrow(),
-                                cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
-                                RestoreSpec.to("/restore"),
-                                TestCluster.jobId(3)),
-                        "restore",
-                        TestCluster.CRIT,
-                        "");
+        JobRecord restore = cluster.open(
+                JobPlanner.restore(
+                        lacks.row().orElseThrow(),
+                        cluster.lookup().client(TestCluster.CRIT).orElseThrow(),
+                        RestoreSpec.to("/restore"),
+                        TestCluster.jobId(3)),
+                "restore",
+                TestCluster.CRIT,
+                "");
         assertThat(JobPlanner.missingSources(restore)).containsExactly("/srv/b");
-        assertThat(
-                        MissingSourceDetector.restoreWarning(
-                                cluster.state(), restore, List.of("/srv/b")))
+        assertThat(MissingSourceDetector.restoreWarning(cluster.state(), restore, List.of("/srv/b")))
                 .contains("lacks /srv/b", "backup " + TestCluster.pieceId(1));
         cluster.markProtected(whole);
         cluster.expire(whole);
-        assertThat(
-                        MissingSourceDetector.restoreWarning(
-                                cluster.state(), restore, List.of("/srv/b")))
+        assertThat(MissingSourceDetector.restoreWarning(cluster.state(), restore, List.of("/srv/b")))
                 .contains("no other backup");
         assertThat(cluster.state().epoch().site()).isEqualTo(Site.LOCAL);
     }
@@ -338,13 +315,11 @@ class MissingSourceDetectorTest {
         CatalogRecord before = end(ofBoth(1, "incremental"), 1000L, 20L).row().orElseThrow();
         JobRecord next = ofBoth(2, "incremental");
         assertThat(MissingSourceDetector.needsCatalog(cluster.state(), next)).isFalse();
-        assertThat(
-                        MissingSourceDetector.detectFromCatalog(
-                                cluster.state(), next, outcome(1000L, 9L), Stream.of(before)))
+        assertThat(MissingSourceDetector.detectFromCatalog(
+                        cluster.state(), next, outcome(1000L, 9L), Stream.of(before)))
                 .containsExactly(new MissingSourceDetector("/srv/b", Kind.FILES, 20, 9));
-        assertThat(
-                        MissingSourceDetector.detectFromCatalog(
-                                cluster.state(), next, outcome(900L, 19L), Stream.of(before)))
+        assertThat(MissingSourceDetector.detectFromCatalog(
+                        cluster.state(), next, outcome(900L, 19L), Stream.of(before)))
                 .isEmpty();
     }
 }

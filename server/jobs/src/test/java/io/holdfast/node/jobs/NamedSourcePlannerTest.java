@@ -39,8 +39,7 @@ class NamedSourcePlannerTest {
     }
 
     private JobRecord backup(String... sources) {
-        cluster.pass(Duration.ofHours(1))
-                .set(TestCluster.CRIT, Map.of("sourcePath", String.join("\n", sources)));
+        cluster.pass(Duration.ofHours(1)).set(TestCluster.CRIT, Map.of("sourcePath", String.join("\n", sources)));
         UUID id = Uuid7.of(cluster.now() / 1000, 0, ++jobs);
         Job job = JobPlanner.backup(cluster.lookup(), client(), id, JobPlanner.pieceIdFor(id));
         return cluster.open(job, "backup", TestCluster.CRIT, "incremental");
@@ -52,20 +51,16 @@ class NamedSourcePlannerTest {
 
     private BackupOrder order(JobRecord job) {
         return JobOrderFactory.backupOrder(
-                        cluster.lookup(),
-                        job,
-                        WireCodec.context(TestCluster.CLUSTER, job.epoch(), new UUID(5, 5)))
+                        cluster.lookup(), job, WireCodec.context(TestCluster.CLUSTER, job.epoch(), new UUID(5, 5)))
                 .getBackup();
     }
 
     private JobRecord restore(CatalogRecord row, String target, String from, String... include) {
-        Job job =
-                JobPlanner.restore(
-                        row,
-                        client(),
-                        RestoreSpec.to(target)
-                                .withPaths(Objects.toString(from, ""), List.of(include)),
-                        TestCluster.jobId(++jobs));
+        Job job = JobPlanner.restore(
+                row,
+                client(),
+                RestoreSpec.to(target).withPaths(Objects.toString(from, ""), List.of(include)),
+                TestCluster.jobId(++jobs));
         return cluster.open(job, "restore", TestCluster.CRIT, "");
     }
 
@@ -87,8 +82,7 @@ class NamedSourcePlannerTest {
     void noFolderIsMadeWhereADeviceOrAnImageIsMeant() {
         CatalogRecord disk = piece("disk:///srv/volume");
         for (String target : List.of("/dev/vg0/new", "/srv/copy.QCOW2", "/srv/volume")) {
-            assertThatThrownBy(() -> restore(disk, target, ""))
-                    .hasMessageContaining("would become a folder");
+            assertThatThrownBy(() -> restore(disk, target, "")).hasMessageContaining("would become a folder");
         }
         for (String folder : List.of("/srv/copy", "/dev/shm/copy", "/srv/copy.img/")) {
             assertThat(output(restore(disk, folder, "")).location()).isEqualTo(folder);
@@ -96,14 +90,14 @@ class NamedSourcePlannerTest {
         CatalogRecord both = piece("/etc", "libvirt://web");
         assertThatThrownBy(() -> restore(both, "/srv/web.img", "libvirt:/web"))
                 .hasMessageContaining("would become a folder");
-        assertThat(output(restore(both, "/srv/web.img", "etc")).location())
-                .isEqualTo("/srv/web.img");
+        assertThat(output(restore(both, "/srv/web.img", "etc")).location()).isEqualTo("/srv/web.img");
     }
 
     @Test
     void aBackupOfAllFilesIsNoneOfTheDatabase() {
         Identifier all = backup("/").job().pairs().getFirst().input();
-        Identifier both = backup("/", "postgres://orders").job().pairs().getFirst().input();
+        Identifier both =
+                backup("/", "postgres://orders").job().pairs().getFirst().input();
         assertThat(JobPlanner.coversAllSources(both, client().view())).isTrue();
         assertThat(JobPlanner.coversAllSources(all, client().view())).isFalse();
     }
@@ -115,8 +109,7 @@ class NamedSourcePlannerTest {
         assertThat(order(backup("/etc", source)).getNamedList())
                 .singleElement()
                 .satisfies(named -> assertThat(named.getSource()).isEqualTo(source))
-                .satisfies(named ->
-                        assertThat(named.getInput()).endsWith("?READ:postgres,IP:127.50.4.4?a"));
+                .satisfies(named -> assertThat(named.getInput()).endsWith("?READ:postgres,IP:127.50.4.4?a"));
         Job unmapped = backup("/etc", "postgres://a?IP:10.9.9.9").job();
         assertThatThrownBy(() -> JobPlanner.requireRunnable(cluster.lookup(), client(), unmapped))
                 .hasMessageContaining("10.9.9.9");
@@ -135,12 +128,11 @@ class NamedSourcePlannerTest {
     @Test
     void aSuccessorReadsTheSameDatabase() {
         JobRecord stopped = backup("postgres://orders?server:b");
-        assertThat(
-                        JobDrainPlanner.successor(cluster.lookup(), stopped, client())
-                                .job()
-                                .pairs()
-                                .getFirst()
-                                .input())
+        assertThat(JobDrainPlanner.successor(cluster.lookup(), stopped, client())
+                        .job()
+                        .pairs()
+                        .getFirst()
+                        .input())
                 .hasToString("127.10.11.22:3456?READ:postgres,server:b?orders");
     }
 
@@ -162,14 +154,11 @@ class NamedSourcePlannerTest {
         CatalogRecord row = piece("/etc", "tar:///srv", "mariadb://shop", "postgres://orders");
         assertThatThrownBy(() -> restore(row, "postgres://copy", "mariadb:/shop"))
                 .isInstanceOfSatisfying(
-                        ApiException.class,
-                        e -> assertThat(e.next()).contains("begins with mariadb://"));
+                        ApiException.class, e -> assertThat(e.next()).contains("begins with mariadb://"));
         assertThatThrownBy(() -> restore(row, "postgres://copy", ""))
                 .isInstanceOfSatisfying(
                         ApiException.class,
-                        e ->
-                                assertThat(e.next())
-                                        .endsWith(":postgres://orders --target postgres://copy"));
+                        e -> assertThat(e.next()).endsWith(":postgres://orders --target postgres://copy"));
     }
 
     @Test
@@ -179,20 +168,15 @@ class NamedSourcePlannerTest {
         assertThat(JobPlanner.includes(output(all))).containsExactly("etc");
         assertThat(NamedSourcePlanner.unrestoredDumpsNote(cluster.state(), all).orElseThrow())
                 .contains("nothing of postgres://orders");
-        assertThat(
-                        NamedSourcePlanner.unrestoredDumpsNote(
-                                        cluster.state(), restore(row, "/new", ""))
-                                .orElseThrow())
+        assertThat(NamedSourcePlanner.unrestoredDumpsNote(cluster.state(), restore(row, "/new", ""))
+                        .orElseThrow())
                 .contains("only the dump's files");
-        assertThat(
-                        NamedSourcePlanner.unrestoredDumpsNote(
-                                cluster.state(), restore(row, "/new", "etc")))
+        assertThat(NamedSourcePlanner.unrestoredDumpsNote(cluster.state(), restore(row, "/new", "etc")))
                 .isEmpty();
         assertThatThrownBy(() -> restore(row, "/", "", "/postgres:/orders"))
                 .hasMessageContaining("no original location");
         CatalogRecord alone = piece("postgres://orders");
-        assertThatThrownBy(() -> restore(alone, alone.root(), ""))
-                .hasMessageContaining("no original location");
+        assertThatThrownBy(() -> restore(alone, alone.root(), "")).hasMessageContaining("no original location");
     }
 
     private boolean isElsewhere(CatalogRecord row, String target) {
@@ -247,10 +231,7 @@ class NamedSourcePlannerTest {
         cluster.set(TestCluster.CRIT, Map.of("drAddress", ""));
         CatalogRecord before = piece("postgres://orders");
         cluster = cluster.failover(new Epoch(2, Site.DR));
-        cluster.apply(
-                cluster.lookup()
-                        .withSurvivors(Set.of(TestCluster.CRIT))
-                        .suspensionCommand(Site.DR));
+        cluster.apply(cluster.lookup().withSurvivors(Set.of(TestCluster.CRIT)).suspensionCommand(Site.DR));
         CatalogRecord atDr = piece("postgres://orders");
         assertThat(isElsewhere(before, "postgres://orders")).isFalse();
         assertThat(isElsewhere(atDr, "postgres://orders")).isFalse();
@@ -262,7 +243,9 @@ class NamedSourcePlannerTest {
                 .doesNotContain("127.50.");
 
         cluster.set(TestCluster.CRIT, Map.of("drAddress", "127.50.4.22:3456"));
-        assertThat(isElsewhere(atDr, "postgres://orders")).as("on a new stand-in").isTrue();
+        assertThat(isElsewhere(atDr, "postgres://orders"))
+                .as("on a new stand-in")
+                .isTrue();
         assertThat(order(backup("postgres://orders")).getBefore()).isEmpty();
 
         cluster = cluster.failover(new Epoch(3, Site.LOCAL));
@@ -280,14 +263,12 @@ class NamedSourcePlannerTest {
     @Test
     void noDumpFromBeforeARevocationIsCarriedIntoAPiece() {
         piece("mariadb://shop");
-        String signed =
-                Revocation.sign(
-                                new TestPki(TestCluster.CLUSTER).of("operator", "ada"),
-                                List.of("agent/" + TestCluster.CRIT),
-                                InstantSource.fixed(Instant.ofEpochMilli(cluster.now() / 1000)))
-                        .text();
-        cluster.put(
-                new RevocationResource("crit", signed, "ada", "").toResource(new UUID(0x4e7, 1)));
+        String signed = Revocation.sign(
+                        new TestPki(TestCluster.CLUSTER).of("operator", "ada"),
+                        List.of("agent/" + TestCluster.CRIT),
+                        InstantSource.fixed(Instant.ofEpochMilli(cluster.now() / 1000)))
+                .text();
+        cluster.put(new RevocationResource("crit", signed, "ada", "").toResource(new UUID(0x4e7, 1)));
 
         JobRecord first = backup("mariadb://shop");
         assertThat(order(first).getBefore()).isEmpty();

@@ -16,8 +16,7 @@ class PiecePresencePollerTest {
     private final TestCluster cluster = TestCluster.create();
     private final JobRecord thiefs = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
     private final JobRecord others = cluster.complete(cluster.backup(TestCluster.NONCRIT, 2));
-    private final PiecePresencePoller proofs =
-            new PiecePresencePoller(Duration.ofMillis(5), () -> 0);
+    private final PiecePresencePoller proofs = new PiecePresencePoller(Duration.ofMillis(5), () -> 0);
     private final CompletableFuture<Void> walked = new CompletableFuture<>();
     private final AtomicInteger walks = new AtomicInteger();
 
@@ -29,8 +28,7 @@ class PiecePresencePollerTest {
         return jobs;
     }
 
-    private List<JobRecord> firstFound(String era, JobRecord... waiting)
-            throws InterruptedException {
+    private List<JobRecord> firstFound(String era, JobRecord... waiting) throws InterruptedException {
         List<JobRecord> found = List.of();
         while (found.isEmpty()) {
             found = proofs.pollStored(era, List.of(waiting), this::ask);

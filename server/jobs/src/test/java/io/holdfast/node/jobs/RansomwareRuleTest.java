@@ -20,19 +20,16 @@ class RansomwareRuleTest {
 
     private static boolean isSuspect(long encrypted, long files, CleanBackup... history) {
         return RansomwareRule.suspicionReason(
-                        encrypted(encrypted),
-                        new JobTotals(files, 0, 1000, 0, 0, 0, 0),
-                        List.of(history))
+                        encrypted(encrypted), new JobTotals(files, 0, 1000, 0, 0, 0, 0), List.of(history))
                 .isPresent();
     }
 
     @Test
     void theThresholdIsTwoPercentWithinBounds() {
-        Map.of(100, 20, 10_000, 200, 1_000_000, 500)
-                .forEach((files, least) -> {
-                    assertThat(isSuspect(least, files)).isTrue();
-                    assertThat(isSuspect(least - 1, files)).isFalse();
-                });
+        Map.of(100, 20, 10_000, 200, 1_000_000, 500).forEach((files, least) -> {
+            assertThat(isSuspect(least, files)).isTrue();
+            assertThat(isSuspect(least - 1, files)).isFalse();
+        });
     }
 
     @Test
@@ -82,18 +79,12 @@ class RansomwareRuleTest {
     @Test
     void mostFilesReplacedAreSuspectOnlyByNewDataThatDoesNotCompress() {
         FileChanges most = new FileChanges(300, 300, 0, 300, 0, false);
-        assertThat(
-                        RansomwareRule.suspicionReason(
-                                most, new JobTotals(1000, 0, 1000, 0, 600, 590, 0), List.of()))
+        assertThat(RansomwareRule.suspicionReason(most, new JobTotals(1000, 0, 1000, 0, 600, 590, 0), List.of()))
                 .contains("600 of 1,000 files were replaced by data that does not compress");
-        assertThat(
-                        RansomwareRule.suspicionReason(
-                                most, new JobTotals(1000, 0, 1000, 0, 600, 300, 0), List.of()))
+        assertThat(RansomwareRule.suspicionReason(most, new JobTotals(1000, 0, 1000, 0, 600, 300, 0), List.of()))
                 .as("an upgrade")
                 .isEmpty();
-        assertThat(
-                        RansomwareRule.suspicionReason(
-                                most, new JobTotals(1000, 0, 1000, 0, 10, 10, 0), List.of()))
+        assertThat(RansomwareRule.suspicionReason(most, new JobTotals(1000, 0, 1000, 0, 10, 10, 0), List.of()))
                 .as("a restore")
                 .isEmpty();
     }

@@ -13,14 +13,12 @@ import org.junit.jupiter.api.Test;
 class ReplacedMachineTest {
     private static final List<String> SOURCES = List.of("/etc", "/srv");
 
-    private final MachinesInService replaced =
-            MachinesInService.of(
-                    new MachinesInService(UUID.randomUUID(), List.of(), Set.of(), Set.of(), 0)
-                            .withReplaced(Site.LOCAL, 10)
-                            .toResource(),
-                    0);
-    private final MachinesInService restored =
-            replaced.withMachineInService(List.of("/srv"), Site.LOCAL, 20, _ -> 0);
+    private final MachinesInService replaced = MachinesInService.of(
+            new MachinesInService(UUID.randomUUID(), List.of(), Set.of(), Set.of(), 0)
+                    .withReplaced(Site.LOCAL, 10)
+                    .toResource(),
+            0);
+    private final MachinesInService restored = replaced.withMachineInService(List.of("/srv"), Site.LOCAL, 20, _ -> 0);
 
     @Test
     void eachSourceIsUnconfirmedFromThenUntilItIsRestored() {
@@ -33,8 +31,7 @@ class ReplacedMachineTest {
 
     @Test
     void anUndoPutsNoOtherMachineIntoService() {
-        MachinesInService undone =
-                restored.withMachineOutOfService(List.of("/srv"), Site.LOCAL, 30, _ -> 0);
+        MachinesInService undone = restored.withMachineOutOfService(List.of("/srv"), Site.LOCAL, 30, _ -> 0);
         assertThat(undone.unconfirmedSources(SOURCES, Site.LOCAL, 30)).isEqualTo(SOURCES);
         assertThat(undone.unconfirmedSources(SOURCES, Site.DR, 30)).isEqualTo(SOURCES);
         assertThat(undone.withMachineOutOfService(List.of("/srv"), Site.LOCAL, 30, _ -> 0))

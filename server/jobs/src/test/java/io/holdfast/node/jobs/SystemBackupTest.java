@@ -35,26 +35,21 @@ class SystemBackupTest {
 
     @BeforeEach
     void backUp() {
-        cluster.set(
-                TestCluster.CRIT,
-                Map.of("sourcePath", "/\n/srv\n/srv/www\npostgres://shop", "system", "true"));
+        cluster.set(TestCluster.CRIT, Map.of("sourcePath", "/\n/srv\n/srv/www\npostgres://shop", "system", "true"));
         client = cluster.lookup().client("crit");
-        Job job =
-                JobPlanner.backup(
-                        cluster.lookup(), client, TestCluster.jobId(1), TestCluster.pieceId(1));
+        Job job = JobPlanner.backup(cluster.lookup(), client, TestCluster.jobId(1), TestCluster.pieceId(1));
         backup = cluster.complete(cluster.open(job, "backup", client.id(), "full"));
     }
 
     private List<String> confirmedBy(String from, String target) {
         CatalogRecord row = backup.row().orElseThrow();
-        Job restore =
-                JobPlanner.restore(
-                        row,
-                        client,
-                        RestoreSpec.to(target)
-                                .withPaths(Objects.toString(from, ""), List.of())
-                                .withOverwrite(Overwrite.ALWAYS),
-                        TestCluster.jobId(2));
+        Job restore = JobPlanner.restore(
+                row,
+                client,
+                RestoreSpec.to(target)
+                        .withPaths(Objects.toString(from, ""), List.of())
+                        .withOverwrite(Overwrite.ALWAYS),
+                TestCluster.jobId(2));
         return InPlaceRestores.sourcesRestoredInPlace(restore, row);
     }
 
@@ -62,8 +57,7 @@ class SystemBackupTest {
     void theBackupListsTheSystemBesideTheSources() {
         Identifier input = JobPlanner.input(backup);
 
-        assertThat(Source.several(input))
-                .containsExactly("/", "/srv", "postgres://shop", "rescue://system");
+        assertThat(Source.several(input)).containsExactly("/", "/srv", "postgres://shop", "rescue://system");
         assertThat(Source.methodsOf(input)).containsExactly("files", "postgres", "rescue");
         assertThat(input.has(Source.LOCAL_FILE_SYSTEMS)).isTrue();
         assertThat(JobPlanner.coversAllSources(input, client.view())).isTrue();
@@ -73,22 +67,13 @@ class SystemBackupTest {
 
     @Test
     void anOwnersCopiesAreNotBackedUpWithTheSystem() {
-        cluster.put(
-                        new OwnerResource(
-                                        "finance",
-                                        List.of(),
-                                        Optional.of("/var/tests"),
-                                        Optional.empty())
-                                .toResource(new UUID(0x0e, 1)))
+        cluster.put(new OwnerResource("finance", List.of(), Optional.of("/var/tests"), Optional.empty())
+                        .toResource(new UUID(0x0e, 1)))
                 .set(TestCluster.CRIT, Map.of("owner", "finance"));
 
-        assertThat(
-                        JobOrderFactory.backupOrder(
-                                        cluster.lookup(),
-                                        backup,
-                                        RequestContext.getDefaultInstance())
-                                .getBackup()
-                                .getExcludeList())
+        assertThat(JobOrderFactory.backupOrder(cluster.lookup(), backup, RequestContext.getDefaultInstance())
+                        .getBackup()
+                        .getExcludeList())
                 .containsExactly("/var/tests/test-*", "/var/tests/copy-*");
     }
 
@@ -104,8 +89,7 @@ class SystemBackupTest {
 
     @Test
     void aRescueConfirmsAllFilesButNoDatabase() {
-        assertThat(confirmedBy("rescue:/system", "rescue://system"))
-                .containsExactly("/", "/srv", "rescue://system");
+        assertThat(confirmedBy("rescue:/system", "rescue://system")).containsExactly("/", "/srv", "rescue://system");
         assertThat(confirmedBy("srv", "/srv")).containsExactly("/srv");
     }
 
@@ -115,13 +99,8 @@ class SystemBackupTest {
         JobRecord job = dr.backup(TestCluster.CRIT, 2);
         List<String> sources = List.of("/", "/srv", "/share/www");
 
-        MachinesInService machines =
-                MachineConfirmer.withJobMachineInService(
-                        dr.state(),
-                        job,
-                        sources,
-                        List.of("/media/disk", "/share"),
-                        job.openedMicros());
+        MachinesInService machines = MachineConfirmer.withJobMachineInService(
+                dr.state(), job, sources, List.of("/media/disk", "/share"), job.openedMicros());
 
         assertThat(machines.unconfirmedSources(sources, Site.DR, Long.MAX_VALUE))
                 .containsExactlyInAnyOrder("/media/disk", "/share", "/share/www");
@@ -134,13 +113,12 @@ class SystemBackupTest {
         List<String> sources = List.of("/", "/srv");
         Outcome reported = Outcome.newBuilder().addUnmounted("/srv/a\tb").build();
 
-        MachinesInService machines =
-                MachineConfirmer.withJobMachineInService(
-                        dr.state(),
-                        job,
-                        sources,
-                        AgentReportTruncator.truncate(reported).getUnmountedList(),
-                        job.openedMicros());
+        MachinesInService machines = MachineConfirmer.withJobMachineInService(
+                dr.state(),
+                job,
+                sources,
+                AgentReportTruncator.truncate(reported).getUnmountedList(),
+                job.openedMicros());
 
         assertThat(machines.unconfirmedSources(sources, Site.DR, Long.MAX_VALUE))
                 .isEqualTo(sources);
@@ -148,17 +126,16 @@ class SystemBackupTest {
 
     @Test
     void aStandInWithItsOwnSystemIsChosenForTheSourcesThatItServes() {
-        BackupFacts standIn =
-                new BackupFacts(
-                        "/",
-                        "mixed/full",
-                        1,
-                        "NORMAL",
-                        Map.of(
-                                CatalogRecord.SOURCES,
-                                "/\n/srv\nrescue://system",
-                                BackupFacts.UNCONFIRMED,
-                                "/\nrescue://system"));
+        BackupFacts standIn = new BackupFacts(
+                "/",
+                "mixed/full",
+                1,
+                "NORMAL",
+                Map.of(
+                        CatalogRecord.SOURCES,
+                        "/\n/srv\nrescue://system",
+                        BackupFacts.UNCONFIRMED,
+                        "/\nrescue://system"));
 
         assertThat(List.of("/srv", "/srv/www"))
                 .allMatch(path -> BackupQuery.UNDATED.containing(path).allows(standIn));

@@ -55,8 +55,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class MethodPushServiceTest implements MethodPushService.Peers {
     private static final TestPki PKI = new TestPki(TestCluster.CLUSTER);
-    private static final String NODE =
-            """
+    private static final String NODE = """
             node: l1
             site: local
             roles: [backup-server]
@@ -69,7 +68,8 @@ class MethodPushServiceTest implements MethodPushService.Peers {
 
     private final TestCluster cluster = TestCluster.create();
     private final List<LogLine> log = new ArrayList<>();
-    private volatile QueryReply has = QueryReply.newBuilder().setPlatform("aix-ppc").build();
+    private volatile QueryReply has =
+            QueryReply.newBuilder().setPlatform("aix-ppc").build();
     private volatile Instant now = Instant.now();
     private final AtomicInteger parts = new AtomicInteger();
     private final Semaphore installs = new Semaphore(0);
@@ -91,67 +91,46 @@ class MethodPushServiceTest implements MethodPushService.Peers {
 
     @BeforeEach
     void start(@TempDir Path temp) throws Exception {
-        agent =
-                GrpcServerHost.builder(PKI.of(PeerIdentity.AGENT_ROLE, TestCluster.CRIT.toString()))
-                        .listen(new InetSocketAddress("127.10.11.22", 0))
-                        .service(
-                                new MediaAgentGrpc.MediaAgentImplBase() {
-                                    @Override
-                                    public void query(
-                                            QueryRequest request,
-                                            StreamObserver<QueryReply> reply) {
-                                        reply.onNext(has);
-                                        reply.onCompleted();
-                                    }
+        agent = GrpcServerHost.builder(PKI.of(PeerIdentity.AGENT_ROLE, TestCluster.CRIT.toString()))
+                .listen(new InetSocketAddress("127.10.11.22", 0))
+                .service(new MediaAgentGrpc.MediaAgentImplBase() {
+                    @Override
+                    public void query(QueryRequest request, StreamObserver<QueryReply> reply) {
+                        reply.onNext(has);
+                        reply.onCompleted();
+                    }
 
-                                    @Override
-                                    public void push(
-                                            PushRequest request, StreamObserver<PushReply> reply) {
-                                        parts.incrementAndGet();
-                                        atPush.accept(reply);
-                                    }
-                                })
-                        .start();
+                    @Override
+                    public void push(PushRequest request, StreamObserver<PushReply> reply) {
+                        parts.incrementAndGet();
+                        atPush.accept(reply);
+                    }
+                })
+                .start();
         Release one = new Release(1, 0, 0);
-        MethodRollout tar =
-                MethodRollout.none("tar")
-                        .withPackage(
-                                new MethodRollout.Item(
-                                        one,
-                                        "acme",
-                                        List.of("linux-x64"),
-                                        JoinToken.digest("x"),
-                                        1))
-                        .withStagedVersion(one, 100, List.of())
-                        .withTimestamp(Instant.EPOCH);
-        cluster.put(
-                        TestCluster.client("crit", "127.10.11.22:" + agent.port(), "")
-                                .toResource(TestCluster.CRIT))
+        MethodRollout tar = MethodRollout.none("tar")
+                .withPackage(new MethodRollout.Item(one, "acme", List.of("linux-x64"), JoinToken.digest("x"), 1))
+                .withStagedVersion(one, 100, List.of())
+                .withTimestamp(Instant.EPOCH);
+        cluster.put(TestCluster.client("crit", "127.10.11.22:" + agent.port(), "")
+                        .toResource(TestCluster.CRIT))
                 .put(SignedAdminStatement.sign(tar, PKI.of("operator", "ada")).toResource());
         InstantSource clock = InstantSource.system();
-        peers =
-                new NodeRpcClients(
-                        PKI.of(PeerIdentity.NODE_ROLE, "l1"),
-                        () -> TestCluster.FIRST,
-                        TestCluster::mbr,
-                        (_, _, _) -> {},
-                        clock,
-                        ClusterState::empty);
+        peers = new NodeRpcClients(
+                PKI.of(PeerIdentity.NODE_ROLE, "l1"),
+                () -> TestCluster.FIRST,
+                TestCluster::mbr,
+                (_, _, _) -> {},
+                clock,
+                ClusterState::empty);
         Files.createFile(temp.resolve("mbr.json"));
         for (String name : List.of("ca", "cert", "key", "cluster-key", "cluster-pub")) {
-            Files.createFile(
-                    Files.createDirectories(temp.resolve("identity")).resolve(name + ".pem"));
+            Files.createFile(Files.createDirectories(temp.resolve("identity")).resolve(name + ".pem"));
         }
         NodeConfig config = NodeConfig.load(Files.writeString(temp.resolve("node.yml"), NODE));
-        service =
-                new MethodPushService(
-                        config, TestCluster.mbr(), cluster::state, peers, this, () -> now);
-        service.uploadPackage(
-                new MethodApi.Part(
-                        JoinToken.digest("x"),
-                        1,
-                        0,
-                        Base64.getEncoder().encodeToString(new byte[] {'x'})));
+        service = new MethodPushService(config, TestCluster.mbr(), cluster::state, peers, this, () -> now);
+        service.uploadPackage(new MethodApi.Part(
+                JoinToken.digest("x"), 1, 0, Base64.getEncoder().encodeToString(new byte[] {'x'})));
     }
 
     private void install(StreamObserver<PushReply> reply) {
@@ -182,12 +161,7 @@ class MethodPushServiceTest implements MethodPushService.Peers {
     private JobRecord backup(String sources) {
         cluster.set(TestCluster.CRIT, Map.of("sourcePath", sources));
         UUID id = Uuid7.of(cluster.now() / 1000, 0, 1);
-        Job job =
-                JobPlanner.backup(
-                        cluster.lookup(),
-                        cluster.lookup().client("crit"),
-                        id,
-                        JobPlanner.pieceIdFor(id));
+        Job job = JobPlanner.backup(cluster.lookup(), cluster.lookup().client("crit"), id, JobPlanner.pieceIdFor(id));
         return cluster.open(job, "backup", TestCluster.CRIT, "full");
     }
 
@@ -216,11 +190,10 @@ class MethodPushServiceTest implements MethodPushService.Peers {
         Context.CancellableContext call = Context.ROOT.withCancellation();
         atPush = _ -> call.cancel(null);
 
-        assertThatThrownBy(() ->
-                        call.call(() -> {
-                            service.prepare(job, log::add);
-                            return null;
-                        }))
+        assertThatThrownBy(() -> call.call(() -> {
+                    service.prepare(job, log::add);
+                    return null;
+                }))
                 .hasMessageContaining(MethodPusher.STOPPED_MESSAGE);
         assertThat(service.failures()).isEmpty();
     }
@@ -229,16 +202,13 @@ class MethodPushServiceTest implements MethodPushService.Peers {
     void aPushEndsWhenItsMethodIsRemoved() throws Exception {
         cluster.set(TestCluster.CRIT, Map.of("sourcePath", "tar:///srv"));
         loseTheMethod();
-        atPush =
-                reply -> {
-                    cluster.put(
-                            SignedAdminStatement.sign(
-                                            MethodRollout.none("tar").withTimestamp(now),
-                                            PKI.of("operator", "ada"))
-                                    .toResource());
-                    reply.onNext(PushReply.getDefaultInstance());
-                    reply.onCompleted();
-                };
+        atPush = reply -> {
+            cluster.put(
+                    SignedAdminStatement.sign(MethodRollout.none("tar").withTimestamp(now), PKI.of("operator", "ada"))
+                            .toResource());
+            reply.onNext(PushReply.getDefaultInstance());
+            reply.onCompleted();
+        };
 
         roundAfter(Duration.ZERO);
 

@@ -27,10 +27,10 @@ class MethodPusherTest {
     private static final String CONTENT = "package";
     private static final Release ONE = new Release(1, 0, 0);
     private static final MethodRollout.Item ITEM =
-            new MethodRollout.Item(
-                    ONE, "acme", List.of("linux-x64"), JoinToken.digest(CONTENT), CONTENT.length());
+            new MethodRollout.Item(ONE, "acme", List.of("linux-x64"), JoinToken.digest(CONTENT), CONTENT.length());
 
-    @TempDir Path dir;
+    @TempDir
+    Path dir;
 
     private final List<String> calls = new ArrayList<>();
     private final List<MethodApi> nodes = new ArrayList<>(List.of(node("garbage"), node(CONTENT)));
@@ -44,23 +44,21 @@ class MethodPusherTest {
     }
 
     private MethodPusher.Result run() throws InterruptedException {
-        MethodPusher.Agent agent =
-                new MethodPusher.Agent() {
-                    @Override
-                    public QueryReply query(QueryRequest.Builder request) {
-                        calls.add("ask");
-                        return has.build();
-                    }
+        MethodPusher.Agent agent = new MethodPusher.Agent() {
+            @Override
+            public QueryReply query(QueryRequest.Builder request) {
+                calls.add("ask");
+                return has.build();
+            }
 
-                    @Override
-                    public PushReply push(PushRequest.Builder request) {
-                        calls.add("push " + request.getArchive().toStringUtf8());
-                        has.setPresent(acknowledges).setVersion("1.0");
-                        return PushReply.newBuilder().setAcknowledged(acknowledges).build();
-                    }
-                };
-        MethodRollout rollout =
-                MethodRollout.none("tar").withPackage(ITEM).withStagedVersion(ONE, 100, List.of());
+            @Override
+            public PushReply push(PushRequest.Builder request) {
+                calls.add("push " + request.getArchive().toStringUtf8());
+                has.setPresent(acknowledges).setVersion("1.0");
+                return PushReply.newBuilder().setAcknowledged(acknowledges).build();
+            }
+        };
+        MethodRollout rollout = MethodRollout.none("tar").withPackage(ITEM).withStagedVersion(ONE, 100, List.of());
         MethodStatements said = new MethodStatements(List.of(), Map.of("tar", rollout), "");
         return new MethodPusher(
                         agent,

@@ -45,19 +45,15 @@ class PlanSafetyTest {
         "TEST, /srv, REPLICATED, true, false, KEEP"
     })
     void eachModeReplacesOnlyWhatItMay(
-            RunMode mode,
-            String source,
-            Standing standing,
-            boolean isOwn,
-            boolean otherRuns,
-            Verdict verdict) {
+            RunMode mode, String source, Standing standing, boolean isOwn, boolean otherRuns, Verdict verdict) {
         assertThat(RestoreRules.decide(mode, source, standing, () -> isOwn, () -> otherRuns))
                 .isEqualTo(verdict);
     }
 
     @Test
     void aGuestThatStaysOffForLackOfEvidenceIsAWarning() {
-        ActionReply reply = ActionReply.newBuilder().setSucceeded(true).setWarns(true).build();
+        ActionReply reply =
+                ActionReply.newBuilder().setSucceeded(true).setWarns(true).build();
         assertThat(TaskResult.of(reply, Site.DR).state()).isEqualTo(TaskState.WARNING);
     }
 
@@ -88,9 +84,7 @@ class PlanSafetyTest {
     }
 
     private static TaskState lateWrites(String source, long bytes) {
-        var changes =
-                new ChangeList(
-                        List.of(new PathChange("added", "/a", false, bytes)), false, List.of());
+        var changes = new ChangeList(List.of(new PathChange("added", "/a", false, bytes)), false, List.of());
         return LateWrites.of(source, new UUID(1, 1), new UUID(1, 2), changes).state();
     }
 }

@@ -23,20 +23,9 @@ class RunRulesTest {
 
     private static PlanRun newRun(boolean test, List<Task> tasks) {
         var request =
-                new PlanApi.PlanStart(
-                        UUID.randomUUID(),
-                        "shop",
-                        test,
-                        null,
-                        false,
-                        null,
-                        false,
-                        false,
-                        null,
-                        false);
+                new PlanApi.PlanStart(UUID.randomUUID(), "shop", test, null, false, null, false, false, null, false);
         List<PlanRun.Stage> stages = Collections.nCopies(3, new PlanRun.Stage("step", null));
-        return new PlanRun(
-                request, "ada", "dr", "1.local", State.RUNNING, NOW, null, stages, tasks);
+        return new PlanRun(request, "ada", "dr", "1.local", State.RUNNING, NOW, null, stages, tasks);
     }
 
     private static Task task(int stage, Kind kind, String client) {
@@ -61,12 +50,7 @@ class RunRulesTest {
             for (int stage = 0; stage < 3; stage++) {
                 for (String client : List.of("a", "b")) {
                     for (Kind kind : List.of(Kind.RESTORE, Kind.START, Kind.CHECK)) {
-                        tasks.add(
-                                task(
-                                        stage,
-                                        kind,
-                                        client,
-                                        kind == Kind.RESTORE && random.nextBoolean()));
+                        tasks.add(task(stage, kind, client, kind == Kind.RESTORE && random.nextBoolean()));
                     }
                 }
             }
@@ -77,8 +61,7 @@ class RunRulesTest {
             }
             assertThat(run.state() == State.COMPLETE)
                     .as("seed " + seed)
-                    .isEqualTo(
-                            run.tasks().stream().allMatch(task -> task.state() == TaskState.DONE));
+                    .isEqualTo(run.tasks().stream().allMatch(task -> task.state() == TaskState.DONE));
         }
     }
 
@@ -87,25 +70,16 @@ class RunRulesTest {
         if (run.state() == State.STOPPED) {
             assertThat(RunRules.ready(run)).as(seed).isEmpty();
             return RunRules.control(
-                    run,
-                    random.nextBoolean() ? PlanApi.PlanAction.RETRY : PlanApi.PlanAction.SKIP,
-                    "ada",
-                    NOW);
+                    run, random.nextBoolean() ? PlanApi.PlanAction.RETRY : PlanApi.PlanAction.SKIP, "ada", NOW);
         }
         for (int index : RunRules.ready(before)) {
             Task task = run.tasks().get(index);
             for (Task earlier : run.tasks().subList(0, index)) {
                 boolean isOwn =
-                        earlier.stage() == task.stage()
-                                && earlier.clientName().equals(task.clientName());
-                if (run.changesClients()
-                        && !task.early()
-                        && (isOwn || earlier.stage() < task.stage())) {
+                        earlier.stage() == task.stage() && earlier.clientName().equals(task.clientName());
+                if (run.changesClients() && !task.early() && (isOwn || earlier.stage() < task.stage())) {
                     assertThat(earlier.state().letsPass()).as(seed).isTrue();
-                    assertThat(
-                                    isOwn
-                                            && earlier.kind() == Kind.RESTORE
-                                            && earlier.state() == TaskState.SKIPPED)
+                    assertThat(isOwn && earlier.kind() == Kind.RESTORE && earlier.state() == TaskState.SKIPPED)
                             .as(seed)
                             .isFalse();
                 }
@@ -121,13 +95,9 @@ class RunRulesTest {
 
     @Test
     void anEarlyRestoreBeginsWithTheRunButItsStartWaitsForTheStepBefore() {
-        PlanRun run =
-                newRun(
-                        false,
-                        List.of(
-                                task(0, Kind.CHECK, "db"),
-                                task(1, Kind.RESTORE, "web", true),
-                                task(1, Kind.START, "web")));
+        PlanRun run = newRun(
+                false,
+                List.of(task(0, Kind.CHECK, "db"), task(1, Kind.RESTORE, "web", true), task(1, Kind.START, "web")));
         assertThat(RunRules.ready(run)).containsExactly(0, 1);
         run = with(with(run, 0, TaskState.RUNNING), 1, TaskState.DONE);
         assertThat(RunRules.ready(run)).isEmpty();
@@ -136,22 +106,15 @@ class RunRulesTest {
 
     @Test
     void aGuestIsCheckedWhileItIsCopiedButTheRunWaitsForTheCopy() {
-        PlanRun run =
-                with(
-                        newRun(
-                                false,
-                                List.of(task(0, Kind.RESTORE, "a"), task(0, Kind.CHECK, "a"))),
-                        0,
-                        TaskState.COPYING);
+        PlanRun run = with(
+                newRun(false, List.of(task(0, Kind.RESTORE, "a"), task(0, Kind.CHECK, "a"))), 0, TaskState.COPYING);
         assertThat(RunRules.ready(run)).containsExactly(1);
-        assertThat(RunRules.settle(with(run, 1, TaskState.DONE), NOW).state())
-                .isEqualTo(State.RUNNING);
+        assertThat(RunRules.settle(with(run, 1, TaskState.DONE), NOW).state()).isEqualTo(State.RUNNING);
     }
 
     @Test
     void onlyItsOwnSwitchoverMayChangeTheActiveSite() {
-        PlanRun run =
-                newRun(false, List.of(task(0, Kind.SWITCHOVER, ""), task(1, Kind.RESTORE, "a")));
+        PlanRun run = newRun(false, List.of(task(0, Kind.SWITCHOVER, ""), task(1, Kind.RESTORE, "a")));
         Epoch next = Epoch.parse("2.dr");
         assertThat(RunRules.inEpoch(run, Epoch.parse("1.local"), false)).contains(run);
         assertThat(RunRules.inEpoch(run, Epoch.parse("2.local"), false))
@@ -159,8 +122,10 @@ class RunRulesTest {
                 .isPresent();
         assertThat(RunRules.inEpoch(run, Epoch.parse("3.local"), false)).isEmpty();
         assertThat(RunRules.inEpoch(run, next, true)).isEmpty();
-        assertThat(RunRules.inEpoch(with(run, 0, TaskState.RUNNING), next, false)).isEmpty();
-        PlanRun moved = RunRules.inEpoch(with(run, 0, TaskState.RUNNING), next, true).orElseThrow();
+        assertThat(RunRules.inEpoch(with(run, 0, TaskState.RUNNING), next, false))
+                .isEmpty();
+        PlanRun moved =
+                RunRules.inEpoch(with(run, 0, TaskState.RUNNING), next, true).orElseThrow();
         assertThat(RunRules.inEpoch(with(moved, 0, TaskState.DONE), next, true)).isPresent();
         assertThat(RunRules.inEpoch(with(moved, 0, TaskState.DONE), Epoch.parse("4.dr"), true))
                 .isEmpty();

@@ -24,17 +24,13 @@ import org.junit.jupiter.api.Test;
 class JobSchedulerTest {
     private static final Instant DUE = Instant.parse("2026-01-15T01:30:00Z");
 
-    private final TestCluster cluster =
-            TestCluster.create().put(nightly().toResource(TestCluster.NIGHTLY));
+    private final TestCluster cluster = TestCluster.create().put(nightly().toResource(TestCluster.NIGHTLY));
     private final List<Requests.Backup> fired = new ArrayList<>();
     private Instant now = DUE.minusSeconds(5);
 
     private static ScheduleResource nightly() {
         return new ScheduleResource(
-                "nightly",
-                CronSchedule.parse("30 2 * * *"),
-                ZoneId.of("Europe/Berlin"),
-                "incremental");
+                "nightly", CronSchedule.parse("30 2 * * *"), ZoneId.of("Europe/Berlin"), "incremental");
     }
 
     private JobScheduler scheduler(TestCluster of) {
@@ -57,8 +53,7 @@ class JobSchedulerTest {
         run(scheduler, 1);
         assertThat(fired)
                 .extracting(Requests.Backup::client)
-                .containsExactlyInAnyOrder(
-                        TestCluster.CRIT.toString(), TestCluster.NONCRIT.toString());
+                .containsExactlyInAnyOrder(TestCluster.CRIT.toString(), TestCluster.NONCRIT.toString());
         assertThat(fired).extracting(Requests.Backup::level).containsOnly("incremental");
         scheduler.runOnce();
         run(scheduler, 300);
@@ -124,30 +119,20 @@ class JobSchedulerTest {
     @Test
     void aClientThatIsSuspendedAtDrIsNotBackedUpThere() {
         run(scheduler(cluster.failover(new Epoch(2, Site.DR))), 10);
-        assertThat(fired)
-                .extracting(Requests.Backup::client)
-                .containsExactly(TestCluster.CRIT.toString());
+        assertThat(fired).extracting(Requests.Backup::client).containsExactly(TestCluster.CRIT.toString());
     }
 
     @Test
     void aRefusalStopsNobodyElseAndAGroupOfAnotherKindOfScheduleIsNotBackedUp() {
-        JobScheduler scheduler =
-                new FakeLeader(
-                                backup -> {
-                                    fired.add(backup);
-                                    throw new ApiException(
-                                            ApiException.Kind.UNAVAILABLE, "nobody leads", "wait");
-                                })
-                        .scheduler(cluster::state, () -> now);
+        JobScheduler scheduler = new FakeLeader(backup -> {
+                    fired.add(backup);
+                    throw new ApiException(ApiException.Kind.UNAVAILABLE, "nobody leads", "wait");
+                })
+                .scheduler(cluster::state, () -> now);
         run(scheduler, 10);
         assertThat(fired).hasSize(2);
-        cluster.put(
-                new ScheduleResource(
-                                "nightly",
-                                nightly().cron(),
-                                nightly().zone(),
-                                ScheduleResource.REHEARSAL)
-                        .toResource(TestCluster.NIGHTLY));
+        cluster.put(new ScheduleResource("nightly", nightly().cron(), nightly().zone(), ScheduleResource.REHEARSAL)
+                .toResource(TestCluster.NIGHTLY));
         now = DUE.plusSeconds(86_395);
         scheduler.runOnce();
         run(scheduler, 10);
@@ -165,9 +150,8 @@ class JobSchedulerTest {
         assertThat(fired)
                 .extracting(Requests.Backup::operation)
                 .hasSize(2)
-                .allSatisfy(id ->
-                        assertThat(Uuid7.epochMillis(id))
-                                .isEqualTo(DUE.plusSeconds(5 * 86_400).toEpochMilli()));
+                .allSatisfy(id -> assertThat(Uuid7.epochMillis(id))
+                        .isEqualTo(DUE.plusSeconds(5 * 86_400).toEpochMilli()));
         fired.forEach(this::complete);
         fired.clear();
         run(scheduler(cluster), 3); // the next leader

@@ -17,14 +17,12 @@ class CatalogResponsesTest {
     private static final Endpoint WELL = Endpoint.of("10.0.0.2", 9873);
 
     private static CatalogResponses<String> ask(Endpoint... servers) {
-        return CatalogResponses.queryAll(
-                List.of(servers),
-                server -> {
-                    if (server.equals(SILENT)) {
-                        throw new RemoteException.Unavailable("refused", null);
-                    }
-                    return List.of("row");
-                });
+        return CatalogResponses.queryAll(List.of(servers), server -> {
+            if (server.equals(SILENT)) {
+                throw new RemoteException.Unavailable("refused", null);
+            }
+            return List.of("row");
+        });
     }
 
     @Test
@@ -35,8 +33,7 @@ class CatalogResponsesTest {
     @Test
     void aPartNeverPassesForTheWhole() {
         assertThat(ask(WELL).requireAll()).containsExactly("row");
-        assertThatThrownBy(ask(WELL, SILENT)::requireAll)
-                .hasMessage("Catalog 10.0.0.1:9873 did not answer: refused");
+        assertThatThrownBy(ask(WELL, SILENT)::requireAll).hasMessage("Catalog 10.0.0.1:9873 did not answer: refused");
     }
 
     @Test
@@ -47,14 +44,13 @@ class CatalogResponsesTest {
         CatalogResponses.<UUID>inBatches(
                         List.of(SILENT, WELL),
                         clients,
-                        client ->
-                                server -> {
-                                    asked.add(server);
-                                    if (server.equals(SILENT)) {
-                                        throw new RemoteException.Unknown("no answer", null);
-                                    }
-                                    return List.of(client, client);
-                                },
+                        client -> server -> {
+                            asked.add(server);
+                            if (server.equals(SILENT)) {
+                                throw new RemoteException.Unknown("no answer", null);
+                            }
+                            return List.of(client, client);
+                        },
                         3)
                 .forEachRemaining(parts::add);
         assertThat(parts).extracting(List::size).containsExactly(4, 4, 2);

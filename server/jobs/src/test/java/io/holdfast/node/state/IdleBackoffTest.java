@@ -43,11 +43,10 @@ class IdleBackoffTest {
     }
 
     private FutureTask<Boolean> resting() throws InterruptedException {
-        FutureTask<Boolean> loop =
-                new FutureTask<>(() -> {
-                    backoff.sleep(NEVER, NEVER);
-                    return backoff.isIdle();
-                });
+        FutureTask<Boolean> loop = new FutureTask<>(() -> {
+            backoff.sleep(NEVER, NEVER);
+            return backoff.isIdle();
+        });
         Thread thread = Thread.ofPlatform().daemon().start(loop);
         Polling.await().until(() -> thread.getState() == Thread.State.TIMED_WAITING);
         return loop;
@@ -57,14 +56,12 @@ class IdleBackoffTest {
     void aFailedRoundIsFollowedByAPause() {
         Duration pause = Duration.ofMillis(20);
         AtomicLong failures = new AtomicLong();
-        Runnable failing =
-                () -> {
-                    throw new IllegalStateException("closed");
-                };
+        Runnable failing = () -> {
+            throw new IllegalStateException("closed");
+        };
         long start = System.nanoTime();
 
-        backoff.repeat(
-                pause, NEVER, () -> failures.get() == 3, failing, _ -> failures.incrementAndGet());
+        backoff.repeat(pause, NEVER, () -> failures.get() == 3, failing, _ -> failures.incrementAndGet());
 
         assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(3 * pause.toNanos());
     }

@@ -30,7 +30,9 @@ class MasterBackupRecordFileTest {
     private static final Mbr FIRST = TestCluster.mbr();
     private static final Mbr NEXT = FIRST.with(new Epoch(2, Site.DR), new UUID(0x11, 2));
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private Path folder;
     private Path file;
     private Path identity;
@@ -52,7 +54,8 @@ class MasterBackupRecordFileTest {
         Files.writeString(
                 identity.resolve("cluster-pub.pem"),
                 "-----BEGIN PUBLIC KEY-----\n"
-                        + Base64.getMimeEncoder().encodeToString(pair.getPublic().getEncoded())
+                        + Base64.getMimeEncoder()
+                                .encodeToString(pair.getPublic().getEncoded())
                         + "\n-----END PUBLIC KEY-----\n");
         return pair;
     }
@@ -69,13 +72,13 @@ class MasterBackupRecordFileTest {
     void aChangeIsTakenOverAndReadBack(String algorithm) throws Exception {
         KeyPair pair = cluster(algorithm);
         Files.writeString(file, MbrFormat.print(FIRST, pair.getPrivate()));
-        MasterBackupRecordFile mbr =
-                MasterBackupRecordFile.open(file, identity, TestCluster.CLUSTER);
+        MasterBackupRecordFile mbr = MasterBackupRecordFile.open(file, identity, TestCluster.CLUSTER);
         assertThat(mbr.current()).isEqualTo(FIRST);
         mbr.update(NEXT, NEXT.epoch());
         assertThat(mbr.current()).isEqualTo(NEXT);
         assertThat(MbrFormat.parse(Files.readString(file), pair.getPublic())).isEqualTo(NEXT);
-        assertThat(MasterBackupRecordFile.open(file, identity, TestCluster.CLUSTER).current())
+        assertThat(MasterBackupRecordFile.open(file, identity, TestCluster.CLUSTER)
+                        .current())
                 .isEqualTo(NEXT);
     }
 
@@ -113,11 +116,11 @@ class MasterBackupRecordFileTest {
         KeyPair pair = cluster("Ed25519");
         Files.writeString(file, MbrFormat.print(FIRST, pair.getPrivate()));
         Files.write(folder.resolve("MBR.tmp"), new byte[100_000]);
-        MasterBackupRecordFile mbr =
-                MasterBackupRecordFile.open(file, identity, TestCluster.CLUSTER);
+        MasterBackupRecordFile mbr = MasterBackupRecordFile.open(file, identity, TestCluster.CLUSTER);
         assertThat(mbr.current()).isEqualTo(FIRST);
         mbr.update(NEXT, NEXT.epoch());
-        assertThat(MasterBackupRecordFile.open(file, identity, TestCluster.CLUSTER).current())
+        assertThat(MasterBackupRecordFile.open(file, identity, TestCluster.CLUSTER)
+                        .current())
                 .isEqualTo(NEXT);
     }
 
@@ -177,8 +180,7 @@ class MasterBackupRecordFileTest {
     }
 
     private MasterBackupRecordFile open() throws IOException {
-        return MasterBackupRecordFile.open(
-                file, identity, TestCluster.CLUSTER, Duration.ofMillis(5));
+        return MasterBackupRecordFile.open(file, identity, TestCluster.CLUSTER, Duration.ofMillis(5));
     }
 
     private static void awaitWritten(MasterBackupRecordFile mbr) {
@@ -202,8 +204,7 @@ class MasterBackupRecordFileTest {
     void nothingIsWrittenWithoutAChange() throws Exception {
         KeyPair pair = cluster("Ed25519");
         Files.writeString(file, MbrFormat.print(FIRST, pair.getPrivate()));
-        MasterBackupRecordFile mbr =
-                MasterBackupRecordFile.open(file, identity, TestCluster.CLUSTER);
+        MasterBackupRecordFile mbr = MasterBackupRecordFile.open(file, identity, TestCluster.CLUSTER);
         Files.delete(file);
         mbr.update(TestCluster.mbr(), TestCluster.mbr().epoch());
         assertThat(file).doesNotExist();
@@ -252,8 +253,7 @@ class MasterBackupRecordFileTest {
                     key,
                     ("-----BEGIN PUBLIC KEY-----\n" + body + "\n-----END PUBLIC KEY-----\n")
                             .getBytes(StandardCharsets.ISO_8859_1));
-            assertThatThrownBy(
-                            () -> MasterBackupRecordFile.open(file, identity, TestCluster.CLUSTER))
+            assertThatThrownBy(() -> MasterBackupRecordFile.open(file, identity, TestCluster.CLUSTER))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining(key.toString());
         }

@@ -14,25 +14,19 @@ class MixedVersionGuardTest {
     void anUndoCopyWaitsForTheLastNode() {
         UUID id = new UUID(7, 7);
         StateQueries queries = TestCluster.create().lookup();
-        StateCommand copy =
-                new StateCommand.JobOpened(
-                        JobPlanner.backup(queries, queries.client("crit"), id, id),
-                        "backup",
-                        TestCluster.CRIT,
-                        UndoCopy.LEVEL);
+        StateCommand copy = new StateCommand.JobOpened(
+                JobPlanner.backup(queries, queries.client("crit"), id, id), "backup", TestCluster.CRIT, UndoCopy.LEVEL);
         // Without Raft: the command must not get so far.
-        RaftClusterStateStore log =
-                new RaftClusterStateStore(
-                        null,
-                        TestCluster.LOCAL_LINEAGE,
-                        () -> TestCluster.FIRST,
-                        _ -> {},
-                        (_, _, _) -> {},
-                        new MixedVersionGuard(() -> Map.of("d1", "0.5", "d2", "0.4.0")));
+        RaftClusterStateStore log = new RaftClusterStateStore(
+                null,
+                TestCluster.LOCAL_LINEAGE,
+                () -> TestCluster.FIRST,
+                _ -> {},
+                (_, _, _) -> {},
+                new MixedVersionGuard(() -> Map.of("d1", "0.5", "d2", "0.4.0")));
 
         assertThatThrownBy(() -> log.submit(copy))
-                .hasMessageContaining(
-                        "the undo copy: it needs 0.5 on every node, and node d2 runs 0.4");
+                .hasMessageContaining("the undo copy: it needs 0.5 on every node, and node d2 runs 0.4");
         new MixedVersionGuard(() -> Map.of("d1", "0.5", "d2", "0.10")).requireSupported(copy);
     }
 }

@@ -21,13 +21,15 @@ class MovedNodeAddressesTest {
     }
 
     private String at(String logical, Site site) {
-        return cluster.lookup().addressAt(Endpoint.parse(logical), site).orElseThrow().toString();
+        return cluster.lookup()
+                .addressAt(Endpoint.parse(logical), site)
+                .orElseThrow()
+                .toString();
     }
 
     @Test
     void storagesAndCatalogsFollowTheirNodeAndTheMediaKeepsItsName() {
-        Identifier stored =
-                Identifier.parse(TestCluster.STORAGE + "?READ:IP:127.10.11.45?/mtree/backup");
+        Identifier stored = Identifier.parse(TestCluster.STORAGE + "?READ:IP:127.10.11.45?/mtree/backup");
         assertThat(cluster.lookup().toPhysical(stored))
                 .hasToString("l.example:6543?READ:IP:127.10.11.45?/mtree/backup");
         assertThat(cluster.lookup().view(stored, Site.DR).physical())
@@ -38,9 +40,8 @@ class MovedNodeAddressesTest {
 
     @Test
     void aClientOnAFormerHostStaysThere() {
-        cluster.put(
-                TestCluster.client("heir", "127.10.11.44:3457", "127.50.4.4:3457")
-                        .toResource(new UUID(9, 1)));
+        cluster.put(TestCluster.client("heir", "127.10.11.44:3457", "127.50.4.4:3457")
+                .toResource(new UUID(9, 1)));
         assertThat(at("127.10.11.44:3457", Site.LOCAL)).isEqualTo("127.10.11.44:3457");
         assertThat(at("127.10.11.44:3457", Site.DR)).isEqualTo("127.50.4.4:3457");
     }

@@ -20,14 +20,14 @@ class NodeRpcClientsTest {
 
     private final PublicKey local =
             KeyPairGenerator.getInstance("EC").generateKeyPair().getPublic();
-    private final PublicKey dr = KeyPairGenerator.getInstance("EC").generateKeyPair().getPublic();
+    private final PublicKey dr =
+            KeyPairGenerator.getInstance("EC").generateKeyPair().getPublic();
 
     NodeRpcClientsTest() throws Exception {}
 
     private static Resource client(Endpoint drAddress, Map<Site, PublicKey> keys) {
-        Resource client =
-                TestCluster.client("crit", HOME.toString(), drAddress.toString())
-                        .toResource(TestCluster.CRIT);
+        Resource client = TestCluster.client("crit", HOME.toString(), drAddress.toString())
+                .toResource(TestCluster.CRIT);
         for (Map.Entry<Site, PublicKey> key : keys.entrySet()) {
             String text = new AgentPublicKey(Instant.EPOCH, key.getValue()).toFieldValue();
             client = client.withOptional(AgentPublicKey.fieldName(key.getKey()), text);
@@ -52,7 +52,8 @@ class NodeRpcClientsTest {
 
     @Test
     void theOnlyAgentOfAClientIsNeverRefused() {
-        assertThat(twinKey(client(AWAY, Map.of(Site.LOCAL, local)), AWAY, Site.DR)).isEmpty();
+        assertThat(twinKey(client(AWAY, Map.of(Site.LOCAL, local)), AWAY, Site.DR))
+                .isEmpty();
         Resource same = client(AWAY, Map.of(Site.LOCAL, local, Site.DR, local));
         assertThat(twinKey(same, AWAY, Site.DR)).isEmpty();
     }

@@ -19,13 +19,12 @@ public final class Polling {
 
     /** Seeds a lineage as soon as it has a leader. */
     public static void seed(RaftHost raft, UUID lineage, SeedSnapshot seed) {
-        await().ignoreExceptionsInstanceOf(IOException.class)
-                .untilAsserted(() -> {
-                    try {
-                        raft.seed(lineage, seed);
-                    } catch (CommandRefusedException seeded) {
-                        // By an earlier attempt, whose answer was lost.
-                    }
-                });
+        await().ignoreExceptionsInstanceOf(IOException.class).untilAsserted(() -> {
+            try {
+                raft.seed(lineage, seed);
+            } catch (CommandRefusedException seeded) {
+                // By an earlier attempt, whose answer was lost.
+            }
+        });
     }
 }

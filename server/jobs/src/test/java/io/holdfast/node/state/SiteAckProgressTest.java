@@ -13,8 +13,7 @@ import org.junit.jupiter.api.Test;
 class SiteAckProgressTest {
     private static final UUID LINEAGE = TestCluster.LOCAL_LINEAGE;
 
-    private final SiteAckTracker book =
-            new SiteAckTracker(LINEAGE, TestCluster.FIRST, Set.of("d1"), 1);
+    private final SiteAckTracker book = new SiteAckTracker(LINEAGE, TestCluster.FIRST, Set.of("d1"), 1);
     private final SiteAckProgress acknowledged = new SiteAckProgress(new SiteAckWaiter(book), 10);
     private final TestCluster cluster = TestCluster.create();
     private final JobRecord job = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
@@ -22,9 +21,7 @@ class SiteAckProgressTest {
     private void acknowledge(long index) {
         UUID disk = new UUID(1, 1);
         book.admit("d1", disk);
-        book.recordAck(
-                new SiteAck(LINEAGE, TestCluster.FIRST, index, "d1", disk, TestCluster.FIRST),
-                index);
+        book.recordAck(new SiteAck(LINEAGE, TestCluster.FIRST, index, "d1", disk, TestCluster.FIRST), index);
     }
 
     private boolean recorded() {
@@ -40,7 +37,9 @@ class SiteAckProgressTest {
         acknowledge(20);
         assertThat(recorded()).isTrue();
         assertThat(acknowledged.otherSiteIndex()).isEqualTo(20);
-        assertThat(acknowledged.ownSiteIndex(25)).as("the leader alone is a quorum").isEqualTo(25);
+        assertThat(acknowledged.ownSiteIndex(25))
+                .as("the leader alone is a quorum")
+                .isEqualTo(25);
     }
 
     @Test

@@ -38,17 +38,14 @@ class StateQueriesTest {
         assertThat(lookup.client("crit").id()).isEqualTo(TestCluster.CRIT);
         assertThat(lookup.client(TestCluster.CRIT.toString())).isEqualTo(lookup.client("crit"));
         assertThat(lookup.client(TestCluster.CRIT)).contains(lookup.client("crit"));
-        assertThat(lookup.clients())
-                .extracting(c -> c.view().name())
-                .containsExactlyInAnyOrder("crit", "noncrit");
+        assertThat(lookup.clients()).extracting(c -> c.view().name()).containsExactlyInAnyOrder("crit", "noncrit");
     }
 
     @Test
     void aCertificateIsCalledByItsClientsName() {
         StateQueries lookup = TestCluster.create().lookup();
         String cluster = "holdfast://" + new UUID(1, 1);
-        assertThat(lookup.displayName(cluster + "/agent/" + TestCluster.CRIT))
-                .isEqualTo("client crit");
+        assertThat(lookup.displayName(cluster + "/agent/" + TestCluster.CRIT)).isEqualTo("client crit");
         assertThat(lookup.displayName(cluster + "/agent/gone")).isEqualTo("client gone");
         assertThat(lookup.displayName(cluster + "/node/d1")).isEqualTo("node d1");
         assertThat(lookup.displayName("node d1")).isEqualTo("node d1");
@@ -88,34 +85,28 @@ class StateQueriesTest {
 
     @Test
     void aClientsOwnCatalogGoesBeforeTheDefault() {
-        ClientResource own =
-                new ClientResource(
-                        "own",
-                        Endpoint.parse("127.10.11.24:3456"),
-                        Optional.empty(),
-                        List.of("/data"),
-                        false,
-                        "ada",
-                        "main",
-                        "daily",
-                        Optional.of("elsewhere"),
-                        false,
-                        BackupRules.NONE,
-                        Optional.empty(),
-                        false,
-                        ClientResource.DEFAULT_AWAY_LIMIT,
-                        false,
-                        false);
-        StateQueries lookup =
-                TestCluster.create()
-                        .put(
-                                new CatalogResource(
-                                                "elsewhere",
-                                                Endpoint.parse("127.10.11.44:9875"),
-                                                false)
-                                        .toResource(new UUID(0xca, 3)))
-                        .put(own.toResource(new UUID(0xc11, 3)))
-                        .lookup();
+        ClientResource own = new ClientResource(
+                "own",
+                Endpoint.parse("127.10.11.24:3456"),
+                Optional.empty(),
+                List.of("/data"),
+                false,
+                "ada",
+                "main",
+                "daily",
+                Optional.of("elsewhere"),
+                false,
+                BackupRules.NONE,
+                Optional.empty(),
+                false,
+                ClientResource.DEFAULT_AWAY_LIMIT,
+                false,
+                false);
+        StateQueries lookup = TestCluster.create()
+                .put(new CatalogResource("elsewhere", Endpoint.parse("127.10.11.44:9875"), false)
+                        .toResource(new UUID(0xca, 3)))
+                .put(own.toResource(new UUID(0xc11, 3)))
+                .lookup();
         assertThat(lookup.catalog(lookup.client("own")).name()).isEqualTo("elsewhere");
     }
 
@@ -162,10 +153,7 @@ class StateQueriesTest {
     void anAddressWithoutAMappingIsRefusedByName() {
         StateQueries dr = TestCluster.create().failover(DR).lookup();
         String logical = "127.10.11.23:3456?READ?/data";
-        assertThat(
-                        refusal(
-                                ApiException.Kind.REFUSED,
-                                () -> dr.toPhysical(Identifier.parse(logical))))
+        assertThat(refusal(ApiException.Kind.REFUSED, () -> dr.toPhysical(Identifier.parse(logical))))
                 .hasMessageContaining("127.10.11.23:3456");
         IdentifierView view = dr.view(logical);
         assertThat(view.physical()).isNull();
@@ -182,10 +170,9 @@ class StateQueriesTest {
         assertThat(lookup.suspensionReason(crit, Site.DR)).isEmpty();
         assertThat(lookup.suspensionReason(noncrit, Site.LOCAL)).isEmpty();
         assertThat(lookup.suspensionReason(noncrit, Site.DR))
-                .hasValueSatisfying(why ->
-                        assertThat(why)
-                                .startsWith("SUSPENDED_IN_DR: ")
-                                .contains("noncrit", "127.10.11.23:3456", "restored"));
+                .hasValueSatisfying(why -> assertThat(why)
+                        .startsWith("SUSPENDED_IN_DR: ")
+                        .contains("noncrit", "127.10.11.23:3456", "restored"));
     }
 
     /** Only what the lost storage serves moves; clients and catalogs stay where they are. */
@@ -193,16 +180,11 @@ class StateQueriesTest {
     void aLostStorageIsServedAtTheOtherSite() {
         TestCluster cluster = TestCluster.create();
         Endpoint storage = Endpoint.parse(TestCluster.STORAGE);
-        cluster.apply(
-                new StateCommand.StorageFailover(storage, Site.DR, List.of(), "ada", "burnt"));
+        cluster.apply(new StateCommand.StorageFailover(storage, Site.DR, List.of(), "ada", "burnt"));
         StateQueries lookup = cluster.reread();
         assertThat(lookup.currentAddress(storage)).contains(Endpoint.parse("127.50.4.4:3456"));
-        assertThat(
-                        lookup.toPhysical(
-                                        Identifier.parse(
-                                                TestCluster.STORAGE
-                                                        + "?WRITE:IP:127.10.11.45,dedupe?/x"))
-                                .toString())
+        assertThat(lookup.toPhysical(Identifier.parse(TestCluster.STORAGE + "?WRITE:IP:127.10.11.45,dedupe?/x"))
+                        .toString())
                 .isEqualTo("127.50.4.4:3456?WRITE:IP:127.50.4.4,dedupe?/x");
         assertThat(lookup.currentAddress(Endpoint.parse("127.10.11.44:9873")))
                 .contains(Endpoint.parse("127.10.11.44:9873"));

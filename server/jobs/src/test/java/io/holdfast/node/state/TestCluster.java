@@ -100,11 +100,7 @@ public final class TestCluster {
                 CLUSTER,
                 "acme",
                 "p2-small",
-                Map.of(
-                        Site.LOCAL,
-                        List.of(node("l1", "127.10.11.44")),
-                        Site.DR,
-                        List.of(node("d1", "127.50.4.4"))),
+                Map.of(Site.LOCAL, List.of(node("l1", "127.10.11.44")), Site.DR, List.of(node("d1", "127.50.4.4"))),
                 "raft",
                 "main",
                 "none",
@@ -114,8 +110,7 @@ public final class TestCluster {
     }
 
     private static NodeAddress node(String id, String host) {
-        return new NodeAddress(
-                id, host, 8443, 9871, 9872, Set.of("backup-server", "catalog-server", "storage"));
+        return new NodeAddress(id, host, 8443, 9871, 9872, Set.of("backup-server", "catalog-server", "storage"));
     }
 
     private static List<Resource> resources() {
@@ -123,30 +118,18 @@ public final class TestCluster {
                 client("crit", "127.10.11.22:3456", "127.50.4.22:3456").toResource(CRIT),
                 client("noncrit", "127.10.11.23:3456", "").toResource(NONCRIT),
                 new GroupResource("daily", "nightly", "month", "disk").toResource(GROUP),
-                new ScheduleResource(
-                                "nightly",
-                                CronSchedule.parse("30 2 * * *"),
-                                ZoneOffset.UTC,
-                                "incremental")
+                new ScheduleResource("nightly", CronSchedule.parse("30 2 * * *"), ZoneOffset.UTC, "incremental")
                         .toResource(NIGHTLY),
-                new PolicyResource(
-                                "month",
-                                Retention.of(Duration.ofDays(30)),
-                                PolicyResource.GreenAt.LOCAL)
+                new PolicyResource("month", Retention.of(Duration.ofDays(30)), PolicyResource.GreenAt.LOCAL)
                         .toResource(new UUID(0x70, 1)),
                 new DeviceResource("disk", "127.10.11.45", Endpoint.parse(STORAGE), LOCATION)
                         .toResource(new UUID(0x64, 2)),
-                new CatalogResource("main", Endpoint.parse("127.10.11.44:9873"), false)
-                        .toResource(new UUID(0xca, 1)),
-                new CatalogResource("all", Endpoint.parse("127.50.4.4:9874"), true)
-                        .toResource(new UUID(0xca, 2)),
+                new CatalogResource("main", Endpoint.parse("127.10.11.44:9873"), false).toResource(new UUID(0xca, 1)),
+                new CatalogResource("all", Endpoint.parse("127.50.4.4:9874"), true).toResource(new UUID(0xca, 2)),
                 row(STORAGE, "127.50.4.4:3456", 1),
                 row("127.10.11.45", "127.50.4.4", 2),
                 row("127.10.11.44:9873", "127.50.4.4:9873", 3),
-                key(
-                                "agent:" + CRIT + ":local",
-                                "agent:" + CRIT + ":dr",
-                                "agent:" + NONCRIT + ":local")
+                key("agent:" + CRIT + ":local", "agent:" + CRIT + ":dr", "agent:" + NONCRIT + ":local")
                         .toResource(KEY));
     }
 
@@ -222,16 +205,8 @@ public final class TestCluster {
         Resource old = state.resource(resource).orElseThrow().resource();
         Map<String, String> info = new HashMap<>(old.info());
         info.putAll(fields);
-        return put(
-                new Resource(
-                        old.id(),
-                        old.domain(),
-                        old.category(),
-                        old.name(),
-                        old.type(),
-                        info,
-                        old.catalog(),
-                        old.optional()));
+        return put(new Resource(
+                old.id(), old.domain(), old.category(), old.name(), old.type(), info, old.catalog(), old.optional()));
     }
 
     public TestCluster delete(UUID resource) {
@@ -274,9 +249,7 @@ public final class TestCluster {
             other.apply(
                     epoch,
                     new StateCommand.SeedChunk(
-                            seed,
-                            at / most,
-                            bytes.substring(at, Math.min(bytes.size(), at + most))));
+                            seed, at / most, bytes.substring(at, Math.min(bytes.size(), at + most))));
         }
         other.apply(
                 epoch,
@@ -300,16 +273,15 @@ public final class TestCluster {
     /** A member of a lost site that is back hands over what it had of its own. */
     public TestCluster handOver(String member, TestCluster lost) {
         UUID lineage = lost.state.epochs().getLast().change().lineage();
-        DivergenceReport report =
-                DivergenceDetector.buildReport(
-                        member,
-                        lineage,
-                        DivergenceDetector.forkOf(lineage, lost.state, state).orElseThrow(),
-                        lost.state,
-                        lost.entries,
-                        1,
-                        lost.index,
-                        state);
+        DivergenceReport report = DivergenceDetector.buildReport(
+                member,
+                lineage,
+                DivergenceDetector.forkOf(lineage, lost.state, state).orElseThrow(),
+                lost.state,
+                lost.entries,
+                1,
+                lost.index,
+                state);
         ByteString bytes = report.toBytes();
         UUID upload = new UUID(0x4e9, now);
         apply(new StateCommand.ReportBegin(member, upload, bytes.size(), sha256(bytes)));
@@ -344,13 +316,11 @@ public final class TestCluster {
 
     /** What revokes a client's agents as of now, as far as the record tells. */
     public StateCommand revocation(UUID client) {
-        String signed =
-                "holdfast-revocation-1 %s %s agent/%s signature"
-                        .formatted(CLUSTER, Instant.ofEpochSecond(now() / SECOND), client);
+        String signed = "holdfast-revocation-1 %s %s agent/%s signature"
+                .formatted(CLUSTER, Instant.ofEpochSecond(now() / SECOND), client);
         return new StateCommand.PutResource(
                 new RevocationResource("of " + client + " at " + now(), signed, "ada", "")
-                        .toResource(
-                                UUID.nameUUIDFromBytes(signed.getBytes(StandardCharsets.UTF_8))),
+                        .toResource(UUID.nameUUIDFromBytes(signed.getBytes(StandardCharsets.UTF_8))),
                 StateCommand.MUST_NOT_EXIST);
     }
 
@@ -362,12 +332,7 @@ public final class TestCluster {
     public JobRecord backup(UUID client, int number, String level) {
         StateQueries lookup = lookup();
         return open(
-                JobPlanner.backup(
-                        lookup,
-                        lookup.client(client).orElseThrow(),
-                        "/data",
-                        jobId(number),
-                        pieceId(number)),
+                JobPlanner.backup(lookup, lookup.client(client).orElseThrow(), "/data", jobId(number), pieceId(number)),
                 "backup",
                 client,
                 level);
@@ -394,15 +359,14 @@ public final class TestCluster {
     /** @param more free fields of its catalog row */
     public JobRecord complete(JobRecord job, long files, Map<String, String> more) {
         CatalogRecord row = JobPlanner.catalogRow(lookup(), job, 1000, more);
-        apply(
-                new StateCommand.JobEnded(
-                        job.id(),
-                        JobState.COMPLETE,
-                        Optional.of(row),
-                        Optional.of(chunkId(job.id().getLeastSignificantBits())),
-                        new JobTotals(files, 3, 1000, 500, 400, 250, 0),
-                        "",
-                        Optional.empty()));
+        apply(new StateCommand.JobEnded(
+                job.id(),
+                JobState.COMPLETE,
+                Optional.of(row),
+                Optional.of(chunkId(job.id().getLeastSignificantBits())),
+                new JobTotals(files, 3, 1000, 500, 400, 250, 0),
+                "",
+                Optional.empty()));
         return job(job.id());
     }
 
@@ -411,16 +375,8 @@ public final class TestCluster {
     }
 
     public JobRecord end(JobRecord job, JobState end, String message, EndReason reason) {
-        apply(
-                new StateCommand.JobEnded(
-                        job.id(),
-                        end,
-                        Optional.empty(),
-                        Optional.empty(),
-                        JobTotals.NONE,
-                        message,
-                        reason,
-                        Optional.empty()));
+        apply(new StateCommand.JobEnded(
+                job.id(), end, Optional.empty(), Optional.empty(), JobTotals.NONE, message, reason, Optional.empty()));
         return job(job.id());
     }
 
@@ -440,17 +396,15 @@ public final class TestCluster {
     }
 
     private TestCluster expire(Optional<Site> onlyAt, JobRecord job) {
-        return apply(
-                new StateCommand.Expire(
-                        List.of(
-                                new StateCommand.Expiring(
-                                        job.row().orElseThrow().piece(),
-                                        job.pieceHeader().orElseThrow(),
-                                        job.client(),
-                                        Optional.of(job.id()),
-                                        "no clause of 'P30D' keeps it")),
-                        "retention",
-                        onlyAt));
+        return apply(new StateCommand.Expire(
+                List.of(new StateCommand.Expiring(
+                        job.row().orElseThrow().piece(),
+                        job.pieceHeader().orElseThrow(),
+                        job.client(),
+                        Optional.of(job.id()),
+                        "no clause of 'P30D' keeps it")),
+                "retention",
+                onlyAt));
     }
 
     public static UUID jobId(int number) {
@@ -469,8 +423,7 @@ public final class TestCluster {
 
     private static ByteString sha256(ByteString bytes) {
         try {
-            return ByteString.copyFrom(
-                    MessageDigest.getInstance("SHA-256").digest(bytes.toByteArray()));
+            return ByteString.copyFrom(MessageDigest.getInstance("SHA-256").digest(bytes.toByteArray()));
         } catch (NoSuchAlgorithmException e) {
             throw new AssertionError(e);
         }

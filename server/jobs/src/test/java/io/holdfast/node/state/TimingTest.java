@@ -28,11 +28,10 @@ class TimingTest {
 
     @Test
     void aDerivedTimingChangesOnlyWhatWasNamed() {
-        Timing derived =
-                Timing.REAL
-                        .with(Wait.AGENT_LOST, Duration.ofSeconds(3))
-                        .withClock(() -> Instant.EPOCH)
-                        .with(Wait.ALERT_RETRY, Duration.ofSeconds(1));
+        Timing derived = Timing.REAL
+                .with(Wait.AGENT_LOST, Duration.ofSeconds(3))
+                .withClock(() -> Instant.EPOCH)
+                .with(Wait.ALERT_RETRY, Duration.ofSeconds(1));
 
         assertThat(derived.clock().instant()).isEqualTo(Instant.EPOCH);
         assertThat(derived.durationOf(Wait.AGENT_LOST)).hasSeconds(3);
@@ -42,17 +41,14 @@ class TimingTest {
 
     @Test
     void aWaitOfZeroIsRefused() {
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> Timing.REAL.with(Wait.MAX_LOOP_PAUSE, Duration.ZERO));
+        assertThatIllegalArgumentException().isThrownBy(() -> Timing.REAL.with(Wait.MAX_LOOP_PAUSE, Duration.ZERO));
     }
 
     @Test
     @Timeout(30)
     void theLongestPauseLimitsBusyAndIdleLoops() throws InterruptedException {
         AtomicLong nanos = new AtomicLong();
-        IdleBackoff backoff =
-                new IdleBackoff(
-                        nanos::get, Timing.REAL.with(Wait.MAX_LOOP_PAUSE, Duration.ofMillis(1)));
+        IdleBackoff backoff = new IdleBackoff(nanos::get, Timing.REAL.with(Wait.MAX_LOOP_PAUSE, Duration.ofMillis(1)));
 
         backoff.sleep(Duration.ofHours(1), Duration.ofHours(1));
         nanos.set(IdleBackoff.IDLE_TIMEOUT.toNanos());

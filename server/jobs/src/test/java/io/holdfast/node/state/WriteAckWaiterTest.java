@@ -43,9 +43,7 @@ class WriteAckWaiterTest {
 
         /** What commits that the other site is away. */
         void record(ReplicationStatus.Mode mode) {
-            cluster.apply(
-                    new StateCommand.ReplStateChange(
-                            new ReplicationStatus(mode, ASYNC_SINCE, INDEX - 3)));
+            cluster.apply(new StateCommand.ReplStateChange(new ReplicationStatus(mode, ASYNC_SINCE, INDEX - 3)));
         }
 
         @Override
@@ -115,25 +113,20 @@ class WriteAckWaiterTest {
         leader.at(20, () -> leader.protectedIndex = INDEX);
         Saved<String> saved = saved();
         assertThat(leader.millis).as("not on what was acknowledged before it").isEqualTo(20);
-        assertThat(saved)
-                .isEqualTo(new Saved<>(Level.PROTECTED, null, "1.local", LINEAGE, INDEX, "done"));
+        assertThat(saved).isEqualTo(new Saved<>(Level.PROTECTED, null, "1.local", LINEAGE, INDEX, "done"));
         assertThat(acks.count(WriteAckWaiter.Outcome.PROTECTED)).isEqualTo(1);
     }
 
     /** The state of replication is no acknowledgement. */
     @Test
     void inSyncNothingIsUnprotectedBeforeTheRecordSaysAsync() {
-        leader.at(
-                10_000,
-                () -> {
-                    leader.replication = ReplicationState.ASYNC_WAIT;
-                });
-        leader.at(
-                10_050,
-                () -> {
-                    leader.record(ReplicationStatus.Mode.ASYNC);
-                    leader.replication = ReplicationState.ASYNC;
-                });
+        leader.at(10_000, () -> {
+            leader.replication = ReplicationState.ASYNC_WAIT;
+        });
+        leader.at(10_050, () -> {
+            leader.record(ReplicationStatus.Mode.ASYNC);
+            leader.replication = ReplicationState.ASYNC;
+        });
         Saved<String> saved = saved();
         assertThat(leader.millis).isEqualTo(10_050);
         assertThat(saved.level()).isEqualTo(Level.UNPROTECTED);
@@ -187,7 +180,9 @@ class WriteAckWaiterTest {
                 .hasMessageContaining("has not acknowledged it in 20000 ms")
                 .hasMessageContaining("replication is SYNC");
         assertThat(overdue).containsExactly(false, true);
-        assertThat(acks.hasOverdueWrite(Duration.ofSeconds(3))).as("nobody waits now").isFalse();
+        assertThat(acks.hasOverdueWrite(Duration.ofSeconds(3)))
+                .as("nobody waits now")
+                .isFalse();
     }
 
     // ---------------------------------------------------------------- protection
@@ -198,8 +193,7 @@ class WriteAckWaiterTest {
         leader.replication = ReplicationState.ASYNC;
         assertThatCode(() -> acks.checkAckPolicy("the hold")).doesNotThrowAnyException();
         choose(AckPolicy.PROTECTION);
-        ApiException e =
-                catchThrowableOfType(ApiException.class, () -> acks.checkAckPolicy("the hold"));
+        ApiException e = catchThrowableOfType(ApiException.class, () -> acks.checkAckPolicy("the hold"));
         assertThat(e.kind()).isEqualTo(ApiException.Kind.REFUSED);
         assertThat(e)
                 .hasMessageContaining("Refused the hold")
@@ -215,12 +209,10 @@ class WriteAckWaiterTest {
     @Test
     void underProtectionAWriteThatIsLeftAloneIsUnknownAndNeverUnprotected() {
         choose(AckPolicy.PROTECTION);
-        leader.at(
-                500,
-                () -> {
-                    leader.record(ReplicationStatus.Mode.ASYNC);
-                    leader.replication = ReplicationState.ASYNC;
-                });
+        leader.at(500, () -> {
+            leader.record(ReplicationStatus.Mode.ASYNC);
+            leader.replication = ReplicationState.ASYNC;
+        });
         assertThat(unknown()).hasMessageContaining("ack policy protection");
         assertThat(leader.millis).isEqualTo(500);
         leader.replication = ReplicationState.CATCHUP;
@@ -254,18 +246,16 @@ class WriteAckWaiterTest {
     void atRiskIsWhatTheOtherSiteLacksSinceTheOldestOfIt() {
         TestCluster cluster = TestCluster.create();
         long now = cluster.now();
-        assertThat(WriteAckWaiter.atRisk(cluster.state(), 9, 9, now))
-                .isEqualTo(new RpoAtRisk(Moment.of(now), 0, 0));
+        assertThat(WriteAckWaiter.atRisk(cluster.state(), 9, 9, now)).isEqualTo(new RpoAtRisk(Moment.of(now), 0, 0));
         JobRecord job = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
         long ended = job.endedMicros();
-        cluster.apply(
-                new StateCommand.ReplStateChange(
-                        new ReplicationStatus(
-                                ReplicationStatus.Mode.ASYNC, ended + TestCluster.SECOND, 4)));
+        cluster.apply(new StateCommand.ReplStateChange(
+                new ReplicationStatus(ReplicationStatus.Mode.ASYNC, ended + TestCluster.SECOND, 4)));
         RpoAtRisk risk = WriteAckWaiter.atRisk(cluster.state(), -1, 11, cluster.now());
         assertThat(risk.since()).as("the piece is older").isEqualTo(Moment.of(ended));
         assertThat(risk.changes()).as("beyond what the record knows").isEqualTo(7);
         assertThat(risk.bytes()).isEqualTo(job.totals().bytesStored()).isPositive();
-        assertThat(WriteAckWaiter.atRisk(cluster.state(), 10, 11, now).changes()).isEqualTo(1);
+        assertThat(WriteAckWaiter.atRisk(cluster.state(), 10, 11, now).changes())
+                .isEqualTo(1);
     }
 }

@@ -55,8 +55,7 @@ final class FrameIntegrityCheck {
     }
 
     /** Visits all frames, using two bits of memory per frame in the store. Returns false if the deadline passes. */
-    private boolean walk(ChunkId pieceHeader, long deadlineNanos)
-            throws IOException, InterruptedException {
+    private boolean walk(ChunkId pieceHeader, long deadlineNanos) throws IOException, InterruptedException {
         BitSet seen = new BitSet();
         MarkQueue waiting = new MarkQueue();
         enqueue(pieceHeader, seen, waiting);
@@ -80,8 +79,7 @@ final class FrameIntegrityCheck {
                     return false;
                 }
                 if (!read(elsewhere.get(i)).isEmpty()) {
-                    problems.add(
-                            "Node " + elsewhere.get(i) + " is missing at this member of the pool");
+                    problems.add("Node " + elsewhere.get(i) + " is missing at this member of the pool");
                 }
             }
         }

@@ -32,35 +32,28 @@ final class NodeRecoveryCheck {
             throws IOException, CatalogException, InterruptedException {
         try {
             String text = TextFiles.decode(Files.readAllBytes(node.mbr()));
-            var _ =
-                    MbrFormat.parse(
-                            text,
-                            ClusterFolderLayout.readPublicKey(
-                                    node.identity().resolve("cluster-pub.pem")));
+            var _ = MbrFormat.parse(
+                    text, ClusterFolderLayout.readPublicKey(node.identity().resolve("cluster-pub.pem")));
             if (MbrRecoveryKeys.fromMbrText(text).isEmpty()) {
-                run.addGap(
-                        "The MBR %s has no keys, so no recovery can begin with it. %s"
-                                .formatted(node.mbr(), MbrRecoveryKeys.MISSING_KEYS_ADVICE));
+                run.addGap("The MBR %s has no keys, so no recovery can begin with it. %s"
+                        .formatted(node.mbr(), MbrRecoveryKeys.MISSING_KEYS_ADVICE));
             }
         } catch (IOException | FormatException e) {
             run.addProblem("The MBR " + node.mbr() + " is not usable: " + ErrorText.of(e));
         }
-        Optional<StateBackupFile> copy =
-                StateBackupFile.read(
-                        new NodeStoreBinding(node).storeFolder(),
-                        ClusterFolderLayout.readClusterKey(node.identity()),
-                        run::addProblem);
+        Optional<StateBackupFile> copy = StateBackupFile.read(
+                new NodeStoreBinding(node).storeFolder(),
+                ClusterFolderLayout.readClusterKey(node.identity()),
+                run::addProblem);
         if (copy.isEmpty()) {
             run.addProblem(
                     "The store of node %s has no copy of the cluster state: nothing could be recovered from it alone"
                             .formatted(node.node()));
             return;
         }
-        String rows =
-                checkCatalogRebuild(copy.get().tail().materialize(), node.site(), sandbox, run);
+        String rows = checkCatalogRebuild(copy.get().tail().materialize(), node.site(), sandbox, run);
         run.recordStep(
-                "recovery",
-                "MBR, the store's cluster state of " + copy.get().written() + ", " + rows);
+                "recovery", "MBR, the store's cluster state of " + copy.get().written() + ", " + rows);
     }
 
     /**
@@ -68,8 +61,7 @@ final class NodeRecoveryCheck {
      *
      * @return a summary for display
      */
-    static String checkCatalogRebuild(
-            ClusterState copy, Site site, RehearsalSandbox sandbox, RehearsalRun run)
+    static String checkCatalogRebuild(ClusterState copy, Site site, RehearsalSandbox sandbox, RehearsalRun run)
             throws IOException, CatalogException, InterruptedException {
         CatalogRowBuilder rows = new CatalogRowBuilder(copy);
         long same = 0;
@@ -78,31 +70,29 @@ final class NodeRecoveryCheck {
             try {
                 CatalogRowBuilder.Found found =
                         rows.next(PieceHeader.parse(sandbox.view().read(frame.id())));
-                boolean listed =
-                        sandbox.catalog()
-                                .get(found.row().piece())
-                                .filter(p -> p.row().header().equals(frame.id()))
-                                .isPresent();
+                boolean listed = sandbox.catalog()
+                        .get(found.row().piece())
+                        .filter(p -> p.row().header().equals(frame.id()))
+                        .isPresent();
                 same += listed && found.kind() != CatalogRowBuilder.Kind.LEFT_BEHIND ? 1 : 0;
             } catch (StoreException.Missing | StoreException.Corrupt e) {
-                run.addProblem(
-                        "A recovery could not read the header of a backup: " + e.getMessage());
+                run.addProblem("A recovery could not read the header of a backup: " + e.getMessage());
             }
         }
         ClusterState state = sandbox.tail().materialize();
         long listed = sandbox.catalog().status().pieces();
-        long elsewhere =
-                state.expiries().stream()
-                                .filter(e -> !e.isExpiredEverywhere() && e.isExpiredAt(site))
-                                .count()
-                        + state.lostPieces().size();
+        long elsewhere = state.expiries().stream()
+                        .filter(e -> !e.isExpiredEverywhere() && e.isExpiredAt(site))
+                        .count()
+                + state.lostPieces().size();
         if (same + elsewhere < listed) {
-            run.addProblem(
-                    "A recovery from this store would list %s of the catalog's %s backups. See: holdfast verify"
-                            .formatted(same, listed));
+            run.addProblem("A recovery from this store would list %s of the catalog's %s backups. See: holdfast verify"
+                    .formatted(same, listed));
         }
         return "%s of %s rows from the store%s"
                 .formatted(
-                        same, listed, rows.duplicatesWarning().map(note -> ". " + note).orElse(""));
+                        same,
+                        listed,
+                        rows.duplicatesWarning().map(note -> ". " + note).orElse(""));
     }
 }

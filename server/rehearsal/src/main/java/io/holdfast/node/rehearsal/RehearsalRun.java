@@ -110,12 +110,7 @@ final class RehearsalRun {
     private @Nullable Long firstByteMillis;
     private @Nullable Long allSamplesMillis;
 
-    RehearsalRun(
-            UUID id,
-            String nodeId,
-            SiteStateMachineConfig config,
-            int maxSamples,
-            long startMicros) {
+    RehearsalRun(UUID id, String nodeId, SiteStateMachineConfig config, int maxSamples, long startMicros) {
         this.id = id;
         this.nodeId = nodeId;
         this.config = config;
@@ -167,26 +162,21 @@ final class RehearsalRun {
     void execute(RehearsalSandbox sandbox, CatalogDatabase production)
             throws IOException, CatalogException, InterruptedException {
         ClusterState before = sandbox.tail().materialize();
-        List<JobRecord> protectedJobs =
-                before.jobs().stream()
-                        .filter(j -> j.isProtected() && j.pieceHeader().isPresent())
-                        .filter(j -> !j.isExpired() && !hasExpiredHere(before, j))
-                        .toList();
-        snapshot =
-                new RehearsalView.Snapshot(
-                        sandbox.tail().lastIndex(),
-                        before.replicationStatus().mode().name(),
-                        before.resources().size(),
-                        sandbox.catalog().status().pieces(),
-                        protectedJobs.size(),
-                        before.jobsAtRisk().size());
-        recordStep(
-                "snapshot",
-                "log entry " + snapshot.entries() + ", " + snapshot.pieces() + " backups");
+        List<JobRecord> protectedJobs = before.jobs().stream()
+                .filter(j -> j.isProtected() && j.pieceHeader().isPresent())
+                .filter(j -> !j.isExpired() && !hasExpiredHere(before, j))
+                .toList();
+        snapshot = new RehearsalView.Snapshot(
+                sandbox.tail().lastIndex(),
+                before.replicationStatus().mode().name(),
+                before.resources().size(),
+                sandbox.catalog().status().pieces(),
+                protectedJobs.size(),
+                before.jobsAtRisk().size());
+        recordStep("snapshot", "log entry " + snapshot.entries() + ", " + snapshot.pieces() + " backups");
 
         failoverStartNanos = System.nanoTime();
-        SandboxFailover site =
-                new SandboxFailover(sandbox.failoverEnvironment(), config, this::recordStep);
+        SandboxFailover site = new SandboxFailover(sandbox.failoverEnvironment(), config, this::recordStep);
         sandboxLineage = site.lineage();
         ClusterState active = site.promote(before.epoch(), startMicros);
         sandboxEpoch = active.epoch();
@@ -201,14 +191,12 @@ final class RehearsalRun {
         recordStep("rewriting", Counts.of(clients.size(), "client"));
 
         List<CatalogRow> whole = restorableRows(sandbox, production, protectedJobs);
-        recordStep(
-                "protected pieces", whole.size() + " of " + protectedJobs.size() + " can be found");
+        recordStep("protected pieces", whole.size() + " of " + protectedJobs.size() + " can be found");
         List<CatalogRow> chosen = chooseSamples(queries, whole);
         for (CatalogRow row : chosen) {
             if (timeLeft().isNegative()) {
-                addGap(
-                        "%s backups were not sampled: %s minutes had passed"
-                                .formatted(chosen.size() - samples.size(), TIME_LIMIT.toMinutes()));
+                addGap("%s backups were not sampled: %s minutes had passed"
+                        .formatted(chosen.size() - samples.size(), TIME_LIMIT.toMinutes()));
                 break;
             }
             samples.add(sample(sandbox, queries, context, row));
@@ -239,13 +227,11 @@ final class RehearsalRun {
         Map<UUID, Endpoint> asked = new HashMap<>();
         for (Client client : queries.clients()) {
             if (queries.suspensionReason(client, config.site()).isEmpty()) {
-                queries.addressAt(client.view().address(), config.site())
-                        .ifPresent(at -> asked.put(client.id(), at));
+                queries.addressAt(client.view().address(), config.site()).ifPresent(at -> asked.put(client.id(), at));
             }
         }
         Set<UUID> own = new HashSet<>();
-        for (Client client :
-                config.site() == Site.DR ? queries.possibleSurvivors() : List.<Client>of()) {
+        for (Client client : config.site() == Site.DR ? queries.possibleSurvivors() : List.<Client>of()) {
             own.add(client.id());
             asked.put(client.id(), client.view().address());
         }
@@ -256,14 +242,12 @@ final class RehearsalRun {
         HelloRequest hello = HelloRequest.newBuilder().setContext(context).build();
         try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
             asked.forEach((client, at) ->
-                    callers.execute(
-                            () -> probeAgent(sandbox, client, at, hello, own.contains(client))));
+                    callers.execute(() -> probeAgent(sandbox, client, at, hello, own.contains(client))));
         }
         sandbox.requireNotStopped();
     }
 
-    private void probeAgent(
-            RehearsalSandbox sandbox, UUID client, Endpoint at, HelloRequest hello, boolean isOwn) {
+    private void probeAgent(RehearsalSandbox sandbox, UUID client, Endpoint at, HelloRequest hello, boolean isOwn) {
         try {
             var _ = agent(sandbox, at, client, HELLO_TIMEOUT).hello(hello);
             if (isOwn) {
@@ -278,79 +262,65 @@ final class RehearsalRun {
 
     private static RehearsalGrpc.RehearsalBlockingStub agent(
             RehearsalSandbox sandbox, Endpoint at, UUID client, Duration limit) {
-        return RehearsalGrpc.newBlockingStub(
-                        sandbox.channels().channel(at, PeerIdentity.AGENT_ROLE, client.toString()))
+        return RehearsalGrpc.newBlockingStub(sandbox.channels().channel(at, PeerIdentity.AGENT_ROLE, client.toString()))
                 .withDeadlineAfter(limit.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Resolves the identifiers of each client that is still backed up, as they would be dialled in the new epoch. */
     private void checkAddressMapping(StateQueries queries) {
-        List<Client> sorted =
-                queries.clients().stream()
-                        .filter(client -> !client.view().retired())
-                        .sorted(
-                                Comparator.comparing((Client c) -> !c.view().critical())
-                                        .thenComparing(c -> c.name()))
-                        .toList();
+        List<Client> sorted = queries.clients().stream()
+                .filter(client -> !client.view().retired())
+                .sorted(Comparator.comparing((Client c) -> !c.view().critical()).thenComparing(c -> c.name()))
+                .toList();
         for (Client client : sorted) {
             boolean critical = client.view().critical();
             Optional<String> suspended = queries.suspensionReason(client, config.site());
-            List<IdentifierView> identifiers =
-                    ApiViewFactory.identifiers(queries, client).stream()
-                            .map(queries::view)
-                            .toList();
-            String refused =
-                    identifiers.stream()
-                            .map(IdentifierView::refusal)
-                            .filter(Objects::nonNull)
-                            .findFirst()
-                            .orElse("");
+            List<IdentifierView> identifiers = ApiViewFactory.identifiers(queries, client).stream()
+                    .map(queries::view)
+                    .toList();
+            String refused = identifiers.stream()
+                    .map(IdentifierView::refusal)
+                    .filter(Objects::nonNull)
+                    .findFirst()
+                    .orElse("");
             boolean reached = reachableSurvivors.contains(client.id());
             boolean roams = client.view().roaming() && client.view().isAtNeitherSite();
-            String reason =
-                    roams && refused.isEmpty()
-                            ? reached
-                                    ? "roams, and is connected to DR"
-                                    : "roams, and is away or cannot reach DR"
-                            : reached
-                                    ? "if lost with its site. Its own agent answers DR, so it goes on if it survives"
-                                    : suspended.orElse(refused);
-            String fate =
-                    suspended.isPresent() ? "SUSPENDED" : refused.isEmpty() ? "GOES_ON" : "REFUSED";
+            String reason = roams && refused.isEmpty()
+                    ? reached ? "roams, and is connected to DR" : "roams, and is away or cannot reach DR"
+                    : reached
+                            ? "if lost with its site. Its own agent answers DR, so it goes on if it survives"
+                            : suspended.orElse(refused);
+            String fate = suspended.isPresent() ? "SUSPENDED" : refused.isEmpty() ? "GOES_ON" : "REFUSED";
             Endpoint at = sampleAgents.get(client.id());
             if (critical && !fate.equals("GOES_ON")) {
-                addProblem(
-                        "Critical client "
-                                + client.name()
-                                + (reached ? " would not continue " : " would not continue: ")
-                                + reason);
+                addProblem("Critical client "
+                        + client.name()
+                        + (reached ? " would not continue " : " would not continue: ")
+                        + reason);
             } else if (fate.equals("REFUSED")) {
                 addGap("Client " + client.name() + " would not continue: " + reason);
             } else if (fate.equals("GOES_ON") && at == null && !roams) {
-                String agentAddress =
-                        queries.addressAt(client.view().address(), config.site())
-                                .map(Endpoint::toString)
-                                .orElse("?");
-                addGap(
-                        "The agent of client %s at %s does not answer: its backups would wait for it"
-                                .formatted(client.name(), agentAddress));
+                String agentAddress = queries.addressAt(client.view().address(), config.site())
+                        .map(Endpoint::toString)
+                        .orElse("?");
+                addGap("The agent of client %s at %s does not answer: its backups would wait for it"
+                        .formatted(client.name(), agentAddress));
             }
             if (critical && fate.equals("GOES_ON") && at != null && firstCriticalMillis == null) {
                 firstCriticalMillis = canBackUp(queries, client) ? millisSinceFailover() : null;
             }
             if (clients.size() < RehearsalCoverage.MOST_CLIENTS) {
-                clients.add(
-                        new RehearsalView.Client(
-                                client.name(),
-                                critical,
-                                fate,
-                                queries.withSurvivors(reachableSurvivors)
-                                        .addressAt(client.view().address(), config.site())
-                                        .map(Endpoint::toString)
-                                        .orElse(null),
-                                at != null || reached,
-                                identifiers,
-                                reason));
+                clients.add(new RehearsalView.Client(
+                        client.name(),
+                        critical,
+                        fate,
+                        queries.withSurvivors(reachableSurvivors)
+                                .addressAt(client.view().address(), config.site())
+                                .map(Endpoint::toString)
+                                .orElse(null),
+                        at != null || reached,
+                        identifiers,
+                        reason));
             }
         }
     }
@@ -363,16 +333,13 @@ final class RehearsalRun {
             var _ = queries.catalog(client);
             return true;
         } catch (ApiException e) {
-            addProblem(
-                    "Critical client %s could not be backed up: %s"
-                            .formatted(client.name(), e.getMessage()));
+            addProblem("Critical client %s could not be backed up: %s".formatted(client.name(), e.getMessage()));
             return false;
         }
     }
 
     /** Returns the catalog rows of protected backups, and records a problem for each that is missing here. */
-    private List<CatalogRow> restorableRows(
-            RehearsalSandbox sandbox, CatalogDatabase production, List<JobRecord> jobs)
+    private List<CatalogRow> restorableRows(RehearsalSandbox sandbox, CatalogDatabase production, List<JobRecord> jobs)
             throws IOException, CatalogException, InterruptedException {
         List<CatalogRow> rows = new ArrayList<>();
         for (JobRecord job : jobs) {
@@ -386,9 +353,7 @@ final class RehearsalRun {
                                     .formatted(piece));
                 }
             } else if (!sandbox.view().holds(row.get().row().header())) {
-                addProblem(
-                        "Backup %s is shown as protected, and the storage here lacks it"
-                                .formatted(piece));
+                addProblem("Backup %s is shown as protected, and the storage here lacks it".formatted(piece));
             } else {
                 rows.add(row.get().row());
             }
@@ -396,8 +361,7 @@ final class RehearsalRun {
         return rows;
     }
 
-    private static boolean isForgotten(CatalogDatabase production, UUID piece)
-            throws CatalogException {
+    private static boolean isForgotten(CatalogDatabase production, UUID piece) throws CatalogException {
         return production.get(piece).filter(p -> p.forgotten().isPresent()).isPresent();
     }
 
@@ -407,30 +371,22 @@ final class RehearsalRun {
      */
     private List<CatalogRow> chooseSamples(StateQueries queries, List<CatalogRow> rows) {
         BiPredicate<UUID, Long> revoked = queries.state().revokedSince();
-        List<CatalogRow> newest =
-                rows.stream()
-                        .filter(r ->
-                                !revoked.test(r.record().client(), r.record().backupTimeMicros()))
-                        .sorted(
-                                Comparator.comparingLong(
-                                                (CatalogRow r) -> r.record().backupTimeMicros())
-                                        .thenComparing(CatalogRow::piece)
-                                        .reversed())
-                        .toList();
+        List<CatalogRow> newest = rows.stream()
+                .filter(r -> !revoked.test(r.record().client(), r.record().backupTimeMicros()))
+                .sorted(Comparator.comparingLong((CatalogRow r) -> r.record().backupTimeMicros())
+                        .thenComparing(CatalogRow::piece)
+                        .reversed())
+                .toList();
         Map<UUID, CatalogRow> first = new LinkedHashMap<>();
         BackupQuery query = BackupQuery.at(startMicros).whole();
         newest.stream()
-                .collect(
-                        Collectors.groupingBy(
-                                r -> r.record().client(), LinkedHashMap::new, Collectors.toList()))
-                .forEach((client, own) ->
-                        query.choose(
-                                        own.stream(),
-                                        r -> BackupFactsReader.of(queries.state(), r.record()))
-                                .backup()
-                                .ifPresent(r -> first.put(client, r)));
-        Predicate<UUID> isCritical =
-                client -> queries.client(client).filter(c -> c.view().critical()).isPresent();
+                .collect(Collectors.groupingBy(r -> r.record().client(), LinkedHashMap::new, Collectors.toList()))
+                .forEach((client, own) -> query.choose(
+                                own.stream(), r -> BackupFactsReader.of(queries.state(), r.record()))
+                        .backup()
+                        .ifPresent(r -> first.put(client, r)));
+        Predicate<UUID> isCritical = client ->
+                queries.client(client).filter(c -> c.view().critical()).isPresent();
         List<CatalogRow> order = new ArrayList<>(first.values());
         order.sort(Comparator.comparing(row -> !isCritical.test(row.record().client())));
         newest.stream().filter(r -> !first.containsValue(r)).forEach(order::add);
@@ -458,9 +414,8 @@ final class RehearsalRun {
             }
             sandbox.requireNotStopped();
         }
-        addGap(
-                "Backup %s was not restored but checked chunk by chunk, without its key: %s"
-                        .formatted(row.piece(), why));
+        addGap("Backup %s was not restored but checked chunk by chunk, without its key: %s"
+                .formatted(row.piece(), why));
         return verifyFrames(sandbox, row);
     }
 
@@ -473,43 +428,29 @@ final class RehearsalRun {
     }
 
     private RehearsalView.Sample restoreSample(
-            RehearsalSandbox sandbox,
-            StateQueries queries,
-            RequestContext context,
-            CatalogRow row,
-            Client holder)
+            RehearsalSandbox sandbox, StateQueries queries, RequestContext context, CatalogRow row, Client holder)
             throws RemoteException {
-        Identifier dialled =
-                queries.toPhysical(
-                        JobPlanner.readIdentifier(
-                                Identifier.parse(row.record().location()), row.piece()));
+        Identifier dialled = queries.toPhysical(
+                JobPlanner.readIdentifier(Identifier.parse(row.record().location()), row.piece()));
         UUID sample = UUID.randomUUID();
         UUID domain = JobPlanner.domainKeyOf(queries, row.record()).domain();
         var ticket = JobOrderFactory.readTicket(sample, holder, domain, row.header());
-        Identifier input =
-                new Identifier(
-                        sandbox.storage(), dialled.method(), dialled.params(), dialled.location());
-        SampleOrder order =
-                SampleOrder.newBuilder()
-                        .setContext(context)
-                        .setSample(WireCodec.bytes(sample))
-                        .setTicket(sandbox.ticket(ticket, Epoch.decode(context.getEpoch())))
-                        .setInput(input.toString())
-                        .setPiece(WireCodec.bytes(row.piece()))
-                        .setPieceHeader(WireCodec.bytes(row.header()))
-                        .setTold(JobOrderFactory.reportedSize(row.record()))
-                        .build();
+        Identifier input = new Identifier(sandbox.storage(), dialled.method(), dialled.params(), dialled.location());
+        SampleOrder order = SampleOrder.newBuilder()
+                .setContext(context)
+                .setSample(WireCodec.bytes(sample))
+                .setTicket(sandbox.ticket(ticket, Epoch.decode(context.getEpoch())))
+                .setInput(input.toString())
+                .setPiece(WireCodec.bytes(row.piece()))
+                .setPieceHeader(WireCodec.bytes(row.header()))
+                .setTold(JobOrderFactory.reportedSize(row.record()))
+                .build();
         long atOrder = millisSinceFailover();
         Duration share = sampleTimeout();
         SampleReply reply;
         try {
-            reply =
-                    agent(
-                                    sandbox,
-                                    Objects.requireNonNull(sampleAgents.get(holder.id())),
-                                    holder.id(),
-                                    share)
-                            .sample(order);
+            reply = agent(sandbox, Objects.requireNonNull(sampleAgents.get(holder.id())), holder.id(), share)
+                    .sample(order);
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
                 sampleAgents.remove(holder.id());
@@ -530,16 +471,12 @@ final class RehearsalRun {
             String text = dump.getSource() + ": " + dump.getText();
             if (dump.getResult() == DumpCheck.Result.FAILED) {
                 errors.add(text);
-            } else if (dump.getResult() != DumpCheck.Result.LOADED
-                    && dump.getResult() != DumpCheck.Result.HOST_FITS) {
-                addGap(
-                        "A source of client %s: %s"
-                                .formatted(holder.name(), AgentReportTruncator.quoted(text)));
+            } else if (dump.getResult() != DumpCheck.Result.LOADED && dump.getResult() != DumpCheck.Result.HOST_FITS) {
+                addGap("A source of client %s: %s".formatted(holder.name(), AgentReportTruncator.quoted(text)));
             }
             if (databases.size() < Math.max(1, MAX_DATABASES / maxSamples)) {
-                databases.add(
-                        new RehearsalView.Database(
-                                LogSanitizer.of(dump.getSource(), 100), dump.getResult().name()));
+                databases.add(new RehearsalView.Database(
+                        LogSanitizer.of(dump.getSource(), 100), dump.getResult().name()));
             }
         }
         return new RehearsalView.Sample(
@@ -560,12 +497,12 @@ final class RehearsalRun {
     /** Records a sample's problems, and returns the truncated list for its section of the report. */
     private List<String> recordSampleProblems(CatalogRow row, List<String> errors) {
         int max = Math.clamp(MAX_ALL_PROBLEMS / Math.max(1, maxSamples), 1, MAX_SAMPLE_PROBLEMS);
-        List<String> kept =
-                errors.stream().limit(max).map(AgentReportTruncator::truncateLine).toList();
-        kept.forEach(p ->
-                addProblem(
-                        "Backup %s of client %s: %s"
-                                .formatted(row.piece(), row.record().clientName(), p)));
+        List<String> kept = errors.stream()
+                .limit(max)
+                .map(AgentReportTruncator::truncateLine)
+                .toList();
+        kept.forEach(p -> addProblem(
+                "Backup %s of client %s: %s".formatted(row.piece(), row.record().clientName(), p)));
         return kept;
     }
 
@@ -587,13 +524,11 @@ final class RehearsalRun {
     private RehearsalView.Sample verifyFrames(RehearsalSandbox sandbox, CatalogRow row)
             throws IOException, InterruptedException {
         long from = System.nanoTime();
-        FrameIntegrityCheck.Result found =
-                FrameIntegrityCheck.run(
-                        sandbox, row.header(), System.nanoTime() + sampleTimeout().toNanos());
+        FrameIntegrityCheck.Result found = FrameIntegrityCheck.run(
+                sandbox, row.header(), System.nanoTime() + sampleTimeout().toNanos());
         if (!found.whole()) {
-            addGap(
-                    "Backup %s is checked in part: its share of %s minutes had passed"
-                            .formatted(row.piece(), TIME_LIMIT.toMinutes()));
+            addGap("Backup %s is checked in part: its share of %s minutes had passed"
+                    .formatted(row.piece(), TIME_LIMIT.toMinutes()));
         }
         return new RehearsalView.Sample(
                 row.piece(),
@@ -621,15 +556,12 @@ final class RehearsalRun {
                 (System.nanoTime() - startNanos) / 1e9,
                 !problems.isEmpty()
                         ? RehearsalView.Verdict.FAILED
-                        : gaps.isEmpty()
-                                ? RehearsalView.Verdict.PASSED
-                                : RehearsalView.Verdict.GAPS,
+                        : gaps.isEmpty() ? RehearsalView.Verdict.PASSED : RehearsalView.Verdict.GAPS,
                 productionEpoch.toString(),
                 sandboxEpoch == null ? null : sandboxEpoch.toString(),
                 sandboxEpoch == null ? null : sandboxLineage,
                 snapshot,
-                new RehearsalView.Rto(
-                        writableMillis, firstCriticalMillis, firstByteMillis, allSamplesMillis),
+                new RehearsalView.Rto(writableMillis, firstCriticalMillis, firstByteMillis, allSamplesMillis),
                 steps,
                 clients,
                 samples,

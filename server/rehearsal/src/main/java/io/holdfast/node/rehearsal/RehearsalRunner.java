@@ -104,9 +104,7 @@ public final class RehearsalRunner implements AutoCloseable {
 
     /** Whether this node can hold a sandbox now: passive, with storage and catalog. */
     public boolean canRehearse() {
-        return siteDriver.state().role() == SiteRole.STANDBY
-                && store.isPresent()
-                && catalog.isPresent();
+        return siteDriver.state().role() == SiteRole.STANDBY && store.isPresent() && catalog.isPresent();
     }
 
     /** Whether a rehearsal is in progress, and may be reading the node's store. */
@@ -120,10 +118,7 @@ public final class RehearsalRunner implements AutoCloseable {
      * @param id the report's id
      * @param resourceWriter writes a resource through the leader
      */
-    public RehearsalView run(
-            UUID id,
-            Requests.Rehearsal request,
-            Function<ResourceView, ResourceView> resourceWriter) {
+    public RehearsalView run(UUID id, Requests.Rehearsal request, Function<ResourceView, ResourceView> resourceWriter) {
         begin();
         try {
             return saveReport(rehearse(id, request), resourceWriter);
@@ -156,25 +151,19 @@ public final class RehearsalRunner implements AutoCloseable {
 
     private ApiException refusal(String why, String hint) {
         return ApiErrors.refusedIn(
-                guard.max(),
-                siteDriver.role(),
-                "Refused a rehearsal at node " + config.node() + ": " + why,
-                hint);
+                guard.max(), siteDriver.role(), "Refused a rehearsal at node " + config.node() + ": " + why, hint);
     }
 
     private TlsMaterial identity() {
-        Path identity =
-                config.rehearsalIdentity()
-                        .orElseThrow(() ->
-                                refusal(
-                                        "it has no certificate of role rehearsal",
-                                        "Name its folder with rehearsalIdentity in node.yml, and enrol the node again: holdfast node enrol %s"
-                                                .formatted(config.node())));
+        Path identity = config.rehearsalIdentity()
+                .orElseThrow(() -> refusal(
+                        "it has no certificate of role rehearsal",
+                        "Name its folder with rehearsalIdentity in node.yml, and enrol the node again: holdfast node enrol %s"
+                                .formatted(config.node())));
         try {
             TlsMaterial tls = TlsMaterial.load(identity, clock);
             if (!tls.identity().role().equals(PeerIdentity.REHEARSAL_ROLE)) {
-                throw new IOException(
-                        identity + " is of role " + tls.identity().role() + ", not rehearsal");
+                throw new IOException(identity + " is of role " + tls.identity().role() + ", not rehearsal");
             }
             return tls;
         } catch (IOException e) {
@@ -184,13 +173,9 @@ public final class RehearsalRunner implements AutoCloseable {
 
     private RehearsalView rehearse(UUID id, Requests.Rehearsal request) {
         if (!canRehearse()) {
-            String lackNote =
-                    store.isPresent() && catalog.isPresent()
-                            ? ""
-                            : " and has no storage and catalog";
+            String lackNote = store.isPresent() && catalog.isPresent() ? "" : " and has no storage and catalog";
             throw refusal(
-                    "it is " + siteDriver.role() + lackNote,
-                    "Rehearse at a STANDBY node with storage and catalog");
+                    "it is " + siteDriver.role() + lackNote, "Rehearse at a STANDBY node with storage and catalog");
         }
         if (PoolQueries.storageAddressOf(
                         stateStore.state(),
@@ -202,28 +187,25 @@ public final class RehearsalRunner implements AutoCloseable {
         }
         TlsMaterial tls = identity();
         tls.setAgentProxy(agentProxy);
-        RehearsalRun run =
-                new RehearsalRun(
-                        id, config.node(), machineConfig, request.pieces(), Micros.now(clock));
+        RehearsalRun run = new RehearsalRun(id, config.node(), machineConfig, request.pieces(), Micros.now(clock));
         Map<String, String> before = fingerprint();
         LOG.info("Rehearsal {} begins", id);
         try {
-            try (RehearsalSandbox sandbox =
-                    RehearsalSandbox.open(
-                            folder,
-                            new RehearsalSandbox.Production(
-                                    config.node(),
-                                    config.listen().host(),
-                                    tls,
-                                    raft,
-                                    stateStore.lineage(),
-                                    guard.max(),
-                                    store.orElseThrow(),
-                                    catalog.orElseThrow(),
-                                    config.devices(),
-                                    settings,
-                                    clock,
-                                    random))) {
+            try (RehearsalSandbox sandbox = RehearsalSandbox.open(
+                    folder,
+                    new RehearsalSandbox.Production(
+                            config.node(),
+                            config.listen().host(),
+                            tls,
+                            raft,
+                            stateStore.lineage(),
+                            guard.max(),
+                            store.orElseThrow(),
+                            catalog.orElseThrow(),
+                            config.devices(),
+                            settings,
+                            clock,
+                            random))) {
                 setSandbox(sandbox);
                 run.execute(sandbox, catalog.orElseThrow());
                 NodeRecoveryCheck.check(config, sandbox, run);
@@ -240,8 +222,7 @@ public final class RehearsalRunner implements AutoCloseable {
         Map<String, String> after = fingerprint();
         if (!after.equals(before)) {
             run.addProblem(
-                    "Production changed at this node while it was rehearsed: %s became %s"
-                            .formatted(before, after));
+                    "Production changed at this node while it was rehearsed: %s became %s".formatted(before, after));
         }
         return run.view(guard.max(), after.equals(before));
     }
@@ -254,9 +235,7 @@ public final class RehearsalRunner implements AutoCloseable {
             try {
                 print.put(
                         name,
-                        Files.exists(file)
-                                ? Integer.toHexString(Arrays.hashCode(Files.readAllBytes(file)))
-                                : "absent");
+                        Files.exists(file) ? Integer.toHexString(Arrays.hashCode(Files.readAllBytes(file))) : "absent");
             } catch (IOException e) {
                 print.put(name, "unreadable");
             }
@@ -265,7 +244,10 @@ public final class RehearsalRunner implements AutoCloseable {
         try (Stream<Path> found = Files.list(lineages)) {
             print.put(
                     "lineages",
-                    found.map(p -> String.valueOf(p.getFileName())).sorted().toList().toString());
+                    found.map(p -> String.valueOf(p.getFileName()))
+                            .sorted()
+                            .toList()
+                            .toString());
         } catch (IOException e) {
             print.put("lineages", "unreadable");
         }
@@ -275,22 +257,17 @@ public final class RehearsalRunner implements AutoCloseable {
     }
 
     /** Saves the report as a resource, or in a local file if that fails. */
-    private RehearsalView saveReport(
-            RehearsalView view, Function<ResourceView, ResourceView> resourceWriter) {
-        RehearsalResource resource =
-                new RehearsalResource(
-                        view.started().iso() + " " + view.node(),
-                        view.verdict().name(),
-                        ApiJson.print(view),
-                        RehearsalText.of(view));
+    private RehearsalView saveReport(RehearsalView view, Function<ResourceView, ResourceView> resourceWriter) {
+        RehearsalResource resource = new RehearsalResource(
+                view.started().iso() + " " + view.node(),
+                view.verdict().name(),
+                ApiJson.print(view),
+                RehearsalText.of(view));
         try {
             // Write as this node, because the caller's request may already have been forwarded
             // once.
-            var _ =
-                    ScopedValue.where(Caller.CURRENT, new Caller("node", config.node(), null))
-                            .call(() ->
-                                    resourceWriter.apply(
-                                            ResourceView.of(resource.toResource(view.id()), -1)));
+            var _ = ScopedValue.where(Caller.CURRENT, new Caller("node", config.node(), null))
+                    .call(() -> resourceWriter.apply(ResourceView.of(resource.toResource(view.id()), -1)));
             LOG.info("Rehearsal {}: {}", view.id(), view.verdict());
             return view;
         } catch (ApiException e) {
@@ -301,8 +278,7 @@ public final class RehearsalRunner implements AutoCloseable {
             } catch (IOException disk) {
                 where = ", and not in a file either: " + ErrorText.of(disk);
             }
-            LOG.warn(
-                    "Report of rehearsal {} is not stored: {}{}", view.id(), e.getMessage(), where);
+            LOG.warn("Report of rehearsal {} is not stored: {}{}", view.id(), e.getMessage(), where);
             return view.notStored(e.getMessage() + where);
         }
     }

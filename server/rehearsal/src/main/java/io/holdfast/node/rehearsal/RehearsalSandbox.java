@@ -115,40 +115,24 @@ final class RehearsalSandbox implements AutoCloseable {
             LogTailFile.write(tailFile, source.raft().readTail(source.lineage()));
             tail = LogTailFile.read(tailFile);
             guard = EpochGuard.create(folder.resolve("promise"), source.promise());
-            catalog =
-                    own(source.catalog().copyTo(Files.createDirectory(folder.resolve("catalog"))));
+            catalog = own(source.catalog().copyTo(Files.createDirectory(folder.resolve("catalog"))));
             view = own(new ReadOnlyStoreView(source.store()));
             Path raftFolder = folder.resolve("raft");
-            raft =
-                    own(
-                            RaftHost.start(
-                                    source.node(),
-                                    RaftStorageIncarnation.readOrCreate(
-                                            raftFolder, UUID::randomUUID),
-                                    raftFolder,
-                                    Endpoint.of(
-                                            source.host(),
-                                            freePort(source.host(), source.random())),
-                                    source.tls(),
-                                    source.settings(),
-                                    source.clock(),
-                                    why -> raftFailure = why));
-            StorageService service =
-                    own(
-                            StorageService.forRehearsal(
-                                    view,
-                                    guard,
-                                    source.tls(),
-                                    source::devices,
-                                    new SecurityAlarmLog(source.clock())));
-            GrpcServerHost storage =
-                    own(
-                            GrpcServerHost.builder(source.tls())
-                                    .listen(
-                                            new InetSocketAddress(
-                                                    BindAddressChooser.bindHost(source.host()), 0))
-                                    .service(service, Set.of(PeerIdentity.AGENT_ROLE))
-                                    .start());
+            raft = own(RaftHost.start(
+                    source.node(),
+                    RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
+                    raftFolder,
+                    Endpoint.of(source.host(), freePort(source.host(), source.random())),
+                    source.tls(),
+                    source.settings(),
+                    source.clock(),
+                    why -> raftFailure = why));
+            StorageService service = own(StorageService.forRehearsal(
+                    view, guard, source.tls(), source::devices, new SecurityAlarmLog(source.clock())));
+            GrpcServerHost storage = own(GrpcServerHost.builder(source.tls())
+                    .listen(new InetSocketAddress(BindAddressChooser.bindHost(source.host()), 0))
+                    .service(service, Set.of(PeerIdentity.AGENT_ROLE))
+                    .start());
             storagePort = storage.port();
             channels = own(new ChannelCache(source.tls()));
         } catch (IOException | RuntimeException e) {
@@ -225,16 +209,10 @@ final class RehearsalSandbox implements AutoCloseable {
 
     /** Returns the parts of this sandbox that a failover needs. */
     SandboxFailover.Environment failoverEnvironment() {
-        return new SandboxFailover.Environment(
-                node(),
-                folder,
-                tail,
-                guard,
-                raft,
-                () -> {
-                    requireNotStopped();
-                    return raftFailure;
-                });
+        return new SandboxFailover.Environment(node(), folder, tail, guard, raft, () -> {
+            requireNotStopped();
+            return raftFailure;
+        });
     }
 
     /** Returns the store's PIECE frames without listing all of its frames. */

@@ -48,13 +48,7 @@ final class SandboxFailover {
     private SiteState state;
 
     /** The parts of a sandbox that a failover needs. */
-    record Environment(
-            String node,
-            Path folder,
-            LogTail tail,
-            EpochGuard guard,
-            RaftHost raft,
-            Health health) {}
+    record Environment(String node, Path folder, LogTail tail, EpochGuard guard, RaftHost raft, Health health) {}
 
     /** Reports whether the sandbox is still working. */
     interface Health {
@@ -70,23 +64,18 @@ final class SandboxFailover {
      * @param config production's configuration, used for its timeouts
      * @param stepListener receives the name and result of each step
      */
-    SandboxFailover(
-            Environment sandbox,
-            SiteStateMachineConfig config,
-            BiConsumer<String, String> stepListener) {
+    SandboxFailover(Environment sandbox, SiteStateMachineConfig config, BiConsumer<String, String> stepListener) {
         this.sandbox = sandbox;
         this.site = config.site();
         this.stepListener = stepListener;
-        this.state =
-                SiteState.booting(
-                        new SiteStateMachineConfig(
-                                config.site(),
-                                config.self(),
-                                Set.of(config.self()),
-                                config.peerMembers(),
-                                config.degradeMillis(),
-                                config.stableMillis(),
-                                config.attemptMillis()));
+        this.state = SiteState.booting(new SiteStateMachineConfig(
+                config.site(),
+                config.self(),
+                Set.of(config.self()),
+                config.peerMembers(),
+                config.degradeMillis(),
+                config.stableMillis(),
+                config.attemptMillis()));
     }
 
     /** Returns the random id of the sandbox's lineage. */
@@ -124,8 +113,7 @@ final class SandboxFailover {
     /** Commits a command in the new epoch, like an operator's write. */
     CommittedWrite write(StateCommand command) throws IOException {
         CommittedWrite written =
-                RaftHost.await(
-                        sandbox.raft().submit(lineage, state.epoch(), command, UUID.randomUUID()));
+                RaftHost.await(sandbox.raft().submit(lineage, state.epoch(), command, UUID.randomUUID()));
         if (written.reply() instanceof CommandReply.Refused refused) {
             throw new IOException("The sandbox refused a write: " + refused.message());
         }
@@ -144,17 +132,16 @@ final class SandboxFailover {
                 events.add(new SiteEvent.PromiseDurable(sandbox.node(), epoch));
             }
             case SiteEffect.PersistRole durable ->
-                    new SiteRoleFile(durable.role().name(), durable.epoch(), lineage)
-                            .write(sandbox.folder().resolve("role.json"));
+                new SiteRoleFile(durable.role().name(), durable.epoch(), lineage)
+                        .write(sandbox.folder().resolve("role.json"));
             case SiteEffect.ReadTails(Epoch epoch, Set<String> members) -> {
                 stepListener.accept("read tails", sandbox.tail().toString());
                 events.add(new SiteEvent.TailsRead(epoch, members));
             }
             case SiteEffect.OpenLineage(Epoch epoch) -> {
                 sandbox.raft()
-                        .createLineage(
-                                new RaftGroupSpec(
-                                        lineage, List.of(sandbox.raft().localMember(true, 1))));
+                        .createLineage(new RaftGroupSpec(
+                                lineage, List.of(sandbox.raft().localMember(true, 1))));
                 stepListener.accept("open lineage", lineage.toString());
                 events.add(new SiteEvent.LineageOpen(epoch));
             }
@@ -163,9 +150,8 @@ final class SandboxFailover {
                 events.add(new SiteEvent.EpochChangeCommitted(change.epoch()));
             }
             case SiteEffect.CommitReplication(var replication) ->
-                    events.add(new SiteEvent.ReplicationCommitted(replication));
-            case SiteEffect.Refuse(String reason) ->
-                    throw new IOException("The site machine refused: " + reason);
+                events.add(new SiteEvent.ReplicationCommitted(replication));
+            case SiteEffect.Refuse(String reason) -> throw new IOException("The site machine refused: " + reason);
             case SiteEffect.CloseAckGate _,
                     SiteEffect.CloseLineage _,
                     SiteEffect.SeedLineage _,
@@ -179,15 +165,12 @@ final class SandboxFailover {
         }
     }
 
-    private void commit(Epoch epoch, EpochChangeKind kind)
-            throws IOException, InterruptedException {
+    private void commit(Epoch epoch, EpochChangeKind kind) throws IOException, InterruptedException {
         ClusterState seeded =
-                SiteSwitchSteps.seed(
-                        sandbox.raft(), sandbox.tail(), lineage, epoch, kind, REASON, REASON, 0);
+                SiteSwitchSteps.seed(sandbox.raft(), sandbox.tail(), lineage, epoch, kind, REASON, REASON, 0);
         stepListener.accept("epoch change", epoch + " committed in the sandbox's lineage");
         StateCommand.SetSuspended suspended = StateQueries.of(seeded).suspensionCommand(site);
         var _ = RaftHost.await(sandbox.raft().submit(lineage, epoch, suspended, UUID.randomUUID()));
-        stepListener.accept(
-                "rewrite map", Counts.of(suspended.clients().size(), "client") + " suspended");
+        stepListener.accept("rewrite map", Counts.of(suspended.clients().size(), "client") + " suspended");
     }
 }

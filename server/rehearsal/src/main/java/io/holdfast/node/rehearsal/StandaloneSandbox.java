@@ -37,50 +37,36 @@ public final class StandaloneSandbox {
      * @throws IOException for an error that a recovered node would also hit
      */
     public static Epoch takeOver(
-            Path folder,
-            LogTail tail,
-            Epoch promise,
-            TlsMaterial tls,
-            InstantSource clock,
-            RandomGenerator random)
+            Path folder, LogTail tail, Epoch promise, TlsMaterial tls, InstantSource clock, RandomGenerator random)
             throws IOException, InterruptedException {
         String node = tls.identity().id();
         Path raftFolder = folder.resolve("raft");
         AtomicReference<String> broken = new AtomicReference<>("");
         ClusterState before = tail.materialize();
-        Set<String> peers =
-                before.mbr().orElseThrow().nodes(promise.site().peer()).stream()
-                        .map(NodeAddress::id)
-                        .collect(Collectors.toSet());
+        Set<String> peers = before.mbr().orElseThrow().nodes(promise.site().peer()).stream()
+                .map(NodeAddress::id)
+                .collect(Collectors.toSet());
         long timeoutMillis = SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS;
-        try (RaftHost raft =
-                RaftHost.start(
-                        node,
-                        RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
-                        raftFolder,
-                        Endpoint.of(HOST, RehearsalSandbox.freePort(HOST, random)),
-                        tls,
-                        RaftSettings.LOOPBACK,
-                        clock,
-                        broken::set)) {
-            SandboxFailover site =
-                    new SandboxFailover(
-                            new SandboxFailover.Environment(
-                                    node,
-                                    folder,
-                                    tail,
-                                    EpochGuard.create(folder.resolve("promise"), promise),
-                                    raft,
-                                    () -> String.valueOf(broken.get())),
-                            new SiteStateMachineConfig(
-                                    promise.site(),
-                                    node,
-                                    Set.of(node),
-                                    peers,
-                                    timeoutMillis,
-                                    timeoutMillis,
-                                    timeoutMillis),
-                            (_, _) -> {});
+        try (RaftHost raft = RaftHost.start(
+                node,
+                RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
+                raftFolder,
+                Endpoint.of(HOST, RehearsalSandbox.freePort(HOST, random)),
+                tls,
+                RaftSettings.LOOPBACK,
+                clock,
+                broken::set)) {
+            SandboxFailover site = new SandboxFailover(
+                    new SandboxFailover.Environment(
+                            node,
+                            folder,
+                            tail,
+                            EpochGuard.create(folder.resolve("promise"), promise),
+                            raft,
+                            () -> String.valueOf(broken.get())),
+                    new SiteStateMachineConfig(
+                            promise.site(), node, Set.of(node), peers, timeoutMillis, timeoutMillis, timeoutMillis),
+                    (_, _) -> {});
             Epoch epoch = site.promote(before.epoch(), clock.millis()).epoch();
             var _ = site.write(new StateCommand.AuditNote("rehearsal", "first write", node));
             return epoch;

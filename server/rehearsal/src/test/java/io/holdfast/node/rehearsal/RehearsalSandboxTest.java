@@ -77,7 +77,9 @@ class RehearsalSandboxTest {
     private static final SiteStateMachineConfig CONFIG =
             SiteStateMachineConfig.of(Site.DR, "d1", Set.of("d1"), Set.of("l1"));
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private Path data;
     private EpochGuard guard;
     private RaftHost raft;
@@ -93,24 +95,19 @@ class RehearsalSandboxTest {
         rehearsal = pki.of("rehearsal", "d1");
         guard = EpochGuard.create(data.resolve("promise"), TestCluster.FIRST);
         Path raftFolder = data.resolve("raft");
-        raft =
-                RaftHost.start(
-                        "d1",
-                        RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
-                        raftFolder,
-                        Endpoint.of("127.0.0.1", freePort()),
-                        pki.of("node", "d1"),
-                        RaftSettings.LOOPBACK,
-                        InstantSource.system(),
-                        why -> {
-                            throw new AssertionError(why);
-                        });
-        raft.createLineage(
-                new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.localMember(true, 1))));
-        catalog =
-                CatalogDatabase.open(
-                        CatalogDatabaseConfig.embedded(
-                                Files.createDirectory(data.resolve("catalog"))));
+        raft = RaftHost.start(
+                "d1",
+                RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
+                raftFolder,
+                Endpoint.of("127.0.0.1", freePort()),
+                pki.of("node", "d1"),
+                RaftSettings.LOOPBACK,
+                InstantSource.system(),
+                why -> {
+                    throw new AssertionError(why);
+                });
+        raft.createLineage(new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.localMember(true, 1))));
+        catalog = CatalogDatabase.open(CatalogDatabaseConfig.embedded(Files.createDirectory(data.resolve("catalog"))));
         store = new MemoryChunkStore(UUID.randomUUID());
     }
 
@@ -130,8 +127,7 @@ class RehearsalSandboxTest {
 
     private void seed(TestCluster cluster) throws Exception {
         StateCommand.EpochChange first =
-                StateCommand.EpochChange.first(
-                        TestCluster.FIRST, TestCluster.LOCAL_LINEAGE, "init");
+                StateCommand.EpochChange.first(TestCluster.FIRST, TestCluster.LOCAL_LINEAGE, "init");
         Polling.seed(raft, TestCluster.LOCAL_LINEAGE, SeedSnapshot.of(cluster.state(), first));
     }
 
@@ -174,15 +170,14 @@ class RehearsalSandboxTest {
         Map<String, Integer> before = bytes();
         long applied = raft.appliedIndex(TestCluster.LOCAL_LINEAGE);
         try (RehearsalSandbox sandbox = open()) {
-            SandboxFailover site =
-                    new SandboxFailover(sandbox.failoverEnvironment(), CONFIG, (_, _) -> {});
+            SandboxFailover site = new SandboxFailover(sandbox.failoverEnvironment(), CONFIG, (_, _) -> {});
             ClusterState active = site.promote(TestCluster.FIRST, 1);
             assertThat(active.epoch()).isEqualTo(new Epoch(2, Site.DR));
             assertThat(active.resources()).hasSameSizeAs(cluster.state().resources());
             assertThat(active.suspendedClients()).containsOnlyKeys(TestCluster.NONCRIT);
-            assertThat(site.lineage())
-                    .isNotEqualTo(RaftGroupSpec.idOf(TestCluster.CLUSTER, active.epoch()));
-            assertThat(site.write(new StateCommand.AuditNote("a", "b", "c")).index()).isPositive();
+            assertThat(site.lineage()).isNotEqualTo(RaftGroupSpec.idOf(TestCluster.CLUSTER, active.epoch()));
+            assertThat(site.write(new StateCommand.AuditNote("a", "b", "c")).index())
+                    .isPositive();
             assertThat(sandbox.guard().max()).isEqualTo(active.epoch());
             assertThat(guard.max()).isEqualTo(TestCluster.FIRST);
         }
@@ -197,8 +192,7 @@ class RehearsalSandboxTest {
     @Test
     void whatIsShownAsProtectedAndIsNotThereIsNamed() throws Exception {
         TestCluster cluster = TestCluster.create();
-        JobRecord job =
-                cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
+        JobRecord job = cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
         seed(cluster);
         RehearsalView view = played();
         assertThat(view.verdict()).isEqualTo(RehearsalView.Verdict.FAILED);
@@ -232,40 +226,35 @@ class RehearsalSandboxTest {
         return sampled(answer, _ -> {});
     }
 
-    private RehearsalView sampled(
-            Consumer<StreamObserver<SampleReply>> answer, Consumer<TestCluster> then)
+    private RehearsalView sampled(Consumer<StreamObserver<SampleReply>> answer, Consumer<TestCluster> then)
             throws Exception {
         TestCluster cluster = TestCluster.create();
         int port = freePort();
-        cluster.put(
-                TestCluster.client("crit", "127.10.11.22:3456", "127.0.0.1:" + port)
-                        .toResource(TestCluster.CRIT));
+        cluster.put(TestCluster.client("crit", "127.10.11.22:3456", "127.0.0.1:" + port)
+                .toResource(TestCluster.CRIT));
         for (int i = 1; i <= 2; i++) {
-            JobRecord job =
-                    cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, i)));
+            JobRecord job = cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, i)));
             CatalogRecord row = job.row().orElseThrow();
             catalog.record(TestCluster.FIRST, new CatalogRow(row, emptyPiece(job.id(), row)));
         }
         then.accept(cluster);
         seed(cluster);
-        RehearsalGrpc.RehearsalImplBase agent =
-                new RehearsalGrpc.RehearsalImplBase() {
-                    @Override
-                    public void hello(HelloRequest request, StreamObserver<HelloReply> reply) {
-                        reply.onNext(HelloReply.getDefaultInstance());
-                        reply.onCompleted();
-                    }
+        RehearsalGrpc.RehearsalImplBase agent = new RehearsalGrpc.RehearsalImplBase() {
+            @Override
+            public void hello(HelloRequest request, StreamObserver<HelloReply> reply) {
+                reply.onNext(HelloReply.getDefaultInstance());
+                reply.onCompleted();
+            }
 
-                    @Override
-                    public void sample(SampleOrder order, StreamObserver<SampleReply> reply) {
-                        answer.accept(reply);
-                    }
-                };
-        try (GrpcServerHost host =
-                GrpcServerHost.builder(pki.of("agent", TestCluster.CRIT.toString()))
-                        .listen(new InetSocketAddress("127.0.0.1", port))
-                        .service(agent, Set.of("rehearsal"))
-                        .start()) {
+            @Override
+            public void sample(SampleOrder order, StreamObserver<SampleReply> reply) {
+                answer.accept(reply);
+            }
+        };
+        try (GrpcServerHost host = GrpcServerHost.builder(pki.of("agent", TestCluster.CRIT.toString()))
+                .listen(new InetSocketAddress("127.0.0.1", port))
+                .service(agent, Set.of("rehearsal"))
+                .start()) {
             assertThat(host.port()).isEqualTo(port);
             return played();
         }
@@ -275,18 +264,14 @@ class RehearsalSandboxTest {
     private ChunkId emptyPiece(UUID job, CatalogRecord row) throws IOException {
         ClientKeys keys = TestCluster.keys(TestCluster.CRIT);
         try (ChunkSealer sealer = new ChunkSealer(keys)) {
-            ManifestWriter writer =
-                    new ManifestWriter((plain, children) -> {
-                        ChunkSealer.Sealed node = sealer.node(plain, children);
-                        store.append(job, node.frame(), 0, node.frame().length);
-                        return node.reference();
-                    });
-            FileAttributes mode =
-                    new FileAttributes(0755, 0, 0, "", "", new Timestamp(0, 0), 0, new TreeMap<>());
+            ManifestWriter writer = new ManifestWriter((plain, children) -> {
+                ChunkSealer.Sealed node = sealer.node(plain, children);
+                store.append(job, node.frame(), 0, node.frame().length);
+                return node.reference();
+            });
+            FileAttributes mode = new FileAttributes(0755, 0, 0, "", "", new Timestamp(0, 0), 0, new TreeMap<>());
             Reference root =
-                    writer.writeRoot(
-                            ManifestEntry.directory(
-                                    new byte[0], mode, writer.writeDirectory(List.of())));
+                    writer.writeRoot(ManifestEntry.directory(new byte[0], mode, writer.writeDirectory(List.of())));
             PieceHeader header = PieceHeader.seal(row, job, false, Chunking.DEFAULT, root, keys);
             assertThat(store.commitPiece(job, header.frame())).isEmpty();
             return header.id();
@@ -314,23 +299,19 @@ class RehearsalSandboxTest {
 
     @Test
     void anAgentThatTalksWithoutEndDoesNotFillTheReport() throws Exception {
-        RehearsalView view =
-                sampled(reply -> {
-                    SampleReply.Builder much =
-                            SampleReply.newBuilder().setFiles(-1).setFirstByteMillis(1L << 60);
-                    for (int i = 0; i < 50; i++) {
-                        much.addProblems("\1".repeat(20_000));
-                    }
-                    reply.onNext(much.build());
-                    reply.onCompleted();
-                });
+        RehearsalView view = sampled(reply -> {
+            SampleReply.Builder much = SampleReply.newBuilder().setFiles(-1).setFirstByteMillis(1L << 60);
+            for (int i = 0; i < 50; i++) {
+                much.addProblems("\1".repeat(20_000));
+            }
+            reply.onNext(much.build());
+            reply.onCompleted();
+        });
         assertThat(view.verdict()).isEqualTo(RehearsalView.Verdict.FAILED);
-        assertThat(view.samples())
-                .hasSize(2)
-                .allSatisfy(s -> {
-                    assertThat(s.problems()).hasSize(20);
-                    assertThat(s.files()).isPositive();
-                });
+        assertThat(view.samples()).hasSize(2).allSatisfy(s -> {
+            assertThat(s.problems()).hasSize(20);
+            assertThat(s.files()).isPositive();
+        });
         assertThat(view.rto().firstByte()).isLessThanOrEqualTo(view.rto().samples());
         assertThat(ApiJson.print(view).length() + RehearsalText.of(view).length())
                 .isLessThan(RehearsalResource.MAX_CHARS / 4);
@@ -351,9 +332,7 @@ class RehearsalSandboxTest {
     @Test
     void whatAClientMadeBeforeItsRevocationIsNoSample() throws Exception {
         RehearsalView view =
-                sampled(
-                        RehearsalSandboxTest::spoilt,
-                        cluster -> cluster.apply(cluster.revocation(TestCluster.CRIT)));
+                sampled(RehearsalSandboxTest::spoilt, cluster -> cluster.apply(cluster.revocation(TestCluster.CRIT)));
         assertThat(view.samples()).isEmpty();
         assertThat(view.problems()).isEmpty();
     }
@@ -361,18 +340,14 @@ class RehearsalSandboxTest {
     @Test
     void anAgentThatHangsCostsItsOwnSampleAlone() throws Exception {
         List<Long> minutes = new CopyOnWriteArrayList<>();
-        RehearsalView view =
-                sampled(reply -> {
-                    minutes.add(Context.current().getDeadline().timeRemaining(TimeUnit.MINUTES));
-                    reply.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
-                });
+        RehearsalView view = sampled(reply -> {
+            minutes.add(Context.current().getDeadline().timeRemaining(TimeUnit.MINUTES));
+            reply.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
+        });
         assertThat(minutes).singleElement().satisfies(m -> assertThat(m).isLessThan(13));
         assertThat(view.problems()).isEmpty();
-        assertThat(view.samples())
-                .extracting(RehearsalView.Sample::how)
-                .containsExactly("FRAMES", "FRAMES");
-        assertThat(view.gaps())
-                .anySatisfy(g -> assertThat(g).contains("agent of client crit did not restore it"));
+        assertThat(view.samples()).extracting(RehearsalView.Sample::how).containsExactly("FRAMES", "FRAMES");
+        assertThat(view.gaps()).anySatisfy(g -> assertThat(g).contains("agent of client crit did not restore it"));
     }
 
     @Test
@@ -398,9 +373,7 @@ class RehearsalSandboxTest {
     void aRetiredClientIsNeitherCountedNorExpectedToContinue() throws Exception {
         seed(TestCluster.create().set(TestCluster.CRIT, Map.of("retired", "true")));
         RehearsalView view = played();
-        assertThat(view.clients())
-                .extracting(RehearsalView.Client::name)
-                .containsExactly("noncrit");
+        assertThat(view.clients()).extracting(RehearsalView.Client::name).containsExactly("noncrit");
         assertThat(view.gaps()).noneMatch(gap -> gap.contains("client crit"));
     }
 
@@ -410,9 +383,7 @@ class RehearsalSandboxTest {
         seed(TestCluster.create().delete(new UUID(0x4e, 1)));
         RehearsalView view = played();
         assertThat(view.verdict()).isEqualTo(RehearsalView.Verdict.FAILED);
-        assertThat(view.problems())
-                .singleElement()
-                .satisfies(p -> assertThat(p).contains("crit", TestCluster.STORAGE));
+        assertThat(view.problems()).singleElement().satisfies(p -> assertThat(p).contains("crit", TestCluster.STORAGE));
         assertThat(view.clients().getFirst().fate()).isEqualTo("REFUSED");
     }
 
@@ -422,8 +393,7 @@ class RehearsalSandboxTest {
         RehearsalRun run = new RehearsalRun(new UUID(7, 7), "d1", CONFIG, 3, 1);
         try (RehearsalSandbox sandbox = open()) {
             sandbox.stop();
-            assertThatThrownBy(() -> run.execute(sandbox, catalog))
-                    .isInstanceOf(InterruptedException.class);
+            assertThatThrownBy(() -> run.execute(sandbox, catalog)).isInstanceOf(InterruptedException.class);
         }
         assertThat(data.resolve("rehearsal")).doesNotExist();
         catalog.close();

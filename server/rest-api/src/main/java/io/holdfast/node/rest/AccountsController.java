@@ -48,16 +48,13 @@ class AccountsController {
 
     /** Re-encrypts the caller's own account. */
     @Post("/accounts/own")
-    Saved<AccountView> changeOwnAccount(
-            HttpRequest<?> request, @Body PeopleApi.AccountChange body) {
-        return ControllerSupport.asCaller(
-                request, () -> api.changeOwnAccount(requireComplete(body)));
+    Saved<AccountView> changeOwnAccount(HttpRequest<?> request, @Body PeopleApi.AccountChange body) {
+        return ControllerSupport.asCaller(request, () -> api.changeOwnAccount(requireComplete(body)));
     }
 
     /** Records ended sessions and used codes. */
     @Post("/accounts/used")
-    @AllowNodes(
-            "reports sign-outs without the user's key; it can only name sessions and codes that it has seen")
+    @AllowNodes("reports sign-outs without the user's key; it can only name sessions and codes that it has seen")
     Saved<UUID> useUp(HttpRequest<?> request, @Body PeopleApi.UsedUp body) {
         ControllerSupport.requireField("account", body.account());
         ControllerSupport.requireField("marks", body.marks());
@@ -68,8 +65,7 @@ class AccountsController {
         ControllerSupport.requireField("id", body.id());
         ControllerSupport.requireField("name", body.name());
         ControllerSupport.requireField("replaces", body.replaces());
-        ControllerSupport.requireField("fields", body.fields())
-                .forEach(ControllerSupport::requireField);
+        ControllerSupport.requireField("fields", body.fields()).forEach(ControllerSupport::requireField);
         return body;
     }
 }

@@ -43,8 +43,7 @@ class ApprovalsController {
 
     /** Requests enabling or disabling two-person approval. */
     @Post("/switch")
-    Saved<ApprovalApi.Request> switchFourEyes(
-            HttpRequest<?> request, @Body ApprovalApi.Switch body) {
+    Saved<ApprovalApi.Request> switchFourEyes(HttpRequest<?> request, @Body ApprovalApi.Switch body) {
         return ControllerSupport.asCaller(request, () -> api.switchFourEyes(body));
     }
 

@@ -35,8 +35,7 @@ class AuditController {
             @QueryValue @Nullable Long before,
             @QueryValue(defaultValue = "50") int limit) {
         return ControllerSupport.asCaller(
-                request,
-                () -> api.audit(new AuditApi.AuditFilter(who, text, result, since, before, limit)));
+                request, () -> api.audit(new AuditApi.AuditFilter(who, text, result, since, before, limit)));
     }
 
     /** Returns the lines of one part of the audit log, exactly as they are hashed. Part 0 has entries 1 to 500. */

@@ -34,12 +34,11 @@ class BrowseController {
             @QueryValue String since,
             @QueryValue(defaultValue = "") @Nullable String path,
             @QueryValue(defaultValue = "0") int skip) {
-        var comparison =
-                new BrowseApi.Comparison(
-                        ControllerSupport.parseUuid("backup", id),
-                        ControllerSupport.parseUuid("backup", since),
-                        Objects.toString(path, ""),
-                        skip);
+        var comparison = new BrowseApi.Comparison(
+                ControllerSupport.parseUuid("backup", id),
+                ControllerSupport.parseUuid("backup", since),
+                Objects.toString(path, ""),
+                skip);
         return ControllerSupport.asCaller(request, () -> api.changes(comparison));
     }
 
@@ -62,8 +61,7 @@ class BrowseController {
     @AllowNodes("relays a download that it started for a user, which is how it knows the id")
     @AllowOwners
     @Get("/downloads/{id}")
-    BrowseApi.Block readDownload(
-            HttpRequest<?> request, String id, @QueryValue(defaultValue = "0") long offset) {
+    BrowseApi.Block readDownload(HttpRequest<?> request, String id, @QueryValue(defaultValue = "0") long offset) {
         var block = new BrowseApi.BlockRequest(ControllerSupport.parseUuid("download", id), offset);
         return ControllerSupport.asCaller(request, () -> api.readDownload(block));
     }

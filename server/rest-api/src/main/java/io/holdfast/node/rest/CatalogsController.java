@@ -31,7 +31,6 @@ class CatalogsController {
             @QueryValue(defaultValue = "100") int limit,
             @QueryValue @Nullable Long until) {
         return ControllerSupport.asCaller(
-                request,
-                () -> api.listPieces(new Requests.PieceFilter(client, limit, true, until)));
+                request, () -> api.listPieces(new Requests.PieceFilter(client, limit, true, until)));
     }
 }

@@ -53,11 +53,8 @@ class CertificatesController {
     /** Revokes certificates. The operator is taken from the certificate. */
     @Post("/revocations")
     Saved<ResourceView> revoke(HttpRequest<?> request, @Body CertificateApi.Revoke body) {
-        var complete =
-                new CertificateApi.Revoke(
-                        requireField("signed", body.signed()),
-                        callerId(request),
-                        orEmpty(body.reason()));
+        var complete = new CertificateApi.Revoke(
+                requireField("signed", body.signed()), callerId(request), orEmpty(body.reason()));
         return asCaller(request, () -> api.revoke(complete));
     }
 }

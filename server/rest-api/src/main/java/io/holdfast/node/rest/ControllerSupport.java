@@ -34,9 +34,7 @@ final class ControllerSupport {
     static void requireNotForwarded(HttpRequest<?> request, String action) {
         Caller caller = RestAuthFilter.caller(request);
         if (caller.forwardedBy() != null) {
-            throw new Forbidden(
-                    " " + action + " of " + caller + ": it is never forwarded.",
-                    "Ask this node itself.");
+            throw new Forbidden(" " + action + " of " + caller + ": it is never forwarded.", "Ask this node itself.");
         }
     }
 
@@ -49,10 +47,9 @@ final class ControllerSupport {
     /** Returns a body field's value, or throws a usage error if the client left it out. */
     static <T> T requireField(String field, @Nullable T value) {
         return Optional.ofNullable(value)
-                .orElseThrow(() ->
-                        ApiException.usage(
-                                "The field '" + field + "' is missing in the request.",
-                                "The API is described at /api/v1/openapi.yml."));
+                .orElseThrow(() -> ApiException.usage(
+                        "The field '" + field + "' is missing in the request.",
+                        "The API is described at /api/v1/openapi.yml."));
     }
 
     /** Parses an id from the URL, or throws a usage error that names its {@code kind}. */

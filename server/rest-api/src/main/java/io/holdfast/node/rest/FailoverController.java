@@ -50,12 +50,11 @@ class FailoverController {
     @Post("/failover")
     FailoverView failover(HttpRequest<?> request, @Body Requests.Failover body) {
         ControllerSupport.requireNotForwarded(request, "a failover");
-        var complete =
-                new Requests.Failover(
-                        body.force(),
-                        callerId(request),
-                        orEmpty(body.reason()),
-                        ControllerSupport.operationId(request, body.operation()));
+        var complete = new Requests.Failover(
+                body.force(),
+                callerId(request),
+                orEmpty(body.reason()),
+                ControllerSupport.operationId(request, body.operation()));
         return asCaller(request, () -> api.failover(complete));
     }
 
@@ -68,34 +67,28 @@ class FailoverController {
     /** Enables or disables automatic failover. The operator is taken from the certificate. */
     @Post("/failover/automatic")
     Saved<StatusView> autoFailover(HttpRequest<?> request, @Body Requests.AutoFailover body) {
-        var complete =
-                new Requests.AutoFailover(
-                        body.on(), body.requires(), callerId(request), orEmpty(body.reason()));
+        var complete = new Requests.AutoFailover(body.on(), body.requires(), callerId(request), orEmpty(body.reason()));
         return asCaller(request, () -> api.autoFailover(complete));
     }
 
     /** Sets the policy for writes that cannot be PROTECTED. The operator is taken from the certificate. */
     @Post("/ack-policy")
     Saved<StatusView> ackPolicy(HttpRequest<?> request, @Body Requests.ChooseAckPolicy body) {
-        var complete =
-                new Requests.ChooseAckPolicy(
-                        requireField("policy", body.policy()),
-                        callerId(request),
-                        orEmpty(body.reason()));
+        var complete = new Requests.ChooseAckPolicy(
+                requireField("policy", body.policy()), callerId(request), orEmpty(body.reason()));
         return asCaller(request, () -> api.ackPolicy(complete));
     }
 
     /** Hands the cluster over to the other site. The operator is taken from the certificate. */
     @Post("/switchover")
     SwitchoverView switchover(HttpRequest<?> request, @Body Requests.Switchover body) {
-        var complete =
-                new Requests.Switchover(
-                        requireField("to", body.to()),
-                        callerId(request),
-                        orEmpty(body.reason()),
-                        ControllerSupport.operationId(request, body.operation()),
-                        body.drainSeconds(),
-                        body.barrierSeconds());
+        var complete = new Requests.Switchover(
+                requireField("to", body.to()),
+                callerId(request),
+                orEmpty(body.reason()),
+                ControllerSupport.operationId(request, body.operation()),
+                body.drainSeconds(),
+                body.barrierSeconds());
         return asCaller(request, () -> api.switchover(complete));
     }
 
@@ -117,18 +110,14 @@ class FailoverController {
     /** Applies one of the returned site's changes here. The operator is taken from the certificate. */
     @Post("/reconcile/apply")
     Saved<ReconcileView.Setting> reapply(HttpRequest<?> request, @Body Requests.Reapply body) {
-        var complete =
-                new Requests.Reapply(
-                        requireField("item", body.item()), body.oursVersion(), callerId(request));
+        var complete = new Requests.Reapply(requireField("item", body.item()), body.oursVersion(), callerId(request));
         return asCaller(request, () -> api.reconcileApply(complete));
     }
 
     /** Signs all reconciliation reports. The operator is taken from the certificate. */
     @Post("/reconcile/sign")
     Saved<ReconcileView> sign(HttpRequest<?> request, @Body Requests.Sign body) {
-        var complete =
-                new Requests.Sign(
-                        callerId(request), orEmpty(body.reason()), body.dropRevocations());
+        var complete = new Requests.Sign(callerId(request), orEmpty(body.reason()), body.dropRevocations());
         return asCaller(request, () -> api.reconcileSign(complete));
     }
 
@@ -148,12 +137,8 @@ class FailoverController {
     /** Adds or removes a site, or a storage node. */
     @Post("/sites")
     Saved<String> changeSite(HttpRequest<?> request, @Body SiteApi.SiteChange body) {
-        var complete =
-                new SiteApi.SiteChange(
-                        requireField("site", body.site()),
-                        requireField("hosts", body.hosts()),
-                        body.node(),
-                        body.move());
+        var complete = new SiteApi.SiteChange(
+                requireField("site", body.site()), requireField("hosts", body.hosts()), body.node(), body.move());
         return asCaller(request, () -> api.changeSite(complete));
     }
 
@@ -181,17 +166,12 @@ class FailoverController {
     /** Starts verifying the stores, or returns the progress. */
     @Post("/verifications")
     VerificationView verify(HttpRequest<?> request, @Body Requests.Verify body) {
-        var complete =
-                new Requests.Verify(requireField("run", body.run()), body.piece(), body.heal());
+        var complete = new Requests.Verify(requireField("run", body.run()), body.piece(), body.heal());
         return asCaller(request, () -> api.verify(complete));
     }
 
-    private static Requests.StorageMove withOperator(
-            HttpRequest<?> request, Requests.StorageMove body) {
+    private static Requests.StorageMove withOperator(HttpRequest<?> request, Requests.StorageMove body) {
         return new Requests.StorageMove(
-                requireField("device", body.device()),
-                body.force(),
-                callerId(request),
-                orEmpty(body.reason()));
+                requireField("device", body.device()), body.force(), callerId(request), orEmpty(body.reason()));
     }
 }

@@ -37,10 +37,6 @@ class FilesController {
             @QueryValue(defaultValue = "false") boolean allOwners) {
         return ControllerSupport.asCaller(
                 request,
-                () ->
-                        api.find(
-                                new FindApi.Search(
-                                        pattern, exact, client, at, limit, scope, owner,
-                                        allOwners)));
+                () -> api.find(new FindApi.Search(pattern, exact, client, at, limit, scope, owner, allOwners)));
     }
 }

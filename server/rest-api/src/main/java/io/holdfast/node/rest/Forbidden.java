@@ -19,12 +19,6 @@ final class Forbidden extends RuntimeException {
     }
 
     ErrorView toErrorView() {
-        return new ErrorView(
-                "forbidden",
-                ApiException.Kind.REFUSED,
-                String.valueOf(getMessage()),
-                next,
-                null,
-                null);
+        return new ErrorView("forbidden", ApiException.Kind.REFUSED, String.valueOf(getMessage()), next, null, null);
     }
 }

@@ -29,11 +29,8 @@ class HistoryController {
     @AllowOwners
     @Get("/history")
     HistoryView history(
-            HttpRequest<?> request,
-            @QueryValue @Nullable String client,
-            @QueryValue(defaultValue = "28") int days) {
-        return ControllerSupport.asCaller(
-                request, () -> api.history(new HistoryApi.Period(client, days)));
+            HttpRequest<?> request, @QueryValue @Nullable String client, @QueryValue(defaultValue = "28") int days) {
+        return ControllerSupport.asCaller(request, () -> api.history(new HistoryApi.Period(client, days)));
     }
 
     /** Forecasts when each store of both sites will be full. */

@@ -57,8 +57,7 @@ class JobsController {
             @QueryValue @Nullable String client,
             @QueryValue JobView.@Nullable State state,
             @QueryValue(defaultValue = "100") int limit) {
-        return ControllerSupport.asCaller(
-                request, () -> api.jobs(new Requests.JobFilter(client, state, limit)));
+        return ControllerSupport.asCaller(request, () -> api.jobs(new Requests.JobFilter(client, state, limit)));
     }
 
     /** One job with its log. */

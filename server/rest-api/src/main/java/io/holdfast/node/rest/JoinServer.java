@@ -86,55 +86,45 @@ public final class JoinServer implements AutoCloseable {
     private final BoundedCounters<UUID> downloads = new BoundedCounters<>(2, MAX_DOWNLOADERS);
     private int port;
 
-    private JoinServer(
-            TlsMaterial material, JoinHandler handler, Supplier<Optional<Path>> agentArchive)
+    private JoinServer(TlsMaterial material, JoinHandler handler, Supplier<Optional<Path>> agentArchive)
             throws IOException {
-        this.tls =
-                SslContextBuilder.forServer(material.keyManagerWithRoot())
-                        .protocols("TLSv1.3")
-                        .sessionCacheSize(1)
-                        .build();
+        this.tls = SslContextBuilder.forServer(material.keyManagerWithRoot())
+                .protocols("TLSv1.3")
+                .sessionCacheSize(1)
+                .build();
         this.handler = handler;
         this.agentArchive = agentArchive;
-        this.eventLoop =
-                new MultiThreadIoEventLoopGroup(
-                        1, new DefaultThreadFactory("join-door", true), NioIoHandler.newFactory());
+        this.eventLoop = new MultiThreadIoEventLoopGroup(
+                1, new DefaultThreadFactory("join-door", true), NioIoHandler.newFactory());
     }
 
     /** Opens a node's join port. @throws IOException when its port is taken */
-    public static JoinServer open(NodeConfig config, TlsMaterial tls, JoinHandler handler)
-            throws IOException {
-        Endpoint address =
-                Invitation.joinEndpoint(config.listen().endpointAt(config.listen().rest()));
+    public static JoinServer open(NodeConfig config, TlsMaterial tls, JoinHandler handler) throws IOException {
+        Endpoint address = Invitation.joinEndpoint(
+                config.listen().endpointAt(config.listen().rest()));
         return open(
-                new InetSocketAddress(
-                        BindAddressChooser.bindHost(address.host()), address.requirePort()),
+                new InetSocketAddress(BindAddressChooser.bindHost(address.host()), address.requirePort()),
                 tls,
                 handler,
                 Invitation::agentArchive);
     }
 
     static JoinServer open(
-            InetSocketAddress address,
-            TlsMaterial tls,
-            JoinHandler handler,
-            Supplier<Optional<Path>> agentArchive)
+            InetSocketAddress address, TlsMaterial tls, JoinHandler handler, Supplier<Optional<Path>> agentArchive)
             throws IOException {
         JoinServer server = new JoinServer(tls, handler, agentArchive);
-        ChannelFuture bound =
-                new ServerBootstrap()
-                        .group(server.eventLoop)
-                        .channel(NioServerSocketChannel.class)
-                        .handler(new HttpConnectionLimiter.Acceptor(ConnectionLimiter.MAX_PENDING))
-                        .childHandler(
-                                new ChannelInitializer<Channel>() {
-                                    @Override
-                                    protected void initChannel(Channel channel) {
-                                        server.initPipeline(channel);
-                                    }
-                                })
-                        .bind(address)
-                        .awaitUninterruptibly();
+        ChannelFuture bound = new ServerBootstrap()
+                .group(server.eventLoop)
+                .channel(NioServerSocketChannel.class)
+                .handler(new HttpConnectionLimiter.Acceptor(ConnectionLimiter.MAX_PENDING))
+                .childHandler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        server.initPipeline(channel);
+                    }
+                })
+                .bind(address)
+                .awaitUninterruptibly();
         if (!bound.isSuccess()) {
             server.close();
             throw new IOException(
@@ -160,8 +150,7 @@ public final class JoinServer implements AutoCloseable {
                 .addLast(
                         new Meter(),
                         tls.newHandler(channel.alloc()),
-                        new HttpServerCodec(
-                                MAX_LINE_BYTES, MAX_HEADER_BYTES, JoinRequest.MAX_BYTES),
+                        new HttpServerCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, JoinRequest.MAX_BYTES),
                         new HttpObjectAggregator(JoinRequest.MAX_BYTES, true),
                         new ChunkedWriteHandler(),
                         connection);
@@ -200,10 +189,7 @@ public final class JoinServer implements AutoCloseable {
 
         private static Future<?> scheduleClose(Channel channel, int seconds) {
             return channel.eventLoop()
-                    .schedule(
-                            () -> HttpConnectionLimiter.closeImmediately(channel),
-                            seconds,
-                            TimeUnit.SECONDS);
+                    .schedule(() -> HttpConnectionLimiter.closeImmediately(channel), seconds, TimeUnit.SECONDS);
         }
 
         private void resetDeadline(int seconds) {
@@ -216,16 +202,12 @@ public final class JoinServer implements AutoCloseable {
         }
 
         @Override
-        protected void channelRead0(ChannelHandlerContext context, FullHttpRequest request)
-                throws IOException {
+        protected void channelRead0(ChannelHandlerContext context, FullHttpRequest request) throws IOException {
             if (requestReceived || !channel.isActive()) {
                 return;
             }
             requestReceived = true;
-            String call =
-                    request.decoderResult().isSuccess()
-                            ? request.method() + " " + request.uri()
-                            : "";
+            String call = request.decoderResult().isSuccess() ? request.method() + " " + request.uri() : "";
             String body = request.content().toString(StandardCharsets.UTF_8);
             String from =
                     ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
@@ -237,9 +219,7 @@ public final class JoinServer implements AutoCloseable {
             } else if (call.equals("POST " + JoinRequest.DONE_PATH)) {
                 handleJoinRequest(body, handler::completeJoin);
             } else {
-                refuse(
-                        HttpResponseStatus.NOT_FOUND,
-                        "This port only accepts join requests with a token");
+                refuse(HttpResponseStatus.NOT_FOUND, "This port only accepts join requests with a token");
             }
         }
 
@@ -256,14 +236,10 @@ public final class JoinServer implements AutoCloseable {
                             HttpResponseStatus.valueOf(e.kind().httpStatus()),
                             e.getMessage() + (e.next().isEmpty() ? "" : ". " + e.next()));
                 } catch (FormatException e) {
-                    refuse(
-                            HttpResponseStatus.BAD_REQUEST,
-                            "The request is not understood; compare the versions");
+                    refuse(HttpResponseStatus.BAD_REQUEST, "The request is not understood; compare the versions");
                 } catch (RuntimeException e) {
                     LOG.error("A join request failed", e);
-                    refuse(
-                            HttpResponseStatus.INTERNAL_SERVER_ERROR,
-                            "The node has failed; see its log");
+                    refuse(HttpResponseStatus.INTERNAL_SERVER_ERROR, "The node has failed; see its log");
                 }
             });
         }
@@ -275,9 +251,7 @@ public final class JoinServer implements AutoCloseable {
         private void serveScriptOrAgent(UUID invitation, boolean wantsAgent) throws IOException {
             Optional<String> script = handler.installScript(invitation);
             if (script.isEmpty()) {
-                refuse(
-                        HttpResponseStatus.GONE,
-                        "This join command was used, or has expired. Ask for a new one");
+                refuse(HttpResponseStatus.GONE, "This join command was used, or has expired. Ask for a new one");
                 return;
             }
             markAuthenticated(invitation);
@@ -291,13 +265,9 @@ public final class JoinServer implements AutoCloseable {
         private void sendAgentArchive(UUID invitation) throws IOException {
             Optional<Path> file = agentArchive.get();
             if (file.isEmpty()) {
-                refuse(
-                        HttpResponseStatus.NOT_FOUND,
-                        "This node's installation has no agent archive");
+                refuse(HttpResponseStatus.NOT_FOUND, "This node's installation has no agent archive");
             } else if (!downloads.tryAcquire(invitation)) {
-                refuse(
-                        HttpResponseStatus.SERVICE_UNAVAILABLE,
-                        "Too many agent downloads at the moment");
+                refuse(HttpResponseStatus.SERVICE_UNAVAILABLE, "Too many agent downloads at the moment");
             } else {
                 channel.closeFuture().addListener(_ -> downloads.release(invitation));
                 resetDeadline(DOWNLOAD_TIMEOUT_SECONDS);
@@ -317,9 +287,7 @@ public final class JoinServer implements AutoCloseable {
 
         private void send(HttpResponseStatus status, long length, Object content) {
             HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, status);
-            head.headers()
-                    .set(HttpHeaderNames.CONTENT_LENGTH, length)
-                    .set(HttpHeaderNames.CONNECTION, "close");
+            head.headers().set(HttpHeaderNames.CONTENT_LENGTH, length).set(HttpHeaderNames.CONNECTION, "close");
             var _ = channel.write(head);
             channel.writeAndFlush(content).addListener(ChannelFutureListener.CLOSE);
         }

@@ -32,10 +32,8 @@ class MethodsController {
     /** Downloads a part of a package. */
     @AllowNodes("fetches the packages that it lacks")
     @Get("/packages/{sha256}")
-    MethodApi.Part packagePart(
-            HttpRequest<?> request, String sha256, @QueryValue(defaultValue = "0") long offset) {
-        return ControllerSupport.asCaller(
-                request, () -> api.packagePart(new MethodApi.PartAt(sha256, offset)));
+    MethodApi.Part packagePart(HttpRequest<?> request, String sha256, @QueryValue(defaultValue = "0") long offset) {
+        return ControllerSupport.asCaller(request, () -> api.packagePart(new MethodApi.PartAt(sha256, offset)));
     }
 
     /** Uploads the next part of a package. */

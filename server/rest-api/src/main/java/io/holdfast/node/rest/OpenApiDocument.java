@@ -29,17 +29,15 @@ final class OpenApiDocument {
 
     static String yaml() throws IOException {
         ObjectMapper mapper = new ObjectMapper();
-        try (InputStream in =
-                OpenApiDocument.class.getClassLoader().getResourceAsStream(GENERATED_RESOURCE)) {
+        try (InputStream in = OpenApiDocument.class.getClassLoader().getResourceAsStream(GENERATED_RESOURCE)) {
             if (in == null) {
                 throw new IOException("this build has no " + GENERATED_RESOURCE);
             }
             JsonNode document = mapper.valueToTree(new Yaml().load(in));
             for (JsonNode body : document.findValues("requestBody")) {
                 for (String reference : body.findValuesAsText("$ref")) {
-                    unmarkOptional(
-                            reference.substring(reference.lastIndexOf('/') + 1),
-                            (ObjectNode) document.at(reference.substring(1)));
+                    unmarkOptional(reference.substring(reference.lastIndexOf('/') + 1), (ObjectNode)
+                            document.at(reference.substring(1)));
                 }
             }
             return new Yaml().dumpAsMap(mapper.convertValue(document, Object.class));
@@ -52,15 +50,12 @@ final class OpenApiDocument {
             type = Class.forName(NodeApi.class.getPackageName() + "." + name.replace('.', '$'));
         } catch (ClassNotFoundException e) {
             throw new IOException(
-                    "the request %s in %s is not a class of the API"
-                            .formatted(name, GENERATED_RESOURCE),
-                    e);
+                    "the request %s in %s is not a class of the API".formatted(name, GENERATED_RESOURCE), e);
         }
-        List<String> optional =
-                Stream.of(type.getRecordComponents())
-                        .filter(OpenApiDocument::isOptional)
-                        .map(RecordComponent::getName)
-                        .toList();
+        List<String> optional = Stream.of(type.getRecordComponents())
+                .filter(OpenApiDocument::isOptional)
+                .map(RecordComponent::getName)
+                .toList();
         List<JsonNode> required = new ArrayList<>();
         schema.path("required").forEach(required::add);
         required.removeIf(field -> optional.contains(field.asText()));

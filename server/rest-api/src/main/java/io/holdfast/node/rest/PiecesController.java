@@ -62,8 +62,7 @@ class PiecesController {
     @Get("/{id}/frames")
     PieceApi.FrameList frames(HttpRequest<?> request, String id, @QueryValue String ids) {
         UUID piece = ControllerSupport.parseUuid("backup", id);
-        return ControllerSupport.asCaller(
-                request, () -> api.frames(new PieceApi.FrameRequest(piece, ids)));
+        return ControllerSupport.asCaller(request, () -> api.frames(new PieceApi.FrameRequest(piece, ids)));
     }
 
     /** Lists the files in a backup. An agent decrypts the names, since servers have no keys. */
@@ -79,10 +78,6 @@ class PiecesController {
             @QueryValue @Nullable String grant) {
         UUID piece = ControllerSupport.parseUuid("backup", id);
         return ControllerSupport.asCaller(
-                request,
-                () ->
-                        api.ls(
-                                new Requests.Listing(
-                                        piece, Objects.toString(path, ""), recursive, via, grant)));
+                request, () -> api.ls(new Requests.Listing(piece, Objects.toString(path, ""), recursive, via, grant)));
     }
 }

@@ -28,8 +28,7 @@ class PortalController {
 
     private <T> T callPortalApi(HttpRequest<?> request, Function<PortalApi, T> call) {
         return ControllerSupport.origin(request)
-                .during(() ->
-                        call.apply(sessionResolver.portalApi(RestAuthFilter.session(request))));
+                .during(() -> call.apply(sessionResolver.portalApi(RestAuthFilter.session(request))));
     }
 
     @Get("/node")
@@ -74,9 +73,7 @@ class PortalController {
 
     @Get("/feed/runs")
     FeedApi.Page runs(
-            HttpRequest<?> request,
-            @QueryValue(defaultValue = "") String cursor,
-            @QueryValue @Nullable Long system) {
+            HttpRequest<?> request, @QueryValue(defaultValue = "") String cursor, @QueryValue @Nullable Long system) {
         return callPortalApi(request, desk -> desk.runs(new FeedApi.Ask(cursor, system)));
     }
 

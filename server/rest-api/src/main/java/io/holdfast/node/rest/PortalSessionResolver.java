@@ -8,19 +8,17 @@ import java.util.Optional;
 /** Resolves the users on whose behalf portals call. Thread-safe; blocks. */
 public interface PortalSessionResolver {
     /** The resolver of a node that serves no portal. */
-    PortalSessionResolver NONE =
-            new PortalSessionResolver() {
-                @Override
-                public Optional<Identity> findOwner(String session) {
-                    return Optional.empty();
-                }
+    PortalSessionResolver NONE = new PortalSessionResolver() {
+        @Override
+        public Optional<Identity> findOwner(String session) {
+            return Optional.empty();
+        }
 
-                @Override
-                public PortalApi portalApi(String session) {
-                    throw ApiException.unavailable(
-                            "This node serves no portal", "Ask a node of local or DR");
-                }
-            };
+        @Override
+        public PortalApi portalApi(String session) {
+            throw ApiException.unavailable("This node serves no portal", "Ask a node of local or DR");
+        }
+    };
 
     /** Returns the identity and key of the data owner of a valid session; otherwise empty. */
     Optional<Identity> findOwner(String session);
@@ -31,7 +29,6 @@ public interface PortalSessionResolver {
     /** Returns the error for a call that lacks a required owner session. */
     static ApiException noSessionError() {
         return ApiException.forbidden(
-                "Refused: no data owner is signed in, and a portal itself may do nothing",
-                "Sign in again");
+                "Refused: no data owner is signed in, and a portal itself may do nothing", "Sign in again");
     }
 }

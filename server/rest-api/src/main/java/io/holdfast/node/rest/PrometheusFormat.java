@@ -25,10 +25,9 @@ final class PrometheusFormat {
             PrometheusTextFormatWriter.create()
                     .write(
                             out,
-                            new MetricSnapshots(
-                                    view.metrics().stream()
-                                            .map(PrometheusFormat::snapshot)
-                                            .toList()));
+                            new MetricSnapshots(view.metrics().stream()
+                                    .map(PrometheusFormat::snapshot)
+                                    .toList()));
         } catch (IOException e) {
             throw new UncheckedIOException("writing into memory", e);
         }
@@ -41,24 +40,20 @@ final class PrometheusFormat {
                 GaugeSnapshot.Builder gauge =
                         GaugeSnapshot.builder().name(metric.name()).help(metric.help());
                 metric.samples()
-                        .forEach(s ->
-                                gauge.dataPoint(
-                                        GaugeSnapshot.GaugeDataPointSnapshot.builder()
-                                                .labels(labels(s))
-                                                .value(s.value())
-                                                .build()));
+                        .forEach(s -> gauge.dataPoint(GaugeSnapshot.GaugeDataPointSnapshot.builder()
+                                .labels(labels(s))
+                                .value(s.value())
+                                .build()));
                 yield gauge.build();
             }
             case COUNTER -> {
                 CounterSnapshot.Builder counter =
                         CounterSnapshot.builder().name(metric.name()).help(metric.help());
                 metric.samples()
-                        .forEach(s ->
-                                counter.dataPoint(
-                                        CounterSnapshot.CounterDataPointSnapshot.builder()
-                                                .labels(labels(s))
-                                                .value(s.value())
-                                                .build()));
+                        .forEach(s -> counter.dataPoint(CounterSnapshot.CounterDataPointSnapshot.builder()
+                                .labels(labels(s))
+                                .value(s.value())
+                                .build()));
                 yield counter.build();
             }
         };
@@ -66,6 +61,7 @@ final class PrometheusFormat {
 
     private static Labels labels(MetricsView.Sample sample) {
         return Labels.of(
-                List.copyOf(sample.labels().keySet()), List.copyOf(sample.labels().values()));
+                List.copyOf(sample.labels().keySet()),
+                List.copyOf(sample.labels().values()));
     }
 }

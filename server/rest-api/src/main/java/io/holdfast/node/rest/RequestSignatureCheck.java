@@ -33,13 +33,12 @@ final class RequestSignatureCheck {
     private final X509TrustManager operatorTrust;
     private final InstantSource clock;
     private final SecureRandom random = new SecureRandom();
-    private final Map<UUID, String> contentByOperation =
-            new LinkedHashMap<>() {
-                @Override
-                protected boolean removeEldestEntry(Map.Entry<UUID, String> eldest) {
-                    return size() > MAX_TRACKED_OPERATIONS;
-                }
-            };
+    private final Map<UUID, String> contentByOperation = new LinkedHashMap<>() {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<UUID, String> eldest) {
+            return size() > MAX_TRACKED_OPERATIONS;
+        }
+    };
 
     RequestSignatureCheck(TlsMaterial tls, InstantSource clock) {
         this.tls = tls;
@@ -75,9 +74,7 @@ final class RequestSignatureCheck {
             String before = contentByOperation.putIfAbsent(request.operation(), request.content());
             if (before != null && !before.equals(request.content())) {
                 throw refusal(
-                        request,
-                        "its operation id was used for another request",
-                        "Use a new id for each operation.");
+                        request, "its operation id was used for another request", "Use a new id for each operation.");
             }
         }
         return signer;
@@ -85,8 +82,7 @@ final class RequestSignatureCheck {
 
     /** Signs a request with the key from a data owner's session. */
     SignedRequest sign(Identity owner, String method, String path, byte[] body) {
-        return SignedRequest.sign(
-                owner, method, path, body, clock.instant(), Uuid7.of(clock.millis(), random));
+        return SignedRequest.sign(owner, method, path, body, clock.instant(), Uuid7.of(clock.millis(), random));
     }
 
     private void requireRecent(SignedRequest request, PeerIdentity signer) {
@@ -96,11 +92,7 @@ final class RequestSignatureCheck {
                     request,
                     "operator %s signed it at %s, and at node %s it is %s, more than %s minutes apart"
                             .formatted(
-                                    signer.id(),
-                                    request.time(),
-                                    tls.identity().id(),
-                                    now,
-                                    MAX_CLOCK_SKEW.toMinutes()),
+                                    signer.id(), request.time(), tls.identity().id(), now, MAX_CLOCK_SKEW.toMinutes()),
                     "Compare the clocks of both machines (timedatectl), then repeat it.");
         }
     }

@@ -47,8 +47,7 @@ class ResourcesController {
         UUID named = ControllerSupport.parseUuid("resource", id);
         if (!named.equals(ControllerSupport.requireField("id", resource.id()))) {
             throw ApiException.usage(
-                    "The path names resource " + named + " and the body " + resource.id() + ".",
-                    "Use one id in both.");
+                    "The path names resource " + named + " and the body " + resource.id() + ".", "Use one id in both.");
         }
         ControllerSupport.requireField("name", resource.name());
         ControllerSupport.requireField("type", resource.type());

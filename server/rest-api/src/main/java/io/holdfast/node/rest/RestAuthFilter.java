@@ -38,8 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class RestAuthFilter {
     private static final String CALLER_ATTRIBUTE = "holdfast.caller";
     private static final String PEER_ATTRIBUTE = "holdfast.peer";
-    private static final String CONTEXT_ADVICE =
-            "Use the operator context that init wrote (--context).";
+    private static final String CONTEXT_ADVICE = "Use the operator context that init wrote (--context).";
     private static final byte[] EMPTY_BODY = {};
 
     private final RequestSignatureCheck signatureCheck;
@@ -69,10 +68,7 @@ final class RestAuthFilter {
     /** Returns the name in the request's client certificate, even if the request was refused. */
     static String peerName(HttpRequest<?> request) {
         return request.getAttribute(PEER_ATTRIBUTE, PeerIdentity.class)
-                .map(p ->
-                        p.role().equals(PeerIdentity.OPERATOR_ROLE)
-                                ? p.id()
-                                : p.role() + " " + p.id())
+                .map(p -> p.role().equals(PeerIdentity.OPERATOR_ROLE) ? p.id() : p.role() + " " + p.id())
                 .orElse("(nobody)");
     }
 
@@ -83,9 +79,8 @@ final class RestAuthFilter {
     @RequestFilter
     @Order(1)
     void limitBodySize(HttpRequest<?> request) {
-        boolean lengthUnknown =
-                request.getHeaders().contains(HttpHeaders.TRANSFER_ENCODING)
-                        || request.getHeaders().contains(HttpHeaders.CONTENT_ENCODING);
+        boolean lengthUnknown = request.getHeaders().contains(HttpHeaders.TRANSFER_ENCODING)
+                || request.getHeaders().contains(HttpHeaders.CONTENT_ENCODING);
         long bytes = lengthUnknown ? RequestBodyLimiter.MAX_BODY_BYTES : request.getContentLength();
         if (bytes > RequestBodyLimiter.SMALL_BODY_BYTES
                 && rateLimitKey(request)
@@ -103,10 +98,9 @@ final class RestAuthFilter {
         try {
             X509Certificate certificate = certificate(request);
             PeerIdentity peer = PeerIdentity.from(certificate);
-            boolean exempt =
-                    peer.role().equals(PeerIdentity.NODE_ROLE)
-                            || peer.role().equals(PeerIdentity.OPERATOR_ROLE)
-                                    && CertifiedRights.ofOrNone(certificate).isAdministrator();
+            boolean exempt = peer.role().equals(PeerIdentity.NODE_ROLE)
+                    || peer.role().equals(PeerIdentity.OPERATOR_ROLE)
+                            && CertifiedRights.ofOrNone(certificate).isAdministrator();
             return exempt ? Optional.empty() : Optional.of(peer.subject());
         } catch (CertificateException e) {
             return Optional.of("");
@@ -137,8 +131,7 @@ final class RestAuthFilter {
         }
         try {
             request.setAttribute(
-                    CALLER_ATTRIBUTE,
-                    resolveCaller(peer, rights, request, body == null ? EMPTY_BODY : body));
+                    CALLER_ATTRIBUTE, resolveCaller(peer, rights, request, body == null ? EMPTY_BODY : body));
         } catch (Forbidden e) {
             // An operator may just have a wrong clock or context; from any other peer, a refused
             // request is suspicious.
@@ -149,8 +142,7 @@ final class RestAuthFilter {
         }
     }
 
-    private Caller resolveCaller(
-            PeerIdentity peer, Rights rights, HttpRequest<?> request, byte[] body) {
+    private Caller resolveCaller(PeerIdentity peer, Rights rights, HttpRequest<?> request, byte[] body) {
         if (peer.role().equals(PeerIdentity.PORTAL_ROLE)) {
             return resolvePortalCaller(peer, request, body);
         }
@@ -165,19 +157,11 @@ final class RestAuthFilter {
                     CONTEXT_ADVICE);
         }
         String from = request.getRemoteAddress().getHostString();
-        Caller caller =
-                readSignature(request, body)
-                        .map(signed -> verifySigner(peer, signed, from))
-                        .orElseGet(() ->
-                                isNode
-                                        ? new Caller(
-                                                peer.role(),
-                                                peer.id(),
-                                                peer.id(),
-                                                null,
-                                                Rights.NONE,
-                                                from)
-                                        : Caller.operator(peer.id(), rights, from));
+        Caller caller = readSignature(request, body)
+                .map(signed -> verifySigner(peer, signed, from))
+                .orElseGet(() -> isNode
+                        ? new Caller(peer.role(), peer.id(), peer.id(), null, Rights.NONE, from)
+                        : Caller.operator(peer.id(), rights, from));
         if (caller.isNode() && !allowsNodes(request)) {
             throw new Forbidden(
                     ": node %s may not %s %s on its own behalf"
@@ -199,24 +183,17 @@ final class RestAuthFilter {
                 .filter(route -> route.getAnnotationMetadata().hasAnnotation(AllowOwners.class))
                 .isEmpty()) {
             throw new Forbidden(
-                    ": portal %s may not %s %s"
-                            .formatted(portal.id(), request.getMethodName(), request.getPath()),
+                    ": portal %s may not %s %s".formatted(portal.id(), request.getMethodName(), request.getPath()),
                     CONTEXT_ADVICE);
         }
-        Identity owner =
-                sessionResolver
-                        .findOwner(session(request))
-                        .orElseThrow(PortalSessionResolver::noSessionError);
-        Caller caller =
-                Caller.operator(
-                        owner.id(),
-                        CertifiedRights.ofOrNone(owner.chain().getFirst()),
-                        request.getRemoteAddress().getHostString());
+        Identity owner = sessionResolver.findOwner(session(request)).orElseThrow(PortalSessionResolver::noSessionError);
+        Caller caller = Caller.operator(
+                owner.id(),
+                CertifiedRights.ofOrNone(owner.chain().getFirst()),
+                request.getRemoteAddress().getHostString());
         return request.getMethod() == HttpMethod.GET
                 ? caller
-                : caller.with(
-                        signatureCheck.sign(
-                                owner, request.getMethodName(), pathWithQuery(request), body));
+                : caller.with(signatureCheck.sign(owner, request.getMethodName(), pathWithQuery(request), body));
     }
 
     private static boolean isPortalRoute(HttpRequest<?> request) {
@@ -232,9 +209,7 @@ final class RestAuthFilter {
 
     private static String pathWithQuery(HttpRequest<?> request) {
         URI uri = request.getUri();
-        return uri.getRawQuery() == null
-                ? uri.getRawPath()
-                : uri.getRawPath() + "?" + uri.getRawQuery();
+        return uri.getRawQuery() == null ? uri.getRawPath() : uri.getRawPath() + "?" + uri.getRawQuery();
     }
 
     private static Optional<SignedRequest> readSignature(HttpRequest<?> request, byte[] body) {

@@ -38,8 +38,7 @@ final class RestConnectionLimits
     }
 
     @Override
-    public NettyServerCustomizer.Registry onCreated(
-            BeanCreatedEvent<NettyServerCustomizer.Registry> event) {
+    public NettyServerCustomizer.Registry onCreated(BeanCreatedEvent<NettyServerCustomizer.Registry> event) {
         event.getBean().register(this);
         return event.getBean();
     }
@@ -58,12 +57,11 @@ final class RestConnectionLimits
                         new RequestDeadlineHandler());
         SslHandler tls = channel.pipeline().get(SslHandler.class);
         handshakeLimiter.install(channel.pipeline());
-        tls.handshakeFuture()
-                .addListener(handshake -> {
-                    if (handshake.isSuccess()) {
-                        admitOrClose(channel, tls);
-                    }
-                });
+        tls.handshakeFuture().addListener(handshake -> {
+            if (handshake.isSuccess()) {
+                admitOrClose(channel, tls);
+            }
+        });
     }
 
     /** Runs after the handshake: until then anyone can present another peer's certificate, and the alarm would blame that peer. */
@@ -85,9 +83,7 @@ final class RestConnectionLimits
                     "Refused a connection of %s: it has %s open"
                             .formatted(peer, HttpConnectionLimiter.MAX_CONNECTIONS_PER_PEER));
         }
-        channel.pipeline()
-                .addAfter(
-                        channel.pipeline().context(tls).name(), "unheard", new EarlyDataDropper());
+        channel.pipeline().addAfter(channel.pipeline().context(tls).name(), "unheard", new EarlyDataDropper());
         HttpConnectionLimiter.closeImmediately(channel);
     }
 

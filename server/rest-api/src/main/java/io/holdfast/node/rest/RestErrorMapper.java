@@ -29,8 +29,7 @@ final class RestErrorMapper {
         @Override
         @SuppressWarnings("rawtypes") // required by Micronaut's interface
         public HttpResponse<ErrorView> handle(HttpRequest request, ApiException exception) {
-            return HttpResponse.<ErrorView>status(exception.httpStatus(), "")
-                    .body(exception.view());
+            return HttpResponse.<ErrorView>status(exception.httpStatus(), "").body(exception.view());
         }
     }
 
@@ -57,22 +56,18 @@ final class RestErrorMapper {
                             Deed.Result.REFUSED,
                             String.valueOf(exception.getMessage())),
                     ControllerSupport.origin(request));
-            return HttpResponse.<ErrorView>status(HttpStatus.FORBIDDEN)
-                    .body(exception.toErrorView());
+            return HttpResponse.<ErrorView>status(HttpStatus.FORBIDDEN).body(exception.toErrorView());
         }
     }
 
     /** Maps a malformed value in the request to 400. */
     @Singleton
-    static final class OfFormat
-            implements ExceptionHandler<FormatException, HttpResponse<ErrorView>> {
+    static final class OfFormat implements ExceptionHandler<FormatException, HttpResponse<ErrorView>> {
         @Override
         @SuppressWarnings("rawtypes") // required by Micronaut's interface
         public HttpResponse<ErrorView> handle(HttpRequest request, FormatException exception) {
             return HttpResponse.badRequest(
-                    ApiException.usage(
-                                    String.valueOf(exception.getMessage()),
-                                    "Correct it and try again.")
+                    ApiException.usage(String.valueOf(exception.getMessage()), "Correct it and try again.")
                             .view());
         }
     }
@@ -81,26 +76,17 @@ final class RestErrorMapper {
     @Singleton
     static final class OfMicronaut implements ErrorResponseProcessor<ErrorView> {
         @Override
-        public MutableHttpResponse<ErrorView> processResponse(
-                ErrorContext context, MutableHttpResponse<?> base) {
+        public MutableHttpResponse<ErrorView> processResponse(ErrorContext context, MutableHttpResponse<?> base) {
             int status = base.code();
-            String what =
-                    context.getErrors().stream()
-                            .map(Error::getMessage)
-                            .collect(Collectors.joining("; "));
-            ApiException.Kind kind =
-                    switch (status) {
-                        case 404 -> ApiException.Kind.NOT_FOUND;
-                        case 503 -> ApiException.Kind.UNAVAILABLE;
-                        default ->
-                                status < 500 ? ApiException.Kind.USAGE : ApiException.Kind.FAILED;
-                    };
-            String subject =
-                    context.getRequest().getMethodName() + " " + context.getRequest().getPath();
-            String advice =
-                    status < 500
-                            ? "The API is described at /api/v1/openapi.yml."
-                            : "See this node's log.";
+            String what = context.getErrors().stream().map(Error::getMessage).collect(Collectors.joining("; "));
+            ApiException.Kind kind = switch (status) {
+                case 404 -> ApiException.Kind.NOT_FOUND;
+                case 503 -> ApiException.Kind.UNAVAILABLE;
+                default -> status < 500 ? ApiException.Kind.USAGE : ApiException.Kind.FAILED;
+            };
+            String subject = context.getRequest().getMethodName() + " "
+                    + context.getRequest().getPath();
+            String advice = status < 500 ? "The API is described at /api/v1/openapi.yml." : "See this node's log.";
             String message = subject + ": " + (what.isEmpty() ? base.reason() : what);
             return base.contentType(MediaType.APPLICATION_JSON_TYPE)
                     .body(new ApiException(kind, message, advice).view());

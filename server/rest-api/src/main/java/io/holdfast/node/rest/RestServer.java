@@ -99,37 +99,30 @@ public final class RestServer implements AutoCloseable {
             InstantSource clock,
             PortalSessionResolver sessionResolver)
             throws IOException {
-        ApplicationContext context =
-                ApplicationContext.builder()
-                        .deduceEnvironment(false)
-                        .banner(false)
-                        .singletons(
-                                limitConcurrency(Apis.of(api)),
-                                tls,
-                                alarms,
-                                audit,
-                                sessionResolver,
-                                new RequestSignatureCheck(tls, clock))
-                        .properties(
-                                Map.ofEntries(
-                                        Map.entry(ENABLED_PROPERTY, true),
-                                        Map.entry("micronaut.server.host", host),
-                                        Map.entry("micronaut.server.ssl.enabled", true),
-                                        Map.entry(
-                                                "micronaut.server.ssl.port", port == 0 ? -1 : port),
-                                        Map.entry(
-                                                "micronaut.server.max-request-size",
-                                                RequestBodyLimiter.MAX_BODY_BYTES),
-                                        Map.entry(
-                                                "micronaut.server.netty.max-initial-line-length",
-                                                MAX_LINE_BYTES),
-                                        Map.entry("micronaut.server.idle-timeout", "30m"),
-                                        Map.entry("micronaut.server.read-idle-timeout", "30m"),
-                                        Map.entry("micronaut.server.write-idle-timeout", "30m"),
-                                        Map.entry("micronaut.server.server-header", "holdfast"),
-                                        Map.entry("jackson.serialization-inclusion", "NON_NULL"),
-                                        Map.entry("endpoints.all.enabled", false)))
-                        .build();
+        ApplicationContext context = ApplicationContext.builder()
+                .deduceEnvironment(false)
+                .banner(false)
+                .singletons(
+                        limitConcurrency(Apis.of(api)),
+                        tls,
+                        alarms,
+                        audit,
+                        sessionResolver,
+                        new RequestSignatureCheck(tls, clock))
+                .properties(Map.ofEntries(
+                        Map.entry(ENABLED_PROPERTY, true),
+                        Map.entry("micronaut.server.host", host),
+                        Map.entry("micronaut.server.ssl.enabled", true),
+                        Map.entry("micronaut.server.ssl.port", port == 0 ? -1 : port),
+                        Map.entry("micronaut.server.max-request-size", RequestBodyLimiter.MAX_BODY_BYTES),
+                        Map.entry("micronaut.server.netty.max-initial-line-length", MAX_LINE_BYTES),
+                        Map.entry("micronaut.server.idle-timeout", "30m"),
+                        Map.entry("micronaut.server.read-idle-timeout", "30m"),
+                        Map.entry("micronaut.server.write-idle-timeout", "30m"),
+                        Map.entry("micronaut.server.server-header", "holdfast"),
+                        Map.entry("jackson.serialization-inclusion", "NON_NULL"),
+                        Map.entry("endpoints.all.enabled", false)))
+                .build();
         try {
             context.start();
             EmbeddedServer server = context.getBean(EmbeddedServer.class);

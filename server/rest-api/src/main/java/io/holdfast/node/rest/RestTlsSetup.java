@@ -36,12 +36,11 @@ final class RestTlsSetup implements ServerSslBuilder {
     @Override
     public Optional<SslContext> build() {
         try {
-            return Optional.of(
-                    SslContextBuilder.forServer(tls.keyManager())
-                            .trustManager(tls.trustManager(PeerIdentity.PRODUCTION_ROLES))
-                            .clientAuth(ClientAuth.REQUIRE)
-                            .protocols("TLSv1.3")
-                            .build());
+            return Optional.of(SslContextBuilder.forServer(tls.keyManager())
+                    .trustManager(tls.trustManager(PeerIdentity.PRODUCTION_ROLES))
+                    .clientAuth(ClientAuth.REQUIRE)
+                    .protocols("TLSv1.3")
+                    .build());
         } catch (SSLException e) {
             throw new IllegalStateException("Cannot use the key of " + tls.identity(), e);
         }

@@ -34,14 +34,7 @@ class RestorePointController {
             @QueryValue @Nullable String zone) {
         return ControllerSupport.asCaller(
                 request,
-                () ->
-                        api.restorePoint(
-                                new RestorePointApi.Wish(
-                                        client,
-                                        Objects.toString(source, ""),
-                                        aim,
-                                        micros,
-                                        unclean,
-                                        zone)));
+                () -> api.restorePoint(
+                        new RestorePointApi.Wish(client, Objects.toString(source, ""), aim, micros, unclean, zone)));
     }
 }

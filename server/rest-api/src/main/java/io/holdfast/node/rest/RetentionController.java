@@ -50,12 +50,8 @@ class RetentionController {
     /** Expires backups manually, after a delay. */
     @Post("/expiries")
     Saved<List<ExpiryView>> expire(HttpRequest<?> request, @Body Requests.Expire body) {
-        var complete =
-                new Requests.Expire(
-                        requireField("pieces", body.pieces()),
-                        callerId(request),
-                        orEmpty(body.reason()),
-                        body.unlistedOf());
+        var complete = new Requests.Expire(
+                requireField("pieces", body.pieces()), callerId(request), orEmpty(body.reason()), body.unlistedOf());
         return asCaller(request, () -> api.expire(complete));
     }
 
@@ -70,8 +66,7 @@ class RetentionController {
     @Post("/expiries/take-back")
     Saved<List<EndingView>> takeBack(HttpRequest<?> request, @Body Requests.TakeBack body) {
         var complete =
-                new Requests.TakeBack(
-                        requireField("ids", body.ids()), callerId(request), orEmpty(body.reason()));
+                new Requests.TakeBack(requireField("ids", body.ids()), callerId(request), orEmpty(body.reason()));
         return asCaller(request, () -> api.takeBack(complete));
     }
 
@@ -85,13 +80,8 @@ class RetentionController {
     /** Places a legal hold. */
     @Post("/holds")
     Saved<HoldView> hold(HttpRequest<?> request, @Body Requests.Hold body) {
-        var complete =
-                new Requests.Hold(
-                        body.piece(),
-                        body.client(),
-                        callerId(request),
-                        orEmpty(body.reason()),
-                        body.operation());
+        var complete = new Requests.Hold(
+                body.piece(), body.client(), callerId(request), orEmpty(body.reason()), body.operation());
         return asCaller(request, () -> api.hold(complete));
     }
 
@@ -99,34 +89,23 @@ class RetentionController {
     @Post("/holds/release")
     Saved<HoldView> release(HttpRequest<?> request, @Body Requests.Release body) {
         var complete =
-                new Requests.Release(
-                        requireField("hold", body.hold()),
-                        callerId(request),
-                        orEmpty(body.reason()));
+                new Requests.Release(requireField("hold", body.hold()), callerId(request), orEmpty(body.reason()));
         return asCaller(request, () -> api.release(complete));
     }
 
     /** Marks a backup good or bad, with the client's later backups up to the next mark. */
     @Post("/marks")
     Saved<LifetimeApi.Marking> mark(HttpRequest<?> request, @Body LifetimeApi.Marking body) {
-        var complete =
-                new LifetimeApi.Marking(
-                        requireField("piece", body.piece()),
-                        requireField("mark", body.mark()),
-                        body.reason());
+        var complete = new LifetimeApi.Marking(
+                requireField("piece", body.piece()), requireField("mark", body.mark()), body.reason());
         return asCaller(request, () -> api.mark(complete));
     }
 
     /** Confirms that a client's machine at the active site has the current data. */
     @Post("/confirmations")
-    Saved<LifetimeApi.Confirmation> confirm(
-            HttpRequest<?> request, @Body LifetimeApi.Confirmation body) {
-        var complete =
-                new LifetimeApi.Confirmation(
-                        requireField("client", body.client()),
-                        body.sources(),
-                        body.always(),
-                        body.reason());
+    Saved<LifetimeApi.Confirmation> confirm(HttpRequest<?> request, @Body LifetimeApi.Confirmation body) {
+        var complete = new LifetimeApi.Confirmation(
+                requireField("client", body.client()), body.sources(), body.always(), body.reason());
         return asCaller(request, () -> api.confirm(complete));
     }
 
@@ -154,10 +133,7 @@ class RetentionController {
     @Post("/sites/abandon")
     Saved<GcView> abandon(HttpRequest<?> request, @Body Requests.Abandon body) {
         var complete =
-                new Requests.Abandon(
-                        requireField("site", body.site()),
-                        callerId(request),
-                        orEmpty(body.reason()));
+                new Requests.Abandon(requireField("site", body.site()), callerId(request), orEmpty(body.reason()));
         return asCaller(request, () -> api.abandonSite(complete));
     }
 }

@@ -42,9 +42,7 @@ class StatusController {
     HttpResponse<HealthView> health(HttpRequest<?> request) {
         HealthView health = ControllerSupport.asCaller(request, api::health);
         return HttpResponse.<HealthView>status(
-                        health.status().equals("UP")
-                                ? HttpStatus.OK
-                                : HttpStatus.SERVICE_UNAVAILABLE)
+                        health.status().equals("UP") ? HttpStatus.OK : HttpStatus.SERVICE_UNAVAILABLE)
                 .body(health);
     }
 

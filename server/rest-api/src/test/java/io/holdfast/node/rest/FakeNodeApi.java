@@ -70,17 +70,15 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     public static final UUID JOB = UUID.fromString("01920000-0000-7000-8000-00000000000a");
     public static final UUID PIECE = UUID.fromString("01920000-0000-7000-8000-00000000000b");
     public static final Moment NOON = Moment.of(1_795_262_400_000_001L);
-    public static final IdentifierView LOCATION =
-            new IdentifierView(
-                    "127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe?/mtree/backup/x",
-                    "127.50.4.4:3456?WRITE:IP:127.50.4.4,dedupe?/mtree/backup/x",
-                    null,
-                    List.of(
-                            new IdentifierView.Rewrite(
-                                    "head",
-                                    "127.10.11.44:6543",
-                                    "127.50.4.4:3456",
-                                    "replication row 127.10.11.44:6543 -> 127.50.4.4:3456")));
+    public static final IdentifierView LOCATION = new IdentifierView(
+            "127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe?/mtree/backup/x",
+            "127.50.4.4:3456?WRITE:IP:127.50.4.4,dedupe?/mtree/backup/x",
+            null,
+            List.of(new IdentifierView.Rewrite(
+                    "head",
+                    "127.10.11.44:6543",
+                    "127.50.4.4:3456",
+                    "replication row 127.10.11.44:6543 -> 127.50.4.4:3456")));
 
     private final String node;
     private final String role;
@@ -126,8 +124,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
             new JobView.Safety(Level.PROTECTED, null, "dr-data", "dr-data", true, null, false);
 
     private <T> Saved<T> saved(T result) {
-        return new Saved<>(
-                level, level == Level.PROTECTED ? null : RISK, "1.local", LINEAGE, 412, result);
+        return new Saved<>(level, level == Level.PROTECTED ? null : RISK, "1.local", LINEAGE, 412, result);
     }
 
     private <T> Saved<T> save(String what, T result) {
@@ -182,51 +179,19 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                                         NOON,
                                         "0.2"),
                                 new StatusView.Member(
-                                        "d1",
-                                        "dr",
-                                        "127.50.4.4:8443",
-                                        false,
-                                        "UNKNOWN",
-                                        false,
-                                        null,
-                                        -1,
-                                        null,
-                                        null)),
-                        List.of(
-                                new StatusView.Store(
-                                        "local",
-                                        "127.10.11.44:6543",
-                                        true,
-                                        1 << 20,
-                                        12,
-                                        1L << 40,
-                                        -1,
-                                        null,
-                                        null,
-                                        null)),
-                        List.of(
-                                new StatusView.CatalogState(
-                                        "main", "local", "127.10.11.44:9873", true, 3)),
-                        List.of(
-                                new StatusView.ClientState(
-                                        CLIENT,
-                                        "crit",
-                                        "critical",
-                                        "ACTIVE",
-                                        null,
-                                        "127.10.11.22:3456")),
+                                        "d1", "dr", "127.50.4.4:8443", false, "UNKNOWN", false, null, -1, null, null)),
+                        List.of(new StatusView.Store(
+                                "local", "127.10.11.44:6543", true, 1 << 20, 12, 1L << 40, -1, null, null, null)),
+                        List.of(new StatusView.CatalogState("main", "local", "127.10.11.44:9873", true, 3)),
+                        List.of(new StatusView.ClientState(
+                                CLIENT, "crit", "critical", "ACTIVE", null, "127.10.11.22:3456")),
                         0,
                         1,
                         null,
                         null,
                         List.of("1 data piece is not yet at the other site"),
-                        List.of(
-                                new StatusView.Alarm(
-                                        "client crit",
-                                        "wrong-identity",
-                                        2,
-                                        NOON,
-                                        "somebody else answered")),
+                        List.of(new StatusView.Alarm(
+                                "client crit", "wrong-identity", 2, NOON, "somebody else answered")),
                         null,
                         null,
                         null));
@@ -236,15 +201,16 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     public HealthView health() {
         asked.add("health");
         busy.run();
-        return new HealthView(
-                "UP", node, "local", role, "1.local", writable, Map.of("raft", raft), null, null);
+        return new HealthView("UP", node, "local", role, "1.local", writable, Map.of("raft", raft), null, null);
     }
 
     @Override
     public List<ResourceView> resources(String type) {
         return answer(
                 "resources " + type,
-                resources.stream().filter(r -> type == null || r.type().equals(type)).toList());
+                resources.stream()
+                        .filter(r -> type == null || r.type().equals(type))
+                        .toList());
     }
 
     /** The version that the last resource written was to replace. */
@@ -273,7 +239,8 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
 
     @Override
     public ForecastView forecast(Requests.Changes changes) {
-        return answer("forecast " + changes.put().size() + " " + changes.delete().size(), forecast);
+        return answer(
+                "forecast " + changes.put().size() + " " + changes.delete().size(), forecast);
     }
 
     /** When set, changes and backups end with it. */
@@ -297,51 +264,36 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                 "clients",
                 resources.stream()
                         .filter(r -> r.type().equals("client"))
-                        .map(r ->
-                                new ClientView(
-                                        r.id(),
-                                        r.name(),
-                                        Moment.of(0),
-                                        null,
-                                        "idle",
-                                        null,
-                                        null,
-                                        null,
-                                        null,
-                                        null,
-                                        null,
-                                        null))
+                        .map(r -> new ClientView(
+                                r.id(), r.name(), Moment.of(0), null, "idle", null, null, null, null, null, null, null))
                         .toList());
     }
 
     @Override
     public HistoryView history(HistoryApi.Period period) {
         Outcomes sum = new Outcomes(1999, 1998, 0, 0, 1, 0, 5000);
-        var client =
-                new HistoryView.Client(
-                        CLIENT,
-                        "crit",
-                        "daily",
-                        "month",
-                        true,
-                        false,
-                        NOON,
-                        true,
-                        null,
-                        42,
-                        0,
-                        1000,
-                        new HistoryView.Restore(840, NOON),
-                        sum,
-                        sum,
-                        sum,
-                        "nmlb",
-                        null,
-                        null);
+        var client = new HistoryView.Client(
+                CLIENT,
+                "crit",
+                "daily",
+                "month",
+                true,
+                false,
+                NOON,
+                true,
+                null,
+                42,
+                0,
+                1000,
+                new HistoryView.Restore(840, NOON),
+                sum,
+                sum,
+                sum,
+                "nmlb",
+                null,
+                null);
         return answer(
-                "history",
-                new HistoryView(
-                        null, List.of(client), List.of(new HistoryView.Day("2026-11-21", sum))));
+                "history", new HistoryView(null, List.of(client), List.of(new HistoryView.Day("2026-11-21", sum))));
     }
 
     @Override
@@ -356,22 +308,18 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     public List<CertificateView> certificates() {
         return answer(
                 "certificates",
-                List.of(
-                        new CertificateView(
-                                "node/" + node, "node/" + node, node, NOON, true, null, null)));
+                List.of(new CertificateView("node/" + node, "node/" + node, node, NOON, true, null, null)));
     }
 
     @Override
     public String certifyAgent(AgentToCertify agent) {
-        ResourceView client =
-                resources.stream().filter(r -> r.id().equals(agent.client())).findFirst().get();
+        ResourceView client = resources.stream()
+                .filter(r -> r.id().equals(agent.client()))
+                .findFirst()
+                .get();
         return answer(
                 "certify " + client.name() + " " + agent.site(),
-                Pem.text(
-                        issuer.issue(
-                                client.toResource(),
-                                Site.ofWord(agent.site()),
-                                RevocationLookup.NONE)));
+                Pem.text(issuer.issue(client.toResource(), Site.ofWord(agent.site()), RevocationLookup.NONE)));
     }
 
     @Override
@@ -381,13 +329,9 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
 
     @Override
     public Saved<ResourceView> revoke(Revoke request) {
-        Resource revocation =
-                new RevocationResource(
-                                request.signed().split(" ")[3],
-                                request.signed(),
-                                request.who(),
-                                request.reason())
-                        .toResource(PIECE);
+        Resource revocation = new RevocationResource(
+                        request.signed().split(" ")[3], request.signed(), request.who(), request.reason())
+                .toResource(PIECE);
         answer("revoke " + revocation.name() + " " + request.reason(), revocation);
         resources.add(ResourceView.of(revocation, 1));
         return saved(ResourceView.of(revocation, 1));
@@ -462,10 +406,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     @Override
     public JobView job(UUID id) {
         if (!id.equals(JOB)) {
-            throw new ApiException(
-                    ApiException.Kind.NOT_FOUND,
-                    "There is no job " + id + ".",
-                    "See: holdfast jobs.");
+            throw new ApiException(ApiException.Kind.NOT_FOUND, "There is no job " + id + ".", "See: holdfast jobs.");
         }
         return answer("job " + id, jobIn(outcome));
     }
@@ -524,8 +465,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
         return answer(
                 "pieces " + filter,
                 Stream.concat(newerPieces.stream(), Stream.of(onePiece()))
-                        .filter(p ->
-                                filter.until() == null || p.backupTime().micros() <= filter.until())
+                        .filter(p -> filter.until() == null || p.backupTime().micros() <= filter.until())
                         .limit(Math.min(filter.limit(), Requests.PieceFilter.MOST))
                         .toList());
     }
@@ -533,21 +473,16 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     @Override
     public PieceList listPieces(Requests.PieceFilter filter) {
         return new PieceList(
-                pieces(
-                        new Requests.PieceFilter(
-                                filter.client(), filter.limit(), true, filter.until())),
+                pieces(new Requests.PieceFilter(filter.client(), filter.limit(), true, filter.until())),
                 silentCatalog
-                        ? List.of(
-                                new Silent(
-                                        "far", "10.0.0.1:9873", null, "Catalog far did not answer"))
+                        ? List.of(new Silent("far", "10.0.0.1:9873", null, "Catalog far did not answer"))
                         : List.of());
     }
 
     @Override
     public PieceView piece(UUID id) {
         if (id.equals(JOB)) {
-            throw new ApiException(
-                    ApiException.Kind.NOT_FOUND, "No catalog knows a backup " + id, "");
+            throw new ApiException(ApiException.Kind.NOT_FOUND, "No catalog knows a backup " + id, "");
         }
         return answer("piece " + id, onePiece());
     }
@@ -571,18 +506,8 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                 "2.dr",
                 NOON,
                 false,
-                List.of(
-                        new LossLedgerView.Entry(
-                                JOB,
-                                CLIENT,
-                                "crit",
-                                PIECE,
-                                "UNPROTECTED",
-                                NOON,
-                                NOON,
-                                5000,
-                                null,
-                                "completed, not protected")),
+                List.of(new LossLedgerView.Entry(
+                        JOB, CLIENT, "crit", PIECE, "UNPROTECTED", NOON, NOON, 5000, null, "completed, not protected")),
                 List.of());
     }
 
@@ -605,9 +530,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                         ledger(),
                         List.of("crit"),
                         List.of(new SuspendedView(CLIENT, "noncrit", "it has no DR address")),
-                        List.of(
-                                new IdentifierView(
-                                        "10.1.1.9:3456?READ?/", null, "no mapping", List.of()))));
+                        List.of(new IdentifierView("10.1.1.9:3456?READ?/", null, "no mapping", List.of()))));
     }
 
     /** Runs while a failover or switchover is outstanding. */
@@ -621,8 +544,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     @Override
     public MoveView move(UUID operation) {
         if (!operation.equals(moving)) {
-            throw new ApiException(
-                    ApiException.Kind.NOT_FOUND, "no move " + operation, "", "1.local", role, null);
+            throw new ApiException(ApiException.Kind.NOT_FOUND, "no move " + operation, "", "1.local", role, null);
         }
         looked.add(Caller.current().map(Caller::toString).orElse(""));
         return new MoveView(operation, steps.get(), "reads the logs", 1400);
@@ -655,26 +577,12 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
 
     @Override
     public Saved<StatusView> autoFailover(Requests.AutoFailover request) {
-        return save(
-                "auto-failover "
-                        + request.on()
-                        + " "
-                        + request.requires()
-                        + " "
-                        + request.operator(),
-                status());
+        return save("auto-failover " + request.on() + " " + request.requires() + " " + request.operator(), status());
     }
 
     @Override
     public Saved<StatusView> ackPolicy(Requests.ChooseAckPolicy request) {
-        return save(
-                "ack-policy "
-                        + request.policy()
-                        + " "
-                        + request.operator()
-                        + " "
-                        + request.reason(),
-                status());
+        return save("ack-policy " + request.policy() + " " + request.operator() + " " + request.reason(), status());
     }
 
     @Override
@@ -686,25 +594,19 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     public MetricsView metrics() {
         return answer(
                 "metrics",
-                new MetricsView(
-                        List.of(
-                                new MetricsView.Metric(
-                                        "holdfast_site",
-                                        "1; its labels say what this node is.",
-                                        MetricsView.Kind.GAUGE,
-                                        List.of(
-                                                new MetricsView.Sample(
-                                                        Map.of("role", role, "node", "a\"b\n"),
-                                                        1))),
-                                new MetricsView.Metric(
-                                        "holdfast_writes",
-                                        "Writes by level.",
-                                        MetricsView.Kind.COUNTER,
-                                        List.of(
-                                                new MetricsView.Sample(
-                                                        Map.of("level", "protected"), 7),
-                                                new MetricsView.Sample(
-                                                        Map.of("level", "unprotected"), 0))))));
+                new MetricsView(List.of(
+                        new MetricsView.Metric(
+                                "holdfast_site",
+                                "1; its labels say what this node is.",
+                                MetricsView.Kind.GAUGE,
+                                List.of(new MetricsView.Sample(Map.of("role", role, "node", "a\"b\n"), 1))),
+                        new MetricsView.Metric(
+                                "holdfast_writes",
+                                "Writes by level.",
+                                MetricsView.Kind.COUNTER,
+                                List.of(
+                                        new MetricsView.Sample(Map.of("level", "protected"), 7),
+                                        new MetricsView.Sample(Map.of("level", "unprotected"), 0))))));
     }
 
     @Override
@@ -780,21 +682,17 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     public VerificationView verify(Requests.Verify request) {
         return answer(
                 "verify " + request.piece() + " " + request.heal(),
-                new VerificationView(
-                        List.of(
-                                new VerificationView.Store(
-                                        "local",
-                                        "127.10.11.44:6544",
-                                        true,
-                                        1_200,
-                                        1_000_000,
-                                        1_000_000,
-                                        3,
-                                        request.heal() ? 0 : 3,
-                                        request.heal()
-                                                ? List.of()
-                                                : List.of(new VerificationView.Piece(PIECE, "db1")),
-                                        null))));
+                new VerificationView(List.of(new VerificationView.Store(
+                        "local",
+                        "127.10.11.44:6544",
+                        true,
+                        1_200,
+                        1_000_000,
+                        1_000_000,
+                        3,
+                        request.heal() ? 0 : 3,
+                        request.heal() ? List.of() : List.of(new VerificationView.Piece(PIECE, "db1")),
+                        null))));
     }
 
     @Override
@@ -822,8 +720,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                 "retention",
                 new RetentionView(
                         List.of(
-                                new RetentionView.Policy(
-                                        "default", "P30D, last 3", 1, "P30D, last 3", false),
+                                new RetentionView.Policy("default", "P30D, last 3", 1, "P30D, last 3", false),
                                 new RetentionView.Policy("longer", "P1D", 0, "P90D", true)),
                         List.of(
                                 new RetentionView.Piece(
@@ -835,13 +732,9 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                                         "no clause of 'P30D, last 3' keeps it",
                                         List.of(
                                                 new RetentionView.AtSite(
-                                                        "local",
-                                                        "EXPIRE",
-                                                        "no clause of 'P30D, last 3' keeps it"),
+                                                        "local", "EXPIRE", "no clause of 'P30D, last 3' keeps it"),
                                                 new RetentionView.AtSite(
-                                                        "dr",
-                                                        "EXPIRE",
-                                                        "no clause of 'P30D, last 3' keeps it"))),
+                                                        "dr", "EXPIRE", "no clause of 'P30D, last 3' keeps it"))),
                                 new RetentionView.Piece(
                                         JOB,
                                         "crit",
@@ -851,11 +744,8 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                                         "local: no clause of 'P1D' keeps it; dr: kept for P90D",
                                         List.of(
                                                 new RetentionView.AtSite(
-                                                        "local",
-                                                        "EXPIRE",
-                                                        "no clause of 'P1D' keeps it"),
-                                                new RetentionView.AtSite(
-                                                        "dr", "KEEP", "kept for P90D"))))));
+                                                        "local", "EXPIRE", "no clause of 'P1D' keeps it"),
+                                                new RetentionView.AtSite("dr", "KEEP", "kept for P90D"))))));
     }
 
     @Override
@@ -881,13 +771,10 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
 
     @Override
     public Saved<List<EndingView>> takeBack(Requests.TakeBack request) {
-        return save(
-                "take back " + request.ids() + " " + request.operator() + " " + request.reason(),
-                List.of(ENDING));
+        return save("take back " + request.ids() + " " + request.operator() + " " + request.reason(), List.of(ENDING));
     }
 
-    private static final HoldView HOLD =
-            new HoldView(JOB, null, CLIENT, "crit", NOON, null, "operator", "case 4711");
+    private static final HoldView HOLD = new HoldView(JOB, null, CLIENT, "crit", NOON, null, "operator", "case 4711");
 
     @Override
     public List<HoldView> holds() {
@@ -897,14 +784,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     @Override
     public Saved<HoldView> hold(Requests.Hold request) {
         return save(
-                "hold "
-                        + request.piece()
-                        + " "
-                        + request.client()
-                        + " "
-                        + request.operator()
-                        + " "
-                        + request.reason(),
+                "hold " + request.piece() + " " + request.client() + " " + request.operator() + " " + request.reason(),
                 HOLD);
     }
 
@@ -916,31 +796,29 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     /** What {@link #gc} answers. */
     public static GcView gcView() {
         return new GcView(
-                List.of(
-                        new GcView.Store(
-                                "dr",
-                                "127.10.11.44:6543",
-                                "127.50.4.4:3456",
-                                true,
-                                "STANDBY",
-                                86_400,
-                                2,
-                                List.of(new GcView.Mark(3, "1.local", NOON, 0, false, 7, 4711)),
-                                List.of("pinned by a rehearsal"))),
-                List.of(
-                        new GcView.Run(
-                                JOB,
-                                "dr",
-                                "127.10.11.44:6543",
-                                "SWEEP",
-                                "1.local",
-                                "l1",
-                                NOON,
-                                NOON,
-                                "REFUSED",
-                                List.of("pinned by a rehearsal"),
-                                0,
-                                0)),
+                List.of(new GcView.Store(
+                        "dr",
+                        "127.10.11.44:6543",
+                        "127.50.4.4:3456",
+                        true,
+                        "STANDBY",
+                        86_400,
+                        2,
+                        List.of(new GcView.Mark(3, "1.local", NOON, 0, false, 7, 4711)),
+                        List.of("pinned by a rehearsal"))),
+                List.of(new GcView.Run(
+                        JOB,
+                        "dr",
+                        "127.10.11.44:6543",
+                        "SWEEP",
+                        "1.local",
+                        "l1",
+                        NOON,
+                        NOON,
+                        "REFUSED",
+                        List.of("pinned by a rehearsal"),
+                        0,
+                        0)),
                 1,
                 1,
                 null,
@@ -967,27 +845,17 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     public GcPlanView gcPlan() {
         return answer(
                 "gc plan",
-                new GcPlanView(
+                new GcPlanView(List.of(new GcPlanView.Store(
+                        "dr",
+                        "127.10.11.44:6543",
+                        "",
+                        9,
+                        4800,
                         List.of(
-                                new GcPlanView.Store(
-                                        "dr",
-                                        "127.10.11.44:6543",
-                                        "",
-                                        9,
-                                        4800,
-                                        List.of(
-                                                new GcPlanView.Group(
-                                                        "STAYS", "kept for P30D", 2, 89),
-                                                new GcPlanView.Group(
-                                                        "WAITS", "no mark has found it", 7, 4711)),
-                                        List.of(
-                                                new GcPlanView.Piece(
-                                                        PIECE,
-                                                        true,
-                                                        "kept for P30D, until then",
-                                                        89,
-                                                        89)),
-                                        new GcPlanView.Cost(21, 4800, 120, 4711)))));
+                                new GcPlanView.Group("STAYS", "kept for P30D", 2, 89),
+                                new GcPlanView.Group("WAITS", "no mark has found it", 7, 4711)),
+                        List.of(new GcPlanView.Piece(PIECE, true, "kept for P30D, until then", 89, 89)),
+                        new GcPlanView.Cost(21, 4800, 120, 4711)))));
     }
 
     @Override
@@ -997,9 +865,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
 
     @Override
     public Saved<GcView> abandonSite(Requests.Abandon request) {
-        return save(
-                "abandon " + request.site() + " " + request.operator() + " " + request.reason(),
-                gcView());
+        return save("abandon " + request.site() + " " + request.operator() + " " + request.reason(), gcView());
     }
 
     @Override
@@ -1007,9 +873,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
         if (identifier.startsWith("?")) {
             throw new FormatException("identifier", identifier, 0, "host:port");
         }
-        return answer(
-                "resolve " + identifier,
-                new IdentifierView(identifier, null, "no mapping", List.of()));
+        return answer("resolve " + identifier, new IdentifierView(identifier, null, "no mapping", List.of()));
     }
 
     /** What {@link #rehearse} answers. */
@@ -1029,13 +893,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                 List.of(new StepView("snapshot", 310, "log entry 420")),
                 List.of(
                         new RehearsalView.Client(
-                                "crit",
-                                true,
-                                "GOES_ON",
-                                "127.50.4.22:3456",
-                                true,
-                                List.of(LOCATION),
-                                ""),
+                                "crit", true, "GOES_ON", "127.50.4.22:3456", true, List.of(LOCATION), ""),
                         new RehearsalView.Client(
                                 "noncrit",
                                 false,
@@ -1044,19 +902,8 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                                 false,
                                 List.of(),
                                 "SUSPENDED_IN_DR: no DR address")),
-                List.of(
-                        new RehearsalView.Sample(
-                                new UUID(6, 6),
-                                "crit",
-                                "/home",
-                                "FRAMES",
-                                null,
-                                0,
-                                4096,
-                                17,
-                                40,
-                                List.of(),
-                                List.of())),
+                List.of(new RehearsalView.Sample(
+                        new UUID(6, 6), "crit", "/home", "FRAMES", null, 0, 4096, 17, 40, List.of(), List.of())),
                 List.of(),
                 List.of("no agent that holds its key answers"),
                 true,

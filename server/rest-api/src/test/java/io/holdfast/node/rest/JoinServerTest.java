@@ -41,7 +41,9 @@ class JoinServerTest {
     private static final TestPki PKI = new TestPki(FakeNodeApi.CLUSTER);
     private static final UUID ID = new UUID(1, 2);
 
-    @TempDir Path temp;
+    @TempDir
+    Path temp;
+
     private final SecureRandom random = new SecureRandom();
     private final List<JoinRequest> knocks = new CopyOnWriteArrayList<>();
     private JoinServer door;
@@ -49,40 +51,34 @@ class JoinServerTest {
 
     private void open(TlsMaterial as) throws IOException {
         Path archive = Files.writeString(temp.resolve("archive"), "program");
-        door =
-                JoinServer.open(
-                        new InetSocketAddress("127.0.0.1", 0),
-                        as,
-                        new JoinHandler() {
-                            @Override
-                            public Optional<String> installScript(UUID invitation) {
-                                return Optional.of("true").filter(_ -> invitation.equals(ID));
-                            }
+        door = JoinServer.open(
+                new InetSocketAddress("127.0.0.1", 0),
+                as,
+                new JoinHandler() {
+                    @Override
+                    public Optional<String> installScript(UUID invitation) {
+                        return Optional.of("true").filter(_ -> invitation.equals(ID));
+                    }
 
-                            @Override
-                            public Json claim(JoinRequest knock, String from) {
-                                return completeJoin(knock);
-                            }
+                    @Override
+                    public Json claim(JoinRequest knock, String from) {
+                        return completeJoin(knock);
+                    }
 
-                            @Override
-                            public Json completeJoin(JoinRequest knock) {
-                                knocks.add(knock);
-                                if (!knock.invitation().equals(ID)) {
-                                    throw new ApiException(ApiException.Kind.REFUSED, "no", "");
-                                }
-                                return Json.object()
-                                        .put("parcel", token.seal(Json.of("keys"), random))
-                                        .build();
-                            }
-                        },
-                        () -> Optional.of(archive));
-        token =
-                JoinToken.create(
-                        "agent",
-                        ID,
-                        PKI.issuing().root(),
-                        List.of(Endpoint.of("127.0.0.1", door.port())),
-                        random);
+                    @Override
+                    public Json completeJoin(JoinRequest knock) {
+                        knocks.add(knock);
+                        if (!knock.invitation().equals(ID)) {
+                            throw new ApiException(ApiException.Kind.REFUSED, "no", "");
+                        }
+                        return Json.object()
+                                .put("parcel", token.seal(Json.of("keys"), random))
+                                .build();
+                    }
+                },
+                () -> Optional.of(archive));
+        token = JoinToken.create(
+                "agent", ID, PKI.issuing().root(), List.of(Endpoint.of("127.0.0.1", door.port())), random);
     }
 
     @AfterEach
@@ -109,15 +105,8 @@ class JoinServerTest {
     }
 
     private String request(String call, UUID id, int padding) {
-        String body =
-                " ".repeat(padding)
-                        + new JoinRequest(
-                                        id,
-                                        token.proof(),
-                                        "",
-                                        PKI.issuing().root().getPublicKey(),
-                                        List.of())
-                                .toJson();
+        String body = " ".repeat(padding)
+                + new JoinRequest(id, token.proof(), "", PKI.issuing().root().getPublicKey(), List.of()).toJson();
         return call.replace("{id}", id.toString())
                 + " HTTP/1.1\r\nConnection: close\r\nContent-Length: "
                 + body.length()
@@ -129,28 +118,19 @@ class JoinServerTest {
     void anInvitationCountsAndNoCertificate() throws IOException {
         open(PKI.of("node", "l1"));
         RoleTable table = new RoleTable();
-        List<SSLContext> callers =
-                RoleTable.COLUMNS.stream()
-                        .map(c ->
-                                RoleTable.certificate(PKI, c)
-                                        .map(tls -> tls.sslContext(PeerIdentity.PRODUCTION_ROLES))
-                                        .orElseGet(this::nobody))
-                        .toList();
-        for (String call :
-                List.of(
-                        "GET /join/{id}",
-                        "GET /join/{id}/agent",
-                        "POST /join/claim",
-                        "POST /join/done")) {
+        List<SSLContext> callers = RoleTable.COLUMNS.stream()
+                .map(c -> RoleTable.certificate(PKI, c)
+                        .map(tls -> tls.sslContext(PeerIdentity.PRODUCTION_ROLES))
+                        .orElseGet(this::nobody))
+                .toList();
+        for (String call : List.of("GET /join/{id}", "GET /join/{id}/agent", "POST /join/claim", "POST /join/done")) {
             table.found(
                     call,
                     callers.stream()
-                            .map(as ->
-                                    answer(as, request(call, new UUID(6, 6), 0)).contains("200 OK")
-                                            ? RoleTable.YES
-                                            : answer(as, request(call, ID, 0)).contains("200 OK")
-                                                    ? "invited"
-                                                    : RoleTable.NO)
+                            .map(as -> answer(as, request(call, new UUID(6, 6), 0))
+                                            .contains("200 OK")
+                                    ? RoleTable.YES
+                                    : answer(as, request(call, ID, 0)).contains("200 OK") ? "invited" : RoleTable.NO)
                             .toList());
         }
         table.assertPublished(call -> call.contains(" /join/"));
@@ -160,11 +140,10 @@ class JoinServerTest {
     @Test
     void aNewcomerComesAgainAsTheSame() throws IOException {
         open(PKI.of("node", "l1"));
-        assertThat(
-                        new JoinClient(JoinToken.parse(token.print()), temp, _ -> {})
-                                .claim()
-                                .payload()
-                                .string())
+        assertThat(new JoinClient(JoinToken.parse(token.print()), temp, _ -> {})
+                        .claim()
+                        .payload()
+                        .string())
                 .isEqualTo("keys");
         assertThat(new JoinClient(token, temp, _ -> {}).confirm()).isEmpty();
         assertThat(knocks).hasSize(2).containsOnly(knocks.getFirst());
@@ -174,10 +153,8 @@ class JoinServerTest {
     @Test
     void onlyANodeOfTheClusterIsShownTheProof() throws Exception {
         TlsMaterial foreign = new TestPki(FakeNodeApi.CLUSTER).of("node", "l1");
-        TlsMaterial borrowedRoot =
-                TlsMaterial.of(
-                        new MemberCredentials(PKI.issuing().root(), foreign.chain(), foreign.key()),
-                        InstantSource.system());
+        TlsMaterial borrowedRoot = TlsMaterial.of(
+                new MemberCredentials(PKI.issuing().root(), foreign.chain(), foreign.key()), InstantSource.system());
         for (TlsMaterial impostor : List.of(foreign, borrowedRoot, PKI.of("agent", "stolen"))) {
             open(impostor);
             assertThatThrownBy(() -> new JoinClient(token, temp, _ -> {}).claim())
@@ -191,11 +168,10 @@ class JoinServerTest {
     void aConnectionCarriesOneSmallRequest() throws IOException {
         open(PKI.of("node", "l1"));
         String good = request("POST /join/claim", ID, 0);
-        for (String bad :
-                List.of(
-                        request("POST /join/claim", ID, JoinRequest.MAX_BYTES),
-                        "\r\n".repeat(JoinServer.MAX_WIRE_BYTES) + good,
-                        good.replace("Connection: close", "X: " + "x".repeat(3000)))) {
+        for (String bad : List.of(
+                request("POST /join/claim", ID, JoinRequest.MAX_BYTES),
+                "\r\n".repeat(JoinServer.MAX_WIRE_BYTES) + good,
+                good.replace("Connection: close", "X: " + "x".repeat(3000)))) {
             assertThat(answer(nobody(), bad)).doesNotContain("200 OK");
         }
         assertThat(knocks).isEmpty();

@@ -29,50 +29,35 @@ class RestBoundsTest {
 
     @Test
     void aViewerHasSoManyBytesAndSoManyCallsAtOnce() throws Exception {
-        try (RestServer server =
-                        RestServer.start(
-                                "127.0.0.1",
-                                0,
-                                pki.of("node", "l1"),
-                                Apis.answering(this::answer),
-                                (_, _, _) -> {},
-                                (_, _) -> {},
-                                InstantSource.system(),
-                                PortalSessionResolver.NONE);
+        try (RestServer server = RestServer.start(
+                        "127.0.0.1",
+                        0,
+                        pki.of("node", "l1"),
+                        Apis.answering(this::answer),
+                        (_, _, _) -> {},
+                        (_, _) -> {},
+                        InstantSource.system(),
+                        PortalSessionResolver.NONE);
                 HttpClient vera = TlsIdentity.newHttpClient(pki.operator("vera", "viewer"));
                 HttpClient ada = TlsIdentity.newHttpClient(pki.operator("ada", "administrator"))) {
             String api = "https://127.0.0.1:" + server.port() + "/api/v1/";
-            HttpRequest large =
-                    HttpRequest.newBuilder(URI.create(api + "backups"))
-                            .header("Content-Type", "application/json")
-                            .POST(
-                                    HttpRequest.BodyPublishers.ofString(
-                                            "{}"
-                                                    + " "
-                                                            .repeat(
-                                                                    RequestBodyLimiter
-                                                                                            .MAX_BODY_BYTES
-                                                                                    / 2
-                                                                            - 2)))
-                            .build();
-            for (int i = 0;
-                    i
-                            < 2
-                                    * RequestBodyLimiter.MAX_BYTES_PER_MINUTE
-                                    / RequestBodyLimiter.MAX_BODY_BYTES;
-                    i++) {
+            HttpRequest large = HttpRequest.newBuilder(URI.create(api + "backups"))
+                    .header("Content-Type", "application/json")
+                    .POST(HttpRequest.BodyPublishers.ofString(
+                            "{}" + " ".repeat(RequestBodyLimiter.MAX_BODY_BYTES / 2 - 2)))
+                    .build();
+            for (int i = 0; i < 2 * RequestBodyLimiter.MAX_BYTES_PER_MINUTE / RequestBodyLimiter.MAX_BODY_BYTES; i++) {
                 assertThat(send(vera, large).join().statusCode()).isEqualTo(400);
                 assertThat(send(ada, large).join().statusCode()).isEqualTo(400);
             }
-            assertThat(send(vera, large).join().body())
-                    .contains("unavailable", "8 MiB in a minute");
+            assertThat(send(vera, large).join().body()).contains("unavailable", "8 MiB in a minute");
             assertThat(send(ada, large).join().statusCode()).isEqualTo(400);
 
-            HttpRequest status = HttpRequest.newBuilder(URI.create(api + "status")).build();
-            List<CompletableFuture<HttpResponse<String>>> asked =
-                    Stream.generate(() -> send(vera, status))
-                            .limit(2 * LargeResponseLimiter.MAX_REQUESTS_PER_USER)
-                            .toList();
+            HttpRequest status =
+                    HttpRequest.newBuilder(URI.create(api + "status")).build();
+            List<CompletableFuture<HttpResponse<String>>> asked = Stream.generate(() -> send(vera, status))
+                    .limit(2 * LargeResponseLimiter.MAX_REQUESTS_PER_USER)
+                    .toList();
             try {
                 begun.acquire(LargeResponseLimiter.MAX_REQUESTS_PER_USER);
                 assertThat(begun.tryAcquire(500, TimeUnit.MILLISECONDS)).isFalse();
@@ -91,8 +76,7 @@ class RestBoundsTest {
         return call.on(node);
     }
 
-    private static CompletableFuture<HttpResponse<String>> send(
-            HttpClient who, HttpRequest request) {
+    private static CompletableFuture<HttpResponse<String>> send(HttpClient who, HttpRequest request) {
         return who.sendAsync(request, HttpResponse.BodyHandlers.ofString());
     }
 }

@@ -38,16 +38,16 @@ class RestConnectionLimitsTest {
     private final TestPki pki = new TestPki(FakeNodeApi.CLUSTER);
     private final TlsMaterial node = pki.of(PeerIdentity.NODE_ROLE, "l1");
     private final List<String> alarms = new CopyOnWriteArrayList<>();
-    @AutoClose private final TestListener listener = new TestListener();
+
+    @AutoClose
+    private final TestListener listener = new TestListener();
 
     /** Whether a request on a new connection, which stays open, is answered. */
     private static boolean isAnswered(Socket connection) throws IOException {
         try {
             connection
                     .getOutputStream()
-                    .write(
-                            "GET /health HTTP/1.1\r\nHost: x\r\n\r\n"
-                                    .getBytes(StandardCharsets.US_ASCII));
+                    .write("GET /health HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             return connection.getInputStream().read() >= 0;
         } catch (IOException e) {
             return false;
@@ -87,12 +87,9 @@ class RestConnectionLimitsTest {
         keys.init(copied, password);
         SSLContext posing = SSLContext.getInstance("TLSv1.3");
         posing.init(
-                keys.getKeyManagers(),
-                new TrustManager[] {evil.trustManager(Set.of(PeerIdentity.NODE_ROLE))},
-                null);
+                keys.getKeyManagers(), new TrustManager[] {evil.trustManager(Set.of(PeerIdentity.NODE_ROLE))}, null);
         try (RestServer server = serve();
-                Socket asVictim =
-                        posing.getSocketFactory().createSocket("127.0.0.1", server.port());
+                Socket asVictim = posing.getSocketFactory().createSocket("127.0.0.1", server.port());
                 Socket asHimself = connect(evil, server.port())) {
             assertThat(isAnswered(asVictim)).isFalse();
             assertThat(isAnswered(asHimself)).isFalse();
@@ -102,8 +99,10 @@ class RestConnectionLimitsTest {
 
     @Test
     void whatAnAgentSendsWithTheEndOfItsHandshakeIsNotRead() {
-        assertThat(isReadWithTheHandshake(pki.of(PeerIdentity.OPERATOR_ROLE, "ada"))).isTrue();
-        assertThat(isReadWithTheHandshake(pki.of(PeerIdentity.AGENT_ROLE, "evil"))).isFalse();
+        assertThat(isReadWithTheHandshake(pki.of(PeerIdentity.OPERATOR_ROLE, "ada")))
+                .isTrue();
+        assertThat(isReadWithTheHandshake(pki.of(PeerIdentity.AGENT_ROLE, "evil")))
+                .isFalse();
     }
 
     private boolean isReadWithTheHandshake(TlsMaterial peer) {
@@ -111,9 +110,7 @@ class RestConnectionLimitsTest {
         engine.setUseClientMode(true);
         EmbeddedChannel client = new EmbeddedChannel(new SslHandler(engine));
         EmbeddedChannel server = stranger(new RestConnectionLimits((_, _, _) -> {}));
-        var _ =
-                client.writeAndFlush(
-                        Unpooled.copiedBuffer("GET / HTTP/1.1\r\n\r\n", StandardCharsets.US_ASCII));
+        var _ = client.writeAndFlush(Unpooled.copiedBuffer("GET / HTTP/1.1\r\n\r\n", StandardCharsets.US_ASCII));
         passAtOnce(client, server);
         passAtOnce(server, client);
         passAtOnce(client, server);
@@ -136,20 +133,17 @@ class RestConnectionLimitsTest {
                 assertThat(isAnswered(open.getLast())).isTrue();
             }
             try (Socket tooMany = connect(ada, server.port());
-                    Socket other =
-                            connect(pki.of(PeerIdentity.OPERATOR_ROLE, "bob"), server.port())) {
+                    Socket other = connect(pki.of(PeerIdentity.OPERATOR_ROLE, "bob"), server.port())) {
                 assertThat(isAnswered(tooMany)).isFalse();
                 assertThat(alarms).containsExactly("request " + ada.identity().uri());
                 assertThat(isAnswered(other)).isTrue();
             }
             open.removeFirst().close();
-            Waits.await()
-                    .alias("the server sees that one is gone")
-                    .until(() -> {
-                        try (Socket next = connect(ada, server.port())) {
-                            return isAnswered(next);
-                        }
-                    });
+            Waits.await().alias("the server sees that one is gone").until(() -> {
+                try (Socket next = connect(ada, server.port())) {
+                    return isAnswered(next);
+                }
+            });
         } finally {
             for (Socket socket : open) {
                 socket.close();
@@ -180,9 +174,7 @@ class RestConnectionLimitsTest {
         engine.setUseClientMode(false);
         engine.setNeedClientAuth(true);
         EmbeddedChannel channel = listener.accept(address, new SslHandler(engine));
-        channel.pipeline()
-                .addLast(
-                        ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC, new HttpServerCodec());
+        channel.pipeline().addLast(ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC, new HttpServerCodec());
         connections.specializeForChannel(channel, ChannelRole.CONNECTION).onInitialPipelineBuilt();
         return channel;
     }
@@ -196,11 +188,10 @@ class RestConnectionLimitsTest {
             begun.add(stranger(connections));
             // A record of a handshake, but for its last byte.
             begun.getLast()
-                    .writeInbound(
-                            Unpooled.buffer()
-                                    .writeMedium(0x160301)
-                                    .writeShort(16_000)
-                                    .writeZero(15_999));
+                    .writeInbound(Unpooled.buffer()
+                            .writeMedium(0x160301)
+                            .writeShort(16_000)
+                            .writeZero(15_999));
         }
         assertThat(begun.subList(70, 100)).noneMatch(EmbeddedChannel::isOpen);
         assertThat(begun.subList(0, 60)).allMatch(EmbeddedChannel::isOpen);

@@ -31,8 +31,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class RestRolesTest {
     private static final String ID = new UUID(0x7000, 1L << 63).toString();
-    private static final String RESOURCE =
-            """
+    private static final String RESOURCE = """
             {"id":"%s","version":-1,"domain":"","category":"","name":"2026 d1","type":"%s",\
             "info":{},"optional":{}}\
             """;
@@ -41,11 +40,7 @@ class RestRolesTest {
 
     /** What is sent where one body is as good as another, and where it is not. */
     private static final Map<String, String> BODIES =
-            Map.of(
-                    PUT,
-                    RESOURCE.formatted(ID, "policy"),
-                    PUT + " own report",
-                    RESOURCE.formatted(ID, "rehearsal"));
+            Map.of(PUT, RESOURCE.formatted(ID, "policy"), PUT + " own report", RESOURCE.formatted(ID, "rehearsal"));
 
     private final TestPki pki = new TestPki(FakeNodeApi.CLUSTER);
     private final SecureRandom random = new SecureRandom();
@@ -57,16 +52,15 @@ class RestRolesTest {
         for (String column : RoleTable.COLUMNS) {
             clients.put(column, client(RoleTable.certificate(pki, column)));
         }
-        try (RestServer server =
-                RestServer.start(
-                        "127.0.0.1",
-                        0,
-                        pki.of("node", "l1"),
-                        new FakeNodeApi("l1", "ACTIVE", true),
-                        (_, _, _) -> {},
-                        (_, _) -> {},
-                        InstantSource.system(),
-                        portals())) {
+        try (RestServer server = RestServer.start(
+                "127.0.0.1",
+                0,
+                pki.of("node", "l1"),
+                new FakeNodeApi("l1", "ACTIVE", true),
+                (_, _, _) -> {},
+                (_, _) -> {},
+                InstantSource.system(),
+                portals())) {
             List<String> rows = new ArrayList<>(server.routes());
             BODIES.keySet().stream().filter(row -> !rows.contains(row)).forEach(rows::add);
             for (String row : rows) {
@@ -114,11 +108,10 @@ class RestRolesTest {
         String[] words = row.split(" ");
         String path = words[1].replaceAll("\\{[?&][^}]*}", "").replaceAll("\\{[^}]*}", ID);
         String body = words[0].equals("GET") ? "" : BODIES.getOrDefault(row, "{}");
-        HttpRequest.Builder request =
-                HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path))
-                        .header("Content-Type", "application/json")
-                        .header(PortalApi.SESSION, session)
-                        .method(words[0], HttpRequest.BodyPublishers.ofString(body));
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path))
+                .header("Content-Type", "application/json")
+                .header(PortalApi.SESSION, session)
+                .method(words[0], HttpRequest.BodyPublishers.ofString(body));
         if (signed) {
             InstantSource clock = InstantSource.system();
             SignedRequest.sign(
@@ -132,7 +125,8 @@ class RestRolesTest {
                     .forEach(request::header);
         }
         try {
-            return client.send(request.build(), HttpResponse.BodyHandlers.ofString()).statusCode()
+            return client.send(request.build(), HttpResponse.BodyHandlers.ofString())
+                            .statusCode()
                     != 403;
         } catch (IOException e) {
             return false; // the handshake was refused
@@ -147,8 +141,7 @@ class RestRolesTest {
         context.init(
                 null,
                 new TrustManager[] {
-                    pki.of(PeerIdentity.AGENT_ROLE, "x")
-                            .trustManager(java.util.Set.of(PeerIdentity.NODE_ROLE))
+                    pki.of(PeerIdentity.AGENT_ROLE, "x").trustManager(java.util.Set.of(PeerIdentity.NODE_ROLE))
                 },
                 random);
         return HttpClient.newBuilder()

@@ -61,16 +61,15 @@ class RestTest {
 
     @BeforeAll
     static void start() throws IOException {
-        server =
-                RestServer.start(
-                        "127.0.0.1",
-                        0,
-                        PKI.of("node", "l1"),
-                        NODE,
-                        (subject, kind, message) -> ALARMS.add(kind + " " + subject),
-                        (_, _) -> {},
-                        InstantSource.system(),
-                        PortalSessionResolver.NONE);
+        server = RestServer.start(
+                "127.0.0.1",
+                0,
+                PKI.of("node", "l1"),
+                NODE,
+                (subject, kind, message) -> ALARMS.add(kind + " " + subject),
+                (_, _) -> {},
+                InstantSource.system(),
+                PortalSessionResolver.NONE);
         operator = client(PKI.of("operator", "ada"));
     }
 
@@ -90,14 +89,11 @@ class RestTest {
 
     private static NodeApi client(TlsMaterial tls) {
         return RestClient.of(
-                        TlsIdentity.newHttpClient(tls),
-                        new TlsIdentity(tls),
-                        Endpoint.of("127.0.0.1", server.port()))
+                        TlsIdentity.newHttpClient(tls), new TlsIdentity(tls), Endpoint.of("127.0.0.1", server.port()))
                 .api();
     }
 
-    private static HttpResponse<String> raw(String method, String path, String body)
-            throws Exception {
+    private static HttpResponse<String> raw(String method, String path, String body) throws Exception {
         try (HttpClient http = TlsIdentity.newHttpClient(PKI.of("operator", "ada"))) {
             return http.send(
                     HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + server.port() + path))
@@ -112,28 +108,24 @@ class RestTest {
     void aTlsErrorAfterTheRequestLeavesAWriteUnknown() throws Exception {
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 ExecutorService threads = Executors.newSingleThreadExecutor()) {
-            Future<Integer> received =
-                    threads.submit(() -> {
-                        try (Socket plain = listener.accept()) {
-                            Socket tls =
-                                    PKI.of("node", "l1")
-                                            .sslContext(Set.of("operator"))
-                                            .getSocketFactory()
-                                            .createSocket(plain, null, true);
-                            int first = tls.getInputStream().read();
-                            plain.getOutputStream()
-                                    .write(Arrays.copyOf(new byte[] {23, 3, 3, 0, 32}, 37));
-                            plain.getInputStream().transferTo(OutputStream.nullOutputStream());
-                            return first;
-                        }
-                    });
+            Future<Integer> received = threads.submit(() -> {
+                try (Socket plain = listener.accept()) {
+                    Socket tls = PKI.of("node", "l1")
+                            .sslContext(Set.of("operator"))
+                            .getSocketFactory()
+                            .createSocket(plain, null, true);
+                    int first = tls.getInputStream().read();
+                    plain.getOutputStream().write(Arrays.copyOf(new byte[] {23, 3, 3, 0, 32}, 37));
+                    plain.getInputStream().transferTo(OutputStream.nullOutputStream());
+                    return first;
+                }
+            });
             TlsMaterial ada = PKI.of("operator", "ada");
-            NodeApi api =
-                    RestClient.of(
-                                    TlsIdentity.newHttpClient(ada),
-                                    new TlsIdentity(ada),
-                                    Endpoint.of("127.0.0.1", listener.getLocalPort()))
-                            .api();
+            NodeApi api = RestClient.of(
+                            TlsIdentity.newHttpClient(ada),
+                            new TlsIdentity(ada),
+                            Endpoint.of("127.0.0.1", listener.getLocalPort()))
+                    .api();
 
             assertThatThrownBy(() -> api.cancelJob(FakeNodeApi.JOB))
                     .hasMessageContaining("may or may not have been done");
@@ -152,10 +144,8 @@ class RestTest {
         assertThat(operator.pieces(new Requests.PieceFilter(null, 100)))
                 .isEqualTo(NODE.pieces(new Requests.PieceFilter(null, 100)));
         assertThat(operator.piece(FakeNodeApi.PIECE)).isEqualTo(NODE.piece(FakeNodeApi.PIECE));
-        assertThat(operator.sealedPiece(FakeNodeApi.PIECE))
-                .isEqualTo(NODE.sealedPiece(FakeNodeApi.PIECE));
-        Requests.Listing listing =
-                new Requests.Listing(FakeNodeApi.PIECE, "docs/ä b&", true, "x", "g-_");
+        assertThat(operator.sealedPiece(FakeNodeApi.PIECE)).isEqualTo(NODE.sealedPiece(FakeNodeApi.PIECE));
+        Requests.Listing listing = new Requests.Listing(FakeNodeApi.PIECE, "docs/ä b&", true, "x", "g-_");
         assertThat(operator.ls(listing)).isEqualTo(NODE.ls(listing));
         assertThat(operator.failoverPreflight()).isEqualTo(NODE.failoverPreflight());
         assertThat(operator.lossLedger()).isEqualTo(NODE.lossLedger());
@@ -163,20 +153,18 @@ class RestTest {
         assertThat(operator.resolve("h:1?READ?/a b").logical()).isEqualTo("h:1?READ?/a b");
         assertThat(operator.startBackup(new Requests.Backup("crit", null, "full", FakeNodeApi.JOB)))
                 .isEqualTo(NODE.jobIn(JobView.State.OPEN));
-        assertThat(
-                        operator.startRestore(
-                                        new Requests.Restore(
-                                                FakeNodeApi.PIECE,
-                                                "crit",
-                                                "/t",
-                                                null,
-                                                List.of("a"),
-                                                "always",
-                                                false,
-                                                false,
-                                                null,
-                                                null))
-                                .id())
+        assertThat(operator.startRestore(new Requests.Restore(
+                                FakeNodeApi.PIECE,
+                                "crit",
+                                "/t",
+                                null,
+                                List.of("a"),
+                                "always",
+                                false,
+                                false,
+                                null,
+                                null))
+                        .id())
                 .isEqualTo(FakeNodeApi.JOB);
         assertThat(NODE.asked)
                 .contains(
@@ -191,7 +179,8 @@ class RestTest {
 
     @Test
     void theOperatorOfAFailoverComesFromTheCertificate() {
-        assertThat(operator.failover(new Requests.Failover(true, "somebody", "fire", null)).epoch())
+        assertThat(operator.failover(new Requests.Failover(true, "somebody", "fire", null))
+                        .epoch())
                 .isEqualTo("2.dr");
         operator.switchover(new Requests.Switchover("local", "somebody", "", null, null, null));
         operator.switchover(new Requests.Switchover("dr", "somebody", "", null, 0, 600));
@@ -211,20 +200,18 @@ class RestTest {
         NODE.steps = () -> steps;
         AtomicReference<MoveView> seen = new AtomicReference<>();
         AtomicReference<ApiException> agent = new AtomicReference<>();
-        NODE.meanwhile =
-                () -> {
-                    seen.set(operator.move(operation));
-                    agent.set(
-                            catchThrowableOfType(
-                                    ApiException.class,
-                                    () -> client(PKI.of("agent", "x")).move(operation)));
-                };
+        NODE.meanwhile = () -> {
+            seen.set(operator.move(operation));
+            agent.set(catchThrowableOfType(
+                    ApiException.class, () -> client(PKI.of("agent", "x")).move(operation)));
+        };
         operator.failover(new Requests.Failover(false, "", "", operation));
         assertThat(seen.get()).isEqualTo(new MoveView(operation, steps, "reads the logs", 1400));
         assertThat(agent.get().kind()).isEqualTo(ApiException.Kind.UNAVAILABLE);
         assertThat(NODE.looked).containsExactly("operator ada");
         assertThat(NODE.asked).containsExactly("failover false ada  as operator ada");
-        assertThat(raw("GET", "/api/v1/moves/" + new UUID(5, 6), "").statusCode()).isEqualTo(404);
+        assertThat(raw("GET", "/api/v1/moves/" + new UUID(5, 6), "").statusCode())
+                .isEqualTo(404);
         assertThat(raw("GET", "/api/v1/moves/17", "").statusCode()).isEqualTo(400);
     }
 
@@ -232,16 +219,7 @@ class RestTest {
     void resourcesAreWrittenListedAndDeleted() {
         UUID id = new UUID(7, 7);
         ResourceView row =
-                new ResourceView(
-                        id,
-                        -1,
-                        "",
-                        "",
-                        "127.0.0.1",
-                        "replication",
-                        Map.of("a", "b"),
-                        null,
-                        Map.of());
+                new ResourceView(id, -1, "", "", "127.0.0.1", "replication", Map.of("a", "b"), null, Map.of());
         assertThat(operator.putResource(row).result().version()).isEqualTo(5);
         assertThat(operator.resources("replication")).hasSize(1);
         assertThat(operator.resources(null)).hasSize(1);
@@ -262,10 +240,7 @@ class RestTest {
             assertThat(saved.index()).isEqualTo(412);
             assertThat(saved.result().reason()).isEqualTo("case 4711");
             HttpResponse<String> answer =
-                    raw(
-                            "POST",
-                            "/api/v1/ack-policy",
-                            "{\"policy\":\"protection\",\"operator\":\"eve\"}");
+                    raw("POST", "/api/v1/ack-policy", "{\"policy\":\"protection\",\"operator\":\"eve\"}");
             assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
             JsonNode json = new ObjectMapper().readTree(answer.body());
             assertThat(json.get("level").asText()).isEqualTo("UNPROTECTED");
@@ -286,9 +261,7 @@ class RestTest {
         assertThat(answer.headers().firstValue("Content-Type").orElse(""))
                 .startsWith("text/plain")
                 .contains("version=0.0.4");
-        assertThat(answer.body())
-                .isEqualTo(
-                        """
+        assertThat(answer.body()).isEqualTo("""
                         # HELP holdfast_site 1; its labels say what this node is.
                         # TYPE holdfast_site gauge
                         holdfast_site{node="a\\"b\\n",role="ACTIVE"} 1.0
@@ -302,8 +275,7 @@ class RestTest {
 
     @Test
     void metricsAreForOperatorsAndNodesOnly() {
-        ApiException agent =
-                catchThrowableOfType(ApiException.class, client(PKI.of("agent", "x"))::metrics);
+        ApiException agent = catchThrowableOfType(ApiException.class, client(PKI.of("agent", "x"))::metrics);
         assertThat(agent.kind()).isEqualTo(ApiException.Kind.UNAVAILABLE);
         assertThat(NODE.asked).isEmpty();
         assertThat(ALARMS).contains("request " + PKI.of("agent", "x").identity().uri());
@@ -323,12 +295,12 @@ class RestTest {
     @Test
     void overwriteMayBeABoolean() throws Exception {
         for (String value : new String[] {"false", "true", "\"older\"", "null"}) {
-            String body =
-                    """
+            String body = """
                     {"piece":"%s","targetClient":"crit","targetPath":"/t","overwrite":%s}\
-                    """
-                            .formatted(FakeNodeApi.PIECE, value);
-            assertThat(raw("POST", "/api/v1/restores", body).statusCode()).as(value).isEqualTo(202);
+                    """.formatted(FakeNodeApi.PIECE, value);
+            assertThat(raw("POST", "/api/v1/restores", body).statusCode())
+                    .as(value)
+                    .isEqualTo(202);
             assertThat(NODE.asked.getLast()).contains("[] " + value.replace("\"", "") + " as");
         }
     }
@@ -341,17 +313,15 @@ class RestTest {
         answer = raw("POST", "/api/v1/backups", "{\"level\":\"full\"}");
         assertThat(answer.statusCode()).isEqualTo(400);
         assertThat(answer.body()).contains("The field 'client' is missing");
-        answer =
-                raw(
-                        "POST",
-                        "/api/v1/restores",
-                        "{\"piece\":\""
-                                + FakeNodeApi.PIECE
-                                + "\",\"targetClient\":\"c\",\"targetPath\":\"/t\"}");
+        answer = raw(
+                "POST",
+                "/api/v1/restores",
+                "{\"piece\":\"" + FakeNodeApi.PIECE + "\",\"targetClient\":\"c\",\"targetPath\":\"/t\"}");
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
         assertThat(raw("GET", "/api/v1/jobs/17", "").statusCode()).isEqualTo(400);
         assertThat(raw("GET", "/api/v1/jobs?state=NEVER", "").statusCode()).isEqualTo(400);
-        assertThat(raw("GET", "/api/v1/jobs/" + new UUID(0, 0), "").statusCode()).isEqualTo(404);
+        assertThat(raw("GET", "/api/v1/jobs/" + new UUID(0, 0), "").statusCode())
+                .isEqualTo(404);
         answer = raw("GET", "/api/v1/nothing", "");
         assertThat(answer.statusCode()).isEqualTo(404);
         assertThat(answer.body()).contains("\"kind\":\"NOT_FOUND\"").contains("/api/v1/nothing");
@@ -378,20 +348,17 @@ class RestTest {
 
     @Test
     void onlyOperatorsAndNodesOfThisClusterAreLetIn() {
-        for (TlsMaterial stranger :
-                List.of(
-                        PKI.of("agent", "x"),
-                        PKI.of("storage", "x"),
-                        new TestPki(new UUID(8, 8)).of("operator", "eve"),
-                        new TestPki(FakeNodeApi.CLUSTER).of("operator", "eve"),
-                        PKI.expired("operator", "ada"))) {
+        for (TlsMaterial stranger : List.of(
+                PKI.of("agent", "x"),
+                PKI.of("storage", "x"),
+                new TestPki(new UUID(8, 8)).of("operator", "eve"),
+                new TestPki(FakeNodeApi.CLUSTER).of("operator", "eve"),
+                PKI.expired("operator", "ada"))) {
             ApiException e = catchThrowableOfType(ApiException.class, client(stranger)::status);
             assertThat(e.kind()).as(e.getMessage()).isEqualTo(ApiException.Kind.UNAVAILABLE);
         }
-        assertThat(
-                        catchThrowableOfType(
-                                        ApiException.class, client(PKI.of("portal", "x"))::status)
-                                .isForbidden())
+        assertThat(catchThrowableOfType(ApiException.class, client(PKI.of("portal", "x"))::status)
+                        .isForbidden())
                 .isTrue();
         assertThat(NODE.asked).isEmpty();
     }
@@ -403,16 +370,12 @@ class RestTest {
         try (ServerSocket socket = new ServerSocket(0)) {
             free = socket.getLocalPort();
         }
-        NodeApi nobody =
-                RestClient.of(
-                                TlsIdentity.newHttpClient(tls),
-                                new TlsIdentity(tls),
-                                Endpoint.of("127.0.0.1", free))
-                        .api();
+        NodeApi nobody = RestClient.of(
+                        TlsIdentity.newHttpClient(tls), new TlsIdentity(tls), Endpoint.of("127.0.0.1", free))
+                .api();
         Requests.Backup backup = new Requests.Backup("c", null, "full", null);
-        assertThat(
-                        catchThrowableOfType(ApiException.class, () -> nobody.startBackup(backup))
-                                .kind())
+        assertThat(catchThrowableOfType(ApiException.class, () -> nobody.startBackup(backup))
+                        .kind())
                 .isEqualTo(ApiException.Kind.UNAVAILABLE);
     }
 
@@ -422,28 +385,24 @@ class RestTest {
         TlsMaterial tls = PKI.of("operator", "ada");
         SSLContext context = PKI.of("node", "l1").sslContext(PeerIdentity.PRODUCTION_ROLES);
         try (ServerSocket socket =
-                context.getServerSocketFactory()
-                        .createServerSocket(0, 10, InetAddress.getByName("127.0.0.1"))) {
-            Thread.ofVirtual()
-                    .start(() -> {
-                        while (!socket.isClosed()) {
-                            try (Socket peer = socket.accept()) {
-                                peer.getInputStream().read(new byte[10]);
-                            } catch (IOException e) {
-                                // The test has ended, or the peer hung up first.
-                            }
-                        }
-                    });
-            NodeApi lost =
-                    RestClient.of(
-                                    TlsIdentity.newHttpClient(tls),
-                                    new TlsIdentity(tls),
-                                    Endpoint.of("127.0.0.1", socket.getLocalPort()))
-                            .api();
+                context.getServerSocketFactory().createServerSocket(0, 10, InetAddress.getByName("127.0.0.1"))) {
+            Thread.ofVirtual().start(() -> {
+                while (!socket.isClosed()) {
+                    try (Socket peer = socket.accept()) {
+                        peer.getInputStream().read(new byte[10]);
+                    } catch (IOException e) {
+                        // The test has ended, or the peer hung up first.
+                    }
+                }
+            });
+            NodeApi lost = RestClient.of(
+                            TlsIdentity.newHttpClient(tls),
+                            new TlsIdentity(tls),
+                            Endpoint.of("127.0.0.1", socket.getLocalPort()))
+                    .api();
             Requests.Backup backup = new Requests.Backup("c", null, "full", null);
-            assertThat(
-                            catchThrowableOfType(ApiException.class, () -> lost.startBackup(backup))
-                                    .kind())
+            assertThat(catchThrowableOfType(ApiException.class, () -> lost.startBackup(backup))
+                            .kind())
                     .isEqualTo(ApiException.Kind.UNKNOWN);
             assertThat(catchThrowableOfType(ApiException.class, lost::status).kind())
                     .isEqualTo(ApiException.Kind.UNAVAILABLE);
@@ -456,15 +415,13 @@ class RestTest {
         SSLContext context = PKI.of("node", "l1").sslContext(PeerIdentity.PRODUCTION_ROLES);
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread.ofVirtual().start(() -> answerWithDamagedRecord(socket, context));
-            NodeApi node =
-                    RestClient.of(
-                                    TlsIdentity.newHttpClient(tls),
-                                    new TlsIdentity(tls),
-                                    Endpoint.of("127.0.0.1", socket.getLocalPort()))
-                            .api();
+            NodeApi node = RestClient.of(
+                            TlsIdentity.newHttpClient(tls),
+                            new TlsIdentity(tls),
+                            Endpoint.of("127.0.0.1", socket.getLocalPort()))
+                    .api();
             Requests.Backup backup = new Requests.Backup("c", null, "full", null);
-            ApiException error =
-                    catchThrowableOfType(ApiException.class, () -> node.startBackup(backup));
+            ApiException error = catchThrowableOfType(ApiException.class, () -> node.startBackup(backup));
             assertThat(error.kind()).as(error.getMessage()).isEqualTo(ApiException.Kind.UNKNOWN);
         }
     }
@@ -483,16 +440,15 @@ class RestTest {
 
     @Test
     void aTakenPortIsNamed() {
-        assertThatThrownBy(() ->
-                        RestServer.start(
-                                "127.0.0.1",
-                                server.port(),
-                                PKI.of("node", "l1"),
-                                NODE,
-                                (_, _, _) -> {},
-                                (_, _) -> {},
-                                InstantSource.system(),
-                                PortalSessionResolver.NONE))
+        assertThatThrownBy(() -> RestServer.start(
+                        "127.0.0.1",
+                        server.port(),
+                        PKI.of("node", "l1"),
+                        NODE,
+                        (_, _, _) -> {},
+                        (_, _) -> {},
+                        InstantSource.system(),
+                        PortalSessionResolver.NONE))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("127.0.0.1:" + server.port())
                 .hasMessageContaining("listen.rest");
@@ -500,9 +456,9 @@ class RestTest {
 
     @Test
     void theDescriptionRequiresOnlyWhatARequestNeeds() throws Exception {
-        JsonNode document =
-                new ObjectMapper()
-                        .valueToTree(new Yaml().load(raw("GET", "/api/v1/openapi.yml", "").body()));
+        JsonNode document = new ObjectMapper()
+                .valueToTree(
+                        new Yaml().load(raw("GET", "/api/v1/openapi.yml", "").body()));
         JsonNode schemas = document.at("/components/schemas");
         assertThat(schemas.at("/Requests.Restore/required"))
                 .extracting(JsonNode::asText)
@@ -519,10 +475,7 @@ class RestTest {
 
     @Test
     void aRequestThatNoNodeWouldReadIsRefusedWithItsLimit() {
-        var request =
-                new Requests.Backup(
-                        "c".repeat(RestClient.MAX_BODY_BYTES), null, "full", FakeNodeApi.JOB);
-        assertThatThrownBy(() -> operator.startBackup(request))
-                .hasMessageContaining("at most 1 MiB");
+        var request = new Requests.Backup("c".repeat(RestClient.MAX_BODY_BYTES), null, "full", FakeNodeApi.JOB);
+        assertThatThrownBy(() -> operator.startBackup(request)).hasMessageContaining("at most 1 MiB");
     }
 }

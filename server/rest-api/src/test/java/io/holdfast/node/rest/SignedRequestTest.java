@@ -52,26 +52,24 @@ class SignedRequestTest {
     @BeforeAll
     static void start() throws IOException {
         pool = TestPki.patient(D1);
-        l1 =
-                RestServer.start(
-                        "127.0.0.1",
-                        0,
-                        PKI.of("node", "l1"),
-                        LEADER,
-                        (_, _, _) -> {},
-                        (_, _) -> {},
-                        InstantSource.system(),
-                        PortalSessionResolver.NONE);
-        d1 =
-                RestServer.start(
-                        "127.0.0.1",
-                        0,
-                        D1,
-                        client(pool, D1, l1),
-                        (_, _, _) -> {},
-                        (_, _) -> {},
-                        InstantSource.system(),
-                        PortalSessionResolver.NONE);
+        l1 = RestServer.start(
+                "127.0.0.1",
+                0,
+                PKI.of("node", "l1"),
+                LEADER,
+                (_, _, _) -> {},
+                (_, _) -> {},
+                InstantSource.system(),
+                PortalSessionResolver.NONE);
+        d1 = RestServer.start(
+                "127.0.0.1",
+                0,
+                D1,
+                client(pool, D1, l1),
+                (_, _, _) -> {},
+                (_, _) -> {},
+                InstantSource.system(),
+                PortalSessionResolver.NONE);
     }
 
     @AfterAll
@@ -93,18 +91,12 @@ class SignedRequestTest {
     }
 
     private static HttpResponse<String> send(
-            TlsMaterial as,
-            RestServer to,
-            String method,
-            String path,
-            String body,
-            Map<String, String> headers)
+            TlsMaterial as, RestServer to, String method, String path, String body, Map<String, String> headers)
             throws Exception {
         try (HttpClient http = TestPki.patient(as)) {
-            HttpRequest.Builder request =
-                    HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + to.port() + path))
-                            .header("Content-Type", "application/json")
-                            .method(method, HttpRequest.BodyPublishers.ofString(body));
+            HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + to.port() + path))
+                    .header("Content-Type", "application/json")
+                    .method(method, HttpRequest.BodyPublishers.ofString(body));
             headers.forEach(request::header);
             return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
         }
@@ -118,15 +110,9 @@ class SignedRequestTest {
         return InstantSource.system().instant();
     }
 
-    private static Map<String, String> signed(
-            TlsMaterial by, String path, String body, Instant time, UUID operation) {
+    private static Map<String, String> signed(TlsMaterial by, String path, String body, Instant time, UUID operation) {
         return SignedRequest.sign(
-                        new TlsIdentity(by),
-                        "POST",
-                        path,
-                        body.getBytes(StandardCharsets.UTF_8),
-                        time,
-                        operation)
+                        new TlsIdentity(by), "POST", path, body.getBytes(StandardCharsets.UTF_8), time, operation)
                 .headers();
     }
 
@@ -145,9 +131,7 @@ class SignedRequestTest {
             asked.collect();
             asked.gc();
         }
-        assertThat(LEADER.asked)
-                .hasSize(4)
-                .allSatisfy(what -> assertThat(what).endsWith(" by way of node d1"));
+        assertThat(LEADER.asked).hasSize(4).allSatisfy(what -> assertThat(what).endsWith(" by way of node d1"));
         assertThat(LEADER.asked.subList(0, 3))
                 .allSatisfy(what -> assertThat(what).contains(" as operator ada "));
     }
@@ -156,8 +140,7 @@ class SignedRequestTest {
     void withoutASignatureOnlyTheOneWhoLeadsDoesIt() throws Exception {
         HttpResponse<String> answer = send(ADA, d1, "POST", EXPIRIES, BODY, Map.of());
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(409);
-        assertThat(answer.body())
-                .contains("node d1 must forward it", "https://127.0.0.1:" + l1.port());
+        assertThat(answer.body()).contains("node d1 must forward it", "https://127.0.0.1:" + l1.port());
         assertThat(LEADER.asked).isEmpty();
         assertThat(send(ADA, l1, "POST", EXPIRIES, BODY, Map.of()).statusCode()).isEqualTo(200);
         assertThat(LEADER.asked).singleElement().asString().endsWith(" as operator ada");
@@ -166,17 +149,12 @@ class SignedRequestTest {
     @Test
     void aNodeAloneMayAskForLittle() throws Exception {
         assertRefused(
-                send(
-                        D1,
-                        l1,
-                        "POST",
-                        EXPIRIES,
-                        BODY,
-                        Map.of("Holdfast-On-Behalf-Of", "operator/ada")),
+                send(D1, l1, "POST", EXPIRIES, BODY, Map.of("Holdfast-On-Behalf-Of", "operator/ada")),
                 "node d1 may not POST /api/v1/expiries on its own behalf");
         assertRefused(send(D1, l1, "POST", "/api/v1/failover", "{}", Map.of()), "may not");
         assertRefused(send(D1, l1, "DELETE", "/api/v1/resources/x", "", Map.of()), "may not");
-        assertThat(send(D1, l1, "GET", "/api/v1/jobs", "", Map.of()).statusCode()).isEqualTo(200);
+        assertThat(send(D1, l1, "GET", "/api/v1/jobs", "", Map.of()).statusCode())
+                .isEqualTo(200);
     }
 
     @Test
@@ -184,8 +162,7 @@ class SignedRequestTest {
         NodeApi node = client(pool, D1, l1);
         ResourceView report = resource("rehearsal", "2026-12-17T19:00:00Z d1");
         assertThat(node.putResource(report).result().name()).isEqualTo(report.name());
-        for (ResourceView other :
-                List.of(resource("policy", "month d1"), resource("rehearsal", "2026 l1"))) {
+        for (ResourceView other : List.of(resource("policy", "month d1"), resource("rehearsal", "2026 l1"))) {
             LEADER.asked.clear();
             assertThat(catchThrowableOfType(ApiException.class, () -> node.putResource(other)))
                     .hasMessageContaining("the reports of its rehearsals alone");
@@ -201,17 +178,13 @@ class SignedRequestTest {
     void whatWasChangedOnTheWayIsRefused() throws Exception {
         Map<String, String> headers = signed(ADA, EXPIRIES, BODY, now(), id());
         String other = BODY.replace(FakeNodeApi.PIECE.toString(), new UUID(6, 6).toString());
-        assertRefused(
-                send(D1, l1, "POST", EXPIRIES, other, headers), "not what operator ada has signed");
+        assertRefused(send(D1, l1, "POST", EXPIRIES, other, headers), "not what operator ada has signed");
         assertRefused(send(D1, l1, "POST", "/api/v1/gc", BODY, headers), "not what operator ada");
         assertRefused(send(D1, l1, "PUT", EXPIRIES, BODY, headers), "not what operator ada");
         for (String name : List.of(SignedRequest.TIME, SignedRequest.OPERATION)) {
             Map<String, String> changed = new java.util.HashMap<>(headers);
             changed.put(
-                    name,
-                    name.equals(SignedRequest.TIME)
-                            ? now().plusSeconds(1).toString()
-                            : id().toString());
+                    name, name.equals(SignedRequest.TIME) ? now().plusSeconds(1).toString() : id().toString());
             assertRefused(send(D1, l1, "POST", EXPIRIES, BODY, changed), "not what operator ada");
         }
         assertThat(send(D1, l1, "POST", EXPIRIES, BODY, headers).statusCode()).isEqualTo(200);
@@ -220,30 +193,17 @@ class SignedRequestTest {
 
     @Test
     void onlyAnOperatorOfThisClusterSigns() throws Exception {
-        for (TlsMaterial signer :
-                List.of(
-                        D1,
-                        PKI.of("agent", "x"),
-                        PKI.expired("operator", "ada"),
-                        new TestPki(FakeNodeApi.CLUSTER).of("operator", "ada"))) {
+        for (TlsMaterial signer : List.of(
+                D1,
+                PKI.of("agent", "x"),
+                PKI.expired("operator", "ada"),
+                new TestPki(FakeNodeApi.CLUSTER).of("operator", "ada"))) {
             assertRefused(
-                    send(
-                            D1,
-                            l1,
-                            "POST",
-                            EXPIRIES,
-                            BODY,
-                            signed(signer, EXPIRIES, BODY, now(), id())),
+                    send(D1, l1, "POST", EXPIRIES, BODY, signed(signer, EXPIRIES, BODY, now(), id())),
                     "not an operator of this cluster");
         }
         assertRefused(
-                send(
-                        PKI.of("operator", "eve"),
-                        l1,
-                        "POST",
-                        EXPIRIES,
-                        BODY,
-                        signed(ADA, EXPIRIES, BODY, now(), id())),
+                send(PKI.of("operator", "eve"), l1, "POST", EXPIRIES, BODY, signed(ADA, EXPIRIES, BODY, now(), id())),
                 "operator/ada signed it, and",
                 "operator/eve sends it");
     }
@@ -282,13 +242,7 @@ class SignedRequestTest {
         assertThat(send(D1, l1, "POST", EXPIRIES, BODY, first).statusCode()).isEqualTo(200);
         LEADER.asked.clear();
         assertRefused(
-                send(
-                        D1,
-                        l1,
-                        "POST",
-                        "/api/v1/gc",
-                        "",
-                        signed(ADA, "/api/v1/gc", "", now(), operation)),
+                send(D1, l1, "POST", "/api/v1/gc", "", signed(ADA, "/api/v1/gc", "", now(), operation)),
                 "operation id was used for another request");
     }
 

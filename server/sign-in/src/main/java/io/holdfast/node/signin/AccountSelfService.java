@@ -35,16 +35,12 @@ public final class AccountSelfService {
     public record Draft(TotpFactor factor, String ticket) {
         public PortalApi.Draft toView(String cluster, String name) {
             return new PortalApi.Draft(
-                    ticket,
-                    factor.provisioningUri(cluster, name),
-                    factor.secret(),
-                    factor.spareCodes());
+                    ticket, factor.provisioningUri(cluster, name), factor.secret(), factor.spareCodes());
         }
     }
 
     /** @param writer calls {@link PeopleApi#changeOwnAccount} as the session's user */
-    public AccountSelfService(
-            SignInService signInService, BiConsumer<UserSession, PeopleApi.AccountChange> writer) {
+    public AccountSelfService(SignInService signInService, BiConsumer<UserSession, PeopleApi.AccountChange> writer) {
         this.signInService = signInService;
         this.sessions = signInService.sessions;
         this.tokenSealer = sessions.tokenSealer;
@@ -58,23 +54,19 @@ public final class AccountSelfService {
 
     private UserSession sessionForLink(String linkToken) throws SignInDeniedException {
         signInService.requireClusterState();
-        UserSession session =
-                sessions.parseClaim(AccountView.Way.LINK, linkToken)
-                        .flatMap(sessions::openSession)
-                        .orElseThrow(() ->
-                                new SignInDeniedException(
-                                        "This link is used, expired or incomplete. An administrator can create a new one: holdfast user set NAME --reset"));
+        UserSession session = sessions.parseClaim(AccountView.Way.LINK, linkToken)
+                .flatMap(sessions::openSession)
+                .orElseThrow(
+                        () -> new SignInDeniedException(
+                                "This link is used, expired or incomplete. An administrator can create a new one: holdfast user set NAME --reset"));
         signInService.checkPortalOrConsole(session.account);
         return session;
     }
 
     /** Sets the first password, which invalidates the invitation link. */
-    public SignedIn setFirstPassword(String linkToken, String password)
-            throws SignInDeniedException {
+    public SignedIn setFirstPassword(String linkToken, String password) throws SignInDeniedException {
         UserSession session = sessionForLink(linkToken);
-        SignedIn signedIn =
-                reencryptAccount(
-                        session, requireStrongPassword(session, password), session.secrets);
+        SignedIn signedIn = reencryptAccount(session, requireStrongPassword(session, password), session.secrets);
         signInService.recordAudit(session.name(), "log in", Deed.Result.DONE, "link");
         return signedIn;
     }
@@ -82,18 +74,16 @@ public final class AccountSelfService {
     public SignedIn changePassword(UserSession session, String oldPassword, String newPassword)
             throws SignInDeniedException {
         verifyPassword(session, oldPassword);
-        return reencryptAccount(
-                session, requireStrongPassword(session, newPassword), session.secrets);
+        return reencryptAccount(session, requireStrongPassword(session, newPassword), session.secrets);
     }
 
     /** Returns the draft of a ticket from this session, or a new draft if the ticket is invalid. */
     public Draft factorDraft(UserSession session, String ticket) {
         String purpose = "factor for " + session.sessionMark;
-        SealingKey seed =
-                tokenSealer
-                        .unseal(purpose, ticket)
-                        .flatMap(note -> SealingKey.parse(note.field(0)))
-                        .orElseGet(() -> SealingKey.random(tokenSealer.random()));
+        SealingKey seed = tokenSealer
+                .unseal(purpose, ticket)
+                .flatMap(note -> SealingKey.parse(note.field(0)))
+                .orElseGet(() -> SealingKey.random(tokenSealer.random()));
         return new Draft(new TotpFactor(seed), tokenSealer.seal(purpose, DRAFT_TTL, seed.print()));
     }
 
@@ -115,11 +105,9 @@ public final class AccountSelfService {
     }
 
     /** Turns the second factor off. Needs no code: signing in took one, which may have been the last spare code. */
-    public SignedIn removeFactor(UserSession session, String password)
-            throws SignInDeniedException {
+    public SignedIn removeFactor(UserSession session, String password) throws SignInDeniedException {
         verifyPassword(session, password);
-        return reencryptAccount(
-                session, password, session.secrets.withSecondFactor(Optional.empty()));
+        return reencryptAccount(session, password, session.secrets.withSecondFactor(Optional.empty()));
     }
 
     public long spareCodesLeft(UserSession session) {
@@ -131,18 +119,14 @@ public final class AccountSelfService {
 
     private void verifyPassword(UserSession session, String password) throws SignInDeniedException {
         if (signInService
-                .unlockWithPassword(
-                        session.sessionMark, session.name(), Optional.of(session.account), password)
+                .unlockWithPassword(session.sessionMark, session.name(), Optional.of(session.account), password)
                 .isEmpty()) {
-            signInService.recordAudit(
-                    session.name(), "change own account", Deed.Result.REFUSED, "wrong password");
-            throw new SignInDeniedException(
-                    "That is not your current password. Nothing was changed.");
+            signInService.recordAudit(session.name(), "change own account", Deed.Result.REFUSED, "wrong password");
+            throw new SignInDeniedException("That is not your current password. Nothing was changed.");
         }
     }
 
-    private static String requireStrongPassword(UserSession session, String password)
-            throws SignInDeniedException {
+    private static String requireStrongPassword(UserSession session, String password) throws SignInDeniedException {
         Optional<String> weakness = UserAccount.passwordWeakness(session.name(), password);
         if (weakness.isPresent()) {
             throw new SignInDeniedException(weakness.get());
@@ -154,17 +138,12 @@ public final class AccountSelfService {
             throws SignInDeniedException {
         UserAccount old = session.account;
         SealingKey opener = SealingKey.random(tokenSealer.random());
-        UserAccount next =
-                signInService.throttle.runHash(() ->
-                        new UserAccount(old.id(), old.name(), Map.of())
-                                .withPassword(password, secrets, opener, tokenSealer.random()));
+        UserAccount next = signInService.throttle.runHash(() -> new UserAccount(old.id(), old.name(), Map.of())
+                .withPassword(password, secrets, opener, tokenSealer.random()));
         writer.accept(
                 session,
                 new PeopleApi.AccountChange(
-                        old.id(),
-                        old.name(),
-                        JoinToken.digest(old.field(UserAccount.SECRETS_FIELD)),
-                        next.fields()));
+                        old.id(), old.name(), JoinToken.digest(old.field(UserAccount.SECRETS_FIELD)), next.fields()));
         // The leader has committed the change. Wait for this node's copy, which the next page
         // reads.
         for (int i = 0;

@@ -20,11 +20,10 @@ record BrowserTokenSealer(SealingKey key, InstantSource clock, SecureRandom rand
     }
 
     String seal(String purpose, Duration ttl, String... fields) {
-        Json note =
-                Json.object()
-                        .put("until", clock.instant().plus(ttl).getEpochSecond())
-                        .put("words", Json.strings(List.of(fields)))
-                        .build();
+        Json note = Json.object()
+                .put("until", clock.instant().plus(ttl).getEpochSecond())
+                .put("words", Json.strings(List.of(fields)))
+                .build();
         return key.seal(purpose, note.print(), random);
     }
 
@@ -32,10 +31,9 @@ record BrowserTokenSealer(SealingKey key, InstantSource clock, SecureRandom rand
     Optional<Note> unseal(String purpose, String text) {
         return key.open(purpose, text)
                 .map(open -> Json.parse(open).view())
-                .map(note ->
-                        new Note(
-                                Instant.ofEpochSecond(note.longValue("until")),
-                                note.list("words").stream().map(JsonView::string).toList()))
+                .map(note -> new Note(
+                        Instant.ofEpochSecond(note.longValue("until")),
+                        note.list("words").stream().map(JsonView::string).toList()))
                 .filter(note -> clock.instant().isBefore(note.expiry()));
     }
 

@@ -46,9 +46,7 @@ final class FailedAttemptCounter {
         int failures = since.compareTo(RESET_INTERVAL) > 0 ? 0 : count.failures();
         if (failures >= freeAttempts) {
             long pause =
-                    Math.min(
-                            MAX_DELAY.toSeconds(),
-                            INITIAL_DELAY.toSeconds() << Math.min(failures - freeAttempts, 10));
+                    Math.min(MAX_DELAY.toSeconds(), INITIAL_DELAY.toSeconds() << Math.min(failures - freeAttempts, 10));
             if (since.toSeconds() < pause) {
                 throw new SignInDeniedException(
                         "Too many failed attempts. Try again in %s s, or at another node."
@@ -61,9 +59,7 @@ final class FailedAttemptCounter {
 
     /** Uncounts the last attempt; earlier failures still count. */
     synchronized void undoAttempt(String key) {
-        counts.computeIfPresent(
-                key,
-                (_, c) -> c.failures() == 1 ? null : new Count(c.failures() - 1, c.lastAttempt()));
+        counts.computeIfPresent(key, (_, c) -> c.failures() == 1 ? null : new Count(c.failures() - 1, c.lastAttempt()));
     }
 
     synchronized void reset(String key) {

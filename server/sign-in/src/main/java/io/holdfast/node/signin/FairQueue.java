@@ -56,12 +56,10 @@ final class FairQueue<T> {
 
     /** Removes and returns the next item to serve. The queue must not be empty. */
     T removeNext() {
-        T item =
-                takeFromFirstParty(
-                        Comparator.<Party>comparingLong(
-                                        p -> lastTurnByParty.getOrDefault(p.name, 0L))
-                                .thenComparingLong(p -> -p.lastAddSequence),
-                        Deque::removeLast);
+        T item = takeFromFirstParty(
+                Comparator.<Party>comparingLong(p -> lastTurnByParty.getOrDefault(p.name, 0L))
+                        .thenComparingLong(p -> -p.lastAddSequence),
+                Deque::removeLast);
         for (String name : remove(item)) {
             lastTurnByParty.putLast(name, ++sequence);
             if (lastTurnByParty.size() > MAX_TRACKED_PARTIES) {
@@ -78,11 +76,9 @@ final class FairQueue<T> {
 
     /** Removes and returns the oldest item of the largest party. The queue must not be empty. */
     T evictFromLargest() {
-        T item =
-                takeFromFirstParty(
-                        Comparator.<Party>comparingInt(p -> -p.size)
-                                .thenComparingLong(p -> p.lastAddSequence),
-                        Deque::removeFirst);
+        T item = takeFromFirstParty(
+                Comparator.<Party>comparingInt(p -> -p.size).thenComparingLong(p -> p.lastAddSequence),
+                Deque::removeFirst);
         var _ = remove(item);
         return item;
     }

@@ -44,26 +44,20 @@ public record IdTokenClaims(String userName, String key) {
      * @param nonce the nonce that this sign-in sent
      * @throws FormatException if the token is invalid; the message never contains the token
      */
-    public static IdTokenClaims validate(
-            String idToken, String jwks, SsoConfig provider, String nonce, Instant now) {
+    public static IdTokenClaims validate(String idToken, String jwks, SsoConfig provider, String nonce, Instant now) {
         JWTClaimsSet claims = validatedClaims(idToken, jwks, provider, nonce, now);
         return new IdTokenClaims(nameClaim(claims, provider), keyClaim(claims, provider));
     }
 
     /** Validates an ID token, and fetches the claims that it lacks from UserInfo (OpenID Connect Core 5.4). */
     static IdTokenClaims validate(
-            String idToken,
-            String jwks,
-            SsoConfig provider,
-            String nonce,
-            Instant now,
-            UserInfo userInfo)
+            String idToken, String jwks, SsoConfig provider, String nonce, Instant now, UserInfo userInfo)
             throws IOException {
         JWTClaimsSet token = validatedClaims(idToken, jwks, provider, nonce, now);
-        boolean hasName =
-                token.getClaim(provider.nameClaim()) != null
-                        && (!provider.identifiesByEmail() || emailVerified(token).isPresent());
-        boolean hasKey = provider.keyClaim().isEmpty() || !keyClaim(token, provider).isEmpty();
+        boolean hasName = token.getClaim(provider.nameClaim()) != null
+                && (!provider.identifiesByEmail() || emailVerified(token).isPresent());
+        boolean hasKey =
+                provider.keyClaim().isEmpty() || !keyClaim(token, provider).isEmpty();
         JWTClaimsSet more = token;
         if (!hasName || !hasKey) {
             try {
@@ -76,8 +70,7 @@ public record IdTokenClaims(String userName, String key) {
             }
         }
         return new IdTokenClaims(
-                nameClaim(hasName ? token : more, provider),
-                keyClaim(hasKey ? token : more, provider));
+                nameClaim(hasName ? token : more, provider), keyClaim(hasKey ? token : more, provider));
     }
 
     private static JWTClaimsSet parseUserInfo(String userInfo, JWTClaimsSet token) {
@@ -127,11 +120,13 @@ public record IdTokenClaims(String userName, String key) {
                 "the authorized party " + provider.client());
         require(
                 set.getExpirationTime() != null
-                        && now.minus(MAX_CLOCK_SKEW).isBefore(set.getExpirationTime().toInstant()),
+                        && now.minus(MAX_CLOCK_SKEW)
+                                .isBefore(set.getExpirationTime().toInstant()),
                 "an expiry after " + now);
         require(
                 set.getNotBeforeTime() == null
-                        || now.plus(MAX_CLOCK_SKEW).isAfter(set.getNotBeforeTime().toInstant()),
+                        || now.plus(MAX_CLOCK_SKEW)
+                                .isAfter(set.getNotBeforeTime().toInstant()),
                 "a start before " + now);
         require(nonce.equals(claims.get("nonce")), "the nonce of this sign-in");
         return set;
@@ -142,8 +137,7 @@ public record IdTokenClaims(String userName, String key) {
             SignedJWT token = SignedJWT.parse(idToken);
             JWSHeader header = token.getHeader();
             var published = new ImmutableJWKSet<>(JWKSet.parse(jwks));
-            var selector =
-                    new JWSVerificationKeySelector<>(JWSAlgorithm.Family.SIGNATURE, published);
+            var selector = new JWSVerificationKeySelector<>(JWSAlgorithm.Family.SIGNATURE, published);
             for (Key key : selector.selectJWSKeys(header, null)) {
                 if (token.verify(new DefaultJWSVerifierFactory().createJWSVerifier(header, key))) {
                     return token.getJWTClaimsSet();

@@ -28,8 +28,7 @@ final class OidcHttpClient implements AutoCloseable {
 
     OidcHttpClient(SsoConfig provider) throws IOException {
         HttpClient.Builder client =
-                new ProxyEnvironment(System.getenv())
-                        .clientOf(SsoConfig.parseHttpsUrl(provider.issuer()));
+                new ProxyEnvironment(System.getenv()).clientOf(SsoConfig.parseHttpsUrl(provider.issuer()));
         if (!provider.authority().isEmpty()) {
             client.sslContext(sslContextTrusting(provider.authority()));
         }
@@ -62,8 +61,7 @@ final class OidcHttpClient implements AutoCloseable {
             throw new IOException("its access token is malformed");
         }
         return send(
-                HttpRequest.newBuilder(SsoConfig.parseHttpsUrl(url))
-                        .header("Authorization", "Bearer " + accessToken));
+                HttpRequest.newBuilder(SsoConfig.parseHttpsUrl(url)).header("Authorization", "Bearer " + accessToken));
     }
 
     /** Sends a request that Nimbus has built. Its own sender limits neither the size nor the total time of a response. */
@@ -75,17 +73,14 @@ final class OidcHttpClient implements AutoCloseable {
 
     private String send(HttpRequest.Builder request) throws IOException {
         try {
-            HttpResponse<String> response =
-                    http.sendAsync(
-                                    request.header("Accept", "application/json").build(),
-                                    HttpResponse.BodyHandlers.limiting(
-                                            HttpResponse.BodyHandlers.ofString(),
-                                            MAX_RESPONSE_BYTES))
-                            .get(REQUEST_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            HttpResponse<String> response = http.sendAsync(
+                            request.header("Accept", "application/json").build(),
+                            HttpResponse.BodyHandlers.limiting(
+                                    HttpResponse.BodyHandlers.ofString(), MAX_RESPONSE_BYTES))
+                    .get(REQUEST_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             if (response.statusCode() != 200) {
-                throw new IOException(
-                        "it answers HTTP %s at %s"
-                                .formatted(response.statusCode(), response.uri().getPath()));
+                throw new IOException("it answers HTTP %s at %s"
+                        .formatted(response.statusCode(), response.uri().getPath()));
             }
             return response.body();
         } catch (ExecutionException e) {
@@ -95,8 +90,7 @@ final class OidcHttpClient implements AutoCloseable {
                             : com.google.common.base.Throwables.getRootCause(e).getMessage(),
                     e);
         } catch (TimeoutException e) {
-            throw new IOException(
-                    "it has not answered for " + REQUEST_TIMEOUT.toSeconds() + " s", e);
+            throw new IOException("it has not answered for " + REQUEST_TIMEOUT.toSeconds() + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("this node is stopping", e);

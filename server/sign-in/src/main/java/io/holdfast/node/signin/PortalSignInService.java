@@ -29,15 +29,12 @@ public final class PortalSignInService implements PortalSessionResolver {
     private final FeedApi feed;
 
     /** @param rest where this process reaches the node's own REST API */
-    public PortalSignInService(
-            SessionManager sessions, Audit audit, DisasterApi node, FeedApi feed, Endpoint rest) {
+    public PortalSignInService(SessionManager sessions, Audit audit, DisasterApi node, FeedApi feed, Endpoint rest) {
         this.sessions = sessions;
         this.signInService = new SignInService(sessions, audit, true);
-        this.selfService =
-                new AccountSelfService(
-                        signInService,
-                        (session, change) ->
-                                session.restClient(rest).api().changeOwnAccount(change));
+        this.selfService = new AccountSelfService(
+                signInService,
+                (session, change) -> session.restClient(rest).api().changeOwnAccount(change));
         this.oidcService = new OidcSignInService(signInService);
         this.node = node;
         this.feed = feed;
@@ -71,8 +68,7 @@ public final class PortalSignInService implements PortalSessionResolver {
 
     private static PortalApi.Entry runSignInStep(Attempt<SignInService.Step> attempt) {
         return switch (runOrForbid(attempt)) {
-            case SignInService.SignedIn in ->
-                    new PortalApi.Entry(in.sessionCookie(), in.browserCookie(), "");
+            case SignInService.SignedIn in -> new PortalApi.Entry(in.sessionCookie(), in.browserCookie(), "");
             case SignInService.NeedsCode pending -> new PortalApi.Entry("", "", pending.ticket());
         };
     }
@@ -99,8 +95,7 @@ public final class PortalSignInService implements PortalSessionResolver {
          */
         private UserSession requireSession() {
             if (sessions.accountStore.mbr().isEmpty()) {
-                throw ApiException.unavailable(
-                        "This node has not received the cluster state yet", "Ask another one");
+                throw ApiException.unavailable("This node has not received the cluster state yet", "Ask another one");
             }
             return findOwnerSession(cookie).orElseThrow(PortalSessionResolver::noSessionError);
         }
@@ -111,8 +106,7 @@ public final class PortalSignInService implements PortalSessionResolver {
             return new Greeting(
                     view.name(),
                     view.epoch(),
-                    view.active().nodes().stream()
-                            .anyMatch(n -> n.leader() && n.id().equals(view.node())),
+                    view.active().nodes().stream().anyMatch(n -> n.leader() && n.id().equals(view.node())),
                     Stream.of(view.active(), view.passive())
                             .flatMap(side -> side.nodes().stream())
                             .map(StandingView.Node::address)
@@ -133,25 +127,21 @@ public final class PortalSignInService implements PortalSessionResolver {
         @Override
         public Departure leave(Trip trip) {
             OidcSignInService.Redirect to =
-                    runOrForbid(() ->
-                            oidcService.startSignIn(trip.portal(), trip.back(), browserAddress()));
+                    runOrForbid(() -> oidcService.startSignIn(trip.portal(), trip.back(), browserAddress()));
             return new Departure(to.url(), to.stateCookie());
         }
 
         @Override
         public Arrival arrive(Trip trip) {
-            OidcSignInService.Callback callback =
-                    runOrForbid(() ->
-                            oidcService.finishSignIn(
-                                    trip.ticket(), trip.state(), trip.code(), browserAddress()));
+            OidcSignInService.Callback callback = runOrForbid(
+                    () -> oidcService.finishSignIn(trip.ticket(), trip.state(), trip.code(), browserAddress()));
             return new Arrival(runSignInStep(callback::signedIn), callback.returnPath());
         }
 
         @Override
         public Entry password(Typed typed) {
-            return runSignInStep(() ->
-                    signInService.signInWithPassword(
-                            typed.name(), typed.password(), browserAddress(), typed.browser()));
+            return runSignInStep(() -> signInService.signInWithPassword(
+                    typed.name(), typed.password(), browserAddress(), typed.browser()));
         }
 
         @Override
@@ -166,8 +156,7 @@ public final class PortalSignInService implements PortalSessionResolver {
 
         @Override
         public Entry choose(Typed typed) {
-            return runSignInStep(
-                    () -> selfService.setFirstPassword(typed.ticket(), typed.chosen()));
+            return runSignInStep(() -> selfService.setFirstPassword(typed.ticket(), typed.chosen()));
         }
 
         @Override
@@ -190,33 +179,25 @@ public final class PortalSignInService implements PortalSessionResolver {
 
         @Override
         public Entry changePassword(Typed typed) {
-            return runSignInStep(() ->
-                    selfService.changePassword(requireSession(), typed.password(), typed.chosen()));
+            return runSignInStep(() -> selfService.changePassword(requireSession(), typed.password(), typed.chosen()));
         }
 
         @Override
         public Draft draft(Typed typed) {
             UserSession session = requireSession();
-            return selfService
-                    .factorDraft(session, typed.ticket())
-                    .toView(session.mbr.name(), session.name());
+            return selfService.factorDraft(session, typed.ticket()).toView(session.mbr.name(), session.name());
         }
 
         @Override
         public Entry addFactor(Typed typed) {
             UserSession session = requireSession();
-            return runSignInStep(() ->
-                    selfService.addFactor(
-                            session,
-                            typed.password(),
-                            selfService.factorDraft(session, typed.ticket()),
-                            typed.code()));
+            return runSignInStep(() -> selfService.addFactor(
+                    session, typed.password(), selfService.factorDraft(session, typed.ticket()), typed.code()));
         }
 
         @Override
         public Entry removeFactor(Typed typed) {
-            return runSignInStep(
-                    () -> selfService.removeFactor(requireSession(), typed.password()));
+            return runSignInStep(() -> selfService.removeFactor(requireSession(), typed.password()));
         }
     }
 }

@@ -43,8 +43,7 @@ final class ReplayGuard implements AutoCloseable {
                 Json.parse(Files.readString(file))
                         .view()
                         .strings()
-                        .forEach((id, marks) ->
-                                pendingMarks.put(UUID.fromString(id), UsedTokenMarks.parse(marks)));
+                        .forEach((id, marks) -> pendingMarks.put(UUID.fromString(id), UsedTokenMarks.parse(marks)));
             }
         } catch (IOException | IllegalArgumentException e) {
             LOG.warn(
@@ -78,9 +77,7 @@ final class ReplayGuard implements AutoCloseable {
             return false;
         }
         pendingMarks.merge(
-                account.id(),
-                new UsedTokenMarks(Map.of(mark, expiry.getEpochSecond())),
-                UsedTokenMarks::merge);
+                account.id(), new UsedTokenMarks(Map.of(mark, expiry.getEpochSecond())), UsedTokenMarks::merge);
         save();
         wakeUp.release();
         return true;
@@ -108,10 +105,7 @@ final class ReplayGuard implements AutoCloseable {
             try {
                 accounts.recordUsedTokens(account, marks);
             } catch (ApiException e) {
-                LOG.debug(
-                        "Used codes and sessions of account {} will be recorded later: {}",
-                        account,
-                        e.getMessage());
+                LOG.debug("Used codes and sessions of account {} will be recorded later: {}", account, e.getMessage());
             }
         });
     }
@@ -119,14 +113,10 @@ final class ReplayGuard implements AutoCloseable {
     private synchronized void prunePending() {
         Map<UUID, UsedTokenMarks> before = Map.copyOf(pendingMarks);
         if (accounts.mbr().isPresent()) {
-            pendingMarks.replaceAll((id, marks) ->
-                    accounts.account(id)
-                            .map(a ->
-                                    marks.unexpiredAt(clock.instant())
-                                            .without(
-                                                    UsedTokenMarks.parse(
-                                                            a.field(UserAccount.SPENT_FIELD))))
-                            .orElse(UsedTokenMarks.NONE));
+            pendingMarks.replaceAll((id, marks) -> accounts.account(id)
+                    .map(a -> marks.unexpiredAt(clock.instant())
+                            .without(UsedTokenMarks.parse(a.field(UserAccount.SPENT_FIELD))))
+                    .orElse(UsedTokenMarks.NONE));
             pendingMarks.values().removeIf(UsedTokenMarks.NONE::equals);
         }
         if (!pendingMarks.equals(before)) {

@@ -58,27 +58,23 @@ public final class SessionManager implements AutoCloseable {
     final PrivateKey clusterKey;
     private final TlsMaterial nodeTls;
     private final Path nodeFolder;
-    private final Cache<String, UserSession> sessionCache =
-            CacheBuilder.newBuilder()
-                    .maximumSize(MAX_CACHED_SESSIONS)
-                    .expireAfterAccess(CACHE_TTL)
-                    .build();
+    private final Cache<String, UserSession> sessionCache = CacheBuilder.newBuilder()
+            .maximumSize(MAX_CACHED_SESSIONS)
+            .expireAfterAccess(CACHE_TTL)
+            .build();
     private final AtomicBoolean cleanupScheduled = new AtomicBoolean();
 
     /** The credentials from a cookie, link or token; {@code mark} identifies the session. */
     record Claim(UserAccount account, SealingKey opener, String mark, Instant expiry) {}
 
-    public SessionManager(
-            NodeConfig config, TlsMaterial nodeTls, AccountStore accountStore, InstantSource clock)
+    public SessionManager(NodeConfig config, TlsMaterial nodeTls, AccountStore accountStore, InstantSource clock)
             throws IOException {
         this.accountStore = accountStore;
         this.nodeTls = nodeTls;
         this.nodeFolder = config.identity().resolveSibling("");
         this.clusterKey = ClusterFolderLayout.readClusterKey(config.identity());
-        this.tokenSealer =
-                new BrowserTokenSealer(SealingKey.of(clusterKey), clock, new SecureRandom());
-        this.replayGuard =
-                new ReplayGuard(config.data().resolve("spent.json"), accountStore, clock);
+        this.tokenSealer = new BrowserTokenSealer(SealingKey.of(clusterKey), clock, new SecureRandom());
+        this.replayGuard = new ReplayGuard(config.data().resolve("spent.json"), accountStore, clock);
     }
 
     /** Returns the cookie of a new session. It contains no input from the browser. */
@@ -100,41 +96,31 @@ public final class SessionManager implements AutoCloseable {
     Optional<Claim> parseClaim(String purpose, String text) {
         return tokenSealer
                 .unseal(purpose, text)
-                .flatMap(note ->
-                        accountStore
-                                .account(UUID.fromString(note.field(0)))
-                                .map(account ->
-                                        new Claim(
-                                                account,
-                                                SealingKey.parse(note.field(1)).orElseThrow(),
-                                                note.field(2),
-                                                note.expiry())));
+                .flatMap(note -> accountStore
+                        .account(UUID.fromString(note.field(0)))
+                        .map(account -> new Claim(
+                                account, SealingKey.parse(note.field(1)).orElseThrow(), note.field(2), note.expiry())));
     }
 
     /** Returns the claim of an invitation link or API token, if its account uses that sign-in method. */
     Optional<Claim> parseClaim(AccountView.Way signInMethod, String text) {
         return AccountToken.parse(text)
-                .flatMap(pass ->
-                        accountStore
-                                .account(pass.account())
-                                .filter(account -> account.authMethod() == signInMethod)
-                                .flatMap(account ->
-                                        account.unwrapAccountKey(pass.secret())
-                                                .map(opener ->
-                                                        new Claim(
-                                                                account,
-                                                                opener,
-                                                                opener.keyedHash("pass"),
-                                                                account.linkExpiry()
-                                                                        .orElse(Instant.MAX)))))
+                .flatMap(pass -> accountStore
+                        .account(pass.account())
+                        .filter(account -> account.authMethod() == signInMethod)
+                        .flatMap(account -> account.unwrapAccountKey(pass.secret())
+                                .map(opener -> new Claim(
+                                        account,
+                                        opener,
+                                        opener.keyedHash("pass"),
+                                        account.linkExpiry().orElse(Instant.MAX)))))
                 .filter(claim -> tokenSealer.clock().instant().isBefore(claim.expiry()));
     }
 
     /** Ends a session: at this node at once, and at the others as soon as there is a leader. */
     void endSession(UserSession session) {
-        var _ =
-                replayGuard.tryConsume(
-                        session.account, session.sessionMark, session.expiry().plus(CACHE_TTL));
+        var _ = replayGuard.tryConsume(
+                session.account, session.sessionMark, session.expiry().plus(CACHE_TTL));
         sessionCache.asMap().values().remove(session);
     }
 
@@ -179,31 +165,26 @@ public final class SessionManager implements AutoCloseable {
      * Decrypts the account into an in-memory folder. That folder is left to the garbage collector, since a command may still
      * read it.
      */
-    private UserSession decryptSession(Claim claim, Mbr mbr)
-            throws CertificateException, IOException {
+    private UserSession decryptSession(Claim claim, Mbr mbr) throws CertificateException, IOException {
         UserAccount account = claim.account();
-        AccountSecrets secrets =
-                account.openSecrets(claim.opener())
-                        .orElseThrow(() -> new CertificateException("it was encrypted again"));
+        AccountSecrets secrets = account.openSecrets(claim.opener())
+                .orElseThrow(() -> new CertificateException("it was encrypted again"));
         List<X509Certificate> chain = account.chain();
         if (!nodeTls.verifySigner(chain, PeerIdentity.OPERATOR_ROLE).id().equals(account.name())) {
             throw new IOException("its certificate is somebody else's");
         }
         Path folder = OperatorFolder.newInMemoryFileSystem(MAX_FOLDER_BYTES).getPath("/operator");
-        Path context =
-                OperatorFolder.writeFiles(
-                        folder,
-                        mbr.name(),
-                        OperatorContext.nodesOf(mbr),
-                        account.name(),
-                        new MemberCredentials(nodeTls.root(), chain, secrets.key()),
-                        secrets.enrolmentKeys());
+        Path context = OperatorFolder.writeFiles(
+                folder,
+                mbr.name(),
+                OperatorContext.nodesOf(mbr),
+                account.name(),
+                new MemberCredentials(nodeTls.root(), chain, secrets.key()),
+                secrets.enrolmentKeys());
         // Loading proves that the key is the certificate's.
         UserSession session =
-                new UserSession(
-                        claim, secrets, TlsMaterial.load(folder.resolve("identity")), mbr, context);
-        if (session.rights().isAdministrator()
-                && Files.isDirectory(ClusterFolderLayout.memberCaFolder(nodeFolder))) {
+                new UserSession(claim, secrets, TlsMaterial.load(folder.resolve("identity")), mbr, context);
+        if (session.rights().isAdministrator() && Files.isDirectory(ClusterFolderLayout.memberCaFolder(nodeFolder))) {
             EscrowedFiles.readMemberCa(nodeFolder).save(folder);
         }
         return session;
@@ -212,12 +193,11 @@ public final class SessionManager implements AutoCloseable {
     /** Schedules a cache cleanup, so that decrypted keys leave memory even without further requests. */
     private void scheduleCleanup() {
         if (sessionCache.size() > 0 && cleanupScheduled.compareAndSet(false, true)) {
-            CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES)
-                    .execute(() -> {
-                        sessionCache.cleanUp();
-                        cleanupScheduled.set(false);
-                        scheduleCleanup();
-                    });
+            CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES).execute(() -> {
+                sessionCache.cleanUp();
+                cleanupScheduled.set(false);
+                scheduleCleanup();
+            });
         }
     }
 

@@ -36,19 +36,16 @@ public final class SignInService {
     final boolean atPortal;
 
     /** Portal attempts by user name: the portal reports the address, and a compromised portal could report a new one each time. */
-    private final FailedAttemptCounter knownNameAttempts =
-            new FailedAttemptCounter(FREE_PORTAL_ATTEMPTS);
+    private final FailedAttemptCounter knownNameAttempts = new FailedAttemptCounter(FREE_PORTAL_ATTEMPTS);
 
     /**
      * Unknown names are throttled alike, so that responses do not reveal them, but separately, so that they cannot evict real
      * names.
      */
-    private final FailedAttemptCounter unknownNameAttempts =
-            new FailedAttemptCounter(FREE_PORTAL_ATTEMPTS);
+    private final FailedAttemptCounter unknownNameAttempts = new FailedAttemptCounter(FREE_PORTAL_ATTEMPTS);
 
     /** Code attempts by account. Only a caller who knows the password can add to them. */
-    private final FailedAttemptCounter codeAttempts =
-            new FailedAttemptCounter(SignInThrottle.FREE_ATTEMPTS);
+    private final FailedAttemptCounter codeAttempts = new FailedAttemptCounter(SignInThrottle.FREE_ATTEMPTS);
 
     /** The result of a sign-in step. */
     public sealed interface Step {}
@@ -82,19 +79,15 @@ public final class SignInService {
      *
      * @param browserCookie the {@link SignedIn#browserCookie} of an earlier sign-in; any other value is ignored
      */
-    public Step signInWithPassword(
-            String typedName, String password, InetAddress from, String browserCookie)
+    public Step signInWithPassword(String typedName, String password, InetAddress from, String browserCookie)
             throws SignInDeniedException {
         requireClusterState();
         String name =
-                com.google.common.base.Ascii.truncate(
-                        typedName.strip().transform(Letters::lower), MAX_NAME_LENGTH, "");
+                com.google.common.base.Ascii.truncate(typedName.strip().transform(Letters::lower), MAX_NAME_LENGTH, "");
         // A portal must not learn whether a password is an administrator's.
-        Optional<UserAccount> account =
-                sessions.accountStore
-                        .account(name)
-                        .filter(a ->
-                                a.authMethod().hasPassword() && (!atPortal || a.isDataOwner()));
+        Optional<UserAccount> account = sessions.accountStore
+                .account(name)
+                .filter(a -> a.authMethod().hasPassword() && (!atPortal || a.isDataOwner()));
         Optional<String> known =
                 tokenSealer.unseal("browser of " + name, browserCookie).map(note -> note.field(0));
         String source = known.orElse(SignInThrottle.sourceKey(from));
@@ -102,25 +95,17 @@ public final class SignInService {
             if (atPortal && known.isEmpty()) {
                 // An attempt that is throttled by its address does not count against the name.
                 throttle.checkAllowed(source, name);
-                var _ =
-                        (account.isPresent() ? knownNameAttempts : unknownNameAttempts)
-                                .beginAttempt(name, tokenSealer.clock().instant());
+                var _ = (account.isPresent() ? knownNameAttempts : unknownNameAttempts)
+                        .beginAttempt(name, tokenSealer.clock().instant());
             }
-            SealingKey opener =
-                    unlockWithPassword(source, name, account, password)
-                            .orElseThrow(() ->
-                                    new SignInDeniedException("Name and password do not match."));
+            SealingKey opener = unlockWithPassword(source, name, account, password)
+                    .orElseThrow(() -> new SignInDeniedException("Name and password do not match."));
             UserAccount own = account.orElseThrow();
             knownNameAttempts.reset(name);
             return own.authMethod() == Way.PASSWORD
                     ? completeSignIn(own, opener, "password")
-                    : new NeedsCode(
-                            tokenSealer.seal(
-                                    CODE_TICKET_PURPOSE,
-                                    CODE_ENTRY_TIMEOUT,
-                                    own.id().toString(),
-                                    opener.print(),
-                                    ""));
+                    : new NeedsCode(tokenSealer.seal(
+                            CODE_TICKET_PURPOSE, CODE_ENTRY_TIMEOUT, own.id().toString(), opener.print(), ""));
         } catch (SignInDeniedException e) {
             throw auditRefusal(account, e);
         }
@@ -133,19 +118,13 @@ public final class SignInService {
         }
     }
 
-    Optional<SealingKey> unlockWithPassword(
-            String source, String name, Optional<UserAccount> account, String password)
+    Optional<SealingKey> unlockWithPassword(String source, String name, Optional<UserAccount> account, String password)
             throws SignInDeniedException {
-        String salt =
-                account.map(a -> a.field(UserAccount.AUTH_DETAIL_FIELD))
-                        .orElseGet(tokenSealer::newNonce);
-        return throttle.attempt(
-                source,
-                name,
-                () -> {
-                    SealingKey passwordKey = SealingKey.ofPassword(password, salt);
-                    return account.flatMap(a -> a.unwrapAccountKey(passwordKey));
-                });
+        String salt = account.map(a -> a.field(UserAccount.AUTH_DETAIL_FIELD)).orElseGet(tokenSealer::newNonce);
+        return throttle.attempt(source, name, () -> {
+            SealingKey passwordKey = SealingKey.ofPassword(password, salt);
+            return account.flatMap(a -> a.unwrapAccountKey(passwordKey));
+        });
     }
 
     /** Whether the ticket is still valid for entering a code. */
@@ -168,34 +147,26 @@ public final class SignInService {
     /** Checks the second-factor code that follows a correct password. */
     public SignedIn signInWithCode(String ticket, String code) throws SignInDeniedException {
         Claim claim =
-                pendingClaim(ticket)
-                        .orElseThrow(() ->
-                                new SignInDeniedException("That took too long. Sign in again."));
+                pendingClaim(ticket).orElseThrow(() -> new SignInDeniedException("That took too long. Sign in again."));
         try {
             boolean spare = consumeCode(claim.account(), totpFactor(claim).orElseThrow(), code);
             return completeSignIn(
-                    claim.account(),
-                    claim.opener(),
-                    spare ? "password and a spare code" : "password and code");
+                    claim.account(), claim.opener(), spare ? "password and a spare code" : "password and code");
         } catch (SignInDeniedException e) {
             throw auditRefusal(Optional.of(claim.account()), e);
         }
     }
 
     /** Verifies and consumes a code, and returns whether it was a spare code. */
-    boolean consumeCode(UserAccount account, TotpFactor factor, String code)
-            throws SignInDeniedException {
+    boolean consumeCode(UserAccount account, TotpFactor factor, String code) throws SignInDeniedException {
         Instant now = tokenSealer.clock().instant();
         String salt = account.name() + " " + account.field(UserAccount.AUTH_DETAIL_FIELD);
         var _ = codeAttempts.beginAttempt(salt, now);
-        TotpFactor.Use use =
-                factor.verify(code, now)
-                        .orElseThrow(() ->
-                                new SignInDeniedException(
-                                        "That code is wrong. If the next one fails too, check the clocks: at this node it is "
-                                                + LocalTime.ofInstant(now, ZoneOffset.UTC)
-                                                        .truncatedTo(ChronoUnit.SECONDS)
-                                                + " UTC."));
+        TotpFactor.Use use = factor.verify(code, now)
+                .orElseThrow(() -> new SignInDeniedException(
+                        "That code is wrong. If the next one fails too, check the clocks: at this node it is "
+                                + LocalTime.ofInstant(now, ZoneOffset.UTC).truncatedTo(ChronoUnit.SECONDS)
+                                + " UTC."));
         if (!sessions.replayGuard.tryConsume(account, use.mark(), use.expiry())) {
             throw new SignInDeniedException("That code was used already. Take the next one.");
         }
@@ -212,8 +183,7 @@ public final class SignInService {
         }
     }
 
-    SignedIn completeSignIn(UserAccount account, SealingKey opener, String method)
-            throws SignInDeniedException {
+    SignedIn completeSignIn(UserAccount account, SealingKey opener, String method) throws SignInDeniedException {
         checkPortalOrConsole(account);
         if (sessions.replayGuard.hasTooManyPending(account)) {
             throw new SignInDeniedException(
@@ -232,10 +202,7 @@ public final class SignInService {
     SignedIn issueCookies(UserAccount account, SealingKey opener) {
         return new SignedIn(
                 sessions.newSessionCookie(account, opener),
-                tokenSealer.seal(
-                        "browser of " + account.name(),
-                        BROWSER_COOKIE_TTL,
-                        tokenSealer.newNonce()));
+                tokenSealer.seal("browser of " + account.name(), BROWSER_COOKIE_TTL, tokenSealer.newNonce()));
     }
 
     /** The session of an API token. It cannot be guessed, so nothing is throttled. */
@@ -258,8 +225,7 @@ public final class SignInService {
     }
 
     /** Audits a refused sign-in. An unknown name is never recorded, since it may be a password. */
-    SignInDeniedException auditRefusal(
-            Optional<UserAccount> account, SignInDeniedException denial) {
+    SignInDeniedException auditRefusal(Optional<UserAccount> account, SignInDeniedException denial) {
         recordAudit(
                 account.map(UserAccount::name).orElse(UNKNOWN_USER),
                 LOG_IN_ACTION,

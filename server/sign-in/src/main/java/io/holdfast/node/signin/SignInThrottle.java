@@ -28,10 +28,8 @@ final class SignInThrottle {
     private static final int MAX_WAITING = 64;
     private static final Duration QUEUE_TIMEOUT = Duration.ofSeconds(20);
 
-    private final FailedAttemptCounter attemptsBySourceAndName =
-            new FailedAttemptCounter(FREE_ATTEMPTS);
-    private final FailedAttemptCounter attemptsBySource =
-            new FailedAttemptCounter(FREE_ATTEMPTS_PER_SOURCE);
+    private final FailedAttemptCounter attemptsBySourceAndName = new FailedAttemptCounter(FREE_ATTEMPTS);
+    private final FailedAttemptCounter attemptsBySource = new FailedAttemptCounter(FREE_ATTEMPTS_PER_SOURCE);
     private final FairQueue<CompletableFuture<Boolean>> hashQueue = new FairQueue<>();
     private final InstantSource clock;
     private boolean isHashing;
@@ -82,8 +80,7 @@ final class SignInThrottle {
         var _ = attemptsBySource.checkAllowed(source, clock.instant());
     }
 
-    private synchronized void beginAttempt(String source, String sourceAndName)
-            throws SignInDeniedException {
+    private synchronized void beginAttempt(String source, String sourceAndName) throws SignInDeniedException {
         var _ = attemptsBySourceAndName.beginAttempt(sourceAndName, clock.instant());
         try {
             var _ = attemptsBySource.beginAttempt(source, clock.instant());
@@ -108,10 +105,10 @@ final class SignInThrottle {
                 hashQueue.evictFromLargest().complete(false);
             }
         }
-        if (!turn.completeOnTimeout(false, QUEUE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join()) {
+        if (!turn.completeOnTimeout(false, QUEUE_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .join()) {
             throw new SignInDeniedException(
-                    "Too many sign-ins at this node right now. Try again, or at another node.",
-                    true);
+                    "Too many sign-ins at this node right now. Try again, or at another node.", true);
         }
         try {
             return work.get();

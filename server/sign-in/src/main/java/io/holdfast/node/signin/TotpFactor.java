@@ -39,20 +39,18 @@ public record TotpFactor(SealingKey seed) {
     /** Returns the {@code otpauth} URI for the QR code. */
     public String provisioningUri(String cluster, String name) {
         String issuer =
-                URLEncoder.encode("Holdfast " + cluster, StandardCharsets.UTF_8)
-                        .replace("+", "%20");
+                URLEncoder.encode("Holdfast " + cluster, StandardCharsets.UTF_8).replace("+", "%20");
         return "otpauth://totp/%s:%s?secret=%s&issuer=%s".formatted(issuer, name, secret(), issuer);
     }
 
     /** The spare codes; each has 60 bits. */
     public List<String> spareCodes() {
         return IntStream.range(0, SPARE_CODE_COUNT)
-                .mapToObj(i ->
-                        BaseEncoding.base32()
-                                .lowerCase()
-                                .withSeparator("-", 4)
-                                .encode(deriveBytes("spare " + i, 10))
-                                .substring(0, 14))
+                .mapToObj(i -> BaseEncoding.base32()
+                        .lowerCase()
+                        .withSeparator("-", 4)
+                        .encode(deriveBytes("spare " + i, 10))
+                        .substring(0, 14))
                 .toList();
     }
 
@@ -61,8 +59,7 @@ public record TotpFactor(SealingKey seed) {
         for (int off = -1; off <= 1; off++) {
             long step = now.getEpochSecond() / STEP_SECONDS + off;
             if (codesMatch(computeCode(deriveBytes("app", 20), step), typed)) {
-                return Optional.of(
-                        new Use(seed.keyedHash("used step " + step), now.plus(MAX_CLOCK_SKEW)));
+                return Optional.of(new Use(seed.keyedHash("used step " + step), now.plus(MAX_CLOCK_SKEW)));
             }
         }
         return spareCodes().stream()
@@ -77,10 +74,9 @@ public record TotpFactor(SealingKey seed) {
 
     /** Computes a code as in RFC 4226, section 5.3. */
     static String computeCode(byte[] secret, long step) {
-        byte[] mac =
-                Hashing.hmacSha1(secret)
-                        .hashBytes(ByteBuffer.allocate(Long.BYTES).putLong(step).array())
-                        .asBytes();
+        byte[] mac = Hashing.hmacSha1(secret)
+                .hashBytes(ByteBuffer.allocate(Long.BYTES).putLong(step).array())
+                .asBytes();
         int number = ByteBuffer.wrap(mac).getInt(mac[mac.length - 1] & 0xf) & Integer.MAX_VALUE;
         return String.format(Locale.ROOT, "%06d", number % 1_000_000);
     }
@@ -94,8 +90,6 @@ public record TotpFactor(SealingKey seed) {
     }
 
     private static byte[] normalize(String code) {
-        return code.replaceAll("[\\s-]", "")
-                .transform(Letters::lower)
-                .getBytes(StandardCharsets.UTF_8);
+        return code.replaceAll("[\\s-]", "").transform(Letters::lower).getBytes(StandardCharsets.UTF_8);
     }
 }

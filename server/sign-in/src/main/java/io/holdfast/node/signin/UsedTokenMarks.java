@@ -28,15 +28,10 @@ public record UsedTokenMarks(Map<String, Long> expiryByMark) {
 
     /** Parses the output of {@link #print}, skipping malformed entries. */
     public static UsedTokenMarks parse(String text) {
-        return new UsedTokenMarks(
-                ENTRY_PATTERN
-                        .matcher(text)
-                        .results()
-                        .collect(
-                                Collectors.toMap(
-                                        m -> m.group(1),
-                                        m -> Long.parseLong(m.group(2)),
-                                        Math::max)));
+        return new UsedTokenMarks(ENTRY_PATTERN
+                .matcher(text)
+                .results()
+                .collect(Collectors.toMap(m -> m.group(1), m -> Long.parseLong(m.group(2)), Math::max)));
     }
 
     /** Formats the marks as {@code MARK:EXPIRY MARK:EXPIRY}, sorted. */

@@ -30,12 +30,7 @@ public final class UserSession {
     /** The JDK closes this client once the session is unreachable and no call is running. */
     private @Nullable HttpClient httpClient;
 
-    UserSession(
-            SessionManager.Claim claim,
-            AccountSecrets secrets,
-            TlsMaterial tls,
-            Mbr mbr,
-            Path contextFile) {
+    UserSession(SessionManager.Claim claim, AccountSecrets secrets, TlsMaterial tls, Mbr mbr, Path contextFile) {
         this.account = claim.account();
         this.sessionMark = claim.mark();
         this.expiry = claim.expiry();

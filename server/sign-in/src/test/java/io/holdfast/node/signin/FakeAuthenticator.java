@@ -9,7 +9,6 @@ public final class FakeAuthenticator {
     /** What it shows for a key that was typed in. */
     public static String code(String secret, Instant now) {
         return TotpFactor.computeCode(
-                com.google.common.io.BaseEncoding.base32().decode(secret),
-                now.getEpochSecond() / 30);
+                com.google.common.io.BaseEncoding.base32().decode(secret), now.getEpochSecond() / 30);
     }
 }

@@ -58,45 +58,34 @@ public final class MockProvider implements AutoCloseable {
 
     public MockProvider() throws Exception {
         Duration day = Duration.ofDays(1);
-        MemberCredentials own =
-                CertificateAuthority.createRoot(
-                                UUID.randomUUID(), day, InstantSource.system(), new SecureRandom())
-                        .createMemberIssuer("members", day)
-                        .enrol("portal", "id", day, List.of("127.0.0.1"));
+        MemberCredentials own = CertificateAuthority.createRoot(
+                        UUID.randomUUID(), day, InstantSource.system(), new SecureRandom())
+                .createMemberIssuer("members", day)
+                .enrol("portal", "id", day, List.of("127.0.0.1"));
         authority = Pem.text(List.of(own.root()));
-        server =
-                HttpsServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
-        server.setHttpsConfigurator(
-                new HttpsConfigurator(
-                        TlsMaterial.of(own, InstantSource.system())
-                                .sslContext(PeerIdentity.PRODUCTION_ROLES)));
+        server = HttpsServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+        server.setHttpsConfigurator(new HttpsConfigurator(
+                TlsMaterial.of(own, InstantSource.system()).sslContext(PeerIdentity.PRODUCTION_ROLES)));
         issuer = "https://127.0.0.1:" + server.getAddress().getPort() + "/it";
-        String discovery =
-                Json.strings(
-                                Map.of(
-                                        "issuer",
-                                        issuer,
-                                        "authorization_endpoint",
-                                        issuer + "/auth",
-                                        "token_endpoint",
-                                        issuer + "/token",
-                                        "userinfo_endpoint",
-                                        issuer + "/userinfo",
-                                        "jwks_uri",
-                                        issuer + "/keys"))
-                        .print();
-        server.createContext(
-                "/it/.well-known/openid-configuration", call -> answer(call, 200, discovery));
+        String discovery = Json.strings(Map.of(
+                        "issuer",
+                        issuer,
+                        "authorization_endpoint",
+                        issuer + "/auth",
+                        "token_endpoint",
+                        issuer + "/token",
+                        "userinfo_endpoint",
+                        issuer + "/userinfo",
+                        "jwks_uri",
+                        issuer + "/keys"))
+                .print();
+        server.createContext("/it/.well-known/openid-configuration", call -> answer(call, 200, discovery));
         server.createContext("/it/keys", call -> answer(call, 200, keys()));
         server.createContext("/it/token", this::redeem);
-        server.createContext(
-                "/it/userinfo",
-                call -> {
-                    boolean valid =
-                            "Bearer access"
-                                    .equals(call.getRequestHeaders().getFirst("Authorization"));
-                    answer(call, valid ? 200 : 401, valid ? userInfo : "");
-                });
+        server.createContext("/it/userinfo", call -> {
+            boolean valid = "Bearer access".equals(call.getRequestHeaders().getFirst("Authorization"));
+            answer(call, valid ? 200 : 401, valid ? userInfo : "");
+        });
         server.start();
     }
 
@@ -106,20 +95,17 @@ public final class MockProvider implements AutoCloseable {
 
     /** A good token for ada@acme.example, but for some claims. */
     public String token(String nonce, Map<String, Object> other) throws JOSEException {
-        JWTClaimsSet.Builder claims =
-                new JWTClaimsSet.Builder()
-                        .issuer(issuer)
-                        .audience(CLIENT)
-                        .subject("17")
-                        .claim("exp", InstantSource.system().instant().getEpochSecond() + 600)
-                        .claim("nonce", nonce)
-                        .claim("email", "ada@acme.example")
-                        .claim("email_verified", true);
+        JWTClaimsSet.Builder claims = new JWTClaimsSet.Builder()
+                .issuer(issuer)
+                .audience(CLIENT)
+                .subject("17")
+                .claim("exp", InstantSource.system().instant().getEpochSecond() + 600)
+                .claim("nonce", nonce)
+                .claim("email", "ada@acme.example")
+                .claim("email_verified", true);
         other.forEach((name, value) -> claims.claim(name, ABSENT.equals(value) ? null : value));
-        SignedJWT token =
-                new SignedJWT(
-                        new JWSHeader.Builder(JWSAlgorithm.RS256).keyID("one").build(),
-                        claims.build());
+        SignedJWT token = new SignedJWT(
+                new JWSHeader.Builder(JWSAlgorithm.RS256).keyID("one").build(), claims.build());
         token.sign(new RSASSASigner(key));
         return token.serialize();
     }
@@ -138,23 +124,15 @@ public final class MockProvider implements AutoCloseable {
     }
 
     private void redeem(HttpExchange call) throws IOException {
-        Map<String, String> form =
-                fields(new String(call.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+        Map<String, String> form = fields(new String(call.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
         Grant grant = codes.remove(form.getOrDefault("code", ""));
-        String challenge =
-                Base64.getUrlEncoder()
-                        .withoutPadding()
-                        .encodeToString(
-                                Hashing.sha256()
-                                        .hashString(
-                                                form.getOrDefault("code_verifier", ""),
-                                                StandardCharsets.UTF_8)
-                                        .asBytes());
+        String challenge = Base64.getUrlEncoder()
+                .withoutPadding()
+                .encodeToString(Hashing.sha256()
+                        .hashString(form.getOrDefault("code_verifier", ""), StandardCharsets.UTF_8)
+                        .asBytes());
         String basic =
-                "Basic "
-                        + Base64.getEncoder()
-                                .encodeToString(
-                                        "holdfast:s3cret%2B%2F".getBytes(StandardCharsets.UTF_8));
+                "Basic " + Base64.getEncoder().encodeToString("holdfast:s3cret%2B%2F".getBytes(StandardCharsets.UTF_8));
         if (grant != null
                 && challenge.equals(grant.asked().get("code_challenge"))
                 && Objects.equals(form.get("redirect_uri"), grant.asked().get("redirect_uri"))
@@ -172,10 +150,7 @@ public final class MockProvider implements AutoCloseable {
     private static Map<String, String> fields(String query) {
         return Stream.of(query.split("&", -1))
                 .map(pair -> pair.split("=", 2))
-                .collect(
-                        Collectors.toMap(
-                                pair -> pair[0],
-                                pair -> URLDecoder.decode(pair[1], StandardCharsets.UTF_8)));
+                .collect(Collectors.toMap(pair -> pair[0], pair -> URLDecoder.decode(pair[1], StandardCharsets.UTF_8)));
     }
 
     private static void answer(HttpExchange call, int status, String body) throws IOException {

@@ -49,14 +49,14 @@ class SignInThrottleTest {
             throttle.checkAllowed("thief", "ada");
             assertThat(isJudged("thief", "ada")).isTrue();
         }
-        assertThatThrownBy(() -> throttle.checkAllowed("thief", "ada"))
-                .isInstanceOf(SignInDeniedException.class);
+        assertThatThrownBy(() -> throttle.checkAllowed("thief", "ada")).isInstanceOf(SignInDeniedException.class);
     }
 
     @Test
     void manyNamesAndAnOwnAccountGainNothing() throws SignInDeniedException {
         for (int i = 0; i < 30; i++) {
-            assertThat(throttle.attempt("thief", "eve", () -> Optional.of("in"))).isPresent();
+            assertThat(throttle.attempt("thief", "eve", () -> Optional.of("in")))
+                    .isPresent();
             assertThat(isJudged("thief", "user" + i)).isTrue();
         }
         assertThat(isJudged("thief", "ada")).isFalse();
@@ -67,17 +67,16 @@ class SignInThrottleTest {
     @Test
     void whoWasNeverWrongPassesThoseWhoWere() throws InterruptedException {
         Stream.of("a", "b", "c")
-                .forEach(source ->
-                        IntStream.range(0, 3)
-                                .forEach(_ -> assertThat(isJudged(source, "ada")).isTrue()));
+                .forEach(source -> IntStream.range(0, 3)
+                        .forEach(_ -> assertThat(isJudged(source, "ada")).isTrue()));
         assertThat(judged(List.of("a", "b", "c", "desk"))).containsExactly("a", "desk", "b", "c");
     }
 
     @Test
     void everNewAddressesOfOneNetworkAreNotNeverWrong() throws InterruptedException {
-        IntFunction<String> his =
-                n -> SignInThrottle.sourceKey(InetAddress.ofLiteral("10.7.1." + n));
-        IntStream.range(0, 20).forEach(n -> assertThat(isJudged(his.apply(n), "ada")).isTrue());
+        IntFunction<String> his = n -> SignInThrottle.sourceKey(InetAddress.ofLiteral("10.7.1." + n));
+        IntStream.range(0, 20)
+                .forEach(n -> assertThat(isJudged(his.apply(n), "ada")).isTrue());
         String near = SignInThrottle.sourceKey(InetAddress.ofLiteral("10.7.2.1"));
         String far = SignInThrottle.sourceKey(InetAddress.ofLiteral("10.8.0.1"));
         assertThat(judged(List.of(his.apply(21), his.apply(22), near, far, "a known browser")))
@@ -90,18 +89,12 @@ class SignInThrottleTest {
         Semaphore go = new Semaphore(0);
         List<Thread> threads = new ArrayList<>();
         for (String source : sources) {
-            Thread thread =
-                    Thread.ofPlatform()
-                            .start(
-                                    new java.util.concurrent.FutureTask<>(() ->
-                                            throttle.attempt(
-                                                    source,
-                                                    "ada",
-                                                    () -> {
-                                                        go.acquireUninterruptibly();
-                                                        order.add(source);
-                                                        return Optional.empty();
-                                                    })));
+            Thread thread = Thread.ofPlatform()
+                    .start(new java.util.concurrent.FutureTask<>(() -> throttle.attempt(source, "ada", () -> {
+                        go.acquireUninterruptibly();
+                        order.add(source);
+                        return Optional.empty();
+                    })));
             Waits.await()
                     .pollInterval(Duration.ofMillis(1))
                     .until(() -> !thread.isAlive() || LockSupport.getBlocker(thread) != null);

@@ -34,37 +34,32 @@ public record AccessPage(
     public static final int PAGE_SIZE = 50;
 
     static AccessPage of(ConsoleRequest request) {
-        List<AccountView> accounts =
-                request.cached("accounts", Duration.ofSeconds(1), api -> api.accounts(null)).all();
+        List<AccountView> accounts = request.cached("accounts", Duration.ofSeconds(1), api -> api.accounts(null))
+                .all();
 
         return new AccessPage(
                 accounts,
                 request.cached(
                         "operators",
                         Duration.ofSeconds(30),
-                        api ->
-                                api.certificates().stream()
-                                        .filter(c -> c.identity().startsWith("operator/"))
-                                        .toList()),
+                        api -> api.certificates().stream()
+                                .filter(c -> c.identity().startsWith("operator/"))
+                                .toList()),
                 request.cached("roles", Duration.ofSeconds(30), AccessPage::fetchOperatorRoles),
                 request
-                        .cached(
-                                "sign-on",
-                                Duration.ofSeconds(1),
-                                api -> api.resources(Resource.Type.SIGN_ON.word()))
+                        .cached("sign-on", Duration.ofSeconds(1), api -> api.resources(Resource.Type.SIGN_ON.word()))
                         .stream()
                         .filter(r -> r.name().equals(SsoConfig.resourceName(false)))
                         .findFirst()
                         .map(r -> SsoConfig.of(r.info())),
-                request.field("skip").matches("\\d{1,6}")
-                        ? Integer.parseInt(request.field("skip"))
-                        : 0);
+                request.field("skip").matches("\\d{1,6}") ? Integer.parseInt(request.field("skip")) : 0);
     }
 
     private static Map<String, String> fetchOperatorRoles(NodeApi api) {
         return api.resources(Resource.Type.OPERATOR.word()).stream()
                 .map(r -> OperatorResource.of(r.toResource()))
-                .collect(Collectors.toMap(OperatorResource::name, o -> o.rights().title()));
+                .collect(
+                        Collectors.toMap(OperatorResource::name, o -> o.rights().title()));
     }
 
     public List<AccountView> users() {
@@ -80,20 +75,19 @@ public record AccessPage(
     }
 
     public boolean hasNextPage() {
-        return Stream.of(users(), tokens(), operators)
-                .anyMatch(all -> all.size() > offset + PAGE_SIZE);
+        return Stream.of(users(), tokens(), operators).anyMatch(all -> all.size() > offset + PAGE_SIZE);
     }
 
     private Stream<AccountView> usableAccounts() {
         return accounts.stream()
-                .filter(a ->
-                        a.problem() == null
-                                && (a.way().hasPassword()
-                                        || (a.way().needsProvider() && ssoProvider.isPresent())));
+                .filter(a -> a.problem() == null
+                        && (a.way().hasPassword() || (a.way().needsProvider() && ssoProvider.isPresent())));
     }
 
     public String title() {
-        long weak = usableAccounts().filter(a -> a.way() == AccountView.Way.PASSWORD).count();
+        long weak = usableAccounts()
+                .filter(a -> a.way() == AccountView.Way.PASSWORD)
+                .count();
         return PageFormat.count(usableAccounts().count(), "user")
                 + " can sign in"
                 + (weak == 0 ? "" : ", " + weak + " with a password alone");
@@ -102,7 +96,6 @@ public record AccessPage(
     /** Whether any user could fail over in the browser while the single sign-on provider is down. */
     public boolean canFailOverWithoutSso() {
         return usableAccounts()
-                .anyMatch(a ->
-                        a.way().hasPassword() && Rights.parse(a.rights()).may(Permission.MOVE));
+                .anyMatch(a -> a.way().hasPassword() && Rights.parse(a.rights()).may(Permission.MOVE));
     }
 }

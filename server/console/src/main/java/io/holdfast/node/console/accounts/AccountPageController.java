@@ -19,11 +19,7 @@ public class AccountPageController {
     private final ConsoleAuthenticator auth;
 
     /** The model of the user's own account page; {@code error} may be empty. */
-    public record Own(
-            AccountView.Way signInMethod,
-            Instant sessionExpiry,
-            long spareCodesLeft,
-            String error) {}
+    public record Own(AccountView.Way signInMethod, Instant sessionExpiry, long spareCodesLeft, String error) {}
 
     AccountPageController(ConsoleAuthenticator auth) {
         this.auth = auth;
@@ -53,23 +49,21 @@ public class AccountPageController {
     private static HttpResponse<?> redirectAfterChange(
             ConsoleRequest request, String message, SignInService.SignedIn signedIn) {
         return ConsoleAuthenticator.withSessionCookies(
-                request.redirectWithToast("/account", message + " Your other sessions have ended."),
-                signedIn);
+                request.redirectWithToast("/account", message + " Your other sessions have ended."), signedIn);
     }
 
     @Post("/account/password")
     HttpResponse<?> changePassword(ConsoleRequest request) {
         return ConsoleAuthenticator.handleForm(
                 request,
-                () ->
-                        redirectAfterChange(
-                                request,
-                                "Your password is changed.",
-                                auth.selfService(request)
-                                        .changePassword(
-                                                ConsoleAuthenticator.session(request),
-                                                request.field("password"),
-                                                SignInForms.newPassword(request))),
+                () -> redirectAfterChange(
+                        request,
+                        "Your password is changed.",
+                        auth.selfService(request)
+                                .changePassword(
+                                        ConsoleAuthenticator.session(request),
+                                        request.field("password"),
+                                        SignInForms.newPassword(request))),
                 error -> renderAccount(request, error));
     }
 
@@ -81,33 +75,29 @@ public class AccountPageController {
     }
 
     private AccountSelfService.Draft factorDraft(ConsoleRequest request) {
-        return auth.selfService(request)
-                .factorDraft(ConsoleAuthenticator.session(request), request.field("ticket"));
+        return auth.selfService(request).factorDraft(ConsoleAuthenticator.session(request), request.field("ticket"));
     }
 
     private MutableHttpResponse<?> renderFactorSetup(ConsoleRequest request, String error) {
         return request.render(
                 "accounts/factor",
                 new SignInForms.Scan(
-                        factorDraft(request)
-                                .toView(request.nodeInfo().cluster(), request.userName()),
-                        error));
+                        factorDraft(request).toView(request.nodeInfo().cluster(), request.userName()), error));
     }
 
     @Post("/account/factor")
     HttpResponse<?> addFactor(ConsoleRequest request) {
         return ConsoleAuthenticator.handleForm(
                 request,
-                () ->
-                        redirectAfterChange(
-                                request,
-                                "The second factor is on.",
-                                auth.selfService(request)
-                                        .addFactor(
-                                                ConsoleAuthenticator.session(request),
-                                                request.field("password"),
-                                                factorDraft(request),
-                                                request.field("code"))),
+                () -> redirectAfterChange(
+                        request,
+                        "The second factor is on.",
+                        auth.selfService(request)
+                                .addFactor(
+                                        ConsoleAuthenticator.session(request),
+                                        request.field("password"),
+                                        factorDraft(request),
+                                        request.field("code"))),
                 error -> renderFactorSetup(request, error));
     }
 
@@ -115,14 +105,11 @@ public class AccountPageController {
     HttpResponse<?> removeFactor(ConsoleRequest request) {
         return ConsoleAuthenticator.handleForm(
                 request,
-                () ->
-                        redirectAfterChange(
-                                request,
-                                "The second factor is off.",
-                                auth.selfService(request)
-                                        .removeFactor(
-                                                ConsoleAuthenticator.session(request),
-                                                request.field("password"))),
+                () -> redirectAfterChange(
+                        request,
+                        "The second factor is off.",
+                        auth.selfService(request)
+                                .removeFactor(ConsoleAuthenticator.session(request), request.field("password"))),
                 error -> renderAccount(request, error));
     }
 }

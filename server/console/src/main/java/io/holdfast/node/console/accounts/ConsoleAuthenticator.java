@@ -59,43 +59,33 @@ public final class ConsoleAuthenticator implements SessionResolver {
     @Override
     public Optional<ConsoleUser> find(HttpRequest<?> request) {
         Origin from = Origin.of(request.getRemoteAddress());
-        Optional<UserSession> session =
-                request.getPath().startsWith(API_PREFIX)
-                        ? request.getHeaders()
-                                .getAuthorization()
-                                .filter(header ->
-                                        header.regionMatches(
-                                                true, 0, BEARER_PREFIX, 0, BEARER_PREFIX.length()))
-                                .flatMap(header ->
-                                        from.during(() ->
-                                                signInService.authenticateToken(
-                                                        header.substring(BEARER_PREFIX.length())
-                                                                .strip())))
-                        : sessions.find(SignInForms.cookieValue(request, SESSION_COOKIE))
-                                .filter(s -> !s.rights().isOwner());
-        return session.map(
-                s -> new Known(s, Caller.operator(s.name(), s.rights(), from.address())));
+        Optional<UserSession> session = request.getPath().startsWith(API_PREFIX)
+                ? request.getHeaders()
+                        .getAuthorization()
+                        .filter(header -> header.regionMatches(true, 0, BEARER_PREFIX, 0, BEARER_PREFIX.length()))
+                        .flatMap(header -> from.during(() -> signInService.authenticateToken(
+                                header.substring(BEARER_PREFIX.length()).strip())))
+                : sessions.find(SignInForms.cookieValue(request, SESSION_COOKIE))
+                        .filter(s -> !s.rights().isOwner());
+        return session.map(s -> new Known(s, Caller.operator(s.name(), s.rights(), from.address())));
     }
 
     AccountSelfService selfService(ConsoleRequest request) {
         return new AccountSelfService(
                 signInService,
-                (session, change) ->
-                        session.restClient(request.nodeInfo().restEndpoint())
-                                .api()
-                                .changeOwnAccount(change));
+                (session, change) -> session.restClient(request.nodeInfo().restEndpoint())
+                        .api()
+                        .changeOwnAccount(change));
     }
 
     static UserSession session(ConsoleRequest request) {
         return ((Known) request.user()).session();
     }
 
-    static HttpResponse<?> withSessionCookies(
-            MutableHttpResponse<?> response, SignInService.SignedIn signedIn) {
+    static HttpResponse<?> withSessionCookies(MutableHttpResponse<?> response, SignInService.SignedIn signedIn) {
         return response.cookie(SignInForms.secureCookie(SESSION_COOKIE, signedIn.sessionCookie()))
-                .cookie(
-                        SignInForms.secureCookie(BROWSER_COOKIE, signedIn.browserCookie())
-                                .maxAge(SignInService.BROWSER_COOKIE_TTL));
+                .cookie(SignInForms.secureCookie(BROWSER_COOKIE, signedIn.browserCookie())
+                        .maxAge(SignInService.BROWSER_COOKIE_TTL));
     }
 
     /** The action that a submitted form triggers. */
@@ -108,26 +98,20 @@ public final class ConsoleAuthenticator implements SessionResolver {
      * message.
      */
     static HttpResponse<?> handleForm(
-            ConsoleRequest request,
-            Attempt attempt,
-            Function<String, MutableHttpResponse<?>> renderError) {
-        return request.origin()
-                .during(() -> {
-                    try {
-                        return attempt.run();
-                    } catch (SignInDeniedException e) {
-                        return renderError
-                                .apply(e.getMessage())
-                                .status(
-                                        e.isRateLimited()
-                                                ? HttpStatus.TOO_MANY_REQUESTS
-                                                : HttpStatus.FORBIDDEN);
-                    } catch (ApiException e) {
-                        String what = String.valueOf(e.getMessage()).replaceFirst("\\.$", "");
-                        return renderError
-                                .apply("%s. %s. %s".formatted(ErrorPages.title(e), what, e.next()))
-                                .status(e.kind().httpStatus());
-                    }
-                });
+            ConsoleRequest request, Attempt attempt, Function<String, MutableHttpResponse<?>> renderError) {
+        return request.origin().during(() -> {
+            try {
+                return attempt.run();
+            } catch (SignInDeniedException e) {
+                return renderError
+                        .apply(e.getMessage())
+                        .status(e.isRateLimited() ? HttpStatus.TOO_MANY_REQUESTS : HttpStatus.FORBIDDEN);
+            } catch (ApiException e) {
+                String what = String.valueOf(e.getMessage()).replaceFirst("\\.$", "");
+                return renderError
+                        .apply("%s. %s. %s".formatted(ErrorPages.title(e), what, e.next()))
+                        .status(e.kind().httpStatus());
+            }
+        });
     }
 }

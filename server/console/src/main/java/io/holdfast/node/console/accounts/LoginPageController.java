@@ -44,37 +44,28 @@ public class LoginPageController {
     @PublicRoute
     @Get("/login")
     HttpResponse<?> show(ConsoleRequest request) {
-        return request.isSignedIn()
-                ? request.redirect(request.field("back"))
-                : renderLogin(request, "");
+        return request.isSignedIn() ? request.redirect(request.field("back")) : renderLogin(request, "");
     }
 
     @PublicRoute
     @Post("/login")
     HttpResponse<?> submitPassword(ConsoleRequest request) {
 
-        String browser =
-                SignInForms.cookieValue(request.httpRequest(), ConsoleAuthenticator.BROWSER_COOKIE);
+        String browser = SignInForms.cookieValue(request.httpRequest(), ConsoleAuthenticator.BROWSER_COOKIE);
         return ConsoleAuthenticator.handleForm(
                 request,
-                () ->
-                        respondToStep(
-                                request,
-                                auth.signInService.signInWithPassword(
-                                        request.field("name"),
-                                        request.field("password"),
-                                        remoteAddress(request),
-                                        browser)),
+                () -> respondToStep(
+                        request,
+                        auth.signInService.signInWithPassword(
+                                request.field("name"), request.field("password"), remoteAddress(request), browser)),
                 error -> renderLogin(request, error));
     }
 
     private static HttpResponse<?> respondToStep(ConsoleRequest request, SignInService.Step step) {
         return switch (step) {
             case SignInService.SignedIn in ->
-                    ConsoleAuthenticator.withSessionCookies(
-                            request.redirect(request.field("back")), in);
-            case SignInService.NeedsCode pending ->
-                    request.render("accounts/code", new Form(pending.ticket(), ""));
+                ConsoleAuthenticator.withSessionCookies(request.redirect(request.field("back")), in);
+            case SignInService.NeedsCode pending -> request.render("accounts/code", new Form(pending.ticket(), ""));
         };
     }
 
@@ -84,14 +75,10 @@ public class LoginPageController {
         String ticket = request.field("ticket");
         return ConsoleAuthenticator.handleForm(
                 request,
-                () ->
-                        respondToStep(
-                                request,
-                                auth.signInService.signInWithCode(ticket, request.field("code"))),
-                error ->
-                        auth.signInService.awaitsCode(ticket)
-                                ? request.render("accounts/code", new Form(ticket, error))
-                                : renderLogin(request, error));
+                () -> respondToStep(request, auth.signInService.signInWithCode(ticket, request.field("code"))),
+                error -> auth.signInService.awaitsCode(ticket)
+                        ? request.render("accounts/code", new Form(ticket, error))
+                        : renderLogin(request, error));
     }
 
     @PublicRoute
@@ -104,9 +91,7 @@ public class LoginPageController {
         try {
             return request.render(
                     "accounts/first",
-                    new Form(
-                            auth.selfService(request).invitedUserName(request.field("pass")),
-                            error));
+                    new Form(auth.selfService(request).invitedUserName(request.field("pass")), error));
         } catch (SignInDeniedException e) {
             return renderLogin(request, e.getMessage()).status(HttpStatus.FORBIDDEN);
         }
@@ -117,13 +102,10 @@ public class LoginPageController {
     HttpResponse<?> setFirstPassword(ConsoleRequest request) {
         return ConsoleAuthenticator.handleForm(
                 request,
-                () ->
-                        ConsoleAuthenticator.withSessionCookies(
-                                request.redirectWithToast("/", "Your password is set"),
-                                auth.selfService(request)
-                                        .setFirstPassword(
-                                                request.field("pass"),
-                                                SignInForms.newPassword(request))),
+                () -> ConsoleAuthenticator.withSessionCookies(
+                        request.redirectWithToast("/", "Your password is set"),
+                        auth.selfService(request)
+                                .setFirstPassword(request.field("pass"), SignInForms.newPassword(request))),
                 error -> renderInvitation(request, error));
     }
 
@@ -135,13 +117,11 @@ public class LoginPageController {
                 request,
                 () -> {
                     OidcSignInService.Redirect to =
-                            oidcService.startSignIn(
-                                    console, request.field("back"), remoteAddress(request));
+                            oidcService.startSignIn(console, request.field("back"), remoteAddress(request));
                     return HttpResponse.status(HttpStatus.SEE_OTHER)
                             .header("Location", to.url())
-                            .cookie(
-                                    SignInForms.secureCookie(SSO_STATE_COOKIE, to.stateCookie())
-                                            .maxAge(OidcSignInService.SIGN_IN_TIMEOUT));
+                            .cookie(SignInForms.secureCookie(SSO_STATE_COOKIE, to.stateCookie())
+                                    .maxAge(OidcSignInService.SIGN_IN_TIMEOUT));
                 },
                 error -> renderLogin(request, error));
     }
@@ -153,17 +133,12 @@ public class LoginPageController {
         return ConsoleAuthenticator.handleForm(
                 request,
                 () -> {
-                    OidcSignInService.Callback callback =
-                            oidcService.finishSignIn(
-                                    stateCookie,
-                                    request.field("state"),
-                                    request.field("code"),
-                                    remoteAddress(request));
+                    OidcSignInService.Callback callback = oidcService.finishSignIn(
+                            stateCookie, request.field("state"), request.field("code"), remoteAddress(request));
                     return ConsoleAuthenticator.withSessionCookies(
                             request.redirect(callback.returnPath())
-                                    .cookie(
-                                            SignInForms.secureCookie(SSO_STATE_COOKIE, "")
-                                                    .maxAge(0)),
+                                    .cookie(SignInForms.secureCookie(SSO_STATE_COOKIE, "")
+                                            .maxAge(0)),
                             callback.signedIn());
                 },
                 error -> renderLogin(request, error));
@@ -175,14 +150,11 @@ public class LoginPageController {
 
     @Post("/logout")
     HttpResponse<?> signOut(ConsoleRequest request) {
-        return request.origin()
-                .during(() -> {
-                    auth.signInService.signOut(ConsoleAuthenticator.session(request));
-                    return request.redirectWithToast("/login", "You are signed out")
-                            .cookie(
-                                    SignInForms.secureCookie(
-                                                    ConsoleAuthenticator.SESSION_COOKIE, "")
-                                            .maxAge(0));
-                });
+        return request.origin().during(() -> {
+            auth.signInService.signOut(ConsoleAuthenticator.session(request));
+            return request.redirectWithToast("/login", "You are signed out")
+                    .cookie(SignInForms.secureCookie(ConsoleAuthenticator.SESSION_COOKIE, "")
+                            .maxAge(0));
+        });
     }
 }

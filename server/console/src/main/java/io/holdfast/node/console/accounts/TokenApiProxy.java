@@ -24,8 +24,7 @@ import java.time.Duration;
 class TokenApiProxy {
     private static final String API_ROUTE = ConsoleAuthenticator.API_PREFIX + "{+path}";
 
-    private final LargeResponseLimiter responseLimiter =
-            new LargeResponseLimiter(Duration.ofSeconds(30));
+    private final LargeResponseLimiter responseLimiter = new LargeResponseLimiter(Duration.ofSeconds(30));
 
     @PublicRoute
     @Get(API_ROUTE)
@@ -56,33 +55,22 @@ class TokenApiProxy {
     }
 
     private static HttpResponse<?> relay(ConsoleRequest request) {
-        if (!request.isSignedIn()
-                || ConsoleAuthenticator.session(request).signInMethod() != AccountView.Way.TOKEN) {
-            return errorResponse(
-                            ApiException.forbidden(
-                                    "Refused: the header 'Authorization: Bearer TOKEN' is missing, or its token is expired, revoked or invalid.",
-                                    "See: holdfast token list"))
+        if (!request.isSignedIn() || ConsoleAuthenticator.session(request).signInMethod() != AccountView.Way.TOKEN) {
+            return errorResponse(ApiException.forbidden(
+                            "Refused: the header 'Authorization: Bearer TOKEN' is missing, or its token is expired, revoked or invalid.",
+                            "See: holdfast token list"))
                     .status(HttpStatus.UNAUTHORIZED)
                     .header("WWW-Authenticate", "Bearer");
         }
         try {
-            RestClient node =
-                    ConsoleAuthenticator.session(request)
-                            .restClient(request.nodeInfo().restEndpoint());
-            var answer =
-                    request.origin()
-                            .during(() ->
-                                    node.relay(
-                                            request.httpRequest().getMethodName(),
-                                            request.pathAndQuery(),
-                                            request.body()));
-            HttpResponse<?> relayed =
-                    HttpResponse.ok(answer.body().getBytes(StandardCharsets.UTF_8))
-                            .status(answer.statusCode())
-                            .contentType(
-                                    answer.headers()
-                                            .firstValue("Content-Type")
-                                            .orElse(MediaType.APPLICATION_JSON));
+            RestClient node = ConsoleAuthenticator.session(request)
+                    .restClient(request.nodeInfo().restEndpoint());
+            var answer = request.origin()
+                    .during(() ->
+                            node.relay(request.httpRequest().getMethodName(), request.pathAndQuery(), request.body()));
+            HttpResponse<?> relayed = HttpResponse.ok(answer.body().getBytes(StandardCharsets.UTF_8))
+                    .status(answer.statusCode())
+                    .contentType(answer.headers().firstValue("Content-Type").orElse(MediaType.APPLICATION_JSON));
             return ErrorPageHandler.preserveResponse(request.httpRequest(), relayed);
         } catch (ApiException e) {
             return errorResponse(e).status(e.kind().httpStatus());

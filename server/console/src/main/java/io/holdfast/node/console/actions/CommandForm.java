@@ -30,11 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param lookupError why choices or current values are missing; otherwise empty
  */
 public record CommandForm(
-        CommandFormSpec spec,
-        List<Field> fields,
-        String commandLine,
-        boolean choosesResource,
-        String lookupError) {
+        CommandFormSpec spec, List<Field> fields, String commandLine, boolean choosesResource, String lookupError) {
     /** Prefix of the hidden fields that hold a resource's values from when the form was rendered. */
     public static final String ORIGINAL_PREFIX = "was.";
 
@@ -57,9 +53,7 @@ public record CommandForm(
     public record Field(FormField input, String value, String originalValue, List<String> options) {
         /** Whether the options are shown as a dropdown, rather than as suggestions. */
         public boolean isDropdown() {
-            return input.form() == FormField.Form.TEXT
-                    && !options.isEmpty()
-                    && options.size() <= MAX_DROPDOWN_OPTIONS;
+            return input.form() == FormField.Form.TEXT && !options.isEmpty() && options.size() <= MAX_DROPDOWN_OPTIONS;
         }
 
         /** Whether the field is collapsed. A value that a link has prefilled is always visible. */
@@ -102,42 +96,31 @@ public record CommandForm(
         List<Field> fields = new ArrayList<>();
         for (FormField input : spec.inputs()) {
             String before = originalValues.getOrDefault(input.key(), "");
-            String value =
-                    input.form() == FormField.Form.SECRET
-                            ? ""
-                            : values.getOrDefault(input.key(), before);
-            List<String> options =
-                    new ArrayList<>(
-                            known.getOrDefault(input.referencedType(), input.choices()).stream()
-                                    .limit(MAX_SUGGESTIONS)
-                                    .toList());
+            String value = input.form() == FormField.Form.SECRET ? "" : values.getOrDefault(input.key(), before);
+            List<String> options = new ArrayList<>(known.getOrDefault(input.referencedType(), input.choices()).stream()
+                    .limit(MAX_SUGGESTIONS)
+                    .toList());
             if (!options.isEmpty() && !value.isEmpty() && !options.contains(value)) {
                 options.add(value);
             }
             fields.add(new Field(input, value, before, options));
         }
         return new CommandForm(
-                spec,
-                fields,
-                commandLine(spec, values),
-                spec.editsResource() && name.isEmpty(),
-                lookupError);
+                spec, fields, commandLine(spec, values), spec.editsResource() && name.isEmpty(), lookupError);
     }
 
     /** Builds the form from the cluster's resources that the user may see. */
-    public static CommandForm of(
-            ConsoleRequest request, CommandFormSpec spec, Map<String, String> values) {
+    public static CommandForm of(ConsoleRequest request, CommandFormSpec spec, Map<String, String> values) {
         return of(
                 spec,
                 values,
-                type ->
-                        type.equals("node")
-                                ? request.status().members().stream()
-                                        .map(StatusView.Member::node)
-                                        .toList()
-                                : resources(request, type).stream()
-                                        .map(ResourceView::name)
-                                        .toList(),
+                type -> type.equals("node")
+                        ? request.status().members().stream()
+                                .map(StatusView.Member::node)
+                                .toList()
+                        : resources(request, type).stream()
+                                .map(ResourceView::name)
+                                .toList(),
                 type -> request.api().resources(type));
     }
 
@@ -146,40 +129,33 @@ public record CommandForm(
         return request.cached(
                 "sorted resources " + type,
                 Duration.ofSeconds(1),
-                api ->
-                        api.resources(type).stream()
-                                .sorted(Comparator.comparing(ResourceView::name))
-                                .toList());
+                api -> api.resources(type).stream()
+                        .sorted(Comparator.comparing(ResourceView::name))
+                        .toList());
     }
 
     /** Returns a resource's values by form field key. */
-    public static Map<String, String> currentValues(
-            EditableResourceType kind, ResourceView resource) {
+    public static Map<String, String> currentValues(EditableResourceType kind, ResourceView resource) {
         Map<String, String> words = kind.fieldValues(resource.toResource());
         Map<String, String> present = new HashMap<>();
         for (ResourceField f : kind.fields()) {
             String value = words.getOrDefault(f.key(), "");
-            present.put(
-                    f.optionName().substring(2),
-                    f.isBoolean() && !value.equals("true") ? "" : value);
+            present.put(f.optionName().substring(2), f.isBoolean() && !value.equals("true") ? "" : value);
         }
         return present;
     }
 
     /** Returns only the values that the user changed in a submitted form, so that concurrent changes by others are not reverted. */
-    public static Map<String, String> changedValues(
-            CommandFormSpec spec, UnaryOperator<String> submitted) {
+    public static Map<String, String> changedValues(CommandFormSpec spec, UnaryOperator<String> submitted) {
         Map<String, String> values = new HashMap<>();
         for (FormField input : spec.inputs()) {
             String value = submitted.apply(input.key()).replace("\r\n", "\n");
             if (!value.strip()
-                    .equals(
-                            submitted
-                                    .apply(ORIGINAL_PREFIX + input.key())
-                                    .replace("\r\n", "\n")
-                                    .strip())) {
-                values.put(
-                        input.key(), input.form() == FormField.Form.TEXT ? value.strip() : value);
+                    .equals(submitted
+                            .apply(ORIGINAL_PREFIX + input.key())
+                            .replace("\r\n", "\n")
+                            .strip())) {
+                values.put(input.key(), input.form() == FormField.Form.TEXT ? value.strip() : value);
             }
         }
         return values;
@@ -214,7 +190,8 @@ public record CommandForm(
     /** Returns a title such as {@code Add a client} or {@code Change client db1}. */
     public String title() {
         return spec.editsResource() && !choosesResource
-                ? spec.title().replaceFirst(" an? ", " ") + " " + fields.getFirst().value()
+                ? spec.title().replaceFirst(" an? ", " ") + " "
+                        + fields.getFirst().value()
                 : spec.title();
     }
 
@@ -227,23 +204,19 @@ public record CommandForm(
     public String withLabels(String message) {
         return OPTION_PATTERN
                 .matcher(message)
-                .replaceAll(found ->
-                        Matcher.quoteReplacement(
-                                fields.stream()
-                                        .map(Field::input)
-                                        .filter(input -> input.option().equals(found.group(1)))
-                                        .findFirst()
-                                        .map(input -> "“" + input.label() + "”")
-                                        .orElse(found.group())));
+                .replaceAll(found -> Matcher.quoteReplacement(fields.stream()
+                        .map(Field::input)
+                        .filter(input -> input.option().equals(found.group(1)))
+                        .findFirst()
+                        .map(input -> "“" + input.label() + "”")
+                        .orElse(found.group())));
     }
 
     public @Nullable ApiException withLabels(@Nullable ApiException error) {
         return error == null || error.isWaiting()
                 ? error
                 : new ApiException(
-                        error.kind(),
-                        withLabels(String.valueOf(error.getMessage())),
-                        withLabels(error.next()));
+                        error.kind(), withLabels(String.valueOf(error.getMessage())), withLabels(error.next()));
     }
 
     /** Whether a message names the option of a collapsed field. */
@@ -251,8 +224,7 @@ public record CommandForm(
         return OPTION_PATTERN
                 .matcher(message)
                 .results()
-                .anyMatch(found ->
-                        sectionFields(true).stream()
-                                .anyMatch(field -> field.input().option().equals(found.group(1))));
+                .anyMatch(found -> sectionFields(true).stream()
+                        .anyMatch(field -> field.input().option().equals(found.group(1))));
     }
 }

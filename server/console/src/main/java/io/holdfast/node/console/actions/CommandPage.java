@@ -36,16 +36,13 @@ public record CommandPage(
 
     /** Whether the run suggests that a secret is needed, whose field may be collapsed. */
     public boolean needsSecret() {
-        return mustRetypeSecret()
-                || (outcome != null
-                        && outcome.run().stderr().matches("(?is).*pass(phrase|word).*"));
+        return mustRetypeSecret() || (outcome != null && outcome.run().stderr().matches("(?is).*pass(phrase|word).*"));
     }
 
     /** Whether the run was given a secret, which the form does not retain. */
     public boolean mustRetypeSecret() {
         String line = outcome == null ? "" : outcome.run().commandLine();
-        return spec.inputs().stream()
-                .anyMatch(i -> i.form() == FormField.Form.SECRET && line.contains(i.option()));
+        return spec.inputs().stream().anyMatch(i -> i.form() == FormField.Form.SECRET && line.contains(i.option()));
     }
 
     public boolean isInState(CommandRun.State state) {
@@ -55,52 +52,35 @@ public record CommandPage(
     static HttpResponse<?> show(ConsoleRequest request, String path, CommandRunner commandRunner) {
         CommandFormSpec spec = requireSpec(request, path);
         if (!request.field("preview").isEmpty()) {
-            return request.render(
-                    "actions/line", CommandForm.commandLine(spec, submittedValues(request, spec)));
+            return request.render("actions/line", CommandForm.commandLine(spec, submittedValues(request, spec)));
         }
         if (request.field("run").isEmpty()) {
-            Map<String, String> linked =
-                    spec.inputs().stream()
-                            .map(FormField::key)
-                            .filter(key -> !request.fields(key).isEmpty())
-                            .collect(
-                                    Collectors.toMap(
-                                            key -> key,
-                                            key -> String.join("\n", request.fields(key))));
+            Map<String, String> linked = spec.inputs().stream()
+                    .map(FormField::key)
+                    .filter(key -> !request.fields(key).isEmpty())
+                    .collect(Collectors.toMap(key -> key, key -> String.join("\n", request.fields(key))));
             return request.render(
                     "actions/do",
-                    new CommandPage(
-                            spec,
-                            CommandForm.of(request, spec, linked),
-                            null,
-                            null,
-                            returnPath(request)));
+                    new CommandPage(spec, CommandForm.of(request, spec, linked), null, null, returnPath(request)));
         }
         CommandRun run = requireRun(request, spec, commandRunner);
         if (!request.field("download").isEmpty()) {
             return download(run, request.field("download").equals("notes"));
         }
         CommandRunView outcome = CommandRunView.of(run);
-        CommandForm again =
-                outcome.state().showsFormAgain()
-                        ? CommandForm.of(request, spec, run.formValues())
-                        : null;
-        return request.render(
-                "actions/do", new CommandPage(spec, again, outcome, null, returnPath(request)));
+        CommandForm again = outcome.state().showsFormAgain() ? CommandForm.of(request, spec, run.formValues()) : null;
+        return request.render("actions/do", new CommandPage(spec, again, outcome, null, returnPath(request)));
     }
 
-    private static Map<String, String> submittedValues(
-            ConsoleRequest request, CommandFormSpec spec) {
+    private static Map<String, String> submittedValues(ConsoleRequest request, CommandFormSpec spec) {
         return CommandForm.changedValues(
                 spec,
-                key ->
-                        key.equals(FormField.ROLES_KEY)
-                                ? RolesField.of(request.fields(key)).toArgument()
-                                : request.field(key));
+                key -> key.equals(FormField.ROLES_KEY)
+                        ? RolesField.of(request.fields(key)).toArgument()
+                        : request.field(key));
     }
 
-    static HttpResponse<?> submit(
-            ConsoleRequest request, String path, CommandRunner commandRunner) {
+    static HttpResponse<?> submit(ConsoleRequest request, String path, CommandRunner commandRunner) {
         CommandFormSpec spec = requireSpec(request, path);
         if (!request.field("run").isEmpty()) {
             CommandRun run = requireRun(request, spec, commandRunner);
@@ -113,15 +93,11 @@ public record CommandPage(
             for (FormField input : spec.inputs()) {
                 if (CommandForm.isTypedTwice(input)) {
                     TypedPassphrase.check(
-                            request.field(input.key()),
-                            request.field(CommandForm.REPEAT_PREFIX + input.key()));
+                            request.field(input.key()), request.field(CommandForm.REPEAT_PREFIX + input.key()));
                 }
             }
             return commandRunner.runAndRedirect(
-                    request,
-                    invocation,
-                    confirmation(request, invocation, commandRunner),
-                    returnPath(request));
+                    request, invocation, confirmation(request, invocation, commandRunner), returnPath(request));
         } catch (ApiException e) {
             return request.render(
                             "actions/do",
@@ -142,15 +118,10 @@ public record CommandPage(
     private static String confirmation(
             ConsoleRequest request, FilledCommandForm invocation, CommandRunner commandRunner) {
         String confirmedRunId = request.field("confirms");
-        boolean same =
-                confirmedRunId.isEmpty()
-                        || commandRunner.runsOf(request.user().caller()).stream()
-                                .anyMatch(run ->
-                                        run.id().equals(confirmedRunId)
-                                                && withoutReason(run.formValues())
-                                                        .equals(
-                                                                withoutReason(
-                                                                        invocation.values())));
+        boolean same = confirmedRunId.isEmpty()
+                || commandRunner.runsOf(request.user().caller()).stream()
+                        .anyMatch(run -> run.id().equals(confirmedRunId)
+                                && withoutReason(run.formValues()).equals(withoutReason(invocation.values())));
         return same ? request.field("confirm") : "";
     }
 
@@ -162,32 +133,26 @@ public record CommandPage(
 
     private static CommandFormSpec requireSpec(ConsoleRequest request, String path) {
         String words = path.replace('/', ' ');
-        CommandFormSpec spec =
-                CommandFormSpec.find(words)
-                        .orElseThrow(() ->
-                                ApiException.notFound(
-                                        "The console has no command " + words + ".",
-                                        CommandFormSpec.exclusionReasons()
-                                                .getOrDefault(words, "See All commands.")));
+        CommandFormSpec spec = CommandFormSpec.find(words)
+                .orElseThrow(() -> ApiException.notFound(
+                        "The console has no command " + words + ".",
+                        CommandFormSpec.exclusionReasons().getOrDefault(words, "See All commands.")));
         CommandRunner.requirePermission(request, spec);
         return spec;
     }
 
-    private static CommandRun requireRun(
-            ConsoleRequest request, CommandFormSpec spec, CommandRunner commandRunner) {
+    private static CommandRun requireRun(ConsoleRequest request, CommandFormSpec spec, CommandRunner commandRunner) {
         return commandRunner
                 .findRequestedRun(request)
                 .filter(run -> run.spec().equals(spec))
-                .orElseThrow(() ->
-                        ApiException.notFound(
+                .orElseThrow(
+                        () -> ApiException.notFound(
                                 "This node has no such output of yours.",
                                 "Output is kept for half an hour at most, by the node that ran the command. The audit log says what was changed."));
     }
 
     private static String returnPath(ConsoleRequest request) {
-        return request.field("back").isEmpty()
-                ? ""
-                : PageLinks.safeLocalPath(request.field("back"));
+        return request.field("back").isEmpty() ? "" : PageLinks.safeLocalPath(request.field("back"));
     }
 
     private static HttpResponse<?> download(CommandRun run, boolean stderr) {
@@ -199,9 +164,7 @@ public record CommandPage(
         String text = stderr ? run.stderr() : run.stdout();
         String words = run.spec().commandName();
         String name =
-                words.equals("export") && text.startsWith("#")
-                        ? "cluster.yaml"
-                        : words.replace(' ', '-') + ".txt";
+                words.equals("export") && text.startsWith("#") ? "cluster.yaml" : words.replace(' ', '-') + ".txt";
         return HttpResponse.ok(text.getBytes(StandardCharsets.UTF_8))
                 .contentType("application/octet-stream")
                 .header("Content-Disposition", "attachment; filename=\"" + name + "\"");

@@ -19,7 +19,8 @@ class CommandPageController {
 
     @Get("/do")
     HttpResponse<?> list(ConsoleRequest request) {
-        return request.render("actions/list", commandRunner.runsOf(request.user().caller()));
+        return request.render(
+                "actions/list", commandRunner.runsOf(request.user().caller()));
     }
 
     @Get("/do/{+words}")

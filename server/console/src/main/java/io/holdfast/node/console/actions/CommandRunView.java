@@ -12,8 +12,7 @@ import java.util.regex.Pattern;
  * @param parts the sections of the output
  * @param truncated whether the output is longer than a page shows
  */
-public record CommandRunView(
-        CommandRun run, CommandRun.State state, List<Part> parts, boolean truncated) {
+public record CommandRunView(CommandRun run, CommandRun.State state, List<Part> parts, boolean truncated) {
     private static final int MAX_CHARS = 30_000;
     private static final Pattern JOIN_COMMAND_PATTERN =
             Pattern.compile("(?m)(?<=:\n\n)  ((?:echo '|f=\\$\\(mktemp\\)).*)$");
@@ -34,27 +33,20 @@ public record CommandRunView(
         // shell.
         boolean allowJoinCommands = run.spec().commandName().matches("apply|.* (add|enrol)");
         return new CommandRunView(
-                run,
-                state,
-                splitOutput(truncated ? headAndTail(text) : text, allowJoinCommands),
-                truncated);
+                run, state, splitOutput(truncated ? headAndTail(text) : text, allowJoinCommands), truncated);
     }
 
     /** Keeps the first and the last lines, because errors are at the end. */
     private static String headAndTail(String text) {
         String head = text.substring(0, MAX_CHARS / 2);
         String tail = text.substring(text.length() - MAX_CHARS / 2);
-        return head.substring(0, head.lastIndexOf('\n') + 1)
-                + "…\n"
-                + tail.substring(tail.indexOf('\n') + 1);
+        return head.substring(0, head.lastIndexOf('\n') + 1) + "…\n" + tail.substring(tail.indexOf('\n') + 1);
     }
 
     static List<Part> splitOutput(String text, boolean allowJoinCommands) {
         List<Part> parts = new ArrayList<>();
         int from = 0;
-        for (Matcher line = JOIN_COMMAND_PATTERN.matcher(text);
-                allowJoinCommands && line.find();
-                from = line.end()) {
+        for (Matcher line = JOIN_COMMAND_PATTERN.matcher(text); allowJoinCommands && line.find(); from = line.end()) {
             parts.add(new Part(text.substring(from, line.start()).strip(), false));
             parts.add(new Part(line.group(1), true));
         }

@@ -9,12 +9,11 @@ import java.util.stream.Stream;
 public record RolesField(List<String> roles) {
     /** Parses a field's value, or the submitted values of its checkboxes and text input. */
     public static RolesField of(List<String> values) {
-        return new RolesField(
-                values.stream()
-                        .flatMap(value -> Stream.of(value.split("[,\\r\\n]")))
-                        .map(String::strip)
-                        .filter(one -> !one.isEmpty())
-                        .toList());
+        return new RolesField(values.stream()
+                .flatMap(value -> Stream.of(value.split("[,\\r\\n]")))
+                .map(String::strip)
+                .filter(one -> !one.isEmpty())
+                .toList());
     }
 
     /** Returns the roles comma-separated, as a command takes them. */
@@ -29,7 +28,8 @@ public record RolesField(List<String> roles) {
     /** Returns the scoped roles, which have no checkbox, comma-separated. */
     public String scopedRoles() {
         return roles.stream()
-                .filter(one -> Stream.of(Role.values()).noneMatch(role -> role.word().equals(one)))
+                .filter(one ->
+                        Stream.of(Role.values()).noneMatch(role -> role.word().equals(one)))
                 .collect(Collectors.joining(","));
     }
 
@@ -45,8 +45,7 @@ public record RolesField(List<String> roles) {
             case DR_OPERATOR -> "Runs failovers, restores and failbacks.";
             case SECURITY_OFFICER -> "Reads the audit log, approves and revokes; reads no file.";
             case ADMINISTRATOR -> "May do everything.";
-            case DATA_OWNER ->
-                    "Uses the portal, and not this console. Cannot be combined with other roles.";
+            case DATA_OWNER -> "Uses the portal, and not this console. Cannot be combined with other roles.";
         };
     }
 }

@@ -40,21 +40,17 @@ class AdminPageController {
 
     @Get("/audit")
     HttpResponse<?> showAudit(ConsoleRequest request) {
-        var filters =
-                new AuditLogPage.Filters(
-                        request.field("who").strip(),
-                        request.field("text").strip(),
-                        request.field("result"),
-                        request.field("days"),
-                        request.field("before"));
+        var filters = new AuditLogPage.Filters(
+                request.field("who").strip(),
+                request.field("text").strip(),
+                request.field("result"),
+                request.field("days"),
+                request.field("before"));
         AuditApi.AuditFilter filter = filters.toAuditFilter(request.now());
-        AuditApi.AuditPage found =
-                filters.isEmpty()
-                        ? request.api().audit(filter)
-                        : request.cached(
-                                filters.toString(),
-                                request.isRefresh() ? SLOW_QUERY_TTL : CACHE_TTL,
-                                api -> api.audit(filter));
+        AuditApi.AuditPage found = filters.isEmpty()
+                ? request.api().audit(filter)
+                : request.cached(
+                        filters.toString(), request.isRefresh() ? SLOW_QUERY_TTL : CACHE_TTL, api -> api.audit(filter));
         return request.render("admin/audit", new AuditLogPage(filters, found));
     }
 
@@ -87,9 +83,7 @@ class AdminPageController {
 
     @Post("/alerts/test")
     HttpResponse<?> testAlert(ConsoleRequest request) {
-        return request.render(
-                "admin/tried",
-                request.api().testAlert(new AlertApi.AlertTrial(request.field("alert"))));
+        return request.render("admin/tried", request.api().testAlert(new AlertApi.AlertTrial(request.field("alert"))));
     }
 
     @Get("/keys")
@@ -113,20 +107,14 @@ class AdminPageController {
         String reason = request.field("reason");
         if (when.isEmpty()) {
             String policy = request.field("policy");
-            return saveSetting(
-                    request,
-                    api -> api.ackPolicy(new Requests.ChooseAckPolicy(policy, user, reason)));
+            return saveSetting(request, api -> api.ackPolicy(new Requests.ChooseAckPolicy(policy, user, reason)));
         }
         boolean on = !when.equals("off");
         return saveSetting(
-                request,
-                api ->
-                        api.autoFailover(
-                                new Requests.AutoFailover(on, on ? when : null, user, reason)));
+                request, api -> api.autoFailover(new Requests.AutoFailover(on, on ? when : null, user, reason)));
     }
 
-    private static HttpResponse<?> saveSetting(
-            ConsoleRequest request, Function<NodeApi, Saved<StatusView>> write) {
+    private static HttpResponse<?> saveSetting(ConsoleRequest request, Function<NodeApi, Saved<StatusView>> write) {
         try {
             Saved<StatusView> saved = write.apply(request.api());
             return request.redirectWithToast(
@@ -136,8 +124,7 @@ class AdminPageController {
                             : "Saved, only at " + saved.result().activeSite());
         } catch (ApiException e) {
             if (e.isWaiting()) {
-                return request.redirectWithToast(
-                        "/approvals", "Not changed yet: it waits for a second person");
+                return request.redirectWithToast("/approvals", "Not changed yet: it waits for a second person");
             }
             if (e.isForbidden()) {
                 throw e;
@@ -146,14 +133,10 @@ class AdminPageController {
         }
     }
 
-    private static HttpResponse<?> renderSettings(
-            ConsoleRequest request, @Nullable ApiException error) {
+    private static HttpResponse<?> renderSettings(ConsoleRequest request, @Nullable ApiException error) {
         return request.render(
                 "admin/settings",
-                new SettingsPage(
-                        request.api().approvals().on(),
-                        resources(request, Resource.Type.CONTACT),
-                        error));
+                new SettingsPage(request.api().approvals().on(), resources(request, Resource.Type.CONTACT), error));
     }
 
     private static List<ResourceView> resources(ConsoleRequest request, Resource.Type type) {

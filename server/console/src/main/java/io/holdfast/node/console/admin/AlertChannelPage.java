@@ -62,8 +62,7 @@ public record AlertChannelPage(
     static HttpResponse<?> save(ConsoleRequest request, CommandRunner commandRunner) {
         String name = request.field("alert");
         Via via = resolveChannel(request, name);
-        Map<String, String> values =
-                CommandForm.changedValues(requireSpec(request, name), request::field);
+        Map<String, String> values = CommandForm.changedValues(requireSpec(request, name), request::field);
         FilledCommandForm filled = new FilledCommandForm(requireSpec(request, name), values);
         String saved = name.isEmpty() ? values.getOrDefault("0", "") : name;
         boolean changes = name.isEmpty() || values.size() > 1;
@@ -71,26 +70,18 @@ public record AlertChannelPage(
             if (changes) {
                 CommandRun run = commandRunner.run(request, filled, "", true);
                 if (run.state() == CommandRun.State.WAITING) {
-                    return request.redirectWithToast(
-                            "/approvals", "Not saved yet: it waits for a second person");
+                    return request.redirectWithToast("/approvals", "Not saved yet: it waits for a second person");
                 }
                 var _ = run.parseJson(Object.class);
             }
         } catch (ApiException e) {
-            return render(
-                    request,
-                    name,
-                    via,
-                    filled.values(),
-                    List.of(),
-                    AlertChannelFields.toFormError(e, via));
+            return render(request, name, via, filled.values(), List.of(), AlertChannelFields.toFormError(e, via));
         }
         if (request.field("test").isEmpty()) {
             return request.redirectWithToast("/alerts", changes ? "Saved" : "Nothing to change");
         }
         try {
-            List<AlertApi.AlertTried> testResults =
-                    request.api().testAlert(new AlertApi.AlertTrial(saved));
+            List<AlertApi.AlertTried> testResults = request.api().testAlert(new AlertApi.AlertTrial(saved));
             return render(request, saved, via, Map.of(), testResults, null);
         } catch (ApiException e) {
             return render(
@@ -99,10 +90,7 @@ public record AlertChannelPage(
                     via,
                     Map.of(),
                     List.of(),
-                    new ApiException(
-                            e.kind(),
-                            "The alert is saved, but was not tested. " + e.getMessage(),
-                            e.next()));
+                    new ApiException(e.kind(), "The alert is saved, but was not tested. " + e.getMessage(), e.next()));
         }
     }
 
@@ -113,17 +101,12 @@ public record AlertChannelPage(
             Map<String, String> submitted,
             List<AlertApi.AlertTried> testResults,
             @Nullable ApiException error) {
-        Map<String, String> values =
-                !submitted.isEmpty()
-                        ? submitted
-                        : name.isEmpty()
-                                ? Map.of("via", AlertResource.word(via))
-                                : Map.of("0", name);
+        Map<String, String> values = !submitted.isEmpty()
+                ? submitted
+                : name.isEmpty() ? Map.of("via", AlertResource.word(via)) : Map.of("0", name);
         CommandForm form =
-                AlertChannelFields.forChannel(
-                        CommandForm.of(request, requireSpec(request, name), values), via);
-        return request.render(
-                "admin/channel", new AlertChannelPage(name, via, form, testResults, error));
+                AlertChannelFields.forChannel(CommandForm.of(request, requireSpec(request, name), values), via);
+        return request.render("admin/channel", new AlertChannelPage(name, via, form, testResults, error));
     }
 
     private static CommandFormSpec requireSpec(ConsoleRequest request, String name) {
@@ -145,7 +128,6 @@ public record AlertChannelPage(
                 .filter(alert -> alert.name().equals(name))
                 .findFirst()
                 .map(alert -> AlertResource.of(alert.toResource()).via())
-                .orElseThrow(() ->
-                        ApiException.notFound("There is no alert " + name + ".", "See Alerts."));
+                .orElseThrow(() -> ApiException.notFound("There is no alert " + name + ".", "See Alerts."));
     }
 }

@@ -17,8 +17,7 @@ import java.util.Optional;
  *
  * @param channels empty if the user may not see them
  */
-public record AlertsPage(
-        List<Need> problems, List<ActionItem> notes, Optional<List<Channel>> channels) {
+public record AlertsPage(List<Need> problems, List<ActionItem> notes, Optional<List<Channel>> channels) {
     /**
      * A configured alert.
      *
@@ -27,31 +26,29 @@ public record AlertsPage(
      */
     public record Channel(String name, String destination, String scope, String problem) {}
 
-    static AlertsPage of(
-            List<Need> problems, List<ActionItem> notes, Optional<List<ResourceView>> alerts) {
+    static AlertsPage of(List<Need> problems, List<ActionItem> notes, Optional<List<ResourceView>> alerts) {
         return new AlertsPage(
                 problems,
                 notes,
-                alerts.map(all ->
-                        all.stream().map(a -> toChannel(a.toResource(), problems)).toList()));
+                alerts.map(all -> all.stream()
+                        .map(a -> toChannel(a.toResource(), problems))
+                        .toList()));
     }
 
     private static Channel toChannel(Resource resource, List<Need> problems) {
         AlertResource alert = AlertResource.of(resource);
-        String destination =
-                switch (alert.via()) {
-                    case MAIL -> "Mail to " + String.join(", ", alert.mail().orElseThrow().to());
-                    case PROGRAM -> "Program " + alert.program().orElseThrow();
-                    case SLACK -> "Slack";
-                    case TEAMS -> "Teams";
-                    case WEBHOOK -> "A webhook";
-                };
+        String destination = switch (alert.via()) {
+            case MAIL ->
+                "Mail to " + String.join(", ", alert.mail().orElseThrow().to());
+            case PROGRAM -> "Program " + alert.program().orElseThrow();
+            case SLACK -> "Slack";
+            case TEAMS -> "Teams";
+            case WEBHOOK -> "A webhook";
+        };
         return new Channel(
                 alert.name(),
                 destination,
-                (alert.severity() == AlertResource.Severity.CRITICAL
-                                ? "Critical problems"
-                                : "Everything")
+                (alert.severity() == AlertResource.Severity.CRITICAL ? "Critical problems" : "Everything")
                         + alert.owner().map(o -> ", of the clients of " + o).orElse("")
                         + alert.group().map(g -> ", of group " + g).orElse("")
                         + AlertTimes.of(resource)
@@ -59,10 +56,8 @@ public record AlertsPage(
                                 .map(r -> "; a " + AlertResource.word(r) + " report")
                                 .orElse(""),
                 problems.stream()
-                        .filter(n ->
-                                n.kind().equals("alert-fails")
-                                        && n.subject()
-                                                .startsWith("alert " + alert.name() + " at node "))
+                        .filter(n -> n.kind().equals("alert-fails")
+                                && n.subject().startsWith("alert " + alert.name() + " at node "))
                         .map(Need::what)
                         .findFirst()
                         .orElse(""));
@@ -84,7 +79,6 @@ public record AlertsPage(
         long failed = results.stream().filter(t -> t.problem() != null).count();
         return failed == 0
                 ? "Every node has sent the test"
-                : "%s of %s could not send the test"
-                        .formatted(failed, PageFormat.count(results.size(), "node"));
+                : "%s of %s could not send the test".formatted(failed, PageFormat.count(results.size(), "node"));
     }
 }

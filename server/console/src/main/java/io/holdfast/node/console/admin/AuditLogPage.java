@@ -31,9 +31,7 @@ public record AuditLogPage(Filters filters, AuditApi.AuditPage results) {
                     who.isEmpty() ? null : who,
                     text,
                     result.isEmpty() ? null : result,
-                    days.isEmpty()
-                            ? null
-                            : Micros.of(now.minus(Duration.ofDays(Long.parseLong(days)))),
+                    days.isEmpty() ? null : Micros.of(now.minus(Duration.ofDays(Long.parseLong(days)))),
                     before.isEmpty() ? null : Long.valueOf(before),
                     ListSlice.PAGE_SIZE);
         }
@@ -44,22 +42,19 @@ public record AuditLogPage(Filters filters, AuditApi.AuditPage results) {
 
         /** Returns the URL of the entries before the given one, with the same filters. */
         public String linkBefore(Object entry) {
-            return PageLinks.to(
-                    "/audit", "who", who, "text", text, "result", result, "days", days, "before",
-                    entry);
+            return PageLinks.to("/audit", "who", who, "text", text, "result", result, "days", days, "before", entry);
         }
 
         /** Returns the equivalent {@code holdfast} command. */
         public String command() {
-            Stream<String> options =
-                    Stream.of(
-                                    List.of("--who", who),
-                                    List.of("--text", text),
-                                    List.of("--result", result),
-                                    List.of("--since", days.isEmpty() ? "" : days + "d"),
-                                    List.of("--before", before))
-                            .filter(o -> !o.getLast().isEmpty())
-                            .flatMap(List::stream);
+            Stream<String> options = Stream.of(
+                            List.of("--who", who),
+                            List.of("--text", text),
+                            List.of("--result", result),
+                            List.of("--since", days.isEmpty() ? "" : days + "d"),
+                            List.of("--before", before))
+                    .filter(o -> !o.getLast().isEmpty())
+                    .flatMap(List::stream);
             return PageLinks.command(
                     Stream.concat(Stream.of("audit", "list"), options).toArray(String[]::new));
         }
@@ -76,7 +71,8 @@ public record AuditLogPage(Filters filters, AuditApi.AuditPage results) {
 
     /** Returns the entries that are waiting to be written, then the written ones; newest first. */
     public List<AuditView> rows() {
-        return Stream.concat(results.noted().stream(), results.entries().stream()).toList();
+        return Stream.concat(results.noted().stream(), results.entries().stream())
+                .toList();
     }
 
     public static String badgeTone(AuditView entry) {

@@ -28,26 +28,20 @@ public record KeysPage(
         List<RevocationResource> revocations) {
 
     static KeysPage of(
-            List<CertificateView> certificates,
-            Function<Resource.Type, List<ResourceView>> resourcesByType) {
+            List<CertificateView> certificates, Function<Resource.Type, List<ResourceView>> resourcesByType) {
         SortedMap<String, Integer> clientCountsByKey = new TreeMap<>();
-        resourcesByType
-                .apply(Resource.Type.DOMAIN_KEY)
-                .forEach(key -> clientCountsByKey.put(key.name(), 0));
+        resourcesByType.apply(Resource.Type.DOMAIN_KEY).forEach(key -> clientCountsByKey.put(key.name(), 0));
         for (ResourceView client : resourcesByType.apply(Resource.Type.CLIENT)) {
-            String key =
-                    client.info()
-                            .getOrDefault("domainKey", ClusterFolderCreator.DEFAULT_DOMAIN_KEY);
+            String key = client.info().getOrDefault("domainKey", ClusterFolderCreator.DEFAULT_DOMAIN_KEY);
             clientCountsByKey.merge(key, 1, Integer::sum);
         }
         return new KeysPage(
                 certificates.stream()
-                        .sorted(
-                                Comparator.comparing((CertificateView c) -> !c.endsSoon())
-                                        .thenComparing(c -> c.problem() == null)
-                                        .thenComparingLong(
-                                                c -> c.until() == null ? 0 : c.until().micros())
-                                        .thenComparing(CertificateView::identity))
+                        .sorted(Comparator.comparing((CertificateView c) -> !c.endsSoon())
+                                .thenComparing(c -> c.problem() == null)
+                                .thenComparingLong(
+                                        c -> c.until() == null ? 0 : c.until().micros())
+                                .thenComparing(CertificateView::identity))
                         .toList(),
                 clientCountsByKey,
                 resourcesByType.apply(Resource.Type.INVITATION).stream()
@@ -71,8 +65,7 @@ public record KeysPage(
     }
 
     public boolean isRemovable(String key) {
-        return clientCountsByKey.getOrDefault(key, 0) == 0
-                && !key.equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY);
+        return clientCountsByKey.getOrDefault(key, 0) == 0 && !key.equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY);
     }
 
     public static Moment expiry(Invitation invitation) {
@@ -80,8 +73,6 @@ public record KeysPage(
     }
 
     public static String stateLabel(Invitation invitation, Instant now) {
-        return invitation.isClaimed()
-                ? "used, not finished"
-                : now.isAfter(invitation.until()) ? "expired" : "not used";
+        return invitation.isClaimed() ? "used, not finished" : now.isAfter(invitation.until()) ? "expired" : "not used";
     }
 }

@@ -8,12 +8,10 @@ public record ListSlice<T>(List<T> rows, int offset, int total) {
 
     /** Returns the slice at an offset from the URL; the first slice if that offset is invalid. */
     public static <T> ListSlice<T> of(List<T> all, String offsetText) {
-        int offset =
-                offsetText.matches("[0-9]{1,9}") && Integer.parseInt(offsetText) < all.size()
-                        ? Integer.parseInt(offsetText)
-                        : 0;
-        return new ListSlice<>(
-                all.subList(offset, Math.min(all.size(), offset + PAGE_SIZE)), offset, all.size());
+        int offset = offsetText.matches("[0-9]{1,9}") && Integer.parseInt(offsetText) < all.size()
+                ? Integer.parseInt(offsetText)
+                : 0;
+        return new ListSlice<>(all.subList(offset, Math.min(all.size(), offset + PAGE_SIZE)), offset, all.size());
     }
 
     public int nextOffset() {

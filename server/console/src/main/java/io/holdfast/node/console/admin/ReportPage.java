@@ -55,11 +55,10 @@ public record ReportPage(
         List<HistoryView.Day> days = report == null ? List.of() : report.days();
         return days.stream()
                 .dropWhile(day -> day.outcomes().due() == 0)
-                .collect(
-                        Collectors.toMap(
-                                day -> isGroupedByMonth() ? day.date().substring(0, 7) : day.date(),
-                                HistoryView.Day::outcomes,
-                                Outcomes::plus,
-                                TreeMap::new));
+                .collect(Collectors.toMap(
+                        day -> isGroupedByMonth() ? day.date().substring(0, 7) : day.date(),
+                        HistoryView.Day::outcomes,
+                        Outcomes::plus,
+                        TreeMap::new));
     }
 }

@@ -26,11 +26,11 @@ class ReportPageController {
     @Get("/report")
     HttpResponse<?> showReport(ConsoleRequest request) {
         AdminReportReader.Scope scope = scope(request);
-        List<String> groups =
-                CommandForm.resources(request, "group").stream().map(ResourceView::name).toList();
+        List<String> groups = CommandForm.resources(request, "group").stream()
+                .map(ResourceView::name)
+                .toList();
         try {
-            return request.render(
-                    "admin/report", new ReportPage(scope, groups, readReport(request), null));
+            return request.render("admin/report", new ReportPage(scope, groups, readReport(request), null));
         } catch (ApiException e) {
             if (e.isForbidden()) {
                 throw e;

@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param error why the submitted form was refused
  */
 public record SettingsPage(
-        boolean twoPersonApproval, List<ResourceView> contacts, @Nullable ApiException error) {
+        boolean twoPersonApproval,
+        List<ResourceView> contacts,
+        @Nullable ApiException error) {
 
     /** Returns a sentence that says what happens when a site is lost. */
     public static String title(StatusView status) {
@@ -38,8 +40,6 @@ public record SettingsPage(
 
     /** Returns {@code off}, or the condition that an automatic failover requires. */
     public static String autoFailoverMode(StatusView status) {
-        return "on".equals(status.autoFailover())
-                ? String.valueOf(status.autoFailoverRequires())
-                : "off";
+        return "on".equals(status.autoFailover()) ? String.valueOf(status.autoFailoverRequires()) : "off";
     }
 }

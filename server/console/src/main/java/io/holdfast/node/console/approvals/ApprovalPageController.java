@@ -18,8 +18,7 @@ class ApprovalPageController {
     HttpResponse<?> list(ConsoleRequest request) {
         return request.render(
                 "approvals/list",
-                new ApprovalQueuePage(
-                        request.api().approvals(), request.userName(), request.rights()));
+                new ApprovalQueuePage(request.api().approvals(), request.userName(), request.rights()));
     }
 
     @Get("/approvals/{id}")
@@ -30,19 +29,16 @@ class ApprovalPageController {
 
     @Post("/approvals/{id}/approve")
     HttpResponse<?> approve(ConsoleRequest request, UUID id) {
-        return decide(
-                request,
-                id,
-                verdict -> {
-                    if (!request.field("cluster")
-                            .strip()
-                            .equalsIgnoreCase(request.status().name())) {
-                        throw ApiException.usage(
-                                "That is not the name of this cluster.",
-                                "Type " + request.status().name() + " to approve.");
-                    }
-                    return request.api().approve(verdict);
-                });
+        return decide(request, id, verdict -> {
+            if (!request.field("cluster")
+                    .strip()
+                    .equalsIgnoreCase(request.status().name())) {
+                throw ApiException.usage(
+                        "That is not the name of this cluster.",
+                        "Type " + request.status().name() + " to approve.");
+            }
+            return request.api().approve(verdict);
+        });
     }
 
     @Post("/approvals/{id}/reject")
@@ -51,14 +47,11 @@ class ApprovalPageController {
     }
 
     private static HttpResponse<?> decide(
-            ConsoleRequest request,
-            UUID id,
-            Function<ApprovalApi.Verdict, Saved<ApprovalApi.Request>> call) {
+            ConsoleRequest request, UUID id, Function<ApprovalApi.Verdict, Saved<ApprovalApi.Request>> call) {
         try {
             return request.redirectWithToast(
                     "/approvals",
-                    ApprovalRequestPage.toastMessage(
-                            call.apply(new ApprovalApi.Verdict(id, request.field("reason")))));
+                    ApprovalRequestPage.toastMessage(call.apply(new ApprovalApi.Verdict(id, request.field("reason")))));
         } catch (ApiException e) {
             return request.render(
                             "approvals/request",

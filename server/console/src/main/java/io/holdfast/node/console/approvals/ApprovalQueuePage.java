@@ -13,7 +13,8 @@ import java.util.List;
  */
 public record ApprovalQueuePage(ApprovalApi.Approvals approvals, String name, Rights rights) {
     public String title() {
-        long approvable = approvals.waiting().stream().filter(r -> r.hindrance() == null).count();
+        long approvable =
+                approvals.waiting().stream().filter(r -> r.hindrance() == null).count();
         if (approvable > 0) {
             return waitingLabel(approvable) + " for you";
         }

@@ -12,29 +12,26 @@ import org.jspecify.annotations.Nullable;
  *
  * @param error why an approval or rejection failed
  */
-public record ApprovalRequestPage(ApprovalApi.Request request, @Nullable ApiException error) {
-    static ApprovalRequestPage of(
-            ApprovalApi.Approvals approvals, UUID id, @Nullable ApiException error) {
+public record ApprovalRequestPage(
+        ApprovalApi.Request request, @Nullable ApiException error) {
+    static ApprovalRequestPage of(ApprovalApi.Approvals approvals, UUID id, @Nullable ApiException error) {
         return new ApprovalRequestPage(
                 approvals.requests().stream()
                         .filter(r -> r.id().equals(id))
                         .findFirst()
-                        .orElseThrow(() ->
-                                error != null
-                                        ? error
-                                        : ApiException.notFound(
-                                                "There is no request " + id + " for you.",
-                                                "Older ones are in the audit log.")),
+                        .orElseThrow(() -> error != null
+                                ? error
+                                : ApiException.notFound(
+                                        "There is no request " + id + " for you.", "Older ones are in the audit log.")),
                 error);
     }
 
     static String toastMessage(Saved<ApprovalApi.Request> saved) {
-        String what =
-                switch (saved.result().state()) {
-                    case WAITING -> "Signed; it needs one more person";
-                    case DONE -> "Approved and carried out";
-                    case REJECTED, LAPSED -> "Closed without being carried out";
-                };
+        String what = switch (saved.result().state()) {
+            case WAITING -> "Signed; it needs one more person";
+            case DONE -> "Approved and carried out";
+            case REJECTED, LAPSED -> "Closed without being carried out";
+        };
         return what + (saved.level() == Level.PROTECTED ? "" : " (saved at one site only)");
     }
 

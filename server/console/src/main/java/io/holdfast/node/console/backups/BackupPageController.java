@@ -24,8 +24,7 @@ class BackupPageController {
 
     @Get("/jobs/{id}/log")
     HttpResponse<?> downloadLog(ConsoleRequest request, UUID id) {
-        return HttpResponse.ok(
-                        JobPage.formatLog(request.api().job(id)).getBytes(StandardCharsets.UTF_8))
+        return HttpResponse.ok(JobPage.formatLog(request.api().job(id)).getBytes(StandardCharsets.UTF_8))
                 .contentType("text/plain; charset=utf-8")
                 .header("Content-Disposition", "attachment; filename=job-" + id + ".log");
     }
@@ -37,8 +36,7 @@ class BackupPageController {
                 switch (request.api().cancelJob(id).state()) {
                     case OPEN -> "Cancellation requested";
                     case CANCELLED -> "Cancelled";
-                    case COMPLETE, COMPLETE_WITH_WARNINGS, FAILED, CHECKPOINTED ->
-                            "It had ended already";
+                    case COMPLETE, COMPLETE_WITH_WARNINGS, FAILED, CHECKPOINTED -> "It had ended already";
                 });
     }
 
@@ -60,10 +58,9 @@ class BackupPageController {
     @Post("/clients/{name}/backup")
     HttpResponse<?> backUp(ConsoleRequest request, String name) {
         String level = request.field("level").isEmpty() ? "incremental" : request.field("level");
-        return request.redirect(
-                "/jobs/"
-                        + request.api()
-                                .startBackup(new Requests.Backup(name, null, level, null))
-                                .id());
+        return request.redirect("/jobs/"
+                + request.api()
+                        .startBackup(new Requests.Backup(name, null, level, null))
+                        .id());
     }
 }

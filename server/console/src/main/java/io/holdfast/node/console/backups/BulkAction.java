@@ -25,9 +25,8 @@ public enum BulkAction {
         return Stream.of(values())
                 .filter(action -> action.name().equals(name))
                 .findFirst()
-                .orElseThrow(() ->
-                        ApiException.usage(
-                                "No action is chosen.", "Go back, and press one of the buttons."));
+                .orElseThrow(
+                        () -> ApiException.usage("No action is chosen.", "Go back, and press one of the buttons."));
     }
 
     Permission permission() {
@@ -54,9 +53,6 @@ public enum BulkAction {
 
     /** Returns a title such as {@code Move 12 clients to group sales}. */
     String title(int clients, String group) {
-        return verb
-                + " "
-                + PageFormat.count(clients, "client")
-                + (this == MOVE ? " to group " + group : "");
+        return verb + " " + PageFormat.count(clients, "client") + (this == MOVE ? " to group " + group : "");
     }
 }

@@ -42,9 +42,7 @@ public record BulkActionPage(
     public record NotStarted(int clients, List<String> problems) {
         public String title() {
             return "%s of %s started"
-                    .formatted(
-                            PageFormat.count(clients - problems.size()),
-                            PageFormat.count(clients, "backup"));
+                    .formatted(PageFormat.count(clients - problems.size()), PageFormat.count(clients, "backup"));
         }
     }
 
@@ -73,18 +71,11 @@ public record BulkActionPage(
             return page.action == BulkAction.BACK_UP ? page.backUp(request) : page.save(request);
         } catch (ApiException e) {
             if (e.isWaiting()) {
-                return request.redirectWithToast(
-                        "/approvals", page.title() + ": it waits for a second person");
+                return request.redirectWithToast("/approvals", page.title() + ": it waits for a second person");
             }
             return request.render(
                             "backups/bulk",
-                            new BulkActionPage(
-                                    page.action,
-                                    page.group,
-                                    page.clients,
-                                    page.skipped,
-                                    page.impact,
-                                    e))
+                            new BulkActionPage(page.action, page.group, page.clients, page.skipped, page.impact, e))
                     .status(e.httpStatus());
         }
     }
@@ -96,8 +87,9 @@ public record BulkActionPage(
             throw ApiException.usage("No group is chosen.", "Go back, and choose one.");
         }
         List<ResourceView> selected = selectedClients(request);
-        List<ResourceView> clients =
-                selected.stream().filter(client -> action.appliesTo(client, group)).toList();
+        List<ResourceView> clients = selected.stream()
+                .filter(client -> action.appliesTo(client, group))
+                .toList();
         for (ResourceView client : clients) {
             if (!request.rights().may(action.permission(), client.toResource())) {
                 throw ApiException.forbidden(
@@ -106,26 +98,22 @@ public record BulkActionPage(
                         "Go back and deselect it, or ask an administrator.");
             }
         }
-        ForecastView forecast =
-                action == BulkAction.BACK_UP || clients.isEmpty()
-                        ? ForecastView.NOTHING
-                        : request.api().forecast(changes(action, group, clients));
-        List<String> skipped =
-                selected.stream()
-                        .filter(client -> !action.appliesTo(client, group))
-                        .map(ResourceView::name)
-                        .toList();
-        return new BulkActionPage(
-                action, group, clients, skipped, new ChangeImpactPrinter(forecast), null);
+        ForecastView forecast = action == BulkAction.BACK_UP || clients.isEmpty()
+                ? ForecastView.NOTHING
+                : request.api().forecast(changes(action, group, clients));
+        List<String> skipped = selected.stream()
+                .filter(client -> !action.appliesTo(client, group))
+                .map(ResourceView::name)
+                .toList();
+        return new BulkActionPage(action, group, clients, skipped, new ChangeImpactPrinter(forecast), null);
     }
 
     private static List<ResourceView> selectedClients(ConsoleRequest request) {
-        List<String> names =
-                request.field("all").isEmpty()
-                        ? request.fields("client").stream().distinct().toList()
-                        : ClientsPage.of(request).matchingClients(request.field("show")).stream()
-                                .map(HistoryView.Client::name)
-                                .toList();
+        List<String> names = request.field("all").isEmpty()
+                ? request.fields("client").stream().distinct().toList()
+                : ClientsPage.of(request).matchingClients(request.field("show")).stream()
+                        .map(HistoryView.Client::name)
+                        .toList();
         if (names.isEmpty() || names.size() > MAX_CLIENTS) {
             throw ApiException.usage(
                     names.isEmpty()
@@ -139,25 +127,22 @@ public record BulkActionPage(
             ResourceView client = known.get(name);
             if (client == null) {
                 throw ApiException.notFound(
-                        "There is no client " + name + "; nothing was done.",
-                        "Select the clients again.");
+                        "There is no client " + name + "; nothing was done.", "Select the clients again.");
             }
             clients.add(client);
         }
         return clients;
     }
 
-    private static Requests.Changes changes(
-            BulkAction action, String group, List<ResourceView> clients) {
+    private static Requests.Changes changes(BulkAction action, String group, List<ResourceView> clients) {
         return new Requests.Changes(
                 clients.stream()
-                        .map(client ->
-                                switch (action) {
-                                    case MOVE -> client.with("group", group);
-                                    case RETIRE -> client.with("retired", "true");
-                                    case RESUME -> client.without("retired");
-                                    case BACK_UP -> client;
-                                })
+                        .map(client -> switch (action) {
+                            case MOVE -> client.with("group", group);
+                            case RETIRE -> client.with("retired", "true");
+                            case RESUME -> client.without("retired");
+                            case BACK_UP -> client;
+                        })
                         .toList(),
                 List.of());
     }
@@ -165,13 +150,11 @@ public record BulkActionPage(
     private HttpResponse<?> save(ConsoleRequest request) {
         String cluster = request.nodeInfo().cluster();
         if (impact.hasLosses() && !request.field("confirm").strip().equalsIgnoreCase(cluster)) {
-            throw ApiException.usage(
-                    "Lines marked ! show what would be lost.", "To confirm, type " + cluster + ".");
+            throw ApiException.usage("Lines marked ! show what would be lost.", "To confirm, type " + cluster + ".");
         }
         Level level = request.api().change(changes(action, group, clients)).level();
         return request.redirectWithToast(
-                "/clients",
-                title() + (level == Level.PROTECTED ? ": saved" : ": saved at one site only"));
+                "/clients", title() + (level == Level.PROTECTED ? ": saved" : ": saved at one site only"));
     }
 
     private HttpResponse<?> backUp(ConsoleRequest request) {
@@ -184,20 +167,15 @@ public record BulkActionPage(
                 continue;
             }
             try {
-                var _ =
-                        api.startBackup(
-                                new Requests.Backup(client.name(), null, "incremental", null));
+                var _ = api.startBackup(new Requests.Backup(client.name(), null, "incremental", null));
             } catch (ApiException e) {
                 problems.add("%s: %s %s".formatted(client.name(), e.getMessage(), e.next()));
                 // Each further call could take a whole timeout.
-                answers =
-                        e.kind() != ApiException.Kind.UNAVAILABLE
-                                && e.kind() != ApiException.Kind.UNKNOWN;
+                answers = e.kind() != ApiException.Kind.UNAVAILABLE && e.kind() != ApiException.Kind.UNKNOWN;
             }
         }
         return problems.isEmpty()
-                ? request.redirectWithToast(
-                        "/jobs", PageFormat.count(clients.size(), "backup") + " started")
+                ? request.redirectWithToast("/jobs", PageFormat.count(clients.size(), "backup") + " started")
                 : request.render("backups/notStarted", new NotStarted(clients.size(), problems));
     }
 }

@@ -65,16 +65,10 @@ public record ClientPage(
     private static ClientPage fetch(NodeApi api, String name, ListFilters filters) {
         HistoryView history = api.history(new HistoryApi.Period(name, requestedDays(filters)));
         Supplier<ApiException> notFound =
-                () ->
-                        ApiException.notFound(
-                                "There is no client '" + name + "'", "See the list of clients.");
+                () -> ApiException.notFound("There is no client '" + name + "'", "See the list of clients.");
         UUID id = history.clients().stream().findFirst().orElseThrow(notFound).id();
-        var older =
-                new Requests.PieceFilter(
-                        name,
-                        maxBackupsShown(filters) + 1,
-                        false,
-                        filters.number("until", Long.MAX_VALUE, Long.MAX_VALUE));
+        var older = new Requests.PieceFilter(
+                name, maxBackupsShown(filters) + 1, false, filters.number("until", Long.MAX_VALUE, Long.MAX_VALUE));
         return new ClientPage(
                 filters,
                 history,
@@ -90,22 +84,21 @@ public record ClientPage(
                 AnswerOrError.of(() -> api.listPieces(older)),
                 AnswerOrError.of(api::holds),
                 keptFor(api, history.clients().getFirst().policy()),
-                api
-                        .searchJobs(new JobSearchApi.Search(null, name, null, null, 0, null, 0))
-                        .rows()
-                        .stream()
+                api.searchJobs(new JobSearchApi.Search(null, name, null, null, 0, null, 0)).rows().stream()
                         .limit(MAX_JOBS)
                         .toList());
     }
 
     private static Optional<Duration> keptFor(NodeApi api, String policy) {
         return Objects.requireNonNullElse(
-                        AnswerOrError.of(() -> api.resources(Resource.Type.POLICY.word())).value(),
+                        AnswerOrError.of(() -> api.resources(Resource.Type.POLICY.word()))
+                                .value(),
                         List.<ResourceView>of())
                 .stream()
                 .filter(view -> view.name().equals(policy))
                 .findFirst()
-                .flatMap(view -> PolicyResource.of(view.toResource()).retention().keepFor());
+                .flatMap(
+                        view -> PolicyResource.of(view.toResource()).retention().keepFor());
     }
 
     private static int requestedDays(ListFilters filters) {
@@ -168,9 +161,7 @@ public record ClientPage(
         }
         return isAtBothSites(backup)
                 ? "both sites"
-                : backup.keptAt().size() == 1
-                        ? "only at " + backup.keptAt().getFirst()
-                        : "one site";
+                : backup.keptAt().size() == 1 ? "only at " + backup.keptAt().getFirst() : "one site";
     }
 
     /** Returns the problem that reports this client's suspect or bad backups, if any. */
@@ -185,19 +176,16 @@ public record ClientPage(
 
     private Stream<StatusView.Need> needs(StatusView status, String kinds) {
         return status.needs().stream()
-                .filter(need ->
-                        need.kind().matches(kinds)
-                                && need.subject().equals("client " + resource.name()));
+                .filter(need -> need.kind().matches(kinds) && need.subject().equals("client " + resource.name()));
     }
 
     /** Describes the time range to which a WAL backup can restore. */
     public String walRange(PieceView backup) {
         return WalSource.Coverage.parse(backup.optional().getOrDefault(WalSource.COVERS, ""))
-                .map(range ->
-                        "any moment from %s to %s"
-                                .formatted(
-                                        PageFormat.timestamp(Moment.at(range.from())),
-                                        PageFormat.timestamp(Moment.at(range.until()))))
+                .map(range -> "any moment from %s to %s"
+                        .formatted(
+                                PageFormat.timestamp(Moment.at(range.from())),
+                                PageFormat.timestamp(Moment.at(range.until()))))
                 .orElse("WAL");
     }
 
@@ -212,24 +200,19 @@ public record ClientPage(
     public String expiryLabel(PieceView backup) {
         Moment expiry = backup.expiry();
         return Objects.requireNonNullElse(holds.value(), List.<HoldView>of()).stream()
-                .filter(hold ->
-                        hold.piece() == null
-                                ? backup.client().equals(hold.client())
-                                : backup.piece().equals(hold.piece()))
+                .filter(hold -> hold.piece() == null
+                        ? backup.client().equals(hold.client())
+                        : backup.piece().equals(hold.piece()))
                 .map(hold -> "on hold: " + JobLabels.abbreviate(hold.reason()))
                 .findFirst()
                 .orElse(
                         expiry != null
                                 ? PageFormat.date(expiry)
                                 : backup.byPolicy()
-                                        ? keptFor.map(time ->
-                                                        "at least "
-                                                                + PageFormat.date(
-                                                                        Moment.of(
-                                                                                backup.backupTime()
-                                                                                                .micros()
-                                                                                        + Micros.of(
-                                                                                                time))))
+                                        ? keptFor.map(time -> "at least "
+                                                        + PageFormat.date(Moment.of(backup.backupTime()
+                                                                        .micros()
+                                                                + Micros.of(time))))
                                                 .orElse("by its policy")
                                         : "forever");
     }

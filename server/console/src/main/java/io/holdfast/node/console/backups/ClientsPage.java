@@ -39,15 +39,11 @@ public record ClientsPage(
                 !request.status().replication().equals("NONE"),
                 request.status().clients().stream()
                         .filter(_ -> request.status().mode().equals("DR"))
-                        .collect(
-                                Collectors.toMap(
-                                        StatusView.ClientState::name,
-                                        StatusView.ClientState::state)));
+                        .collect(Collectors.toMap(StatusView.ClientState::name, StatusView.ClientState::state)));
     }
 
     static Map<String, ResourceView> clientsByName(NodeApi api) {
-        return api.resources("client").stream()
-                .collect(Collectors.toMap(ResourceView::name, r -> r));
+        return api.resources("client").stream().collect(Collectors.toMap(ResourceView::name, r -> r));
     }
 
     public String title() {
@@ -71,9 +67,7 @@ public record ClientsPage(
         return PageFormat.count(safe)
                 + " of "
                 + PageFormat.count(inUse.size(), "client")
-                + (hasTwoSites
-                        ? " can be restored from the newest backup at both sites"
-                        : " can be restored");
+                + (hasTwoSites ? " can be restored from the newest backup at both sites" : " can be restored");
     }
 
     /** Whether {@code holdfast status} reports a problem of the client. */
@@ -92,13 +86,12 @@ public record ClientsPage(
     public List<Client> matchingClients(String category) {
         String text = filters.text("q").strip().transform(Letters::searchable);
         return existingClients()
-                .filter(c ->
-                        switch (category) {
-                            case "critical" -> c.critical();
-                            case "attention" -> needsAttention(c);
-                            case "unprotected" -> !c.retired() && !isProtected(c);
-                            default -> true;
-                        })
+                .filter(c -> switch (category) {
+                    case "critical" -> c.critical();
+                    case "attention" -> needsAttention(c);
+                    case "unprotected" -> !c.retired() && !isProtected(c);
+                    default -> true;
+                })
                 .filter(c -> text.isEmpty() || searchableText(c).contains(text))
                 .toList();
     }
@@ -142,14 +135,11 @@ public record ClientsPage(
             }
             default -> {}
         }
-        if (!client.atBoth()
-                && client.points() >= 0
-                && client.pointsAtOneSite() >= client.points()) {
+        if (!client.atBoth() && client.points() >= 0 && client.pointsAtOneSite() >= client.points()) {
             return "no backup at both sites";
         }
         if (!client.retired()
-                && (resource(client).drAddress().isPresent()
-                        || resource(client).isAtNeitherSite())) {
+                && (resource(client).drAddress().isPresent() || resource(client).isAtNeitherSite())) {
             return "backups continue";
         }
         if (client.critical() && !client.retired()) {
@@ -159,8 +149,6 @@ public record ClientsPage(
             return client.points() > 0 ? "no good backup" : "unknown";
         }
         // The older backup may be an incomplete one.
-        return client.atBoth()
-                ? "can be restored"
-                : client.points() > 0 ? "only older backups" : "unknown";
+        return client.atBoth() ? "can be restored" : client.points() > 0 ? "only older backups" : "unknown";
     }
 }

@@ -35,36 +35,29 @@ public record JobPage(
     private static final int MAX_LOG_LINES = 80;
     private static final int MAX_LINE_CHARS = 300;
 
-    private static final List<Hint> HINTS =
-            List.of(
-                    new Hint(
-                            "agent did not answer",
-                            "Its agent is stopped, or the machine or the network is down. On the machine:",
-                            "sudo systemctl status --all 'holdfast-agent@*'"),
-                    new Hint(
-                            "no space|is full",
-                            "A disk is full. See what fills the stores, and what can be freed:",
-                            "holdfast gc --dry-run"),
-                    new Hint(
-                            "permission denied",
-                            "The agent's user may not read or write there. Check which user it runs as, on the machine:",
-                            "systemctl show 'holdfast-agent@*' --property Id,User"),
-                    new Hint(
-                            "no such file|does not exist|not mounted",
-                            "A folder is missing. Mount its disk, or correct the client's sources. On the machine:",
-                            "findmnt"),
-                    new Hint(
-                            "certificate|revoked",
-                            "One side does not trust the other. See whose certificate has expired:",
-                            "holdfast certificates"),
-                    new Hint(
-                            "corrupt|damaged",
-                            "Stored data is damaged. Verify and repair the stores:",
-                            "holdfast verify"),
-                    new Hint(
-                            "catalog|storage|ack policy",
-                            "A cluster component failed. Check its status:",
-                            "holdfast status"));
+    private static final List<Hint> HINTS = List.of(
+            new Hint(
+                    "agent did not answer",
+                    "Its agent is stopped, or the machine or the network is down. On the machine:",
+                    "sudo systemctl status --all 'holdfast-agent@*'"),
+            new Hint(
+                    "no space|is full",
+                    "A disk is full. See what fills the stores, and what can be freed:",
+                    "holdfast gc --dry-run"),
+            new Hint(
+                    "permission denied",
+                    "The agent's user may not read or write there. Check which user it runs as, on the machine:",
+                    "systemctl show 'holdfast-agent@*' --property Id,User"),
+            new Hint(
+                    "no such file|does not exist|not mounted",
+                    "A folder is missing. Mount its disk, or correct the client's sources. On the machine:",
+                    "findmnt"),
+            new Hint(
+                    "certificate|revoked",
+                    "One side does not trust the other. See whose certificate has expired:",
+                    "holdfast certificates"),
+            new Hint("corrupt|damaged", "Stored data is damaged. Verify and repair the stores:", "holdfast verify"),
+            new Hint("catalog|storage|ack policy", "A cluster component failed. Check its status:", "holdfast status"));
 
     /** Advice for the failures whose message matches {@code messageRegex}. */
     public record Hint(String messageRegex, String advice, String command) {}
@@ -76,24 +69,19 @@ public record JobPage(
         Duration live = Duration.ofMillis(500);
         JobSearchApi.Course course = request.cached("course " + id, live, api -> api.jobCourse(id));
         Row job = course.job();
-        AnswerOrError<JobView> detail =
-                request.tryCached(
-                        "job " + id + job.outcome(),
-                        JobLabels.isRunning(job) ? live : Duration.ofMinutes(1),
-                        api -> api.job(id));
+        AnswerOrError<JobView> detail = request.tryCached(
+                "job " + id + job.outcome(),
+                JobLabels.isRunning(job) ? live : Duration.ofMinutes(1),
+                api -> api.job(id));
         return new JobPage(
                 course,
                 detail,
                 !request.status().replication().equals("NONE"),
-                permission ->
-                        request.rights().may(permission)
-                                || Optional.ofNullable(
-                                                ClientsPage.clientsByName(request.api())
-                                                        .get(job.clientName()))
-                                        .filter(client ->
-                                                request.rights()
-                                                        .may(permission, client.toResource()))
-                                        .isPresent());
+                permission -> request.rights().may(permission)
+                        || Optional.ofNullable(
+                                        ClientsPage.clientsByName(request.api()).get(job.clientName()))
+                                .filter(client -> request.rights().may(permission, client.toResource()))
+                                .isPresent());
     }
 
     public Row job() {
@@ -117,18 +105,16 @@ public record JobPage(
 
     /** Whether the job is running and the user may stop it. */
     public boolean canBeCancelled() {
-        return JobLabels.isRunning(job())
-                && hasPermission.test(isBackup() ? Permission.BACK_UP : Permission.RESTORE);
+        return JobLabels.isRunning(job()) && hasPermission.test(isBackup() ? Permission.BACK_UP : Permission.RESTORE);
     }
 
     /** Returns advice if the job failed with a known kind of error. */
     public Optional<Hint> failureHint() {
         return HINTS.stream()
-                .filter(hint ->
-                        job().outcome().equals("failed")
-                                && Pattern.compile(hint.messageRegex(), Pattern.CASE_INSENSITIVE)
-                                        .matcher(message())
-                                        .find())
+                .filter(hint -> job().outcome().equals("failed")
+                        && Pattern.compile(hint.messageRegex(), Pattern.CASE_INSENSITIVE)
+                                .matcher(message())
+                                .find())
                 .findFirst();
     }
 
@@ -137,31 +123,21 @@ public record JobPage(
         boolean succeeded = canBeRestored() || List.of("done", "expired").contains(job().outcome());
         JobView.Progress progress = job().progress();
         List<Step> steps = new ArrayList<>();
-        steps.add(
-                new Step(
-                        "good",
-                        "Ordered",
-                        PageFormat.timeOfDay(PageFormat.toInstant(job().started()))));
-        steps.add(
-                new Step(
-                        succeeded ? "good" : JobLabels.badgeClass(job()),
-                        isBackup()
-                                ? "Read and store"
-                                : job().jobKind() == JobKind.RESTORE
-                                        ? "Fetch and write"
-                                        : "Compare",
-                        progress == null ? "" : PageFormat.duration(progress.seconds())));
+        steps.add(new Step("good", "Ordered", PageFormat.timeOfDay(PageFormat.toInstant(job().started()))));
+        steps.add(new Step(
+                succeeded ? "good" : JobLabels.badgeClass(job()),
+                isBackup() ? "Read and store" : job().jobKind() == JobKind.RESTORE ? "Fetch and write" : "Compare",
+                progress == null ? "" : PageFormat.duration(progress.seconds())));
         if (isBackup() && (canBeRestored() || JobLabels.isRunning(job()))) {
             steps.add(new Step(succeeded ? "good" : "wait", "Safe at one site", ""));
             if (hasTwoSites) {
-                steps.add(
-                        new Step(
-                                job().outcome().equals("both-sites") ? "good" : "wait",
-                                "Copied to both sites",
-                                Optional.ofNullable(detail.value())
-                                        .map(JobView::protectedSeconds)
-                                        .map(s -> "+" + PageFormat.duration(s))
-                                        .orElse("")));
+                steps.add(new Step(
+                        job().outcome().equals("both-sites") ? "good" : "wait",
+                        "Copied to both sites",
+                        Optional.ofNullable(detail.value())
+                                .map(JobView::protectedSeconds)
+                                .map(s -> "+" + PageFormat.duration(s))
+                                .orElse("")));
             }
         }
         return steps;
@@ -169,7 +145,10 @@ public record JobPage(
 
     /** The times of {@link #speeds}, in epoch seconds. */
     public List<Long> chartTimes() {
-        return course.samples().stream().skip(1).map(sample -> sample.millis() / 1000).toList();
+        return course.samples().stream()
+                .skip(1)
+                .map(sample -> sample.millis() / 1000)
+                .toList();
     }
 
     /** Returns the read speed between consecutive samples, in MB/s. */
@@ -190,10 +169,9 @@ public record JobPage(
     }
 
     private static double speed(Sample from, Sample to, ToLongFunction<Sample> bytes) {
-        return Math.rint(
-                        Math.max(0, bytes.applyAsLong(to) - bytes.applyAsLong(from))
-                                / 100.0
-                                / (to.millis() - from.millis()))
+        return Math.rint(Math.max(0, bytes.applyAsLong(to) - bytes.applyAsLong(from))
+                        / 100.0
+                        / (to.millis() - from.millis()))
                 / 10;
     }
 
@@ -212,13 +190,14 @@ public record JobPage(
 
     /** Returns the last log lines, as many as the page shows. */
     public static List<JobView.LogLine> logTail(JobView job) {
-        return job.log().subList(Math.max(0, job.log().size() - MAX_LOG_LINES), job.log().size());
+        return job.log()
+                .subList(
+                        Math.max(0, job.log().size() - MAX_LOG_LINES), job.log().size());
     }
 
     public static String truncatedLine(JobView.LogLine line) {
         String text = formatLog(line);
-        return (text.length() > MAX_LINE_CHARS ? text.substring(0, MAX_LINE_CHARS) + "…" : text)
-                + "\n";
+        return (text.length() > MAX_LINE_CHARS ? text.substring(0, MAX_LINE_CHARS) + "…" : text) + "\n";
     }
 
     static String formatLog(JobView job) {

@@ -14,25 +14,18 @@ public record JobsPage(ListFilters filters, JobSearchApi.Found results) {
 
     static JobsPage of(ConsoleRequest request) {
         ListFilters filters =
-                ListFilters.of(
-                        request, "/jobs", "q", "client", "kind", "outcome", "days", "hour", "skip");
+                ListFilters.of(request, "/jobs", "q", "client", "kind", "outcome", "days", "hour", "skip");
         long hour = selectedHourMicros(filters);
-        var search =
-                new JobSearchApi.Search(
-                        filters.textOrNull("q"),
-                        filters.textOrNull("client"),
-                        filters.textOrNull("kind"),
-                        filters.textOrNull("outcome"),
-                        hour > 0
-                                ? hour
-                                : Micros.of(request.now())
-                                        - requestedDays(filters) * 24 * HOUR_MICROS,
-                        hour > 0 ? Long.valueOf(hour + HOUR_MICROS) : null,
-                        filters.offset());
+        var search = new JobSearchApi.Search(
+                filters.textOrNull("q"),
+                filters.textOrNull("client"),
+                filters.textOrNull("kind"),
+                filters.textOrNull("outcome"),
+                hour > 0 ? hour : Micros.of(request.now()) - requestedDays(filters) * 24 * HOUR_MICROS,
+                hour > 0 ? Long.valueOf(hour + HOUR_MICROS) : null,
+                filters.offset());
         return new JobsPage(
-                filters,
-                request.cached(
-                        filters.toString(), Duration.ofMillis(500), api -> api.searchJobs(search)));
+                filters, request.cached(filters.toString(), Duration.ofMillis(500), api -> api.searchJobs(search)));
     }
 
     private static long selectedHourMicros(ListFilters filters) {
@@ -55,9 +48,7 @@ public record JobsPage(ListFilters filters, JobSearchApi.Found results) {
         Moment since = results.keptSince();
         return since != null
                 ? "since " + PageFormat.date(since)
-                : requestedDays() == 1
-                        ? "in the last 24 hours"
-                        : "in the last " + requestedDays() + " days";
+                : requestedDays() == 1 ? "in the last 24 hours" : "in the last " + requestedDays() + " days";
     }
 
     public int totalJobs() {
@@ -65,21 +56,17 @@ public record JobsPage(ListFilters filters, JobSearchApi.Found results) {
     }
 
     public String title() {
-        String jobs =
-                filters.textOrNull("q") == null
-                                && filters.textOrNull("client") == null
-                                && filters.textOrNull("kind") == null
-                        ? "job"
-                        : "matching job";
+        String jobs = filters.textOrNull("q") == null
+                        && filters.textOrNull("client") == null
+                        && filters.textOrNull("kind") == null
+                ? "job"
+                : "matching job";
         int failed = results.count("failed");
         return (totalJobs() == 0
                         ? "No " + jobs
                         : failed == 0
                                 ? "No " + jobs + " failed"
-                                : PageFormat.count(failed)
-                                        + " of "
-                                        + PageFormat.count(totalJobs(), jobs)
-                                        + " failed")
+                                : PageFormat.count(failed) + " of " + PageFormat.count(totalJobs(), jobs) + " failed")
                 + " "
                 + periodLabel();
     }

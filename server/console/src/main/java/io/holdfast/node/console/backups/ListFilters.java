@@ -15,8 +15,7 @@ public record ListFilters(String path, Map<String, String> fields) {
     }
 
     static ListFilters of(ConsoleRequest request, String path, String... names) {
-        return new ListFilters(
-                path, Stream.of(names).collect(Collectors.toMap(name -> name, request::field)));
+        return new ListFilters(path, Stream.of(names).collect(Collectors.toMap(name -> name, request::field)));
     }
 
     /** Returns a filter's value; empty if it is not set. */
@@ -24,7 +23,8 @@ public record ListFilters(String path, Map<String, String> fields) {
         return fields.getOrDefault(name, "");
     }
 
-    @Nullable String textOrNull(String name) {
+    @Nullable
+    String textOrNull(String name) {
         return text(name).isBlank() ? null : text(name);
     }
 

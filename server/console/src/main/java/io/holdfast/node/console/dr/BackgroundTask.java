@@ -42,30 +42,27 @@ public final class BackgroundTask<T> {
         }
         UUID id = Uuid7.of(now.toEpochMilli(), RANDOM);
         latestRun = new Run<>(id, Moment.at(now), true, null, null);
-        Thread.ofVirtual()
-                .name("errand")
-                .start(() -> {
-                    try {
-                        complete(work.apply(id), null);
-                    } catch (ApiException e) {
-                        complete(null, e);
-                    } catch (RuntimeException e) {
-                        LOG.error("Operation {} of the console has failed", id, e);
-                        complete(
-                                null,
-                                ApiException.unknown(
-                                        "Operation " + id + " ended without an answer.",
-                                        "The log of this node has the details."));
-                    }
-                });
+        Thread.ofVirtual().name("errand").start(() -> {
+            try {
+                complete(work.apply(id), null);
+            } catch (ApiException e) {
+                complete(null, e);
+            } catch (RuntimeException e) {
+                LOG.error("Operation {} of the console has failed", id, e);
+                complete(
+                        null,
+                        ApiException.unknown(
+                                "Operation " + id + " ended without an answer.",
+                                "The log of this node has the details."));
+            }
+        });
         return id;
     }
 
     private synchronized void complete(@Nullable T result, @Nullable ApiException error) {
-        latestRun =
-                latestRun()
-                        .map(run -> new Run<T>(run.id(), run.startedAt(), false, result, error))
-                        .orElseThrow();
+        latestRun = latestRun()
+                .map(run -> new Run<T>(run.id(), run.startedAt(), false, result, error))
+                .orElseThrow();
     }
 
     synchronized Optional<Run<T>> latestRun() {

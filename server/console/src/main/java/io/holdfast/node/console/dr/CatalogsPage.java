@@ -14,12 +14,10 @@ import java.util.stream.Collectors;
  */
 public record CatalogsPage(List<CatalogState> catalogs, List<Need> problems) {
     public CatalogsPage {
-        problems =
-                problems.stream()
-                        .filter(n ->
-                                n.subject().startsWith("catalog")
-                                        || List.of("catalog", "row-set-aside").contains(n.kind()))
-                        .toList();
+        problems = problems.stream()
+                .filter(n -> n.subject().startsWith("catalog")
+                        || List.of("catalog", "row-set-aside").contains(n.kind()))
+                .toList();
     }
 
     public PageHeadline headline() {
@@ -28,11 +26,10 @@ public record CatalogsPage(List<CatalogState> catalogs, List<Need> problems) {
         if (catalogs.isEmpty()) {
             return new PageHeadline("This node knows of no catalog", explanation);
         }
-        List<String> unreachable =
-                catalogs.stream()
-                        .filter(c -> !c.reachable())
-                        .map(c -> c.name() + " at " + c.site())
-                        .toList();
+        List<String> unreachable = catalogs.stream()
+                .filter(c -> !c.reachable())
+                .map(c -> c.name() + " at " + c.site())
+                .toList();
         if (!unreachable.isEmpty()) {
             return new PageHeadline(
                     "No answer from catalog " + FailoverChecklists.summarizeNames(unreachable),
@@ -42,17 +39,11 @@ public record CatalogsPage(List<CatalogState> catalogs, List<Need> problems) {
             return new PageHeadline("The catalogs answer, but need attention", explanation);
         }
         // Several catalogs of local may have one database at DR.
-        Map<String, Long> bySite =
-                catalogs.stream()
-                        .collect(
-                                Collectors.toMap(
-                                        CatalogState::endpoint, c -> c, (first, _) -> first))
-                        .values()
-                        .stream()
-                        .collect(
-                                Collectors.groupingBy(
-                                        CatalogState::site,
-                                        Collectors.summingLong(CatalogState::pieces)));
+        Map<String, Long> bySite = catalogs.stream()
+                .collect(Collectors.toMap(CatalogState::endpoint, c -> c, (first, _) -> first))
+                .values()
+                .stream()
+                .collect(Collectors.groupingBy(CatalogState::site, Collectors.summingLong(CatalogState::pieces)));
         long local = bySite.getOrDefault("local", 0L);
         Long dr = bySite.get("dr");
         return new PageHeadline(
@@ -60,9 +51,7 @@ public record CatalogsPage(List<CatalogState> catalogs, List<Need> problems) {
                         + PageFormat.count(local, "backup")
                         + (dr == null
                                 ? ", at local only"
-                                : dr == local
-                                        ? " at each site"
-                                        : " at local, and " + PageFormat.count(dr) + " at DR"),
+                                : dr == local ? " at each site" : " at local, and " + PageFormat.count(dr) + " at DR"),
                 explanation);
     }
 }

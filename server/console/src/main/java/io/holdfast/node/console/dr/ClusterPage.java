@@ -18,39 +18,34 @@ public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Ne
     private static final List<String> SITE_ORDER = List.of("local", "dr", "witness");
 
     public ClusterPage {
-        members =
-                members.stream()
-                        .sorted(
-                                Comparator.comparingInt((Member m) -> SITE_ORDER.indexOf(m.site()))
-                                        .thenComparing(Member::node))
-                        .toList();
-        problems =
-                problems.stream()
-                        .filter(n ->
-                                n.subject().startsWith("node") || n.subject().startsWith("site"))
-                        .toList();
+        members = members.stream()
+                .sorted(Comparator.comparingInt((Member m) -> SITE_ORDER.indexOf(m.site()))
+                        .thenComparing(Member::node))
+                .toList();
+        problems = problems.stream()
+                .filter(n -> n.subject().startsWith("node") || n.subject().startsWith("site"))
+                .toList();
     }
 
     public PageHeadline headline() {
         List<String> unreachable =
                 members.stream().filter(m -> !m.reachable()).map(Member::node).toList();
-        String title =
-                switch (unreachable.size()) {
-                    case 0 ->
-                            (members.size() == 1
-                                            ? "The one node answers"
-                                            : members.size() == 2
-                                                    ? "Both nodes answer"
-                                                    : "All " + members.size() + " nodes answer")
-                                    + (!sites.hasLeader()
-                                            ? ", but there is no leader"
-                                            : problems.isEmpty() ? "" : ", but there are problems");
-                    case 1 -> "Node " + unreachable.getFirst() + " does not answer";
-                    default ->
-                            unreachable.size() + " of " + members.size() + " nodes do not answer";
-                };
-        long versions =
-                members.stream().map(Member::version).filter(Objects::nonNull).distinct().count();
+        String title = switch (unreachable.size()) {
+            case 0 ->
+                (members.size() == 1
+                                ? "The one node answers"
+                                : members.size() == 2 ? "Both nodes answer" : "All " + members.size() + " nodes answer")
+                        + (!sites.hasLeader()
+                                ? ", but there is no leader"
+                                : problems.isEmpty() ? "" : ", but there are problems");
+            case 1 -> "Node " + unreachable.getFirst() + " does not answer";
+            default -> unreachable.size() + " of " + members.size() + " nodes do not answer";
+        };
+        long versions = members.stream()
+                .map(Member::version)
+                .filter(Objects::nonNull)
+                .distinct()
+                .count();
         return new PageHeadline(
                 title,
                 "%s is %s.%s"
@@ -66,8 +61,7 @@ public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Ne
     public String roleLabel(Member member) {
         boolean led = sites.hasLeader() && member.site().equals(sites.active().site());
         return switch (member.role()) {
-            case "ACTIVE", "AWAIT_CONFIRM" ->
-                    !led ? "waits" : member.leader() ? "leads" : "follows";
+            case "ACTIVE", "AWAIT_CONFIRM" -> !led ? "waits" : member.leader() ? "leads" : "follows";
             case "STANDBY" -> "stands by";
             case "DRAINING" -> "hands over";
             case "SEALING", "PROMOTING" -> "takes over";

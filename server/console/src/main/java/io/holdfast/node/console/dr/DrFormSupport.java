@@ -17,8 +17,7 @@ final class DrFormSupport {
     static void requirePermission(ConsoleRequest request, Permission permission) {
         if (!request.rights().may(permission)) {
             throw ApiException.forbidden(
-                    request.userName() + " may not " + permission.deed() + ".",
-                    "Ask an administrator.");
+                    request.userName() + " may not " + permission.deed() + ".", "Ask an administrator.");
         }
     }
 

@@ -45,61 +45,53 @@ public record DrPage(
         String other = SiteStatusSummary.capitalizedName(sites.passive());
         if (switchoverResult().isPresent() && sites.hasLeader()) {
             return new PageHeadline(
-                    sites.isDrActive()
-                            ? "The cluster has moved to DR"
-                            : "The cluster is back at the local site",
-                    "No data was lost. %s is active."
-                            .formatted(SiteStatusSummary.capitalizedName(sites.active())));
+                    sites.isDrActive() ? "The cluster has moved to DR" : "The cluster is back at the local site",
+                    "No data was lost. %s is active.".formatted(SiteStatusSummary.capitalizedName(sites.active())));
         }
         return switch (isSwitchingSites() ? Phase.MOVING : sites.phase()) {
             case MOVING ->
-                    new PageHeadline(
-                            "The active site is being changed …",
-                            "No new job starts meanwhile. It continues if you leave this page.");
+                new PageHeadline(
+                        "The active site is being changed …",
+                        "No new job starts meanwhile. It continues if you leave this page.");
             case ACTIVE_SILENT ->
-                    new PageHeadline(
-                            "The " + active + " site does not answer",
-                            "It is the active site and has been unreachable for %s. Start it again; if it is lost, take over."
-                                    .formatted(sites.outageDuration(sites.active())));
+                new PageHeadline(
+                        "The " + active + " site does not answer",
+                        "It is the active site and has been unreachable for %s. Start it again; if it is lost, take over."
+                                .formatted(sites.outageDuration(sites.active())));
             case AWAITING_CONFIRMATION ->
-                    new PageHeadline(
-                            SiteStatusSummary.capitalizedName(sites.active())
-                                    + " waits to hear from "
-                                    + passive,
-                            "It starts no job until it knows that %s has not taken over. Start a node there."
-                                    .formatted(passive));
+                new PageHeadline(
+                        SiteStatusSummary.capitalizedName(sites.active()) + " waits to hear from " + passive,
+                        "It starts no job until it knows that %s has not taken over. Start a node there."
+                                .formatted(passive));
             case NO_LEADER ->
-                    new PageHeadline(
-                            "There is no leader at " + active,
-                            "After a start or a switchover that takes seconds. If it lasts, start the nodes that do not answer.");
+                new PageHeadline(
+                        "There is no leader at " + active,
+                        "After a start or a switchover that takes seconds. If it lasts, start the nodes that do not answer.");
             case ONE_SITE ->
-                    new PageHeadline(
-                            "This cluster has one site: losing it loses all backups",
-                            "Add a DR site: it receives all that was backed up so far, while backups continue.");
+                new PageHeadline(
+                        "This cluster has one site: losing it loses all backups",
+                        "Add a DR site: it receives all that was backed up so far, while backups continue.");
             case PASSIVE_SILENT ->
-                    sites.isDrActive()
-                            ? new PageHeadline(
-                                    "Running from the DR site" + sinceSuffix(),
-                                    "Local does not answer. What is backed up now is only at DR.")
-                            : new PageHeadline(
-                                    "The DR site does not answer",
-                                    "No failover is needed: local keeps running. What is backed up now is only at local, until DR is started again.");
+                sites.isDrActive()
+                        ? new PageHeadline(
+                                "Running from the DR site" + sinceSuffix(),
+                                "Local does not answer. What is backed up now is only at DR.")
+                        : new PageHeadline(
+                                "The DR site does not answer",
+                                "No failover is needed: local keeps running. What is backed up now is only at local, until DR is started again.");
             case RETURNING ->
-                    new PageHeadline(
-                            other
-                                    + (sites.view().change() == null || sites.hasFailedOver()
-                                            ? " is back, and is being merged"
-                                            : " joins as the standby"),
-                            "It runs no jobs. Missing backups are replicated automatically.");
+                new PageHeadline(
+                        other
+                                + (sites.view().change() == null || sites.hasFailedOver()
+                                        ? " is back, and is being merged"
+                                        : " joins as the standby"),
+                        "It runs no jobs. Missing backups are replicated automatically.");
             case AWAITING_SIGN_OFF ->
-                    new PageHeadline(
-                            other + " is back, with changes to review",
-                            "They never reached %s. Apply those that you want, then sign the report."
-                                    .formatted(active));
+                new PageHeadline(
+                        other + " is back, with changes to review",
+                        "They never reached %s. Apply those that you want, then sign the report.".formatted(active));
             case CATCHING_UP ->
-                    new PageHeadline(
-                            other + " is catching up",
-                            "This is automatic. Only missing data is transferred.");
+                new PageHeadline(other + " is catching up", "This is automatic. Only missing data is transferred.");
             case IN_SYNC -> sites.isDrActive() ? failbackHeadline() : readinessHeadline();
         };
     }
@@ -119,8 +111,7 @@ public record DrPage(
 
     private PageHeadline readinessHeadline() {
         if (outlook.toOptional().isEmpty()) {
-            return new PageHeadline(
-                    "The DR site is in sync", "It acknowledges each change of the cluster state.");
+            return new PageHeadline("The DR site is in sync", "It acknowledges each change of the cluster state.");
         }
         Optional<ChecklistItem> bad =
                 readinessChecks.stream().filter(c -> c.tone().equals("bad")).findFirst();
@@ -129,8 +120,7 @@ public record DrPage(
                     "Not ready to fail over to the DR site", bad.get().text() + ".");
         }
         OutlookView known = outlook.toOptional().orElseThrow();
-        if (!known.rehearsals().isEmpty()
-                && known.rehearsals().getFirst().verdict() == RehearsalView.Verdict.FAILED) {
+        if (!known.rehearsals().isEmpty() && known.rehearsals().getFirst().verdict() == RehearsalView.Verdict.FAILED) {
             return new PageHeadline(
                     "DR is in sync, but the last rehearsal has failed",
                     known.rehearsals().getFirst().finding());
@@ -155,13 +145,13 @@ public record DrPage(
 
     /** Whether the active site is being changed, by this console or anybody else. */
     public boolean isSwitchingSites() {
-        return switchover.filter(BackgroundTask.Run::running).isPresent()
-                || sites.phase() == Phase.MOVING;
+        return switchover.filter(BackgroundTask.Run::running).isPresent() || sites.phase() == Phase.MOVING;
     }
 
     /** Whether a switchover or rehearsal is in progress, so that the page should refresh every second. */
     public boolean isBusy() {
-        return isSwitchingSites() || rehearsal.filter(BackgroundTask.Run::running).isPresent();
+        return isSwitchingSites()
+                || rehearsal.filter(BackgroundTask.Run::running).isPresent();
     }
 
     /** Returns the switchover's result while its epoch is the current one. */
@@ -182,17 +172,14 @@ public record DrPage(
         boolean back = sites.areBothReachable();
         boolean inSync = back && sites.inSync() && phase != Phase.RETURNING;
         List<ChecklistItem> checklist = new ArrayList<>();
-        checklist.add(
-                new ChecklistItem(
-                        "good",
-                        "DR has taken over",
-                        "",
-                        change == null
-                                ? ""
-                                : PageFormat.timestamp(change.at())
-                                        + (change.kind().equals("AUTOMATIC")
-                                                ? ", automatically"
-                                                : ", by " + change.who())));
+        checklist.add(new ChecklistItem(
+                "good",
+                "DR has taken over",
+                "",
+                change == null
+                        ? ""
+                        : PageFormat.timestamp(change.at())
+                                + (change.kind().equals("AUTOMATIC") ? ", automatically" : ", by " + change.who())));
         checklist.add(
                 new ChecklistItem(
                         back ? "good" : "now",
@@ -201,38 +188,27 @@ public record DrPage(
                         back
                                 ? ""
                                 : "Switch their machines on, as they are. They learn that DR is active, and stay passive: there is no need to isolate them."));
-        checklist.add(
-                new ChecklistItem(
-                        inSync ? "good" : back ? "now" : "wait",
-                        "Merge and catch up",
-                        report.toOptional()
-                                .filter(r -> !inSync && r.bytesMissing() > 0)
-                                .map(r ->
-                                        Sizes.of(r.bytesMoved())
-                                                + " of "
-                                                + Sizes.of(r.bytesMissing()))
-                                .orElse(""),
-                        inSync ? "" : "This is automatic. Only missing data is transferred."));
+        checklist.add(new ChecklistItem(
+                inSync ? "good" : back ? "now" : "wait",
+                "Merge and catch up",
+                report.toOptional()
+                        .filter(r -> !inSync && r.bytesMissing() > 0)
+                        .map(r -> Sizes.of(r.bytesMoved()) + " of " + Sizes.of(r.bytesMissing()))
+                        .orElse(""),
+                inSync ? "" : "This is automatic. Only missing data is transferred."));
         if (sites.view().needsSignature()) {
-            checklist.add(
-                    new ChecklistItem(
-                            "now", "Review the changes of local, and sign", "", "", "#report"));
+            checklist.add(new ChecklistItem("now", "Review the changes of local, and sign", "", "", "#report"));
         }
-        checklist.add(
-                new ChecklistItem(
-                        "wait",
-                        "Switch over to local",
-                        "",
-                        "At a time you choose. Its button will be here."));
+        checklist.add(new ChecklistItem(
+                "wait", "Switch over to local", "", "At a time you choose. Its button will be here."));
         return checklist;
     }
 
     /** Returns the problems that block a switchover and that the page does not otherwise show. */
     public static List<StatusView.Need> switchoverBlockers(List<StatusView.Need> problems) {
         return problems.stream()
-                .filter(n ->
-                        List.of("stuck", "not-shipped", "storage-lost", "site-leaves")
-                                .contains(n.kind()))
+                .filter(n -> List.of("stuck", "not-shipped", "storage-lost", "site-leaves")
+                        .contains(n.kind()))
                 .toList();
     }
 

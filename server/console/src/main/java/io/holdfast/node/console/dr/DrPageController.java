@@ -41,21 +41,17 @@ class DrPageController {
         Optional<BackgroundTask.Run<SwitchoverView>> move =
                 switchover.visibleRun(request.field("move")).filter(_ -> seesAll);
         SiteStatusSummary sites = request.sites();
-        boolean loss =
-                sites.hasFailedOver()
-                        || sites.view().needsSignature()
-                        || request.field("show").equals("loss");
+        boolean loss = sites.hasFailedOver()
+                || sites.view().needsSignature()
+                || request.field("show").equals("loss");
         AnswerOrError<LossLedgerView> ledger =
                 loss ? AnswerOrError.of(request.api()::lossLedger) : AnswerOrError.empty();
-        AnswerOrError<ReconcileView> report =
-                loss && sites.areBothReachable()
-                        ? request.tryCached(
-                                "reconcile " + sites.phase(), CACHE_TTL, NodeApi::reconcileReport)
-                        : AnswerOrError.empty();
+        AnswerOrError<ReconcileView> report = loss && sites.areBothReachable()
+                ? request.tryCached("reconcile " + sites.phase(), CACHE_TTL, NodeApi::reconcileReport)
+                : AnswerOrError.empty();
         Optional<BackgroundTask.Run<RehearsalView>> rehearsing =
                 rehearsal.visibleRun(request.field("rehearsal")).filter(_ -> seesAll);
-        AnswerOrError<OutlookView> outlook =
-                sites.hasOneSite() ? AnswerOrError.empty() : fetchOutlook(request);
+        AnswerOrError<OutlookView> outlook = sites.hasOneSite() ? AnswerOrError.empty() : fetchOutlook(request);
         return request.render(
                 "dr/dr",
                 new DrPage(
@@ -82,12 +78,10 @@ class DrPageController {
     }
 
     static AnswerOrError<OutlookView> fetchOutlook(ConsoleRequest request) {
-        return request.tryCached(
-                "outlook " + request.sites().view().epoch(), CACHE_TTL, NodeApi::outlook);
+        return request.tryCached("outlook " + request.sites().view().epoch(), CACHE_TTL, NodeApi::outlook);
     }
 
-    static List<ChecklistItem> readinessChecks(
-            ConsoleRequest request, AnswerOrError<OutlookView> outlook) {
+    static List<ChecklistItem> readinessChecks(ConsoleRequest request, AnswerOrError<OutlookView> outlook) {
         AnswerOrError<StatusView> asked = AnswerOrError.of(request::status);
         StatusView status = asked.value();
         OutlookView known = outlook.value();
@@ -96,12 +90,7 @@ class DrPageController {
                         request.sites(), known, status.stores(), status.catalogs(), status.needs())
                 : Stream.of(outlook, asked)
                         .flatMap(a -> Stream.ofNullable(a.error()))
-                        .map(e ->
-                                new ChecklistItem(
-                                        "warn",
-                                        "That cannot be shown",
-                                        "",
-                                        String.valueOf(e.getMessage())))
+                        .map(e -> new ChecklistItem("warn", "That cannot be shown", "", String.valueOf(e.getMessage())))
                         .toList();
     }
 
@@ -118,31 +107,20 @@ class DrPageController {
         NodeApi api = request.api();
         String name = request.userName();
         String to = request.sites().passive().site();
-        UUID move =
-                switchover.startIfIdle(
-                        request.now(),
-                        id ->
-                                api.switchover(
-                                        new Requests.Switchover(
-                                                to,
-                                                name,
-                                                DrFormSupport.AUDIT_REASON,
-                                                id,
-                                                null,
-                                                null)));
+        UUID move = switchover.startIfIdle(
+                request.now(),
+                id -> api.switchover(new Requests.Switchover(to, name, DrFormSupport.AUDIT_REASON, id, null, null)));
         return request.redirect(PageLinks.to("/dr", "move", move));
     }
 
     @Post("/dr/report/{item}/{version}")
     HttpResponse<?> reapplyChange(ConsoleRequest request, UUID item, long version) {
         DrFormSupport.requirePermission(request, Permission.MOVE);
-        ReconcileView.Setting applied =
-                request.api()
-                        .reconcileApply(new Requests.Reapply(item, version, request.userName()))
-                        .result();
+        ReconcileView.Setting applied = request.api()
+                .reconcileApply(new Requests.Reapply(item, version, request.userName()))
+                .result();
         return request.redirectWithToast(
-                "/dr#report",
-                "The change of " + applied.type() + " " + applied.resource() + " is applied");
+                "/dr#report", "The change of " + applied.type() + " " + applied.resource() + " is applied");
     }
 
     @Post("/dr/sign")
@@ -155,9 +133,7 @@ class DrPageController {
             return request.redirect("/dr?wrong=epoch#report");
         }
 
-        request.api()
-                .reconcileSign(
-                        new Requests.Sign(request.userName(), DrFormSupport.AUDIT_REASON, null));
+        request.api().reconcileSign(new Requests.Sign(request.userName(), DrFormSupport.AUDIT_REASON, null));
         return request.redirectWithToast("/dr", "The report is signed");
     }
 
@@ -166,9 +142,7 @@ class DrPageController {
         DrFormSupport.requirePermission(request, Permission.MOVE);
         NodeApi api = request.api();
         UUID run =
-                rehearsal.startIfIdle(
-                        request.now(),
-                        id -> api.rehearse(new Requests.Rehearsal(REHEARSAL_SAMPLES, id)));
+                rehearsal.startIfIdle(request.now(), id -> api.rehearse(new Requests.Rehearsal(REHEARSAL_SAMPLES, id)));
         return request.redirect(PageLinks.to("/dr", "rehearsal", run) + "#rehearsals");
     }
 
@@ -179,9 +153,7 @@ class DrPageController {
                 request.api().resources(Resource.Type.REHEARSAL.word()).stream()
                         .filter(r -> r.id().equals(id))
                         .findFirst()
-                        .orElseThrow(() ->
-                                ApiException.notFound(
-                                        "There is no report of a rehearsal " + id + ".",
-                                        "See the page Disaster recovery.")));
+                        .orElseThrow(() -> ApiException.notFound(
+                                "There is no report of a rehearsal " + id + ".", "See the page Disaster recovery.")));
     }
 }

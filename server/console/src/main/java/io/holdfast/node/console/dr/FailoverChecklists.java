@@ -34,62 +34,43 @@ public final class FailoverChecklists {
             List<StatusView.Need> problems) {
         String to = SiteStatusSummary.name(sites.passive());
         List<ChecklistItem> checks = new ArrayList<>();
-        checks.add(
-                problems.stream()
-                        .filter(n ->
-                                n.kind().equals("damage")
-                                        && n.subject().endsWith(" " + sites.passive().site()))
-                        .findFirst()
-                        .map(n ->
-                                new ChecklistItem(
-                                        "bad",
-                                        "The store at " + to + " is damaged",
-                                        "",
-                                        n.what(),
-                                        "/storage"))
-                        .orElseGet(() ->
-                                restoreCheck(
-                                        sites.passive(), outlook.unmapped(), stores, catalogs)));
-        List<String> silent =
-                sites.passive().nodes().stream()
-                        .filter(n -> n.role() == null)
-                        .map(StandingView.Node::id)
-                        .toList();
+        checks.add(problems.stream()
+                .filter(n -> n.kind().equals("damage")
+                        && n.subject().endsWith(" " + sites.passive().site()))
+                .findFirst()
+                .map(n -> new ChecklistItem("bad", "The store at " + to + " is damaged", "", n.what(), "/storage"))
+                .orElseGet(() -> restoreCheck(sites.passive(), outlook.unmapped(), stores, catalogs)));
+        List<String> silent = sites.passive().nodes().stream()
+                .filter(n -> n.role() == null)
+                .map(StandingView.Node::id)
+                .toList();
         if (!silent.isEmpty()) {
-            checks.add(
-                    new ChecklistItem(
-                            2 * silent.size() > sites.passive().nodes().size() ? "bad" : "warn",
-                            "Nodes at " + to + " do not answer",
-                            silent.size() + " of " + sites.passive().nodes().size(),
-                            summarizeNames(silent),
-                            "/cluster"));
+            checks.add(new ChecklistItem(
+                    2 * silent.size() > sites.passive().nodes().size() ? "bad" : "warn",
+                    "Nodes at " + to + " do not answer",
+                    silent.size() + " of " + sites.passive().nodes().size(),
+                    summarizeNames(silent),
+                    "/cluster"));
         }
         if (outlook.goOn() > 0 && checks.stream().noneMatch(c -> c.tone().equals("bad"))) {
-            checks.add(
-                    new ChecklistItem(
-                            "good",
-                            "Backups continue at " + to,
-                            PageFormat.count(outlook.goOn(), "client"),
-                            "",
-                            "/clients"));
+            checks.add(new ChecklistItem(
+                    "good", "Backups continue at " + to, PageFormat.count(outlook.goOn(), "client"), "", "/clients"));
         }
         if (!outlook.criticalWaiting().isEmpty()) {
-            checks.add(
-                    new ChecklistItem(
-                            "warn",
-                            "Critical, but without an address at DR",
-                            PageFormat.count(outlook.criticalWaiting().size(), "client"),
-                            summarizeNames(outlook.criticalWaiting()),
-                            "/clients?show=critical"));
+            checks.add(new ChecklistItem(
+                    "warn",
+                    "Critical, but without an address at DR",
+                    PageFormat.count(outlook.criticalWaiting().size(), "client"),
+                    summarizeNames(outlook.criticalWaiting()),
+                    "/clients?show=critical"));
         }
         if (outlook.othersWaiting() > 0) {
-            checks.add(
-                    new ChecklistItem(
-                            "wait",
-                            "No stand-in: suspended unless DR reaches them",
-                            PageFormat.count(outlook.othersWaiting(), "client"),
-                            "",
-                            "/clients"));
+            checks.add(new ChecklistItem(
+                    "wait",
+                    "No stand-in: suspended unless DR reaches them",
+                    PageFormat.count(outlook.othersWaiting(), "client"),
+                    "",
+                    "/clients"));
         }
         checks.add(dataLossCheck(sites, outlook));
         return checks;
@@ -106,25 +87,20 @@ public final class FailoverChecklists {
                     "bad",
                     "The Replication table lacks some addresses at " + to,
                     PageFormat.count(unmapped.size()) + " missing",
-                    summarizeNames(unmapped.stream().map(IdentifierView::logical).toList()),
+                    summarizeNames(
+                            unmapped.stream().map(IdentifierView::logical).toList()),
                     "/replication");
         }
-        List<String> dead =
-                Stream.concat(
-                                stores.stream()
-                                        .filter(s -> s.site().equals(side.site()) && !s.reachable())
-                                        .map(s -> "storage " + s.endpoint()),
-                                catalogs.stream()
-                                        .filter(c -> c.site().equals(side.site()) && !c.reachable())
-                                        .map(c -> "catalog " + c.endpoint()))
-                        .toList();
+        List<String> dead = Stream.concat(
+                        stores.stream()
+                                .filter(s -> s.site().equals(side.site()) && !s.reachable())
+                                .map(s -> "storage " + s.endpoint()),
+                        catalogs.stream()
+                                .filter(c -> c.site().equals(side.site()) && !c.reachable())
+                                .map(c -> "catalog " + c.endpoint()))
+                .toList();
         return dead.isEmpty()
-                ? new ChecklistItem(
-                        "good",
-                        "What has reached " + to + " can be restored there",
-                        "",
-                        "",
-                        "/storage")
+                ? new ChecklistItem("good", "What has reached " + to + " can be restored there", "", "", "/storage")
                 : new ChecklistItem(
                         "bad",
                         "Restores and backups at " + to + " would fail",
@@ -137,38 +113,31 @@ public final class FailoverChecklists {
     private static ChecklistItem dataLossCheck(SiteStatusSummary sites, OutlookView outlook) {
         List<LossLedgerView.Entry> atRisk = outlook.atRisk();
         String count = atRisk.isEmpty() ? "" : PageFormat.count(atRisk.size(), "job");
-        String clientNames =
-                summarizeNames(atRisk.stream().map(LossLedgerView.Entry::clientName).toList());
+        String clientNames = summarizeNames(
+                atRisk.stream().map(LossLedgerView.Entry::clientName).toList());
         Moment since = sites.active().silentSince();
         if (since != null) {
             Moment lastJob = outlook.lastJobEvent();
-            String after =
-                    sites.active().heard() && sites.inSync()
-                            ? "after " + PageFormat.timestamp(since)
-                            : lastJob == null
-                                    ? "since both sites were last in sync"
-                                    : "after "
-                                            + PageFormat.timestamp(lastJob)
-                                            + ", the last job known here";
+            String after = sites.active().heard() && sites.inSync()
+                    ? "after " + PageFormat.timestamp(since)
+                    : lastJob == null
+                            ? "since both sites were last in sync"
+                            : "after " + PageFormat.timestamp(lastJob) + ", the last job known here";
             return new ChecklistItem(
                     "warn",
                     "May be lost: what " + SiteStatusSummary.name(sites.active()) + " did " + after,
                     count,
-                    (atRisk.isEmpty()
-                                    ? "No backup is known to be missing."
-                                    : "Incomplete here: " + clientNames + ".")
+                    (atRisk.isEmpty() ? "No backup is known to be missing." : "Incomplete here: " + clientNames + ".")
                             + " What is lost comes back with that site, if its disks survive.");
         }
         if (sites.areBothReachable() && sites.inSync()) {
             return atRisk.isEmpty()
                     ? new ChecklistItem("good", "Nothing would be lost", "", "")
-                    : new ChecklistItem(
-                            "warn", "Running, or not at both sites", count, clientNames, "/jobs");
+                    : new ChecklistItem("warn", "Running, or not at both sites", count, clientNames, "/jobs");
         }
         return new ChecklistItem(
                 "warn",
-                "What has not reached %s would be lost"
-                        .formatted(SiteStatusSummary.name(sites.passive())),
+                "What has not reached %s would be lost".formatted(SiteStatusSummary.name(sites.passive())),
                 count,
                 clientNames,
                 "/jobs");
@@ -176,9 +145,7 @@ public final class FailoverChecklists {
 
     /** Returns the steps of a failover or switchover: from its result or, while it runs, from the node's progress. */
     static <T> List<ChecklistItem> steps(
-            Optional<BackgroundTask.Run<T>> move,
-            Function<T, List<StepView>> stepsOfResult,
-            NodeApi api) {
+            Optional<BackgroundTask.Run<T>> move, Function<T, List<StepView>> stepsOfResult, NodeApi api) {
         if (move.isEmpty()) {
             return List.of();
         }
@@ -199,11 +166,7 @@ public final class FailoverChecklists {
         items.add(
                 soFar == null || soFar.doing().isEmpty()
                         ? new ChecklistItem("now", "The node is working", "", "")
-                        : new ChecklistItem(
-                                "now",
-                                "The node " + soFar.doing(),
-                                formatMillis(soFar.doingMillis()),
-                                ""));
+                        : new ChecklistItem("now", "The node " + soFar.doing(), formatMillis(soFar.doingMillis()), ""));
         return List.copyOf(items);
     }
 
@@ -213,9 +176,7 @@ public final class FailoverChecklists {
 
     /** Formats a duration as {@code 7 ms} or {@code 1.8 s}, and null as a dash. */
     public static String formatMillis(@Nullable Long millis) {
-        return millis == null
-                ? "–"
-                : millis < 1000 ? millis + " ms" : PageFormat.duration(millis / 1000.0);
+        return millis == null ? "–" : millis < 1000 ? millis + " ms" : PageFormat.duration(millis / 1000.0);
     }
 
     /** Joins the first few distinct names, followed by the number of the rest. */

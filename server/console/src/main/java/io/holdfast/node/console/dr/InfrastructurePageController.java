@@ -32,7 +32,9 @@ class InfrastructurePageController {
         return request.render(
                 "dr/cluster",
                 new ClusterPage(
-                        request.sites(), request.status().members(), request.status().needs()));
+                        request.sites(),
+                        request.status().members(),
+                        request.status().needs()));
     }
 
     @Get("/catalogs")
@@ -46,19 +48,13 @@ class InfrastructurePageController {
     @Get("/storage")
     HttpResponse<?> showStorage(ConsoleRequest request) {
         DrFormSupport.requirePermission(request, Permission.VIEW);
-        AnswerOrError<GcView> gc =
-                request.sites().hasLeader()
-                        ? request.tryCached("storage gc", SLOW_QUERY_TTL, NodeApi::gc)
-                        : new AnswerOrError<>(
-                                null,
-                                ApiException.unavailable(
-                                        "Only the leader of the active site knows it, and none answers.",
-                                        ""));
+        AnswerOrError<GcView> gc = request.sites().hasLeader()
+                ? request.tryCached("storage gc", SLOW_QUERY_TTL, NodeApi::gc)
+                : new AnswerOrError<>(
+                        null,
+                        ApiException.unavailable("Only the leader of the active site knows it, and none answers.", ""));
         AnswerOrError<List<ResourceView>> devices =
-                request.tryCached(
-                        "storage devices",
-                        CACHE_TTL,
-                        api -> api.resources(Resource.Type.DEVICE.word()));
+                request.tryCached("storage devices", CACHE_TTL, api -> api.resources(Resource.Type.DEVICE.word()));
         return request.render(
                 "dr/storage",
                 new StoragePage(
@@ -68,8 +64,7 @@ class InfrastructurePageController {
                         gc,
                         request.tryCached("storage endings", CACHE_TTL, NodeApi::endings),
                         request.tryCached("storage holds", CACHE_TTL, NodeApi::holds),
-                        request.tryCached(
-                                "storage forecasts", SLOW_QUERY_TTL, NodeApi::storeForecasts),
+                        request.tryCached("storage forecasts", SLOW_QUERY_TTL, NodeApi::storeForecasts),
                         AnswerOrError.of(request::monthHistory)));
     }
 
@@ -83,27 +78,18 @@ class InfrastructurePageController {
             return request.render("dr/why", run.get());
         }
         NodeApi api = request.api();
-        return request.redirect(
-                PageLinks.to(
-                        "/storage/why",
-                        "plan",
-                        gcPlanTask.startIfIdle(
-                                request.now(),
-                                _ ->
-                                        api.gcPlan().stores().stream()
-                                                .map(InfrastructurePageController::withoutPieces)
-                                                .toList())));
+        return request.redirect(PageLinks.to(
+                "/storage/why",
+                "plan",
+                gcPlanTask.startIfIdle(
+                        request.now(),
+                        _ -> api.gcPlan().stores().stream()
+                                .map(InfrastructurePageController::withoutPieces)
+                                .toList())));
     }
 
     private static GcPlanView.Store withoutPieces(GcPlanView.Store s) {
         return new GcPlanView.Store(
-                s.site(),
-                s.storage(),
-                s.problem(),
-                s.frames(),
-                s.bytes(),
-                s.groups(),
-                List.of(),
-                s.bucket());
+                s.site(), s.storage(), s.problem(), s.frames(), s.bytes(), s.groups(), List.of(), s.bucket());
     }
 }

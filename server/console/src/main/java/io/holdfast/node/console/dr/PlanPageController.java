@@ -41,43 +41,43 @@ class PlanPageController {
     HttpResponse<?> start(ConsoleRequest request) {
         Optional<PlanRunKind> kind = PlanRunKind.ofWord(request.field("kind"));
         boolean changesClients = kind.isPresent();
-        if (changesClients && !DrFormSupport.isConfirmed(request, request.sites().view().name())) {
+        if (changesClients
+                && !DrFormSupport.isConfirmed(request, request.sites().view().name())) {
             return formAgain(request, "word");
         }
         if (changesClients && !DrFormSupport.isCurrentEpoch(request)) {
             return formAgain(request, "epoch");
         }
-        var start =
-                new PlanApi.PlanStart(
-                        Uuid7.of(request.now().toEpochMilli(), random),
-                        request.field("plan"),
-                        !changesClients,
-                        kind.flatMap(PlanRunKind::destination).map(Site::word).orElse(null),
-                        false,
-                        null,
-                        false,
-                        !request.field("trusted").isEmpty(),
-                        DrFormSupport.AUDIT_REASON,
-                        false);
+        var start = new PlanApi.PlanStart(
+                Uuid7.of(request.now().toEpochMilli(), random),
+                request.field("plan"),
+                !changesClients,
+                kind.flatMap(PlanRunKind::destination).map(Site::word).orElse(null),
+                false,
+                null,
+                false,
+                !request.field("trusted").isEmpty(),
+                DrFormSupport.AUDIT_REASON,
+                false);
         try {
-            return request.redirect("/plans/runs/" + request.api().startPlan(start).id());
+            return request.redirect(
+                    "/plans/runs/" + request.api().startPlan(start).id());
         } catch (ApiException e) {
             return list(request, e);
         }
     }
 
     private static HttpResponse<?> formAgain(ConsoleRequest request, String wrong) {
-        return request.redirect(
-                PageLinks.to(
-                        "/plans",
-                        "wrong",
-                        wrong,
-                        "plan",
-                        request.field("plan"),
-                        "kind",
-                        request.field("kind"),
-                        "trusted",
-                        request.field("trusted")));
+        return request.redirect(PageLinks.to(
+                "/plans",
+                "wrong",
+                wrong,
+                "plan",
+                request.field("plan"),
+                "kind",
+                request.field("kind"),
+                "trusted",
+                request.field("trusted")));
     }
 
     @Get("/plans/runs/{id}")
@@ -85,15 +85,13 @@ class PlanPageController {
         return show(request, id, null);
     }
 
-    private static HttpResponse<?> show(
-            ConsoleRequest request, UUID id, @Nullable ApiException error) {
+    private static HttpResponse<?> show(ConsoleRequest request, UUID id, @Nullable ApiException error) {
         PlanRun run = request.api().planRun(id);
         List<PlanApi.GuestScreen> screens = List.of();
         try {
-            screens =
-                    run.request().test() && run.state().hasEnded()
-                            ? request.api().planScreens(id)
-                            : screens;
+            screens = run.request().test() && run.state().hasEnded()
+                    ? request.api().planScreens(id)
+                    : screens;
         } catch (ApiException e) {
             if (!e.isForbidden()) {
                 throw e;
@@ -104,15 +102,10 @@ class PlanPageController {
 
     @Post("/plans/runs/{id}")
     HttpResponse<?> control(ConsoleRequest request, UUID id) {
-        PlanApi.PlanAction action =
-                Stream.of(PlanApi.PlanAction.values())
-                        .filter(one -> one.name().equals(request.field("action")))
-                        .findFirst()
-                        .orElseThrow(() ->
-                                new FormatException(
-                                        "action",
-                                        request.field("action"),
-                                        "RETRY, SKIP or CANCEL"));
+        PlanApi.PlanAction action = Stream.of(PlanApi.PlanAction.values())
+                .filter(one -> one.name().equals(request.field("action")))
+                .findFirst()
+                .orElseThrow(() -> new FormatException("action", request.field("action"), "RETRY, SKIP or CANCEL"));
         if (action == PlanApi.PlanAction.SKIP
                 && request.field("accept").isEmpty()
                 && !PlanRunPage.lossesOfSkip(request.api().planRun(id)).isEmpty()) {
@@ -120,15 +113,10 @@ class PlanPageController {
                     request,
                     id,
                     ApiException.refused(
-                            "A skip needs your confirmation.",
-                            "Retry, or tick that you accept what it means."));
+                            "A skip needs your confirmation.", "Retry, or tick that you accept what it means."));
         }
         try {
-            var _ =
-                    request.api()
-                            .controlPlan(
-                                    new PlanApi.PlanControl(
-                                            id, action, DrFormSupport.AUDIT_REASON));
+            var _ = request.api().controlPlan(new PlanApi.PlanControl(id, action, DrFormSupport.AUDIT_REASON));
             return request.redirect("/plans/runs/" + id);
         } catch (ApiException e) {
             return show(request, id, e);

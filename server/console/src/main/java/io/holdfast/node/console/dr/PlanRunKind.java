@@ -14,9 +14,7 @@ public enum PlanRunKind {
 
     /** Plans move one by one, so each direction is offered whichever site is active. */
     public static List<PlanRunKind> offered(boolean isDrActive, boolean areBothReachable) {
-        return !areBothReachable
-                ? List.of(RUN)
-                : isDrActive ? List.of(RUN, HOME, AWAY) : List.of(HOME, AWAY);
+        return !areBothReachable ? List.of(RUN) : isDrActive ? List.of(RUN, HOME, AWAY) : List.of(HOME, AWAY);
     }
 
     static Optional<PlanRunKind> ofWord(String word) {

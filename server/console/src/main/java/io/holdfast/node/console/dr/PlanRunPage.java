@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The view model of a run's timeline. */
 public record PlanRunPage(
-        PlanRun run, List<PlanApi.GuestScreen> screens, @Nullable ApiException error) {
+        PlanRun run,
+        List<PlanApi.GuestScreen> screens,
+        @Nullable ApiException error) {
     /** A larger stage lists only what runs or needs attention. */
     private static final int MAX_TASKS = 50;
 
@@ -39,15 +41,12 @@ public record PlanRunPage(
     public static List<String> lossesOfSkip(PlanRun run) {
         return run.tasks().stream()
                 .filter(task -> task.state() == TaskState.FAILED)
-                .flatMap(task ->
-                        switch (task.kind()) {
-                            case LAST_BACKUP, LAST_WAL ->
-                                    Stream.of(
-                                            task.clientName()
-                                                    + " goes on without what it wrote since its previous backup");
-                            case RESTORE -> Stream.of(task.clientName() + " is not recovered");
-                            default -> Stream.<String>empty();
-                        })
+                .flatMap(task -> switch (task.kind()) {
+                    case LAST_BACKUP, LAST_WAL ->
+                        Stream.of(task.clientName() + " goes on without what it wrote since its previous backup");
+                    case RESTORE -> Stream.of(task.clientName() + " is not recovered");
+                    default -> Stream.<String>empty();
+                })
                 .distinct()
                 .toList();
     }
@@ -62,33 +61,25 @@ public record PlanRunPage(
         return Stream.concat(
                         run
                                 .secondsUntilEndOf(stage)
-                                .map(seconds ->
-                                        String.format(Locale.ROOT, "ended after %.1f s", seconds))
+                                .map(seconds -> String.format(Locale.ROOT, "ended after %.1f s", seconds))
                                 .stream(),
-                        Stream.ofNullable(rto)
-                                .map(seconds -> "RTO " + TimeSpan.of(Duration.ofSeconds(seconds))))
+                        Stream.ofNullable(rto).map(seconds -> "RTO " + TimeSpan.of(Duration.ofSeconds(seconds))))
                 .collect(Collectors.joining("; "));
     }
 
     public List<ChecklistItem> items(int stage) {
         List<Task> tasks = run.tasksOf(stage);
-        List<ChecklistItem> items =
-                new ArrayList<>(
-                        tasks.stream()
-                                .filter(task ->
-                                        tasks.size() <= MAX_TASKS
-                                                || (task.state() != TaskState.DONE
-                                                        && task.state() != TaskState.WAITING))
-                                .map(PlanRunPage::item)
-                                .toList());
+        List<ChecklistItem> items = new ArrayList<>(tasks.stream()
+                .filter(task -> tasks.size() <= MAX_TASKS
+                        || (task.state() != TaskState.DONE && task.state() != TaskState.WAITING))
+                .map(PlanRunPage::item)
+                .toList());
         if (items.size() < tasks.size()) {
-            long done = tasks.stream().filter(task -> task.state() == TaskState.DONE).count();
-            items.addFirst(
-                    new ChecklistItem(
-                            done == tasks.size() ? "good" : "",
-                            done + " of " + tasks.size() + " done",
-                            "",
-                            ""));
+            long done = tasks.stream()
+                    .filter(task -> task.state() == TaskState.DONE)
+                    .count();
+            items.addFirst(new ChecklistItem(
+                    done == tasks.size() ? "good" : "", done + " of " + tasks.size() + " done", "", ""));
         }
         return items;
     }
@@ -108,8 +99,7 @@ public record PlanRunPage(
                 task.title(),
                 task.state() != TaskState.DONE || started == null || ended == null
                         ? Letters.lower(task.state().name())
-                        : String.format(
-                                Locale.ROOT, "%.1f s", (ended.micros() - started.micros()) / 1e6),
+                        : String.format(Locale.ROOT, "%.1f s", (ended.micros() - started.micros()) / 1e6),
                 progress.message(),
                 progress.job() == null ? "" : "/jobs/" + progress.job());
     }

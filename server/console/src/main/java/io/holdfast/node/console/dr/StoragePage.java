@@ -36,54 +36,46 @@ public record StoragePage(
         AnswerOrError<List<StoreForecast>> forecasts,
         AnswerOrError<HistoryView> history) {
     private static final int MAX_LISTED_CLIENTS = 10;
-    private static final Set<String> STORAGE_PROBLEM_KINDS =
-            Set.of(
-                    "storage-lost",
-                    "damage",
-                    "pool-member",
-                    "disk",
-                    "bucket",
-                    "bucket-unlocked",
-                    "device-elsewhere",
-                    "index",
-                    "not-shipped",
-                    "record-not-copied",
-                    "deletion-fails",
-                    "deletion-waits");
+    private static final Set<String> STORAGE_PROBLEM_KINDS = Set.of(
+            "storage-lost",
+            "damage",
+            "pool-member",
+            "disk",
+            "bucket",
+            "bucket-unlocked",
+            "device-elsewhere",
+            "index",
+            "not-shipped",
+            "record-not-copied",
+            "deletion-fails",
+            "deletion-waits");
 
     public StoragePage {
         Set<String> seen = new HashSet<>();
         stores = stores.stream().filter(s -> seen.add(s.endpoint())).toList();
-        problems =
-                problems.stream()
-                        .filter(n ->
-                                STORAGE_PROBLEM_KINDS.contains(n.kind())
-                                        || n.subject().startsWith("storage"))
-                        .toList();
+        problems = problems.stream()
+                .filter(n ->
+                        STORAGE_PROBLEM_KINDS.contains(n.kind()) || n.subject().startsWith("storage"))
+                .toList();
     }
 
     public PageHeadline headline() {
         if (stores.isEmpty()) {
-            return new PageHeadline(
-                    "This node knows of no store", "Add a device (a backup target) first.");
+            return new PageHeadline("This node knows of no store", "Add a device (a backup target) first.");
         }
         List<String> unreachable =
                 stores.stream().filter(s -> !s.reachable()).map(Store::site).toList();
         if (!unreachable.isEmpty()) {
             return new PageHeadline(
                     "No answer from "
-                            + (unreachable.size() == 1
-                                    ? "the store"
-                                    : unreachable.size() + " stores")
+                            + (unreachable.size() == 1 ? "the store" : unreachable.size() + " stores")
                             + " at "
                             + FailoverChecklists.summarizeNames(unreachable),
                     "Start the node that serves it. If its disks are lost while its site is active, use the other site's store.");
         }
         Store tightest =
                 stores.stream().min(Comparator.comparingLong(Store::freeBytes)).orElseThrow();
-        String usage =
-                "%s stored, %s free"
-                        .formatted(Sizes.of(tightest.packBytes()), Sizes.of(tightest.freeBytes()));
+        String usage = "%s stored, %s free".formatted(Sizes.of(tightest.packBytes()), Sizes.of(tightest.freeBytes()));
         if (!problems.isEmpty()) {
             return new PageHeadline(
                     hasProblem("damage") ? "A store is damaged" : "The stores need attention",
@@ -111,7 +103,8 @@ public record StoragePage(
 
     /** The size of all backups, what they take on a site's disks, and the ratio of the two. */
     public String savingsSummary(String site) {
-        List<Store> there = stores.stream().filter(store -> store.site().equals(site)).toList();
+        List<Store> there =
+                stores.stream().filter(store -> store.site().equals(site)).toList();
         Optional<Long> backups = history.toOptional().flatMap(StoragePage::backupBytes);
         if (backups.isEmpty() || there.isEmpty() || !there.stream().allMatch(Store::reachable)) {
             return "The size of all backups is not known at the moment.";
@@ -134,7 +127,8 @@ public record StoragePage(
     public static Optional<Long> backupBytes(HistoryView history) {
         return history.clients().stream().anyMatch(client -> client.backupBytes() == null)
                 ? Optional.empty()
-                : Optional.of(history.clients().stream().mapToLong(StoragePage::size).sum());
+                : Optional.of(
+                        history.clients().stream().mapToLong(StoragePage::size).sum());
     }
 
     /** Returns the size of a client's backups in bytes; 0 if unknown. */
@@ -164,25 +158,18 @@ public record StoragePage(
             if (!store.reachable()) {
                 lines.add(new ChecklistItem("bad", name + " does not answer", "", ""));
             } else if (!store.freezes().isEmpty()) {
-                lines.add(
-                        new ChecklistItem(
-                                "wait",
-                                name + " deletes nothing for now",
-                                figure,
-                                String.join("; ", store.freezes())));
+                lines.add(new ChecklistItem(
+                        "wait", name + " deletes nothing for now", figure, String.join("; ", store.freezes())));
             } else if (marked > 0) {
-                lines.add(
-                        new ChecklistItem(
-                                "wait",
-                                name + " has marked unused data",
-                                figure,
-                                "It is deleted once marked twice, "
-                                        + PageFormat.duration((double) store.graceSeconds())
-                                        + " apart."));
+                lines.add(new ChecklistItem(
+                        "wait",
+                        name + " has marked unused data",
+                        figure,
+                        "It is deleted once marked twice, "
+                                + PageFormat.duration((double) store.graceSeconds())
+                                + " apart."));
             } else {
-                lines.add(
-                        new ChecklistItem(
-                                "good", name + " has nothing marked for deletion", "", ""));
+                lines.add(new ChecklistItem("good", name + " has nothing marked for deletion", "", ""));
             }
         }
         return lines;

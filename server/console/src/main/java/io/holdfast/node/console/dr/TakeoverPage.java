@@ -60,10 +60,7 @@ public record TakeoverPage(
             return sites.hasFailedOver() ? State.DONE : State.NOTHING;
         }
         PreflightView.Verdict verdict =
-                preflight
-                        .toOptional()
-                        .map(PreflightView::verdict)
-                        .orElse(PreflightView.Verdict.ALLOWED);
+                preflight.toOptional().map(PreflightView::verdict).orElse(PreflightView.Verdict.ALLOWED);
         if (verdict == PreflightView.Verdict.REFUSED) {
             return State.REFUSED;
         }
@@ -76,8 +73,7 @@ public record TakeoverPage(
     public String title() {
         String there = "The " + SiteStatusSummary.name(sites.otherSite()) + " site";
         return switch (state()) {
-            case LOST, NEEDS_FORCE ->
-                    there + (sites.areBothReachable() ? " is alive" : " does not answer");
+            case LOST, NEEDS_FORCE -> there + (sites.areBothReachable() ? " is alive" : " does not answer");
             case ANSWERS -> there + (wasLost ? " answers again" : " answers");
             case REFUSED -> "Node " + sites.view().node() + " cannot take over now";
             case RUNNING -> "Taking over at " + SiteStatusSummary.name(sites.thisSite()) + " …";
@@ -107,18 +103,13 @@ public record TakeoverPage(
 
     /** Returns the equivalent {@code holdfast} command. */
     public String command() {
-        String plain =
-                sites.thisSite().site().equals("dr")
-                        ? "holdfast failover"
-                        : "holdfast failover --site local";
+        String plain = sites.thisSite().site().equals("dr") ? "holdfast failover" : "holdfast failover --site local";
         return state() == State.NEEDS_FORCE ? plain + " --force" : plain;
     }
 
     /** Returns the contact's {@code tel:} link, without the domestic prefix in numbers such as {@code +49 (0)30 1}. */
     public static String phoneLink(StandingView.Contact contact) {
         String phone = contact.phone();
-        return "tel:"
-                + (phone.startsWith("+") ? phone.replace("(0)", "") : phone)
-                        .replaceAll("[^+0-9]", "");
+        return "tel:" + (phone.startsWith("+") ? phone.replace("(0)", "") : phone).replaceAll("[^+0-9]", "");
     }
 }

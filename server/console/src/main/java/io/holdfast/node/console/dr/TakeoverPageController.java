@@ -30,25 +30,20 @@ class TakeoverPageController {
 
     @Get("/takeover")
     HttpResponse<?> show(ConsoleRequest request) {
-        Optional<BackgroundTask.Run<FailoverView>> move =
-                takeover.visibleRun(request.field("move"));
+        Optional<BackgroundTask.Run<FailoverView>> move = takeover.visibleRun(request.field("move"));
         SiteStatusSummary sites = request.sites();
         if (SiteStatusSummary.isSilent(sites.otherSite())) {
             siteLastSeenLostAt = request.now();
         }
-        boolean open =
-                move.filter(BackgroundTask.Run::running).isEmpty()
-                        && !sites.statusLabel(sites.thisSite()).equals("active");
+        boolean open = move.filter(BackgroundTask.Run::running).isEmpty()
+                && !sites.statusLabel(sites.thisSite()).equals("active");
         // A cached verdict is invalid once a node has joined, left or changed its role.
-        String queryKey =
-                "preflight "
-                        + sites.thisSite().nodes()
-                        + sites.otherSite().nodes()
-                        + sites.view().hasRecord();
+        String queryKey = "preflight "
+                + sites.thisSite().nodes()
+                + sites.otherSite().nodes()
+                + sites.view().hasRecord();
         AnswerOrError<PreflightView> preflight =
-                open
-                        ? request.tryCached(queryKey, PREFLIGHT_TTL, NodeApi::failoverPreflight)
-                        : AnswerOrError.empty();
+                open ? request.tryCached(queryKey, PREFLIGHT_TTL, NodeApi::failoverPreflight) : AnswerOrError.empty();
         return request.render(
                 "dr/takeover",
                 new TakeoverPage(
@@ -61,8 +56,7 @@ class TakeoverPageController {
                         FailoverChecklists.steps(move, FailoverView::steps, request.api())));
     }
 
-    private static List<ChecklistItem> readinessChecks(
-            ConsoleRequest request, SiteStatusSummary sites) {
+    private static List<ChecklistItem> readinessChecks(ConsoleRequest request, SiteStatusSummary sites) {
         if (sites.thisSite().equals(sites.active())) {
             return List.of(
                     new ChecklistItem(
@@ -86,28 +80,22 @@ class TakeoverPageController {
         DrFormSupport.requirePermission(request, Permission.MOVE);
         boolean force = !request.field("force").isEmpty();
         if (!DrFormSupport.isConfirmed(
-                request, force ? TakeoverPage.FORCE_WORD : request.sites().view().name())) {
-            return request.redirect(
-                    PageLinks.to("/takeover", "force", request.field("force"), "wrong", "word"));
+                request,
+                force ? TakeoverPage.FORCE_WORD : request.sites().view().name())) {
+            return request.redirect(PageLinks.to("/takeover", "force", request.field("force"), "wrong", "word"));
         }
         if (!DrFormSupport.isCurrentEpoch(request)) {
-            return request.redirect(
-                    PageLinks.to(
-                            "/takeover",
-                            "move",
-                            takeover.latestRun().map(BackgroundTask.Run::id).orElse(null),
-                            "wrong",
-                            "epoch"));
+            return request.redirect(PageLinks.to(
+                    "/takeover",
+                    "move",
+                    takeover.latestRun().map(BackgroundTask.Run::id).orElse(null),
+                    "wrong",
+                    "epoch"));
         }
         NodeApi api = request.api();
         String name = request.userName();
-        UUID move =
-                takeover.startIfIdle(
-                        request.now(),
-                        id ->
-                                api.failover(
-                                        new Requests.Failover(
-                                                force, name, DrFormSupport.AUDIT_REASON, id)));
+        UUID move = takeover.startIfIdle(
+                request.now(), id -> api.failover(new Requests.Failover(force, name, DrFormSupport.AUDIT_REASON, id)));
         return request.redirect(PageLinks.to("/takeover", "move", move));
     }
 

@@ -16,20 +16,18 @@ final class TakeoverRedirectRule implements PageRedirectRule {
     private static final String POSTPONE_COOKIE = "__Host-later";
 
     /** Never redirected, so that users can still sign in and out. */
-    private static final List<String> EXEMPT_PATHS =
-            List.of("/takeover", "/account", "/login", "/logout");
+    private static final List<String> EXEMPT_PATHS = List.of("/takeover", "/account", "/login", "/logout");
 
     @Override
     public Optional<String> redirectPath(ConsoleRequest request) {
-        boolean redirect =
-                EXEMPT_PATHS.stream().noneMatch(request.httpRequest().getPath()::startsWith)
-                        && request.rights().may(Permission.MOVE)
-                        && request.sites().isTimeToTakeOver()
-                        && request.httpRequest()
-                                .getCookies()
-                                .findCookie(POSTPONE_COOKIE)
-                                .filter(c -> c.getValue().equals(outageId(request)))
-                                .isEmpty();
+        boolean redirect = EXEMPT_PATHS.stream().noneMatch(request.httpRequest().getPath()::startsWith)
+                && request.rights().may(Permission.MOVE)
+                && request.sites().isTimeToTakeOver()
+                && request.httpRequest()
+                        .getCookies()
+                        .findCookie(POSTPONE_COOKIE)
+                        .filter(c -> c.getValue().equals(outageId(request)))
+                        .isEmpty();
         return redirect ? Optional.of("/takeover") : Optional.empty();
     }
 

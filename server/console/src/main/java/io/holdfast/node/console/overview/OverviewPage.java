@@ -48,8 +48,7 @@ public record OverviewPage(
      *
      * @param tone of the note: {@code good}, {@code warn}, {@code bad}, {@code soft}
      */
-    public record Figure(
-            String link, String label, String value, String unit, String tone, String note) {}
+    public record Figure(String link, String label, String value, String unit, String tone, String note) {}
 
     /** A row of the table of outcomes. */
     public record Period(String name, int days, Outcomes outcomes) {}
@@ -79,28 +78,18 @@ public record OverviewPage(
         if (all == 0) {
             return "No client is backed up";
         }
-        String who =
-                healthy == 0
-                        ? "No client"
-                        : healthy < all
-                                ? PageFormat.count(healthy)
-                                        + " of "
-                                        + PageFormat.count(all, "client")
-                                : all == 1
-                                        ? "Your client"
-                                        : "All " + PageFormat.count(all, "client");
+        String who = healthy == 0
+                ? "No client"
+                : healthy < all
+                        ? PageFormat.count(healthy) + " of " + PageFormat.count(all, "client")
+                        : all == 1 ? "Your client" : "All " + PageFormat.count(all, "client");
         return who
                 + (isSingleSite()
-                        ? healthy == 0
-                                ? " has a backup yet"
-                                : " can be restored, from this one site only"
+                        ? healthy == 0 ? " has a backup yet" : " can be restored, from this one site only"
                         : healthy == all
                                 ? " can be restored at both sites"
-                                : (healthy <= 1 ? " has its" : " have their")
-                                        + " newest backup at both sites")
-                + (healthy == all && !status.needs().isEmpty()
-                        ? ", but " + attentionSummary()
-                        : "");
+                                : (healthy <= 1 ? " has its" : " have their") + " newest backup at both sites")
+                + (healthy == all && !status.needs().isEmpty() ? ", but " + attentionSummary() : "");
     }
 
     private String attentionSummary() {
@@ -136,7 +125,9 @@ public record OverviewPage(
         if (!isReachable(status.activeSite())) {
             return "This node cannot know what needs attention.";
         }
-        return notes().isEmpty() ? "Nothing needs attention." : notes().getFirst().text() + ".";
+        return notes().isEmpty()
+                ? "Nothing needs attention."
+                : notes().getFirst().text() + ".";
     }
 
     public List<ActionItem> notes() {
@@ -148,34 +139,32 @@ public record OverviewPage(
         List<Figure> figures = new ArrayList<>(List.of(riskFigure()));
         if (!periods().isEmpty()) {
             Outcomes day = periods().getFirst().outcomes();
-            figures.add(
-                    new Figure(
-                            "/jobs?days=1",
-                            "Successful, 24 hours",
-                            PageFormat.count(day.good()),
-                            "of " + PageFormat.count(day.due()),
-                            day.failed() + day.missed() > 0 ? "warn" : "soft",
-                            "%s failed, %s missed%s"
-                                    .formatted(
-                                            PageFormat.count(day.failed()),
-                                            PageFormat.count(day.missed()),
-                                            cancelledSuffix(day))));
+            figures.add(new Figure(
+                    "/jobs?days=1",
+                    "Successful, 24 hours",
+                    PageFormat.count(day.good()),
+                    "of " + PageFormat.count(day.due()),
+                    day.failed() + day.missed() > 0 ? "warn" : "soft",
+                    "%s failed, %s missed%s"
+                            .formatted(
+                                    PageFormat.count(day.failed()),
+                                    PageFormat.count(day.missed()),
+                                    cancelledSuffix(day))));
         }
         if (!isSingleSite() && !status.mode().equals("DR")) {
             figures.add(rehearsalFigure());
         }
         if (history.isPresent()) {
             long troubled = countClients(c -> c.trouble() != null);
-            figures.add(
-                    new Figure(
-                            troubled == 0 ? "/clients" : "/clients?show=attention",
-                            "Have a successful backup",
-                            PageFormat.count(countClients(c -> c.newest() != null)),
-                            "of " + PageFormat.count(countClients(_ -> true), "client"),
-                            troubled == 0 ? "soft" : "warn",
-                            (troubled == 0 ? "none" : PageFormat.count(troubled))
-                                    + (troubled > 1 ? " need" : " needs")
-                                    + " attention"));
+            figures.add(new Figure(
+                    troubled == 0 ? "/clients" : "/clients?show=attention",
+                    "Have a successful backup",
+                    PageFormat.count(countClients(c -> c.newest() != null)),
+                    "of " + PageFormat.count(countClients(_ -> true), "client"),
+                    troubled == 0 ? "soft" : "warn",
+                    (troubled == 0 ? "none" : PageFormat.count(troubled))
+                            + (troubled > 1 ? " need" : " needs")
+                            + " attention"));
         }
         return figures;
     }
@@ -211,9 +200,7 @@ public record OverviewPage(
                         ? PageFormat.count(alone, "backup") + " at one site only"
                         : sync
                                 ? "the sites are in sync"
-                                : linked
-                                        ? "the other site is catching up"
-                                        : "the other site is unreachable");
+                                : linked ? "the other site is catching up" : "the other site is unreachable");
     }
 
     private Figure rehearsalFigure() {
@@ -221,8 +208,7 @@ public record OverviewPage(
         if (rehearsals.isEmpty()) {
             return canViewAll
                     ? unmeasuredTakeover("Unknown", "soft", "the rehearsals cannot be read")
-                    : unmeasuredTakeover(
-                            "Not shown", "soft", "rehearsals require access to all clients");
+                    : unmeasuredTakeover("Not shown", "soft", "rehearsals require access to all clients");
         }
         List<OutlookView.Rehearsal> all = rehearsals.get();
         if (all.isEmpty()) {
@@ -239,29 +225,23 @@ public record OverviewPage(
         if (millis == null || at == null || last.verdict() == RehearsalView.Verdict.FAILED) {
             return unmeasuredTakeover("Unknown", "bad", "the last rehearsal failed");
         }
-        boolean covered =
-                coverage != null
-                        && coverage.restored() > 0
-                        && coverage.backedUp() == coverage.clients();
+        boolean covered = coverage != null && coverage.restored() > 0 && coverage.backedUp() == coverage.clients();
         return new Figure(
                 REHEARSALS_LINK,
                 TAKEOVER_LABEL,
                 PageFormat.duration(millis / 1e3),
                 "measured",
                 covered ? "soft" : "warn",
-                "rehearsed on "
-                        + PageFormat.date(at)
-                        + (coverage == null ? "" : "; " + coverage.text()));
+                "rehearsed on " + PageFormat.date(at) + (coverage == null ? "" : "; " + coverage.text()));
     }
 
     /** Returns the backup outcomes of the last day, week and month; empty if unknown. */
     public List<Period> periods() {
         return history.filter(h -> h.unknown() == null)
-                .map(h ->
-                        List.of(
-                                new Period("24 hours", 1, h.last24h()),
-                                new Period("7 days", 7, h.last7d()),
-                                new Period("30 days", 30, h.total())))
+                .map(h -> List.of(
+                        new Period("24 hours", 1, h.last24h()),
+                        new Period("7 days", 7, h.last7d()),
+                        new Period("30 days", 30, h.total())))
                 .orElse(List.of());
     }
 
@@ -276,19 +256,17 @@ public record OverviewPage(
     static List<Problem> groupProblems(List<StatusView.Need> needs) {
         return needs.stream()
                 .sorted(NeedSeverity.WORST_FIRST)
-                .collect(
-                        Collectors.groupingBy(
-                                need -> needs.size() > MAX_PROBLEMS ? need.kind() : need.line(),
-                                LinkedHashMap::new,
-                                Collectors.toList()))
+                .collect(Collectors.groupingBy(
+                        need -> needs.size() > MAX_PROBLEMS ? need.kind() : need.line(),
+                        LinkedHashMap::new,
+                        Collectors.toList()))
                 .values()
                 .stream()
                 .limit(MAX_PROBLEMS)
-                .map(same ->
-                        new Problem(
-                                ActionItem.of(same.getFirst()),
-                                NeedSeverity.isCritical(same.getFirst().kind()),
-                                same.size() - 1))
+                .map(same -> new Problem(
+                        ActionItem.of(same.getFirst()),
+                        NeedSeverity.isCritical(same.getFirst().kind()),
+                        same.size() - 1))
                 .toList();
     }
 
@@ -306,12 +284,13 @@ public record OverviewPage(
     }
 
     private boolean isReachable(String site) {
-        return status.members().stream()
-                .anyMatch(member -> member.site().equals(site) && member.reachable());
+        return status.members().stream().anyMatch(member -> member.site().equals(site) && member.reachable());
     }
 
     private long countClientsInState(String state) {
-        return status.clients().stream().filter(client -> client.state().equals(state)).count();
+        return status.clients().stream()
+                .filter(client -> client.state().equals(state))
+                .count();
     }
 
     private long countClients(Predicate<HistoryView.Client> filter) {

@@ -49,10 +49,8 @@ class OverviewPageController {
                         seesAll
                                 ? tryQuery(
                                         errors,
-                                        () ->
-                                                request.cachedUntilChange(
-                                                        "overview rehearsals",
-                                                        OverviewPageController::rehearsals))
+                                        () -> request.cachedUntilChange(
+                                                "overview rehearsals", OverviewPageController::rehearsals))
                                 : Optional.empty(),
                         seesAll,
                         List.copyOf(errors)));
@@ -70,8 +68,7 @@ class OverviewPageController {
     /** Reads the reports directly: {@code NodeApi.outlook} would resolve every address of every client. */
     private static List<OutlookView.Rehearsal> rehearsals(NodeApi api) {
         return RehearsalReports.inShort(
-                api.resources(Resource.Type.REHEARSAL.word()).stream()
-                        .map(ResourceView::toResource));
+                api.resources(Resource.Type.REHEARSAL.word()).stream().map(ResourceView::toResource));
     }
 
     private static <T> Optional<T> tryQuery(Set<String> errors, Supplier<T> query) {

@@ -32,10 +32,8 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
         }
         try {
             String only = client.isEmpty() ? null : client;
-            var search =
-                    new FindApi.Search(
-                                    pattern, false, only, null, RestoreJobPageModel.ROWS_PER_PAGE)
-                            .of(null, allOwners);
+            var search = new FindApi.Search(pattern, false, only, null, RestoreJobPageModel.ROWS_PER_PAGE)
+                    .of(null, allOwners);
             return new RestoreSearchPage(
                     clients, pattern, client, allOwners, request.api().find(search), null);
         } catch (ApiException e) {
@@ -49,12 +47,11 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
         String day = request.field("day");
         return choices(client, day.isEmpty() ? null : endOfDayMicros(day), "", Unclean.REFUSE)
                 .initialBackup()
-                .orElseThrow(() ->
-                        ApiException.notFound(
-                                "No catalog that answers lists a backup of "
-                                        + client
-                                        + (day.isEmpty() ? "." : " until " + day + "."),
-                                "See its page under Clients for its backup status."));
+                .orElseThrow(() -> ApiException.notFound(
+                        "No catalog that answers lists a backup of "
+                                + client
+                                + (day.isEmpty() ? "." : " until " + day + "."),
+                        "See its page under Clients for its backup status."));
     }
 
     /** The client's newest backup that is neither suspect nor bad. */
@@ -62,18 +59,16 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
         String client = request.field("client").strip();
         return choices(client, null, "", Unclean.SKIP)
                 .preselected()
-                .orElseThrow(() ->
-                        ApiException.notFound(
-                                "No backup of " + client + " is clean.",
-                                "Choose one on its page under Clients."));
+                .orElseThrow(() -> ApiException.notFound(
+                        "No backup of " + client + " is clean.", "Choose one on its page under Clients."));
     }
 
     private long endOfDayMicros(String day) {
-        return Micros.of(TimeParser.parse(day, request.now(), ZoneId.systemDefault()).last());
+        return Micros.of(
+                TimeParser.parse(day, request.now(), ZoneId.systemDefault()).last());
     }
 
-    private RestorePointChoices choices(
-            String client, @Nullable Long until, String source, Unclean unclean) {
+    private RestorePointChoices choices(String client, @Nullable Long until, String source, Unclean unclean) {
         return RestorePointChoices.fetch(
                 request.api()::listPieces,
                 new Requests.PieceFilter(client, RestoreJobPageModel.ROWS_PER_PAGE, true, until),
@@ -92,35 +87,22 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
         } catch (ApiException e) {
             error = e;
         }
-        boolean answers =
-                viaClient.isEmpty()
-                        && (error == null || error.kind() == ApiException.Kind.NOT_FOUND);
+        boolean answers = viaClient.isEmpty() && (error == null || error.kind() == ApiException.Kind.NOT_FOUND);
         String source = piece.facts().isLog() ? piece.dataPiece() : "";
-        RestorePointChoices listed =
-                choices(piece.client().toString(), null, source, Unclean.REFUSE);
+        RestorePointChoices listed = choices(piece.client().toString(), null, source, Unclean.REFUSE);
         List<PieceView> backups = listed.offered();
         if (backups.stream().noneMatch(other -> other.piece().equals(piece.piece()))) {
-            backups =
-                    choices(
-                                    piece.client().toString(),
-                                    piece.backupTime().micros(),
-                                    source,
-                                    Unclean.REFUSE)
-                            .offered();
+            backups = choices(piece.client().toString(), piece.backupTime().micros(), source, Unclean.REFUSE)
+                    .offered();
         }
         // Back leads to the page that has the ticked names.
-        int ticked =
-                entries.stream()
-                        .map(entry -> RestoreSelection.baseName(entry.path()))
-                        .toList()
-                        .indexOf(request.field("name"));
-        int skip =
-                ticked >= 0
-                        ? ticked - ticked % RestoreJobPageModel.ROWS_PER_PAGE
-                        : Math.clamp(
-                                RestorePageController.numberField(request, "skip"),
-                                0,
-                                entries.size());
+        int ticked = entries.stream()
+                .map(entry -> RestoreSelection.baseName(entry.path()))
+                .toList()
+                .indexOf(request.field("name"));
+        int skip = ticked >= 0
+                ? ticked - ticked % RestoreJobPageModel.ROWS_PER_PAGE
+                : Math.clamp(RestorePageController.numberField(request, "skip"), 0, entries.size());
         return new RestoreBrowsePage(
                 clients,
                 piece,
@@ -135,19 +117,16 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
                 error == null && DownloadResponse.isOffered(request.api(), piece.piece()));
     }
 
-    private List<EntryView> listEntries(PieceView piece, String path, String viaClient)
-            throws IOException {
+    private List<EntryView> listEntries(PieceView piece, String path, String viaClient) throws IOException {
         if (!ClientResource.isIn(path, piece.root())) {
-            throw ApiException.notFound(
-                    "This backup contains only " + piece.root() + ".", "Choose another backup.");
+            throw ApiException.notFound("This backup contains only " + piece.root() + ".", "Choose another backup.");
         }
-        Requests.Listing listing =
-                new Requests.Listing(
-                        piece.piece(),
-                        RestoreSelection.relativize(piece.root(), path),
-                        false,
-                        viaClient.isEmpty() ? null : viaClient,
-                        viaClient.isEmpty() ? null : grants.getOrCreate(request, piece, viaClient));
+        Requests.Listing listing = new Requests.Listing(
+                piece.piece(),
+                RestoreSelection.relativize(piece.root(), path),
+                false,
+                viaClient.isEmpty() ? null : viaClient,
+                viaClient.isEmpty() ? null : grants.getOrCreate(request, piece, viaClient));
         return request.api().ls(listing); // not cached: large folders would fill the heap
     }
 
@@ -161,11 +140,8 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
                     0,
                     0,
                     0,
-                    List.of(
-                            new FoundView.Gap(
-                                    piece.clientName(),
-                                    FoundView.Cause.LEFT_OUT,
-                                    "Versions are unknown. " + e.getMessage())));
+                    List.of(new FoundView.Gap(
+                            piece.clientName(), FoundView.Cause.LEFT_OUT, "Versions are unknown. " + e.getMessage())));
         }
     }
 }

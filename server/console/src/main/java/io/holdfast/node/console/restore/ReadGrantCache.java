@@ -22,12 +22,11 @@ import org.jspecify.annotations.Nullable;
 final class ReadGrantCache {
     private record Key(String user, UUID piece, String reader) {}
 
-    private final Map<Key, String> grants =
-            CacheBuilder.newBuilder()
-                    .maximumSize(256)
-                    .expireAfterWrite(Duration.ofMinutes(30))
-                    .<Key, String>build()
-                    .asMap();
+    private final Map<Key, String> grants = CacheBuilder.newBuilder()
+            .maximumSize(256)
+            .expireAfterWrite(Duration.ofMinutes(30))
+            .<Key, String>build()
+            .asMap();
 
     /** Limits concurrent passphrase checks. They share a queue with password checks, and must not block sign-ins. */
     private final Semaphore passphrasePermits = new Semaphore(2);
@@ -42,15 +41,14 @@ final class ReadGrantCache {
      * @return null if the reader needs no grant, as for its own backup
      * @throws ApiException if the passphrase is missing or wrong
      */
-    @Nullable String getOrCreate(ConsoleRequest request, PieceView piece, String reader)
-            throws IOException {
+    @Nullable
+    String getOrCreate(ConsoleRequest request, PieceView piece, String reader) throws IOException {
         Key key = new Key(request.userName(), piece.piece(), reader);
         String grant = grants.get(key);
         if (grant != null || reader.equals(piece.client().toString())) {
             return grant;
         }
-        Optional<ReadGrantInputs> needed =
-                ReadGrantInputs.fetch(request.api(), piece.piece(), reader);
+        Optional<ReadGrantInputs> needed = ReadGrantInputs.fetch(request.api(), piece.piece(), reader);
         if (needed.isEmpty()) {
             return null;
         }
@@ -65,13 +63,11 @@ final class ReadGrantCache {
                     "This node is busy checking other passphrases.", "Type it again in a moment.");
         }
         try {
-            grant =
-                    needed.get()
-                            .createGrant(
-                                    request.field("passphrase").toCharArray(),
-                                    TlsMaterial.load(
-                                            OperatorContext.read(request.user().contextFile())
-                                                    .identity()));
+            grant = needed.get()
+                    .createGrant(
+                            request.field("passphrase").toCharArray(),
+                            TlsMaterial.load(OperatorContext.read(request.user().contextFile())
+                                    .identity()));
         } finally {
             passphrasePermits.release();
         }

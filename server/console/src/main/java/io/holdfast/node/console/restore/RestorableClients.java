@@ -35,16 +35,13 @@ public record RestorableClients(List<ResourceView> all, boolean atDr, Set<UUID> 
                     "Your role does not let you " + Permission.RESTORE.deed() + ".",
                     "Ask an administrator for the role restore operator.");
         }
-        List<ResourceView> all =
-                request.cached(
-                        "clients to restore",
-                        Duration.ofSeconds(5),
-                        api ->
-                                api.resources(Resource.Type.CLIENT.word()).stream()
-                                        .filter(client ->
-                                                rights.may(Permission.RESTORE, client.toResource()))
-                                        .sorted(Comparator.comparing(ResourceView::name))
-                                        .toList());
+        List<ResourceView> all = request.cached(
+                "clients to restore",
+                Duration.ofSeconds(5),
+                api -> api.resources(Resource.Type.CLIENT.word()).stream()
+                        .filter(client -> rights.may(Permission.RESTORE, client.toResource()))
+                        .sorted(Comparator.comparing(ResourceView::name))
+                        .toList());
         StatusView status = request.status();
         return new RestorableClients(
                 all,
@@ -74,8 +71,7 @@ public record RestorableClients(List<ResourceView> all, boolean atDr, Set<UUID> 
 
     /** Whether the backup's own client has an agent at the active site. */
     public boolean canRestoreToOrigin(PieceView piece) {
-        return all.stream()
-                .anyMatch(client -> client.id().equals(piece.client()) && hasAgent(client));
+        return all.stream().anyMatch(client -> client.id().equals(piece.client()) && hasAgent(client));
     }
 
     private boolean hasAgent(ResourceView client) {

@@ -57,10 +57,9 @@ public record RestoreBrowsePage(
         if (isFile()) {
             return versions().stream()
                     .filter(this::spansBackupTime)
-                    .filter(v ->
-                            !v.folder()
-                                    && v.size() == entries.getFirst().size()
-                                    && v.modified().micros() == entries.getFirst().mtimeMicros())
+                    .filter(v -> !v.folder()
+                            && v.size() == entries.getFirst().size()
+                            && v.modified().micros() == entries.getFirst().mtimeMicros())
                     .toList()
                     .equals(List.of(version));
         }
@@ -80,10 +79,9 @@ public record RestoreBrowsePage(
         return Stream.concat(
                         history.gaps().stream().map(FoundView.Gap::message),
                         history.hits().stream()
-                                .filter(hit -> hit.allVersions() > hit.versions().size())
-                                .map(hit ->
-                                        "These are the newest of %s versions"
-                                                .formatted(hit.allVersions())))
+                                .filter(hit ->
+                                        hit.allVersions() > hit.versions().size())
+                                .map(hit -> "These are the newest of %s versions".formatted(hit.allVersions())))
                 .toList();
     }
 
@@ -124,24 +122,19 @@ public record RestoreBrowsePage(
 
     /** The page with the previous entries; empty on the first. */
     public String previousLink() {
-        return offset == 0
-                ? ""
-                : link(path) + "&skip=" + Math.max(0, offset - RestoreJobPageModel.ROWS_PER_PAGE);
+        return offset == 0 ? "" : link(path) + "&skip=" + Math.max(0, offset - RestoreJobPageModel.ROWS_PER_PAGE);
     }
 
     /** The page with the next entries; empty on the last. */
     public String nextLink() {
         long next = (long) offset + RestoreJobPageModel.ROWS_PER_PAGE;
-        return next < entries.size() && !entries.get((int) next).tellsOfMore()
-                ? link(path) + "&skip=" + next
-                : "";
+        return next < entries.size() && !entries.get((int) next).tellsOfMore() ? link(path) + "&skip=" + next : "";
     }
 
     /** The folders from the backup's root down to the one that the path is in. */
     public List<String> ancestorFolders() {
         List<String> folders = new ArrayList<>();
-        for (String at = path;
-                !RestoreSelection.relativize(piece.root(), at).isEmpty() && folders.size() < 20; ) {
+        for (String at = path; !RestoreSelection.relativize(piece.root(), at).isEmpty() && folders.size() < 20; ) {
             at = RestoreSelection.parent(at);
             folders.addFirst(at);
         }
@@ -150,7 +143,6 @@ public record RestoreBrowsePage(
 
     /** The page of another path in this backup. */
     public String link(String otherPath) {
-        return PageLinks.to(
-                "/restore", "piece", piece.piece(), "path", otherPath, "via", viaClient);
+        return PageLinks.to("/restore", "piece", piece.piece(), "path", otherPath, "via", viaClient);
     }
 }

@@ -33,14 +33,13 @@ public record RestoreDestinationPage(
     /** Links to this form as it was filled in for a plan. */
     public static String link(RestorePlan plan) {
         PieceView piece = plan.selection().piece();
-        String placement =
-                !plan.client().equals(piece.clientName())
-                        ? "other"
-                        : switch (plan.overwrite()) {
-                            case REFUSE -> "beside";
-                            case OLDER, CHANGED, ALWAYS -> plan.delete() ? "exact" : "replace";
-                            case NEVER -> "missing";
-                        };
+        String placement = !plan.client().equals(piece.clientName())
+                ? "other"
+                : switch (plan.overwrite()) {
+                    case REFUSE -> "beside";
+                    case OLDER, CHANGED, ALWAYS -> plan.delete() ? "exact" : "replace";
+                    case NEVER -> "missing";
+                };
         boolean isOther = placement.equals("other");
         return PageLinks.to(
                 plan.selection().destinationLink(),
@@ -54,30 +53,22 @@ public record RestoreDestinationPage(
 
     /** Returns the form of a link. Unless that says otherwise, it overwrites nothing. */
     static RestoreDestinationPage initial(
-            RestorableClients clients,
-            RestoreSelection selection,
-            UnaryOperator<String> field,
-            Instant now) {
+            RestorableClients clients, RestoreSelection selection, UnaryOperator<String> field, Instant now) {
         String viaClient = field.apply("via");
         return new RestoreDestinationPage(
                 clients,
                 selection,
                 !field.apply("place").isEmpty()
                         ? field.apply("place")
-                        : viaClient.isEmpty() && clients.canRestoreToOrigin(selection.piece())
-                                ? "beside"
-                                : "other",
-                field.apply("target").isEmpty()
-                        ? selection.suggestedTarget(now)
-                        : field.apply("target"),
+                        : viaClient.isEmpty() && clients.canRestoreToOrigin(selection.piece()) ? "beside" : "other",
+                field.apply("target").isEmpty() ? selection.suggestedTarget(now) : field.apply("target"),
                 viaClient,
                 false,
                 null);
     }
 
     RestoreDestinationPage withError(ApiException refusal) {
-        return new RestoreDestinationPage(
-                clients, selection, placement, target, client, shares, refusal);
+        return new RestoreDestinationPage(clients, selection, placement, target, client, shares, refusal);
     }
 
     /** @throws ApiException if the form is not filled in, or would share more than the user accepts */
@@ -95,15 +86,13 @@ public record RestoreDestinationPage(
         return switch (placement) {
             case "beside" -> new RestorePlan(inPlace, own, target, Overwrite.REFUSE);
             case "replace" -> new RestorePlan(inPlace, own, inPlace.folder(), Overwrite.ALWAYS);
-            case "exact" ->
-                    new RestorePlan(inPlace, own, inPlace.folder(), Overwrite.CHANGED, true);
+            case "exact" -> new RestorePlan(inPlace, own, inPlace.folder(), Overwrite.CHANGED, true);
             case "missing" -> new RestorePlan(inPlace, own, inPlace.folder(), Overwrite.NEVER);
-            case String other when other.equals("other") && !client.isEmpty() ->
-                    new RestorePlan(selection, client, target, Overwrite.REFUSE);
+            case String other
+            when other.equals("other") && !client.isEmpty() ->
+                new RestorePlan(selection, client, target, Overwrite.REFUSE);
             default ->
-                    throw ApiException.usage(
-                            "No restore target was chosen.",
-                            "Choose a place, or name the other client.");
+                throw ApiException.usage("No restore target was chosen.", "Choose a place, or name the other client.");
         };
     }
 }

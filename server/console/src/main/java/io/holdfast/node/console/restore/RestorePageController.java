@@ -34,8 +34,7 @@ class RestorePageController {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-    private final LargeResponseLimiter responseLimiter =
-            new LargeResponseLimiter(Duration.ofSeconds(30));
+    private final LargeResponseLimiter responseLimiter = new LargeResponseLimiter(Duration.ofSeconds(30));
     private final ReadGrantCache grants = new ReadGrantCache();
     private final SecureRandom random = new SecureRandom();
 
@@ -59,8 +58,7 @@ class RestorePageController {
         } catch (ApiException e) {
             return request.render(
                     "restore/find",
-                    new RestoreSearchPage(
-                            browser.clients(), "", request.field("client"), false, null, e));
+                    new RestoreSearchPage(browser.clients(), "", request.field("client"), false, null, e));
         }
     }
 
@@ -69,8 +67,7 @@ class RestorePageController {
     HttpResponse<?> openBackup(ConsoleRequest request) throws IOException {
         try (var _ = responseLimiter.acquire(request.userName())) {
             RestoreBrowsePage step =
-                    new BackupBrowser(request, RestorableClients.of(request), grants)
-                            .browse(requestedBackup(request));
+                    new BackupBrowser(request, RestorableClients.of(request), grants).browse(requestedBackup(request));
             return step.isUnreadable()
                     ? request.render("restore/browse", step)
                     : request.redirect(step.link(step.path()));
@@ -104,10 +101,8 @@ class RestorePageController {
 
     @Get("/restore/last-clean")
     HttpResponse<?> chooseLastClean(ConsoleRequest request) {
-        PieceView clean =
-                new BackupBrowser(request, RestorableClients.of(request), grants).lastCleanBackup();
-        return request.redirect(
-                new RestoreSelection(clean, clean.root(), List.of()).destinationLink());
+        PieceView clean = new BackupBrowser(request, RestorableClients.of(request), grants).lastCleanBackup();
+        return request.redirect(new RestoreSelection(clean, clean.root(), List.of()).destinationLink());
     }
 
     @Get("/restore/where")
@@ -115,23 +110,19 @@ class RestorePageController {
         return request.render(
                 "restore/where",
                 RestoreDestinationPage.initial(
-                        RestorableClients.of(request),
-                        selection(request),
-                        request::field,
-                        request.now()));
+                        RestorableClients.of(request), selection(request), request::field, request.now()));
     }
 
     @Post("/restore/check")
     HttpResponse<?> startDryRun(ConsoleRequest request) throws IOException, InterruptedException {
-        RestoreDestinationPage form =
-                new RestoreDestinationPage(
-                        RestorableClients.of(request),
-                        selection(request),
-                        request.field("place"),
-                        request.field("target"),
-                        request.field("client").strip(),
-                        !request.field("share").isEmpty(),
-                        null);
+        RestoreDestinationPage form = new RestoreDestinationPage(
+                RestorableClients.of(request),
+                selection(request),
+                request.field("place"),
+                request.field("target"),
+                request.field("client").strip(),
+                !request.field("share").isEmpty(),
+                null);
         try {
             return request.redirect(startJob(request, form.toPlan(), true, null));
         } catch (ApiException e) {
@@ -149,15 +140,15 @@ class RestorePageController {
 
     /** Starts the restore that the dry run with this id has checked. */
     @Post("/restore/jobs/{id}")
-    HttpResponse<?> startRestore(ConsoleRequest request, UUID id)
-            throws IOException, InterruptedException {
+    HttpResponse<?> startRestore(ConsoleRequest request, UUID id) throws IOException, InterruptedException {
         var _ = RestorableClients.of(request);
         RestoreJobPageModel tried = jobPageModel(request, id, uuidField(request, "next"), null);
         try {
             boolean confirmed =
                     request.field("confirm").strip().equals(request.nodeInfo().cluster());
             String jobPage = startJob(request, tried.confirmedPlan(confirmed), false, tried.next());
-            Long bytes = tried.dryRunCounts().map(RestoreJobPageModel.Counted::bytes).orElse(null);
+            Long bytes =
+                    tried.dryRunCounts().map(RestoreJobPageModel.Counted::bytes).orElse(null);
             return request.redirect(PageLinks.to(jobPage, "bytes", bytes));
         } catch (ApiException e) {
             return request.render("restore/review", jobPageModel(request, id, tried.next(), e));
@@ -165,17 +156,11 @@ class RestorePageController {
     }
 
     /** Starts a job, and returns the URL of its page. */
-    private String startJob(
-            ConsoleRequest request, RestorePlan plan, boolean dryRun, @Nullable UUID id)
+    private String startJob(ConsoleRequest request, RestorePlan plan, boolean dryRun, @Nullable UUID id)
             throws IOException, InterruptedException {
-        JobView job =
-                request.api()
-                        .startRestore(
-                                plan.toRequest(
-                                        dryRun,
-                                        id,
-                                        grants.getOrCreate(
-                                                request, plan.selection().piece(), plan.client())));
+        JobView job = request.api()
+                .startRestore(plan.toRequest(
+                        dryRun, id, grants.getOrCreate(request, plan.selection().piece(), plan.client())));
         long end = System.nanoTime() + SHORT_JOB_WAIT.toNanos();
         try {
             while (job.state() == JobView.State.OPEN && System.nanoTime() < end) {
@@ -194,26 +179,17 @@ class RestorePageController {
         UUID read = job.piece();
         if (read == null || job.identifiers().isEmpty() || job.jobKind() != JobKind.RESTORE) {
             throw ApiException.notFound(
-                    "Job " + id + " is not a restore of one of your clients.",
-                    "See it under Jobs.");
+                    "Job " + id + " is not a restore of one of your clients.", "See it under Jobs.");
         }
-        PieceView piece =
-                request.cached("backup " + read, Duration.ofHours(1), api -> api.piece(read));
+        PieceView piece = request.cached("backup " + read, Duration.ofHours(1), api -> api.piece(read));
         boolean needsPassphrase =
-                !piece.client().equals(job.client())
-                        && !grants.contains(request, piece, job.clientName());
+                !piece.client().equals(job.client()) && !grants.contains(request, piece, job.clientName());
         return new RestoreJobPageModel(
-                job,
-                RestorePlan.of(job, piece),
-                nextJobId,
-                needsPassphrase,
-                numberField(request, "bytes"),
-                error);
+                job, RestorePlan.of(job, piece), nextJobId, needsPassphrase, numberField(request, "bytes"), error);
     }
 
     private static RestoreSelection selection(ConsoleRequest request) {
-        return new RestoreSelection(
-                requestedBackup(request), request.field("folder"), request.fields("name"));
+        return new RestoreSelection(requestedBackup(request), request.field("folder"), request.fields("name"));
     }
 
     private static PieceView requestedBackup(ConsoleRequest request) {

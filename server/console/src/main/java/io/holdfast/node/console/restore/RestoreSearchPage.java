@@ -30,14 +30,10 @@ public record RestoreSearchPage(
     /** Summarizes the results, and says so if some backups could not be searched. */
     public String title() {
         if (results == null) {
-            return clients.all().isEmpty()
-                    ? "There is nothing to restore yet"
-                    : "What do you want to restore?";
+            return clients.all().isEmpty() ? "There is nothing to restore yet" : "What do you want to restore?";
         }
         if (results.hits().isEmpty()) {
-            return "Nothing called "
-                    + pattern
-                    + (results.gaps().isEmpty() ? "" : " in what could be searched");
+            return "Nothing called " + pattern + (results.gaps().isEmpty() ? "" : " in what could be searched");
         }
         return PageFormat.count(results.paths())
                 + " found"
@@ -46,9 +42,7 @@ public record RestoreSearchPage(
 
     /** Returns the equivalent {@code holdfast} command. */
     public String command() {
-        List<String> words =
-                new ArrayList<>(
-                        client.isEmpty() ? List.of("find") : List.of("find", "--client", client));
+        List<String> words = new ArrayList<>(client.isEmpty() ? List.of("find") : List.of("find", "--client", client));
         if (allOwners) {
             words.add("--all-owners");
         }
@@ -57,18 +51,16 @@ public record RestoreSearchPage(
     }
 
     public static String versionsLink(FoundView.Hit hit) {
-        return PageLinks.to(
-                "/restore", "piece", hit.versions().getFirst().piece(), "path", hit.path());
+        return PageLinks.to("/restore", "piece", hit.versions().getFirst().piece(), "path", hit.path());
     }
 
     /** An SVG path with a mark for each of the last 90 days that brought a version. */
     public static String timelinePath(FoundView.Hit hit, Instant now) {
         return hit.versions().stream()
-                .map(version ->
-                        Math.max(
-                                0,
-                                Duration.between(PageFormat.toInstant(version.first()), now)
-                                        .toDays()))
+                .map(version -> Math.max(
+                        0,
+                        Duration.between(PageFormat.toInstant(version.first()), now)
+                                .toDays()))
                 .filter(days -> days < TIMELINE_DAYS)
                 .distinct()
                 .map(days -> "M" + 2 * (TIMELINE_DAYS - 1 - days) + " 2h2.5v12h-2.5z")

@@ -48,7 +48,11 @@ public record ClientOnboardingProgress(
      *
      * @param joinCommand null once used, and for all users but the one who just added the client
      */
-    public record Agent(String site, String host, boolean joined, @Nullable Line joinCommand) {}
+    public record Agent(
+            String site,
+            String host,
+            boolean joined,
+            @Nullable Line joinCommand) {}
 
     /** A join command, as {@code client add --json} prints it. */
     public record Line(String invitation, String line, String until) {
@@ -69,28 +73,21 @@ public record ClientOnboardingProgress(
      * Returns the client's agents. One has joined, and is listening, once the cluster state has its key and no longer its
      * invitation. A later enrolment by folder leaves the invitation, but voids it. Pure.
      */
-    static List<Agent> agents(
-            Resource resource, List<ResourceView> invitations, List<Line> joinCommands) {
+    static List<Agent> agents(Resource resource, List<ResourceView> invitations, List<Line> joinCommands) {
         ClientResource client = ClientResource.of(resource);
         List<Agent> agents = new ArrayList<>();
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
             String invitation = "client/" + client.name() + "/" + site.word();
-            boolean joined =
-                    AgentPublicKey.of(resource, site)
-                            .filter(key ->
-                                    invitations.stream()
-                                            .filter(open -> open.name().equals(invitation))
-                                            .allMatch(open ->
-                                                    key.since()
-                                                            .isAfter(
-                                                                    Invitation.of(open.toResource())
-                                                                            .since())))
-                            .isPresent();
-            Line line =
-                    joinCommands.stream()
-                            .filter(l -> !joined && l.invitation().equals(invitation))
-                            .findFirst()
-                            .orElse(null);
+            boolean joined = AgentPublicKey.of(resource, site)
+                    .filter(key -> invitations.stream()
+                            .filter(open -> open.name().equals(invitation))
+                            .allMatch(open -> key.since()
+                                    .isAfter(Invitation.of(open.toResource()).since())))
+                    .isPresent();
+            Line line = joinCommands.stream()
+                    .filter(l -> !joined && l.invitation().equals(invitation))
+                    .findFirst()
+                    .orElse(null);
             (site == Site.DR ? client.drAddress() : Optional.of(client.address()))
                     .ifPresent(at -> agents.add(new Agent(site.word(), at.host(), joined, line)));
         }
@@ -104,15 +101,12 @@ public record ClientOnboardingProgress(
     /** Whether the newest backup has completed. */
     public boolean isBackedUp() {
         return backup != null
-                && (backup.state() == JobView.State.COMPLETE
-                        || backup.state() == JobView.State.COMPLETE_WITH_WARNINGS);
+                && (backup.state() == JobView.State.COMPLETE || backup.state() == JobView.State.COMPLETE_WITH_WARNINGS);
     }
 
     public String title() {
         if (backup != null && isBackedUp()) {
-            return name
-                    + " is backed up"
-                    + (backup.state() == JobView.State.COMPLETE ? "" : ", with warnings");
+            return name + " is backed up" + (backup.state() == JobView.State.COMPLETE ? "" : ", with warnings");
         }
         if (!ready) {
             return name + " waits for its agent";
@@ -120,73 +114,56 @@ public record ClientOnboardingProgress(
         if (isBackupRunning()) {
             return name + " is being backed up";
         }
-        return backup == null
-                ? "The agent of " + name + " has joined"
-                : "The backup of " + name + " did not complete";
+        return backup == null ? "The agent of " + name + " has joined" : "The backup of " + name + " did not complete";
     }
 
     static HttpResponse<?> show(ConsoleRequest request, CommandRunner commandRunner) {
         String name = request.field("client");
         if (name.isEmpty()) {
-            return request.render(
-                    "setup/add",
-                    new Form(CommandForm.of(request, requireSpec(request), Map.of()), null));
+            return request.render("setup/add", new Form(CommandForm.of(request, requireSpec(request), Map.of()), null));
         }
         Resource client = requireClient(request, name);
-        List<Agent> agents =
-                agents(
-                        client,
-                        CommandForm.resources(request, "invitation"),
-                        joinCommands(commandRunner.runsOf(request.user().caller()), name));
+        List<Agent> agents = agents(
+                client,
+                CommandForm.resources(request, "invitation"),
+                joinCommands(commandRunner.runsOf(request.user().caller()), name));
         JobView backup = null;
         String jobsError = "";
         try {
-            backup =
-                    request
-                            .cached(
-                                    "first jobs " + name,
-                                    Duration.ofSeconds(1),
-                                    api -> api.jobs(new Requests.JobFilter(name, null, 20)))
-                            .stream()
-                            .filter(job ->
-                                    job.jobKind().writesBackup()
-                                            && !WalSource.LEVEL.equals(job.level()))
-                            .max(Comparator.comparingLong(job -> job.started().micros()))
-                            .orElse(null);
+            backup = request
+                    .cached(
+                            "first jobs " + name,
+                            Duration.ofSeconds(1),
+                            api -> api.jobs(new Requests.JobFilter(name, null, 20)))
+                    .stream()
+                    .filter(job -> job.jobKind().writesBackup() && !WalSource.LEVEL.equals(job.level()))
+                    .max(Comparator.comparingLong(job -> job.started().micros()))
+                    .orElse(null);
         } catch (ApiException e) {
             jobsError = String.valueOf(e.getMessage());
         }
-        boolean ready =
-                agents.stream()
-                        .anyMatch(
-                                a -> a.joined() && a.site().equals(request.status().activeSite()));
+        boolean ready = agents.stream()
+                .anyMatch(a -> a.joined() && a.site().equals(request.status().activeSite()));
         return request.render(
                 "setup/client",
                 new ClientOnboardingProgress(
-                        name,
-                        ClientResource.of(client).sources(),
-                        agents,
-                        ready,
-                        backup,
-                        jobsError));
+                        name, ClientResource.of(client).sources(), agents, ready, backup, jobsError));
     }
 
     static Resource requireClient(ConsoleRequest request, String name) {
         return request.api().resources("client").stream()
                 .filter(r -> r.name().equals(name))
                 .findFirst()
-                .orElseThrow(() ->
-                        ApiException.notFound("There is no client " + name + ".", "See Clients."))
+                .orElseThrow(() -> ApiException.notFound("There is no client " + name + ".", "See Clients."))
                 .toResource();
     }
 
     /** Returns the join commands of the user's latest run that added or enrolled the client; empty unless that run printed JSON. */
     static List<Line> joinCommands(List<CommandRun> runs, String name) {
         return runs.stream()
-                .filter(run ->
-                        run.state() == CommandRun.State.DONE
-                                && run.spec().commandName().matches("client (add|enrol)")
-                                && name.equals(run.formValues().get("0")))
+                .filter(run -> run.state() == CommandRun.State.DONE
+                        && run.spec().commandName().matches("client (add|enrol)")
+                        && name.equals(run.formValues().get("0")))
                 .findFirst()
                 .filter(run -> run.stdout().startsWith("{"))
                 .map(run -> run.parseJson(Added.class).result().join())
@@ -202,23 +179,16 @@ public record ClientOnboardingProgress(
             return request.redirect(
                     PageLinks.to("/start/client", "client", invocation.values().get("0")));
         } catch (ApiException e) {
-            return request.render(
-                    "setup/add",
-                    new Form(CommandForm.of(request, command, invocation.values()), e));
+            return request.render("setup/add", new Form(CommandForm.of(request, command, invocation.values()), e));
         }
     }
 
     static HttpResponse<?> backUp(ConsoleRequest request, CommandRunner commandRunner) {
         String name = request.field("client");
         String back = PageLinks.to("/start/client", "client", name);
-        CommandRun run =
-                commandRunner.run(
-                        request,
-                        FilledCommandForm.of("backup", Map.of("0", name, "no-wait", "true")),
-                        "",
-                        false);
-        return request.redirect(
-                run.await(Duration.ofSeconds(30)) == CommandRun.State.DONE ? back : run.url(back));
+        CommandRun run = commandRunner.run(
+                request, FilledCommandForm.of("backup", Map.of("0", name, "no-wait", "true")), "", false);
+        return request.redirect(run.await(Duration.ofSeconds(30)) == CommandRun.State.DONE ? back : run.url(back));
     }
 
     private static CommandFormSpec requireSpec(ConsoleRequest request) {

@@ -14,7 +14,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The form for a new policy: its name and its retention. The editor has the rest. */
-public record NewPolicyPage(String name, RetentionFields retention, @Nullable ApiException error) {
+public record NewPolicyPage(
+        String name, RetentionFields retention, @Nullable ApiException error) {
     private static final String COMMAND = "policy add";
     private static final Retention DEFAULT_RETENTION = Retention.of(Duration.ofDays(35));
 
@@ -22,8 +23,7 @@ public record NewPolicyPage(String name, RetentionFields retention, @Nullable Ap
         CommandRunner.requirePermission(request, CommandFormSpec.find(COMMAND).orElseThrow());
         return new NewPolicyPage(
                 request.field("name").strip(),
-                RetentionFields.fromForm(request::field)
-                        .orElseGet(() -> RetentionFields.of(DEFAULT_RETENTION)),
+                RetentionFields.fromForm(request::field).orElseGet(() -> RetentionFields.of(DEFAULT_RETENTION)),
                 null);
     }
 
@@ -33,17 +33,14 @@ public record NewPolicyPage(String name, RetentionFields retention, @Nullable Ap
             return request.render("setup/newPolicy", page);
         }
         try {
-            Map<String, String> values =
-                    Map.of("0", page.name, "retention", page.retention.toRetention().toString());
-            CommandRun run =
-                    commandRunner.run(request, FilledCommandForm.of(COMMAND, values), "", true);
+            Map<String, String> values = Map.of(
+                    "0", page.name, "retention", page.retention.toRetention().toString());
+            CommandRun run = commandRunner.run(request, FilledCommandForm.of(COMMAND, values), "", true);
             var _ = run.parseJson(Object.class);
             return request.redirectWithToast(
-                    PageLinks.to("/policies", "policy", page.name),
-                    "Added. Give it to a group to use it");
+                    PageLinks.to("/policies", "policy", page.name), "Added. Give it to a group to use it");
         } catch (ApiException e) {
-            return request.render(
-                    "setup/newPolicy", new NewPolicyPage(page.name, page.retention, e));
+            return request.render("setup/newPolicy", new NewPolicyPage(page.name, page.retention, e));
         }
     }
 }

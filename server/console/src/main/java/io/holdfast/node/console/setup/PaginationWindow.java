@@ -12,17 +12,12 @@ public record PaginationWindow<T>(List<T> rows, String offsetParam, int offset, 
     private static final int PAGE_SIZE = 50;
 
     /** Returns the page of rows that the URL selects. */
-    public static <T> PaginationWindow<T> of(
-            ConsoleRequest request, String offsetParam, List<T> list) {
-        int offset =
-                request.field(offsetParam).matches("\\d{1,9}")
-                        ? Math.min(Integer.parseInt(request.field(offsetParam)), list.size())
-                        : 0;
+    public static <T> PaginationWindow<T> of(ConsoleRequest request, String offsetParam, List<T> list) {
+        int offset = request.field(offsetParam).matches("\\d{1,9}")
+                ? Math.min(Integer.parseInt(request.field(offsetParam)), list.size())
+                : 0;
         return new PaginationWindow<>(
-                list.stream().skip(offset).limit(PAGE_SIZE).toList(),
-                offsetParam,
-                offset,
-                list.size());
+                list.stream().skip(offset).limit(PAGE_SIZE).toList(), offsetParam, offset, list.size());
     }
 
     public int nextOffset() {

@@ -53,16 +53,12 @@ public record PolicyDraft(
             Map<String, String> changes,
             LocalDate today,
             Function<Requests.Changes, ForecastView> forecaster) {
-        Map<String, String> originalValues =
-                CommandForm.currentValues(EditableResourceType.POLICY, stored);
+        Map<String, String> originalValues = CommandForm.currentValues(EditableResourceType.POLICY, stored);
         ResourceView wanted = stored;
         for (var field : EditableResourceType.POLICY.fields()) {
             String value = changes.get(field.optionName().substring(2));
             if (value != null) {
-                wanted =
-                        value.isEmpty()
-                                ? wanted.without(field.key())
-                                : wanted.with(field.key(), value);
+                wanted = value.isEmpty() ? wanted.without(field.key()) : wanted.with(field.key(), value);
             }
         }
         PolicyResource before = PolicyResource.of(stored.toResource());
@@ -71,14 +67,11 @@ public record PolicyDraft(
         try {
             PolicyResource after = PolicyResource.of(wanted.toResource());
             calendar = RetentionCalendar.of(before.retention(), after.retention(), today);
-            verdict =
-                    after.equals(before)
-                            ? Verdict.UNCHANGED
-                            : Verdict.fromForecaster(
-                                    forecaster,
-                                    ResourceView.of(
-                                            ResourceFields.canonical(wanted.toResource()),
-                                            wanted.version()));
+            verdict = after.equals(before)
+                    ? Verdict.UNCHANGED
+                    : Verdict.fromForecaster(
+                            forecaster,
+                            ResourceView.of(ResourceFields.canonical(wanted.toResource()), wanted.version()));
         } catch (FormatException e) {
             verdict = Verdict.refused("Expected " + e.expected() + ".");
         }
@@ -102,25 +95,21 @@ public record PolicyDraft(
             return new Verdict(reason, 0, List.of());
         }
 
-        static Verdict fromForecaster(
-                Function<Requests.Changes, ForecastView> forecaster, ResourceView wanted) {
+        static Verdict fromForecaster(Function<Requests.Changes, ForecastView> forecaster, ResourceView wanted) {
             try {
                 return of(forecaster.apply(new Requests.Changes(List.of(wanted), List.of())));
             } catch (ApiException e) {
                 return e.isForbidden()
                         ? refused(String.valueOf(e.getMessage()))
                         : new Verdict(
-                                "",
-                                -1,
-                                List.of(
-                                        "It is not known how many backups would expire. "
-                                                + e.getMessage()));
+                                "", -1, List.of("It is not known how many backups would expire. " + e.getMessage()));
             }
         }
 
         private static Verdict of(ForecastView forecast) {
-            long expiringBackups =
-                    forecast.ending().stream().mapToLong(ForecastView.Ending::pieces).sum();
+            long expiringBackups = forecast.ending().stream()
+                    .mapToLong(ForecastView.Ending::pieces)
+                    .sum();
             List<String> impactMessages = new ArrayList<>();
             impactMessages.add(
                     expiringBackups == 0
@@ -132,9 +121,7 @@ public record PolicyDraft(
             forecast.weaker().stream().limit(MAX_WARNINGS).forEach(impactMessages::add);
             if (forecast.weaker().size() > MAX_WARNINGS) {
                 impactMessages.add(
-                        "And "
-                                + PageFormat.count(forecast.weaker().size() - MAX_WARNINGS)
-                                + " more of that kind.");
+                        "And " + PageFormat.count(forecast.weaker().size() - MAX_WARNINGS) + " more of that kind.");
             }
             return new Verdict(
                     forecast.refused().stream()
@@ -147,8 +134,7 @@ public record PolicyDraft(
 
     /** Returns a copy that cannot be saved, because its retention fields are invalid. */
     PolicyDraft withError(String reason) {
-        return new PolicyDraft(
-                name, clientCount, originalValues, changes, null, reason, 0, List.of());
+        return new PolicyDraft(name, clientCount, originalValues, changes, null, reason, 0, List.of());
     }
 
     public String fieldValue(String key) {
@@ -157,14 +143,7 @@ public record PolicyDraft(
 
     /** Returns the common RPOs and the policy's own, in input format, shortest first. */
     public List<String> rpoChoices() {
-        return Stream.of(
-                        "15m",
-                        "1h",
-                        "4h",
-                        "6h",
-                        "12h",
-                        "1d",
-                        originalValues.getOrDefault("rpo", ""))
+        return Stream.of("15m", "1h", "4h", "6h", "12h", "1d", originalValues.getOrDefault("rpo", ""))
                 .filter(rpo -> !rpo.isEmpty())
                 .distinct()
                 .sorted(Comparator.comparing(TimeSpan::parse))
@@ -173,8 +152,7 @@ public record PolicyDraft(
 
     public FilledCommandForm saveCommand() {
         Map<String, String> values =
-                new HashMap<>(
-                        changes.isEmpty() ? Map.of("retention", fieldValue("retention")) : changes);
+                new HashMap<>(changes.isEmpty() ? Map.of("retention", fieldValue("retention")) : changes);
         values.put("0", name);
         return FilledCommandForm.of("policy set", values);
     }

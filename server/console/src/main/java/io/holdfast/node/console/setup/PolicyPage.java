@@ -41,64 +41,52 @@ public record PolicyPage(
 
     static PolicyPage of(ConsoleRequest request) {
         // Not from the cache, so that a policy that was just added or saved is shown as it is.
-        List<ResourceView> policies =
-                request.api().resources("policy").stream()
-                        .sorted(Comparator.comparing(ResourceView::name))
-                        .toList();
-        PolicySummaries summaries =
-                PolicySummaries.of(
-                        type ->
-                                type.equals("policy")
-                                        ? policies
-                                        : CommandForm.resources(request, type),
-                        clientStatuses(request));
+        List<ResourceView> policies = request.api().resources("policy").stream()
+                .sorted(Comparator.comparing(ResourceView::name))
+                .toList();
+        PolicySummaries summaries = PolicySummaries.of(
+                type -> type.equals("policy") ? policies : CommandForm.resources(request, type),
+                clientStatuses(request));
         String named = request.field("policy");
-        Optional<PolicySummaries.Policy> chosen =
-                summaries.policies().stream()
-                        .filter(p -> named.isEmpty() || p.name().equals(named))
-                        .findFirst();
+        Optional<PolicySummaries.Policy> chosen = summaries.policies().stream()
+                .filter(p -> named.isEmpty() || p.name().equals(named))
+                .findFirst();
         if (chosen.isEmpty() && !named.isEmpty()) {
             throw ApiException.notFound("There is no policy " + named + ".", "See Policies.");
         }
         if (chosen.isEmpty()) {
             return new PolicyPage(summaries, null, RetentionFields.of(Retention.FOREVER), null);
         }
-        ResourceView stored =
-                policies.stream()
-                        .filter(r -> r.name().equals(chosen.get().name()))
-                        .findFirst()
-                        .orElseThrow();
+        ResourceView stored = policies.stream()
+                .filter(r -> r.name().equals(chosen.get().name()))
+                .findFirst()
+                .orElseThrow();
         Optional<RetentionFields> sent = RetentionFields.fromForm(request::field);
-        RetentionFields retention =
-                sent.orElseGet(() ->
-                        RetentionFields.of(PolicyResource.of(stored.toResource()).retention()));
-        String rule =
-                sent.isPresent() && retention.validationError().isEmpty()
-                        ? retention.toRetention().toString()
-                        : request.field(CommandForm.ORIGINAL_PREFIX + RETENTION_KEY);
-        Map<String, String> changes =
-                CommandForm.changedValues(
-                        CommandFormSpec.find("policy set").orElseThrow(),
-                        key -> key.equals(RETENTION_KEY) ? rule : request.field(key));
+        RetentionFields retention = sent.orElseGet(
+                () -> RetentionFields.of(PolicyResource.of(stored.toResource()).retention()));
+        String rule = sent.isPresent() && retention.validationError().isEmpty()
+                ? retention.toRetention().toString()
+                : request.field(CommandForm.ORIGINAL_PREFIX + RETENTION_KEY);
+        Map<String, String> changes = CommandForm.changedValues(
+                CommandFormSpec.find("policy set").orElseThrow(),
+                key -> key.equals(RETENTION_KEY) ? rule : request.field(key));
         changes.keySet().retainAll(PolicyDraft.FIELD_KEYS);
-        PolicyDraft draft =
-                PolicyDraft.of(
-                        stored,
-                        chosen.get().clients(),
-                        changes,
-                        LocalDate.ofInstant(request.now(), ZoneOffset.UTC),
-                        asked -> forecast(request, asked));
+        PolicyDraft draft = PolicyDraft.of(
+                stored,
+                chosen.get().clients(),
+                changes,
+                LocalDate.ofInstant(request.now(), ZoneOffset.UTC),
+                asked -> forecast(request, asked));
         return new PolicyPage(
                 summaries,
-                retention.validationError().isEmpty()
-                        ? draft
-                        : draft.withError(retention.validationError()),
+                retention.validationError().isEmpty() ? draft : draft.withError(retention.validationError()),
                 retention,
                 null);
     }
 
     private static ForecastView forecast(ConsoleRequest request, Requests.Changes changes) {
-        CommandRunner.requirePermission(request, CommandFormSpec.find("policy set").orElseThrow());
+        CommandRunner.requirePermission(
+                request, CommandFormSpec.find("policy set").orElseThrow());
         return request.api().forecast(changes);
     }
 
@@ -137,8 +125,7 @@ public record PolicyPage(
                             ? "Saved, at the active site only"
                             : "Saved");
         } catch (ApiException e) {
-            return request.render(
-                    "setup/policies", new PolicyPage(page.summaries(), draft, page.retention(), e));
+            return request.render("setup/policies", new PolicyPage(page.summaries(), draft, page.retention(), e));
         }
     }
 }

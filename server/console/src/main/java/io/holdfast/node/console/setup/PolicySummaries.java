@@ -31,12 +31,7 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
     public record Verdict(String tone, String label, String reason) {}
 
     public record Policy(
-            String name,
-            String frequency,
-            String greenAt,
-            String retention,
-            long clients,
-            Verdict compliance) {}
+            String name, String frequency, String greenAt, String retention, long clients, Verdict compliance) {}
 
     public record Group(GroupResource resource, long clients) {}
 
@@ -49,63 +44,56 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
      * @param resources looks up the resources of a type
      * @param clientStatuses the clients' backup status; a missing client counts as not measured
      */
-    static PolicySummaries of(
-            Function<String, List<ResourceView>> resources, List<ClientView> clientStatuses) {
-        Map<UUID, ClientView> statusById =
-                clientStatuses.stream().collect(Collectors.toMap(ClientView::id, c -> c));
-        Map<String, List<ResourceView>> members =
-                resources.apply("client").stream()
-                        .filter(c -> !"true".equals(c.info().get("retired")))
-                        .collect(Collectors.groupingBy(c -> c.info().getOrDefault("group", "")));
-        List<GroupResource> groups =
-                resources.apply("group").stream()
-                        .map(r -> GroupResource.of(r.toResource()))
-                        .toList();
-        List<Schedule> schedules =
-                resources.apply("schedule").stream()
-                        .map(r -> ScheduleResource.of(r.toResource()))
-                        .map(s ->
-                                new Schedule(
-                                        s.name(),
-                                        describeSchedule(s),
-                                        s.level(),
-                                        groups.stream()
-                                                .filter(g -> g.schedule().equals(s.name()))
-                                                .count()))
-                        .toList();
+    static PolicySummaries of(Function<String, List<ResourceView>> resources, List<ClientView> clientStatuses) {
+        Map<UUID, ClientView> statusById = clientStatuses.stream().collect(Collectors.toMap(ClientView::id, c -> c));
+        Map<String, List<ResourceView>> members = resources.apply("client").stream()
+                .filter(c -> !"true".equals(c.info().get("retired")))
+                .collect(Collectors.groupingBy(c -> c.info().getOrDefault("group", "")));
+        List<GroupResource> groups = resources.apply("group").stream()
+                .map(r -> GroupResource.of(r.toResource()))
+                .toList();
+        List<Schedule> schedules = resources.apply("schedule").stream()
+                .map(r -> ScheduleResource.of(r.toResource()))
+                .map(s -> new Schedule(
+                        s.name(),
+                        describeSchedule(s),
+                        s.level(),
+                        groups.stream()
+                                .filter(g -> g.schedule().equals(s.name()))
+                                .count()))
+                .toList();
         List<Policy> policies = new ArrayList<>();
         for (ResourceView view : resources.apply("policy")) {
             PolicyResource policy = PolicyResource.of(view.toResource());
-            List<GroupResource> own =
-                    groups.stream().filter(g -> g.policy().equals(policy.name())).toList();
-            List<ResourceView> clients =
-                    own.stream()
-                            .flatMap(g -> members.getOrDefault(g.name(), List.of()).stream())
-                            .toList();
-            List<String> times =
-                    schedules.stream()
-                            .filter(s -> own.stream().anyMatch(g -> g.schedule().equals(s.name())))
-                            .map(Schedule::when)
-                            .toList();
-            policies.add(
-                    new Policy(
-                            policy.name(),
-                            describeFrequency(policy, times),
-                            describeLevel(policy.greenAt()),
-                            describeRetention(policy),
+            List<GroupResource> own = groups.stream()
+                    .filter(g -> g.policy().equals(policy.name()))
+                    .toList();
+            List<ResourceView> clients = own.stream()
+                    .flatMap(g -> members.getOrDefault(g.name(), List.of()).stream())
+                    .toList();
+            List<String> times = schedules.stream()
+                    .filter(s -> own.stream().anyMatch(g -> g.schedule().equals(s.name())))
+                    .map(Schedule::when)
+                    .toList();
+            policies.add(new Policy(
+                    policy.name(),
+                    describeFrequency(policy, times),
+                    describeLevel(policy.greenAt()),
+                    describeRetention(policy),
+                    clients.size(),
+                    checkCompliance(
+                            policy,
                             clients.size(),
-                            checkCompliance(
-                                    policy,
-                                    clients.size(),
-                                    clients.stream()
-                                            .map(c -> statusById.get(c.id()))
-                                            .filter(Objects::nonNull)
-                                            .toList())));
+                            clients.stream()
+                                    .map(c -> statusById.get(c.id()))
+                                    .filter(Objects::nonNull)
+                                    .toList())));
         }
         return new PolicySummaries(
                 policies,
                 groups.stream()
-                        .map(g -> new Group(g, members.getOrDefault(g.name(), List.of()).size()))
+                        .map(g -> new Group(
+                                g, members.getOrDefault(g.name(), List.of()).size()))
                         .toList(),
                 schedules);
     }
@@ -116,20 +104,16 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
         }
         return policy.rpo()
                 .map(rpo -> "at least every " + formatDuration(rpo))
-                .orElse(
-                        (times.size() == 1 ? times.getFirst() : "by " + times.size() + " schedules")
-                                + policy.rpoOf(true)
-                                        .map(rpo ->
-                                                "; critical clients at least every "
-                                                        + formatDuration(rpo))
-                                        .orElse(""));
+                .orElse((times.size() == 1 ? times.getFirst() : "by " + times.size() + " schedules")
+                        + policy.rpoOf(true)
+                                .map(rpo -> "; critical clients at least every " + formatDuration(rpo))
+                                .orElse(""));
     }
 
     static Verdict checkCompliance(PolicyResource policy, int clients, List<ClientView> known) {
-        boolean hasTarget =
-                policy.rpo().isPresent()
-                        || policy.rto().isPresent()
-                        || known.stream().anyMatch(client -> client.rpo() != null);
+        boolean hasTarget = policy.rpo().isPresent()
+                || policy.rto().isPresent()
+                || known.stream().anyMatch(client -> client.rpo() != null);
         if (clients == 0 || !hasTarget) {
             return new Verdict("soft", clients == 0 ? "no clients" : "no target", "");
         }
@@ -145,14 +129,10 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
                         client.name()
                                 + ": "
                                 + Objects.requireNonNullElse(
-                                        rpo.problem(),
-                                        PageFormat.duration(rpo.seconds()) + " would be lost now"));
+                                        rpo.problem(), PageFormat.duration(rpo.seconds()) + " would be lost now"));
             }
             if (rto != null && Boolean.FALSE.equals(rto.held())) {
-                return new Verdict(
-                        "warn",
-                        "no",
-                        client.name() + ": a restore takes longer than " + rto.target());
+                return new Verdict("warn", "no", client.name() + ": a restore takes longer than " + rto.target());
             }
             if (client.lastBackup() == null
                     || (rto != null && rto.held() == null)
@@ -162,14 +142,8 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
             slowest = Math.max(slowest, rpo == null ? 0 : rpo.takes());
         }
         return unmeasured > 0
-                ? new Verdict(
-                        "soft",
-                        "not known",
-                        "not measured for " + PageFormat.count(unmeasured, "client"))
-                : new Verdict(
-                        "good",
-                        "yes",
-                        slowest > 0 ? "slowest: " + PageFormat.duration(slowest) : "");
+                ? new Verdict("soft", "not known", "not measured for " + PageFormat.count(unmeasured, "client"))
+                : new Verdict("good", "yes", slowest > 0 ? "slowest: " + PageFormat.duration(slowest) : "");
     }
 
     /** Returns the words that complete "green when it is". */
@@ -183,7 +157,9 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
 
     private static String describeRetention(PolicyResource policy) {
         return describeRetention(policy.retention())
-                + policy.retentionDr().map(dr -> "; at DR " + describeRetention(dr)).orElse("")
+                + policy.retentionDr()
+                        .map(dr -> "; at DR " + describeRetention(dr))
+                        .orElse("")
                 + (policy.lockUntilExpiry()
                         ? "; locked until expiry"
                         : policy.locks() ? "; locked for " + formatDuration(policy.lock()) : "");
@@ -205,7 +181,9 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
     /** Describes a common schedule in words, and any other by its cron expression. */
     static String describeSchedule(ScheduleResource schedule) {
         return describeStart(schedule)
-                + schedule.window().map(window -> ", spread until " + window.closes()).orElse("");
+                + schedule.window()
+                        .map(window -> ", spread until " + window.closes())
+                        .orElse("");
     }
 
     private static String describeStart(ScheduleResource schedule) {
@@ -219,23 +197,17 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
                     ? "every hour"
                     : "every " + cron.group(2).substring(2) + " hours";
         }
-        String day =
-                cron.group(3).equals("*")
-                        ? "day"
-                        : DayOfWeek.SUNDAY
-                                .plus(Integer.parseInt(cron.group(3)))
-                                .getDisplayName(TextStyle.FULL, Locale.ENGLISH);
+        String day = cron.group(3).equals("*")
+                ? "day"
+                : DayOfWeek.SUNDAY.plus(Integer.parseInt(cron.group(3))).getDisplayName(TextStyle.FULL, Locale.ENGLISH);
         return "every %s at %s%s"
-                .formatted(
-                        day,
-                        LocalTime.of(
-                                Integer.parseInt(cron.group(2)), Integer.parseInt(cron.group(1))),
-                        zone);
+                .formatted(day, LocalTime.of(Integer.parseInt(cron.group(2)), Integer.parseInt(cron.group(1))), zone);
     }
 
     public String title() {
-        List<Policy> missed =
-                policies.stream().filter(p -> p.compliance().tone().equals("warn")).toList();
+        List<Policy> missed = policies.stream()
+                .filter(p -> p.compliance().tone().equals("warn"))
+                .toList();
         if (!missed.isEmpty()) {
             return missed.size() == 1
                     ? "Policy " + missed.getFirst().name() + " is not met"

@@ -39,12 +39,7 @@ import java.util.stream.Stream;
  * @param examples sample identifiers, by resource type
  */
 public record ReplicationTable(
-        AddressMap table,
-        List<Row> rows,
-        List<Gap> gaps,
-        long standIns,
-        long suspended,
-        Map<String, String> examples) {
+        AddressMap table, List<Row> rows, List<Gap> gaps, long standIns, long suspended, Map<String, String> examples) {
     /**
      * A row of the table.
      *
@@ -65,8 +60,7 @@ public record ReplicationTable(
         }
 
         private boolean mapsTo(String endpoint) {
-            return endpoint.equals(resource.remote().toString())
-                    || endpoint.startsWith(resource.remote() + ":");
+            return endpoint.equals(resource.remote().toString()) || endpoint.startsWith(resource.remote() + ":");
         }
     }
 
@@ -82,15 +76,17 @@ public record ReplicationTable(
 
     private record Use(String user, Identifier identifier, List<String> clients) {}
 
-    static ReplicationTable of(
-            Function<String, List<ResourceView>> views, ParsedClientCache clientCache) {
+    static ReplicationTable of(Function<String, List<ResourceView>> views, ParsedClientCache clientCache) {
         Function<String, Stream<Resource>> resourcesByType =
                 type -> views.apply(type).stream().map(ResourceView::toResource);
-        List<ClientResource> read = views.apply("client").stream().map(clientCache::parse).toList();
-        AddressMap table =
-                AddressMap.of(
-                        resourcesByType.apply("replication").map(ReplicationResource::of).toList(),
-                        read);
+        List<ClientResource> read =
+                views.apply("client").stream().map(clientCache::parse).toList();
+        AddressMap table = AddressMap.of(
+                resourcesByType
+                        .apply("replication")
+                        .map(ReplicationResource::of)
+                        .toList(),
+                read);
         List<ClientResource> clients = read.stream().filter(c -> !c.retired()).toList();
         Map<String, List<Use>> byRule = new HashMap<>();
         List<Gap> gaps = new ArrayList<>();
@@ -98,15 +94,13 @@ public record ReplicationTable(
         for (Use use : findUses(resourcesByType, clients)) {
             String type = use.user().split(" ", 2)[0];
             examples.putIfAbsent("a " + type, use.identifier().toString());
-            switch (AddressResolver.resolve(
-                    use.identifier(), EndpointSiteMap.allAt(Site.DR), table)) {
+            switch (AddressResolver.resolve(use.identifier(), EndpointSiteMap.allAt(Site.DR), table)) {
                 case AddressResolution.Resolved(var _, var rewrites) ->
-                        rewrites.stream()
-                                .map(AddressResolution.Rewrite::rule)
-                                .distinct()
-                                .forEach(rule ->
-                                        byRule.computeIfAbsent(rule, _ -> new ArrayList<>())
-                                                .add(use));
+                    rewrites.stream()
+                            .map(AddressResolution.Rewrite::rule)
+                            .distinct()
+                            .forEach(rule -> byRule.computeIfAbsent(rule, _ -> new ArrayList<>())
+                                    .add(use));
                 case AddressResolution.Refused(var address, var _) -> {
                     if (!type.equals("client")) {
                         gaps.add(new Gap(use.user(), address));
@@ -117,16 +111,14 @@ public record ReplicationTable(
         List<Row> rows = new ArrayList<>();
         for (ReplicationResource row : table.rows()) {
             List<Use> uses = byRule.getOrDefault(AddressResolver.describeRule(row), List.of());
-            rows.add(
-                    new Row(
-                            rows.size() + 1,
-                            row,
-                            uses.stream().map(Use::user).distinct().toList(),
-                            (int)
-                                    uses.stream()
-                                            .flatMap(u -> u.clients().stream())
-                                            .distinct()
-                                            .count()));
+            rows.add(new Row(
+                    rows.size() + 1,
+                    row,
+                    uses.stream().map(Use::user).distinct().toList(),
+                    (int) uses.stream()
+                            .flatMap(u -> u.clients().stream())
+                            .distinct()
+                            .count()));
         }
         long standIns = clients.stream().filter(c -> c.drAddress().isPresent()).count();
         return new ReplicationTable(
@@ -142,32 +134,28 @@ public record ReplicationTable(
 
     private static List<Use> findUses(
             Function<String, Stream<Resource>> resourcesByType, List<ClientResource> clients) {
-        Map<String, String> deviceOf =
-                resourcesByType
-                        .apply("group")
-                        .map(GroupResource::of)
-                        .collect(Collectors.toMap(GroupResource::name, GroupResource::device));
-        Map<String, List<String>> stored =
-                clients.stream()
-                        .collect(
-                                Collectors.groupingBy(
-                                        c -> deviceOf.getOrDefault(c.group(), ""),
-                                        Collectors.mapping(
-                                                ClientResource::name, Collectors.toList())));
+        Map<String, String> deviceOf = resourcesByType
+                .apply("group")
+                .map(GroupResource::of)
+                .collect(Collectors.toMap(GroupResource::name, GroupResource::device));
+        Map<String, List<String>> stored = clients.stream()
+                .collect(Collectors.groupingBy(
+                        c -> deviceOf.getOrDefault(c.group(), ""),
+                        Collectors.mapping(ClientResource::name, Collectors.toList())));
         List<Use> uses = new ArrayList<>();
-        for (DeviceResource d : resourcesByType.apply("device").map(DeviceResource::of).toList()) {
+        for (DeviceResource d :
+                resourcesByType.apply("device").map(DeviceResource::of).toList()) {
             List<String> own = stored.getOrDefault(d.name(), List.of());
-            uses.add(
-                    new Use(
-                            "device " + d.name(),
-                            new Identifier(
-                                    d.storage(),
-                                    "WRITE",
-                                    List.of(
-                                            new Identifier.Param.KeyValue("IP", d.ip()),
-                                            new Identifier.Param.Positional("dedupe")),
-                                    d.location()),
-                            own));
+            uses.add(new Use(
+                    "device " + d.name(),
+                    new Identifier(
+                            d.storage(),
+                            "WRITE",
+                            List.of(
+                                    new Identifier.Param.KeyValue("IP", d.ip()),
+                                    new Identifier.Param.Positional("dedupe")),
+                            d.location()),
+                    own));
             // Also the storage address alone: its row is in use even if the media address
             // has none.
             uses.add(new Use("device " + d.name(), readIdentifier(d.storage(), ""), own));
@@ -175,8 +163,7 @@ public record ReplicationTable(
         for (CatalogResource c :
                 resourcesByType.apply("catalog").map(CatalogResource::of).toList()) {
             if (!c.combined()) {
-                uses.add(
-                        new Use("catalog " + c.name(), readIdentifier(c.address(), ""), List.of()));
+                uses.add(new Use("catalog " + c.name(), readIdentifier(c.address(), ""), List.of()));
             }
         }
         for (ClientResource c : clients) {
@@ -202,42 +189,29 @@ public record ReplicationTable(
 
     /** Resolves the typed identifier for DR, or the first example if the input is blank. */
     public Tried tryResolve(String input) {
-        String text =
-                input.isBlank() ? examples.values().stream().findFirst().orElse("") : input.strip();
+        String text = input.isBlank() ? examples.values().stream().findFirst().orElse("") : input.strip();
         try {
-            return switch (AddressResolver.resolve(
-                    Identifier.parse(text), EndpointSiteMap.allAt(Site.DR), table)) {
+            return switch (AddressResolver.resolve(Identifier.parse(text), EndpointSiteMap.allAt(Site.DR), table)) {
                 case AddressResolution.Resolved(var physical, var rewrites) ->
-                        new Tried(
-                                text,
-                                splitAtRewrites(physical.toString(), rewrites),
-                                describeRewrites(rewrites));
+                    new Tried(text, splitAtRewrites(physical.toString(), rewrites), describeRewrites(rewrites));
                 case AddressResolution.Refused(var address, var _) ->
-                        new Tried(
-                                text,
-                                List.of(),
-                                "Refused: neither a row nor a client's DR address maps %s. No connection would be made."
-                                        .formatted(address));
+                    new Tried(
+                            text,
+                            List.of(),
+                            "Refused: neither a row nor a client's DR address maps %s. No connection would be made."
+                                    .formatted(address));
             };
         } catch (FormatException e) {
-            return new Tried(
-                    text,
-                    List.of(),
-                    "This is not an identifier yet: expected " + e.expected() + ".");
+            return new Tried(text, List.of(), "This is not an identifier yet: expected " + e.expected() + ".");
         }
     }
 
-    private static List<String> splitAtRewrites(
-            String physical, List<AddressResolution.Rewrite> rewrites) {
+    private static List<String> splitAtRewrites(String physical, List<AddressResolution.Rewrite> rewrites) {
         List<String> parts = new ArrayList<>();
         int from = 0;
         for (AddressResolution.Rewrite rewrite : rewrites) {
-            int at =
-                    physical.indexOf(
-                            rewrite.to(),
-                            rewrite.place().equals("head")
-                                    ? 0
-                                    : Math.max(from, physical.indexOf('?')));
+            int at = physical.indexOf(
+                    rewrite.to(), rewrite.place().equals("head") ? 0 : Math.max(from, physical.indexOf('?')));
             if (at >= 0) {
                 parts.addAll(List.of(physical.substring(from, at), rewrite.to()));
                 from = at + rewrite.to().length();
@@ -251,12 +225,11 @@ public record ReplicationTable(
         if (rewrites.isEmpty()) {
             return "Nothing is replaced: its addresses are those of DR already.";
         }
-        String by =
-                rewrites.stream()
-                        .map(AddressResolution.Rewrite::rule)
-                        .distinct()
-                        .map(this::ruleLabel)
-                        .collect(Collectors.joining(" and "));
+        String by = rewrites.stream()
+                .map(AddressResolution.Rewrite::rule)
+                .distinct()
+                .map(this::ruleLabel)
+                .collect(Collectors.joining(" and "));
         return Counts.of(rewrites.size(), "address", "addresses") + " replaced, by " + by + ".";
     }
 

@@ -18,10 +18,8 @@ import java.util.stream.Collectors;
  * @param days oldest first, starting on a Monday
  */
 public record RetentionCalendar(List<Day> days) {
-    private static final DateTimeFormatter DATE_FORMAT =
-            DateTimeFormatter.ofPattern("d MMMM uuuu", Locale.ENGLISH);
-    private static final DateTimeFormatter MONTH_FORMAT =
-            DateTimeFormatter.ofPattern("MMM", Locale.ENGLISH);
+    private static final DateTimeFormatter DATE_FORMAT = DateTimeFormatter.ofPattern("d MMMM uuuu", Locale.ENGLISH);
+    private static final DateTimeFormatter MONTH_FORMAT = DateTimeFormatter.ofPattern("MMM", Locale.ENGLISH);
 
     /** Whether one day's backup is kept under the new and the current retention. */
     public record Day(LocalDate date, boolean keptByNew, boolean keptByCurrent) {
@@ -38,33 +36,22 @@ public record RetentionCalendar(List<Day> days) {
     }
 
     static RetentionCalendar of(Retention current, Retention proposed, LocalDate today) {
-        List<LocalDate> dates =
-                today.with(DayOfWeek.MONDAY).minusWeeks(52).datesUntil(today.plusDays(1)).toList();
+        List<LocalDate> dates = today.with(DayOfWeek.MONDAY)
+                .minusWeeks(52)
+                .datesUntil(today.plusDays(1))
+                .toList();
         Set<Long> keptByCurrent = retainedTimes(current, dates);
         Set<Long> keptByNew = retainedTimes(proposed, dates);
-        return new RetentionCalendar(
-                dates.stream()
-                        .map(d ->
-                                new Day(
-                                        d,
-                                        keptByNew.contains(toEpochMicros(d)),
-                                        keptByCurrent.contains(toEpochMicros(d))))
-                        .toList());
+        return new RetentionCalendar(dates.stream()
+                .map(d -> new Day(d, keptByNew.contains(toEpochMicros(d)), keptByCurrent.contains(toEpochMicros(d))))
+                .toList());
     }
 
     private static Set<Long> retainedTimes(Retention retention, List<LocalDate> dates) {
-        List<RetentionPlan.Piece> pieces =
-                dates.stream()
-                        .map(d ->
-                                new RetentionPlan.Piece(
-                                        new UUID(0, d.toEpochDay()),
-                                        "",
-                                        toEpochMicros(d),
-                                        retention,
-                                        false,
-                                        true,
-                                        false))
-                        .toList();
+        List<RetentionPlan.Piece> pieces = dates.stream()
+                .map(d -> new RetentionPlan.Piece(
+                        new UUID(0, d.toEpochDay()), "", toEpochMicros(d), retention, false, true, false))
+                .toList();
         return RetentionPlan.of(pieces, toEpochMicros(dates.getLast()), true).verdicts().stream()
                 .filter(v -> v.action() == RetentionPlan.Action.KEEP)
                 .map(v -> v.piece().timeMicros())
@@ -82,6 +69,7 @@ public record RetentionCalendar(List<Day> days) {
                         ? "all."
                         : "%s, the oldest of %s."
                                 .formatted(
-                                        kept.size(), DATE_FORMAT.format(kept.getFirst().date())));
+                                        kept.size(),
+                                        DATE_FORMAT.format(kept.getFirst().date())));
     }
 }

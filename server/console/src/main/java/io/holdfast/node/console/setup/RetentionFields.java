@@ -16,36 +16,32 @@ import java.util.stream.Stream;
  * @param amount of {@code unit}s for which every backup is kept
  * @param counts by {@link Count#key}
  */
-public record RetentionFields(
-        boolean forever, String amount, String unit, Map<String, String> counts) {
+public record RetentionFields(boolean forever, String amount, String unit, Map<String, String> counts) {
     /** A field for the number of backups to keep. */
     public record Count(String key, String label) {}
 
     /** In the order of {@link Retention}'s components. */
-    public static final List<Count> COUNT_FIELDS =
-            List.of(
-                    new Count("last", "Newest"),
-                    new Count("daily", "Daily"),
-                    new Count("weekly", "Weekly"),
-                    new Count("monthly", "Monthly"),
-                    new Count("yearly", "Yearly"));
+    public static final List<Count> COUNT_FIELDS = List.of(
+            new Count("last", "Newest"),
+            new Count("daily", "Daily"),
+            new Count("weekly", "Weekly"),
+            new Count("monthly", "Monthly"),
+            new Count("yearly", "Yearly"));
 
-    private static final Map<String, Duration> UNITS =
-            Map.of(
-                    "seconds", Duration.ofSeconds(1),
-                    "minutes", Duration.ofMinutes(1),
-                    "hours", Duration.ofHours(1),
-                    "days", Duration.ofDays(1),
-                    "weeks", Duration.ofDays(7),
-                    "years", Duration.ofDays(365));
+    private static final Map<String, Duration> UNITS = Map.of(
+            "seconds", Duration.ofSeconds(1),
+            "minutes", Duration.ofMinutes(1),
+            "hours", Duration.ofHours(1),
+            "days", Duration.ofDays(1),
+            "weeks", Duration.ofDays(7),
+            "years", Duration.ofDays(365));
 
     static RetentionFields of(Retention rule) {
         Duration time = rule.keepFor().orElse(Duration.ZERO);
-        String unit =
-                Stream.of("days", "hours", "minutes")
-                        .filter(one -> time.toSeconds() % unitDuration(one).toSeconds() == 0)
-                        .findFirst()
-                        .orElse("seconds");
+        String unit = Stream.of("days", "hours", "minutes")
+                .filter(one -> time.toSeconds() % unitDuration(one).toSeconds() == 0)
+                .findFirst()
+                .orElse("seconds");
         return new RetentionFields(
                 rule.forever(),
                 blankIfZero(time.dividedBy(unitDuration(unit))),
@@ -63,16 +59,13 @@ public record RetentionFields(
         if (!UNITS.containsKey(field.apply("keep-unit"))) {
             return Optional.empty();
         }
-        return Optional.of(
-                new RetentionFields(
-                        !field.apply("keep-forever").isEmpty(),
-                        field.apply("keep-amount").strip(),
-                        field.apply("keep-unit"),
-                        COUNT_FIELDS.stream()
-                                .collect(
-                                        Collectors.toMap(
-                                                Count::key,
-                                                c -> field.apply("keep-" + c.key()).strip()))));
+        return Optional.of(new RetentionFields(
+                !field.apply("keep-forever").isEmpty(),
+                field.apply("keep-amount").strip(),
+                field.apply("keep-unit"),
+                COUNT_FIELDS.stream()
+                        .collect(Collectors.toMap(
+                                Count::key, c -> field.apply("keep-" + c.key()).strip()))));
     }
 
     private static Duration unitDuration(String unit) {
@@ -109,9 +102,7 @@ public record RetentionFields(
             }
         }
         // All empty would mean forever, which nobody should get by accident.
-        return toRetention().forever()
-                ? "Fill in at least one number, or keep backups forever."
-                : "";
+        return toRetention().forever() ? "Fill in at least one number, or keep backups forever." : "";
     }
 
     private static boolean isAtMost(String typed, long max) {
@@ -131,8 +122,9 @@ public record RetentionFields(
         if (forever) {
             return Retention.FOREVER;
         }
-        int[] kept =
-                COUNT_FIELDS.stream().mapToInt(count -> (int) parseNumber(value(count))).toArray();
+        int[] kept = COUNT_FIELDS.stream()
+                .mapToInt(count -> (int) parseNumber(value(count)))
+                .toArray();
         return new Retention(
                 Optional.of(unitDuration(unit).multipliedBy(parseNumber(amount)))
                         .filter(Duration::isPositive),

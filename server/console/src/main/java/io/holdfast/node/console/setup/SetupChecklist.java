@@ -53,91 +53,83 @@ public record SetupChecklist(List<Step> steps) {
 
     static SetupChecklist of(ConsoleRequest request) {
         if (!request.rights().may(Permission.VIEW)) {
-            throw ApiException.forbidden(
-                    "The first steps require access to the whole cluster.", "See Clients.");
+            throw ApiException.forbidden("The first steps require access to the whole cluster.", "See Clients.");
         }
         List<ResourceView> clients = CommandForm.resources(request, "client");
         List<ResourceView> rehearsals = CommandForm.resources(request, "rehearsal");
-        List<ClientView> backups =
-                request.cached("clients", Duration.ofSeconds(5), NodeApi::clients);
-        return of(
-                new Facts(
-                        clients.stream().map(ResourceView::name).toList(),
-                        clients.stream()
-                                .filter(c ->
-                                        c.optional()
-                                                .containsKey(AgentPublicKey.fieldName(Site.LOCAL)))
-                                .map(ResourceView::name)
-                                .toList(),
-                        backups.stream().filter(c -> c.lastBackup() != null).count(),
-                        request.status().members().stream()
-                                .filter(m -> m.site().equals(Site.DR.word()))
-                                .toList(),
-                        CommandForm.resources(request, "alert").size(),
-                        rehearsals.isEmpty()
-                                ? ""
-                                : RehearsalResource.of(rehearsals.getLast().toResource())
-                                        .verdict()));
+        List<ClientView> backups = request.cached("clients", Duration.ofSeconds(5), NodeApi::clients);
+        return of(new Facts(
+                clients.stream().map(ResourceView::name).toList(),
+                clients.stream()
+                        .filter(c -> c.optional().containsKey(AgentPublicKey.fieldName(Site.LOCAL)))
+                        .map(ResourceView::name)
+                        .toList(),
+                backups.stream().filter(c -> c.lastBackup() != null).count(),
+                request.status().members().stream()
+                        .filter(m -> m.site().equals(Site.DR.word()))
+                        .toList(),
+                CommandForm.resources(request, "alert").size(),
+                rehearsals.isEmpty()
+                        ? ""
+                        : RehearsalResource.of(rehearsals.getLast().toResource())
+                                .verdict()));
     }
 
     static SetupChecklist of(Facts facts) {
         boolean added = !facts.clients().isEmpty();
         boolean joined = !facts.joinedClients().isEmpty();
         boolean backedUp = facts.backedUp() > 0;
-        String first =
-                Stream.concat(facts.joinedClients().stream(), facts.clients().stream())
-                        .findFirst()
-                        .orElse("");
+        String first = Stream.concat(facts.joinedClients().stream(), facts.clients().stream())
+                .findFirst()
+                .orElse("");
         String page = PageLinks.to("/start/client", "client", first);
         String ofAll = " of " + PageFormat.count(facts.clients().size(), "client") + ".";
         Step site = drSiteStep(facts.drNodes());
-        return new SetupChecklist(
-                List.of(
-                        new Step(
-                                "Add a client",
-                                "Protect the first system",
-                                added,
-                                added
-                                        ? PageFormat.count(facts.clients().size(), "client")
-                                                + " so far."
-                                        : "A name and its folders are enough.",
-                                "client add",
-                                "Add a client",
-                                "/start/client"),
-                        new Step(
-                                "Start its agent",
-                                first + " waits for its agent",
-                                joined,
-                                joined
-                                        ? "Joined on "
-                                                + PageFormat.count(facts.joinedClients().size())
-                                                + ofAll
-                                        : "You get one command to paste on that machine.",
-                                added ? "client add" : "",
-                                "Continue with " + first,
-                                page),
-                        new Step(
-                                "First backup",
-                                "Nothing is backed up yet",
-                                backedUp,
-                                backedUp
-                                        ? "Made for " + PageFormat.count(facts.backedUp()) + ofAll
-                                        : "Once the agent has joined. After that, backups follow its schedule.",
-                                joined ? "backup" : "",
-                                "Continue with " + first,
-                                page),
-                        site,
-                        rehearsalStep(facts.rehearsalVerdict(), site.done() && backedUp),
-                        new Step(
-                                "Get notified of problems",
-                                "No alerts are set up yet",
-                                facts.alerts() > 0,
-                                facts.alerts() > 0
-                                        ? PageFormat.count(facts.alerts(), "alert") + " set up."
-                                        : "By mail, chat or webhook.",
-                                "alert add",
-                                "Add an alert",
-                                "/alerts/channel")));
+        return new SetupChecklist(List.of(
+                new Step(
+                        "Add a client",
+                        "Protect the first system",
+                        added,
+                        added
+                                ? PageFormat.count(facts.clients().size(), "client") + " so far."
+                                : "A name and its folders are enough.",
+                        "client add",
+                        "Add a client",
+                        "/start/client"),
+                new Step(
+                        "Start its agent",
+                        first + " waits for its agent",
+                        joined,
+                        joined
+                                ? "Joined on "
+                                        + PageFormat.count(facts.joinedClients().size())
+                                        + ofAll
+                                : "You get one command to paste on that machine.",
+                        added ? "client add" : "",
+                        "Continue with " + first,
+                        page),
+                new Step(
+                        "First backup",
+                        "Nothing is backed up yet",
+                        backedUp,
+                        backedUp
+                                ? "Made for " + PageFormat.count(facts.backedUp()) + ofAll
+                                : "Once the agent has joined. After that, backups follow its schedule.",
+                        joined ? "backup" : "",
+                        "Continue with " + first,
+                        page),
+                site,
+                rehearsalStep(facts.rehearsalVerdict(), site.done() && backedUp),
+                new Step(
+                        "Get notified of problems",
+                        "No alerts are set up yet",
+                        facts.alerts() > 0,
+                        facts.alerts() > 0
+                                ? PageFormat.count(facts.alerts(), "alert") + " set up."
+                                : "By mail, chat or webhook.",
+                        "alert add",
+                        "Add an alert",
+                        "/alerts/channel")));
     }
 
     private static Step drSiteStep(List<StatusView.Member> drNodes) {
@@ -169,19 +161,15 @@ public record SetupChecklist(List<Step> steps) {
     }
 
     private static Step rehearsalStep(String verdict, boolean possible) {
-        String description =
-                switch (verdict) {
-                    case "" ->
-                            "Runs in a sandbox beside production, and measures how long a failover takes.";
-                    case "PASSED" -> "The last one has passed.";
-                    case "GAPS" -> "The last one has passed, with gaps: see Disaster recovery.";
-                    default -> "The last one has failed: see Disaster recovery.";
-                };
+        String description = switch (verdict) {
+            case "" -> "Runs in a sandbox beside production, and measures how long a failover takes.";
+            case "PASSED" -> "The last one has passed.";
+            case "GAPS" -> "The last one has passed, with gaps: see Disaster recovery.";
+            default -> "The last one has failed: see Disaster recovery.";
+        };
         return new Step(
                 "Rehearse a disaster",
-                verdict.isEmpty()
-                        ? "No disaster was rehearsed yet"
-                        : "The last rehearsal has failed",
+                verdict.isEmpty() ? "No disaster was rehearsed yet" : "The last rehearsal has failed",
                 Set.of("PASSED", "GAPS").contains(verdict),
                 description,
                 possible ? "rehearse" : "",

@@ -72,8 +72,7 @@ class SetupPageController {
     @Get("/replication")
     HttpResponse<?> showReplicationTable(ConsoleRequest request) {
         if (!request.rights().may(Permission.VIEW)) {
-            throw ApiException.forbidden(
-                    "The Replication table requires access to the whole cluster.", "See Clients.");
+            throw ApiException.forbidden("The Replication table requires access to the whole cluster.", "See Clients.");
         }
         return request.render(
                 "setup/replication",

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * @param error why the form was refused
  */
 public record StandInPage(
-        String client, @Nullable Agent agent, String address, @Nullable ApiException error) {
+        String client,
+        @Nullable Agent agent,
+        String address,
+        @Nullable ApiException error) {
     private static final String COMMAND = "client enrol";
 
     public static String path(String client) {
@@ -47,24 +50,22 @@ public record StandInPage(
 
     /** Returns the {@code holdfast} command that the form runs. */
     public String command() {
-        return PageLinks.command(
-                "client", "enrol", client, "--dr-address", address.isEmpty() ? "HOST" : address);
+        return PageLinks.command("client", "enrol", client, "--dr-address", address.isEmpty() ? "HOST" : address);
     }
 
     static StandInPage of(ConsoleRequest request, String name, CommandRunner commandRunner) {
         CommandRunner.requirePermission(request, CommandFormSpec.find(COMMAND).orElseThrow());
         Resource client = ClientOnboardingProgress.requireClient(request, name);
         // Not from the cache: without its new invitation, a replaced agent counts as joined.
-        Agent agent =
-                ClientOnboardingProgress.agents(
-                                client,
-                                request.api().resources("invitation"),
-                                ClientOnboardingProgress.joinCommands(
-                                        commandRunner.runsOf(request.user().caller()), name))
-                        .stream()
-                        .filter(one -> one.site().equals(Site.DR.word()))
-                        .findFirst()
-                        .orElse(null);
+        Agent agent = ClientOnboardingProgress.agents(
+                        client,
+                        request.api().resources("invitation"),
+                        ClientOnboardingProgress.joinCommands(
+                                commandRunner.runsOf(request.user().caller()), name))
+                .stream()
+                .filter(one -> one.site().equals(Site.DR.word()))
+                .findFirst()
+                .orElse(null);
         return new StandInPage(
                 name,
                 agent,
@@ -82,16 +83,13 @@ public record StandInPage(
                         "The stand-in needs an address.",
                         "Give the host name of a machine that the DR site can reach.");
             }
-            Map<String, String> values =
-                    Map.of(
-                            "0", name,
-                            "dr-address", address,
-                            "passphrase-file", request.field("passphrase"));
-            CommandRun run =
-                    commandRunner.run(request, FilledCommandForm.of(COMMAND, values), "", true);
+            Map<String, String> values = Map.of(
+                    "0", name,
+                    "dr-address", address,
+                    "passphrase-file", request.field("passphrase"));
+            CommandRun run = commandRunner.run(request, FilledCommandForm.of(COMMAND, values), "", true);
             if (run.state() == CommandRun.State.WAITING) {
-                return request.redirectWithToast(
-                        "/approvals", "Not added yet: it waits for a second person");
+                return request.redirectWithToast("/approvals", "Not added yet: it waits for a second person");
             }
             var _ = run.parseJson(ClientOnboardingProgress.Added.class);
             return request.redirect(path(name));

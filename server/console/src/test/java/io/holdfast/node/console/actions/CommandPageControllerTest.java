@@ -25,9 +25,7 @@ class CommandPageControllerTest extends HostedConsole {
                     .as(path)
                     .contains("holdfast " + command.commandName())
                     .doesNotContain("<img");
-            assertThat(listed.contains('"' + path + '"'))
-                    .as(path)
-                    .isEqualTo(command.permission() == Permission.VIEW);
+            assertThat(listed.contains('"' + path + '"')).as(path).isEqualTo(command.permission() == Permission.VIEW);
             if (command.permission() != Permission.VIEW) {
                 assertThat(post("viewer", path, "").statusCode()).as(path).isEqualTo(403);
             }
@@ -44,21 +42,18 @@ class CommandPageControllerTest extends HostedConsole {
 
     @Test
     void aFormThatIsSentTwiceRunsOnce() throws Exception {
-        List<String> runs =
-                Stream.generate(() ->
-                                http.sendAsync(export(), HttpResponse.BodyHandlers.discarding()))
-                        .limit(2)
-                        .toList()
-                        .stream()
-                        .map(answer -> answer.join().headers().firstValue("Location").orElseThrow())
-                        .toList();
+        List<String> runs = Stream.generate(() -> http.sendAsync(export(), HttpResponse.BodyHandlers.discarding()))
+                .limit(2)
+                .toList()
+                .stream()
+                .map(answer -> answer.join().headers().firstValue("Location").orElseThrow())
+                .toList();
         assertThat(runs.getFirst()).contains("run=").isEqualTo(runs.getLast());
 
         var _ = post(ADMIN, "/do/backups", "");
-        assertThat(
-                        http.send(export(), HttpResponse.BodyHandlers.discarding())
-                                .headers()
-                                .firstValue("Location"))
+        assertThat(http.send(export(), HttpResponse.BodyHandlers.discarding())
+                        .headers()
+                        .firstValue("Location"))
                 .as("after another form, it is meant")
                 .get()
                 .isNotEqualTo(runs.getFirst());
@@ -66,46 +61,38 @@ class CommandPageControllerTest extends HostedConsole {
 
     @Test
     void outputIsDownloadedByItsOwnerAlone() throws Exception {
-        String download =
-                "/do/export?download=result&" + post(ADMIN, "/do/export", "").uri().getQuery();
+        String download = "/do/export?download=result&"
+                + post(ADMIN, "/do/export", "").uri().getQuery();
         assertThat(get(ADMIN, download).body()).startsWith("# The configuration of cluster acme");
         assertThat(get("viewer", download).statusCode()).isEqualTo(404);
     }
 
     @Test
     void anErrorKeepsWhatWasTypedButThePassphrase() throws Exception {
-        assertThat(post(ADMIN, "/do/key/add", "0=payroll&passphrase-file=wrong-zebra").body())
-                .contains(
-                        "does not open",
-                        "value=\"payroll\"",
-                        "sees the passphrase",
-                        "type it again")
+        assertThat(post(ADMIN, "/do/key/add", "0=payroll&passphrase-file=wrong-zebra")
+                        .body())
+                .contains("does not open", "value=\"payroll\"", "sees the passphrase", "type it again")
                 .doesNotContain("zebra");
-        assertThat(post(ADMIN, "/do/backups", "limit=1000000").body())
-                .contains("at most 5,000", "value=\"1000000\"");
+        assertThat(post(ADMIN, "/do/backups", "limit=1000000").body()).contains("at most 5,000", "value=\"1000000\"");
         assertThat(post(ADMIN, "/do/apply", "file=" + "a,".repeat(200_000)).body())
                 .contains("at most 256,000");
     }
 
     @Test
     void aNewPassphraseIsTypedTwiceAndNotWeak() throws Exception {
-        String form =
-                "0=ada&passphrase-file=wrong-zebra&new-passphrase-file=%s&again.new-passphrase-file=%s";
+        String form = "0=ada&passphrase-file=wrong-zebra&new-passphrase-file=%s&again.new-passphrase-file=%s";
         for (String path : List.of("/do/key/passwd", "/do/key/passphrase/add")) {
             assertThat(get(ADMIN, path).body()).contains("name=\"again.new-passphrase-file\"");
-            assertThat(
-                            post(ADMIN, path, form.formatted("a-striped-zebra", "a-stripped-zebra"))
-                                    .body())
+            assertThat(post(ADMIN, path, form.formatted("a-striped-zebra", "a-stripped-zebra"))
+                            .body())
                     .contains("The two passphrases differ")
                     .doesNotContain("zebra");
             for (String weak : List.of("password", "abababababab", "password++++")) {
-                assertThat(post(ADMIN, path, form.formatted(weak, weak)).body())
-                        .contains("too weak");
+                assertThat(post(ADMIN, path, form.formatted(weak, weak)).body()).contains("too weak");
             }
-            assertThat(
-                            post(ADMIN, path, form.formatted("a-striped-zebra", "a-striped-zebra"))
-                                    .uri()
-                                    .getQuery())
+            assertThat(post(ADMIN, path, form.formatted("a-striped-zebra", "a-striped-zebra"))
+                            .uri()
+                            .getQuery())
                     .as("the command has run")
                     .contains("run=");
         }
@@ -146,10 +133,7 @@ class CommandPageControllerTest extends HostedConsole {
         for (String path : List.of("/start/client", "/do/client/add")) {
             assertThat(post(ADMIN, path, "0=db9").body())
                     .as(path)
-                    .contains(
-                            "Missing “Folders”",
-                            "Add “Folders”, or “System”",
-                            "<details class=\"fold\" open>")
+                    .contains("Missing “Folders”", "Add “Folders”, or “System”", "<details class=\"fold\" open>")
                     .doesNotContain("Missing --source");
         }
     }

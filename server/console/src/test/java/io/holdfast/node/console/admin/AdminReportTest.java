@@ -24,18 +24,7 @@ class AdminReportTest {
 
     private static AdminReport.Client client(String name, BackupMark mark) {
         return new AdminReport.Client(
-                name,
-                "standard",
-                "",
-                BAD_WEEK,
-                FROM,
-                mark,
-                "6h",
-                false,
-                Certification.UNKNOWN,
-                null,
-                9L,
-                null);
+                name, "standard", "", BAD_WEEK, FROM, mark, "6h", false, Certification.UNKNOWN, null, 9L, null);
     }
 
     private static AdminReport report(List<HistoryView.Day> days, AdminReport.Client... clients) {
@@ -51,8 +40,7 @@ class AdminReportTest {
 
     @Test
     void itSaysWhatWentWrongAndWhatIsUnknown() {
-        AdminReport report =
-                report(List.of(), client("db1", BackupMark.SUSPECT), client("db2", null));
+        AdminReport report = report(List.of(), client("db1", BackupMark.SUSPECT), client("db2", null));
         assertThat(AdminReportText.lines(report, 1))
                 .containsExactly(
                         "57.1 % of 7 backups succeeded, but 1 client has a suspect or bad backup.",
@@ -70,10 +58,9 @@ class AdminReportTest {
 
     @Test
     void aNameStaysTextInASpreadsheetAndWhatIsUnknownIsEmpty() {
-        List<String> rows =
-                AdminReportCsv.of(report(List.of(), client("=a,\"b\"", BackupMark.BAD)))
-                        .lines()
-                        .toList();
+        List<String> rows = AdminReportCsv.of(report(List.of(), client("=a,\"b\"", BackupMark.BAD)))
+                .lines()
+                .toList();
         assertThat(rows.getLast())
                 .isEqualTo(
                         "\"'=a,\"\"b\"\"\",\"standard\",\"\",1970-01-01T00:00:00.000000Z,1970-01-02T00:00:00.000000Z,"
@@ -84,9 +71,7 @@ class AdminReportTest {
 
     @Test
     void withoutACatalogThereIsNoReportOfZeros() {
-        NodeApi api =
-                Apis.answering(
-                        _ -> new HistoryView("No catalog answers: c1", List.of(), List.of()));
+        NodeApi api = Apis.answering(_ -> new HistoryView("No catalog answers: c1", List.of(), List.of()));
         var scope = new AdminReportReader.Scope(7, null, null);
         assertThatThrownBy(() -> AdminReportReader.read(api, scope, Instant.EPOCH))
                 .hasMessage("The report cannot be made. No catalog answers: c1.");
@@ -94,16 +79,12 @@ class AdminReportTest {
 
     @Test
     void aLongPeriodIsListedByMonth() {
-        AdminReport report =
-                report(
-                        List.of(
-                                new HistoryView.Day("2026-10-31", Outcomes.NONE),
-                                new HistoryView.Day("2026-11-29", BAD_WEEK),
-                                new HistoryView.Day("2026-11-30", BAD_WEEK),
-                                new HistoryView.Day("2026-12-01", Outcomes.NONE)));
-        var page =
-                new ReportPage(
-                        new AdminReportReader.Scope(90, null, null), List.of(), report, null);
+        AdminReport report = report(List.of(
+                new HistoryView.Day("2026-10-31", Outcomes.NONE),
+                new HistoryView.Day("2026-11-29", BAD_WEEK),
+                new HistoryView.Day("2026-11-30", BAD_WEEK),
+                new HistoryView.Day("2026-12-01", Outcomes.NONE)));
+        var page = new ReportPage(new AdminReportReader.Scope(90, null, null), List.of(), report, null);
         assertThat(page.outcomesByPeriod())
                 .containsOnlyKeys("2026-11", "2026-12")
                 .containsEntry("2026-11", BAD_WEEK.plus(BAD_WEEK));

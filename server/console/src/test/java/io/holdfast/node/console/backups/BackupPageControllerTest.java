@@ -50,11 +50,7 @@ class BackupPageControllerTest {
     @Test
     void aRunningJobSaysHowFarAndHowFast() {
         JobPage page =
-                page(
-                        job("running", ""),
-                        new Sample(0, 0, 0),
-                        new Sample(2000, 5_000_000, 0),
-                        new Sample(3000, 0, 0));
+                page(job("running", ""), new Sample(0, 0, 0), new Sample(2000, 5_000_000, 0), new Sample(3000, 0, 0));
         assertThat(JobLabels.note(page.job())).isEqualTo("About 25 %, 3 min left");
         assertThat(page.speeds())
                 .as("an agent that begins anew is not slower than 0")
@@ -70,7 +66,10 @@ class BackupPageControllerTest {
         JobPage failed = page(job("failed", "The agent did not answer for 30 s"));
         assertThat(failed.steps()).extracting(JobPage.Step::tone).containsExactly("good", "bad");
         assertThat(failed.failureHint().orElseThrow().command()).contains("holdfast-agent@");
-        assertThat(page(job("failed", "Permission denied")).failureHint().orElseThrow().command())
+        assertThat(page(job("failed", "Permission denied"))
+                        .failureHint()
+                        .orElseThrow()
+                        .command())
                 .contains("holdfast-agent@");
         assertThat(page(job("failed", "Something new")).failureHint()).isEmpty();
     }
@@ -89,44 +88,36 @@ class BackupPageControllerTest {
 
     @Test
     void aFilterKeepsTheOthersAndBeginsAtTheTop() {
-        ListFilters query =
-                new ListFilters(
-                        "/jobs", Map.of("q", "a&b", "skip", "50", "days", "-1", "kind", ""));
+        ListFilters query = new ListFilters("/jobs", Map.of("q", "a&b", "skip", "50", "days", "-1", "kind", ""));
         assertThat(query.linkWith("days", 7)).isEqualTo("/jobs?days=7&q=a%26b");
         assertThat(query.number("days", 1, 30)).isOne();
     }
 
     @Test
     void aTitleClaimsNothingOfForgottenJobs() {
-        var found =
-                new JobSearchApi.Found(List.of(), 0, Map.of("done", 3), List.of(), Moment.of(0));
+        var found = new JobSearchApi.Found(List.of(), 0, Map.of("done", 3), List.of(), Moment.of(0));
         assertThat(new JobsPage(new ListFilters("/jobs", Map.of("days", "30")), found).title())
                 .startsWith("No job failed since ");
     }
 
     @Test
     void theTitleAndTheFilterCountTheSameClients() {
-        List<HistoryView.Client> clients =
-                List.of(
-                        client("failing", false, "Its backup has failed"),
-                        client("new", false, null),
-                        client("retired", true, "Its backup has failed"),
-                        client("removed", false, "Its backup has failed"));
+        List<HistoryView.Client> clients = List.of(
+                client("failing", false, "Its backup has failed"),
+                client("new", false, null),
+                client("retired", true, "Its backup has failed"),
+                client("removed", false, "Its backup has failed"));
         Map<String, ResourceView> resources = new HashMap<>();
         for (String name : List.of("failing", "new", "retired")) {
-            resources.put(
-                    name,
-                    new ResourceView(
-                            new UUID(1, 1), 1, "", "", name, "client", Map.of(), null, Map.of()));
+            resources.put(name, new ResourceView(new UUID(1, 1), 1, "", "", name, "client", Map.of(), null, Map.of()));
         }
-        ClientsPage page =
-                new ClientsPage(
-                        new ListFilters("/clients", Map.of()),
-                        new HistoryView(null, clients, List.of()),
-                        resources,
-                        new ParsedClientCache(),
-                        true,
-                        Map.of());
+        ClientsPage page = new ClientsPage(
+                new ListFilters("/clients", Map.of()),
+                new HistoryView(null, clients, List.of()),
+                resources,
+                new ParsedClientCache(),
+                true,
+                Map.of());
 
         assertThat(page.title()).isEqualTo("1 of 2 clients needs attention");
         assertThat(page.matchingClients("attention")).containsExactly(clients.getFirst());
@@ -158,10 +149,8 @@ class BackupPageControllerTest {
 
     @Test
     void aStripSaysWhatItDraws() {
-        assertThat(DailyStatusChart.label("bmb"))
-                .isEqualTo("Last 3 days: 2 copied to both sites, 1 missed");
-        assertThat(DailyStatusChart.Day.BOTH.svgPath("bmb"))
-                .isEqualTo("M0 0h4v18h-4zM12 0h4v18h-4z");
+        assertThat(DailyStatusChart.label("bmb")).isEqualTo("Last 3 days: 2 copied to both sites, 1 missed");
+        assertThat(DailyStatusChart.Day.BOTH.svgPath("bmb")).isEqualTo("M0 0h4v18h-4zM12 0h4v18h-4z");
     }
 
     @ParameterizedTest
@@ -175,50 +164,39 @@ class BackupPageControllerTest {
     void onlyAGoodBackupAtBothSitesIsCalledRestorable(
             boolean hasGood, boolean atBoth, long points, long atOneSite, String impact) {
         UUID id = new UUID(1, 1);
-        var client =
-                new HistoryView.Client(
-                        id,
-                        "db1",
-                        "g",
-                        "p",
-                        false,
-                        false,
-                        hasGood ? Moment.of(1) : null,
-                        atBoth,
-                        null,
-                        points,
-                        atOneSite,
-                        0,
-                        null,
-                        null,
-                        null,
-                        null,
-                        "",
-                        null,
-                        null);
-        var resource =
-                EditableResourceType.CLIENT.toResource(
-                        id,
-                        "db1",
-                        Map.of(
-                                "address",
-                                "db1:3456",
-                                "source",
-                                "/etc",
-                                "owner",
-                                "ada",
-                                "group",
-                                "g"),
-                        "",
-                        Optional.empty());
-        var page =
-                new ClientsPage(
-                        new ListFilters("/clients", Map.of()),
-                        new HistoryView(null, List.of(client), List.of()),
-                        Map.of("db1", ResourceView.of(resource, 1)),
-                        new ParsedClientCache(),
-                        true,
-                        Map.of());
+        var client = new HistoryView.Client(
+                id,
+                "db1",
+                "g",
+                "p",
+                false,
+                false,
+                hasGood ? Moment.of(1) : null,
+                atBoth,
+                null,
+                points,
+                atOneSite,
+                0,
+                null,
+                null,
+                null,
+                null,
+                "",
+                null,
+                null);
+        var resource = EditableResourceType.CLIENT.toResource(
+                id,
+                "db1",
+                Map.of("address", "db1:3456", "source", "/etc", "owner", "ada", "group", "g"),
+                "",
+                Optional.empty());
+        var page = new ClientsPage(
+                new ListFilters("/clients", Map.of()),
+                new HistoryView(null, List.of(client), List.of()),
+                Map.of("db1", ResourceView.of(resource, 1)),
+                new ParsedClientCache(),
+                true,
+                Map.of());
         assertThat(page.siteLossImpact(client)).isEqualTo(impact);
     }
 }

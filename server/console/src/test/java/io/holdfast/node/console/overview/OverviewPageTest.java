@@ -24,10 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OverviewPageTest {
     /** Clients: b is at both sites, l at one, n has no backup, r is retired. */
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     local | SYNC  | local dr store | bbr | 0 | All 2 clients can be restored at both sites
                     local | SYNC  | local dr store | bb  | 1 | All 2 clients can be restored at both sites, but 1 thing needs attention
                     local | SYNC  | local dr store | bln | 0 | 1 of 3 clients has its newest backup at both sites
@@ -41,27 +38,19 @@ class OverviewPageTest {
                     local | SYNC  | local dr store |     | 0 | Node l1 cannot report the clients' status
                     """)
     void theTitleSaysNoMoreThanIsKnown(
-            String active,
-            String replication,
-            String answering,
-            String clients,
-            int needs,
-            String title) {
-        OverviewPage page =
-                page(
-                        active,
-                        replication,
-                        answering,
-                        clients,
-                        Collections.nCopies(
-                                needs, new StatusView.Need("disk", "node l1", "It fills", "")),
-                        List.of());
+            String active, String replication, String answering, String clients, int needs, String title) {
+        OverviewPage page = page(
+                active,
+                replication,
+                answering,
+                clients,
+                Collections.nCopies(needs, new StatusView.Need("disk", "node l1", "It fills", "")),
+                List.of());
 
         assertThat(page.title()).isEqualTo(title);
         assertThat(page.subtitle().equals("1 client has no backup to restore from."))
                 .isEqualTo(clients != null && clients.contains("n"));
-        assertThat(page.figures().getFirst().tone())
-                .isEqualTo(answering.startsWith("local dr") ? "good" : "warn");
+        assertThat(page.figures().getFirst().tone()).isEqualTo(answering.startsWith("local dr") ? "good" : "warn");
         assertThat(page.figures().stream().anyMatch(figure -> figure.value().equals("Not shown")))
                 .as("that rehearsals are kept from this person, where there could be any")
                 .isEqualTo(active.equals("local") && !replication.equals("NONE"));
@@ -70,26 +59,23 @@ class OverviewPageTest {
     @Test
     void theTopLinesNeverPassOverWhatStatusSays() {
         String all = "local dr store";
-        assertThat(
-                        page("local", "SYNC", all, "b", List.of(), List.of("db1 may be outdated"))
-                                .subtitle())
+        assertThat(page("local", "SYNC", all, "b", List.of(), List.of("db1 may be outdated"))
+                        .subtitle())
                 .isEqualTo("db1 may be outdated.");
         assertThat(page("local", "SYNC", "dr store", "b", List.of(), List.of()).subtitle())
                 .contains("cannot know");
-        assertThat(
-                        page(
-                                        "local",
-                                        "SYNC",
-                                        all,
-                                        "b",
-                                        List.of(),
-                                        List.of(
-                                                "It is not locked. Next: holdfast policy set NAME --lock P7D"))
-                                .notes())
-                .containsExactly(
-                        new ActionItem("It is not locked", "Change a policy …", "/do/policy/set"));
+        assertThat(page(
+                                "local",
+                                "SYNC",
+                                all,
+                                "b",
+                                List.of(),
+                                List.of("It is not locked. Next: holdfast policy set NAME --lock P7D"))
+                        .notes())
+                .containsExactly(new ActionItem("It is not locked", "Change a policy …", "/do/policy/set"));
         var stopped = new StatusView.Need("plan-stopped", "plan shop", "", "");
-        assertThat(page("dr", "ASYNC", "dr store", "b", List.of(stopped), List.of()).subtitle())
+        assertThat(page("dr", "ASYNC", "dr store", "b", List.of(stopped), List.of())
+                        .subtitle())
                 .startsWith("The run of plan shop has stopped.");
     }
 
@@ -100,75 +86,52 @@ class OverviewPageTest {
             String clients,
             List<StatusView.Need> needs,
             List<String> notes) {
-        StatusView status =
-                new StatusView(
-                        needs,
-                        FakeNodeApi.CLUSTER,
-                        "acme",
-                        "p2-small",
-                        "l1",
-                        "local",
-                        "ACTIVE",
-                        active.equals("dr") ? "DR" : "NORMAL",
-                        "1." + active,
-                        active,
-                        FakeNodeApi.LINEAGE,
-                        "l1",
-                        replication,
-                        null,
-                        null,
-                        "availability",
-                        true,
-                        null,
-                        null,
-                        0,
-                        1,
-                        1,
-                        Stream.of("local", "dr")
-                                .map(site ->
-                                        new StatusView.Member(
-                                                site,
-                                                site,
-                                                "",
-                                                answering.contains(site),
-                                                "",
-                                                false,
-                                                null,
-                                                1,
-                                                null,
-                                                null))
-                                .toList(),
-                        List.of(
-                                new StatusView.Store(
-                                        "dr",
-                                        "",
-                                        answering.contains("store"),
-                                        1,
-                                        1,
-                                        1,
-                                        -1,
-                                        null,
-                                        null,
-                                        null)),
-                        List.of(),
-                        List.of(),
-                        0,
-                        0,
-                        null,
-                        null,
-                        notes,
-                        List.of(),
-                        null,
-                        null,
-                        null);
+        StatusView status = new StatusView(
+                needs,
+                FakeNodeApi.CLUSTER,
+                "acme",
+                "p2-small",
+                "l1",
+                "local",
+                "ACTIVE",
+                active.equals("dr") ? "DR" : "NORMAL",
+                "1." + active,
+                active,
+                FakeNodeApi.LINEAGE,
+                "l1",
+                replication,
+                null,
+                null,
+                "availability",
+                true,
+                null,
+                null,
+                0,
+                1,
+                1,
+                Stream.of("local", "dr")
+                        .map(site -> new StatusView.Member(
+                                site, site, "", answering.contains(site), "", false, null, 1, null, null))
+                        .toList(),
+                List.of(new StatusView.Store("dr", "", answering.contains("store"), 1, 1, 1, -1, null, null, null)),
+                List.of(),
+                List.of(),
+                0,
+                0,
+                null,
+                null,
+                notes,
+                List.of(),
+                null,
+                null,
+                null);
         return new OverviewPage(
                 status,
                 Optional.ofNullable(clients)
-                        .map(all ->
-                                new HistoryView(
-                                        null,
-                                        all.chars().mapToObj(OverviewPageTest::client).toList(),
-                                        List.of())),
+                        .map(all -> new HistoryView(
+                                null,
+                                all.chars().mapToObj(OverviewPageTest::client).toList(),
+                                List.of())),
                 List.of(),
                 List.of(),
                 Optional.empty(),
@@ -202,14 +165,10 @@ class OverviewPageTest {
     @Test
     void aRehearsalThatRestoredNothingSaysSo() {
         RehearsalView report = FakeNodeApi.rehearsal();
-        Resource stored =
-                new RehearsalResource("r", "GAPS", ApiJson.print(report), "text")
-                        .toResource(report.id());
-        OverviewPage.Figure figure =
-                OverviewPage.rehearsalFigure(
-                        RehearsalReports.inShort(Stream.of(stored)).getFirst());
-        assertThat(figure.note())
-                .endsWith("1 of 2 clients could be backed up there, 0 were restored");
+        Resource stored = new RehearsalResource("r", "GAPS", ApiJson.print(report), "text").toResource(report.id());
+        OverviewPage.Figure figure = OverviewPage.rehearsalFigure(
+                RehearsalReports.inShort(Stream.of(stored)).getFirst());
+        assertThat(figure.note()).endsWith("1 of 2 clients could be backed up there, 0 were restored");
         assertThat(figure.tone()).isEqualTo("warn");
     }
 
@@ -223,8 +182,7 @@ class OverviewPageTest {
         needs.add(new StatusView.Need("suspect-backup", "client z", "ransomware", ""));
 
         assertThat(OverviewPage.groupProblems(needs))
-                .extracting(line ->
-                        line.item().text() + " " + line.critical() + " " + line.similarCount())
+                .extracting(line -> line.item().text() + " " + line.critical() + " " + line.similarCount())
                 .containsExactly("ransomware true 0", "failure true 0", "silent 0 false 11");
     }
 }

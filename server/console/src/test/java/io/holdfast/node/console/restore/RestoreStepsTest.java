@@ -33,85 +33,72 @@ class RestoreStepsTest {
 
     private static RestorePlan plan(String place, String folder, String... names) {
         return new RestoreDestinationPage(
-                        NONE,
-                        new RestoreSelection(HOME, folder, List.of(names)),
-                        place,
-                        "/new",
-                        "",
-                        false,
-                        null)
+                        NONE, new RestoreSelection(HOME, folder, List.of(names)), place, "/new", "", false, null)
                 .toPlan();
     }
 
     /** As a node plans the dry run, and as an agent words its outcome. */
     private static RestoreJobPageModel tried(RestorePlan plan, long replaced, long free) {
         Requests.Restore asked = plan.toRequest(true, null, null);
-        CatalogRecord row =
-                new CatalogRecord(
-                        HOME.piece(),
-                        HOME.client(),
-                        "crit",
-                        "/home",
-                        "files/full",
-                        "ada",
-                        HOME.location().logical(),
-                        1,
-                        Long.MAX_VALUE,
-                        0,
-                        "main",
-                        Map.of());
-        Job planned =
-                JobPlanner.restore(
-                        row,
-                        TestCluster.create().lookup().client("crit"),
-                        RestoreSpec.to(asked.targetPath())
-                                .withPaths(Objects.toString(asked.from(), ""), asked.include())
-                                .withOverwrite(plan.overwrite())
-                                .with(RestoreSpec.Flag.DRY_RUN),
-                        FakeNodeApi.JOB);
+        CatalogRecord row = new CatalogRecord(
+                HOME.piece(),
+                HOME.client(),
+                "crit",
+                "/home",
+                "files/full",
+                "ada",
+                HOME.location().logical(),
+                1,
+                Long.MAX_VALUE,
+                0,
+                "main",
+                Map.of());
+        Job planned = JobPlanner.restore(
+                row,
+                TestCluster.create().lookup().client("crit"),
+                RestoreSpec.to(asked.targetPath())
+                        .withPaths(Objects.toString(asked.from(), ""), asked.include())
+                        .withOverwrite(plan.overwrite())
+                        .with(RestoreSpec.Flag.DRY_RUN),
+                FakeNodeApi.JOB);
         IdentifierView output =
-                new IdentifierView(
-                        planned.pairs().getFirst().output().toString(), null, null, List.of());
-        String message =
-                new RestorePreview.Result(1200, replaced, 0, 500, 0, null, "", 0).summary()
-                        + ". "
-                        + free
-                        + " bytes are free there";
-        JobView job =
-                new JobView(
-                        FakeNodeApi.JOB,
-                        "restore",
-                        JobView.State.COMPLETE,
-                        null,
-                        HOME.client(),
-                        plan.client(),
-                        HOME.piece(),
-                        "1.local",
-                        FakeNodeApi.NOON,
-                        null,
-                        message,
-                        null,
-                        null,
-                        0,
-                        JobView.Progress.NONE,
-                        null,
-                        null,
-                        null,
-                        null,
-                        List.of(new JobView.Pair(output, output)),
-                        List.of(),
-                        null);
-        return new RestoreJobPageModel(
-                job, RestorePlan.of(job, HOME), FakeNodeApi.JOB, false, 0, null);
+                new IdentifierView(planned.pairs().getFirst().output().toString(), null, null, List.of());
+        String message = new RestorePreview.Result(1200, replaced, 0, 500, 0, null, "", 0).summary()
+                + ". "
+                + free
+                + " bytes are free there";
+        JobView job = new JobView(
+                FakeNodeApi.JOB,
+                "restore",
+                JobView.State.COMPLETE,
+                null,
+                HOME.client(),
+                plan.client(),
+                HOME.piece(),
+                "1.local",
+                FakeNodeApi.NOON,
+                null,
+                message,
+                null,
+                null,
+                0,
+                JobView.Progress.NONE,
+                null,
+                null,
+                null,
+                null,
+                List.of(new JobView.Pair(output, output)),
+                List.of(),
+                null);
+        return new RestoreJobPageModel(job, RestorePlan.of(job, HOME), FakeNodeApi.JOB, false, 0, null);
     }
 
     @Test
     void whatIsStartedIsWhatWasTried() {
-        for (RestorePlan plan :
-                List.of(
-                        plan("beside", "/home"),
-                        plan("missing", "/home/ada"),
-                        plan("replace", "/home/a,b", " ", "<b>?:%41\\xff"))) {
+        for (RestorePlan plan : List.of(
+                plan("beside", "/home"),
+                plan("missing", "/home/ada"),
+                plan("replace", "/home/a,b", " ", "<b>?:%41\\xff"))) {
             assertThat(tried(plan, 1, 900).confirmedPlan(true)).isEqualTo(plan);
         }
     }
@@ -125,28 +112,20 @@ class RestoreStepsTest {
         assertThatThrownBy(() -> harmful.confirmedPlan(false)).hasMessageContaining("overwrites");
         assertThat(harmless.title()).isEqualTo("Ready to restore");
         assertThat(harmless.confirmedPlan(false).overwrite()).isEqualTo(Overwrite.NEVER);
-        assertThat(tried(plan("beside", "/home"), 0, 499).title())
-                .isEqualTo("There may not be enough free space");
+        assertThat(tried(plan("beside", "/home"), 0, 499).title()).isEqualTo("There may not be enough free space");
     }
 
     @Test
     void theOldPlaceIsReachedThroughAFolderWhoseNameIsNoText() {
         assertThat(plan("replace", "/home/ada/caf\\xe9/x", "a").command())
-                .endsWith(
-                        "--target /home/ada --include '/home/ada/caf\\xe9/x/a' --overwrite always");
-        assertThatThrownBy(() -> plan("replace", "/homework"))
-                .hasMessageContaining("not in this backup");
+                .endsWith("--target /home/ada --include '/home/ada/caf\\xe9/x/a' --overwrite always");
+        assertThatThrownBy(() -> plan("replace", "/homework")).hasMessageContaining("not in this backup");
     }
 
     @Test
     void nothingIsNotSaidOfWhatWasNotSearched() {
         FoundView silent =
-                new FoundView(
-                        List.of(),
-                        0,
-                        0,
-                        0,
-                        List.of(new FoundView.Gap("hr", FoundView.Cause.SILENT, "away")));
+                new FoundView(List.of(), 0, 0, 0, List.of(new FoundView.Gap("hr", FoundView.Cause.SILENT, "away")));
 
         assertThat(new RestoreSearchPage(NONE, "x", "", false, silent, null).title())
                 .isEqualTo("Nothing called x in what could be searched");
@@ -167,8 +146,7 @@ class RestoreStepsTest {
                 HOME,
                 path,
                 "",
-                Collections.nCopies(
-                        entries, new EntryView("a/a", "file", 0, 0, 0, 0, 0, null, null, null)),
+                Collections.nCopies(entries, new EntryView("a/a", "file", 0, 0, 0, 0, 0, null, null, null)),
                 skip,
                 List.of(),
                 List.of(),
@@ -180,17 +158,14 @@ class RestoreStepsTest {
     @Test
     void onlyAPartForAnotherClientSharesMore() {
         assertThat(plan("beside", "/home/ada").sharesMore()).isFalse();
-        for (RestoreSelection part :
-                List.of(
-                        new RestoreSelection(HOME, "/home/ada", List.of()),
-                        new RestoreSelection(HOME, "/home", List.of("ada")))) {
+        for (RestoreSelection part : List.of(
+                new RestoreSelection(HOME, "/home/ada", List.of()),
+                new RestoreSelection(HOME, "/home", List.of("ada")))) {
             assertThat(new RestorePlan(part, "web", "/new", Overwrite.REFUSE).command())
                     .endsWith("--share-backup");
         }
-        for (RestoreSelection whole :
-                List.of(
-                        new RestoreSelection(HOME, "/home", List.of()),
-                        new RestoreSelection(HOME, "/", List.of("home")))) {
+        for (RestoreSelection whole : List.of(
+                new RestoreSelection(HOME, "/home", List.of()), new RestoreSelection(HOME, "/", List.of("home")))) {
             assertThat(new RestorePlan(whole, "web", "/new", Overwrite.REFUSE).sharesMore())
                     .isFalse();
         }

@@ -38,32 +38,25 @@ class SetupTest {
 
     private final List<ResourceView> record = new ArrayList<>();
     private final ResourceView gold =
-            add(
-                    EditableResourceType.POLICY,
-                    "gold",
-                    Map.of("retention", "P30D, monthly 12", "rpo", "3h"));
-    private final ResourceView db1 =
-            add(
-                    EditableResourceType.CLIENT,
-                    "db1",
-                    Map.of(
-                            "address",
-                            "10.0.0.9:3456",
-                            "drAddress",
-                            "10.5.0.9:3456",
-                            "source",
-                            "/etc",
-                            "owner",
-                            "ada",
-                            "group",
-                            "all"));
+            add(EditableResourceType.POLICY, "gold", Map.of("retention", "P30D, monthly 12", "rpo", "3h"));
+    private final ResourceView db1 = add(
+            EditableResourceType.CLIENT,
+            "db1",
+            Map.of(
+                    "address",
+                    "10.0.0.9:3456",
+                    "drAddress",
+                    "10.5.0.9:3456",
+                    "source",
+                    "/etc",
+                    "owner",
+                    "ada",
+                    "group",
+                    "all"));
 
     SetupTest() {
         add(EditableResourceType.SCHEDULE, "nightly", Map.of("cron", "30 1 * * *"));
-        add(
-                EditableResourceType.GROUP,
-                "all",
-                Map.of("schedule", "nightly", "policy", "gold", "device", "disk"));
+        add(EditableResourceType.GROUP, "all", Map.of("schedule", "nightly", "policy", "gold", "device", "disk"));
         add(
                 EditableResourceType.DEVICE,
                 "disk",
@@ -72,11 +65,7 @@ class SetupTest {
     }
 
     private ResourceView add(EditableResourceType kind, String name, Map<String, String> words) {
-        record.add(
-                ResourceView.of(
-                        kind.toResource(
-                                new UUID(1, record.size()), name, words, "", Optional.empty()),
-                        1));
+        record.add(ResourceView.of(kind.toResource(new UUID(1, record.size()), name, words, "", Optional.empty()), 1));
         return record.getLast();
     }
 
@@ -87,93 +76,79 @@ class SetupTest {
     @Test
     void theMapMarksWhatOnlyThePresentRuleKeeps() {
         RetentionCalendar map =
-                RetentionCalendar.of(
-                        Retention.parse("P35D"), Retention.parse("P30D, monthly 12"), TODAY);
+                RetentionCalendar.of(Retention.parse("P35D"), Retention.parse("P30D, monthly 12"), TODAY);
         assertThat(map.summary()).endsWith("keeps 40, the oldest of 31 January 2026.");
         assertThat(map.days()).filteredOn(day -> day.cssClass().equals("f-bad")).hasSize(5);
     }
 
     @Test
     void theButtonCountsWhatTheLeaderWouldExpire() {
-        PolicyDraft draft =
-                PolicyDraft.of(
-                        gold,
-                        2,
-                        Map.of("retention", "last 3"),
-                        TODAY,
-                        asked -> {
-                            assertThat(asked.put().getFirst().info())
-                                    .containsEntry("retention", "last 3");
-                            return new ForecastView(
-                                    List.of(),
-                                    Stream.of("a", "b")
-                                            .map(c ->
-                                                    new ForecastView.Ending(
-                                                            c, 7, Moment.of(1), Moment.of(2)))
-                                            .toList(),
-                                    List.of(),
-                                    List.of(),
-                                    List.of(),
-                                    List.of(),
-                                    List.of());
-                        });
+        PolicyDraft draft = PolicyDraft.of(gold, 2, Map.of("retention", "last 3"), TODAY, asked -> {
+            assertThat(asked.put().getFirst().info()).containsEntry("retention", "last 3");
+            return new ForecastView(
+                    List.of(),
+                    Stream.of("a", "b")
+                            .map(c -> new ForecastView.Ending(c, 7, Moment.of(1), Moment.of(2)))
+                            .toList(),
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    List.of());
+        });
         assertThat(draft.saveButtonLabel()).isEqualTo("Save, and let 14 backups expire…");
-        assertThat(draft.saveCommand().shellCommand())
-                .isEqualTo("holdfast policy set gold --retention 'last 3'");
+        assertThat(draft.saveCommand().shellCommand()).isEqualTo("holdfast policy set gold --retention 'last 3'");
     }
 
     @Test
     void withoutALeaderNobodyIsToldThatNothingExpires() {
-        Function<Requests.Changes, ForecastView> silent =
-                _ -> {
-                    throw new ApiException(ApiException.Kind.UNAVAILABLE, "No leader.", "");
-                };
-        assertThat(
-                        PolicyDraft.of(gold, 1, Map.of("retention", "P1D"), TODAY, silent)
-                                .impactMessages())
+        Function<Requests.Changes, ForecastView> silent = _ -> {
+            throw new ApiException(ApiException.Kind.UNAVAILABLE, "No leader.", "");
+        };
+        assertThat(PolicyDraft.of(gold, 1, Map.of("retention", "P1D"), TODAY, silent)
+                        .impactMessages())
                 .containsExactly("It is not known how many backups would expire. No leader.");
-        assertThat(PolicyDraft.of(gold, 1, Map.of(), TODAY, silent).expiringBackups()).isZero();
-        assertThat(PolicyDraft.of(gold, 1, Map.of("retention", "P1"), TODAY, silent).error())
+        assertThat(PolicyDraft.of(gold, 1, Map.of(), TODAY, silent).expiringBackups())
+                .isZero();
+        assertThat(PolicyDraft.of(gold, 1, Map.of("retention", "P1"), TODAY, silent)
+                        .error())
                 .startsWith("Expected clauses");
     }
 
     private PolicySummaries policies(boolean held) {
         return PolicySummaries.of(
                 this::ofType,
-                List.of(
-                        new ClientView(
-                                db1.id(),
-                                "db1",
-                                Moment.of(1),
-                                null,
-                                null,
-                                new ClientView.Rpo("3h", 60, held, 720, null),
-                                null,
-                                null,
-                                null,
-                                null,
-                                null,
-                                null)));
+                List.of(new ClientView(
+                        db1.id(),
+                        "db1",
+                        Moment.of(1),
+                        null,
+                        null,
+                        new ClientView.Rpo("3h", 60, held, 720, null),
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null)));
     }
 
     @Test
     void aPolicyIsMetOnlyWhereThatWasMeasured() {
         assertThat(policies(true).policies())
-                .containsExactly(
-                        new PolicySummaries.Policy(
-                                "gold",
-                                "at least every 3 h",
-                                "at both sites",
-                                "30 days, monthly 12",
-                                1,
-                                new PolicySummaries.Verdict("good", "yes", "slowest: 12 min")));
+                .containsExactly(new PolicySummaries.Policy(
+                        "gold",
+                        "at least every 3 h",
+                        "at both sites",
+                        "30 days, monthly 12",
+                        1,
+                        new PolicySummaries.Verdict("good", "yes", "slowest: 12 min")));
         assertThat(policies(false).title()).isEqualTo("Policy gold is not met");
-        assertThat(
-                        PolicySummaries.of(this::ofType, List.of())
-                                .policies()
-                                .getFirst()
-                                .compliance()
-                                .label())
+        assertThat(PolicySummaries.of(this::ofType, List.of())
+                        .policies()
+                        .getFirst()
+                        .compliance()
+                        .label())
                 .isEqualTo("not known");
     }
 
@@ -186,14 +161,9 @@ class SetupTest {
         "0 * * * 1,0 * * * 1 UTC"
     })
     void aScheduleIsPutIntoWordsOnlyWhereTheyAreTrue(String cron, String words) {
-        assertThat(
-                        PolicySummaries.describeSchedule(
-                                ScheduleResource.of(
-                                        add(
-                                                        EditableResourceType.SCHEDULE,
-                                                        "s",
-                                                        Map.of("cron", cron))
-                                                .toResource())))
+        assertThat(PolicySummaries.describeSchedule(
+                        ScheduleResource.of(add(EditableResourceType.SCHEDULE, "s", Map.of("cron", cron))
+                                .toResource())))
                 .isEqualTo(words);
     }
 
@@ -211,26 +181,21 @@ class SetupTest {
         assertThat(whole.rows()).extracting(ReplicationTable.Row::clients).containsExactly(1, 1, 0);
         assertThat(whole.tryResolve("").parts())
                 .containsExactly("", "10.5.0.1:3456", "?WRITE:IP:", "10.5.0.1", ",dedupe?/b");
-        assertThat(whole.tryResolve("").explanation())
-                .isEqualTo("2 addresses replaced, by row 1 and row 2.");
+        assertThat(whole.tryResolve("").explanation()).isEqualTo("2 addresses replaced, by row 1 and row 2.");
         assertThat(whole.tryResolve("?").explanation()).startsWith("This is not an identifier");
     }
 
-    private static String next(
-            List<String> joined, int backedUp, List<Boolean> dr, String verdict) {
-        return SetupChecklist.of(
-                        new SetupChecklist.Facts(
-                                List.of("db1"),
-                                joined,
-                                backedUp,
-                                dr.stream()
-                                        .map(up ->
-                                                new StatusView.Member(
-                                                        "d1", "dr", "d1:8443", up, "STANDBY", false,
-                                                        null, 1, null, null))
-                                        .toList(),
-                                1,
-                                verdict))
+    private static String next(List<String> joined, int backedUp, List<Boolean> dr, String verdict) {
+        return SetupChecklist.of(new SetupChecklist.Facts(
+                        List.of("db1"),
+                        joined,
+                        backedUp,
+                        dr.stream()
+                                .map(up -> new StatusView.Member(
+                                        "d1", "dr", "d1:8443", up, "STANDBY", false, null, 1, null, null))
+                                .toList(),
+                        1,
+                        verdict))
                 .title();
     }
 
@@ -241,37 +206,27 @@ class SetupTest {
         assertThat(next(joined, 0, List.of(), "")).isEqualTo("Nothing is backed up yet");
         assertThat(next(joined, 1, List.of(), "")).isEqualTo("Backups are at one site only");
         assertThat(next(joined, 1, List.of(false), "")).isEqualTo("Node d1 at DR does not answer");
-        assertThat(next(joined, 1, List.of(true), "FAILED"))
-                .isEqualTo("The last rehearsal has failed");
+        assertThat(next(joined, 1, List.of(true), "FAILED")).isEqualTo("The last rehearsal has failed");
         assertThat(next(joined, 1, List.of(true), "PASSED")).isEqualTo("The first steps are done");
     }
 
     @Test
     void aLineIsShownUntilItsAgentHasFinishedJoining() {
-        Resource keyed =
-                db1.toResource()
-                        .withOptional(
-                                AgentPublicKey.fieldName(Site.LOCAL),
-                                new AgentPublicKey(
-                                                Instant.EPOCH,
-                                                CertificateAuthority.generateKeyPair(
-                                                                new SecureRandom())
-                                                        .getPublic())
-                                        .toFieldValue());
-        ClientOnboardingProgress.Line line =
-                new ClientOnboardingProgress.Line("client/db1/local", "echo", "");
-        assertThat(
-                        ClientOnboardingProgress.agents(
-                                        keyed, invitedAt(Instant.EPOCH), List.of(line))
-                                .getFirst())
+        Resource keyed = db1.toResource()
+                .withOptional(
+                        AgentPublicKey.fieldName(Site.LOCAL),
+                        new AgentPublicKey(
+                                        Instant.EPOCH,
+                                        CertificateAuthority.generateKeyPair(new SecureRandom())
+                                                .getPublic())
+                                .toFieldValue());
+        ClientOnboardingProgress.Line line = new ClientOnboardingProgress.Line("client/db1/local", "echo", "");
+        assertThat(ClientOnboardingProgress.agents(keyed, invitedAt(Instant.EPOCH), List.of(line))
+                        .getFirst())
                 .isEqualTo(new ClientOnboardingProgress.Agent("local", "10.0.0.9", false, line));
-        assertThat(
-                        ClientOnboardingProgress.agents(
-                                        keyed,
-                                        invitedAt(Instant.EPOCH.minusSeconds(1)),
-                                        List.of(line))
-                                .getFirst()
-                                .joined())
+        assertThat(ClientOnboardingProgress.agents(keyed, invitedAt(Instant.EPOCH.minusSeconds(1)), List.of(line))
+                        .getFirst()
+                        .joined())
                 .as("enrolled by folder since")
                 .isTrue();
         assertThat(ClientOnboardingProgress.agents(keyed, List.of(), List.of(line)))
@@ -281,15 +236,8 @@ class SetupTest {
     }
 
     private static List<ResourceView> invitedAt(Instant since) {
-        var invitation =
-                new Invitation(
-                        "client/db1/local",
-                        "agent/db1",
-                        "digest",
-                        since,
-                        since.plusSeconds(60),
-                        "ada",
-                        Map.of());
+        var invitation = new Invitation(
+                "client/db1/local", "agent/db1", "digest", since, since.plusSeconds(60), "ada", Map.of());
         return List.of(ResourceView.of(invitation.toResource(new UUID(2, 1)), 1));
     }
 
@@ -297,7 +245,6 @@ class SetupTest {
     void theTargetOfCriticalClientsCounts() {
         record.set(0, gold.without("rpo").with("criticalRpo", "3h"));
         assertThat(policies(false).title()).isEqualTo("Policy gold is not met");
-        assertThat(policies(true).policies().getFirst().frequency())
-                .endsWith("; critical clients at least every 3 h");
+        assertThat(policies(true).policies().getFirst().frequency()).endsWith("; critical clients at least every 3 h");
     }
 }
